@@ -294,11 +294,21 @@ quota-backend-bytes: 2GiB
 # Lifetime of generated self-signed certificates, in years.
 #self-signed-cert-validity: 1
 
-# Private key of the trusted CA, used to sign certificates for invited members (not in etcd).
+# Private key of the trusted CA. Makes this member a signer, which issues and renews certificates (not in
+# etcd).
 #ca-key-file: ""
 
 # Alias of --ca-key-file (not in etcd).
 #authority-key-file: ""
+
+# Private key of the peer CA, if it differs from the client CA (not in etcd).
+#peer-ca-key-file: ""
+
+# Give the CA key to every invited member, which makes each a signer (not in etcd).
+#share-ca-key: false
+
+# Lifetime of the member certificates that this signer issues. 0 lets them expire with the CA (not in etcd).
+#member-cert-ttl: 336h
 
 # Allowed TLS cipher suites, using Go's names.
 #cipher-suites: []

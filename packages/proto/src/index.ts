@@ -1,9 +1,11 @@
 /** The etcd v3 API: messages, services and errors, request builders, and helpers that the other packages share. */
 export * from "./member-details.ts";
+export * from "./pki-details.ts";
 export * from "./cluster-settings.ts";
 export * from "./error-codes.ts";
 export * from "./etcd-error.ts";
 export * from "./gen/auth.ts";
+export * from "./gen/certificates.ts";
 export * from "./gen/election.ts";
 export * from "./gen/health.ts";
 export * from "./gen/history.ts";

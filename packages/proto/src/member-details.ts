@@ -3,6 +3,8 @@
  * key `DETAILS_REQUEST` in its `Status` call. The member returns JSON under `DETAILS_RESPONSE` in the response
  * metadata. etcd ignores the key, and etcd's clients never send it.
  */
+import type { PkiDetails } from "./pki-details.ts";
+
 export const DETAILS_REQUEST = "kvorum-about";
 export const DETAILS_RESPONSE = "kvorum-about-bin";
 
@@ -23,6 +25,8 @@ export interface MemberDetails {
   readonly dataDir?: string;
   /** The peers that this member rejects; absent if there are none. */
   readonly refused?: readonly RejectedMember[];
+  /** Absent without TLS, and before 0.3.0. */
+  readonly pki?: PkiDetails;
 }
 
 /** A member whose release is too old to apply all log entries. */
@@ -41,4 +45,6 @@ export interface CertificateValidity {
   readonly use: "server" | "client" | "authority";
   /** Whole days; negative once it has expired. */
   readonly daysLeft: number;
+  /** Present if a signer renews the certificate. `MemberDetails.pki` says whether that is overdue. */
+  readonly renews?: true;
 }

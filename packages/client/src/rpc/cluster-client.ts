@@ -3,6 +3,8 @@ import {
   EtcdError,
   GrpcCode,
   type InvitationCreateResponse,
+  type InvitationListResponse,
+  type InvitationRevokeResponse,
   Invitations,
   type MemberAddRequest,
   type MemberAddResponse,
@@ -100,6 +102,19 @@ export class ClusterClient {
       "nonRepeatable",
       options,
     );
+  }
+
+  /** Lists the invitations, without their secrets. Requires Kvorum 0.3.0. */
+  invitationList(options?: CallOptions): Promise<InvitationListResponse> {
+    return this.#invoker.unary(Invitations.list, {}, "repeatable", options);
+  }
+
+  /** Revokes invitations, so that they admit no member. Requires Kvorum 0.3.0 on all members. */
+  invitationRevoke(
+    ids: readonly string[],
+    options?: CallOptions,
+  ): Promise<InvitationRevokeResponse> {
+    return this.#invoker.unary(Invitations.revoke, { ids: [...ids] }, "repeatable", options);
   }
 
   /**

@@ -83,6 +83,8 @@ export interface InvitationCreateResponse {
    * cannot issue certificates.
    */
   neededFlags: string[];
+  /** Identifies the invitation in `List` and `Revoke`. Not a secret. */
+  id: string;
 }
 
 export const InvitationCreateResponse: MessageType<InvitationCreateResponse> = {
@@ -98,6 +100,7 @@ export const InvitationCreateResponse: MessageType<InvitationCreateResponse> = {
     { name: "name", localName: "name", number: 3, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "expires", localName: "expires", number: 4, kind: "int64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "needed_flags", localName: "neededFlags", number: 5, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "id", localName: "id", number: 6, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -108,6 +111,7 @@ function emptyInvitationCreateResponse(): InvitationCreateResponse {
     name: "",
     expires: 0,
     neededFlags: [],
+    id: "",
   };
 }
 
@@ -121,6 +125,7 @@ function createInvitationCreateResponse(init?: Partial<InvitationCreateResponse>
     name: init.name ?? "",
     expires: init.expires ?? 0,
     neededFlags: init.neededFlags ?? [],
+    id: init.id ?? "",
   };
 }
 
@@ -148,6 +153,10 @@ function writeInvitationCreateResponse(m: InvitationCreateResponse, w: BinaryWri
     w.byte(42);
     w.string(value);
   }
+  if (m.id.length !== 0) {
+    w.byte(50);
+    w.string(m.id);
+  }
 }
 
 function readInvitationCreateResponse(r: BinaryReader, end: number, target?: InvitationCreateResponse): InvitationCreateResponse {
@@ -170,6 +179,337 @@ function readInvitationCreateResponse(r: BinaryReader, end: number, target?: Inv
         break;
       case 42:
         m.neededFlags.push(r.string());
+        break;
+      case 50:
+        m.id = r.string();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+export interface InvitationListRequest {
+}
+
+export const InvitationListRequest: MessageType<InvitationListRequest> = {
+  typeName: "kvorumpb.InvitationListRequest",
+  create: createInvitationListRequest,
+  write: writeInvitationListRequest,
+  read: readInvitationListRequest,
+  encode: (message) => encodeWith(message, writeInvitationListRequest),
+  decode: (bytes) => decodeWith(bytes, readInvitationListRequest),
+  fields: () => [
+  ],
+};
+
+function createInvitationListRequest(): InvitationListRequest {
+  return {};
+}
+
+function writeInvitationListRequest(_m: InvitationListRequest, _w: BinaryWriter): void {
+}
+
+function readInvitationListRequest(r: BinaryReader, end: number, target?: InvitationListRequest): InvitationListRequest {
+  const m = target ?? createInvitationListRequest();
+  while (r.pos < end) {
+    r.skip(r.tag());
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+export interface InvitationListResponse {
+  header: ResponseHeader | undefined;
+  invitations: InvitationInfo[];
+}
+
+export const InvitationListResponse: MessageType<InvitationListResponse> = {
+  typeName: "kvorumpb.InvitationListResponse",
+  create: createInvitationListResponse,
+  write: writeInvitationListResponse,
+  read: readInvitationListResponse,
+  encode: (message) => encodeWith(message, writeInvitationListResponse),
+  decode: (bytes) => decodeWith(bytes, readInvitationListResponse),
+  fields: () => [
+    { name: "header", localName: "header", number: 1, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: ResponseHeader as MessageType<unknown>, enumType: undefined },
+    { name: "invitations", localName: "invitations", number: 2, kind: "message", repeated: true, bigint: false, oneof: undefined, messageType: InvitationInfo as MessageType<unknown>, enumType: undefined },
+  ],
+};
+
+function emptyInvitationListResponse(): InvitationListResponse {
+  return {
+    header: undefined,
+    invitations: [],
+  };
+}
+
+function createInvitationListResponse(init?: Partial<InvitationListResponse>): InvitationListResponse {
+  if (init === undefined) {
+    return emptyInvitationListResponse();
+  }
+  return {
+    header: init.header,
+    invitations: init.invitations ?? [],
+  };
+}
+
+function writeInvitationListResponse(m: InvitationListResponse, w: BinaryWriter): void {
+  if (m.header !== undefined) {
+    w.byte(10);
+    const mark = w.fork(0);
+    ResponseHeader.write(m.header, w);
+    w.join(mark);
+  }
+  for (let i = 0; i < m.invitations.length; i++) {
+    const value = m.invitations[i] as InvitationInfo;
+    w.byte(18);
+    const mark = w.fork(0);
+    writeInvitationInfo(value, w);
+    w.join(mark);
+  }
+}
+
+function readInvitationListResponse(r: BinaryReader, end: number, target?: InvitationListResponse): InvitationListResponse {
+  const m = target ?? emptyInvitationListResponse();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10:
+        m.header = ResponseHeader.read(r, r.enter(), m.header);
+        r.leave();
+        break;
+      case 18:
+        m.invitations.push(readInvitationInfo(r, r.enter()));
+        r.leave();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+export interface InvitationInfo {
+  id: string;
+  /** The name of the invited member. */
+  name: string;
+  expires: number;
+  /** "pending", "used", "expired" or "revoked". */
+  state: string;
+  /** The member that used the invitation; 0 if none has. */
+  memberId: bigint;
+}
+
+export const InvitationInfo: MessageType<InvitationInfo> = {
+  typeName: "kvorumpb.InvitationInfo",
+  create: createInvitationInfo,
+  write: writeInvitationInfo,
+  read: readInvitationInfo,
+  encode: (message) => encodeWith(message, writeInvitationInfo),
+  decode: (bytes) => decodeWith(bytes, readInvitationInfo),
+  fields: () => [
+    { name: "id", localName: "id", number: 1, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "name", localName: "name", number: 2, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "expires", localName: "expires", number: 3, kind: "int64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "state", localName: "state", number: 4, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "member_id", localName: "memberId", number: 5, kind: "uint64", repeated: false, bigint: true, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyInvitationInfo(): InvitationInfo {
+  return {
+    id: "",
+    name: "",
+    expires: 0,
+    state: "",
+    memberId: 0n,
+  };
+}
+
+function createInvitationInfo(init?: Partial<InvitationInfo>): InvitationInfo {
+  if (init === undefined) {
+    return emptyInvitationInfo();
+  }
+  return {
+    id: init.id ?? "",
+    name: init.name ?? "",
+    expires: init.expires ?? 0,
+    state: init.state ?? "",
+    memberId: init.memberId ?? 0n,
+  };
+}
+
+function writeInvitationInfo(m: InvitationInfo, w: BinaryWriter): void {
+  if (m.id.length !== 0) {
+    w.byte(10);
+    w.string(m.id);
+  }
+  if (m.name.length !== 0) {
+    w.byte(18);
+    w.string(m.name);
+  }
+  if (m.expires !== 0) {
+    w.byte(24);
+    w.int64Number(m.expires);
+  }
+  if (m.state.length !== 0) {
+    w.byte(34);
+    w.string(m.state);
+  }
+  if (m.memberId !== 0n) {
+    w.byte(40);
+    w.bigint(m.memberId);
+  }
+}
+
+function readInvitationInfo(r: BinaryReader, end: number, target?: InvitationInfo): InvitationInfo {
+  const m = target ?? emptyInvitationInfo();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10:
+        m.id = r.string();
+        break;
+      case 18:
+        m.name = r.string();
+        break;
+      case 24:
+        m.expires = r.int64Number();
+        break;
+      case 34:
+        m.state = r.string();
+        break;
+      case 40:
+        m.memberId = r.uint64();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+export interface InvitationRevokeRequest {
+  ids: string[];
+}
+
+export const InvitationRevokeRequest: MessageType<InvitationRevokeRequest> = {
+  typeName: "kvorumpb.InvitationRevokeRequest",
+  create: createInvitationRevokeRequest,
+  write: writeInvitationRevokeRequest,
+  read: readInvitationRevokeRequest,
+  encode: (message) => encodeWith(message, writeInvitationRevokeRequest),
+  decode: (bytes) => decodeWith(bytes, readInvitationRevokeRequest),
+  fields: () => [
+    { name: "ids", localName: "ids", number: 1, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyInvitationRevokeRequest(): InvitationRevokeRequest {
+  return {
+    ids: [],
+  };
+}
+
+function createInvitationRevokeRequest(init?: Partial<InvitationRevokeRequest>): InvitationRevokeRequest {
+  if (init === undefined) {
+    return emptyInvitationRevokeRequest();
+  }
+  return {
+    ids: init.ids ?? [],
+  };
+}
+
+function writeInvitationRevokeRequest(m: InvitationRevokeRequest, w: BinaryWriter): void {
+  for (let i = 0; i < m.ids.length; i++) {
+    const value = m.ids[i] as string;
+    w.byte(10);
+    w.string(value);
+  }
+}
+
+function readInvitationRevokeRequest(r: BinaryReader, end: number, target?: InvitationRevokeRequest): InvitationRevokeRequest {
+  const m = target ?? emptyInvitationRevokeRequest();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10:
+        m.ids.push(r.string());
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+export interface InvitationRevokeResponse {
+  header: ResponseHeader | undefined;
+  /** The invitations that were pending until this request. */
+  revoked: string[];
+}
+
+export const InvitationRevokeResponse: MessageType<InvitationRevokeResponse> = {
+  typeName: "kvorumpb.InvitationRevokeResponse",
+  create: createInvitationRevokeResponse,
+  write: writeInvitationRevokeResponse,
+  read: readInvitationRevokeResponse,
+  encode: (message) => encodeWith(message, writeInvitationRevokeResponse),
+  decode: (bytes) => decodeWith(bytes, readInvitationRevokeResponse),
+  fields: () => [
+    { name: "header", localName: "header", number: 1, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: ResponseHeader as MessageType<unknown>, enumType: undefined },
+    { name: "revoked", localName: "revoked", number: 2, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyInvitationRevokeResponse(): InvitationRevokeResponse {
+  return {
+    header: undefined,
+    revoked: [],
+  };
+}
+
+function createInvitationRevokeResponse(init?: Partial<InvitationRevokeResponse>): InvitationRevokeResponse {
+  if (init === undefined) {
+    return emptyInvitationRevokeResponse();
+  }
+  return {
+    header: init.header,
+    revoked: init.revoked ?? [],
+  };
+}
+
+function writeInvitationRevokeResponse(m: InvitationRevokeResponse, w: BinaryWriter): void {
+  if (m.header !== undefined) {
+    w.byte(10);
+    const mark = w.fork(0);
+    ResponseHeader.write(m.header, w);
+    w.join(mark);
+  }
+  for (let i = 0; i < m.revoked.length; i++) {
+    const value = m.revoked[i] as string;
+    w.byte(18);
+    w.string(value);
+  }
+}
+
+function readInvitationRevokeResponse(r: BinaryReader, end: number, target?: InvitationRevokeResponse): InvitationRevokeResponse {
+  const m = target ?? emptyInvitationRevokeResponse();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10:
+        m.header = ResponseHeader.read(r, r.enter(), m.header);
+        r.leave();
+        break;
+      case 18:
+        m.revoked.push(r.string());
         break;
       default:
         r.skip(tag);
@@ -304,6 +644,11 @@ export interface JoinRequest {
   /** For a certificate: the public key (SubjectPublicKeyInfo in DER), and the addresses and names of the machine. */
   publicKey: Uint8Array;
   hosts: string[];
+  /**
+   * A PKCS #10 certificate signing request in DER for `public_key`. Members before 0.3.0 send none. They cannot renew a
+   * certificate, so theirs expires with the CA.
+   */
+  csr: Uint8Array;
 }
 
 export const JoinRequest: MessageType<JoinRequest> = {
@@ -322,6 +667,7 @@ export const JoinRequest: MessageType<JoinRequest> = {
     { name: "time", localName: "time", number: 6, kind: "int64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "public_key", localName: "publicKey", number: 7, kind: "bytes", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "hosts", localName: "hosts", number: 8, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "csr", localName: "csr", number: 9, kind: "bytes", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -335,6 +681,7 @@ function emptyJoinRequest(): JoinRequest {
     time: 0,
     publicKey: EMPTY_BYTES,
     hosts: [],
+    csr: EMPTY_BYTES,
   };
 }
 
@@ -351,6 +698,7 @@ function createJoinRequest(init?: Partial<JoinRequest>): JoinRequest {
     time: init.time ?? 0,
     publicKey: init.publicKey ?? EMPTY_BYTES,
     hosts: init.hosts ?? [],
+    csr: init.csr ?? EMPTY_BYTES,
   };
 }
 
@@ -389,6 +737,10 @@ function writeJoinRequest(m: JoinRequest, w: BinaryWriter): void {
     w.byte(66);
     w.string(value);
   }
+  if (m.csr.length !== 0) {
+    w.byte(74);
+    w.bytes(m.csr);
+  }
 }
 
 function readJoinRequest(r: BinaryReader, end: number, target?: JoinRequest): JoinRequest {
@@ -419,6 +771,9 @@ function readJoinRequest(r: BinaryReader, end: number, target?: JoinRequest): Jo
         break;
       case 66:
         m.hosts.push(r.string());
+        break;
+      case 74:
+        m.csr = r.bytes();
         break;
       default:
         r.skip(tag);
@@ -804,6 +1159,10 @@ export const Invitations: {
    * /v3/kvorum/invitation/join.
    */
   readonly join: MethodDefinition<JoinRequest, JoinResponse>;
+  /** Lists the invitations, without their secrets. Requires the root role. JSON: /v3/kvorum/invitation/list. */
+  readonly list: MethodDefinition<InvitationListRequest, InvitationListResponse>;
+  /** Revokes invitations, so that they admit no member. Requires the root role. JSON: /v3/kvorum/invitation/revoke. */
+  readonly revoke: MethodDefinition<InvitationRevokeRequest, InvitationRevokeResponse>;
 } = {
   create: {
     path: "/kvorumpb.Invitations/Create",
@@ -829,6 +1188,24 @@ export const Invitations: {
     name: "Join",
     requestType: JoinRequest,
     responseType: JoinResponse,
+    requestStream: false,
+    responseStream: false,
+  },
+  list: {
+    path: "/kvorumpb.Invitations/List",
+    service: "kvorumpb.Invitations",
+    name: "List",
+    requestType: InvitationListRequest,
+    responseType: InvitationListResponse,
+    requestStream: false,
+    responseStream: false,
+  },
+  revoke: {
+    path: "/kvorumpb.Invitations/Revoke",
+    service: "kvorumpb.Invitations",
+    name: "Revoke",
+    requestType: InvitationRevokeRequest,
+    responseType: InvitationRevokeResponse,
     requestStream: false,
     responseStream: false,
   },

@@ -57,6 +57,10 @@ export interface Config {
   readonly peerTls: TlsSettings;
   /** The CA key for signing new members' certificates. Empty if the operator issues them. */
   readonly caKeyFile: string;
+  readonly peerCaKeyFile: string;
+  readonly sharesCaKey: boolean;
+  /** 0 if member certificates expire with the CA. */
+  readonly memberCertTtlMs: number;
   /** The base-2 logarithm of the number of bcrypt rounds. */
   readonly bcryptCost: number;
   readonly authToken: AuthTokenSettings;
@@ -248,6 +252,9 @@ type SecurityPart = Part<
   | "clientTls"
   | "peerTls"
   | "caKeyFile"
+  | "peerCaKeyFile"
+  | "sharesCaKey"
+  | "memberCertTtlMs"
   | "bcryptCost"
   | "authToken"
   | "enableGateway"
@@ -306,6 +313,9 @@ function securityPart(flags: FlagSet): SecurityPart {
     clientTls: clientTlsSettings(flags),
     peerTls: peerTlsSettings(flags),
     caKeyFile: flags.get("ca-key-file", "string") || flags.get("authority-key-file", "string"),
+    peerCaKeyFile: flags.get("peer-ca-key-file", "string"),
+    sharesCaKey: flags.get("share-ca-key", "bool"),
+    memberCertTtlMs: flags.get("member-cert-ttl", "duration"),
     bcryptCost: isValidCost ? cost : BCRYPT_COST_DEFAULT,
     authToken: authTokenSettings(flags),
     enableGateway: flags.get("enable-grpc-gateway", "bool"),
@@ -347,6 +357,8 @@ const SHARED = [
   ...COMPARED_SETTINGS.filter((flag) => flag !== "auth-token"),
   "max-learners",
   "join-timeout",
+  "share-ca-key",
+  "member-cert-ttl",
   "strict-reconfig-check",
   "pre-vote",
   "auth-token-ttl",
