@@ -5,6 +5,7 @@ import { FLAG_SECTIONS, FLAGS } from "../../packages/server/src/config/flags/fla
 import type { Subcommand } from "../../packages/server/src/config/flags/subcommand.ts";
 import { describeFlag } from "../../packages/server/src/config/help.ts";
 import { COMMAND as DEV } from "../../packages/server/src/embed/dev-command.ts";
+import { COMMAND as INIT } from "../../packages/server/src/init/init-options.ts";
 import { COMMAND as GATEWAY } from "../../packages/server/src/tcp-proxy/gateway-command.ts";
 import { code, codeBlock, escapeText, table } from "./markdown.ts";
 
@@ -27,8 +28,8 @@ export function flagsPage(): string[] {
     "## Ignored flags",
     `These etcd flags are accepted and ignored: ${ignored.map(({ name }) => code(`--${name}`)).join(", ")}.`,
     "## Subcommands",
-    "Subcommands do not read environment variables or a configuration file.",
-    ...[DEV, GATEWAY].flatMap(subcommandSection),
+    "Subcommands do not read `ETCD_` environment variables.",
+    ...[INIT, DEV, GATEWAY].flatMap(subcommandSection),
   ];
 }
 

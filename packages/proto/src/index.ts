@@ -2,6 +2,7 @@
 export * from "./member-details.ts";
 export * from "./pki-details.ts";
 export * from "./cluster-settings.ts";
+export * from "./contexts-file.ts";
 export * from "./error-codes.ts";
 export * from "./etcd-error.ts";
 export * from "./gen/auth.ts";

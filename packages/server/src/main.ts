@@ -15,6 +15,7 @@ import { notifyLauncher } from "./env/launcher.ts";
 import { createNodeEnv } from "./env/node-env.ts";
 import { findServiceManager } from "./env/service-manager.ts";
 import { stayAlive } from "./env/stay-alive.ts";
+import { checkNoUnfinishedInit } from "./init/init-journal.ts";
 import { toError } from "./lib/error-code.ts";
 import { CannotApplyError } from "./member/apply/cannot-apply-error.ts";
 import { StartError } from "./member/bootstrap/bootstrap.ts";
@@ -99,8 +100,8 @@ async function joinIfNeeded(config: Config, input: ConfigInput, env: Env): Promi
   throw new StartError(`the cluster's settings are not valid on this host: ${String(reason)}`);
 }
 
-async function run(): Promise<void> {
-  const input = await loadConfigInput(process.argv.slice(2), process.env);
+async function run(args: readonly string[]): Promise<void> {
+  const input = await loadConfigInput(args, process.env);
   const result = parseConfig(input);
   if (result.kind === "exit") {
     process.stdout.write(result.stdout);
@@ -117,6 +118,7 @@ async function run(): Promise<void> {
   logNotices(env, result.notices);
   let config: Config;
   try {
+    await checkNoUnfinishedInit(env.fs, result.config.dataDir);
     config = await joinIfNeeded(result.config, input, env);
   } catch (error) {
     env.log.fatal(failureMessage(error), { error });
@@ -159,16 +161,23 @@ interface SubcommandEntry {
   readonly load: () => Promise<Subcommand>;
 }
 
-const SUBCOMMANDS: Readonly<Record<string, SubcommandEntry>> = {
-  dev: {
-    logLevel: "warn",
-    load: async () => (await import("./embed/dev-command.ts")).startDev,
-  },
-  gateway: {
-    logLevel: "info",
-    load: async () => (await import("./tcp-proxy/gateway-command.ts")).startGateway,
-  },
+const DEV: SubcommandEntry = {
+  logLevel: "warn",
+  load: async () => (await import("./embed/dev-command.ts")).startDev,
 };
+
+const GATEWAY: SubcommandEntry = {
+  logLevel: "info",
+  load: async () => (await import("./tcp-proxy/gateway-command.ts")).startGateway,
+};
+
+function reportSubcommandError(error: unknown): void {
+  const isUsageText = error instanceof UsageRequested;
+  const isHelp = isUsageText && error.code === 0;
+  const text = isUsageText ? error.message : `Error: ${toError(error).message}\n`;
+  (isHelp ? process.stdout : process.stderr).write(text);
+  process.exitCode = isHelp ? ExitCode.success : ExitCode.failure;
+}
 
 async function runSubcommand(
   { load, logLevel }: SubcommandEntry,
@@ -180,15 +189,24 @@ async function runSubcommand(
     stopOnSignal(await program(args, env), env);
     notifyLauncher(false);
   } catch (error) {
-    const isUsageText = error instanceof UsageRequested;
-    const isHelp = isUsageText && error.code === 0;
-    const text = isUsageText ? error.message : `Error: ${toError(error).message}\n`;
-    (isHelp ? process.stdout : process.stderr).write(text);
-    process.exitCode = isHelp ? ExitCode.success : ExitCode.failure;
+    reportSubcommandError(error);
   }
 }
 
+async function runInit(args: readonly string[]): Promise<void> {
+  const { initCommand } = await import("./init/init-command.ts");
+  const result = await initCommand(args, process.env).catch(reportSubcommandError);
+  if (result === undefined) return;
+  process.stdout.write(result.output);
+  if (result.memberArgs !== undefined) await run(result.memberArgs);
+}
+
+const SUBCOMMANDS = new Map<string, (args: readonly string[]) => Promise<void>>([
+  ["dev", (args) => runSubcommand(DEV, args)],
+  ["gateway", (args) => runSubcommand(GATEWAY, args)],
+  ["init", runInit],
+]);
+
 const argv = process.argv.slice(2);
-const program = SUBCOMMANDS[argv[0] ?? ""];
 // No top-level await: this module is bundled as CommonJS so that its compiled code can be cached.
-void stayAlive(program === undefined ? run() : runSubcommand(program, argv));
+void stayAlive((SUBCOMMANDS.get(argv[0] ?? "") ?? run)(argv));

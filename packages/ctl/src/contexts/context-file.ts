@@ -4,12 +4,15 @@
  * home directory, there are no contexts.
  */
 import { mkdirSync, readFileSync, realpathSync, statSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
+import { type ContextFields, type ContextsFile, formatContextsFile, parseContextsFile } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { FlagKind, FlagValue } from "../grammar/command-spec.ts";
 import { CONTEXT_FLAGS } from "../grammar/global-flags.ts";
 import { formatOpenError, formatOsError } from "../io/os-error.ts";
+
+export { CONTEXT_NAME, contextsPath } from "@kvorum/proto";
 
 export interface Context {
   readonly name: string;
@@ -25,8 +28,6 @@ export interface Contexts {
   readonly all: ReadonlyMap<string, Context>;
 }
 
-/** Valid names need no shell quoting and contain no colon, so they cannot be confused with host:port. */
-export const CONTEXT_NAME: RegExp = /^\w[\w.@-]*$/;
 const READ_ONLY = "read-only";
 /** Settings that only the file's owner may read. */
 export const SECRET_FLAGS: ReadonlySet<string> = new Set(["password", "auth-jwt-token"]);
@@ -44,22 +45,10 @@ const KIND_DESCRIPTIONS: Partial<Record<FlagKind, string>> = {
   strings: "a list of strings",
 };
 
-/** Returns undefined if the environment does not determine a path. */
-export function contextsPath(env: NodeJS.ProcessEnv): string | undefined {
-  const { KVORUMCTL_CONTEXTS: file, XDG_CONFIG_HOME: configHome } = env;
-  if (file) return file;
-  const home = env["HOME"] || env["USERPROFILE"];
-  const directory = configHome || (home && join(home, ".config"));
-  return directory ? join(directory, "kvorumctl", "contexts.json") : undefined;
-}
-
 function hasKind(value: unknown, kind: FlagKind): value is FlagValue {
   if (kind !== "strings") return typeof value === (kind === "bool" ? "boolean" : "string");
   return Array.isArray(value) && value.every((item) => typeof item === "string");
 }
-
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
 
 class ContextsParser {
   readonly #path: string;
@@ -69,31 +58,20 @@ class ContextsParser {
   }
 
   read(text: string): Contexts {
-    const root = this.#parse(text);
-    const { current, contexts = {} } = isObject(root) ? root : {};
-    if (!isObject(root) || !isObject(contexts)) {
-      throw this.#invalidError('expected a JSON object with a "contexts" object');
-    }
-    const all = Object.entries(contexts).map(([name, fields]) => this.#parseContext(name, fields));
-    if (current !== undefined && !all.some(({ name }) => name === current)) {
-      throw this.#invalidError(
-        `"current" refers to the unknown context ${JSON.stringify(current)}`,
-      );
-    }
-    const byName = new Map(all.map((context) => [context.name, context]));
-    return { current: current as string | undefined, all: byName };
+    const { current, contexts } = this.#parse(text);
+    const all = [...contexts].map(([name, fields]) => this.#parseContext(name, fields));
+    return { current, all: new Map(all.map((context) => [context.name, context])) };
   }
 
-  #parse(text: string): unknown {
+  #parse(text: string): ContextsFile {
     try {
-      return JSON.parse(text);
+      return parseContextsFile(text);
     } catch (error) {
       throw this.#invalidError((error as Error).message);
     }
   }
 
-  #parseContext(name: string, fields: unknown): Context {
-    if (!isObject(fields)) throw this.#invalidError(`context ${name} has no settings`);
+  #parseContext(name: string, fields: ContextFields): Context {
     const { [READ_ONLY]: isReadOnly = false, ...rest } = fields;
     if (typeof isReadOnly !== "boolean") throw this.#wrongKindError(name, READ_ONLY, "bool");
     const flags = Object.entries(rest).map(([field, value]) => {
@@ -157,8 +135,8 @@ export async function writeContexts(path: string, { current, all }: Contexts): P
     const fields = { ...Object.fromEntries(flags), ...(isReadOnly && { [READ_ONLY]: true }) };
     return [name, fields] as const;
   });
-  const text = JSON.stringify({ current, contexts: Object.fromEntries(contexts) }, undefined, 2);
-  await AtomicFile.write(resolveWritePath(path), (file) => file.append(`${text}\n`));
+  const text = formatContextsFile({ current, contexts: new Map(contexts) });
+  await AtomicFile.write(resolveWritePath(path), (file) => file.append(text));
 }
 
 /** Resolves a symlink so that replacing the file preserves the link. Creates the parent directory of a new file. */

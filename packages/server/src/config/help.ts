@@ -27,6 +27,10 @@ export const USAGE = `Usage:
     ignored. In the file, a duration without a unit is in nanoseconds, except for
     heartbeat-interval and election-timeout, which are in milliseconds.
 
+  kvorum init [flags]
+    Create the first member of a cluster with mTLS and auth, its configuration file and
+    a kvorumctl context. See kvorum init --help.
+
   kvorum dev [flags]
     Start a local cluster for development. See kvorum dev --help.
 

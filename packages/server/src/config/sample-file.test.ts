@@ -10,10 +10,10 @@ import { generateSampleFile } from "./sample-file.ts";
 
 const path = "deploy/kvorum.conf.yml";
 
-function parse(text: string) {
+function parse(text: string, env = {}) {
   const result = parseConfig({
     argv: ["--config-file", path],
-    env: {},
+    env,
     versions: { etcd: "", kvorum: "", node: "", platform: "" },
     readFile: () => Buffer.from(text),
     loadYaml: () => yaml,
@@ -36,11 +36,20 @@ test("the sample file has every setting, and commented-out ones show their defau
   assert.deepEqual(keys.sort(), settings.sort());
 
   const unchanged = parse(text);
-  assert.deepEqual(unchanged.warnings, []);
+  assert.deepEqual(unchanged.warnings.filter((msg) => !msg.includes("default name")), []);
   const withAllSettings = parse(uncommented);
   assert.deepEqual(withAllSettings.config, unchanged.config);
   assert.deepEqual(
     withAllSettings.warnings.filter((msg) => !/ (is|are) deprecated /.test(msg)),
-    [],
+    unchanged.warnings,
   );
+});
+
+test("the sample file listens on localhost, and leaves the name and URLs to a join", () => {
+  const { listenClientUrls, listenPeerUrls } = parse(generateSampleFile()).config;
+  const hosts = [...listenClientUrls, ...listenPeerUrls].map(({ hostname }) => hostname);
+  assert.deepEqual(hosts, ["localhost", "localhost"]);
+  const { join: joining } = parse(generateSampleFile(), { ETCD_JOIN: "http://10.0.0.1:2379" }).config;
+  const keys = [...(joining?.explicitFlags.keys() ?? [])];
+  assert.deepEqual(keys, ["data-dir", "auto-compaction-retention"]);
 });

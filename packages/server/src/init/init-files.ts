@@ -1,0 +1,48 @@
+/** Creates the files and directories of `kvorum init`. */
+import { chmod, rmdir } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { readFile, tryStat } from "../env/file-io.ts";
+import type { FileSystem } from "../env/file-system.ts";
+import { createPrivateDirectory } from "../env/private-directory.ts";
+
+/** Returns undefined if the file does not exist. */
+export async function readText(fs: FileSystem, path: string): Promise<string | undefined> {
+  if ((await tryStat(fs, path)) === undefined) return undefined;
+  return Buffer.from(await readFile(fs, path)).toString();
+}
+
+/** Returns an empty list if the directory does not exist. */
+export async function listDirectory(fs: FileSystem, path: string): Promise<string[]> {
+  return (await tryStat(fs, path)) === undefined ? [] : fs.readdir(path);
+}
+
+/** Gives a tree the owner of `reference` if the process runs as root. The storage engine's files bypass `fs`. */
+export async function matchTreeOwner(fs: FileSystem, path: string, reference: string): Promise<void> {
+  if (fs.matchOwner === undefined || (await tryStat(fs, path))?.kind !== "directory") return;
+  await fs.matchOwner(path, reference);
+  for (const name of await fs.readdir(path)) await matchTreeOwner(fs, join(path, name), reference);
+}
+
+/** Tracks the directories that it creates, so that a failed run can remove them. */
+export class NewDirectories {
+  readonly #fs: FileSystem;
+  readonly #created: string[] = [];
+
+  constructor(fs: FileSystem) {
+    this.#fs = fs;
+  }
+
+  /** Creates a directory and its parents with this mode, regardless of the umask. */
+  async create(path: string, mode = 0o700): Promise<void> {
+    const isMissing = (await tryStat(this.#fs, path)) === undefined;
+    if (isMissing && dirname(path) !== path) await this.create(dirname(path), mode);
+    if (!(await createPrivateDirectory(this.#fs, path))) return;
+    this.#created.unshift(path);
+    await chmod(path, mode);
+  }
+
+  /** Keeps the directories that are not empty. */
+  async remove(): Promise<void> {
+    for (const path of this.#created) await rmdir(path).catch(() => undefined);
+  }
+}
