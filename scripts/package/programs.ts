@@ -9,19 +9,32 @@ import { build as bundle, type BuildOptions, type Plugin } from "esbuild";
 import { commonOptions, listInputs, WITH_SOURCE_MAP } from "./bundles.ts";
 import { type Layout, writeLineTable } from "./line-tables.ts";
 
-/** These libraries are half of the daemon's code, but few members need them. Loading them lazily saves memory. */
-const LAZY_LIBRARIES = [
-  "@grpc/grpc-js",
-  "@opentelemetry/api",
-  "@opentelemetry/core",
-  "@opentelemetry/exporter-trace-otlp-grpc",
-  "@opentelemetry/resources",
-  "@opentelemetry/sdk-trace",
-  "jose",
-  "yaml",
-];
+/**
+ * These libraries are most of the daemon's code, but few members need them. Loading them lazily, from the file that
+ * each group is bundled into, saves memory.
+ */
+const LAZY_LIBRARIES: Readonly<Record<string, readonly string[]>> = {
+  "rare-libraries.cjs": [
+    "@grpc/grpc-js",
+    "@opentelemetry/api",
+    "@opentelemetry/core",
+    "@opentelemetry/exporter-trace-otlp-grpc",
+    "@opentelemetry/resources",
+    "@opentelemetry/sdk-trace",
+    "jose",
+    "yaml",
+  ],
+  "x509-libraries.cjs": [
+    "@peculiar/asn1-rsa",
+    "@peculiar/asn1-schema",
+    "@peculiar/asn1-x509",
+    "@peculiar/x509",
+    "asn1js",
+    "reflect-metadata",
+  ],
+};
 
-/** Bundles the daemon into one file, and its rarely used libraries into another. */
+/** Bundles the daemon into one file, and its rarely used libraries into others. */
 export async function buildDaemon(root: string, target: string): Promise<string[]> {
   const options = {
     ...commonOptions(root),
@@ -41,19 +54,21 @@ export async function buildDaemon(root: string, target: string): Promise<string[
   const file = join(target, "kvorum.cjs");
   const code = daemon.outputFiles.find(({ path }) => path.endsWith(".js"))!;
   writeLineTable(file, code, daemon.outputFiles, writeProgram(file, code.text));
-  const libraries = await bundle({
-    ...options,
-    stdin: {
-      contents: LAZY_LIBRARIES.map((name) => `exports["${name}"] = () => require("${name}");`).join(
-        "\n",
-      ),
-      resolveDir: join(root, "packages/server"),
-    },
-    nodePaths: [join(root, "packages/client/node_modules")],
-    outfile: join(target, "rare-libraries.cjs"),
-  });
-  writeFileSync(join(target, "rare-libraries.cjs"), libraries.outputFiles[0]!.text);
-  return [...listInputs(daemon.metafile), ...listInputs(libraries.metafile)];
+  const inputs = listInputs(daemon.metafile);
+  for (const [fileName, names] of Object.entries(LAZY_LIBRARIES)) {
+    const libraries = await bundle({
+      ...options,
+      stdin: {
+        contents: names.map((name) => `exports["${name}"] = () => require("${name}");`).join("\n"),
+        resolveDir: join(root, "packages/server"),
+      },
+      nodePaths: [join(root, "packages/client/node_modules")],
+      outfile: join(target, fileName),
+    });
+    writeFileSync(join(target, fileName), libraries.outputFiles[0]!.text);
+    inputs.push(...listInputs(libraries.metafile));
+  }
+  return inputs;
 }
 
 export async function buildCli(root: string, target: string): Promise<string[]> {
@@ -94,12 +109,13 @@ function escapeCodeUnit(unit: string): string {
 const lazyLibraries: Plugin = {
   name: "rarely",
   setup(build) {
-    build.onResolve({ filter: /^[@a-z]/ }, ({ path }) =>
-      LAZY_LIBRARIES.includes(path) ? { path, namespace: "rarely" } : undefined,
-    );
-    build.onResolve({ filter: /^\.\/rare-libraries\.cjs$/ }, ({ path }) => external(path));
-    build.onLoad({ filter: /^/, namespace: "rarely" }, ({ path }) => ({
-      contents: `module.exports = require("./rare-libraries.cjs")["${path}"]();`,
+    build.onResolve({ filter: /^[@a-z]/ }, ({ path }) => {
+      const group = Object.entries(LAZY_LIBRARIES).find(([, names]) => names.includes(path));
+      return group && { path, namespace: "rarely", pluginData: group[0] };
+    });
+    build.onResolve({ filter: /^/, namespace: "rarely" }, ({ path }) => external(path));
+    build.onLoad({ filter: /^/, namespace: "rarely" }, ({ path, pluginData }) => ({
+      contents: `module.exports = require("./${pluginData as string}")["${path}"]();`,
     }));
   },
 };

@@ -5,7 +5,12 @@ import { replaceFile } from "../env/file-io.ts";
 import { MemoryFileSystem } from "../env/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { ManualClock } from "../env/testing/manual-clock.ts";
-import { type CertificateFiles, readContents, toCertificates } from "./certificate-files.ts";
+import {
+  type CertificateFiles,
+  parseRevokedSerials,
+  readContents,
+  toCertificates,
+} from "./certificate-files.ts";
 import { CertificateReloader } from "./certificate-reloader.ts";
 import { TestCa, toDer } from "./testing/test-ca.ts";
 import { silentLog } from "../env/testing/silent-log.ts";
@@ -76,8 +81,11 @@ const invalidFiles: [Partial<CertificateFiles>, string][] = [
 for (const [files, message] of invalidFiles) {
   test(`rejects ${Object.keys(files).join(" and ")}: ${message}`, async () => {
     const expected = { ...PAIR, ...files };
-    const read = async () =>
-      toCertificates(await readContents(await createFiles(), expected), expected);
+    const read = async () => {
+      const contents = await readContents(await createFiles(), expected);
+      toCertificates(contents, expected);
+      await parseRevokedSerials(contents.crlFile, expected.crlFile);
+    };
     await assert.rejects(read(), { name: "CertificateError", message });
   });
 }
@@ -85,10 +93,11 @@ for (const [files, message] of invalidFiles) {
 test("accepts a matching pair, and dials with the server certificate by default", async () => {
   const fs = await createFiles();
   const files = { ...PAIR, trustedCaFile: "/two-authorities", crlFile: "/crl" };
-  const certificates = toCertificates(await readContents(fs, files), files);
+  const contents = await readContents(fs, files);
+  const certificates = toCertificates(contents, files);
   assert.equal(certificates.serverPair?.cert.toString(), one.cert);
   assert.equal(certificates.dialPair, certificates.serverPair);
-  assert.equal(certificates.revoked.size, 1);
+  assert.equal((await parseRevokedSerials(contents.crlFile, files.crlFile)).size, 1);
   const both = { ...PAIR, dialCertFile: "/other-cert", dialKeyFile: "/other-key" };
   const { dialPair } = toCertificates(await readContents(fs, both), both);
   assert.equal(dialPair?.cert.toString(), other.cert);
@@ -143,7 +152,8 @@ test("renewed files are loaded within a second; invalid ones are logged once and
   assert.equal(served(), other.cert);
 
   await write(fs, "/crl", ca.revoke([one.serial, other.serial]));
-  await waitForReload();
+  // Importing the CRL parser takes real time.
+  while (lines.length === 0) await waitForReload();
   assert.deepEqual(lines.splice(0), ["certificates were renewed"]);
   assert.deepEqual([served(), revoked()], [other.cert, 2]);
 

@@ -6,7 +6,6 @@ import { readFile } from "../env/file-io.ts";
 import { errorCode } from "../lib/error-code.ts";
 import { type CertificateDates, getCertificateDates } from "./certificate-dates.ts";
 import { CertificateError } from "./certificate-error.ts";
-import { readRevokedSerials } from "./revocation.ts";
 
 /** File paths. An empty string means that the file is not configured. */
 export interface CertificateFiles {
@@ -147,8 +146,13 @@ function validateKeyPair(
   return { cert, key };
 }
 
-function parseRevokedSerials(list: Buffer | undefined, path: string): ReadonlySet<string> {
+/** Rejects with `CertificateError`. The parser is loaded only if there is a list. */
+export async function parseRevokedSerials(
+  list: Buffer | undefined,
+  path: string,
+): Promise<ReadonlySet<string>> {
   if (list === undefined) return new Set();
+  const { readRevokedSerials } = await import("./revocation-list.ts");
   try {
     return readRevokedSerials(list);
   } catch (cause) {
@@ -184,8 +188,11 @@ function collectDates(
   ].filter(({ periods }) => periods.length > 0);
 }
 
-/** Throws `CertificateError`. `files` are the paths that `contents` were read from. */
-export function toCertificates(contents: FileContents, files: CertificateFiles): Certificates {
+/** Parses all but the CRL. Throws `CertificateError`. `files` are the paths that `contents` were read from. */
+export function toCertificates(
+  contents: FileContents,
+  files: CertificateFiles,
+): Omit<Certificates, "revoked"> {
   const ca = contents.trustedCaFile;
   const caCertificates = readCaCertificates(ca, files.trustedCaFile);
   const serverPair = validateKeyPair(contents.certFile, contents.keyFile, [
@@ -197,7 +204,6 @@ export function toCertificates(contents: FileContents, files: CertificateFiles):
     validateKeyPair(contents.dialCertFile, contents.dialKeyFile, dialPaths) ?? serverPair;
   checkUsable(serverPair, ca);
   checkUsable(dialPair, ca);
-  const revoked = parseRevokedSerials(contents.crlFile, files.crlFile);
   const dates = collectDates(contents, files, caCertificates);
-  return { serverPair, dialPair, ca, caCertificates, revoked, dates };
+  return { serverPair, dialPair, ca, caCertificates, dates };
 }

@@ -18,6 +18,7 @@ import {
   type Certificates,
   type FileContents,
   type FileName,
+  parseRevokedSerials,
   readContents,
   readNamedFiles,
   toCertificates,
@@ -47,11 +48,16 @@ export class CertificateReloader {
   #timer: Timer | undefined;
   #isClosed = false;
 
-  private constructor(files: CertificateFiles, env: ReloaderEnv, contents: FileContents) {
+  private constructor(
+    files: CertificateFiles,
+    env: ReloaderEnv,
+    contents: FileContents,
+    current: Certificates,
+  ) {
     this.#files = files;
     this.#env = env;
     this.#contents = contents;
-    this.#current = toCertificates(contents, files);
+    this.#current = current;
     this.#expiryLog = new ExpiryLog(env);
     this.#expiryLog.check(this.dates);
     this.#schedule();
@@ -59,7 +65,10 @@ export class CertificateReloader {
 
   /** Rejects with `CertificateError`. */
   static async open(files: CertificateFiles, env: ReloaderEnv): Promise<CertificateReloader> {
-    return new CertificateReloader(files, env, await readContents(env.fs, files));
+    const contents = await readContents(env.fs, files);
+    const certificates = toCertificates(contents, files);
+    const revoked = await parseRevokedSerials(contents.crlFile, files.crlFile);
+    return new CertificateReloader(files, env, contents, { ...certificates, revoked });
   }
 
   /** Returns a getter for the result of `build`, which is recomputed lazily after each reload. */
@@ -114,7 +123,10 @@ export class CertificateReloader {
       const latest = await readNamedFiles(this.#env.fs, this.#files, group);
       const contents = { ...this.#contents, ...latest };
       if (!contentsEqual(contents, this.#contents)) {
-        const reloaded = toCertificates(contents, this.#files);
+        const revoked = group.includes("crlFile")
+          ? await parseRevokedSerials(contents.crlFile, this.#files.crlFile)
+          : this.#current.revoked;
+        const reloaded = { ...toCertificates(contents, this.#files), revoked };
         this.#checkValidity(reloaded.dates);
         this.#current = reloaded;
         this.#contents = contents;

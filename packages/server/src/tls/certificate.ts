@@ -1,126 +1,162 @@
-/** Creates X.509 certificates (RFC 5280), signed with ECDSA or RSA. Node itself can only read them. */
-import { type KeyObject, sign } from "node:crypto";
+/** Creates X.509 certificates (RFC 5280), which Node can only read. Import this module dynamically. */
+import { createHash, type KeyObject, type X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
+import { domainToASCII } from "node:url";
+import { AsnConvert } from "@peculiar/asn1-schema";
+import * as asn1 from "@peculiar/asn1-x509";
+import { Integer } from "asn1js";
 import { formatTimestamp } from "../env/timestamp.ts";
-import { contextTag, encode, encodeInteger, encodeObjectId, encodeSequence, Tag } from "./der.ts";
-
-export interface CertificateFields {
-  /** Positive, at most 20 bytes, and unique among the certificates of an issuer. */
-  readonly serial: Uint8Array;
-  /** The issuer's name, or a Buffer with its DER encoding. */
-  readonly issuer: CertificateName | Buffer;
-  readonly subject: CertificateName;
-  /** Milliseconds since the Unix epoch, truncated to whole seconds. */
-  readonly notBeforeMs: number;
-  readonly notAfterMs: number;
-  readonly publicKey: KeyObject;
-  /** IP addresses and DNS names that the certificate is valid for. */
-  readonly hosts: readonly string[];
-  readonly usages: readonly CertificateUsage[];
-  readonly isCa: boolean;
-  /** Additional extensions, each built with `encodeExtension`. */
-  readonly extensions?: readonly Buffer[];
-}
+import { CertificateError } from "./certificate-error.ts";
+import { createSigner } from "./signer.ts";
+import * as x509 from "./x509.ts";
 
 export type CertificateUsage = "server" | "client";
 
-export interface CertificateName {
-  readonly organization?: string;
-  readonly commonName?: string;
+/** The subject or the issuer of a certificate. */
+export interface Identity {
+  readonly name: x509.Name;
+  readonly publicKey: KeyObject;
+  /** The key identifier, in hexadecimal. */
+  readonly keyId: string;
 }
 
-const ECDSA_WITH_SHA256 = encodeSequence(encodeObjectId("1.2.840.10045.4.3.2"));
-const RSA_WITH_SHA256 = encodeSequence(encodeObjectId("1.2.840.113549.1.1.11"), encode(Tag.Null));
-const VERSION_3 = encode(contextTag(0, true), encodeInteger(Buffer.of(2)));
-const NAME_PARTS = { organization: "2.5.4.10", commonName: "2.5.4.3" } as const;
-const USAGES = { server: "1.3.6.1.5.5.7.3.1", client: "1.3.6.1.5.5.7.3.2" } as const;
-const TRUE = encode(Tag.Boolean, Buffer.of(0xff));
-/** Key usage bit strings: digitalSignature, plus keyCertSign and cRLSign for a CA. */
-const LEAF_KEY_USAGE = Buffer.of(7, 0x80);
-const CA_KEY_USAGE = Buffer.of(1, 0x86);
-
-export function encodeName(name: CertificateName): Buffer {
-  const parts = (["organization", "commonName"] as const).flatMap((part) => {
-    const text = name[part];
-    if (text === undefined) return [];
-    const value = encode(Tag.Utf8String, Buffer.from(text));
-    return [encode(Tag.Set, encodeSequence(encodeObjectId(NAME_PARTS[part]), value))];
-  });
-  return encodeSequence(...parts);
+export interface CertificateFields {
+  /** At most 19 bytes, and unique among the certificates of an issuer. */
+  readonly serial: Uint8Array;
+  readonly issuer: Identity;
+  readonly subject: Identity;
+  /** Milliseconds since the Unix epoch, truncated to whole seconds. */
+  readonly notBeforeMs: number;
+  readonly notAfterMs: number;
+  /** IP addresses and DNS names that the certificate is valid for. */
+  readonly hosts: readonly string[];
+  readonly uris?: readonly string[];
+  readonly usages: readonly CertificateUsage[];
+  readonly isCa: boolean;
+  readonly extensions?: readonly x509.Extension[];
 }
 
-/** Encodes years before 2050 as UTCTime, and later years as GeneralizedTime. */
-export function encodeTime(wallMs: number): Buffer {
-  const digits = `${formatTimestamp(wallMs).slice(0, 19).replaceAll(/\D/g, "")}Z`;
-  if (digits >= "2050") return encode(Tag.GeneralizedTime, Buffer.from(digits));
-  return encode(Tag.UtcTime, Buffer.from(digits.slice(2)));
+const USAGES = {
+  server: x509.ExtendedKeyUsage.serverAuth,
+  client: x509.ExtendedKeyUsage.clientAuth,
+} as const;
+/** The end of the year 9999, the last that a certificate can express. */
+const LATEST_TIME_MS = 253_402_300_799_000;
+const ASCII = /^[ -~]+$/;
+
+/** Each value is passed as a typed string, because the library would interpret `#`, quotes and `\` in a plain one. */
+export function createName(attribute: "CN" | "O", text: string): x509.Name {
+  return new x509.Name([{ [attribute]: [{ utf8String: text }] }]);
 }
 
-function encodeIpAddress(address: string): Buffer {
-  if (isIP(address) === 4) return Buffer.from(address.split(".").map(Number));
-  // Let URL normalize the notation to hexadecimal groups with at most one `::`.
-  const normalized = new URL(`http://[${address}]`).hostname.slice(1, -1);
-  const [before = [], after = []] = normalized
-    .split("::")
-    .map((side) => (side === "" ? [] : side.split(":")));
-  const groups = [
-    ...before,
-    ...Array<string>(8 - before.length - after.length).fill("0"),
-    ...after,
-  ];
-  return Buffer.from(groups.map((group) => group.padStart(4, "0")).join(""), "hex");
+function toPublicKeyInfo(publicKey: KeyObject): asn1.SubjectPublicKeyInfo {
+  const der = publicKey.export({ type: "spki", format: "der" });
+  return AsnConvert.parse(der, asn1.SubjectPublicKeyInfo);
 }
 
-function encodeHost(host: string): Buffer {
-  if (isIP(host) === 0) return encode(contextTag(2, false), Buffer.from(host));
-  return encode(contextTag(7, false), encodeIpAddress(host));
+/** Derives the key identifier as OpenSSL does (RFC 5280, section 4.2.1.2, method 1). */
+export function createIdentity(name: x509.Name, publicKey: KeyObject): Identity {
+  const bits = new Uint8Array(toPublicKeyInfo(publicKey).subjectPublicKey);
+  return { name, publicKey, keyId: createHash("sha1").update(bits).digest("hex") };
 }
 
-export function encodeExtension(id: string, isCritical: boolean, value: Uint8Array): Buffer {
-  const content = encode(Tag.OctetString, value);
-  return encodeSequence(encodeObjectId(id), ...(isCritical ? [TRUE] : []), content);
+/** Returns a CA's identity, with its own key identifier if it has one: verifiers compare the two. */
+export function readIdentity({ raw, publicKey }: X509Certificate): Identity {
+  const parsed = new x509.X509Certificate(raw);
+  if (!raw.includes(Buffer.from(parsed.subjectName.toArrayBuffer()))) {
+    throw new CertificateError("the subject of the CA certificate is not valid DER: reissue it");
+  }
+  const identity = createIdentity(parsed.subjectName, publicKey);
+  const keyId = parsed.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
+  return { ...identity, keyId: keyId ?? identity.keyId };
 }
 
-function encodeExtensions({ hosts, usages, isCa, ...others }: CertificateFields): Buffer {
-  const keyUsage = encode(Tag.BitString, isCa ? CA_KEY_USAGE : LEAF_KEY_USAGE);
-  const extensions = [
-    encodeExtension("2.5.29.19", true, encodeSequence(...(isCa ? [TRUE] : []))),
-    encodeExtension("2.5.29.15", true, keyUsage),
+/** Returns how many CAs may follow this one in a chain. */
+export function readPathLength({ raw }: X509Certificate): number {
+  const parsed = new x509.X509Certificate(raw);
+  return parsed.getExtension(x509.BasicConstraintsExtension)?.pathLength ?? Infinity;
+}
+
+function checkAscii(text: string, original = text): string {
+  if (ASCII.test(text)) return text;
+  throw new CertificateError(`${JSON.stringify(original)} is not a valid name for a certificate`);
+}
+
+function toHostName(host: string): asn1.GeneralName {
+  if (isIP(host) === 0) {
+    const dNSName = ASCII.test(host) ? host : checkAscii(domainToASCII(host), host);
+    return new asn1.GeneralName({ dNSName });
+  }
+  if (isIP(host) === 4) return new asn1.GeneralName({ iPAddress: host });
+  // The library misreads a zone and the dotted notation in `::ffff:10.0.0.1`. URL normalizes the latter.
+  const { hostname } = new URL(`http://[${host.replace(/%.*/, "")}]`);
+  return new asn1.GeneralName({ iPAddress: hostname.slice(1, -1) });
+}
+
+function createExtensions(fields: CertificateFields): x509.Extension[] {
+  const { hosts, uris = [], usages, isCa } = fields;
+  const { digitalSignature, keyCertSign, cRLSign } = x509.KeyUsageFlags;
+  const extensions: x509.Extension[] = [
+    new x509.BasicConstraintsExtension(isCa, undefined, true),
+    new x509.KeyUsagesExtension(digitalSignature | (isCa ? keyCertSign | cRLSign : 0), true),
+    new x509.SubjectKeyIdentifierExtension(fields.subject.keyId),
+    new x509.AuthorityKeyIdentifierExtension(fields.issuer.keyId),
   ];
   if (usages.length > 0) {
-    const ids = usages.map((usage) => encodeObjectId(USAGES[usage]));
-    extensions.push(encodeExtension("2.5.29.37", false, encodeSequence(...ids)));
+    extensions.push(new x509.ExtendedKeyUsageExtension(usages.map((usage) => USAGES[usage])));
   }
-  if (hosts.length > 0) {
-    extensions.push(encodeExtension("2.5.29.17", false, encodeSequence(...hosts.map(encodeHost))));
+  const names = new asn1.SubjectAlternativeName([
+    ...hosts.map(toHostName),
+    ...uris.map((uri) => new asn1.GeneralName({ uniformResourceIdentifier: checkAscii(uri) })),
+  ]);
+  if (names.length > 0) {
+    const value = AsnConvert.serialize(names);
+    extensions.push(new x509.Extension(asn1.id_ce_subjectAltName, false, value));
   }
-  const all = encodeSequence(...extensions, ...(others.extensions ?? []));
-  return encode(contextTag(3, true), all);
+  return [...extensions, ...(fields.extensions ?? [])];
 }
 
-function getSignatureAlgorithm(issuerKey: KeyObject): Buffer {
-  return issuerKey.asymmetricKeyType === "rsa" ? RSA_WITH_SHA256 : ECDSA_WITH_SHA256;
+/** Returns the content of the positive ASN.1 integer with these big-endian bytes. */
+export function toSerialNumber(serial: Uint8Array): ArrayBuffer {
+  const integer = Integer.fromBigInt(BigInt(`0x${Buffer.from(serial).toString("hex")}`));
+  return Uint8Array.from(integer.valueBlock.valueHexView).buffer;
 }
 
-/** Signs `content` and returns the signed structure that certificates and CRLs share, in PEM. */
-export function encodeSigned(label: string, content: Uint8Array, issuerKey: KeyObject): string {
-  const signature = encode(Tag.BitString, Buffer.alloc(1), sign("sha256", content, issuerKey));
-  const bytes = encodeSequence(content, getSignatureAlgorithm(issuerKey), signature);
-  const lines = bytes.toString("base64").replaceAll(/(.{64})(?=.)/g, "$1\n");
-  return `-----BEGIN ${label}-----\n${lines}\n-----END ${label}-----\n`;
+export function toAsn1Name(name: x509.Name): asn1.Name {
+  return AsnConvert.parse(name.toArrayBuffer(), asn1.Name);
 }
 
-/** Returns a certificate in PEM. `issuerKey` is an RSA or EC private key. */
+export function toTime(wallMs: number): asn1.Time {
+  return new asn1.Time(formatTimestamp(Math.min(wallMs, LATEST_TIME_MS)));
+}
+
+export function toPem(structure: object, label: string): string {
+  return `${x509.PemConverter.encode(AsnConvert.serialize(structure), label)}\n`;
+}
+
+/** Returns a certificate in PEM. Throws `CertificateError` if a host or URI cannot be encoded. */
 export function createCertificate(fields: CertificateFields, issuerKey: KeyObject): string {
-  const content = encodeSequence(
-    VERSION_3,
-    encodeInteger(fields.serial),
-    getSignatureAlgorithm(issuerKey),
-    Buffer.isBuffer(fields.issuer) ? fields.issuer : encodeName(fields.issuer),
-    encodeSequence(encodeTime(fields.notBeforeMs), encodeTime(fields.notAfterMs)),
-    encodeName(fields.subject),
-    fields.publicKey.export({ type: "spki", format: "der" }),
-    encodeExtensions(fields),
+  const signer = createSigner(issuerKey, fields.issuer.publicKey);
+  const extensions = createExtensions(fields).map(({ rawData }) =>
+    AsnConvert.parse(rawData, asn1.Extension),
   );
-  return encodeSigned("CERTIFICATE", content, issuerKey);
+  const tbsCertificate = new asn1.TBSCertificate({
+    version: asn1.Version.v3,
+    serialNumber: toSerialNumber(fields.serial),
+    signature: signer.algorithm,
+    issuer: toAsn1Name(fields.issuer.name),
+    validity: new asn1.Validity({
+      notBefore: toTime(fields.notBeforeMs).getTime(),
+      notAfter: toTime(fields.notAfterMs).getTime(),
+    }),
+    subject: toAsn1Name(fields.subject.name),
+    subjectPublicKeyInfo: toPublicKeyInfo(fields.subject.publicKey),
+    extensions: new asn1.Extensions(extensions),
+  });
+  const certificate = new asn1.Certificate({
+    tbsCertificate,
+    signatureAlgorithm: signer.algorithm,
+    signatureValue: signer.sign(tbsCertificate),
+  });
+  return toPem(certificate, "CERTIFICATE");
 }

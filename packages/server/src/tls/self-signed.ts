@@ -1,10 +1,9 @@
 /** Creates a member's self-signed certificate (`--auto-tls`, `--peer-auto-tls`). */
-import { generateKeyPair, type KeyObject } from "node:crypto";
 import type { Env } from "../env/env.ts";
 import { replaceFile, tryStat } from "../env/file-io.ts";
 import { createPrivateDirectory } from "../env/private-directory.ts";
-import { createCertificate } from "./certificate.ts";
 import type { CertificateFiles } from "./certificate-files.ts";
+import { createKeyPair } from "./key-types.ts";
 
 const YEAR_MS = 365 * 24 * 3600 * 1000;
 const SERIAL_BYTES = 16;
@@ -17,20 +16,6 @@ export interface SelfSignedOptions {
   readonly validityYears: number;
 }
 
-interface KeyPair {
-  readonly publicKey: KeyObject;
-  readonly privateKey: KeyObject;
-}
-
-function createKeyPair(): Promise<KeyPair> {
-  return new Promise((resolve, reject) => {
-    generateKeyPair("ec", { namedCurve: "P-256" }, (error, publicKey, privateKey) => {
-      if (error) reject(error);
-      else resolve({ publicKey, privateKey });
-    });
-  });
-}
-
 /** Returns the files from an earlier start, regardless of their age, or creates new ones. */
 export async function ensureSelfSigned(
   options: SelfSignedOptions,
@@ -40,17 +25,17 @@ export async function ensureSelfSigned(
   const pair = { certFile: `${directory}/cert.pem`, keyFile: `${directory}/key.pem` };
   const existing = await Promise.all([pair.certFile, pair.keyFile].map((p) => tryStat(env.fs, p)));
   if (!existing.includes(undefined)) return pair;
+  const { createCertificate, createIdentity, createName } = await import("./certificate.ts");
   const { publicKey, privateKey } = await createKeyPair();
   const notBeforeMs = env.clock.wallMs();
-  const name = { organization: "kvorum" };
+  const identity = createIdentity(createName("O", "kvorum"), publicKey);
   const certificate = createCertificate(
     {
       serial: env.random.bytes(SERIAL_BYTES),
-      issuer: name,
-      subject: name,
+      issuer: identity,
+      subject: identity,
       notBeforeMs,
       notAfterMs: notBeforeMs + options.validityYears * YEAR_MS,
-      publicKey,
       hosts: options.hosts,
       usages: ["server", "client"],
       // Lets clients use the file as their trusted CA.

@@ -1,143 +1,143 @@
-/** A CA whose private key this member holds, so that it can sign the certificates of joining members. */
-import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
+/** A CA whose private key this process holds. The X.509 library is loaded when the first certificate is signed. */
+import { type KeyObject, X509Certificate } from "node:crypto";
 import type { Env } from "../env/env.ts";
-import { sharedPermissions } from "../env/private-directory.ts";
-import { parseOpensslTime } from "../env/timestamp.ts";
-import { createCertificate } from "./certificate.ts";
+import { formatTimestamp, parseOpensslTime } from "../env/timestamp.ts";
+import type { CertificateFields } from "./certificate.ts";
 import { CertificateError } from "./certificate-error.ts";
-import { readContents } from "./certificate-files.ts";
-import { contextTag, encode, readElement, readElements } from "./der.ts";
+import {
+  createKeyPair,
+  describeKey,
+  getSignatureScheme,
+  SUPPORTED_KEY_TYPES,
+} from "./key-types.ts";
 
 const SERIAL_BYTES = 16;
-const OTHERS_MODE_BITS = 0o007;
 /** Certificates are backdated, because they are used immediately and clocks may be skewed. */
 const BACKDATE_MS = 60 * 60 * 1000;
+/** The version field of a version 3 certificate, which ends within its first bytes. */
+const VERSION_3 = Buffer.from("a003020102", "hex");
+const VERSION_END = 16;
+
+type CaEnv = Pick<Env, "clock" | "random">;
 
 export interface SigningRequest {
   readonly publicKey: KeyObject;
   readonly commonName: string;
   readonly hosts: readonly string[];
-  /** Defaults to the expiry of the CA certificate. */
+  readonly uris?: readonly string[];
+  readonly usages: readonly ("server" | "client")[];
+  /** Capped at the expiry of the CA certificate, which is also the default. */
   readonly notAfterMs?: number;
 }
 
-export class SigningCa {
-  readonly #certificate: X509Certificate;
-  readonly #key: KeyObject;
-  readonly #env: Pick<Env, "clock" | "random">;
+function describeCa({ subject }: X509Certificate): string {
+  return `the CA certificate ${JSON.stringify((subject ?? "").replaceAll("\n", ", "))}`;
+}
 
-  private constructor(
-    certificate: X509Certificate,
-    key: KeyObject,
-    env: Pick<Env, "clock" | "random">,
-  ) {
-    this.#certificate = certificate;
-    this.#key = key;
+/** A version 1 root has no extensions that could mark it as a CA, but OpenSSL and Go accept it as one. */
+function isVersion1Root(certificate: X509Certificate): boolean {
+  const isVersion3 = certificate.raw.subarray(0, VERSION_END).includes(VERSION_3);
+  return !isVersion3 && certificate.checkIssued(certificate);
+}
+
+function findProblem(certificate: X509Certificate, key: KeyObject): string | undefined {
+  if (key.type !== "private" || !certificate.checkPrivateKey(key)) {
+    return "the private key belongs to another certificate";
+  }
+  // `ca` is also false if the key usage lacks keyCertSign.
+  if (!certificate.ca && !isVersion1Root(certificate)) {
+    return "it is not a CA, or its key usage lacks keyCertSign; use one with CA:TRUE and keyCertSign";
+  }
+  const unsupported = [key, certificate.publicKey].find((one) => !getSignatureScheme(one));
+  if (unsupported === undefined) return undefined;
+  return `its key type (${describeKey(unsupported)}) is not supported; use ${SUPPORTED_KEY_TYPES}`;
+}
+
+export class SigningCa {
+  readonly certificate: X509Certificate;
+  readonly key: KeyObject;
+  readonly #env: CaEnv;
+
+  /** Throws `CertificateError` if this CA can never sign. Its dates are checked when it signs. */
+  constructor(certificate: X509Certificate, key: KeyObject, env: CaEnv) {
+    const problem = findProblem(certificate, key);
+    if (problem !== undefined) {
+      throw new CertificateError(`${describeCa(certificate)} cannot sign: ${problem}`);
+    }
+    this.certificate = certificate;
+    this.key = key;
     this.#env = env;
   }
 
-  /**
-   * Reads the key and finds its certificate in the trusted CA files. Rejects with `CertificateError`.
-   * `isOwnCopy` is true for the key that the member stored when it joined.
-   */
-  static async open(
-    keyFile: string,
-    trustedCaFiles: readonly string[],
-    env: Pick<Env, "clock" | "fs" | "log" | "random">,
-    { isOwnCopy = false }: { readonly isOwnCopy?: boolean } = {},
+  /** Creates a P-256 root without a path length limit, so that it can cross-sign its successor. */
+  static async generate(
+    options: { readonly commonName: string; readonly validityMs: number },
+    env: CaEnv,
   ): Promise<SigningCa> {
-    const key = await readKey(keyFile, env);
-    await checkPermissions(keyFile, isOwnCopy, env);
-    for (const trustedCaFile of trustedCaFiles) {
-      const { trustedCaFile: pem } = await readContents(env.fs, { ...NO_FILES, trustedCaFile });
-      const certificates = pem?.toString().match(CERTIFICATE) ?? [];
-      const match = certificates
-        .map((text) => new X509Certificate(text))
-        .find((certificate) => certificate.checkPrivateKey(key));
-      if (match !== undefined) return new SigningCa(match, key, env);
-    }
-    throw new CertificateError(
-      `${keyFile} is not the key of a CA in --trusted-ca-file or --peer-trusted-ca-file`,
+    const { createCertificate, createIdentity, createName } = await import("./certificate.ts");
+    const { publicKey, privateKey } = await createKeyPair();
+    const identity = createIdentity(createName("CN", options.commonName), publicKey);
+    const nowMs = env.clock.wallMs();
+    const pem = createCertificate(
+      {
+        serial: env.random.bytes(SERIAL_BYTES),
+        issuer: identity,
+        subject: identity,
+        notBeforeMs: nowMs - BACKDATE_MS,
+        notAfterMs: nowMs + options.validityMs,
+        hosts: [],
+        usages: [],
+        isCa: true,
+      },
+      privateKey,
     );
+    return new SigningCa(new X509Certificate(pem), privateKey, env);
   }
 
-  /** The CA certificate in PEM. */
-  get certificate(): string {
-    return this.#certificate.toString();
+  /** Returns a certificate in PEM. Rejects with `CertificateError` if the CA has expired or a name is invalid. */
+  async sign(request: SigningRequest): Promise<string> {
+    const { createIdentity, createName } = await import("./certificate.ts");
+    const { publicKey, commonName, hosts, uris = [], usages, notAfterMs = Infinity } = request;
+    if (this.#hasExpired()) {
+      const expiry = formatTimestamp(parseOpensslTime(this.certificate.validTo));
+      throw new CertificateError(
+        `${describeCa(this.certificate)} expired at ${expiry}: renew or replace the CA`,
+      );
+    }
+    const subject = createIdentity(createName("CN", commonName), publicKey);
+    return this.#issue({ subject, hosts, uris, usages, notAfterMs, isCa: false });
   }
 
-  /** The CA private key in PEM. */
-  get key(): string {
-    return this.#key.export({ type: "pkcs8", format: "pem" }).toString();
+  /**
+   * Returns a certificate in PEM that makes `newCa` an intermediate of this CA, for peers that trust only this one.
+   * Returns undefined if this CA has expired, or if its path length allows no intermediate.
+   */
+  async crossSign(newCa: X509Certificate): Promise<string | undefined> {
+    const { readIdentity, readPathLength } = await import("./certificate.ts");
+    if (this.#hasExpired() || readPathLength(this.certificate) === 0) return undefined;
+    const subject = readIdentity(newCa);
+    const notAfterMs = parseOpensslTime(newCa.validTo);
+    return this.#issue({ subject, hosts: [], usages: [], notAfterMs, isCa: true });
   }
 
-  /** Signs a certificate for both server and client authentication, and returns it in PEM. */
-  sign({ publicKey, commonName, hosts, notAfterMs }: SigningRequest): string {
+  #hasExpired(): boolean {
+    return this.#env.clock.wallMs() >= parseOpensslTime(this.certificate.validTo);
+  }
+
+  async #issue(
+    fields: Omit<CertificateFields, "serial" | "issuer" | "notBeforeMs">,
+  ): Promise<string> {
+    const { createCertificate, readIdentity } = await import("./certificate.ts");
     const { clock, random } = this.#env;
-    const caNotAfterMs = parseOpensslTime(this.#certificate.validTo);
     return createCertificate(
       {
+        ...fields,
         serial: random.bytes(SERIAL_BYTES),
-        issuer: getEncodedSubject(this.#certificate),
-        subject: { commonName },
+        issuer: readIdentity(this.certificate),
         notBeforeMs: clock.wallMs() - BACKDATE_MS,
-        notAfterMs: Math.min(notAfterMs ?? Infinity, caNotAfterMs),
-        publicKey,
-        hosts,
-        usages: ["server", "client"],
-        isCa: false,
+        notAfterMs: Math.min(fields.notAfterMs, parseOpensslTime(this.certificate.validTo)),
       },
-      this.#key,
+      this.key,
     );
   }
-}
-
-const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g;
-const NO_FILES = {
-  certFile: "",
-  keyFile: "",
-  dialCertFile: "",
-  dialKeyFile: "",
-  crlFile: "",
-};
-
-/**
- * Rejects an operator-supplied key that is accessible to all users. Other permissive modes only log a warning, because
- * Kubernetes' `fsGroup` grants group access to every secret, and the member's own copy inherits the mode of its volume.
- */
-async function checkPermissions(
-  keyFile: string,
-  isOwnCopy: boolean,
-  { fs, log }: Pick<Env, "fs" | "log">,
-): Promise<void> {
-  const shared = sharedPermissions(await fs.stat(keyFile));
-  if (shared === 0) return;
-  const problem = `other users can read the CA key ${keyFile}: run chmod 600 ${keyFile}`;
-  if ((shared & OTHERS_MODE_BITS) !== 0 && !isOwnCopy) {
-    throw new CertificateError(`${problem} (for a Kubernetes secret, set defaultMode: 0400)`);
-  }
-  log.warn("check file permission", { error: problem });
-}
-
-async function readKey(keyFile: string, { fs }: Pick<Env, "fs">): Promise<KeyObject> {
-  const contents = await readContents(fs, { ...NO_FILES, trustedCaFile: "", keyFile });
-  try {
-    return createPrivateKey(contents.keyFile ?? "");
-  } catch (cause) {
-    throw new CertificateError(
-      `${keyFile} does not contain an unencrypted private key in PEM format`,
-      {
-        cause,
-      },
-    );
-  }
-}
-
-/** Returns the subject exactly as encoded, because the issuer of a signed certificate must match it byte for byte. */
-function getEncodedSubject({ raw }: X509Certificate): Buffer {
-  const fields = readElements(readElement(readElement(raw, 0).content, 0).content);
-  // version?, serial, signature, issuer, validity, subject
-  const subject = fields[fields[0]?.tag === contextTag(0, true) ? 5 : 4];
-  if (subject === undefined) throw new CertificateError("the CA certificate has no subject");
-  return encode(subject.tag, subject.content);
 }

@@ -7,15 +7,22 @@ import {
 } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { AsnConvert } from "@peculiar/asn1-schema";
+import * as asn1 from "@peculiar/asn1-x509";
 import {
+  type CertificateFields,
   type CertificateUsage,
   createCertificate,
-  encodeExtension,
-  encodeName,
-  encodeSigned,
-  encodeTime,
+  createIdentity,
+  createName,
+  type Identity,
+  toAsn1Name,
+  toPem,
+  toSerialNumber,
+  toTime,
 } from "../certificate.ts";
-import { contextTag, encode, encodeInteger, encodeObjectId, encodeSequence } from "../der.ts";
+import { createSigner } from "../signer.ts";
+import { Extension } from "../x509.ts";
 
 const DAY_MS = 24 * 3600 * 1000;
 
@@ -35,6 +42,7 @@ export interface IssueOptions {
   readonly commonName?: string;
   /** Default 127.0.0.1 and localhost. */
   readonly hosts?: readonly string[];
+  readonly uris?: readonly string[];
   /** Defaults to both server and client. */
   readonly usages?: readonly CertificateUsage[];
   /** Defaults to a new P-256 pair. */
@@ -49,17 +57,20 @@ function createKeys(): KeyPairKeyObjectResult {
 }
 
 /** Name constraints (RFC 5280, section 4.2.1.10) with one permitted subtree. */
-function encodeNameConstraint(domain: string): Buffer {
-  const subtree = encodeSequence(encode(contextTag(2, false), Buffer.from(domain)));
-  const permitted = encode(contextTag(0, true), subtree);
-  return encodeExtension("2.5.29.30", true, encodeSequence(permitted));
+function createNameConstraint(domain: string): Extension {
+  const subtree = new asn1.GeneralSubtree({ base: new asn1.GeneralName({ dNSName: domain }) });
+  const constraints = new asn1.NameConstraints({
+    permittedSubtrees: new asn1.GeneralSubtrees([subtree]),
+  });
+  return new Extension(asn1.id_ce_nameConstraints, true, AsnConvert.serialize(constraints));
 }
 
 export class TestCa {
   /** The CA certificate, in PEM. */
   readonly cert: string;
   readonly serial: Buffer = randomBytes(8);
-  readonly #name: { readonly commonName: string };
+  readonly #commonName: string;
+  readonly #identity: Identity;
   readonly #privateKey: KeyObject;
 
   /**
@@ -68,11 +79,11 @@ export class TestCa {
    */
   constructor(commonName = "test CA", parent?: TestCa, domain?: string) {
     const { publicKey, privateKey } = createKeys();
-    this.#name = { commonName };
+    this.#commonName = commonName;
+    this.#identity = createIdentity(createName("CN", commonName), publicKey);
     this.#privateKey = privateKey;
-    const extensions = domain === undefined ? [] : [encodeNameConstraint(domain)];
-    const identity = { subject: this.#name, publicKey, extensions };
-    const fields = { ...identity, hosts: [], usages: [], isCa: true };
+    const extensions = domain === undefined ? [] : [createNameConstraint(domain)];
+    const fields = { subject: this.#identity, extensions, hosts: [], usages: [], isCa: true };
     this.cert = (parent ?? this).#sign({ ...fields, serial: this.serial }, 30);
   }
 
@@ -86,7 +97,8 @@ export class TestCa {
     const { commonName = "somebody", days = 30, startMs } = options;
     const { hosts = ["127.0.0.1", "localhost"], usages = ["server", "client"] } = options;
     const serial = randomBytes(8);
-    const fields = { serial, subject: { commonName }, publicKey, hosts, usages };
+    const subject = createIdentity(createName("CN", commonName), publicKey);
+    const fields = { serial, subject, hosts, uris: options.uris ?? [], usages };
     const cert = this.#sign({ ...fields, isCa: false }, days, startMs);
     return { cert, key: privateKey.export({ type: "pkcs8", format: "pem" }).toString(), serial };
   }
@@ -98,36 +110,46 @@ export class TestCa {
 
   /** Writes the CA certificate to a file and returns its path. */
   writeFile(directory: string): string {
-    const file = join(directory, `${this.#name.commonName.replaceAll(" ", "-")}.pem`);
+    const file = join(directory, `${this.#commonName.replaceAll(" ", "-")}.pem`);
     writeFileSync(file, this.cert);
     return file;
   }
 
   /** Returns a revocation list in PEM, valid for `days` more days. */
   revoke(serials: readonly Buffer[], days = 1): string {
-    const now = encodeTime(Date.now());
-    const entries = serials.map((serial) => encodeSequence(encodeInteger(serial), now));
-    const content = encodeSequence(
-      encodeInteger(Buffer.of(1)),
-      encodeSequence(encodeObjectId("1.2.840.10045.4.3.2")),
-      encodeName(this.#name),
-      now,
-      encodeTime(Date.now() + days * DAY_MS),
-      ...(entries.length > 0 ? [encodeSequence(...entries)] : []),
+    const signer = createSigner(this.#privateKey);
+    const now = toTime(Date.now());
+    const entries = serials.map(
+      (serial) =>
+        new asn1.RevokedCertificate({
+          userCertificate: toSerialNumber(serial),
+          revocationDate: now,
+        }),
     );
-    return encodeSigned("X509 CRL", content, this.#privateKey);
+    const tbsCertList = new asn1.TBSCertList({
+      version: asn1.Version.v2,
+      signature: signer.algorithm,
+      issuer: toAsn1Name(this.#identity.name),
+      thisUpdate: now,
+      nextUpdate: toTime(Date.now() + days * DAY_MS),
+      ...(entries.length > 0 ? { revokedCertificates: entries } : {}),
+    });
+    const signature = signer.sign(tbsCertList);
+    const list = new asn1.CertificateList({
+      tbsCertList,
+      signatureAlgorithm: signer.algorithm,
+      signature,
+    });
+    return toPem(list, "X509 CRL");
   }
 
   #sign(fields: SignedFields, days: number, notBeforeMs = Date.now() - DAY_MS): string {
     const dates = { notBeforeMs, notAfterMs: notBeforeMs + days * DAY_MS };
-    return createCertificate({ ...fields, ...dates, issuer: this.#name }, this.#privateKey);
+    return createCertificate({ ...fields, ...dates, issuer: this.#identity }, this.#privateKey);
   }
 }
 
-type SignedFields = Omit<
-  Parameters<typeof createCertificate>[0],
-  "issuer" | "notBeforeMs" | "notAfterMs"
->;
+type SignedFields = Omit<CertificateFields, "issuer" | "notBeforeMs" | "notAfterMs">;
 
 /** Returns the bytes that a PEM text encodes. etcd reads revocation lists in this form only. */
 export function toDer(pem: string): Buffer {
