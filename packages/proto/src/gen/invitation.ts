@@ -78,10 +78,7 @@ export interface InvitationCreateResponse {
   token: string;
   name: string;
   expires: number;
-  /**
-   * The certificate flags that the new member needs in addition to the token, because the responding member
-   * cannot issue certificates.
-   */
+  /** The flags that the new member needs in addition to the token, because the cluster cannot provide their values. */
   neededFlags: string[];
   /** Identifies the invitation in `List` and `Revoke`. Not a secret. */
   id: string;
@@ -649,6 +646,8 @@ export interface JoinRequest {
    * certificate, so theirs expires with the CA.
    */
   csr: Uint8Array;
+  /** The shared flags that the new member's release supports. Members before 0.3.0 send none. */
+  knownFlags: string[];
 }
 
 export const JoinRequest: MessageType<JoinRequest> = {
@@ -668,6 +667,7 @@ export const JoinRequest: MessageType<JoinRequest> = {
     { name: "public_key", localName: "publicKey", number: 7, kind: "bytes", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "hosts", localName: "hosts", number: 8, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "csr", localName: "csr", number: 9, kind: "bytes", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "known_flags", localName: "knownFlags", number: 10, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -682,6 +682,7 @@ function emptyJoinRequest(): JoinRequest {
     publicKey: EMPTY_BYTES,
     hosts: [],
     csr: EMPTY_BYTES,
+    knownFlags: [],
   };
 }
 
@@ -699,6 +700,7 @@ function createJoinRequest(init?: Partial<JoinRequest>): JoinRequest {
     publicKey: init.publicKey ?? EMPTY_BYTES,
     hosts: init.hosts ?? [],
     csr: init.csr ?? EMPTY_BYTES,
+    knownFlags: init.knownFlags ?? [],
   };
 }
 
@@ -741,6 +743,11 @@ function writeJoinRequest(m: JoinRequest, w: BinaryWriter): void {
     w.byte(74);
     w.bytes(m.csr);
   }
+  for (let i = 0; i < m.knownFlags.length; i++) {
+    const value = m.knownFlags[i] as string;
+    w.byte(82);
+    w.string(value);
+  }
 }
 
 function readJoinRequest(r: BinaryReader, end: number, target?: JoinRequest): JoinRequest {
@@ -774,6 +781,165 @@ function readJoinRequest(r: BinaryReader, end: number, target?: JoinRequest): Jo
         break;
       case 74:
         m.csr = r.bytes();
+        break;
+      case 82:
+        m.knownFlags.push(r.string());
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+export interface PreflightResponse {
+  header: ResponseHeader | undefined;
+  /** As in JoinResponse. */
+  settings: Setting[];
+  /** As in InvitationCreateResponse. */
+  neededFlags: string[];
+  /** The new member's peer URLs, each with a scheme. */
+  peerUrls: string[];
+}
+
+export const PreflightResponse: MessageType<PreflightResponse> = {
+  typeName: "kvorumpb.PreflightResponse",
+  create: createPreflightResponse,
+  write: writePreflightResponse,
+  read: readPreflightResponse,
+  encode: (message) => encodeWith(message, writePreflightResponse),
+  decode: (bytes) => decodeWith(bytes, readPreflightResponse),
+  fields: () => [
+    { name: "header", localName: "header", number: 1, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: ResponseHeader as MessageType<unknown>, enumType: undefined },
+    { name: "settings", localName: "settings", number: 2, kind: "message", repeated: true, bigint: false, oneof: undefined, messageType: Setting as MessageType<unknown>, enumType: undefined },
+    { name: "needed_flags", localName: "neededFlags", number: 3, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "peer_urls", localName: "peerUrls", number: 4, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyPreflightResponse(): PreflightResponse {
+  return {
+    header: undefined,
+    settings: [],
+    neededFlags: [],
+    peerUrls: [],
+  };
+}
+
+function createPreflightResponse(init?: Partial<PreflightResponse>): PreflightResponse {
+  if (init === undefined) {
+    return emptyPreflightResponse();
+  }
+  return {
+    header: init.header,
+    settings: init.settings ?? [],
+    neededFlags: init.neededFlags ?? [],
+    peerUrls: init.peerUrls ?? [],
+  };
+}
+
+function writePreflightResponse(m: PreflightResponse, w: BinaryWriter): void {
+  if (m.header !== undefined) {
+    w.byte(10);
+    const mark = w.fork(0);
+    ResponseHeader.write(m.header, w);
+    w.join(mark);
+  }
+  for (let i = 0; i < m.settings.length; i++) {
+    const value = m.settings[i] as Setting;
+    w.byte(18);
+    const mark = w.fork(0);
+    writeSetting(value, w);
+    w.join(mark);
+  }
+  for (let i = 0; i < m.neededFlags.length; i++) {
+    const value = m.neededFlags[i] as string;
+    w.byte(26);
+    w.string(value);
+  }
+  for (let i = 0; i < m.peerUrls.length; i++) {
+    const value = m.peerUrls[i] as string;
+    w.byte(34);
+    w.string(value);
+  }
+}
+
+function readPreflightResponse(r: BinaryReader, end: number, target?: PreflightResponse): PreflightResponse {
+  const m = target ?? emptyPreflightResponse();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10:
+        m.header = ResponseHeader.read(r, r.enter(), m.header);
+        r.leave();
+        break;
+      case 18:
+        m.settings.push(readSetting(r, r.enter()));
+        r.leave();
+        break;
+      case 26:
+        m.neededFlags.push(r.string());
+        break;
+      case 34:
+        m.peerUrls.push(r.string());
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+export interface WithdrawResponse {
+  header: ResponseHeader | undefined;
+}
+
+export const WithdrawResponse: MessageType<WithdrawResponse> = {
+  typeName: "kvorumpb.WithdrawResponse",
+  create: createWithdrawResponse,
+  write: writeWithdrawResponse,
+  read: readWithdrawResponse,
+  encode: (message) => encodeWith(message, writeWithdrawResponse),
+  decode: (bytes) => decodeWith(bytes, readWithdrawResponse),
+  fields: () => [
+    { name: "header", localName: "header", number: 1, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: ResponseHeader as MessageType<unknown>, enumType: undefined },
+  ],
+};
+
+function emptyWithdrawResponse(): WithdrawResponse {
+  return {
+    header: undefined,
+  };
+}
+
+function createWithdrawResponse(init?: Partial<WithdrawResponse>): WithdrawResponse {
+  if (init === undefined) {
+    return emptyWithdrawResponse();
+  }
+  return {
+    header: init.header,
+  };
+}
+
+function writeWithdrawResponse(m: WithdrawResponse, w: BinaryWriter): void {
+  if (m.header !== undefined) {
+    w.byte(10);
+    const mark = w.fork(0);
+    ResponseHeader.write(m.header, w);
+    w.join(mark);
+  }
+}
+
+function readWithdrawResponse(r: BinaryReader, end: number, target?: WithdrawResponse): WithdrawResponse {
+  const m = target ?? emptyWithdrawResponse();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10:
+        m.header = ResponseHeader.read(r, r.enter(), m.header);
+        r.leave();
         break;
       default:
         r.skip(tag);
@@ -1159,6 +1325,16 @@ export const Invitations: {
    * /v3/kvorum/invitation/join.
    */
   readonly join: MethodDefinition<JoinRequest, JoinResponse>;
+  /**
+   * Verifies a join request and returns the cluster's requirements, without changing anything. Authenticated like `Join`.
+   * JSON: /v3/kvorum/invitation/preflight.
+   */
+  readonly preflight: MethodDefinition<JoinRequest, PreflightResponse>;
+  /**
+   * Undoes a `Join` whose member has not started, so that the invitation can be used again. Authenticated like `Join`.
+   * JSON: /v3/kvorum/invitation/withdraw.
+   */
+  readonly withdraw: MethodDefinition<JoinRequest, WithdrawResponse>;
   /** Lists the invitations, without their secrets. Requires the root role. JSON: /v3/kvorum/invitation/list. */
   readonly list: MethodDefinition<InvitationListRequest, InvitationListResponse>;
   /** Revokes invitations, so that they admit no member. Requires the root role. JSON: /v3/kvorum/invitation/revoke. */
@@ -1188,6 +1364,24 @@ export const Invitations: {
     name: "Join",
     requestType: JoinRequest,
     responseType: JoinResponse,
+    requestStream: false,
+    responseStream: false,
+  },
+  preflight: {
+    path: "/kvorumpb.Invitations/Preflight",
+    service: "kvorumpb.Invitations",
+    name: "Preflight",
+    requestType: JoinRequest,
+    responseType: PreflightResponse,
+    requestStream: false,
+    responseStream: false,
+  },
+  withdraw: {
+    path: "/kvorumpb.Invitations/Withdraw",
+    service: "kvorumpb.Invitations",
+    name: "Withdraw",
+    requestType: JoinRequest,
+    responseType: WithdrawResponse,
     requestStream: false,
     responseStream: false,
   },

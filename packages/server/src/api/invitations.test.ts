@@ -10,7 +10,7 @@ import { stubPeerRelease, createScriptedMember } from "./testing/scripted-member
 /** Sends a join request to a cluster where another member runs the given release. */
 async function join(release: string, isConnected: boolean): Promise<bigint> {
   const invitations = {
-    create: () => Promise.reject(new Error("not expected")),
+    ...createScriptedMember({}).invitations,
     join: () => Promise.resolve(JoinResponse.create({ memberId: 7n })),
   };
   const member = createScriptedMember({

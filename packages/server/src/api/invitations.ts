@@ -1,30 +1,28 @@
 import {
   GreetResponse,
+  InvitationListResponse,
+  InvitationRevokeResponse,
   Invitations,
-  type JoinRequest,
+  PreflightResponse,
   type Setting,
-  type SettingFile,
+  WithdrawResponse,
 } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
-import type { IssueCredentials, MemberInterface } from "../member/interfaces.ts";
+import type { AdmissionConfig, IssueCredentials, MemberInterface } from "../member/interfaces.ts";
 import { type MethodRegistration, unary } from "../rpc/service.ts";
 import { ResponseHeaders } from "./response-headers.ts";
 import { scopedUnary } from "./caller-scope.ts";
 import { requireClusterSupport } from "./cluster-support.ts";
 
 /** The settings and certificates that the daemon provides to joining members. */
-export interface JoinConfig {
-  /** True if neither clients nor members need a certificate. */
-  readonly isOpen: boolean;
-  /** The PEM certificate of the CA that signs joining members' certificates, or empty if there is none. */
-  readonly caCert: string;
+export interface JoinConfig extends AdmissionConfig {
+  /** Returns the PEM certificate of the CA that this member's tokens pin, or an empty string without TLS. */
+  caCert(): Promise<string>;
   readonly issue: IssueCredentials;
-  /** Flags that the operator must set on a joining member. */
-  readonly neededFlags: readonly string[];
+  /** Returns the flags that the operator must set on a joining member. */
+  neededFlags(): Promise<readonly string[]>;
   /** Flags that should be identical on all members. */
   readonly settings: readonly Setting[];
-  /** Returns the files the joining member needs, including a certificate for its key. */
-  files(request: JoinRequest): Promise<SettingFile[]>;
 }
 
 export interface InvitationMethodsOptions {
@@ -32,44 +30,91 @@ export interface InvitationMethodsOptions {
   readonly clock: Clock;
 }
 
-/** The `kvorumpb.Invitations` service, a Kvorum extension. */
+/** The `kvorumpb.Invitations` service, a Kvorum extension. Includes `joinerMethods`. */
 export function invitationMethods(
   member: MemberInterface,
-  { joinConfig, clock }: InvitationMethodsOptions,
+  options: InvitationMethodsOptions,
 ): MethodRegistration[] {
+  const { joinConfig } = options;
   const { complete } = new ResponseHeaders(member);
-  const requireSupport = (): Promise<void> =>
-    requireClusterSupport("invitation", "invitations", member);
   return [
     scopedUnary(
       member,
       Invitations.create,
       async (scoped, request) => {
-        await requireSupport();
-        const created = await scoped.invitations.create(request, joinConfig.issue);
-        return { ...created, neededFlags: [...joinConfig.neededFlags] };
+        await requireSupport(member);
+        const neededFlags = [...(await joinConfig.neededFlags())];
+        return { ...(await scoped.invitations.create(request, joinConfig.issue)), neededFlags };
+      },
+      complete,
+    ),
+    scopedUnary(
+      member,
+      Invitations.list,
+      async (scoped) =>
+        InvitationListResponse.create({ invitations: await scoped.invitations.list() }),
+      complete,
+    ),
+    scopedUnary(
+      member,
+      Invitations.revoke,
+      async (scoped, { ids }) =>
+        InvitationRevokeResponse.create({ revoked: await scoped.invitations.revoke(ids) }),
+      complete,
+    ),
+    ...joinerMethods(member, options),
+  ];
+}
+
+/** The methods that a joining member calls. It has no user yet; the invitation is its credential. */
+export function joinerMethods(
+  member: MemberInterface,
+  { joinConfig, clock }: InvitationMethodsOptions,
+): MethodRegistration[] {
+  const { complete } = new ResponseHeaders(member);
+  return [
+    unary(
+      Invitations.greet,
+      async () => {
+        const authority = await joinConfig.caCert();
+        return GreetResponse.create({ authority, time: Math.floor(clock.wallMs()) });
       },
       complete,
     ),
     unary(
-      Invitations.greet,
-      () => {
-        const { caCert } = joinConfig;
-        return GreetResponse.create({ authority: caCert, time: Math.floor(clock.wallMs()) });
+      Invitations.preflight,
+      async (request) => {
+        await requireSupport(member);
+        const peerUrls = await member.invitations.preflight(request, joinConfig);
+        const neededFlags = [...(await joinConfig.neededFlags())];
+        return PreflightResponse.create({
+          settings: [...joinConfig.settings],
+          neededFlags,
+          peerUrls,
+        });
       },
       complete,
     ),
-    // The joining member has no user yet; the invitation is its credential.
     unary(
       Invitations.join,
       async (request) => {
-        await requireSupport();
-        // This can fail, so do it before changing the membership.
-        const files = await joinConfig.files(request);
-        const response = await member.invitations.join(request, joinConfig.isOpen);
-        return { ...response, settings: [...joinConfig.settings], files };
+        await requireSupport(member);
+        const response = await member.invitations.join(request, joinConfig);
+        return { ...response, settings: [...joinConfig.settings] };
+      },
+      complete,
+    ),
+    unary(
+      Invitations.withdraw,
+      async (request) => {
+        await member.invitations.withdraw(request, joinConfig);
+        return WithdrawResponse.create();
       },
       complete,
     ),
   ];
+}
+
+function requireSupport(member: MemberInterface): Promise<void> {
+  return requireClusterSupport("invitation", "invitations", member);
 }

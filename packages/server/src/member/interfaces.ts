@@ -31,6 +31,7 @@ import type {
   HashResponse,
   InvitationCreateRequest,
   InvitationCreateResponse,
+  InvitationInfo,
   JoinRequest,
   JoinResponse,
   LeaseGrantRequest,
@@ -51,6 +52,7 @@ import type {
   RangeResponse,
   RevisionAtRequest,
   RevisionAtResponse,
+  SettingFile,
   SettingsChangeRequest,
   SettingsChangeResponse,
   SettingsListResponse,
@@ -191,10 +193,22 @@ export interface HistoryInterface {
   isLeaseExpiry(revision: number): boolean;
 }
 
-/** Creates the credentials of a `JoinToken`, valid until `expiresMs`. */
-export type IssueCredentials = (
-  expiresMs: number,
-) => Promise<Pick<JoinToken, "secret" | "caFingerprint" | "certificate">>;
+/** Creates the credentials of a `JoinToken`, valid until the invitation expires. */
+export type IssueCredentials = (invitation: {
+  readonly id: string;
+  readonly expiresMs: number;
+}) => Promise<Pick<JoinToken, "secret" | "caFingerprint" | "certificate">>;
+
+/** The daemon's part in admitting a member. */
+export interface AdmissionConfig {
+  /** True if neither clients nor members need a certificate. If auth is also disabled, joining needs no invitation. */
+  readonly isOpen: boolean;
+  /**
+   * Called after the invitation is verified and before the membership changes. Rejects if the request is invalid or no
+   * signer is reachable. The result is called once the learner is added, and returns the files that it needs.
+   */
+  prepareFiles(request: JoinRequest): Promise<(memberId: bigint) => Promise<SettingFile[]>>;
+}
 
 /** Joining members: the `kvorumpb.Invitations` service. */
 export interface InvitationInterface {
@@ -203,8 +217,13 @@ export interface InvitationInterface {
     request: InvitationCreateRequest,
     issue: IssueCredentials,
   ): Promise<InvitationCreateResponse>;
-  /** `isOpen` is true if clients need no certificate. If auth is also disabled, joining needs no invitation. */
-  join(request: JoinRequest, isOpen: boolean): Promise<JoinResponse>;
+  list(): Promise<InvitationInfo[]>;
+  /** Returns the IDs of the invitations that were pending. */
+  revoke(ids: readonly string[]): Promise<string[]>;
+  /** Verifies a join request without changing anything. Returns the peer URLs that the member would get. */
+  preflight(request: JoinRequest, config: AdmissionConfig): Promise<string[]>;
+  join(request: JoinRequest, config: AdmissionConfig): Promise<JoinResponse>;
+  withdraw(request: JoinRequest, config: AdmissionConfig): Promise<void>;
 }
 
 /** Cluster-wide settings: the `kvorumpb.Settings` service. */

@@ -135,7 +135,17 @@ export class MemberApi implements MemberInterface {
         this.checkRoot();
         return service.create(request, issue, this.#getCaller);
       },
-      join: (request, isOpen) => service.join(request, isOpen),
+      list: async () => {
+        this.checkRoot();
+        return service.list();
+      },
+      revoke: async (ids) => {
+        this.checkRoot();
+        return service.revoke(ids, this.#getCaller);
+      },
+      preflight: (request, config) => service.admissions.preflight(request, config),
+      join: (request, config) => service.admissions.join(request, config),
+      withdraw: (request, config) => service.admissions.withdraw(request, config),
     };
   }
 

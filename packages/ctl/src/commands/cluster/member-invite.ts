@@ -15,7 +15,7 @@ export const memberInvite: Command = async ({ args, flags, io, session }) => {
   if (ttlSeconds < 1) throw badArguments("--ttl must be at least one second");
   const { client, call } = await session();
   const invitation = { name: flags.string("name"), ttlSeconds };
-  const { token, name, expires, neededFlags } = await withUnsupportedMessage(
+  const { id, token, name, expires, neededFlags } = await withUnsupportedMessage(
     call((options) => client.cluster.memberInvite(invitation, options)),
     UNSUPPORTED_MESSAGE,
   );
@@ -26,6 +26,6 @@ export const memberInvite: Command = async ({ args, flags, io, session }) => {
   return {
     kind: "listing",
     lines: () => [command],
-    json: () => ({ command, token, name, expires: new Date(expires).toISOString() }),
+    json: () => ({ id, command, token, name, expires: new Date(expires).toISOString() }),
   };
 };

@@ -45,11 +45,11 @@ export interface Failure {
 
 export const EMPTY_JOIN_CONFIG: JoinConfig = {
   isOpen: true,
-  caCert: "",
+  caCert: () => Promise.resolve(""),
   issue: () => Promise.reject(new Error("not expected")),
-  neededFlags: [],
+  neededFlags: () => Promise.resolve([]),
   settings: [],
-  files: () => Promise.resolve([]),
+  prepareFiles: () => Promise.resolve(() => Promise.resolve([])),
 };
 
 export const MEMBER_DETAILS: MemberDetails = {
