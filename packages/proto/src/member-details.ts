@@ -27,6 +27,20 @@ export interface MemberDetails {
   readonly refused?: readonly RejectedMember[];
   /** Absent without TLS, and before 0.3.0. */
   readonly pki?: PkiDetails;
+  /** The links to the other members. Absent before 0.3.0. */
+  readonly peers?: readonly PeerLink[];
+}
+
+/** The two Raft streams between a member and one peer. Each is dialed by its sender. */
+export interface PeerLink {
+  /** The peer's ID, in hexadecimal. */
+  readonly id: string;
+  /** True if the peer acknowledged a heartbeat on the member's stream in the last few seconds. */
+  readonly canSend: boolean;
+  /** True if data arrived on the peer's stream in the last few seconds. */
+  readonly canReceive: boolean;
+  /** Why the last dial failed, or why the stream is unusable. Present only if `canSend` is false. */
+  readonly error?: string;
 }
 
 /** A member whose release is too old to apply all log entries. */

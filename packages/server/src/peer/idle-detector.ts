@@ -2,6 +2,11 @@
 import type { Clock } from "../env/env.ts";
 import { LINK_HEARTBEAT_INTERVAL_MS } from "./protocol.ts";
 
+/** Reports whether a stream that was last active at `activeMs` has missed at most two heartbeats. */
+export function isRecent(clock: Pick<Clock, "monotonicMs">, activeMs: number): boolean {
+  return clock.monotonicMs() - activeMs < 3 * LINK_HEARTBEAT_INTERVAL_MS;
+}
+
 /** Both sides send a heartbeat every second, so a long gap means that the link is down in both directions. */
 export class IdleDetector {
   readonly #clock: Pick<Clock, "monotonicMs">;

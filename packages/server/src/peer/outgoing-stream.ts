@@ -31,7 +31,7 @@ import {
   STREAM_BUFFERED_BYTES_MAX,
   STREAM_PROTOCOL,
 } from "./protocol.ts";
-import { IdleDetector } from "./idle-detector.ts";
+import { IdleDetector, isRecent } from "./idle-detector.ts";
 import type { Traffic } from "./traffic.ts";
 
 const REDIAL_DELAY_MS = 100;
@@ -85,6 +85,10 @@ export class OutgoingStream {
    * was opened.
    */
   #isOriginSent = false;
+  /** When the peer last accepted the stream or acknowledged a heartbeat. */
+  #confirmedMs = 0;
+  /** Why there is no connection. */
+  #failure = "not connected yet";
   #isDown = false;
   #isClosed = false;
 
@@ -92,6 +96,12 @@ export class OutgoingStream {
     this.#urls = urls;
     this.#options = options;
     this.#dial();
+  }
+
+  /** Why messages do not reach the peer; undefined if the peer has recently confirmed that they do. */
+  get failure(): string | undefined {
+    if (this.#socket === undefined) return this.#failure;
+    return isRecent(this.#options.clock, this.#confirmedMs) ? undefined : "no response";
   }
 
   setUrls(urls: readonly string[]): void {
@@ -180,6 +190,7 @@ export class OutgoingStream {
     const { clock, idleTimeoutMs, traffic } = this.#options;
     this.#socket = socket;
     this.#idle = new IdleDetector(clock, idleTimeoutMs);
+    this.#confirmedMs = clock.monotonicMs();
     this.#isDown = false;
     traffic.isActive = true;
     socket.setNoDelay(true);
@@ -192,7 +203,7 @@ export class OutgoingStream {
       traffic.isActive = false;
       traffic.disconnects += 1;
       this.#timer?.cancel();
-      this.#redial("connection closed");
+      this.#redial(isRecent(clock, this.#confirmedMs) ? "connection closed" : "no response");
     });
     this.#options.onUp();
     this.#scheduleHeartbeat(url);
@@ -202,7 +213,8 @@ export class OutgoingStream {
     this.#idle?.reset();
     if (this.#heartbeatSentMs === undefined || !chunk.includes(LINK_ACK)) return;
     const { clock, traffic } = this.#options;
-    traffic.recordRoundTrip(clock.monotonicMs() - this.#heartbeatSentMs);
+    this.#confirmedMs = clock.monotonicMs();
+    traffic.recordRoundTrip(this.#confirmedMs - this.#heartbeatSentMs);
     this.#heartbeatSentMs = undefined;
   }
 
@@ -240,6 +252,7 @@ export class OutgoingStream {
   #redial(reason: string, delayMs = REDIAL_DELAY_MS): void {
     this.#dialRequest = undefined;
     if (this.#isClosed) return;
+    this.#failure = reason;
     if (!this.#isDown) {
       this.#isDown = true;
       this.#options.onDown(reason);

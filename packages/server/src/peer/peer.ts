@@ -73,6 +73,11 @@ export class Peer {
     return this.#requests;
   }
 
+  /** Why messages do not reach the peer; undefined if they do. */
+  get sendFailure(): string | undefined {
+    return this.#outgoing.failure;
+  }
+
   setUrls(urls: readonly string[]): void {
     if (urls.join() === this.#urls.join()) return;
     this.#urls = urls;

@@ -1,6 +1,6 @@
 /** The Raft transport: maintains one `Peer` per remote member and routes messages to it. */
 import type { Socket } from "node:net";
-import type { RejectedMember } from "@kvorum/proto";
+import type { PeerLink, RejectedMember } from "@kvorum/proto";
 import type { Clock, Env } from "../env/env.ts";
 import { FIRST_VERSION, isReleaseBefore } from "../lib/version.ts";
 import type { PeerHandler, PeerRequests, Transport } from "../member/interfaces.ts";
@@ -10,6 +10,7 @@ import type { Message, NodeId } from "../raft/messages.ts";
 import type { Dialer } from "./dialer.ts";
 import { frameHeader } from "./framing.ts";
 import { formatHex, type PeerIdentity } from "./identity.ts";
+import { isRecent } from "./idle-detector.ts";
 import { uploadToPeer } from "./peer-client.ts";
 import { bodyOrThrow } from "./peer-error.ts";
 import { Peer } from "./peer.ts";
@@ -151,6 +152,15 @@ export class PeerTransport implements Transport {
     return this.#releases.rejectedMembers;
   }
 
+  get links(): PeerLink[] {
+    return [...this.#peers.values()].map(({ id, sendFailure: error }) => ({
+      id: formatHex(id),
+      canSend: error === undefined,
+      canReceive: this.#incoming.isReceiving(id),
+      ...(error !== undefined && { error }),
+    }));
+  }
+
   leaderPriority(id: NodeId): number {
     return this.#priorities.get(id) ?? 0;
   }
@@ -243,6 +253,7 @@ interface PeerStreams {
   /** Briefly holds two sockets when the peer redials. */
   readonly sockets: Set<Socket>;
   readonly sinceMs: number;
+  receivedMs: number;
 }
 
 /**
@@ -258,11 +269,12 @@ class IncomingStreams {
   }
 
   add(id: NodeId, socket: Socket): void {
-    const streams = this.#streams.get(id);
-    if (streams !== undefined) streams.sockets.add(socket);
-    else {
-      this.#streams.set(id, { sockets: new Set([socket]), sinceMs: this.#clock.monotonicMs() });
-    }
+    const nowMs = this.#clock.monotonicMs();
+    const streams = this.#streams.get(id) ?? { sockets: new Set(), sinceMs: nowMs, receivedMs: 0 };
+    this.#streams.set(id, streams);
+    streams.sockets.add(socket);
+    streams.receivedMs = nowMs;
+    socket.on("data", () => (streams.receivedMs = this.#clock.monotonicMs()));
   }
 
   remove(id: NodeId, socket: Socket): void {
@@ -277,6 +289,11 @@ class IncomingStreams {
    */
   activeSince(id: NodeId): number | undefined {
     return this.#streams.get(id)?.sinceMs;
+  }
+
+  isReceiving(id: NodeId): boolean {
+    const streams = this.#streams.get(id);
+    return streams !== undefined && isRecent(this.#clock, streams.receivedMs);
   }
 
   /** Bytes received on the streams that are still open. */
