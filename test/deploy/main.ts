@@ -17,6 +17,7 @@ import { checkImage } from "./image.ts";
 import { dockerfileImage } from "./images.ts";
 import { checkKubernetes, kubernetesFile } from "./kubernetes.ts";
 import { checkAlerts, checkDashboard } from "./monitoring.ts";
+import { checkSecureService } from "./secure-service.ts";
 
 interface Check {
   readonly name: string;
@@ -69,6 +70,7 @@ const CHECKS: readonly Check[] = [
       const dir = makeTempDir("installed");
       await INSTALLERS.npm(await packTarball(), dir);
       await checkUnit(dir);
+      await checkSecureService(dir);
     },
   },
   {

@@ -25,6 +25,7 @@ const PREPARE = `
 set -eu
 mount -t tmpfs tmpfs /run
 mount -t tmpfs -o mode=755 tmpfs /var/lib
+mount -t tmpfs -o mode=755 tmpfs /var/cache
 mount -t tmpfs -o mode=755 tmpfs /opt
 mount -t tmpfs -o mode=755 tmpfs /usr/local/bin
 mkdir -p /run/lock /run/systemd/system/kvorum.service.d /run/etc /run/work /opt/kvorum
@@ -62,7 +63,7 @@ export async function checkUnit(installed: string): Promise<void> {
   }
 }
 
-interface UnitRun {
+export interface UnitRun {
   /** Runs a shell command in the unit's namespaces. Resolves to its output. */
   sh(command: string): Promise<string>;
   kill(): void;
@@ -77,7 +78,7 @@ function installLines(): string {
   return lines.join("\n");
 }
 
-function runUnit(installed: string): UnitRun {
+export function runUnit(installed: string): UnitRun {
   accessSync(join(installed, "node_modules/.bin/kvorum"), constants.X_OK);
   // The unit runs as another user, who needs access to this directory.
   chmodSync(installed, 0o755);

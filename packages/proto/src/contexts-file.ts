@@ -17,7 +17,9 @@ export interface ContextsFile {
 export const CONTEXT_NAME: RegExp = /^\w[\w.@-]*$/;
 
 /** Returns undefined if the environment does not determine a path. */
-export function contextsPath(env: Readonly<Record<string, string | undefined>>): string | undefined {
+export function contextsPath(
+  env: Readonly<Record<string, string | undefined>>,
+): string | undefined {
   const { KVORUMCTL_CONTEXTS: file, XDG_CONFIG_HOME: configHome } = env;
   if (file) return file;
   const home = env["HOME"] || env["USERPROFILE"];

@@ -5,7 +5,12 @@
  */
 import { mkdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { dirname } from "node:path";
-import { type ContextFields, type ContextsFile, formatContextsFile, parseContextsFile } from "@kvorum/proto";
+import {
+  type ContextFields,
+  type ContextsFile,
+  formatContextsFile,
+  parseContextsFile,
+} from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { FlagKind, FlagValue } from "../grammar/command-spec.ts";

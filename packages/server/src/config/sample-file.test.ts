@@ -36,7 +36,10 @@ test("the sample file has every setting, and commented-out ones show their defau
   assert.deepEqual(keys.sort(), settings.sort());
 
   const unchanged = parse(text);
-  assert.deepEqual(unchanged.warnings.filter((msg) => !msg.includes("default name")), []);
+  assert.deepEqual(
+    unchanged.warnings.filter((msg) => !msg.includes("default name")),
+    [],
+  );
   const withAllSettings = parse(uncommented);
   assert.deepEqual(withAllSettings.config, unchanged.config);
   assert.deepEqual(
@@ -49,7 +52,9 @@ test("the sample file listens on localhost, and leaves the name and URLs to a jo
   const { listenClientUrls, listenPeerUrls } = parse(generateSampleFile()).config;
   const hosts = [...listenClientUrls, ...listenPeerUrls].map(({ hostname }) => hostname);
   assert.deepEqual(hosts, ["localhost", "localhost"]);
-  const { join: joining } = parse(generateSampleFile(), { ETCD_JOIN: "http://10.0.0.1:2379" }).config;
+  const { join: joining } = parse(generateSampleFile(), {
+    ETCD_JOIN: "http://10.0.0.1:2379",
+  }).config;
   const keys = [...(joining?.explicitFlags.keys() ?? [])];
   assert.deepEqual(keys, ["data-dir", "auto-compaction-retention"]);
 });

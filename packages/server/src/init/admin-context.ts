@@ -25,7 +25,10 @@ export class AdminContext {
   /** The paths of the admin's files, by kvorumctl flag. */
   readonly paths: { readonly cacert: string; readonly cert: string; readonly key: string };
 
-  constructor(fs: FileSystem, location: { readonly context: string; readonly contextsFile: string }) {
+  constructor(
+    fs: FileSystem,
+    location: { readonly context: string; readonly contextsFile: string },
+  ) {
     this.#fs = fs;
     this.#name = location.context;
     this.#file = location.contextsFile;
@@ -71,9 +74,14 @@ export class AdminContext {
     const { current, contexts } = await this.#read();
     if (contexts.get(this.#name)?.["cert"] === cert) {
       const others = new Map([...contexts].filter(([name]) => name !== this.#name));
-      const isLink = (await this.#target()) !== join(await realpath(dirname(this.#file)), basename(this.#file));
+      const isLink =
+        (await this.#target()) !== join(await realpath(dirname(this.#file)), basename(this.#file));
       if (others.size === 0 && !isLink) await this.#fs.remove(this.#file);
-      else await this.#save({ current: current === this.#name ? undefined : current, contexts: others });
+      else
+        await this.#save({
+          current: current === this.#name ? undefined : current,
+          contexts: others,
+        });
     }
     for (const path of [cacert, key, cert]) {
       await this.#fs.remove(`${path}.tmp`);

@@ -43,17 +43,27 @@ export async function enableAuth(config: Config, admin: AdminCredentials, env: E
   });
   const client = createClient({
     endpoints: [url.text],
-    tls: { ca: Buffer.from(admin.ca), cert: Buffer.from(admin.certificate), key: Buffer.from(admin.key) },
+    tls: {
+      ca: Buffer.from(admin.ca),
+      cert: Buffer.from(admin.certificate),
+      key: Buffer.from(admin.key),
+    },
     commandTimeoutMs: TIMEOUT_MS,
     failFast: true,
   });
   const configure = async (): Promise<undefined> => {
     await daemon.start();
-    await updatePeerUrls(client, config.advertisePeerUrls.map(({ text }) => text));
+    await updatePeerUrls(
+      client,
+      config.advertisePeerUrls.map(({ text }) => text),
+    );
     await addAdmin(client);
   };
   try {
-    const failure = await Promise.race([configure(), stopped.promise.then((error) => error ?? new Error("the member stopped"))]);
+    const failure = await Promise.race([
+      configure(),
+      stopped.promise.then((error) => error ?? new Error("the member stopped")),
+    ]);
     if (failure !== undefined) throw failure;
   } finally {
     client.close();
@@ -73,7 +83,8 @@ async function updatePeerUrls(client: Client, peerURLs: string[]): Promise<void>
 async function addAdmin(client: Client): Promise<void> {
   const ignoreExisting = (error: unknown): void => {
     const { userAlreadyExists, roleAlreadyExists } = EtcdErrors;
-    const exists = error instanceof EtcdError && (error.is(userAlreadyExists) || error.is(roleAlreadyExists));
+    const exists =
+      error instanceof EtcdError && (error.is(userAlreadyExists) || error.is(roleAlreadyExists));
     if (!exists) throw error;
   };
   const user = { name: ADMIN_USER, options: { noPassword: true } };

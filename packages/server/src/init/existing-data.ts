@@ -1,7 +1,13 @@
 /** Determines what a data directory holds before `kvorum init` writes to it. */
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
-import { JOINED_DIR, JOINED_FILE, type JoinedSettings, readJoined, savedFileName } from "../config/joined-settings.ts";
+import {
+  JOINED_DIR,
+  JOINED_FILE,
+  type JoinedSettings,
+  readJoined,
+  savedFileName,
+} from "../config/joined-settings.ts";
 import type { Env } from "../env/env.ts";
 import { tryStat } from "../env/file-io.ts";
 import type { FileSystem } from "../env/file-system.ts";
@@ -22,7 +28,10 @@ export const INIT_INVITATION = "init";
 const OTHER_DIRECTORY = "choose another data directory";
 
 /** Returns the settings that a completed init saved. Rejects with `ValueError` if the member joined a cluster. */
-export async function readInitialized(fs: FileSystem, dataDir: string): Promise<JoinedSettings | undefined> {
+export async function readInitialized(
+  fs: FileSystem,
+  dataDir: string,
+): Promise<JoinedSettings | undefined> {
   const text = await readText(fs, `${dataDir}/${JOINED_DIR}/${JOINED_FILE}`);
   const saved = readJoined(dataDir, () => (text === undefined ? undefined : Buffer.from(text)));
   if (saved === undefined) return undefined;
@@ -54,18 +63,39 @@ export async function checkSameRequest(
   for (const [flag, value] of options.memberFlags) {
     const actual = saved.flags[flag];
     if (flag === "data-dir") continue;
-    check(flag, actual !== undefined && isSameValue(flag, actual, value), `${flag} ${actual ?? "unset"}`);
+    check(
+      flag,
+      actual !== undefined && isSameValue(flag, actual, value),
+      `${flag} ${actual ?? "unset"}`,
+    );
   }
-  const urls = (...flags: string[]) => flags.flatMap((flag) => parseUrlList(saved.flags[flag] ?? ""));
+  const urls = (...flags: string[]) =>
+    flags.flatMap((flag) => parseUrlList(saved.flags[flag] ?? ""));
   const clients = urls("advertise-client-urls", "listen-client-urls");
   const peers = urls("initial-advertise-peer-urls", "listen-peer-urls");
   const advertised = urls("advertise-client-urls", "initial-advertise-peer-urls");
   const actual = advertised.map(({ text }) => text).join(" and ");
   const { address, clientPort, peerPort, sans, ca } = options;
-  const isOverridden = options.memberFlags.has("advertise-client-urls") && options.memberFlags.has("initial-advertise-peer-urls");
-  check("advertise-address", address === undefined || isOverridden || advertised.some(({ hostname }) => hostname === address), actual);
-  check("client-port", clientPort === undefined || clients.some(({ port }) => Number(port) === clientPort), actual);
-  check("peer-port", peerPort === undefined || peers.some(({ port }) => Number(port) === peerPort), actual);
+  const isOverridden =
+    options.memberFlags.has("advertise-client-urls") &&
+    options.memberFlags.has("initial-advertise-peer-urls");
+  check(
+    "advertise-address",
+    address === undefined ||
+      isOverridden ||
+      advertised.some(({ hostname }) => hostname === address),
+    actual,
+  );
+  check(
+    "client-port",
+    clientPort === undefined || clients.some(({ port }) => Number(port) === clientPort),
+    actual,
+  );
+  check(
+    "peer-port",
+    peerPort === undefined || peers.some(({ port }) => Number(port) === peerPort),
+    actual,
+  );
   const readSaved = async (flag: string): Promise<string> =>
     (await readText(fs, `${dataDir}/${JOINED_DIR}/${savedFileName(flag)}`)) ?? "";
   for (const san of sans) {
@@ -75,8 +105,10 @@ export async function checkSameRequest(
   }
   if (ca === undefined) return;
   const compact = (pem = ""): string => pem.replaceAll(/\s/g, "");
-  const [given] = /-----BEGIN CERT[^]*?-----END/.exec((await readText(fs, ca.certFile)) ?? "") ?? [];
-  const isTrusted = given !== undefined && compact(await readSaved("trusted-ca-file")).includes(compact(given));
+  const [given] =
+    /-----BEGIN CERT[^]*?-----END/.exec((await readText(fs, ca.certFile)) ?? "") ?? [];
+  const isTrusted =
+    given !== undefined && compact(await readSaved("trusted-ca-file")).includes(compact(given));
   check("ca-file", isTrusted, `a CA other than ${ca.certFile}`);
 }
 
@@ -85,7 +117,8 @@ export async function readMember(env: Env, location: DataLocation): Promise<Surv
   const { dataDir, walDir } = location;
   await checkNoUnfinishedRestore(env.fs, dataDir);
   if ((await tryStat(env.fs, `${dataDir}/member`)) === undefined) {
-    if ((await listDirectory(env.fs, walDir)).every((name) => name === "lost+found")) return undefined;
+    if ((await listDirectory(env.fs, walDir)).every((name) => name === "lost+found"))
+      return undefined;
     throw new ValueError(`wal-dir ${walDir} is not empty: choose another directory`);
   }
   const member = await readSurvivor({ env, engines: createLevelEngines(env) }, location);

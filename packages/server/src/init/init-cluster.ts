@@ -5,7 +5,12 @@
 import { chmod } from "node:fs/promises";
 import { hostname, networkInterfaces } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
-import { JOINED_DIR, JOINED_FILE, type JoinedSettings, savedFileName } from "../config/joined-settings.ts";
+import {
+  JOINED_DIR,
+  JOINED_FILE,
+  type JoinedSettings,
+  savedFileName,
+} from "../config/joined-settings.ts";
 import type { Env } from "../env/env.ts";
 import { replaceFile } from "../env/file-io.ts";
 import { toError } from "../lib/error-code.ts";
@@ -17,8 +22,20 @@ import { createClusterPki } from "../pki/bootstrap.ts";
 import { tryLock } from "../storage/level/lock.ts";
 import { ADMIN_USER, AdminContext, type AdminCredentials } from "./admin-context.ts";
 import { enableAuth, loadMemberConfig } from "./enable-auth.ts";
-import { checkNewlyRestored, checkSameRequest, hasRun, INIT_INVITATION, readInitialized, readMember } from "./existing-data.ts";
-import { checkCompatible, formatConfigFile, type InitConfig, readInitConfig } from "./init-config-file.ts";
+import {
+  checkNewlyRestored,
+  checkSameRequest,
+  hasRun,
+  INIT_INVITATION,
+  readInitialized,
+  readMember,
+} from "./existing-data.ts";
+import {
+  checkCompatible,
+  formatConfigFile,
+  type InitConfig,
+  readInitConfig,
+} from "./init-config-file.ts";
 import { listDirectory, matchTreeOwner, NewDirectories, readText } from "./init-files.ts";
 import { type InitJournal, readJournal, removeJournal, writeJournal } from "./init-journal.ts";
 import type { InitOptions } from "./init-options.ts";
@@ -62,7 +79,9 @@ class Initializer {
     this.#config = config;
     this.#env = env;
     this.#dataDir = config.dataDir;
-    this.#walDir = resolve(config.flags.get("wal-dir", "string") || join(config.dataDir, "member", "wal"));
+    this.#walDir = resolve(
+      config.flags.get("wal-dir", "string") || join(config.dataDir, "member", "wal"),
+    );
     this.#directories = new NewDirectories(env.fs);
   }
 
@@ -94,7 +113,8 @@ class Initializer {
     await this.#directories.create(dirname(dataDir), 0o755);
     await this.#directories.create(dataDir);
     const unlock = await tryLock(join(dataDir, LOCK));
-    if (unlock === undefined) throw new ValueError(`another kvorum init is running in ${dataDir}: wait for it`);
+    if (unlock === undefined)
+      throw new ValueError(`another kvorum init is running in ${dataDir}: wait for it`);
     try {
       return (await this.#checkFinished()) ?? (await this.#initialize());
     } finally {
@@ -108,7 +128,9 @@ class Initializer {
     const interrupted = await readJournal(fs, dataDir);
     if (interrupted !== undefined) await this.#undo(interrupted);
     if ((await listDirectory(fs, join(dataDir, JOINED_DIR))).length > 0) {
-      throw new ValueError(`${dataDir}/${JOINED_DIR} holds another member's files: choose another data directory`);
+      throw new ValueError(
+        `${dataDir}/${JOINED_DIR} holds another member's files: choose another data directory`,
+      );
     }
     const restored = await readMember(this.#env, { dataDir, walDir: this.#walDir });
     if (restored !== undefined && interrupted?.isRestored !== true) checkNewlyRestored(restored);
@@ -124,7 +146,11 @@ class Initializer {
       throw new Error(`${toError(error).message}; ${remedy}`, { cause: error });
     }
     await removeJournal(fs, dataDir);
-    return { outcome: restored === undefined ? "created" : "restored", dataDir, settings: plan.settings };
+    return {
+      outcome: restored === undefined ? "created" : "restored",
+      dataDir,
+      settings: plan.settings,
+    };
   }
 
   /** Validates the request and creates the keys, without writing anything. */
@@ -134,13 +160,20 @@ class Initializer {
     const restoredName = restored?.self.name === "default" ? undefined : restored?.self.name;
     const name = flags.getRaw("name") ?? restoredName ?? hostname();
     if (INVALID_NAME.test(name)) {
-      throw new ValueError(`invalid member name ${quote(name)}: choose a --name without spaces or any of , = & ; % +`);
+      throw new ValueError(
+        `invalid member name ${quote(name)}: choose a --name without spaces or any of , = & ; % +`,
+      );
     }
     const memberCertTtlMs = flags.get("member-cert-ttl", "duration");
     if (memberCertTtlMs < 0) throw new ValueError("--member-cert-ttl must not be negative");
     await new AdminContext(this.#env.fs, options).checkUnused();
     const restoredUrls = restored?.self.peerURLs ?? [];
-    const urls = await chooseMemberUrls({ ...options, flags, interfaces: networkInterfaces(), restoredUrls });
+    const urls = await chooseMemberUrls({
+      ...options,
+      flags,
+      interfaces: networkInterfaces(),
+      restoredUrls,
+    });
     await checkCanListen(urls);
     const peerUrls = urls["initial-advertise-peer-urls"].map(({ text }) => text);
     const token = Buffer.from(this.#env.random.bytes(TOKEN_BYTES)).toString("hex");
@@ -163,13 +196,21 @@ class Initializer {
         "initial-cluster-state": "existing",
         "client-cert-auth": "true",
         "peer-client-cert-auth": "true",
-        ...(flags.isSet("member-cert-ttl") && { "member-cert-ttl": flags.getRaw("member-cert-ttl")! }),
+        ...(flags.isSet("member-cert-ttl") && {
+          "member-cert-ttl": flags.getRaw("member-cert-ttl")!,
+        }),
       },
       files: [...files.keys()],
     };
     const { context, contextsFile } = options;
     const isRestored = restored !== undefined;
-    const journal = { isRestored, walDir: this.#walDir, context, contextsFile, adminCertificate: admin.certificate };
+    const journal = {
+      isRestored,
+      walDir: this.#walDir,
+      context,
+      contextsFile,
+      adminCertificate: admin.certificate,
+    };
     return { settings, files, admin, journal };
   }
 
@@ -181,7 +222,12 @@ class Initializer {
         if (text === undefined) throw new ValueError(`--${flag} ${path} does not exist`);
         return text;
       });
-    return { ca: { certificate: await read("ca-file", ca.certFile), key: await read("ca-key-file", ca.keyFile) } };
+    return {
+      ca: {
+        certificate: await read("ca-file", ca.certFile),
+        key: await read("ca-key-file", ca.keyFile),
+      },
+    };
   }
 
   /** Auth comes last, because it is the only change to restored data that cannot be undone. */
@@ -191,8 +237,14 @@ class Initializer {
     await writeJournal(fs, dataDir, journal);
     const directory = join(dataDir, JOINED_DIR);
     await this.#directories.create(directory);
-    for (const [flag, pem] of files) await replaceFile(fs, directory, savedFileName(flag), Buffer.from(pem));
-    await replaceFile(fs, directory, JOINED_FILE, Buffer.from(`${JSON.stringify(settings, undefined, 2)}\n`));
+    for (const [flag, pem] of files)
+      await replaceFile(fs, directory, savedFileName(flag), Buffer.from(pem));
+    await replaceFile(
+      fs,
+      directory,
+      JOINED_FILE,
+      Buffer.from(`${JSON.stringify(settings, undefined, 2)}\n`),
+    );
     await this.#writeConfigFile();
     const config = await loadMemberConfig(this.#options.configFile);
     const endpoints = config.advertiseClientUrls.map(({ text }) => text);
@@ -200,7 +252,8 @@ class Initializer {
     try {
       await enableAuth(config, admin, this.#env);
     } finally {
-      for (const path of [join(dataDir, "member"), directory, this.#walDir]) await matchTreeOwner(fs, path, dataDir);
+      for (const path of [join(dataDir, "member"), directory, this.#walDir])
+        await matchTreeOwner(fs, path, dataDir);
     }
   }
 

@@ -34,7 +34,10 @@ interface Summary {
 }
 
 /** `argv` starts with "init". Rejects with `UsageRequested`, or with an error whose message is for the operator. */
-export async function initCommand(argv: readonly string[], variables: Environment): Promise<InitOutput> {
+export async function initCommand(
+  argv: readonly string[],
+  variables: Environment,
+): Promise<InitOutput> {
   const env = createInitEnv();
   const options = parseInitOptions(argv, variables, env.fs.uid);
   const { configFile, context, contextsFile } = options;
@@ -55,13 +58,19 @@ export async function initCommand(argv: readonly string[], variables: Environmen
     ...(found && { context, contextsFile, ...admin.paths }),
   };
   const ctl = [
-    ...(contextsPath(variables) === contextsFile ? [] : [`KVORUMCTL_CONTEXTS=${shellWord(contextsFile)}`]),
+    ...(contextsPath(variables) === contextsFile
+      ? []
+      : [`KVORUMCTL_CONTEXTS=${shellWord(contextsFile)}`]),
     "kvorumctl",
     ...(found?.isCurrent === true ? [] : ["--context", context]),
   ].join(" ");
   const lines = options.printsJson
     ? [JSON.stringify(summary)]
-    : [...formatSummary(outcome, summary, admin.directory), "", ...formatNextSteps(summary, options, ctl)];
+    : [
+        ...formatSummary(outcome, summary, admin.directory),
+        "",
+        ...formatNextSteps(summary, options, ctl),
+      ];
   return {
     output: `${lines.join("\n")}\n`,
     memberArgs: options.startsMember ? ["--config-file", configFile] : undefined,
@@ -77,11 +86,16 @@ function createInitEnv(): Env {
 function explainSystemError(thrown: unknown): never {
   const error = toError(thrown);
   if (!("path" in error && "syscall" in error)) throw error;
-  const remedy = "fix that path, or choose another with --data-dir, --config-file or --contexts-file";
+  const remedy =
+    "fix that path, or choose another with --data-dir, --config-file or --contexts-file";
   throw new Error(`${error.message}: ${remedy}`, { cause: error });
 }
 
-function formatSummary(outcome: InitResult["outcome"], summary: Summary, adminDirectory: string): string[] {
+function formatSummary(
+  outcome: InitResult["outcome"],
+  summary: Summary,
+  adminDirectory: string,
+): string[] {
   const { clusterId, name, memberId, context } = summary;
   const headlines = {
     created: `Created cluster ${clusterId} with mTLS and auth.`,
@@ -94,21 +108,34 @@ function formatSummary(outcome: InitResult["outcome"], summary: Summary, adminDi
     `  member:   ${name} (${memberId}) at ${summary.clientURLs.join(",")}`,
     `  data:     ${summary.dataDir}`,
     `  config:   ${summary.configFile}`,
-    ...(context === undefined ? [] : [`  context:  ${context}, as user ${ADMIN_USER}, with the files in ${adminDirectory}`]),
+    ...(context === undefined
+      ? []
+      : [`  context:  ${context}, as user ${ADMIN_USER}, with the files in ${adminDirectory}`]),
   ];
 }
 
-function formatNextSteps({ configFile, dataDir, context }: Summary, options: InitOptions, ctl: string): string[] {
+function formatNextSteps(
+  { configFile, dataDir, context }: Summary,
+  options: InitOptions,
+  ctl: string,
+): string[] {
   const isService = configFile === SERVICE_CONFIG_FILE && dataDir === SERVICE_DATA_DIR;
   const command = `kvorum --config-file ${shellWord(configFile)}`;
-  const start = ["Start the member:", `  ${isService ? `systemctl enable --now kvorum    # or: ${command}` : command}`];
+  const start = [
+    "Start the member:",
+    `  ${isService ? `systemctl enable --now kvorum    # or: ${command}` : command}`,
+  ];
   const use =
     context === undefined
       ? [
           `${options.contextsFile} has no context ${options.context} for this member. To get a new admin certificate:`,
           `  kvorumctl cert issue ${ADMIN_USER} --data-dir ${shellWord(dataDir)}`,
         ]
-      : ["Check it, and get the join line for each further host:", `  ${ctl} status`, `  ${ctl} member invite NAME`];
+      : [
+          "Check it, and get the join line for each further host:",
+          `  ${ctl} status`,
+          `  ${ctl} member invite NAME`,
+        ];
   return options.startsMember ? use : [...start, ...use];
 }
 

@@ -38,7 +38,9 @@ export async function readInitConfig(fs: FileSystem, options: InitOptions): Prom
   if (exists) {
     applyConfigFile(flags, FLAGS, { path, text: decodeFile(path, await readFile(fs, path)) }, yaml);
     if (!isAbsolute(flags.get("data-dir", "string"))) {
-      throw new ValueError(`${path} must set data-dir to an absolute path, such as ${defaultDataDir}`);
+      throw new ValueError(
+        `${path} must set data-dir to an absolute path, such as ${defaultDataDir}`,
+      );
     }
     flags.set("data-dir", resolve(flags.get("data-dir", "string")));
   }
@@ -69,7 +71,8 @@ export function isSameValue(name: string, a: string, b: string): boolean {
 /** Throws `ValueError` if a setting would override or weaken what init sets up. */
 export function checkCompatible({ flags }: InitConfig, options: InitOptions): void {
   const plaintext = [...URL_FLAGS, "listen-client-http-urls"].filter(
-    (name) => flags.isSet(name) && (flags.isDefault(name) || !flags.get(name, "urls").every(isSecureUrl)),
+    (name) =>
+      flags.isSet(name) && (flags.isDefault(name) || !flags.get(name, "urls").every(isSecureUrl)),
   );
   const given = plaintext.find((name) => options.memberFlags.has(name));
   if (given !== undefined) throw new ValueError(`--${given} must use https`);

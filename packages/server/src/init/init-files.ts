@@ -17,7 +17,11 @@ export async function listDirectory(fs: FileSystem, path: string): Promise<strin
 }
 
 /** Gives a tree the owner of `reference` if the process runs as root. The storage engine's files bypass `fs`. */
-export async function matchTreeOwner(fs: FileSystem, path: string, reference: string): Promise<void> {
+export async function matchTreeOwner(
+  fs: FileSystem,
+  path: string,
+  reference: string,
+): Promise<void> {
   if (fs.matchOwner === undefined || (await tryStat(fs, path))?.kind !== "directory") return;
   await fs.matchOwner(path, reference);
   for (const name of await fs.readdir(path)) await matchTreeOwner(fs, join(path, name), reference);

@@ -23,7 +23,10 @@ async function hasJournal(fs: FileSystem, dataDir: string): Promise<boolean> {
   return (await tryStat(fs, `${dataDir}/${JOURNAL_FILE}`).catch(() => undefined)) !== undefined;
 }
 
-export async function readJournal(fs: FileSystem, dataDir: string): Promise<InitJournal | undefined> {
+export async function readJournal(
+  fs: FileSystem,
+  dataDir: string,
+): Promise<InitJournal | undefined> {
   if (!(await hasJournal(fs, dataDir))) return undefined;
   const path = `${dataDir}/${JOURNAL_FILE}`;
   const journal = parseJournal(Buffer.from(await readFile(fs, path)).toString());

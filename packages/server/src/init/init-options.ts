@@ -26,7 +26,12 @@ export const URL_FLAGS = [
 ] as const;
 
 /** The daemon flags that init accepts, on its command line or in an existing configuration file. */
-export const MEMBER_FLAGS: readonly string[] = ["name", "data-dir", "member-cert-ttl", ...URL_FLAGS];
+export const MEMBER_FLAGS: readonly string[] = [
+  "name",
+  "data-dir",
+  "member-cert-ttl",
+  ...URL_FLAGS,
+];
 
 const text = (name: string, help: string) => supported(name, "string", "", help);
 
@@ -108,7 +113,10 @@ export function parseInitOptions(
 }
 
 function parseHost(flag: string, value: string): string {
-  const host = value.trim().replace(/^\[(.*)\]$/, "$1").toLowerCase();
+  const host = value
+    .trim()
+    .replace(/^\[(.*)\]$/, "$1")
+    .toLowerCase();
   const isName = HOST_NAME.test(host) && (flag === "san" || !host.startsWith("*"));
   if (isName || (isIP(host) !== 0 && !host.includes("%"))) return host;
   throw new ValueError(

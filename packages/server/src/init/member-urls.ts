@@ -44,7 +44,9 @@ export function detectAddress(interfaces: Interfaces): string {
   }
   if (others.length === 0) return only.address;
   const list = all.map(({ name, address }) => `${address} on ${name}`).join(", ");
-  throw new ValueError(`this host has several addresses (${list}): choose one with --advertise-address`);
+  throw new ValueError(
+    `this host has several addresses (${list}): choose one with --advertise-address`,
+  );
 }
 
 /** Rejects with `ValueError`. */
@@ -61,7 +63,9 @@ export async function chooseMemberUrls(input: UrlInput): Promise<MemberUrls> {
   const address = input.address ?? hints[0]?.hostname ?? detectAddress(input.interfaces);
   const choose = async (side: keyof typeof SIDES, chosenPort?: number, fallback?: MemberUrl) => {
     const [listen, advertise] = [given(SIDES[side].listen), given(SIDES[side].advertise)];
-    const ports = [...advertise, ...listen].filter((url) => !isSocketUrl(url)).map(({ port }) => port);
+    const ports = [...advertise, ...listen]
+      .filter((url) => !isSocketUrl(url))
+      .map(({ port }) => port);
     if (chosenPort !== undefined && ports.length > 0 && !ports.includes(String(chosenPort))) {
       throw new ValueError(`--${side}-port ${chosenPort} contradicts the ${side} URLs: omit it`);
     }
@@ -70,7 +74,9 @@ export async function chooseMemberUrls(input: UrlInput): Promise<MemberUrls> {
     const advertised = advertise.length > 0 ? advertise : [httpsUrl(host, port)];
     const unusable = advertised.find((url) => !hasHost(url) || !(Number(url.port) > 0));
     if (unusable !== undefined) {
-      throw new ValueError(`cannot advertise ${unusable.text}: use an address and port that others can connect to`);
+      throw new ValueError(
+        `cannot advertise ${unusable.text}: use an address and port that others can connect to`,
+      );
     }
     return [listen.length > 0 ? listen : await listenUrls(advertised, side), advertised] as const;
   };
@@ -111,9 +117,13 @@ async function listenHost(host: string): Promise<string> {
   if (host === "localhost") return LOOPBACK;
   if (isIP(host) !== 0) return host;
   const addresses = await lookup(host, { all: true }).catch(() => {
-    throw new ValueError(`cannot resolve ${host}: add it to DNS, or use an IP address for --advertise-address`);
+    throw new ValueError(
+      `cannot resolve ${host}: add it to DNS, or use an IP address for --advertise-address`,
+    );
   });
-  return addresses.some(({ family }) => family === 6) && (await isPortFree(0, "::")) ? "::" : "0.0.0.0";
+  return addresses.some(({ family }) => family === 6) && (await isPortFree(0, "::"))
+    ? "::"
+    : "0.0.0.0";
 }
 
 /** Rejects with `ValueError` if the member could not listen on its URLs. */
@@ -124,7 +134,9 @@ export async function checkCanListen(urls: MemberUrls): Promise<void> {
       const host = hostname === "localhost" ? LOOPBACK : hostname || "0.0.0.0";
       if (isIP(host) === 0) throw new ValueError(`--${listen} needs an IP address, not ${host}`);
       if (side === "peer" && clientPorts.includes(port)) {
-        throw new ValueError(`clients and peers cannot share port ${port}: choose another --peer-port`);
+        throw new ValueError(
+          `clients and peers cannot share port ${port}: choose another --peer-port`,
+        );
       }
       if (await isPortFree(Number(port), host)) continue;
       throw new ValueError(
@@ -137,6 +149,9 @@ export async function checkCanListen(urls: MemberUrls): Promise<void> {
 }
 
 export function certificateHosts(urls: MemberUrls, sans: readonly string[]): string[] {
-  const hosts = Object.values(urls).flat().filter(hasHost).map(({ hostname }) => hostname);
+  const hosts = Object.values(urls)
+    .flat()
+    .filter(hasHost)
+    .map(({ hostname }) => hostname);
   return [...new Set([...hosts, ...sans, LOOPBACK, "localhost"])];
 }

@@ -5,7 +5,7 @@ import { FlagSet, FlagSyntaxError, HelpRequested } from "./flag-set.ts";
 export interface Subcommand {
   /** The subcommand as typed after the binary name. */
   readonly words: string;
-  /** One sentence for the usage text. */
+  /** The introduction of the usage text. */
   readonly summary?: string;
   readonly flags: readonly FlagDefinition[];
   /** True for a Kvorum extension: a subcommand that etcd does not have. */
@@ -24,9 +24,10 @@ export class UsageRequested extends Error {
 }
 
 function formatUsage({ words, summary, flags }: Subcommand): string {
+  const width = Math.max(20, ...flags.map(({ name }) => name.length));
   const lines = flags.map(({ name, help, default: value }) => {
     const defaultNote = value === "" ? "" : ` (default ${value})`;
-    return `  --${name.padEnd(20)} ${help}${defaultNote}\n`;
+    return `  --${name.padEnd(width)} ${help}${defaultNote}\n`;
   });
   const intro = summary === undefined ? "" : `${summary}\n\n`;
   return `${intro}Usage:\n  kvorum ${words} [flags]\n\nFlags:\n${lines.join("")}`;
