@@ -54,7 +54,7 @@ async function checkJoins(sh: Shell): Promise<void> {
   await sh("kvorum --config-file /run/m1.yml >/run/m1.log 2>&1 &");
   await sh("until kvorumctl put a 1; do sleep 0.2; done");
   const invite = async (name: string): Promise<string> =>
-    /--join[ =](\S+)/.exec(await sh(`kvorumctl member invite ${name}`))![1]!;
+    /--join[ =](\S+)/.exec(await sh(`kvorumctl member invite --name ${name}`))![1]!;
   const waitForVoter = (name: string) =>
     waitFor(
       async () => new RegExp(`, ${name}, .*false`).test(await sh("kvorumctl member list")),

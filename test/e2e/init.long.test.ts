@@ -71,7 +71,7 @@ test("init keeps the shipped file, and a second member joins with the same file"
   const urls = `listen-client-urls: https://127.0.0.1:${clientPort}\nlisten-peer-urls: https://127.0.0.1:${peerPort}\n`;
   writeFileSync(second.configFile, urls, { flag: "a" });
   await serve(first, async () => {
-    const [, token = ""] = /--join[ =](\S+)/.exec(await first.ctl("member", "invite", "m2")) ?? [];
+    const [, token = ""] = /--join[ =](\S+)/.exec(await first.ctl("member", "invite", "--name=m2")) ?? [];
     await second.withMember(["--config-file", second.configFile, "--join", token], async () => {
       await waitFor(
         async () => /, m2, .*false/.test(await first.ctl("member", "list")),

@@ -2,11 +2,10 @@
 import { realpath, rmdir } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { type ContextsFile, formatContextsFile, parseContextsFile } from "@kvorum/proto";
-import { replaceFile } from "../env/file-io.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { toError } from "../lib/error-code.ts";
 import { ValueError } from "../lib/value-error.ts";
-import { listDirectory, type NewDirectories, readText } from "./init-files.ts";
+import { listDirectory, type NewDirectories, readText, writeText } from "./init-files.ts";
 
 export const ADMIN_USER = "root";
 
@@ -59,9 +58,9 @@ export class AdminContext {
   ): Promise<void> {
     await directories.create(this.directory);
     // `remove` recognizes the files by the certificate, so it is written first and removed last.
-    await this.#write(this.paths.cert, admin.certificate);
-    await this.#write(this.paths.key, admin.key);
-    await this.#write(this.paths.cacert, admin.ca);
+    await writeText(this.#fs, this.paths.cert, admin.certificate);
+    await writeText(this.#fs, this.paths.key, admin.key);
+    await writeText(this.#fs, this.paths.cacert, admin.ca);
     const { current = this.#name, contexts } = await this.#read();
     const fields = { endpoints, ...this.paths };
     await this.#save({ current, contexts: new Map(contexts).set(this.#name, fields) });
@@ -114,10 +113,7 @@ export class AdminContext {
   }
 
   async #save(contexts: ContextsFile): Promise<void> {
-    await this.#write(await this.#target(), formatContextsFile(contexts));
+    await writeText(this.#fs, await this.#target(), formatContextsFile(contexts));
   }
 
-  #write(path: string, text: string): Promise<void> {
-    return replaceFile(this.#fs, dirname(path), basename(path), Buffer.from(text));
-  }
 }

@@ -2,9 +2,8 @@
  * Sets up the first member of a secure cluster. The journal is written first and removed last. In between, the member
  * refuses to start, so a failed or interrupted run can be undone without losing any client's data.
  */
-import { chmod } from "node:fs/promises";
 import { hostname, networkInterfaces } from "node:os";
-import { basename, dirname, join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import {
   JOINED_DIR,
   JOINED_FILE,
@@ -12,7 +11,6 @@ import {
   savedFileName,
 } from "../config/joined-settings.ts";
 import type { Env } from "../env/env.ts";
-import { replaceFile } from "../env/file-io.ts";
 import { toError } from "../lib/error-code.ts";
 import { joinUrls } from "../lib/member-url.ts";
 import { quote, ValueError } from "../lib/value-error.ts";
@@ -36,7 +34,7 @@ import {
   type InitConfig,
   readInitConfig,
 } from "./init-config-file.ts";
-import { listDirectory, matchTreeOwner, NewDirectories, readText } from "./init-files.ts";
+import { listDirectory, matchTreeOwner, NewDirectories, readText, writeText } from "./init-files.ts";
 import { type InitJournal, readJournal, removeJournal, writeJournal } from "./init-journal.ts";
 import type { InitOptions } from "./init-options.ts";
 import { certificateHosts, checkCanListen, chooseMemberUrls } from "./member-urls.ts";
@@ -237,14 +235,8 @@ class Initializer {
     await writeJournal(fs, dataDir, journal);
     const directory = join(dataDir, JOINED_DIR);
     await this.#directories.create(directory);
-    for (const [flag, pem] of files)
-      await replaceFile(fs, directory, savedFileName(flag), Buffer.from(pem));
-    await replaceFile(
-      fs,
-      directory,
-      JOINED_FILE,
-      Buffer.from(`${JSON.stringify(settings, undefined, 2)}\n`),
-    );
+    for (const [flag, pem] of files) await writeText(fs, join(directory, savedFileName(flag)), pem);
+    await writeText(fs, join(directory, JOINED_FILE), `${JSON.stringify(settings, undefined, 2)}\n`);
     await this.#writeConfigFile();
     const config = await loadMemberConfig(this.#options.configFile);
     const endpoints = config.advertiseClientUrls.map(({ text }) => text);
@@ -263,11 +255,7 @@ class Initializer {
     const { fs } = this.#env;
     const path = this.#options.configFile;
     await this.#directories.create(dirname(path), 0o755);
-    const staged = `${basename(path)}.new`;
-    await replaceFile(fs, dirname(path), staged, Buffer.from(formatConfigFile(this.#dataDir)));
-    await chmod(join(dirname(path), staged), 0o644);
-    await fs.rename(join(dirname(path), staged), path);
-    await fs.syncDirectory(dirname(path));
+    await writeText(fs, path, formatConfigFile(this.#dataDir), 0o644);
   }
 
   /**

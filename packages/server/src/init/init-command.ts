@@ -134,7 +134,7 @@ function formatNextSteps(
       : [
           "Check it, and get the join line for each further host:",
           `  ${ctl} status`,
-          `  ${ctl} member invite NAME`,
+          `  ${ctl} member invite`,
         ];
   return options.startsMember ? use : [...start, ...use];
 }

@@ -1,7 +1,7 @@
 /** Creates the files and directories of `kvorum init`. */
-import { chmod, rmdir } from "node:fs/promises";
+import { chmod, readdir, rmdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { readFile, tryStat } from "../env/file-io.ts";
+import { readFile, tryStat, writeFully } from "../env/file-io.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { createPrivateDirectory } from "../env/private-directory.ts";
 
@@ -9,6 +9,24 @@ import { createPrivateDirectory } from "../env/private-directory.ts";
 export async function readText(fs: FileSystem, path: string): Promise<string | undefined> {
   if ((await tryStat(fs, path)) === undefined) return undefined;
   return Buffer.from(await readFile(fs, path)).toString();
+}
+
+/** Replaces a file atomically. It gets this mode regardless of the umask. A failure leaves no temporary file. */
+export async function writeText(fs: FileSystem, path: string, text: string, mode = 0o600): Promise<void> {
+  const temporary = `${path}.tmp`;
+  await fs.remove(temporary);
+  const file = await fs.open(temporary, { access: "read-write", create: "exclusive" });
+  try {
+    await writeFully(file, Buffer.from(text), 0)
+      .then(() => chmod(temporary, mode))
+      .then(() => file.sync())
+      .finally(() => file.close());
+    await fs.rename(temporary, path);
+  } catch (error) {
+    await fs.remove(temporary);
+    throw error;
+  }
+  await fs.syncDirectory(dirname(path));
 }
 
 /** Returns an empty list if the directory does not exist. */
@@ -24,7 +42,10 @@ export async function matchTreeOwner(
 ): Promise<void> {
   if (fs.matchOwner === undefined || (await tryStat(fs, path))?.kind !== "directory") return;
   await fs.matchOwner(path, reference);
-  for (const name of await fs.readdir(path)) await matchTreeOwner(fs, join(path, name), reference);
+  // Unlike `stat`, the entry types do not follow symbolic links, which the service user controls.
+  for (const entry of await readdir(path, { withFileTypes: true })) {
+    if (entry.isDirectory()) await matchTreeOwner(fs, join(path, entry.name), reference);
+  }
 }
 
 /** Tracks the directories that it creates, so that a failed run can remove them. */
