@@ -39,3 +39,8 @@ test("a file that is truncated or is not a CRL is rejected", () => {
     }),
   );
 });
+
+test("a list may have thousands of entries, and dates beyond 2050", () => {
+  const serials = Array.from({ length: 4_000 }, (_, index) => Buffer.of(1, index >> 8, index));
+  assert.equal(readRevokedSerials(toDer(ca.revoke(serials, 20_000))).size, serials.length);
+});
