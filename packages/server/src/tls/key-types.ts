@@ -4,11 +4,12 @@ import { promisify } from "node:util";
 
 export const SUPPORTED_KEY_TYPES = "ECDSA (P-256, P-384 or P-521), RSA or Ed25519";
 
-export type Hash = "sha256" | "sha384" | "sha512";
+type Hash = "sha256" | "sha384" | "sha512";
 
 export type SignatureScheme =
   | { readonly type: "ed25519"; readonly hash?: undefined }
-  | { readonly type: "ec" | "rsa"; readonly hash: Hash }
+  | { readonly type: "ec"; readonly hash: Hash }
+  | { readonly type: "rsa"; readonly hash: "sha256" }
   | {
       readonly type: "rsa-pss";
       readonly hash: Hash;

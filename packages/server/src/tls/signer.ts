@@ -15,6 +15,7 @@ const ECDSA = {
   sha384: "1.2.840.10045.4.3.3",
   sha512: "1.2.840.10045.4.3.4",
 } as const;
+const HASHES = { sha1: rsa.sha1, sha256: rsa.sha256, sha384: rsa.sha384, sha512: rsa.sha512 };
 
 export interface Signer {
   readonly algorithm: AlgorithmIdentifier;
@@ -30,15 +31,15 @@ function identify(scheme: SignatureScheme): AlgorithmIdentifier {
       return new AlgorithmIdentifier({ algorithm: ECDSA[scheme.hash] });
     case "rsa":
       return new AlgorithmIdentifier({
-        algorithm: rsa[`id_${scheme.hash}WithRSAEncryption`],
+        algorithm: rsa.id_sha256WithRSAEncryption,
         parameters: null,
       });
     case "rsa-pss": {
       const parameters = new rsa.RsaSaPssParams({
-        hashAlgorithm: rsa[scheme.hash],
+        hashAlgorithm: HASHES[scheme.hash],
         maskGenAlgorithm: new AlgorithmIdentifier({
           algorithm: rsa.id_mgf1,
-          parameters: AsnConvert.serialize(rsa[scheme.maskHash]),
+          parameters: AsnConvert.serialize(HASHES[scheme.maskHash]),
         }),
         saltLength: scheme.saltLength,
       });
