@@ -6,13 +6,14 @@ import type { MemberInterface } from "../member/interfaces.ts";
 import type { Interceptor, MethodRegistration } from "../rpc/service.ts";
 import { RpcError } from "../rpc/status.ts";
 import { authMethods } from "./auth.ts";
+import { certificateMethods, type CertificateOperations } from "./certificates.ts";
 import { clusterMethods } from "./cluster.ts";
 import { electionMethods } from "./concurrency/election.ts";
 import { lockMethods } from "./concurrency/lock.ts";
 import { healthMethods } from "./health.ts";
 import { historyMethods } from "./history.ts";
 import { clientVersionGuard, leaderGuard, learnerGuard } from "./interceptors.ts";
-import { invitationMethods, type JoinConfig } from "./invitations.ts";
+import { invitationMethods, type JoinConfig, joinerMethods } from "./invitations.ts";
 import { kvMethods } from "./kv.ts";
 import { leaseMethods } from "./lease.ts";
 import { maintenanceMethods } from "./maintenance.ts";
@@ -29,12 +30,16 @@ export interface ApiOptions {
   /** Returns the extra details that a client can request in a `Status` call. */
   readonly getDetails: () => MemberDetails;
   readonly joinConfig: JoinConfig;
+  /** Undefined if the member has no certificate from a CA. */
+  readonly certificates?: CertificateOperations | undefined;
   /** Called when a handler throws an `InvariantError`. Must terminate the process. */
   readonly onInvariantViolation: (error: InvariantError) => void;
 }
 
 export interface Api {
   readonly methods: readonly MethodRegistration[];
+  /** The only methods for a client with an invitation certificate. */
+  readonly joinerMethods: readonly MethodRegistration[];
   readonly interceptors: readonly Interceptor[];
   readonly errorToStatus: (error: unknown) => RpcError;
   /** The status used to close open streams when the server stops. */
@@ -60,7 +65,9 @@ export function createApi(options: ApiOptions): Api {
       ...historyMethods(member),
       ...invitationMethods(member, { joinConfig, clock: options.clock }),
       ...settingsMethods(member),
+      ...certificateMethods(member, options.certificates),
     ],
+    joinerMethods: joinerMethods(member, { joinConfig, clock: options.clock }),
     interceptors: [
       requestLog({ clock: options.clock, log, slowMs: options.slowRequestMs }),
       learnerGuard(member),

@@ -4,6 +4,7 @@ import type { Socket } from "node:net";
 import type { Clock } from "../env/env.ts";
 import { createHttp1Server } from "../rpc/http1-server.ts";
 import { listen, type ListenAddress, type Listener } from "../rpc/listener.ts";
+import { getClientPurpose } from "../rpc/tls.ts";
 
 export class ClientPorts {
   readonly #listeners: Listener[] = [];
@@ -59,7 +60,10 @@ export class MetricsPorts {
   serve(listener: RequestListener): void {
     const server = createHttp1Server(listener, { clock: this.#clock });
     this.#server = server;
-    this.#ports.serve((socket) => server.emit("connection", socket));
+    this.#ports.serve((socket) => {
+      if (getClientPurpose(socket)?.kind === "invitation") socket.destroy();
+      else server.emit("connection", socket);
+    });
   }
 
   async close(): Promise<void> {

@@ -1,5 +1,4 @@
 /** Serves clients: gRPC and HTTP on the same ports, or on separate ones (`--listen-client-http-urls`). */
-import type { RequestListener } from "node:http";
 import { REQUEST_OVERHEAD_BYTES } from "../api/api.ts";
 import type { Config } from "../config/config.ts";
 import type { Env } from "../env/env.ts";
@@ -7,10 +6,14 @@ import { withHostAndCorsChecks } from "../http/access.ts";
 import { createClientHttp, type PathHandler } from "../http/client-http.ts";
 import { isSecureUrl, type MemberUrl } from "../lib/member-url.ts";
 import { RpcServer, type RpcServerOptions } from "../rpc/server.ts";
+import { getClientPurpose } from "../rpc/tls.ts";
 import { ClientPorts } from "./client-ports.ts";
 import type { ClientService } from "./client-service.ts";
 import { listenAddresses, type ListenOptions } from "./listen-addresses.ts";
 import type { ResourceLimits } from "./resource-limits.ts";
+
+/** A join request holds a key and a few URLs. */
+const JOINER_LIMITS = { receiveBytesMax: 64 * 1024, memoryBytesMax: 16 * 1024 * 1024 };
 
 /** A group of ports that serve the same protocols. */
 interface PortGroup {
@@ -64,11 +67,24 @@ export class ClientServers {
     const onHttp1 = withHostAndCorsChecks(createClientHttp(http, pathHandlers), { hosts, origins });
     this.#pathHandlers = pathHandlers;
     this.#env.log.info("ready to serve client requests");
+    // A separate server, so that no RPC or HTTP route has to remember to reject an invitation's certificate.
+    const joiners = new RpcServer({
+      ...this.#serverOptions(api),
+      ...JOINER_LIMITS,
+      methods: api.joinerMethods,
+    });
+    this.#servers.push(joiners);
     for (const group of this.#portGroups) {
       const methods = group.traffic === "http" ? [] : api.methods;
-      const server = this.#createServer({ ...api, methods }, group, onHttp1);
+      const server = new RpcServer({
+        ...this.#serverOptions(api),
+        methods,
+        ...(group.traffic !== "grpc" && { onHttp1 }),
+      });
       this.#servers.push(server);
-      group.ports.serve((socket) => server.accept(socket));
+      group.ports.serve((socket) =>
+        (getClientPurpose(socket)?.kind === "invitation" ? joiners : server).accept(socket),
+      );
       this.#logServing(group);
     }
   }
@@ -84,12 +100,8 @@ export class ClientServers {
     await Promise.all(this.#servers.map((server) => server.stop(graceMs)));
   }
 
-  #createServer(
-    api: ClientService["api"],
-    { traffic }: PortGroup,
-    onHttp1: RequestListener,
-  ): RpcServer {
-    const options: RpcServerOptions = {
+  #serverOptions(api: ClientService["api"]): RpcServerOptions {
+    return {
       ...api,
       clock: this.#env.clock,
       receiveBytesMax: this.#config.maxRequestBytes + REQUEST_OVERHEAD_BYTES,
@@ -101,7 +113,6 @@ export class ClientServers {
       reads: this.#limits.reads,
       onRejection: this.#limits.onRejection,
     };
-    return new RpcServer(traffic === "grpc" ? options : { ...options, onHttp1 });
   }
 
   #logServing({ traffic, urls }: PortGroup): void {

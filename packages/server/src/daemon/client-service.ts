@@ -1,7 +1,7 @@
 /** Everything that a member serves to clients: the gRPC API, and HTTP for health, version and metrics. */
 import type { MemberDetails } from "@kvorum/proto";
 import { type Api, createApi, REQUEST_OVERHEAD_BYTES } from "../api/api.ts";
-import type { JoinConfig } from "../api/invitations.ts";
+import type { CertificateOperations } from "../api/certificates.ts";
 import type { Config } from "../config/config.ts";
 import { type FeatureGates, getGateStage } from "../config/feature-gates.ts";
 import type { Env } from "../env/env.ts";
@@ -14,8 +14,10 @@ import { MemberApi } from "../member/member-api.ts";
 import type { Member } from "../member/member.ts";
 import { type MetricFamily, gauge, labels } from "../metrics/metric-family.ts";
 import { formatFamilies } from "../metrics/text-format.ts";
+import type { Pki } from "../pki/pki.ts";
 import type { Interceptor } from "../rpc/service.ts";
 import type { PeerStatistics } from "../v2/http/stats-route.ts";
+import { createJoinConfig } from "./join-config.ts";
 import { memberDetailsMetrics } from "./member-details.ts";
 import { createDebugEndpoints } from "./debug-endpoints.ts";
 import type { ResourceLimits } from "./resource-limits.ts";
@@ -29,7 +31,8 @@ export interface ClientServiceOptions {
   readonly peerMetrics: () => MetricFamily[];
   readonly peerTraffic: () => readonly PeerStatistics[];
   readonly getDetails: () => MemberDetails;
-  readonly joinConfig: JoinConfig;
+  /** Undefined if the member has no certificate from a CA. */
+  readonly pki: Pki | undefined;
   readonly limits: ResourceLimits;
   /** Interceptors that run before the API's own. */
   readonly interceptors: readonly Interceptor[];
@@ -46,7 +49,7 @@ export async function createClientService(
   member: Member,
   options: ClientServiceOptions,
 ): Promise<ClientService> {
-  const { config, env, onInvariantViolation, peerMetrics, getDetails, joinConfig } = options;
+  const { config, env, onInvariantViolation, peerMetrics, getDetails, pki } = options;
   const debugging = await createDebugEndpoints(member, options);
   const interceptors = [...options.interceptors, ...debugging.interceptors];
   const baseApi = createApi({
@@ -56,7 +59,8 @@ export async function createClientService(
     slowRequestMs: config.warningUnaryRequestMs,
     onInvariantViolation,
     getDetails,
-    joinConfig,
+    joinConfig: createJoinConfig(options),
+    certificates: pki && certificateOperations(pki),
   });
   const api = { ...baseApi, interceptors: [...interceptors, ...baseApi.interceptors] };
   const rpc = new RpcMetrics(api.methods, config.metrics === "extensive");
@@ -75,7 +79,7 @@ export async function createClientService(
         ...health.metrics(),
         ...processMetrics(readProcessUsage()),
         featureMetrics(config.featureGates),
-        ...memberDetailsMetrics(getDetails()),
+        ...memberDetailsMetrics(getDetails(), pki),
       ]),
     documents: debugging.documents,
     log: env.log,
@@ -88,6 +92,15 @@ export async function createClientService(
     pathHandlers.push(createV2Service(member, { ...options, errorToStatus: api.errorToStatus }));
   }
   return { api, http, pathHandlers };
+}
+
+function certificateOperations(pki: Pki): CertificateOperations {
+  return {
+    issue: (request) => pki.service.issue(request),
+    addSigner: (memberId) => pki.service.addSigner(memberId),
+    rotateCa: (request) => pki.service.rotateCa(request),
+    trust: () => pki.trust(),
+  };
 }
 
 function createGateway(

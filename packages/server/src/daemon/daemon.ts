@@ -22,6 +22,7 @@ import { Dialer } from "../peer/dialer.ts";
 import { fetchRemoteCluster } from "../peer/remote-cluster.ts";
 import { PeerServer } from "../peer/server.ts";
 import { PeerTransport } from "../peer/transport.ts";
+import type { PkiCluster } from "../pki/peer-protocol.ts";
 import { createLevelEngines } from "../storage/level/clone.ts";
 import { openStoreDir } from "../storage/store-dir.ts";
 import { getMemberDetails } from "./member-details.ts";
@@ -29,7 +30,6 @@ import { BackupThreads } from "./backup-threads.ts";
 import { Bcrypt } from "./bcrypt.ts";
 import { ClientServers } from "./client-servers.ts";
 import { createClientService } from "./client-service.ts";
-import { createJoinConfig } from "./join-config.ts";
 import { openTokenSigner } from "./jwt.ts";
 import { listenAddresses } from "./listen-addresses.ts";
 import { bootstrapOptions, memberSettings } from "./member-settings.ts";
@@ -58,12 +58,14 @@ export class Daemon {
   readonly #limits: ResourceLimits;
   readonly #peers: PeerServer;
   readonly #dialer: Dialer;
+  readonly #localAddress: string | undefined;
   readonly #clients: ClientServers;
   readonly #metricsPorts: MetricsPorts;
   #member: Member | undefined;
   #tls: TlsConfigs | undefined;
   #tracing: Tracing | undefined;
   #transport: PeerTransport | undefined;
+  #peerHost: PeerHandler | undefined;
   #stopping: Promise<void> | undefined;
 
   constructor(options: DaemonOptions) {
@@ -73,10 +75,9 @@ export class Daemon {
     this.#clients = new ClientServers(options, this.#limits);
     this.#metricsPorts = new MetricsPorts(options.env.clock);
     const { featureGates, advertisePeerUrls } = options.config;
-    this.#dialer = new Dialer(
-      () => this.#tls?.peers?.dialOptions() ?? {},
-      featureGates.get("SetMemberLocalAddr") === true ? localAddress(advertisePeerUrls) : undefined,
-    );
+    const setsAddress = featureGates.get("SetMemberLocalAddr") === true;
+    this.#localAddress = setsAddress ? localAddress(advertisePeerUrls) : undefined;
+    this.#dialer = new Dialer(() => this.#tls?.peers?.dialOptions() ?? {}, this.#localAddress);
   }
 
   /**
@@ -87,7 +88,6 @@ export class Daemon {
     const { config, env } = this.#options;
     const tls = await loadTlsConfigs(config, env);
     this.#tls = tls;
-    const joinConfig = await createJoinConfig(config, env);
     const { clients, peers } = tls;
     const { fs } = env;
     const limits = this.#limits;
@@ -110,13 +110,17 @@ export class Daemon {
     }
     const member = await this.#startMember();
     this.#member = member;
+    await this.#startPki(member, tls);
     const service = await createClientService(member, {
       ...this.#options,
       onInvariantViolation: (error) => this.#options.onStopped(error),
       peerMetrics: () => this.#transport?.metrics() ?? [],
       peerTraffic: () => this.#transport?.traffic() ?? [],
-      getDetails: () => getMemberDetails(member, tls, this.#transport?.rejectedMembers ?? []),
-      joinConfig,
+      getDetails: () => ({
+        ...getMemberDetails(member, tls, this.#transport?.rejectedMembers ?? []),
+        peers: this.#transport?.links ?? [],
+      }),
+      pki: tls.pki,
       limits,
       interceptors: this.#tracing === undefined ? [] : [this.#tracing.interceptor],
     });
@@ -155,6 +159,7 @@ export class Daemon {
     await this.#member?.transferLeadership();
     await Promise.all([closed, this.#clients.stop(STOP_GRACE_MS)]);
     await Promise.all([this.#metricsPorts.close(), this.#tracing?.close()]);
+    await this.#tls?.pki?.close();
     await this.#member?.stop();
     await this.#peers.close();
     this.#tls?.clients?.close();
@@ -202,6 +207,29 @@ export class Daemon {
     return Member.start(settings, deps);
   }
 
+  async #startPki(member: Member, { pki, clients, peers }: TlsConfigs): Promise<void> {
+    const host = this.#peerHost;
+    if (pki === undefined || host === undefined) return;
+    const { connectToPeer } = await import("../pki/peer-connector.ts");
+    const connector = {
+      dialer: this.#dialer,
+      identity: { ...member.identity, originId: () => host.originId },
+      tls: this.#options.config.peerTls.trustedCaFile === "" ? undefined : peers,
+      localAddress: this.#localAddress,
+    };
+    const cluster: PkiCluster = {
+      localId: member.identity.memberId,
+      members: () => host.members(),
+      readBarrier: async () => void (await member.membership.memberList(true)),
+      isRemoved: (id) => host.isRemoved(id),
+      connect: (peer) => connectToPeer(peer, connector),
+    };
+    pki.start(
+      cluster,
+      [clients, peers].flatMap((side) => side ?? []),
+    );
+  }
+
   #connect(local: Identity, host: PeerHandler, timeoutMs: number): Transport {
     const { config, env } = this.#options;
     const identity = { ...local, originId: () => host.originId };
@@ -220,7 +248,18 @@ export class Daemon {
     });
     this.#transport = transport;
     const readTimeoutMs = config.raftReadTimeoutMs;
-    this.#peers.serve({ identity, host, transport, log, streamIdleTimeoutMs: readTimeoutMs });
+    this.#peerHost = host;
+    const pki = this.#tls?.pki;
+    const certificates =
+      pki && ((name: string, request: unknown) => pki.handlePeerRequest(name, request));
+    this.#peers.serve({
+      identity,
+      host,
+      transport,
+      log,
+      certificates,
+      streamIdleTimeoutMs: readTimeoutMs,
+    });
     return transport;
   }
 }

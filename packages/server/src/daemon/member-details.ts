@@ -3,13 +3,14 @@ import type { MemberDetails, RejectedMember } from "@kvorum/proto";
 import { KVORUM_VERSION } from "../lib/version.ts";
 import type { Member } from "../member/member.ts";
 import { type MetricFamily, gauge, labels } from "../metrics/metric-family.ts";
+import type { Pki } from "../pki/pki.ts";
 import type { TlsConfigs } from "./tls-configs.ts";
 
 type DescribedMember = Pick<Member, "dataDirectory" | "lastEntry" | "lastWriteMs" | "releases">;
 
 export function getMemberDetails(
   { dataDirectory: dataDir, lastEntry, lastWriteMs, releases }: DescribedMember,
-  { clients, peers }: TlsConfigs,
+  { clients, peers, pki }: TlsConfigs,
   refused: readonly RejectedMember[],
 ): MemberDetails {
   return {
@@ -21,11 +22,16 @@ export function getMemberDetails(
     ...(lastWriteMs !== undefined && { lastWriteMs }),
     dataDir,
     ...(refused.length > 0 && { refused }),
+    ...(pki !== undefined && { pki: pki.details }),
   };
 }
 
-export function memberDetailsMetrics(details: MemberDetails): MetricFamily[] {
-  const { version, clusterVersion, certificates } = details;
+export function memberDetailsMetrics(details: MemberDetails, pki: Pki | undefined): MetricFamily[] {
+  const { version, clusterVersion } = details;
+  // Alerts on this metric use thresholds of weeks, which a short-lived certificate is always below.
+  const certificates = details.certificates.filter(({ side, renews }) => {
+    return renews !== true || pki?.policy(side).isRenewedOnSchedule() !== true;
+  });
   return [
     gauge(
       "kvorum_server_version",
@@ -39,8 +45,9 @@ export function memberDetailsMetrics(details: MemberDetails): MetricFamily[] {
     ),
     gauge(
       "kvorum_certificate_days_left",
-      "Whole days until a certificate in use expires; negative once it has expired.",
+      "Whole days until a certificate in use expires; negative once it has expired. Omits one whose renewal is on schedule.",
       certificates.map(({ side, use, daysLeft }) => [labels({ side, use }), daysLeft]),
     ),
+    ...(pki?.metrics() ?? []),
   ];
 }

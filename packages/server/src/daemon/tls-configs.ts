@@ -4,22 +4,37 @@ import { clientListenUrls, type Config } from "../config/config.ts";
 import type { TlsSettings } from "../config/tls-settings.ts";
 import type { Env } from "../env/env.ts";
 import { isSecureUrl, type MemberUrl } from "../lib/member-url.ts";
+import type { Pki } from "../pki/pki.ts";
 import type { TlsConfig } from "../tls/tls-config.ts";
 
 export interface TlsConfigs {
   readonly clients: TlsConfig | undefined;
   readonly peers: TlsConfig | undefined;
+  /** Undefined if the member has no certificate from a CA. */
+  readonly pki: Pki | undefined;
+}
+
+async function openPki(config: Config, env: Env): Promise<Pki | undefined> {
+  const { clientTls, peerTls, caKeyFile, peerCaKeyFile } = config;
+  const servesClients = clientTls.certFile !== "" && clientListenUrls(config).some(isSecureUrl);
+  if (!servesClients && peerTls.certFile + caKeyFile + peerCaKeyFile === "") return undefined;
+  const { Pki } = await import("../pki/pki.ts");
+  return Pki.open(config, env);
 }
 
 async function loadTlsConfig(
   settings: TlsSettings,
   urls: readonly MemberUrl[],
-  { config, env }: { readonly config: Config; readonly env: Env },
+  {
+    config,
+    env,
+    pki,
+  }: { readonly config: Config; readonly env: Env; readonly pki: Pki | undefined },
 ): Promise<TlsConfig> {
   // Loaded lazily to keep startup fast for members without TLS.
   const { TlsConfig } = await import("../tls/tls-config.ts");
   const { isSelfSigned, side, selfSignedYears: validityYears } = settings;
-  if (!isSelfSigned) return TlsConfig.open(settings, env);
+  if (!isSelfSigned) return TlsConfig.open(settings, env, pki?.policy(side));
   const { ensureSelfSigned } = await import("../tls/self-signed.ts");
   const directory = join(resolve(config.dataDir), "fixtures", side);
   const hosts = [...new Set(urls.map(({ hostname }) => hostname).filter((host) => host !== ""))];
@@ -36,8 +51,10 @@ function isTlsConfigured(settings: TlsSettings): boolean {
 export async function loadTlsConfigs(config: Config, env: Env): Promise<TlsConfigs> {
   const { clientTls, listenPeerUrls, peerTls } = config;
   const clientUrls = clientListenUrls(config);
-  const context = { config, env };
-  return {
+  const pki = await openPki(config, env);
+  const context = { config, env, pki };
+  const configs = {
+    pki,
     clients: clientUrls.some(isSecureUrl)
       ? await loadTlsConfig(clientTls, clientUrls, context)
       : undefined,
@@ -45,4 +62,6 @@ export async function loadTlsConfigs(config: Config, env: Env): Promise<TlsConfi
       ? await loadTlsConfig(peerTls, listenPeerUrls, context)
       : undefined,
   };
+  await pki?.checkKeys();
+  return configs;
 }

@@ -1,5 +1,6 @@
 import {
   Auth,
+  Certificates,
   Cluster,
   Election,
   History,
@@ -75,6 +76,14 @@ const ROUTES: Readonly<Record<string, unknown>> = {
   "/v3/kvorum/invitation/create": Invitations.create,
   "/v3/kvorum/invitation/greet": Invitations.greet,
   "/v3/kvorum/invitation/join": Invitations.join,
+  "/v3/kvorum/invitation/preflight": Invitations.preflight,
+  "/v3/kvorum/invitation/withdraw": Invitations.withdraw,
+  "/v3/kvorum/invitation/list": Invitations.list,
+  "/v3/kvorum/invitation/revoke": Invitations.revoke,
+  "/v3/kvorum/cert/issue": Certificates.issue,
+  "/v3/kvorum/cert/add-signer": Certificates.addSigner,
+  "/v3/kvorum/cert/rotate-ca": Certificates.rotateCa,
+  "/v3/kvorum/cert/trust": Certificates.trust,
   "/v3/kvorum/settings/change": Settings.change,
   "/v3/kvorum/settings/list": Settings.list,
 };

@@ -5,9 +5,11 @@
 import type { LogLevel } from "../env/env.ts";
 import { createNodeEnv } from "../env/node-env.ts";
 import { RootFileSystem } from "../env/root-file-system.ts";
+import type { IssuedClientCertificate } from "../pki/issuer.ts";
 import type { FileDifference } from "./compare-files.ts";
 import type { DefragmentResult } from "./defragment.ts";
 import type { FileHash } from "./hash-kv.ts";
+import type { IssueOptions } from "./issue-certificate.ts";
 import type { RecoverableData } from "./rescue/find-survivors.ts";
 import type { DataLocation, RescueDeps } from "./rescue/opened-directory.ts";
 import type { RestoreOptions } from "./restore.ts";
@@ -75,6 +77,22 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<void> {
 export async function defragmentDataDir(dataDir: string): Promise<DefragmentResult> {
   const { defragmentStore } = await import("./defragment.ts");
   return defragmentStore(await createDeps("warn"), dataDir);
+}
+
+/** Generates a private key in PEM, and a certificate signing request for it in DER. */
+export async function createClientKey(
+  commonName: string,
+): Promise<{ readonly privateKey: string; readonly csr: Uint8Array }> {
+  const { createCertificateRequest } = await import("../tls/certificate-request.ts");
+  return createCertificateRequest(commonName);
+}
+
+/** Signs a client certificate with the CA key in a signer's data directory. The member may be running. */
+export async function issueClientCertificate(
+  options: IssueOptions,
+): Promise<IssuedClientCertificate> {
+  const { issueFromDataDir } = await import("./issue-certificate.ts");
+  return issueFromDataDir(options, createNodeEnv({ logLevel: "warn" }));
 }
 
 /** A planned recovery of a cluster that has lost its quorum. */

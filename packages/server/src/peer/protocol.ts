@@ -13,6 +13,8 @@ export const PATHS = {
   erase: "/history/erase",
   historySegments: "/history/segments",
   historyChunk: "/history/chunk",
+  /** Followed by the name of an operation. */
+  certificates: "/certificates/",
   leases: "/leases",
   leasesInternal: "/leases/internal",
   version: "/version",

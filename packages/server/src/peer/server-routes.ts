@@ -1,6 +1,9 @@
 /** Handlers for the plain HTTP requests on the peer port. */
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { TLSSocket } from "node:tls";
 import {
+  EtcdError,
+  GrpcCode,
   HashKVRequest,
   HashKVResponse,
   LeaseKeepAliveRequest,
@@ -18,6 +21,9 @@ import { HEADERS, PATHS, REQUEST_BYTES_MAX, SNAPSHOT_MESSAGE_BYTES_MAX } from ".
 import { formatVersionResponse } from "../lib/version.ts";
 
 type Handler = (host: PeerHandler, request: IncomingMessage) => Promise<string | Uint8Array>;
+
+/** Serves an operation of the certificate service. The request and the result are JSON values. */
+export type CertificateHandler = (operation: string, request: unknown) => Promise<unknown>;
 
 async function readBody(request: IncomingMessage): Promise<Buffer> {
   const chunks: Buffer[] = [];
@@ -77,7 +83,29 @@ const handlers: Record<string, Handler> = {
   },
 };
 
-function findHandler(method: string, path: string): Handler | undefined {
+/**
+ * The sender need not be a known member: it may have joined while this member was locked out by an expired certificate.
+ */
+function certificateHandler(operation: string, serve: CertificateHandler | undefined): Handler {
+  return async (_host, request) => {
+    const body = await readBody(request);
+    const isVerified = request.socket instanceof TLSSocket && request.socket.authorized;
+    if (serve === undefined || !isVerified || request.headers[HEADERS.clusterId] === undefined) {
+      const reason = "members exchange certificates only over peer mTLS";
+      throw new EtcdError(GrpcCode.FailedPrecondition, reason);
+    }
+    return JSON.stringify(await serve(operation, JSON.parse(body.toString())));
+  };
+}
+
+function findHandler(
+  method: string,
+  path: string,
+  certificates: CertificateHandler | undefined,
+): Handler | undefined {
+  if (method === "POST" && path.startsWith(PATHS.certificates)) {
+    return certificateHandler(path.slice(PATHS.certificates.length), certificates);
+  }
   const memberId = path.startsWith(PATHS.promote) ? path.slice(PATHS.promote.length) : "";
   if (method !== "POST" || !/^\d{1,20}$/.test(memberId)) return handlers[`${method} ${path}`];
   return async (host) => {
@@ -93,10 +121,13 @@ function findHandler(method: string, path: string): Handler | undefined {
 export async function handlePeerRequest(
   request: IncomingMessage,
   response: ServerResponse,
-  host: PeerHandler,
+  {
+    host,
+    certificates,
+  }: { readonly host: PeerHandler; readonly certificates?: CertificateHandler | undefined },
 ): Promise<void> {
   const path = (request.url ?? "/").split("?")[0] ?? "/";
-  const handler = findHandler(request.method ?? "GET", path);
+  const handler = findHandler(request.method ?? "GET", path, certificates);
   if (handler === undefined) {
     response.writeHead(404).end();
     return;

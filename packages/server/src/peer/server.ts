@@ -9,6 +9,7 @@ import type { PeerHandler } from "../member/interfaces.ts";
 import { isReleaseBefore } from "../lib/version.ts";
 import { trackRequest, getConnectionUsage } from "../rpc/connection-limit.ts";
 import { listen, type ListenAddress, type Listener } from "../rpc/listener.ts";
+import { getClientPurpose } from "../rpc/tls.ts";
 import {
   clusterHeaders,
   formatHex,
@@ -30,7 +31,7 @@ import {
   STREAM_PROTOCOL,
 } from "./protocol.ts";
 import { PeerRejectionLog } from "./peer-rejection-log.ts";
-import { handlePeerRequest } from "./server-routes.ts";
+import { type CertificateHandler, handlePeerRequest } from "./server-routes.ts";
 import { parseLeaderPriority, parsePeerUrls, parseRelease } from "./peer-headers.ts";
 import type { PeerTransport } from "./transport.ts";
 
@@ -39,6 +40,8 @@ export interface PeerServerOptions {
   readonly host: PeerHandler;
   readonly transport: PeerTransport;
   readonly log: Log;
+  /** Undefined if the member has no certificate from a CA. */
+  readonly certificates?: CertificateHandler | undefined;
   /** An incoming stream is considered dead if nothing is received for this long. */
   readonly streamIdleTimeoutMs: number;
 }
@@ -56,6 +59,9 @@ function rejectionStatus(request: IncomingMessage, options: PeerServerOptions): 
   if (isOtherCluster(request.headers, identity)) return STATUS_MISMATCH;
   if (to !== undefined && to !== identity.memberId) return STATUS_MISMATCH;
   if (from !== undefined && host.isRemoved(from)) return STATUS_REMOVED;
+  // Headers are only claims. The certificate identifies a removed member whatever it sends.
+  const purpose = getClientPurpose(request.socket);
+  if (purpose?.kind === "member" && host.isRemoved(purpose.memberId)) return STATUS_REMOVED;
   return undefined;
 }
 
@@ -134,7 +140,7 @@ function respond(request: IncomingMessage, response: ServerResponse, options: Se
     response.writeHead(status).end();
     return;
   }
-  handlePeerRequest(request, response, options.host).catch((error: unknown) => {
+  handlePeerRequest(request, response, options).catch((error: unknown) => {
     options.log.warn("failed to serve peer request", { path: request.url, error });
     response.destroy();
   });

@@ -6,6 +6,7 @@ import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { type PeerCertificate, TLSSocket } from "node:tls";
 import { clientAddress } from "./client-address.ts";
+import { getClientPurpose } from "./tls.ts";
 
 export class Client {
   readonly #socket: Socket;
@@ -53,6 +54,8 @@ export function assignClient(client: Client, socket: Duplex): void {
 
 function getCommonName(socket: Socket): string {
   if (!(socket instanceof TLSSocket) || !socket.authorized) return "";
+  // The holder of an invitation chooses its member's name, which must not make it the user of that name.
+  if ((getClientPurpose(socket)?.kind ?? "client") !== "client") return "";
   // Node returns null for a closed socket, although the declared type excludes it.
   const certificate = socket.getPeerCertificate() as Partial<PeerCertificate> | null;
   const name: unknown = certificate?.subject?.CN;

@@ -2,6 +2,7 @@ import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { createServer, type Server, type TlsOptions, type TLSSocket } from "node:tls";
 import type { Clock } from "../env/env.ts";
+import { type CertificatePurpose, getPurpose } from "../lib/certificate-purpose.ts";
 import { toError } from "../lib/error-code.ts";
 import { clientAddress, clientHost } from "./client-address.ts";
 import { HELLO_BYTES_MAX, PENDING_CONNECTIONS_MAX, PREFACE_TIMEOUT_MS } from "./http2/limits.ts";
@@ -24,6 +25,7 @@ export interface HandshakeRejection {
 
 /** A client that has completed its handshake. Its certificate is valid, if one was required. */
 export interface SecureClient {
+  readonly socket: Socket;
   /** Linked to the issuer certificates that the client sent. */
   readonly certificate: X509Certificate | undefined;
   /** The client's IP address; undefined for a unix socket. */
@@ -59,6 +61,14 @@ export interface TlsAcceptorOptions {
 interface RemoteAddress {
   readonly host: string | undefined;
   readonly address: string;
+}
+
+/** Recorded at the handshake, because Node forgets the certificate when the client disconnects. */
+const PURPOSES = new WeakMap<Socket, CertificatePurpose>();
+
+/** Returns the purpose of the client's certificate, if the cluster issued it. */
+export function getClientPurpose(socket: Socket): CertificatePurpose | undefined {
+  return PURPOSES.get(socket);
 }
 
 /** Node's TLS server accepts `allowPartialTrustChain` but does not apply it to its secure context. */
@@ -179,7 +189,9 @@ export class TlsAcceptor {
       return;
     }
     const certificate = this.#certificates?.take(socket);
-    port.checkClient({ certificate, host: this.#getAddress(socket)?.host }).then(
+    const purpose = getPurpose(certificate);
+    if (purpose !== undefined) PURPOSES.set(socket, purpose);
+    port.checkClient({ socket, certificate, host: this.#getAddress(socket)?.host }).then(
       (reason) => {
         if (reason !== undefined) return this.#reject(socket, reason);
         this.#removePending(socket);

@@ -56,7 +56,11 @@ const REASONS: Readonly<Record<string, string>> = {
   EISDIR: "is a directory",
 };
 
-async function readConfiguredFile(fs: FileSystem, path: string): Promise<Buffer | undefined> {
+/** Returns undefined for an empty path. Rejects with `CertificateError`. */
+export async function readConfiguredFile(
+  fs: FileSystem,
+  path: string,
+): Promise<Buffer | undefined> {
   if (path === "") return undefined;
   try {
     const bytes = await readFile(fs, path);
@@ -170,7 +174,7 @@ function checkUsable(pair: CertificatePair | undefined, ca: Buffer | undefined):
 }
 
 /** Reads a certificate and its intermediate certificates. */
-function readChain(file: Buffer | undefined): X509Certificate[] {
+export function readChain(file: Buffer | undefined): X509Certificate[] {
   if (file === undefined) return [];
   const pemBlocks = file.toString("latin1").match(PEM_CERTIFICATE) ?? [file];
   return pemBlocks.map(readCertificate).filter((certificate) => certificate !== undefined);

@@ -26,13 +26,13 @@ export function getSubjectAltNames({ subjectAltName = "" }: X509Certificate): Ce
   return { addresses: withPrefix("IP Address:"), dnsNames: withPrefix("DNS:") };
 }
 
-function isValidFor(certificate: X509Certificate, host: string): boolean {
+export function isValidFor(certificate: X509Certificate, host: string): boolean {
   if (isIP(host) !== 0) return certificate.checkIP(host) !== undefined;
   const options = { subject: "never", partialWildcards: false } as const;
   return certificate.checkHost(host, options) !== undefined;
 }
 
-function commonName(certificate: X509Certificate): string {
+export function getCommonName(certificate: X509Certificate): string {
   const { CN } = certificate.toLegacyObject().subject as { CN?: string | string[] };
   return [CN ?? ""].flat().at(-1) ?? "";
 }
@@ -46,7 +46,7 @@ export interface AllowedNames {
 
 export function isAllowed(certificate: X509Certificate, allowed: AllowedNames): boolean {
   const { allowedNames, allowedHostnames } = allowed;
-  if (allowedNames.length > 0) return allowedNames.includes(commonName(certificate));
+  if (allowedNames.length > 0) return allowedNames.includes(getCommonName(certificate));
   if (allowedHostnames.length === 0) return true;
   return allowedHostnames.some((host) => isValidFor(certificate, host));
 }

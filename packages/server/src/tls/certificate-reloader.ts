@@ -5,6 +5,7 @@
 import type { Clock, Env, Log, Timer } from "../env/env.ts";
 import { formatTimestamp } from "../env/timestamp.ts";
 import { toError } from "../lib/error-code.ts";
+import { Mutex } from "../lib/mutex.ts";
 import {
   type CertificateDates,
   daysLeft,
@@ -34,7 +35,10 @@ const GROUPS: readonly (readonly FileName[])[] = [
   ["crlFile"],
 ];
 
-type ReloaderEnv = Pick<Env, "clock" | "fs" | "log">;
+interface ReloaderEnv extends Pick<Env, "clock" | "fs" | "log"> {
+  /** Reports whether a signer will renew the served certificate in time, so that its expiry needs no warning. */
+  readonly isRenewedOnSchedule?: (() => boolean) | undefined;
+}
 
 export class CertificateReloader {
   readonly #files: CertificateFiles;
@@ -45,6 +49,7 @@ export class CertificateReloader {
   /** The last error logged for each group whose files are unusable. */
   readonly #lastErrors = new Map<readonly FileName[], string>();
   readonly #expiryLog: ExpiryLog;
+  readonly #mutex = new Mutex();
   #timer: Timer | undefined;
   #isClosed = false;
 
@@ -59,7 +64,7 @@ export class CertificateReloader {
     this.#contents = contents;
     this.#current = current;
     this.#expiryLog = new ExpiryLog(env);
-    this.#expiryLog.check(this.dates);
+    this.#logExpiries();
     this.#schedule();
   }
 
@@ -87,6 +92,14 @@ export class CertificateReloader {
     return this.#current.dates;
   }
 
+  /** Runs `write` between two checks, and resolves once the files that it wrote are in use. */
+  replaceFiles(write: () => Promise<void>): Promise<void> {
+    return this.#mutex.run(async () => {
+      await write();
+      for (const group of GROUPS) await this.#reload(group);
+    });
+  }
+
   close(): void {
     this.#isClosed = true;
     this.#timer?.cancel();
@@ -95,13 +108,18 @@ export class CertificateReloader {
   #schedule(): void {
     if (this.#isClosed) return;
     this.#timer = this.#env.clock.setTimer(CHECK_INTERVAL_MS, () => {
-      void this.#check().then(() => this.#schedule());
+      void this.#mutex.run(() => this.#check()).then(() => this.#schedule());
     });
   }
 
   async #check(): Promise<void> {
     for (const group of GROUPS) await this.#reload(group);
-    this.#expiryLog.check(this.dates);
+    this.#logExpiries();
+  }
+
+  #logExpiries(): void {
+    const isOnSchedule = this.#env.isRenewedOnSchedule?.() === true;
+    this.#expiryLog.check(this.dates.filter(({ use }) => use !== "server" || !isOnSchedule));
   }
 
   /** Throws if a reloaded certificate is not currently valid but the one in use is. */

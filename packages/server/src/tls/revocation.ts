@@ -21,7 +21,7 @@ function getChain(certificate: ChainLink): ChainLink[] {
   return chain;
 }
 
-function isSignedBy(certificate: X509Certificate, ca: X509Certificate): boolean {
+export function isSignedBy(certificate: X509Certificate, ca: X509Certificate): boolean {
   if (certificate.raw.equals(ca.raw)) return true;
   return certificate.checkIssued(ca) && certificate.verify(ca.publicKey);
 }

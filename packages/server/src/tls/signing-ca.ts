@@ -13,7 +13,7 @@ import {
 
 const SERIAL_BYTES = 16;
 /** Certificates are backdated, because they are used immediately and clocks may be skewed. */
-const BACKDATE_MS = 60 * 60 * 1000;
+export const BACKDATE_MS: number = 60 * 60 * 1000;
 /** The version field of a version 3 certificate, which ends within its first bytes. */
 const VERSION_3 = Buffer.from("a003020102", "hex");
 const VERSION_END = 16;
@@ -98,12 +98,7 @@ export class SigningCa {
   async sign(request: SigningRequest): Promise<string> {
     const { createIdentity, createName } = await import("./certificate.ts");
     const { publicKey, commonName, hosts, uris = [], usages, notAfterMs = Infinity } = request;
-    if (this.#hasExpired()) {
-      const expiry = formatTimestamp(parseOpensslTime(this.certificate.validTo));
-      throw new CertificateError(
-        `${describeCa(this.certificate)} expired at ${expiry}: renew or replace the CA`,
-      );
-    }
+    this.checkValidity();
     const subject = createIdentity(createName("CN", commonName), publicKey);
     return this.#issue({ subject, hosts, uris, usages, notAfterMs, isCa: false });
   }
@@ -118,6 +113,16 @@ export class SigningCa {
     const subject = readIdentity(newCa);
     const notAfterMs = parseOpensslTime(newCa.validTo);
     return this.#issue({ subject, hosts: [], usages: [], notAfterMs, isCa: true });
+  }
+
+  /** Throws `CertificateError` if the CA has expired. */
+  checkValidity(): void {
+    if (this.#hasExpired()) {
+      const expiry = formatTimestamp(parseOpensslTime(this.certificate.validTo));
+      throw new CertificateError(
+        `${describeCa(this.certificate)} expired at ${expiry}: renew or replace the CA`,
+      );
+    }
   }
 
   #hasExpired(): boolean {

@@ -11,13 +11,14 @@ import {
 } from "node:tls";
 import type { TlsSettings } from "../config/tls-settings.ts";
 import type { Clock, Env } from "../env/env.ts";
+import { getPurpose } from "../lib/certificate-purpose.ts";
 import type { HandshakeRejection, SecureClient, TlsListenerConfig } from "../rpc/tls.ts";
 import { type CertificateUse, daysLeft } from "./certificate-dates.ts";
 import type { CertificatePair, Certificates } from "./certificate-files.ts";
-import { checkAddress, isAllowed } from "./certificate-names.ts";
+import { checkAddress, isAllowed, isValidFor } from "./certificate-names.ts";
 import { RejectionLog } from "./rejection-log.ts";
 import { CertificateReloader } from "./certificate-reloader.ts";
-import { type ChainLink, checkRevocation } from "./revocation.ts";
+import { type ChainLink, checkRevocation, isSignedBy } from "./revocation.ts";
 
 const NOT_ALLOWED = new Error("client certificate authentication failed");
 
@@ -35,13 +36,28 @@ export interface CertificateExpiry {
   readonly use: CertificateUse;
   /** Whole days; negative once it has expired. */
   readonly daysLeft: number;
+  readonly renews?: true;
 }
+
+/** What the cluster knows about certificates, beyond the files. */
+export interface CertificatePolicy {
+  isRemoved(memberId: bigint): boolean;
+  /** Reports whether signers renew the served certificate. */
+  isRenewed(): boolean;
+  isRenewedOnSchedule(): boolean;
+  /** Called for each client that was accepted with a certificate. */
+  onClient(client: SecureClient): void;
+}
+
+type TlsEnv = Pick<Env, "clock" | "fs" | "log">;
 
 export class TlsConfig implements TlsListenerConfig {
   readonly clock: Clock;
   readonly #settings: TlsSettings;
   readonly #certificates: CertificateReloader;
   readonly #rejections: RejectionLog;
+  readonly #policy: CertificatePolicy | undefined;
+  readonly #trusted: () => readonly X509Certificate[];
   readonly #checkRevocation: (certificate: ChainLink) => Error | undefined;
   readonly options: () => TlsOptions;
   /** Options for outgoing connections to members. */
@@ -51,8 +67,10 @@ export class TlsConfig implements TlsListenerConfig {
   private constructor(
     settings: TlsSettings,
     certificates: CertificateReloader,
-    env: Pick<Env, "clock" | "log">,
+    env: TlsEnv,
+    policy: CertificatePolicy | undefined,
   ) {
+    this.#policy = policy;
     this.clock = env.clock;
     this.#settings = settings;
     this.#certificates = certificates;
@@ -61,24 +79,33 @@ export class TlsConfig implements TlsListenerConfig {
       revoked,
       authorities: caCertificates,
     }));
+    this.#trusted = () => latest().authorities;
     this.#checkRevocation = (certificate) => {
       const { revoked, authorities } = latest();
       return checkRevocation(certificate, revoked, authorities);
     };
     this.options = certificates.derive((latest) => this.#buildServerOptions(latest));
     this.dialOptions = certificates.derive((latest) => this.#buildDialOptions(latest));
-    if (this.#requiresClientCertificate) this.checkClient = (client) => this.#verifyClient(client);
+    if (this.#requiresClientCertificate) this.checkClient = (client) => this.#admit(client);
   }
 
   /** Rejects with `CertificateError` if the files in `settings` are unusable. */
   static async open(
     settings: TlsSettings,
-    env: Pick<Env, "clock" | "fs" | "log">,
+    env: TlsEnv,
+    policy?: CertificatePolicy,
   ): Promise<TlsConfig> {
-    const certificates = await CertificateReloader.open(settings, env);
+    const { clock, fs, log } = env;
+    const isRenewedOnSchedule = (): boolean => policy?.isRenewedOnSchedule() === true;
+    const certificates = await CertificateReloader.open(settings, {
+      clock,
+      fs,
+      log,
+      isRenewedOnSchedule,
+    });
     const { side, certFile, trustedCaFile } = settings;
     env.log.info(`starting with ${side} TLS`, { cert: certFile, "trusted-ca": trustedCaFile });
-    return new TlsConfig(settings, certificates, env);
+    return new TlsConfig(settings, certificates, env, policy);
   }
 
   onRejected(rejection: HandshakeRejection): void {
@@ -89,8 +116,23 @@ export class TlsConfig implements TlsListenerConfig {
     const { side } = this.#settings;
     const nowMs = this.clock.wallMs();
     return this.#certificates.dates.map((dates) => {
-      return { side, use: dates.use, daysLeft: daysLeft(dates, nowMs) };
+      const renews = dates.use === "server" && this.#policy?.isRenewed() === true;
+      return { side, use: dates.use, daysLeft: daysLeft(dates, nowMs), ...(renews && { renews }) };
     });
+  }
+
+  /** Runs `write`, which replaces certificate files, and resolves once new connections use them. */
+  replaceFiles(write: () => Promise<void>): Promise<void> {
+    return this.#certificates.replaceFiles(write);
+  }
+
+  /** Verifies everything about a member's certificate except its validity period. Returns the reason to reject it. */
+  checkExpiredMember(certificate: X509Certificate, host: string): Error | undefined {
+    const isMember = getPurpose(certificate)?.kind === "member" && isValidFor(certificate, host);
+    if (!isMember || !this.#trusted().some((ca) => isSignedBy(certificate, ca))) {
+      return new Error("x509: certificate has expired, and is not one that the cluster renews");
+    }
+    return this.#checkRemoved(certificate) ?? this.#checkRevocation(certificate);
   }
 
   close(): void {
@@ -134,6 +176,7 @@ export class TlsConfig implements TlsListenerConfig {
         // `checkServerIdentity` rejects every IPv6 address in some releases of Node.js, such as 22.23.
         const isListed = isIPv6(host) && !host.includes("%") && parsed.checkIP(host) !== undefined;
         return (
+          this.#checkRemoved(parsed) ??
           this.#checkRevocation(certificate) ??
           (isListed ? undefined : checkServerIdentity(host, certificate))
         );
@@ -141,11 +184,36 @@ export class TlsConfig implements TlsListenerConfig {
     };
   }
 
+  #checkRemoved(certificate: X509Certificate): Error | undefined {
+    const purpose = getPurpose(certificate);
+    if (purpose?.kind !== "member" || this.#policy?.isRemoved(purpose.memberId) !== true)
+      return undefined;
+    return new Error(
+      `tls: the certificate belongs to the removed member ${purpose.memberId.toString(16)}`,
+    );
+  }
+
+  async #admit(client: SecureClient): Promise<Error | undefined> {
+    const reason = await this.#verifyClient(client);
+    if (reason === undefined) this.#policy?.onClient(client);
+    return reason;
+  }
+
   /** Checks a client whose certificate is signed by a trusted CA. Returns the reason to reject it, if any. */
   async #verifyClient({ certificate, host }: SecureClient): Promise<Error | undefined> {
     if (certificate === undefined) return NOT_ALLOWED;
     const revocation = this.#checkRevocation(certificate);
     if (revocation !== undefined) return revocation;
+    const kind = getPurpose(certificate)?.kind ?? "member";
+    if (this.#settings.side === "peer") {
+      // The peer server rejects a removed member itself, with a status that tells the member to stop.
+      if (kind !== "member") return new Error(`tls: a member cannot use this ${kind} certificate`);
+    } else {
+      // An invitation is nobody's user, and the client servers let it do nothing but join.
+      if (kind === "invitation") return undefined;
+      const removal = this.#checkRemoved(certificate);
+      if (removal !== undefined) return removal;
+    }
     if (!isAllowed(certificate, this.#settings)) return NOT_ALLOWED;
     if (!this.#settings.checksAddress || host === undefined) return undefined;
     return checkAddress(certificate, host);

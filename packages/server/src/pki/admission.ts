@@ -1,0 +1,172 @@
+/** Signs for invitations and joining members, and finds a signer for members that hold no CA key. */
+import { createPublicKey, type KeyObject } from "node:crypto";
+import { EtcdError, GrpcCode, type JoinRequest } from "@kvorum/proto";
+import type { TlsSettings } from "../config/tls-settings.ts";
+import type { Env } from "../env/env.ts";
+import { toError } from "../lib/error-code.ts";
+import { readConfiguredFile } from "../tls/certificate-files.ts";
+import { getFingerprint } from "../tls/fingerprint.ts";
+import { formatKeys } from "./certificates.ts";
+import {
+  failedPrecondition,
+  readRequestedKey,
+  requireSigningCa,
+  servingCa,
+  signInvitation,
+  signMember,
+} from "./issuer.ts";
+import type { Keystore } from "./keystore.ts";
+import type { LocalMember } from "./local-member.ts";
+import { CA_KEY_FLAG, type Side, sideFlag, SIDES } from "./managed-files.ts";
+import type { JoinerDescription, PkiCluster, SignerOperations } from "./peer-protocol.ts";
+import { memberLabel } from "./rotator.ts";
+
+export interface AdmissionOptions {
+  readonly local: LocalMember;
+  readonly cluster: PkiCluster;
+  readonly tls: Readonly<Record<Side, TlsSettings>>;
+  /** 0 if certificates expire with the CA. */
+  readonly ttlMs: number;
+  readonly sharesCaKey: boolean;
+  readonly env: Pick<Env, "clock" | "fs">;
+}
+
+/** Throws an `EtcdError` if `der` is not a public key. */
+function decodePublicKey(der: Uint8Array): KeyObject {
+  try {
+    return createPublicKey({ key: Buffer.from(der), format: "der", type: "spki" });
+  } catch (cause) {
+    const reason = "the joining member sent an invalid public key";
+    throw new EtcdError(GrpcCode.InvalidArgument, reason, { cause });
+  }
+}
+
+export class Admission implements SignerOperations {
+  readonly #options: AdmissionOptions;
+
+  constructor(options: AdmissionOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Returns this member if it has a CA key, or else a signer among its peers. Returns undefined if the operator issues
+   * the certificates, and rejects if the cluster depends on a signer and has none that responds.
+   */
+  async findSigner(): Promise<SignerOperations | undefined> {
+    const { local, cluster } = this.#options;
+    const keystore = await local.refresh();
+    const hasKey = keystore.cas.length > 0 || keystore.keyError !== undefined;
+    const holders = new Set(local.state.holders.map(({ id }) => id));
+    const candidates = cluster.members().filter(({ id }) => {
+      return id !== cluster.localId && (keystore.isManaged || holders.has(id.toString(16)));
+    });
+    const ownError = await this.checkSigner().then(() => undefined, toError);
+    if (ownError === undefined) return this;
+    const ask = async (member: (typeof candidates)[number]): Promise<SignerOperations> => {
+      const operations = cluster.connect(member);
+      await operations.checkSigner({});
+      return operations;
+    };
+    const signer = await Promise.any(candidates.map(ask)).catch(() => undefined);
+    if (signer !== undefined) return signer;
+    if (hasKey) throw ownError;
+    if (!keystore.isManaged) return undefined;
+    const known = candidates.filter(({ id }) => holders.has(id.toString(16))).map(memberLabel);
+    throw failedPrecondition(
+      known.length > 0
+        ? `no signer can issue a certificate: start ${known.join(" or ")}; if the CA key is lost, ` +
+            "remove its holder and run kvorumctl cert rotate-ca"
+        : "no signer can issue a certificate: send the request to a member that has the CA key; " +
+            "if the key is lost, run kvorumctl cert rotate-ca",
+    );
+  }
+
+  /**
+   * Validates a joining member's key and finds a signer. The result obtains the member's files once it has an ID.
+   * Returns undefined if the member needs none.
+   */
+  async prepareJoiner({
+    name,
+    hosts,
+    publicKey,
+    csr,
+  }: JoinRequest): Promise<((id: bigint) => Promise<Record<string, string>>) | undefined> {
+    // A joining member that has its own certificates sends no key.
+    if (publicKey.length === 0 && csr.length === 0) return undefined;
+    const canRenew = csr.length > 0;
+    const key = canRenew ? await readRequestedKey(csr) : decodePublicKey(publicKey);
+    const signer = await this.findSigner();
+    if (signer === undefined) return undefined;
+    const encoded = key.export({ type: "spki", format: "der" }).toString("base64");
+    return async (id: bigint): Promise<Record<string, string>> => {
+      const joiner = { memberId: id.toString(16), name, hosts, publicKey: encoded, canRenew };
+      return (await signer.signJoiner(joiner)).files;
+    };
+  }
+
+  async checkSigner(): Promise<null> {
+    await this.#readSigner();
+    return null;
+  }
+
+  async signInvitation({
+    publicKey,
+    ...invitation
+  }: Parameters<SignerOperations["signInvitation"]>[0]): Promise<{ readonly certificate: string }> {
+    const ca = requireSigningCa(await this.#readSigner(), "client");
+    const key = decodePublicKey(Buffer.from(publicKey, "base64"));
+    return { certificate: await signInvitation(ca, { ...invitation, publicKey: key }) };
+  }
+
+  async signJoiner(joiner: JoinerDescription): Promise<{ readonly files: Record<string, string> }> {
+    const { cluster, tls, env } = this.#options;
+    const memberId = BigInt(`0x${joiner.memberId}`);
+    await cluster.readBarrier();
+    // Otherwise a member could obtain a certificate that stays valid after its own removal.
+    if (!cluster.members().some(({ id, name }) => id === memberId && name === "")) {
+      throw failedPrecondition(`member ${joiner.memberId} is not joining the cluster`);
+    }
+    const keystore = await this.#readSigner();
+    const files: Record<string, string> = {};
+    for (const side of SIDES) {
+      const { certFile, trustedCaFile, crlFile } = tls[side];
+      if (certFile !== "")
+        files[sideFlag(side, "cert-file")] = await this.#sign(side, joiner, keystore);
+      const copied = {
+        [sideFlag(side, "trusted-ca-file")]: trustedCaFile,
+        [`${side}-crl-file`]: crlFile,
+      };
+      for (const [flag, path] of Object.entries(copied)) {
+        const content = await readConfiguredFile(env.fs, path);
+        if (content !== undefined) files[flag] = content.toString("latin1");
+      }
+    }
+    if (this.#options.sharesCaKey) files[CA_KEY_FLAG] = await this.#shareKeys(joiner, keystore);
+    return { files };
+  }
+
+  #sign(side: Side, joiner: JoinerDescription, keystore: Keystore): Promise<string> {
+    const { tls, ttlMs, env } = this.#options;
+    const isRenewed = joiner.canRenew && ttlMs > 0 && tls.peer.trustedCaFile !== "";
+    const subject = {
+      memberId: BigInt(`0x${joiner.memberId}`),
+      commonName: tls.peer.allowedNames[0] ?? joiner.name,
+      hosts: [...joiner.hosts, ...tls.peer.allowedHostnames.slice(0, 1)],
+      publicKey: decodePublicKey(Buffer.from(joiner.publicKey, "base64")),
+      notAfterMs: isRenewed ? env.clock.wallMs() + ttlMs : undefined,
+    };
+    return signMember(servingCa(keystore, side), subject, keystore.rotation);
+  }
+
+  async #shareKeys({ memberId: id, name }: JoinerDescription, { cas }: Keystore): Promise<string> {
+    const holders = cas.map((ca) => ({ id, name, ca: getFingerprint(ca.certificate) }));
+    await this.#options.local.merge({ holders });
+    return formatKeys(cas.map(({ key }) => key));
+  }
+
+  async #readSigner(): Promise<Keystore> {
+    const keystore = await this.#options.local.refresh();
+    for (const side of SIDES) requireSigningCa(keystore, side);
+    return keystore;
+  }
+}

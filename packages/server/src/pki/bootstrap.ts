@@ -1,0 +1,93 @@
+/** Creates the CA and the first certificates of a new cluster. */
+import type { Env } from "../env/env.ts";
+import { formatTimestamp } from "../env/timestamp.ts";
+import { CertificateError } from "../tls/certificate-error.ts";
+import { createCertificateRequest } from "../tls/certificate-request.ts";
+import { SigningCa } from "../tls/signing-ca.ts";
+import { formatCertificates, formatKeys, parseCertificates, parseKeys } from "./certificates.ts";
+import { signClient, signMember } from "./issuer.ts";
+import { CA_KEY_FLAG, sideFlag, SIDES } from "./managed-files.ts";
+
+const CA_VALIDITY_MS = 10 * 365 * 24 * 60 * 60 * 1000;
+
+type CaEnv = Pick<Env, "clock" | "random">;
+
+export interface ClusterPkiOptions {
+  readonly name: string;
+  readonly memberId: bigint;
+  readonly hosts: readonly string[];
+  /** 0 for a certificate that expires with the CA. */
+  readonly memberCertTtlMs: number;
+  readonly adminUser: string;
+  /** An existing CA, in PEM. `certificate` may hold other CAs too, which the cluster then trusts as well. */
+  readonly ca?: { readonly certificate: string; readonly key: string } | undefined;
+}
+
+/** Everything is in PEM. */
+export interface ClusterPki {
+  /** The member's files, by flag. */
+  readonly files: ReadonlyMap<string, string>;
+  readonly admin: { readonly ca: string; readonly certificate: string; readonly key: string };
+}
+
+/** The name is unique, so that verifiers that select an issuer by name can trust the old and new CA at once. */
+export function generateCa(env: CaEnv): Promise<SigningCa> {
+  const date = formatTimestamp(env.clock.wallMs()).slice(0, 10);
+  const suffix = Buffer.from(env.random.bytes(4)).toString("hex");
+  const commonName = `Kvorum CA ${date} ${suffix}`;
+  return SigningCa.generate({ commonName, validityMs: CA_VALIDITY_MS }, env);
+}
+
+/** Rejects with `CertificateError` if `options.ca` is unusable. */
+export async function createClusterPki(
+  options: ClusterPkiOptions,
+  env: CaEnv,
+): Promise<ClusterPki> {
+  const { name, memberId, hosts, memberCertTtlMs, adminUser } = options;
+  const ca = options.ca === undefined ? await generateCa(env) : openCa(options.ca, env);
+  const trusted =
+    options.ca === undefined ? [ca.certificate] : parseCertificates(options.ca.certificate);
+  const { privateKey, publicKey } = await createCertificateRequest(name);
+  const notAfterMs = memberCertTtlMs > 0 ? env.clock.wallMs() + memberCertTtlMs : undefined;
+  const certificate = await signMember(ca, {
+    memberId,
+    commonName: name,
+    hosts,
+    publicKey,
+    notAfterMs,
+  });
+  const files = new Map([[CA_KEY_FLAG, formatKeys([ca.key])]]);
+  for (const side of SIDES) {
+    files.set(sideFlag(side, "cert-file"), certificate);
+    files.set(sideFlag(side, "key-file"), privateKey);
+    files.set(sideFlag(side, "trusted-ca-file"), formatCertificates(trusted));
+  }
+  const { privateKey: key, csr } = await createCertificateRequest(adminUser);
+  const admin = await signClient(ca, { user: adminUser, csr, ttlSeconds: 0 }, { ...env, trusted });
+  return { files, admin: { ca: admin.trustedCas, certificate: admin.certificate, key } };
+}
+
+function openCa(pem: NonNullable<ClusterPkiOptions["ca"]>, env: CaEnv): SigningCa {
+  const [key] = parseOrThrow(
+    () => parseKeys(pem.key),
+    "the CA key is not an unencrypted private key in PEM format",
+  );
+  const certificates = parseOrThrow(
+    () => parseCertificates(pem.certificate),
+    "the CA certificate is not in PEM format",
+  );
+  const certificate = certificates.find((candidate) => candidate.checkPrivateKey(key));
+  if (certificate === undefined)
+    throw new CertificateError("the CA key does not match the CA certificate");
+  return new SigningCa(certificate, key, env);
+}
+
+function parseOrThrow<T>(parse: () => T[], reason: string): [T, ...T[]] {
+  try {
+    const [first, ...others] = parse();
+    if (first !== undefined) return [first, ...others];
+  } catch (cause) {
+    throw new CertificateError(reason, { cause });
+  }
+  throw new CertificateError(reason);
+}

@@ -1,0 +1,125 @@
+/** The work of a running member: the operator's requests, its peers' requests, and renewal if it is a signer. */
+import {
+  type CertificateIssueRequest,
+  EtcdError,
+  EtcdErrors,
+  GrpcCode,
+  type RotateCaRequest,
+  type RotateCaResponse,
+} from "@kvorum/proto";
+import type { Env } from "../env/env.ts";
+import { formatTimestamp } from "../env/timestamp.ts";
+import { toError } from "../lib/error-code.ts";
+import { Mutex } from "../lib/mutex.ts";
+import { quote } from "../lib/value-error.ts";
+import { getFingerprint } from "../tls/fingerprint.ts";
+import { Admission, type AdmissionOptions } from "./admission.ts";
+import {
+  failedPrecondition,
+  type IssuedClientCertificate,
+  requireSigningCa,
+  signClient,
+} from "./issuer.ts";
+import { SIDES } from "./managed-files.ts";
+import type { PeerOperations, PkiCluster, PkiMember } from "./peer-protocol.ts";
+import { Renewer } from "./renewer.ts";
+import { describeFailure, memberLabel, Rotator } from "./rotator.ts";
+
+export interface CertificateServiceOptions extends Omit<AdmissionOptions, "env"> {
+  /** Its `connect` is called only for other members. */
+  readonly cluster: PkiCluster;
+  readonly env: Env;
+}
+
+export class CertificateService {
+  readonly admission: Admission;
+  /** The operations that this member serves to its peers. */
+  readonly operations: PeerOperations;
+  readonly #options: CertificateServiceOptions;
+  readonly #renewer: Renewer;
+  readonly #rotator: Rotator;
+  /** Keeps renewal rounds and rotation steps from interleaving. */
+  readonly #mutex = new Mutex();
+
+  constructor(options: CertificateServiceOptions) {
+    const { local, cluster: remote } = options;
+    const connect = (member: PkiMember): PeerOperations =>
+      member.id === remote.localId ? this.operations : remote.connect(member);
+    this.#options = { ...options, cluster: { ...remote, connect } };
+    const admission = new Admission(this.#options);
+    this.admission = admission;
+    this.#renewer = new Renewer(this.#options);
+    this.#rotator = new Rotator({ ...this.#options, renewer: this.#renewer });
+    this.operations = {
+      sync: (request) => local.sync(request),
+      request: () => local.request(),
+      install: (request) => local.install(request),
+      storeKeys: (request) => local.storeKeys(request),
+      checkSigner: () => admission.checkSigner(),
+      signInvitation: (request) => admission.signInvitation(request),
+      signJoiner: (request) => admission.signJoiner(request),
+    };
+  }
+
+  /** Rereads the member's files, and renews what is due if it holds a CA key. Call it periodically. */
+  async check(): Promise<void> {
+    const { local, cluster } = this.#options;
+    if ((await local.refresh()).cas.length === 0) return;
+    await this.#mutex.run(async () => {
+      // Peers reject a signer whose own certificate has expired, and an unreachable peer must not delay its renewal.
+      const self = cluster.members().filter(({ id }) => id === cluster.localId);
+      await this.#renewer.renew(await this.#renewer.observe(self));
+      await this.#renewer.renew(await this.#renewer.observe());
+    });
+  }
+
+  async issue({ user, csr, ttl }: CertificateIssueRequest): Promise<IssuedClientCertificate> {
+    const { local, tls, env } = this.#options;
+    const { allowedNames, allowedHostnames, trustedCaFile } = tls.client;
+    if (trustedCaFile === "") {
+      throw failedPrecondition(
+        "this member does not ask clients for certificates: start it with --client-cert-auth and --trusted-ca-file",
+      );
+    }
+    if (allowedNames.length > 0 && !allowedNames.includes(user)) {
+      throw failedPrecondition(
+        `members would reject the certificate: add ${quote(user)} to --client-cert-allowed-cn`,
+      );
+    }
+    const keystore = await local.refresh();
+    const subject = { user, csr, ttlSeconds: ttl, hosts: allowedHostnames.slice(0, 1) };
+    const context = { clock: env.clock, trusted: keystore.clientTrust };
+    const issued = await signClient(requireSigningCa(keystore, "client"), subject, context);
+    env.log.info("issued a client certificate", {
+      user,
+      "not-after": formatTimestamp(issued.expires),
+    });
+    return issued;
+  }
+
+  /** Resolves to false if the member already had the keys. */
+  addSigner(memberId: bigint): Promise<boolean> {
+    const { local, cluster } = this.#options;
+    return this.#mutex.run(async () => {
+      const member = cluster.members().find(({ id }) => id === memberId);
+      if (member === undefined) throw EtcdError.from(EtcdErrors.memberNotFound);
+      const keystore = await local.refresh();
+      for (const side of SIDES) requireSigningCa(keystore, side);
+      try {
+        const { keys } = await cluster.connect(member).sync({ state: local.state });
+        const missing = keystore.cas.filter((ca) => !keys.includes(getFingerprint(ca.certificate)));
+        if (missing.length > 0) await this.#rotator.sendKeys(member, missing);
+        // The others must know the new holder even if it is removed before the next round.
+        await this.#renewer.observe();
+        return missing.length > 0;
+      } catch (cause) {
+        const reason = `${memberLabel(member)} ${describeFailure(toError(cause))}`;
+        throw new EtcdError(GrpcCode.FailedPrecondition, reason, { cause });
+      }
+    });
+  }
+
+  rotateCa(request: RotateCaRequest): Promise<RotateCaResponse> {
+    return this.#mutex.run(() => this.#rotator.rotate(request));
+  }
+}

@@ -1,0 +1,245 @@
+/** Reads a member's certificates, trusted CAs and CA keys, and selects the CA that signs for each side. */
+import type { KeyObject, X509Certificate } from "node:crypto";
+import type { TlsSettings } from "../config/tls-settings.ts";
+import type { Env } from "../env/env.ts";
+import { sharedPermissions } from "../env/private-directory.ts";
+import { getPurpose } from "../lib/certificate-purpose.ts";
+import { toError } from "../lib/error-code.ts";
+import { CertificateError } from "../tls/certificate-error.ts";
+import { readChain, readConfiguredFile } from "../tls/certificate-files.ts";
+import { SigningCa } from "../tls/signing-ca.ts";
+import {
+  findIssuer,
+  includesCertificate,
+  notAfterMs,
+  parseCertificates,
+  parseKeys,
+  uniqueCertificates,
+} from "./certificates.ts";
+import {
+  CA_KEY_FILE,
+  type ManagedFiles,
+  type Side,
+  sideFileName,
+  SIDES,
+  STATE_FILE,
+} from "./managed-files.ts";
+import { EMPTY_STATE, type PkiState, type Rotation, toState } from "./state.ts";
+
+const OTHERS_MODE_BITS = 0o007;
+
+type SidePaths = Pick<TlsSettings, "certFile" | "keyFile" | "dialCertFile" | "trustedCaFile">;
+
+export interface KeystoreSource {
+  readonly paths: Readonly<Record<Side, SidePaths>>;
+  /** The CA key files that the operator configured. */
+  readonly caKeyFiles: readonly string[];
+  readonly files: ManagedFiles;
+}
+
+export interface SideCertificates {
+  /** The certificate that the member serves, followed by its intermediates. Empty without one. */
+  readonly chain: readonly X509Certificate[];
+  readonly trusted: readonly X509Certificate[];
+  /** True if the certificate and its key are managed files. */
+  readonly isReplaceable: boolean;
+}
+
+interface KeystoreContents {
+  readonly sides: Readonly<Record<Side, SideCertificates>>;
+  readonly cas: readonly SigningCa[];
+  readonly ownKeys: readonly KeyObject[];
+  readonly state: PkiState;
+  readonly isManaged: boolean;
+  readonly keyError: string | undefined;
+}
+
+/** An immutable view of the files at one time. */
+export class Keystore implements KeystoreContents {
+  readonly sides: Readonly<Record<Side, SideCertificates>>;
+  /** The trusted CAs whose key the member holds. */
+  readonly cas: readonly SigningCa[];
+  /** The CA keys in the data directory, whether or not their CA is trusted. */
+  readonly ownKeys: readonly KeyObject[];
+  readonly state: PkiState;
+  /** True if every configured certificate, key and CA file is managed. */
+  readonly isManaged: boolean;
+  /** Why a key file that the operator configured is unusable. */
+  readonly keyError: string | undefined;
+  /** The CAs that either side trusts. */
+  readonly trusted: readonly X509Certificate[];
+  /** The latest rotation, unless the operator has since replaced its CA by hand. */
+  readonly rotation: (Rotation & { readonly certificate: X509Certificate }) | undefined;
+
+  constructor(contents: KeystoreContents) {
+    this.sides = contents.sides;
+    this.cas = contents.cas;
+    this.ownKeys = contents.ownKeys;
+    this.state = contents.state;
+    this.isManaged = contents.isManaged;
+    this.keyError = contents.keyError;
+    this.trusted = allTrusted(contents.sides);
+    const { rotation } = contents.state;
+    const [certificate] = parseCertificates(rotation?.ca ?? "");
+    const isTrusted = certificate !== undefined && includesCertificate(this.trusted, certificate);
+    this.rotation = rotation !== undefined && isTrusted ? { ...rotation, certificate } : undefined;
+  }
+
+  /** True if the member can sign for both sides. */
+  get isSigner(): boolean {
+    return SIDES.every((side) => this.signingCa(side) !== undefined);
+  }
+
+  /** Returns the CA whose certificates `side` accepts. A side that verifies no certificates accepts any. */
+  signingCa(side: Side): SigningCa | undefined {
+    const { trusted } = this.sides[side];
+    const usable = this.cas.filter(({ certificate }) => {
+      return trusted.length === 0 || includesCertificate(trusted, certificate);
+    });
+    if (this.rotation === undefined) return usable[0];
+    const { certificate, phase } = this.rotation;
+    // The new CA signs only once every member trusts it, and the old ones never do after that.
+    return usable.find(
+      (ca) => ca.certificate.raw.equals(certificate.raw) !== (phase === "distributing"),
+    );
+  }
+
+  heldCa(certificate: X509Certificate): SigningCa | undefined {
+    return this.cas.find((ca) => ca.certificate.raw.equals(certificate.raw));
+  }
+
+  /** Returns the trusted CA that issued the certificate of `side`. */
+  issuer(side: Side): X509Certificate | undefined {
+    return findIssuer(this.sides[side].chain, this.trusted);
+  }
+
+  /** Reports whether signers renew the certificate of `side`. They reach the member only over peer mTLS. */
+  renews(side: Side): boolean {
+    const { chain, isReplaceable } = this.sides[side];
+    const hasPeerMtls = this.sides.peer.trusted.length > 0;
+    return hasPeerMtls && isReplaceable && getPurpose(chain[0])?.kind === "member";
+  }
+
+  /** The CAs that a client needs in order to verify the members. */
+  get clientTrust(): X509Certificate[] {
+    const { client, peer } = this.sides;
+    const issuer = this.issuer("client");
+    const trusted = client.trusted.length > 0 ? client.trusted : peer.trusted;
+    return uniqueCertificates([...(issuer === undefined ? [] : [issuer]), ...trusted]);
+  }
+}
+
+function allTrusted(sides: KeystoreContents["sides"]): X509Certificate[] {
+  return uniqueCertificates([...sides.client.trusted, ...sides.peer.trusted]);
+}
+
+type KeystoreEnv = Pick<Env, "clock" | "fs" | "random">;
+
+/** Rejects if a certificate file is unreadable. An unusable CA key is reported in `keyError` instead. */
+export async function readKeystore(source: KeystoreSource, env: KeystoreEnv): Promise<Keystore> {
+  const { files, paths } = source;
+  const sides = {
+    client: await readSide("client", source, env),
+    peer: await readSide("peer", source, env),
+  };
+  const trusted = allTrusted(sides);
+  const cas: SigningCa[] = [];
+  let keyError: string | undefined;
+  let ownKeys: KeyObject[] = [];
+  for (const path of source.caKeyFiles.filter((file) => !files.isAt(CA_KEY_FILE, file))) {
+    try {
+      cas.push(...(await readOperatorCas(path, trusted, env)));
+    } catch (error) {
+      keyError ??= toError(error).message;
+    }
+  }
+  try {
+    const pem = await files.read(CA_KEY_FILE);
+    if (pem !== "") ownKeys = readKeys(pem, files.path(CA_KEY_FILE));
+    // A key that matches no CA is left over from a rotation by hand, and is harmless.
+    cas.push(...matchCas(ownKeys, trusted, env));
+  } catch (error) {
+    keyError ??= toError(error).message;
+  }
+  const isManaged = SIDES.every((side) => {
+    const { certFile, trustedCaFile } = paths[side];
+    const hasOwnTrust =
+      trustedCaFile === "" || files.isAt(sideFileName(side, "trusted-ca-file"), trustedCaFile);
+    return hasOwnTrust && (certFile === "" || sides[side].isReplaceable);
+  });
+  return new Keystore({ sides, cas, ownKeys, state: await readState(files), isManaged, keyError });
+}
+
+async function readSide(
+  side: Side,
+  { paths, files }: KeystoreSource,
+  env: Pick<Env, "fs">,
+): Promise<SideCertificates> {
+  const { certFile, keyFile, dialCertFile, trustedCaFile } = paths[side];
+  return {
+    chain: readChain(await readConfiguredFile(env.fs, certFile)),
+    trusted: readChain(await readConfiguredFile(env.fs, trustedCaFile)),
+    isReplaceable:
+      dialCertFile === "" &&
+      files.isAt(sideFileName(side, "cert-file"), certFile) &&
+      files.isAt(sideFileName(side, "key-file"), keyFile),
+  };
+}
+
+/** A corrupt state reads as empty: the next exchange with a peer restores it. */
+async function readState(files: ManagedFiles): Promise<PkiState> {
+  const text = await files.read(STATE_FILE);
+  try {
+    const state = toState(JSON.parse(text));
+    parseCertificates(`${state.rotation?.ca}${state.rotation?.retiring}`);
+    return state;
+  } catch {
+    return EMPTY_STATE;
+  }
+}
+
+function readKeys(pem: string, path: string): KeyObject[] {
+  let keys: KeyObject[] = [];
+  try {
+    keys = parseKeys(pem);
+  } catch {
+    // Reported below, because OpenSSL's message would not help an operator.
+  }
+  if (keys.length > 0) return keys;
+  throw new CertificateError(`${path} does not contain an unencrypted private key in PEM format`);
+}
+
+/** A CA certificate may have been reissued for the same key, so the one that expires last is used. */
+function matchCas(
+  keys: readonly KeyObject[],
+  trusted: readonly X509Certificate[],
+  env: KeystoreEnv,
+): SigningCa[] {
+  const latestFirst = trusted.toSorted((a, b) => notAfterMs(b) - notAfterMs(a));
+  return keys.flatMap((key) => {
+    const certificate = latestFirst.find((ca) => ca.checkPrivateKey(key));
+    return certificate === undefined ? [] : [new SigningCa(certificate, key, env)];
+  });
+}
+
+async function readOperatorCas(
+  path: string,
+  trusted: readonly X509Certificate[],
+  env: KeystoreEnv,
+): Promise<SigningCa[]> {
+  const keys = readKeys(String(await readConfiguredFile(env.fs, path)), path);
+  if ((sharedPermissions(await env.fs.stat(path)) & OTHERS_MODE_BITS) !== 0) {
+    throw new CertificateError(
+      `${readableKeyMessage(path)} (for a Kubernetes secret, set defaultMode: 0400)`,
+    );
+  }
+  const cas = matchCas(keys, trusted, env);
+  if (cas.length > 0) return cas;
+  throw new CertificateError(
+    `${path} is not the key of a CA in --trusted-ca-file or --peer-trusted-ca-file`,
+  );
+}
+
+export function readableKeyMessage(path: string): string {
+  return `other users can read the CA key ${path}: run chmod 600 ${path}`;
+}

@@ -1,0 +1,101 @@
+/** Sends the requests of `peer-protocol.ts` to other members. */
+import type { X509Certificate } from "node:crypto";
+import type { ClientRequest, RequestOptions } from "node:http";
+import type { TLSSocket } from "node:tls";
+import { errorCode } from "../lib/error-code.ts";
+import { isSecureUrl, parseUrl } from "../lib/member-url.ts";
+import { Dialer } from "../peer/dialer.ts";
+import type { PeerIdentity } from "../peer/identity.ts";
+import { callPeer } from "../peer/peer-client.ts";
+import { bodyOrThrow } from "../peer/peer-error.ts";
+import { PATHS } from "../peer/protocol.ts";
+import type { TlsConfig } from "../tls/tls-config.ts";
+import { failedPrecondition } from "./issuer.ts";
+import type { PeerOperations, PkiMember } from "./peer-protocol.ts";
+
+const TIMEOUT_MS = 3_000;
+
+/** These requests hold nothing secret, and are all that a renewal needs. */
+const ALLOWED_AFTER_EXPIRY: ReadonlySet<keyof PeerOperations> = new Set([
+  "sync",
+  "request",
+  "install",
+]);
+
+export interface ConnectorOptions {
+  readonly dialer: Dialer;
+  readonly identity: PeerIdentity;
+  /** Undefined without peer mTLS. */
+  readonly tls: TlsConfig | undefined;
+  readonly localAddress: string | undefined;
+}
+
+type CheckExpired = (certificate: X509Certificate, host: string) => Error | undefined;
+
+/** Accepts a member whose certificate is valid except that it has expired. The handshake proves that it has the key. */
+class ExpiredMemberDialer extends Dialer {
+  readonly #check: CheckExpired;
+
+  constructor(tls: TlsConfig, localAddress: string | undefined) {
+    super(() => ({ ...tls.dialOptions(), rejectUnauthorized: false }), localAddress);
+    this.#check = (certificate, host) => tls.checkExpiredMember(certificate, host);
+  }
+
+  override request(url: string, path: string, options: RequestOptions): ClientRequest {
+    const request = super.request(url, path, options);
+    request.once("socket", (socket) => {
+      socket.once("secureConnect", () => {
+        const certificate = (socket as TLSSocket).getPeerX509Certificate();
+        const error =
+          certificate === undefined
+            ? new Error("tls: the member sent no certificate")
+            : this.#check(certificate, parseUrl(url).hostname);
+        if (error !== undefined) request.destroy(error);
+      });
+    });
+    return request;
+  }
+}
+
+export function connectToPeer(member: PkiMember, options: ConnectorOptions): PeerOperations {
+  const bind =
+    <Name extends keyof PeerOperations>(name: Name) =>
+    (request: unknown) =>
+      callMember(member, { name, request }, options) as ReturnType<PeerOperations[Name]>;
+  return {
+    sync: bind("sync"),
+    request: bind("request"),
+    install: bind("install"),
+    storeKeys: bind("storeKeys"),
+    checkSigner: bind("checkSigner"),
+    signInvitation: bind("signInvitation"),
+    signJoiner: bind("signJoiner"),
+  };
+}
+
+async function callMember(
+  member: PkiMember,
+  { name, request }: { readonly name: keyof PeerOperations; readonly request: unknown },
+  { dialer, identity, tls, localAddress }: ConnectorOptions,
+): Promise<unknown> {
+  const urls = member.peerURLs.filter((url) => isSecureUrl(parseUrl(url)));
+  if (tls === undefined || urls.length === 0) {
+    throw failedPrecondition("members exchange certificates only over peer mTLS");
+  }
+  const call = {
+    method: "POST",
+    path: PATHS.certificates + name,
+    body: Buffer.from(JSON.stringify(request)),
+    timeoutMs: TIMEOUT_MS,
+    to: member.id,
+    identity,
+  } as const;
+  const send = (url: string) =>
+    callPeer(url, { ...call, dialer }).catch((error: unknown) => {
+      if (errorCode(error) !== "CERT_HAS_EXPIRED" || !ALLOWED_AFTER_EXPIRY.has(name)) throw error;
+      return callPeer(url, { ...call, dialer: new ExpiredMemberDialer(tls, localAddress) });
+    });
+  let reply = send(urls[0]!);
+  for (const url of urls.slice(1)) reply = reply.catch(() => send(url));
+  return JSON.parse(bodyOrThrow(await reply).toString());
+}

@@ -1,0 +1,83 @@
+/**
+ * The requests that members exchange about certificates: JSON over the peer port, accepted only over mTLS. Member IDs
+ * are hexadecimal, CAs are identified by fingerprint, certificates and private keys are in PEM, and DER is in base64.
+ */
+import type { Side } from "./managed-files.ts";
+import type { PkiState } from "./state.ts";
+
+export interface MemberReport {
+  /** The member's state after merging the sender's. */
+  readonly state: PkiState;
+  readonly isManaged: boolean;
+  readonly isSigner: boolean;
+  /** The CAs that the member accepts from peers. */
+  readonly trusted: readonly string[];
+  /** The CAs whose key the member holds. */
+  readonly keys: readonly string[];
+  /** The certificates that a signer may replace, with their intermediates. */
+  readonly certificates: Partial<Record<Side, string>>;
+  /** The hosts in the member's URLs. */
+  readonly hosts: readonly string[];
+}
+
+export interface JoinerDescription {
+  readonly memberId: string;
+  readonly name: string;
+  readonly hosts: readonly string[];
+  readonly publicKey: string;
+  /** False for a release that cannot renew its certificate. */
+  readonly canRenew: boolean;
+}
+
+/** What every member serves to signers. */
+export interface MemberOperations {
+  sync(request: { readonly state: PkiState }): Promise<MemberReport>;
+  /** Generates the member's next private key. */
+  request(request: Record<string, never>): Promise<{ readonly csr: string }>;
+  /** Installs certificates for a key from `request`. */
+  install(request: { readonly certificates: Partial<Record<Side, string>> }): Promise<null>;
+  storeKeys(request: { readonly keys: string }): Promise<null>;
+}
+
+/** What a signer serves to the members that invite and admit. Each rejects with the reason if it cannot sign. */
+export interface SignerOperations {
+  checkSigner(request: Record<string, never>): Promise<null>;
+  signInvitation(request: {
+    readonly id: string;
+    readonly publicKey: string;
+    readonly expiresMs: number;
+  }): Promise<{ readonly certificate: string }>;
+  /** Returns the joining member's files, by flag. */
+  signJoiner(request: JoinerDescription): Promise<{ readonly files: Record<string, string> }>;
+}
+
+export type PeerOperations = MemberOperations & SignerOperations;
+
+export const OPERATIONS: readonly (keyof PeerOperations)[] = [
+  "sync",
+  "request",
+  "install",
+  "storeKeys",
+  "checkSigner",
+  "signInvitation",
+  "signJoiner",
+];
+
+export interface PkiMember {
+  readonly id: bigint;
+  /** Empty until the member has started. */
+  readonly name: string;
+  readonly peerURLs: readonly string[];
+}
+
+/** The cluster as one member sees it. */
+export interface PkiCluster {
+  readonly localId: bigint;
+  /** Needs no quorum, and may be stale. */
+  members(): readonly PkiMember[];
+  /** Resolves once `members` is current. */
+  readBarrier(): Promise<void>;
+  isRemoved(id: bigint): boolean;
+  /** Returns the operations of a member, which may be the local one. */
+  connect(member: PkiMember): PeerOperations;
+}

@@ -1,0 +1,211 @@
+/** Connects a member's certificates to its TLS listeners, and runs the certificate service once the member exists. */
+import type { X509Certificate } from "node:crypto";
+import { EtcdError, GrpcCode, type PkiDetails, TrustResponse } from "@kvorum/proto";
+import type { Config } from "../config/config.ts";
+import type { Env, Timer } from "../env/env.ts";
+import { sharedPermissions } from "../env/private-directory.ts";
+import { assert } from "../lib/assert.ts";
+import { toError } from "../lib/error-code.ts";
+import { isSocketUrl } from "../lib/member-url.ts";
+import type { MetricFamily } from "../metrics/metric-family.ts";
+import { CertificateError } from "../tls/certificate-error.ts";
+import type { CertificatePolicy, TlsConfig } from "../tls/tls-config.ts";
+import { CertificateService } from "./certificate-service.ts";
+import { formatCertificates, parseCertificates, uniqueCertificates } from "./certificates.ts";
+import { ClientTracker } from "./client-tracker.ts";
+import { describePki, isRenewedOnSchedule, pkiMetrics } from "./details.ts";
+import { type Keystore, readableKeyMessage, readKeystore } from "./keystore.ts";
+import { LocalMember } from "./local-member.ts";
+import { CA_KEY_FILE, ManagedFiles, type Side } from "./managed-files.ts";
+import { OPERATIONS, type PkiCluster } from "./peer-protocol.ts";
+import { isSameRotation } from "./state.ts";
+
+/** Bounds how long a member with an expired certificate waits for a running signer. */
+const CHECK_INTERVAL_MS_MAX = 5_000;
+const CHECK_INTERVAL_MS_MIN = 250;
+const CHECKS_PER_LIFETIME = 20;
+
+export class Pki {
+  readonly #config: Config;
+  readonly #env: Env;
+  readonly #local: LocalMember;
+  readonly #clients: ClientTracker;
+  #listeners: readonly TlsConfig[] = [];
+  #cluster: PkiCluster | undefined;
+  #service: CertificateService | undefined;
+  #rotation: Keystore["rotation"];
+  #timer: Timer | undefined;
+  #lastError: string | undefined;
+  #isClosed = false;
+
+  private constructor(config: Config, env: Env, files: ManagedFiles, keystore: Keystore) {
+    this.#config = config;
+    this.#env = env;
+    this.#clients = new ClientTracker(env.clock);
+    const urls = [...config.advertiseClientUrls, ...config.advertisePeerUrls];
+    const hosts = urls.filter((url) => !isSocketUrl(url)).map(({ hostname }) => hostname);
+    const options = {
+      source: toSource(config, files),
+      hosts: [...new Set(hosts)].filter((host) => host !== ""),
+      whileReloading: (write: () => Promise<void>) => this.#whileReloading(write),
+      onChange: (latest: Keystore) => this.#followRotation(latest),
+      env,
+    };
+    this.#local = new LocalMember(options, keystore);
+    this.#followRotation(keystore);
+  }
+
+  /** Call before the TLS files are loaded. Rejects with `CertificateError` if one is unreadable. */
+  static async open(config: Config, env: Env): Promise<Pki> {
+    const files = new ManagedFiles(env.fs, config.dataDir);
+    await files.recover();
+    return new Pki(config, env, files, await readKeystore(toSource(config, files), env));
+  }
+
+  /** Rejects with `CertificateError` if a configured CA key is unusable. Later failures only disable signing. */
+  async checkKeys(): Promise<void> {
+    const { keyError } = this.#local.keystore;
+    const { fs, log } = this.#env;
+    const files = new ManagedFiles(fs, this.#config.dataDir);
+    const paths = keyFiles(this.#config).filter((path) => !files.isAt(CA_KEY_FILE, path));
+    if (keyError !== undefined && paths.length > 0) throw new CertificateError(keyError);
+    if (keyError !== undefined) log.warn("cannot use the CA key", { error: keyError });
+    if (this.#local.keystore.ownKeys.length > 0) paths.push(files.path(CA_KEY_FILE));
+    // Only a warning, because Kubernetes' `fsGroup` grants group access to every secret and volume.
+    for (const path of paths) {
+      if (sharedPermissions(await fs.stat(path)) === 0) continue;
+      log.warn("check file permission", { error: readableKeyMessage(path) });
+    }
+  }
+
+  policy(side: Side): CertificatePolicy {
+    return {
+      isRemoved: (id) => this.#isRemoved(id),
+      isRenewed: () => this.#local.keystore.renews(side),
+      isRenewedOnSchedule: () =>
+        isRenewedOnSchedule(this.#local.keystore, side, this.#env.clock.wallMs()),
+      onClient: ({ socket, certificate, host = "" }) => {
+        if (side === "client" && certificate !== undefined)
+          this.#clients.add(socket, certificate, host);
+      },
+    };
+  }
+
+  start(cluster: PkiCluster, listeners: readonly TlsConfig[]): void {
+    const { clientTls, peerTls, memberCertTtlMs, sharesCaKey, name } = this.#config;
+    this.#cluster = cluster;
+    this.#listeners = listeners;
+    this.#local.identity = { id: cluster.localId.toString(16), name };
+    this.#service = new CertificateService({
+      local: this.#local,
+      cluster,
+      tls: { client: clientTls, peer: peerTls },
+      ttlMs: memberCertTtlMs,
+      sharesCaKey,
+      env: this.#env,
+    });
+    this.#check();
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#timer?.cancel();
+    await this.#local.close();
+  }
+
+  get service(): CertificateService {
+    assert(this.#service !== undefined, "the member has started");
+    return this.#service;
+  }
+
+  /** Serves a request of `peer-protocol.ts`. Before the member has started, the sender must retry. */
+  async handlePeerRequest(name: string, request: unknown): Promise<unknown> {
+    const operation = OPERATIONS.find((known) => known === name);
+    if (operation === undefined) throw new EtcdError(GrpcCode.Unimplemented, "unknown request");
+    if (this.#service === undefined)
+      throw new EtcdError(GrpcCode.Unavailable, "the member is starting");
+    return this.#service.operations[operation](request as never);
+  }
+
+  /**
+   * Returns the CAs that an invitation may pin. The first verifies this member now; the others let an invitation
+   * from before a rotation succeed.
+   */
+  async pinnedCas(): Promise<X509Certificate[]> {
+    const keystore = await this.#local.refresh();
+    const first =
+      keystore.issuer("client") ??
+      keystore.signingCa("client")?.certificate ??
+      keystore.issuer("peer");
+    const { rotation } = keystore;
+    const others = parseCertificates(rotation === undefined ? "" : rotation.ca + rotation.retiring);
+    return first === undefined ? [] : uniqueCertificates([first, ...others]);
+  }
+
+  async trust(): Promise<TrustResponse> {
+    const { clientTrust } = await this.#local.refresh();
+    const staleClients = this.#clients.staleClients();
+    return TrustResponse.create({ trustedCas: formatCertificates(clientTrust), staleClients });
+  }
+
+  get details(): PkiDetails {
+    return describePki(this.#local, (id) => this.#isRemoved(id));
+  }
+
+  metrics(): MetricFamily[] {
+    return pkiMetrics(this.#local.keystore, this.#env.clock.wallMs());
+  }
+
+  #isRemoved(id: bigint): boolean {
+    return this.#cluster?.isRemoved(id) ?? false;
+  }
+
+  #check(): void {
+    if (this.#isClosed) return;
+    const { clock, log } = this.#env;
+    this.#clients.closeRemoved((id) => this.#isRemoved(id));
+    const checked = this.service.check().then(() => undefined, toError);
+    void checked.then((error) => {
+      if (this.#isClosed) return;
+      if (error !== undefined && error.message !== this.#lastError) {
+        log.warn("failed to check the member certificates", { error });
+      }
+      this.#lastError = error?.message;
+      const fraction = (this.#config.memberCertTtlMs || Infinity) / CHECKS_PER_LIFETIME;
+      const delayMs = Math.max(CHECK_INTERVAL_MS_MIN, Math.min(CHECK_INTERVAL_MS_MAX, fraction));
+      this.#timer = clock.setTimer(delayMs, () => this.#check());
+    });
+  }
+
+  #whileReloading(write: () => Promise<void>): Promise<void> {
+    let guarded = write;
+    for (const listener of this.#listeners) {
+      const inner = guarded;
+      guarded = () => listener.replaceFiles(inner);
+    }
+    return guarded();
+  }
+
+  #followRotation({ rotation }: Keystore): void {
+    if (isSameRotation(rotation, this.#rotation)) return;
+    const isComplete = rotation?.phase === "complete";
+    const retiring = parseCertificates(rotation?.retiring ?? "");
+    if (isComplete || rotation?.ca !== this.#rotation?.ca)
+      this.#clients.setRetiring(isComplete ? [] : retiring);
+    this.#rotation = rotation;
+    const count = isComplete ? this.#clients.closeIssuedBy(retiring) : 0;
+    if (count > 0) this.#env.log.warn("closed client connections that use a retired CA", { count });
+  }
+}
+
+function keyFiles({ caKeyFile, peerCaKeyFile }: Config): string[] {
+  return [caKeyFile, peerCaKeyFile].filter((path) => path !== "");
+}
+
+function toSource(config: Config, files: ManagedFiles) {
+  return {
+    paths: { client: config.clientTls, peer: config.peerTls },
+    caKeyFiles: keyFiles(config),
+    files,
+  };
+}

@@ -1,0 +1,182 @@
+/**
+ * A signer's side of renewal: asks every member for its certificates, and replaces those that are due. The signer dials,
+ * because a member whose certificate has expired can still be reached, but can no longer authenticate as a client.
+ */
+import type { X509Certificate } from "node:crypto";
+import type { Env } from "../env/env.ts";
+import { getPurpose } from "../lib/certificate-purpose.ts";
+import { toError } from "../lib/error-code.ts";
+import { getCommonName, getSubjectAltNames, isValidFor } from "../tls/certificate-names.ts";
+import { getFingerprint } from "../tls/fingerprint.ts";
+import {
+  findIssuer,
+  getSchedule,
+  isIssuedBy,
+  notBeforeMs,
+  parseCertificates,
+} from "./certificates.ts";
+import { readRequestedKey, servingCa, signMember } from "./issuer.ts";
+import type { Keystore } from "./keystore.ts";
+import type { LocalMember } from "./local-member.ts";
+import { type Side, SIDES } from "./managed-files.ts";
+import type { MemberReport, PkiCluster, PkiMember } from "./peer-protocol.ts";
+import { toState } from "./state.ts";
+
+/** Certificates record whole seconds, and signing takes a moment. */
+const LIFETIME_SLACK_MS = 60_000;
+
+/** A member's report, or why there is none. */
+export type Observation =
+  | { readonly member: PkiMember; readonly report: MemberReport; readonly error?: undefined }
+  | { readonly member: PkiMember; readonly report?: undefined; readonly error: Error };
+
+export interface RenewerOptions {
+  readonly local: LocalMember;
+  readonly cluster: PkiCluster;
+  /** 0 if certificates expire with the CA. */
+  readonly ttlMs: number;
+  readonly env: Pick<Env, "clock" | "log">;
+}
+
+export class Renewer {
+  readonly #options: RenewerOptions;
+  /** The last renewal error of each member, so that a lasting one is logged once. */
+  readonly #errors = new Map<bigint, string>();
+
+  constructor(options: RenewerOptions) {
+    this.#options = options;
+  }
+
+  /** Exchanges states with members, by default all. */
+  async observe(
+    members: readonly PkiMember[] = this.#options.cluster.members(),
+  ): Promise<Observation[]> {
+    const { cluster, local } = this.#options;
+    const observeMember = async (member: PkiMember): Promise<Observation> => {
+      try {
+        const report = await cluster.connect(member).sync({ state: local.state });
+        await local.merge(toState(report.state));
+        return { member, report };
+      } catch (error) {
+        return { member, error: toError(error) };
+      }
+    };
+    return Promise.all(members.map(observeMember));
+  }
+
+  /** Renews the certificates that are due. Returns the errors of the members whose renewal failed. */
+  async renew(observations: readonly Observation[]): Promise<Map<bigint, string>> {
+    const { local, cluster } = this.#options;
+    const { keystore } = local;
+    const isComplete = observations.length >= cluster.members().length;
+    const failures = new Map<bigint, string>();
+    if (!keystore.isSigner) return failures;
+    for (const { member, report } of observations) {
+      if (report === undefined) continue;
+      try {
+        await this.#renewMember(member, report, { keystore, observations, isComplete });
+        this.#errors.delete(member.id);
+      } catch (error) {
+        failures.set(member.id, toError(error).message);
+        this.#logFailure(member, toError(error).message);
+      }
+    }
+    return failures;
+  }
+
+  async #renewMember(member: PkiMember, report: MemberReport, round: Round): Promise<void> {
+    const { cluster, ttlMs, env } = this.#options;
+    const { keystore } = round;
+    const due = SIDES.flatMap((side) => {
+      const chain = parseCertificates(report.certificates[side] ?? "");
+      const [leaf] = chain;
+      if (leaf === undefined) return [];
+      const context = { ...round, member, hosts: report.hosts, ttlMs, nowMs: env.clock.wallMs() };
+      return isDue(side, chain, context) ? [{ side, leaf }] : [];
+    });
+    if (due.length === 0) return;
+    const operations = cluster.connect(member);
+    const { csr } = await operations.request({});
+    const publicKey = await readRequestedKey(Buffer.from(csr, "base64"));
+    const notAfterMs = ttlMs > 0 ? env.clock.wallMs() + ttlMs : undefined;
+    const certificates: Partial<Record<Side, string>> = {};
+    for (const { side, leaf } of due) {
+      const { addresses, dnsNames } = getSubjectAltNames(leaf);
+      const added = report.hosts.filter((host) => !isValidFor(leaf, host));
+      const hosts = [...addresses, ...dnsNames, ...added];
+      const subject = {
+        memberId: member.id,
+        commonName: getCommonName(leaf),
+        hosts,
+        publicKey,
+        notAfterMs,
+      };
+      certificates[side] = await signMember(servingCa(keystore, side), subject, keystore.rotation);
+    }
+    await operations.install({ certificates });
+  }
+
+  #logFailure({ id, name }: PkiMember, error: string): void {
+    if (this.#errors.get(id) === error) return;
+    this.#errors.set(id, error);
+    const fields = { "member-id": id.toString(16), name, error };
+    this.#options.env.log.warn("failed to renew a member's certificate", fields);
+  }
+}
+
+interface Round {
+  readonly keystore: Keystore;
+  readonly observations: readonly Observation[];
+  /** False if only some members were asked. */
+  readonly isComplete: boolean;
+}
+
+interface DueContext extends Round {
+  readonly member: PkiMember;
+  readonly hosts: readonly string[];
+  readonly ttlMs: number;
+  readonly nowMs: number;
+}
+
+function isDue(side: Side, chain: readonly X509Certificate[], context: DueContext): boolean {
+  const { keystore, member, hosts, ttlMs, nowMs } = context;
+  const leaf = chain[0]!;
+  const ca = servingCa(keystore, side).certificate;
+  const hasCurrentIssuer = isIssuedBy(leaf, ca);
+  if (!hasCurrentIssuer && mustUseNewCa(keystore.rotation)) return true;
+  const purpose = getPurpose(leaf);
+  // An operator put this certificate here, or 0.2.0 did. Only a rotation replaces it.
+  if (purpose?.kind !== "member") return false;
+  const { renewAtMs, lifetimeMs } = getSchedule(leaf);
+  return (
+    nowMs >= renewAtMs ||
+    (ttlMs > 0 && lifetimeMs > ttlMs + LIFETIME_SLACK_MS) ||
+    purpose.memberId !== member.id ||
+    hosts.some((host) => !isValidFor(leaf, host)) ||
+    (hasCurrentIssuer
+      ? keystore.rotation?.phase === "complete" && chain.length > 1
+      : followsManualRotation(leaf, ca, context))
+  );
+}
+
+/** Without a cross certificate, moving to the new CA locks out clients that lack it, so the move waits for `--finish`. */
+export function mustUseNewCa(rotation: Keystore["rotation"]): boolean {
+  if (rotation?.phase === "overlapping") return rotation.crossChain !== "";
+  return rotation?.phase === "retiring";
+}
+
+/**
+ * Reports whether the operator has given this signer the key of a newer CA that all members trust. Moving only to a
+ * newer CA keeps two signers with different keys from undoing each other's work.
+ */
+function followsManualRotation(
+  leaf: X509Certificate,
+  ca: X509Certificate,
+  { keystore, observations, isComplete }: Round,
+): boolean {
+  if (keystore.rotation !== undefined || !isComplete) return false;
+  const issuer = findIssuer([leaf], keystore.trusted);
+  if (issuer !== undefined && notBeforeMs(issuer) > notBeforeMs(ca)) return false;
+  const peerCa = getFingerprint(servingCa(keystore, "peer").certificate);
+  return observations.every(({ report }) => report?.trusted.includes(peerCa) === true);
+}
