@@ -68,7 +68,7 @@ async function checkJoins(sh: Shell): Promise<void> {
   await waitForVoter("m2");
   assert.ok(!(await sh("ps axww")).includes(token), "the token is in the process list");
   await sh(
-    `kvorumctl member remove m2; systemctl stop kvorum; rm -r /etc/kvorum/join.env ${DATA_DIR}`,
+    `until kvorumctl member remove m2; do sleep 1; done; systemctl stop kvorum; rm -r /etc/kvorum/join.env ${DATA_DIR}`,
   );
 
   // An operator pastes the join line into a root shell, and later hands the member over to the service.

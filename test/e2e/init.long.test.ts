@@ -71,7 +71,8 @@ test("init keeps the shipped file, and a second member joins with the same file"
   const urls = `listen-client-urls: https://127.0.0.1:${clientPort}\nlisten-peer-urls: https://127.0.0.1:${peerPort}\n`;
   writeFileSync(second.configFile, urls, { flag: "a" });
   await serve(first, async () => {
-    const [, token = ""] = /--join[ =](\S+)/.exec(await first.ctl("member", "invite", "--name=m2")) ?? [];
+    const [, token = ""] =
+      /--join[ =](\S+)/.exec(await first.ctl("member", "invite", "--name=m2")) ?? [];
     await second.withMember(["--config-file", second.configFile, "--join", token], async () => {
       await waitFor(
         async () => /, m2, .*false/.test(await first.ctl("member", "list")),
@@ -168,6 +169,16 @@ function initWith(host: InitHost, fs: NodeFileSystem) {
   return initCluster(parseInitOptions(host.initArgs, {}, 0), { ...env, fs });
 }
 
+test("init fails on a full disk instead of waiting for space", async () => {
+  const host = await InitHost.create();
+  const space = () => Promise.resolve({ totalBytes: 2 ** 30, freeBytes: 2 ** 20 });
+  await assert.rejects(
+    initWith(host, Object.assign(new NodeFileSystem(), { space })),
+    /less than 16 MiB free/,
+  );
+  assert.deepEqual(host.files(), {});
+});
+
 test("a failure at any write leaves nothing behind", async () => {
   for (let count = 1; ; count++) {
     const host = await InitHost.create();
@@ -191,7 +202,7 @@ for (const [outcome, createHost] of [
         const { stderr } = await host.run("kvorum", ["--config-file", host.configFile]);
         assert.match(stderr, /kvorum init has not finished/);
       }
-      assert.equal((await initWith(host, new NodeFileSystem())).outcome, outcome, `write ${count}`);
+      assert.match(succeeds(await host.init()), outcome === "created" ? /^Created/ : /^Secured/);
       await serve(host, async () => {
         assert.match(await host.ctl("auth", "status"), /Authentication Status: true/);
         assert.equal(await host.ctl("get", "a"), outcome === "restored" ? "a\n1\n" : "");

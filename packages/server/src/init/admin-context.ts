@@ -115,5 +115,4 @@ export class AdminContext {
   async #save(contexts: ContextsFile): Promise<void> {
     await writeText(this.#fs, await this.#target(), formatContextsFile(contexts));
   }
-
 }

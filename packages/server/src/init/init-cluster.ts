@@ -34,7 +34,14 @@ import {
   type InitConfig,
   readInitConfig,
 } from "./init-config-file.ts";
-import { listDirectory, matchTreeOwner, NewDirectories, readText, writeText } from "./init-files.ts";
+import {
+  checkFreeSpace,
+  listDirectory,
+  matchTreeOwner,
+  NewDirectories,
+  readText,
+  writeText,
+} from "./init-files.ts";
 import { type InitJournal, readJournal, removeJournal, writeJournal } from "./init-journal.ts";
 import type { InitOptions } from "./init-options.ts";
 import { certificateHosts, checkCanListen, chooseMemberUrls } from "./member-urls.ts";
@@ -132,6 +139,7 @@ class Initializer {
     }
     const restored = await readMember(this.#env, { dataDir, walDir: this.#walDir });
     if (restored !== undefined && interrupted?.isRestored !== true) checkNewlyRestored(restored);
+    for (const path of [dataDir, this.#walDir]) await checkFreeSpace(fs, path);
     const plan = await this.#plan(restored);
     try {
       await this.#apply(plan);
@@ -236,7 +244,11 @@ class Initializer {
     const directory = join(dataDir, JOINED_DIR);
     await this.#directories.create(directory);
     for (const [flag, pem] of files) await writeText(fs, join(directory, savedFileName(flag)), pem);
-    await writeText(fs, join(directory, JOINED_FILE), `${JSON.stringify(settings, undefined, 2)}\n`);
+    await writeText(
+      fs,
+      join(directory, JOINED_FILE),
+      `${JSON.stringify(settings, undefined, 2)}\n`,
+    );
     await this.#writeConfigFile();
     const config = await loadMemberConfig(this.#options.configFile);
     const endpoints = config.advertiseClientUrls.map(({ text }) => text);

@@ -4,6 +4,9 @@ import { dirname, join } from "node:path";
 import { readFile, tryStat, writeFully } from "../env/file-io.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { createPrivateDirectory } from "../env/private-directory.ts";
+import { ValueError } from "../lib/value-error.ts";
+
+const FREE_MIB_MIN = 16;
 
 /** Returns undefined if the file does not exist. */
 export async function readText(fs: FileSystem, path: string): Promise<string | undefined> {
@@ -12,7 +15,12 @@ export async function readText(fs: FileSystem, path: string): Promise<string | u
 }
 
 /** Replaces a file atomically. It gets this mode regardless of the umask. A failure leaves no temporary file. */
-export async function writeText(fs: FileSystem, path: string, text: string, mode = 0o600): Promise<void> {
+export async function writeText(
+  fs: FileSystem,
+  path: string,
+  text: string,
+  mode = 0o600,
+): Promise<void> {
   const temporary = `${path}.tmp`;
   await fs.remove(temporary);
   const file = await fs.open(temporary, { access: "read-write", create: "exclusive" });
@@ -46,6 +54,17 @@ export async function matchTreeOwner(
   for (const entry of await readdir(path, { withFileTypes: true })) {
     if (entry.isDirectory()) await matchTreeOwner(fs, join(path, entry.name), reference);
   }
+}
+
+/** A member waits indefinitely on a full disk, so init must not start it there. Rejects with `ValueError`. */
+export async function checkFreeSpace(fs: FileSystem, path: string): Promise<void> {
+  if ((await tryStat(fs, path)) === undefined) return checkFreeSpace(fs, dirname(path));
+  const space = await fs.space?.(path).catch(() => undefined);
+  if (space === undefined || space.totalBytes === 0 || space.freeBytes >= FREE_MIB_MIN * 1024 ** 2)
+    return;
+  throw new ValueError(
+    `${path} has less than ${FREE_MIB_MIN} MiB free: free up space, or choose another directory`,
+  );
 }
 
 /** Tracks the directories that it creates, so that a failed run can remove them. */
