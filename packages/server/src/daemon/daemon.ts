@@ -222,6 +222,7 @@ export class Daemon {
       members: () => host.members(),
       readBarrier: async () => void (await member.membership.memberList(true)),
       isRemoved: (id) => host.isRemoved(id),
+      connectedSince: (id) => this.#transport?.activeSince(id),
       connect: (peer) => connectToPeer(peer, connector),
     };
     pki.start(

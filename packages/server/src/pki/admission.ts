@@ -90,7 +90,9 @@ export class Admission implements SignerOperations {
     hosts,
     publicKey,
     csr,
-  }: JoinRequest): Promise<((id: bigint) => Promise<Record<string, string>>) | undefined> {
+  }: Pick<JoinRequest, "name" | "hosts" | "publicKey" | "csr">): Promise<
+    ((id: bigint) => Promise<Record<string, string>>) | undefined
+  > {
     // A joining member that has its own certificates sends no key.
     if (publicKey.length === 0 && csr.length === 0) return undefined;
     const canRenew = csr.length > 0;
@@ -130,8 +132,9 @@ export class Admission implements SignerOperations {
     const files: Record<string, string> = {};
     for (const side of SIDES) {
       const { certFile, trustedCaFile, crlFile } = tls[side];
-      if (certFile !== "")
+      if (certFile !== "") {
         files[sideFlag(side, "cert-file")] = await this.#sign(side, joiner, keystore);
+      }
       const copied = {
         [sideFlag(side, "trusted-ca-file")]: trustedCaFile,
         [`${side}-crl-file`]: crlFile,

@@ -77,8 +77,9 @@ function openCa(pem: NonNullable<ClusterPkiOptions["ca"]>, env: CaEnv): SigningC
     "the CA certificate is not in PEM format",
   );
   const certificate = certificates.find((candidate) => candidate.checkPrivateKey(key));
-  if (certificate === undefined)
+  if (certificate === undefined) {
     throw new CertificateError("the CA key does not match the CA certificate");
+  }
   return new SigningCa(certificate, key, env);
 }
 

@@ -20,10 +20,26 @@ import {
   requireSigningCa,
   signClient,
 } from "./issuer.ts";
+import type { Keystore } from "./keystore.ts";
 import { SIDES } from "./managed-files.ts";
 import type { PeerOperations, PkiCluster, PkiMember } from "./peer-protocol.ts";
-import { Renewer } from "./renewer.ts";
+import { type Observation, Renewer } from "./renewer.ts";
 import { describeFailure, memberLabel, Rotator } from "./rotator.ts";
+
+/** While nothing changes, a signer asks its peers only this often. */
+const QUIET_INTERVAL_MS_MAX = 60_000;
+const INTERVAL_MS_MIN = 250;
+const CHECKS_PER_LIFETIME = 20;
+
+/** Returns `maxMs`, or less for certificates that are so short-lived that they need it. */
+export function checkInterval(ttlMs: number, maxMs: number): number {
+  return Math.max(INTERVAL_MS_MIN, Math.min(maxMs, (ttlMs || Infinity) / CHECKS_PER_LIFETIME));
+}
+
+/** A member that rejects the request, such as one of an older release, will do so again. */
+function hasResponded({ error }: Observation): boolean {
+  return error === undefined || error instanceof EtcdError;
+}
 
 export interface CertificateServiceOptions extends Omit<AdmissionOptions, "env"> {
   /** Its `connect` is called only for other members. */
@@ -40,6 +56,10 @@ export class CertificateService {
   readonly #rotator: Rotator;
   /** Keeps renewal rounds and rotation steps from interleaving. */
   readonly #mutex = new Mutex();
+  /** The last round, if it left nothing to do. */
+  #quiet:
+    | { readonly sinceMs: number; readonly keystore: Keystore; readonly connections: string }
+    | undefined;
 
   constructor(options: CertificateServiceOptions) {
     const { local, cluster: remote } = options;
@@ -63,14 +83,38 @@ export class CertificateService {
 
   /** Rereads the member's files, and renews what is due if it holds a CA key. Call it periodically. */
   async check(): Promise<void> {
-    const { local, cluster } = this.#options;
+    const { local, cluster, ttlMs, env } = this.#options;
     if ((await local.refresh()).cas.length === 0) return;
+    const nowMs = env.clock.monotonicMs();
+    const isRecent =
+      nowMs - (this.#quiet?.sinceMs ?? -Infinity) < checkInterval(ttlMs, QUIET_INTERVAL_MS_MAX);
+    const connections = this.#describeConnections();
+    if (
+      isRecent &&
+      this.#quiet?.keystore === local.keystore &&
+      this.#quiet.connections === connections
+    ) {
+      return;
+    }
     await this.#mutex.run(async () => {
       // Peers reject a signer whose own certificate has expired, and an unreachable peer must not delay its renewal.
       const self = cluster.members().filter(({ id }) => id === cluster.localId);
       await this.#renewer.renew(await this.#renewer.observe(self));
-      await this.#renewer.renew(await this.#renewer.observe());
+      const { keystore } = local;
+      const observations = await this.#renewer.observe();
+      const failures = await this.#renewer.renew(observations);
+      const isQuiet =
+        failures.size === 0 && connections !== undefined && observations.every(hasResponded);
+      this.#quiet = isQuiet ? { sinceMs: nowMs, keystore, connections } : undefined;
     });
+  }
+
+  /** Changes whenever a peer joins, leaves or reconnects. Undefined while one is disconnected. */
+  #describeConnections(): string | undefined {
+    const { cluster } = this.#options;
+    const peers = cluster.members().filter(({ id }) => id !== cluster.localId);
+    const times = peers.map(({ id }) => cluster.connectedSince(id));
+    return times.includes(undefined) ? undefined : times.join();
   }
 
   async issue({ user, csr, ttl }: CertificateIssueRequest): Promise<IssuedClientCertificate> {

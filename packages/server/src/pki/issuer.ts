@@ -108,7 +108,7 @@ export async function signClient(
   { user, csr, ttlSeconds, hosts = [] }: ClientSubject,
   { clock, trusted }: { readonly clock: Clock; readonly trusted: readonly X509Certificate[] },
 ): Promise<IssuedClientCertificate> {
-  if (user === "" || [...user].length > COMMON_NAME_MAX || /\p{Cc}/u.test(user)) {
+  if (user === "" || Array.from(user).length > COMMON_NAME_MAX || /\p{Cc}/u.test(user)) {
     const reason = `a certificate needs a user name of 1 to ${COMMON_NAME_MAX} characters, without control characters`;
     throw new EtcdError(GrpcCode.InvalidArgument, reason);
   }

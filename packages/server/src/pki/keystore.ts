@@ -1,5 +1,6 @@
 /** Reads a member's certificates, trusted CAs and CA keys, and selects the CA that signs for each side. */
 import type { KeyObject, X509Certificate } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import type { TlsSettings } from "../config/tls-settings.ts";
 import type { Env } from "../env/env.ts";
 import { sharedPermissions } from "../env/private-directory.ts";
@@ -20,6 +21,7 @@ import {
   CA_KEY_FILE,
   type ManagedFiles,
   type Side,
+  type SideFile,
   sideFileName,
   SIDES,
   STATE_FILE,
@@ -135,27 +137,99 @@ function allTrusted(sides: KeystoreContents["sides"]): X509Certificate[] {
 
 type KeystoreEnv = Pick<Env, "clock" | "fs" | "random">;
 
-/** Rejects if a certificate file is unreadable. An unusable CA key is reported in `keyError` instead. */
-export async function readKeystore(source: KeystoreSource, env: KeystoreEnv): Promise<Keystore> {
-  const { files, paths } = source;
-  const sides = {
-    client: await readSide("client", source, env),
-    peer: await readSide("peer", source, env),
+/** A CA key file: its contents, or why it cannot be used. */
+type KeyFile = { readonly path: string } & ({ readonly pem: string } | { readonly error: string });
+
+/** The files, unparsed. */
+interface FileTexts {
+  readonly sides: Readonly<Record<Side, { readonly chain: string; readonly trusted: string }>>;
+  readonly operatorKeys: readonly KeyFile[];
+  readonly ownKeys: string;
+  readonly state: string;
+}
+
+/** The files that each keystore was parsed from. */
+const SOURCE_TEXTS = new WeakMap<Keystore, FileTexts>();
+
+/**
+ * Rejects if a certificate file is unreadable. An unusable CA key is reported in `keyError` instead. Returns `previous`
+ * if no file has changed, because parsing blocks the event loop for milliseconds.
+ */
+export async function readKeystore(
+  source: KeystoreSource,
+  env: KeystoreEnv,
+  previous?: Keystore,
+): Promise<Keystore> {
+  const texts = await readTexts(source, env);
+  if (previous !== undefined && isDeepStrictEqual(texts, SOURCE_TEXTS.get(previous))) {
+    return previous;
+  }
+  const keystore = parseKeystore(texts, source, env);
+  SOURCE_TEXTS.set(keystore, texts);
+  return keystore;
+}
+
+async function readTexts(
+  { paths, caKeyFiles, files }: KeystoreSource,
+  { fs }: KeystoreEnv,
+): Promise<FileTexts> {
+  const read = async (path: string): Promise<string> =>
+    (await readConfiguredFile(fs, path))?.toString("latin1") ?? "";
+  const readSide = async (side: Side) => ({
+    chain: await read(paths[side].certFile),
+    trusted: await read(paths[side].trustedCaFile),
+  });
+  const readKeyFile = async (path: string): Promise<KeyFile> => {
+    try {
+      const pem = await read(path);
+      if ((sharedPermissions(await fs.stat(path)) & OTHERS_MODE_BITS) === 0) return { path, pem };
+      return {
+        path,
+        error: `${readableKeyMessage(path)} (for a Kubernetes secret, set defaultMode: 0400)`,
+      };
+    } catch (error) {
+      return { path, error: toError(error).message };
+    }
   };
+  const operatorFiles = caKeyFiles.filter((path) => !files.isAt(CA_KEY_FILE, path));
+  return {
+    sides: { client: await readSide("client"), peer: await readSide("peer") },
+    operatorKeys: await Promise.all(operatorFiles.map(readKeyFile)),
+    ownKeys: await files.read(CA_KEY_FILE),
+    state: await files.read(STATE_FILE),
+  };
+}
+
+function parseKeystore(
+  texts: FileTexts,
+  { paths, files }: KeystoreSource,
+  env: KeystoreEnv,
+): Keystore {
+  const isAt = (side: Side, file: SideFile, path: string): boolean =>
+    files.isAt(sideFileName(side, file), path);
+  const parseSide = (side: Side): SideCertificates => {
+    const { certFile, keyFile, dialCertFile } = paths[side];
+    return {
+      chain: readChain(Buffer.from(texts.sides[side].chain, "latin1")),
+      trusted: readChain(Buffer.from(texts.sides[side].trusted, "latin1")),
+      isReplaceable:
+        dialCertFile === "" && isAt(side, "cert-file", certFile) && isAt(side, "key-file", keyFile),
+    };
+  };
+  const sides = { client: parseSide("client"), peer: parseSide("peer") };
   const trusted = allTrusted(sides);
   const cas: SigningCa[] = [];
   let keyError: string | undefined;
   let ownKeys: KeyObject[] = [];
-  for (const path of source.caKeyFiles.filter((file) => !files.isAt(CA_KEY_FILE, file))) {
+  for (const keyFile of texts.operatorKeys) {
     try {
-      cas.push(...(await readOperatorCas(path, trusted, env)));
+      cas.push(...parseOperatorCas(keyFile, trusted, env));
     } catch (error) {
       keyError ??= toError(error).message;
     }
   }
   try {
-    const pem = await files.read(CA_KEY_FILE);
-    if (pem !== "") ownKeys = readKeys(pem, files.path(CA_KEY_FILE));
+    if (texts.ownKeys !== "") ownKeys = readKeys(texts.ownKeys, files.path(CA_KEY_FILE));
     // A key that matches no CA is left over from a rotation by hand, and is harmless.
     cas.push(...matchCas(ownKeys, trusted, env));
   } catch (error) {
@@ -163,32 +237,14 @@ export async function readKeystore(source: KeystoreSource, env: KeystoreEnv): Pr
   }
   const isManaged = SIDES.every((side) => {
     const { certFile, trustedCaFile } = paths[side];
-    const hasOwnTrust =
-      trustedCaFile === "" || files.isAt(sideFileName(side, "trusted-ca-file"), trustedCaFile);
+    const hasOwnTrust = trustedCaFile === "" || isAt(side, "trusted-ca-file", trustedCaFile);
     return hasOwnTrust && (certFile === "" || sides[side].isReplaceable);
   });
-  return new Keystore({ sides, cas, ownKeys, state: await readState(files), isManaged, keyError });
-}
-
-async function readSide(
-  side: Side,
-  { paths, files }: KeystoreSource,
-  env: Pick<Env, "fs">,
-): Promise<SideCertificates> {
-  const { certFile, keyFile, dialCertFile, trustedCaFile } = paths[side];
-  return {
-    chain: readChain(await readConfiguredFile(env.fs, certFile)),
-    trusted: readChain(await readConfiguredFile(env.fs, trustedCaFile)),
-    isReplaceable:
-      dialCertFile === "" &&
-      files.isAt(sideFileName(side, "cert-file"), certFile) &&
-      files.isAt(sideFileName(side, "key-file"), keyFile),
-  };
+  return new Keystore({ sides, cas, ownKeys, state: parseState(texts.state), isManaged, keyError });
 }
 
 /** A corrupt state reads as empty: the next exchange with a peer restores it. */
-async function readState(files: ManagedFiles): Promise<PkiState> {
-  const text = await files.read(STATE_FILE);
+function parseState(text: string): PkiState {
   try {
     const state = toState(JSON.parse(text));
     parseCertificates(`${state.rotation?.ca}${state.rotation?.retiring}`);
@@ -222,18 +278,14 @@ function matchCas(
   });
 }
 
-async function readOperatorCas(
-  path: string,
+function parseOperatorCas(
+  file: KeyFile,
   trusted: readonly X509Certificate[],
   env: KeystoreEnv,
-): Promise<SigningCa[]> {
-  const keys = readKeys(String(await readConfiguredFile(env.fs, path)), path);
-  if ((sharedPermissions(await env.fs.stat(path)) & OTHERS_MODE_BITS) !== 0) {
-    throw new CertificateError(
-      `${readableKeyMessage(path)} (for a Kubernetes secret, set defaultMode: 0400)`,
-    );
-  }
-  const cas = matchCas(keys, trusted, env);
+): SigningCa[] {
+  if ("error" in file) throw new CertificateError(file.error);
+  const { path, pem } = file;
+  const cas = matchCas(readKeys(pem, path), trusted, env);
   if (cas.length > 0) return cas;
   throw new CertificateError(
     `${path} is not the key of a CA in --trusted-ca-file or --peer-trusted-ca-file`,

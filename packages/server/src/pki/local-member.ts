@@ -204,7 +204,7 @@ export class LocalMember implements MemberOperations {
   async #read(): Promise<Keystore> {
     const { source, env } = this.#options;
     if (this.writeError !== undefined) await this.#change(() => source.files.recover());
-    this.#keystore = await readKeystore(source, env);
+    this.#keystore = await readKeystore(source, env, this.#keystore);
     this.#options.onChange(this.#keystore);
     return this.#keystore;
   }

@@ -18,7 +18,7 @@ export const CA_KEY_FLAG = "authority-key-file";
 export const CA_KEY_FILE: string = savedFileName(CA_KEY_FLAG);
 const JOURNAL_FILE = "pki-update.json";
 
-type SideFile = "cert-file" | "key-file" | "trusted-ca-file";
+export type SideFile = "cert-file" | "key-file" | "trusted-ca-file";
 
 export function sideFlag(side: Side, file: SideFile): string {
   return side === "peer" ? `peer-${file}` : file;

@@ -78,6 +78,8 @@ export interface PkiCluster {
   /** Resolves once `members` is current. */
   readBarrier(): Promise<void>;
   isRemoved(id: bigint): boolean;
+  /** When the Raft stream from a peer was established, or undefined if there is none. */
+  connectedSince(id: bigint): number | undefined;
   /** Returns the operations of a member, which may be the local one. */
   connect(member: PkiMember): PeerOperations;
 }

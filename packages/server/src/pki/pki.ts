@@ -10,7 +10,7 @@ import { isSocketUrl } from "../lib/member-url.ts";
 import type { MetricFamily } from "../metrics/metric-family.ts";
 import { CertificateError } from "../tls/certificate-error.ts";
 import type { CertificatePolicy, TlsConfig } from "../tls/tls-config.ts";
-import { CertificateService } from "./certificate-service.ts";
+import { CertificateService, checkInterval } from "./certificate-service.ts";
 import { formatCertificates, parseCertificates, uniqueCertificates } from "./certificates.ts";
 import { ClientTracker } from "./client-tracker.ts";
 import { describePki, isRenewedOnSchedule, pkiMetrics } from "./details.ts";
@@ -22,8 +22,6 @@ import { isSameRotation } from "./state.ts";
 
 /** Bounds how long a member with an expired certificate waits for a running signer. */
 const CHECK_INTERVAL_MS_MAX = 5_000;
-const CHECK_INTERVAL_MS_MIN = 250;
-const CHECKS_PER_LIFETIME = 20;
 
 export class Pki {
   readonly #config: Config;
@@ -85,8 +83,9 @@ export class Pki {
       isRenewedOnSchedule: () =>
         isRenewedOnSchedule(this.#local.keystore, side, this.#env.clock.wallMs()),
       onClient: ({ socket, certificate, host = "" }) => {
-        if (side === "client" && certificate !== undefined)
+        if (side === "client" && certificate !== undefined) {
           this.#clients.add(socket, certificate, host);
+        }
       },
     };
   }
@@ -122,8 +121,9 @@ export class Pki {
   async handlePeerRequest(name: string, request: unknown): Promise<unknown> {
     const operation = OPERATIONS.find((known) => known === name);
     if (operation === undefined) throw new EtcdError(GrpcCode.Unimplemented, "unknown request");
-    if (this.#service === undefined)
+    if (this.#service === undefined) {
       throw new EtcdError(GrpcCode.Unavailable, "the member is starting");
+    }
     return this.#service.operations[operation](request as never);
   }
 
@@ -171,8 +171,7 @@ export class Pki {
         log.warn("failed to check the member certificates", { error });
       }
       this.#lastError = error?.message;
-      const fraction = (this.#config.memberCertTtlMs || Infinity) / CHECKS_PER_LIFETIME;
-      const delayMs = Math.max(CHECK_INTERVAL_MS_MIN, Math.min(CHECK_INTERVAL_MS_MAX, fraction));
+      const delayMs = checkInterval(this.#config.memberCertTtlMs, CHECK_INTERVAL_MS_MAX);
       this.#timer = clock.setTimer(delayMs, () => this.#check());
     });
   }
@@ -190,8 +189,9 @@ export class Pki {
     if (isSameRotation(rotation, this.#rotation)) return;
     const isComplete = rotation?.phase === "complete";
     const retiring = parseCertificates(rotation?.retiring ?? "");
-    if (isComplete || rotation?.ca !== this.#rotation?.ca)
+    if (isComplete || rotation?.ca !== this.#rotation?.ca) {
       this.#clients.setRetiring(isComplete ? [] : retiring);
+    }
     this.#rotation = rotation;
     const count = isComplete ? this.#clients.closeIssuedBy(retiring) : 0;
     if (count > 0) this.#env.log.warn("closed client connections that use a retired CA", { count });

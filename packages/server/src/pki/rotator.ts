@@ -180,8 +180,9 @@ async function crossSign(ca: X509Certificate, keystore: Keystore): Promise<strin
   const { rotation } = keystore;
   const isUnknownToClients = rotation?.phase === "overlapping" && rotation.crossChain === "";
   // The parents of an intermediate CA may limit the path length, and are not known here.
-  if (current?.certificate.checkIssued(current.certificate) !== true || isUnknownToClients)
+  if (current?.certificate.checkIssued(current.certificate) !== true || isUnknownToClients) {
     return "";
+  }
   const cross = await current.crossSign(ca);
   return cross === undefined ? "" : cross + intermediates(current.certificate, rotation);
 }
@@ -215,8 +216,9 @@ function checkCanRotate(keystore: Keystore, observations: readonly Observation[]
     );
   }
   for (const { member, report, error } of observations) {
-    if (error !== undefined)
+    if (error !== undefined) {
       throw failedPrecondition(`${memberLabel(member)} ${describeFailure(error)}`);
+    }
     if (!report.isManaged) throw failedPrecondition(`${memberLabel(member)} ${NOT_MANAGED}`);
   }
   const issuer = keystore.issuer("peer");
@@ -240,8 +242,9 @@ function findPendingWork(observation: Observation, rotation: ActiveRotation): st
   const { report, error } = observation;
   if (error !== undefined) return describeFailure(error);
   if (!report.isManaged) return NOT_MANAGED;
-  if (!isSameRotation(report.state.rotation, rotation))
+  if (!isSameRotation(report.state.rotation, rotation)) {
     return "is in another phase of the rotation";
+  }
   if (rotation.phase === "distributing" && lacksKey(observation, rotation)) {
     return "has not received the new CA key";
   }

@@ -186,8 +186,9 @@ export class TlsConfig implements TlsListenerConfig {
 
   #checkRemoved(certificate: X509Certificate): Error | undefined {
     const purpose = getPurpose(certificate);
-    if (purpose?.kind !== "member" || this.#policy?.isRemoved(purpose.memberId) !== true)
+    if (purpose?.kind !== "member" || this.#policy?.isRemoved(purpose.memberId) !== true) {
       return undefined;
+    }
     return new Error(
       `tls: the certificate belongs to the removed member ${purpose.memberId.toString(16)}`,
     );

@@ -1,0 +1,173 @@
+/** The certificate services of several members in one process, on in-memory disks and a manual clock. */
+import { RotateCaRequest, type RotateCaResponse } from "@kvorum/proto";
+import { savedFileName } from "../../config/joined-settings.ts";
+import type { TlsSettings } from "../../config/tls-settings.ts";
+import type { Env } from "../../env/env.ts";
+import { MemoryFileSystem } from "../../env/memory-file-system.ts";
+import { nodeClock, nodeRandom } from "../../env/node-env.ts";
+import { ManualClock } from "../../env/testing/manual-clock.ts";
+import { silentLog } from "../../env/testing/silent-log.ts";
+import { createCertificateRequest } from "../../tls/certificate-request.ts";
+import { createClusterPki } from "../bootstrap.ts";
+import { CertificateService } from "../certificate-service.ts";
+import { type Keystore, readKeystore } from "../keystore.ts";
+import { LocalMember } from "../local-member.ts";
+import { ManagedFiles, type Side, sideFileName, sideFlag } from "../managed-files.ts";
+import { OPERATIONS, type PeerOperations, type PkiMember } from "../peer-protocol.ts";
+
+export const DAY_MS: number = 24 * 3600 * 1000;
+export const TTL_MS: number = 9 * DAY_MS;
+
+export interface TestMember {
+  readonly id: bigint;
+  readonly files: ManagedFiles;
+  readonly local: LocalMember;
+  readonly service: CertificateService;
+  isDown: boolean;
+}
+
+export class PkiTestCluster {
+  readonly clock: ManualClock = new ManualClock();
+  readonly members: Map<bigint, TestMember> = new Map();
+  /** Called before and after each request between members. Throwing loses the request or its response. */
+  onRequest: () => void = () => undefined;
+  #list: PkiMember[] = [];
+  readonly #removed = new Set<bigint>();
+
+  /** Member 1 is the signer, and admits the others. */
+  static async create(size: number): Promise<PkiTestCluster> {
+    const cluster = new PkiTestCluster();
+    cluster.clock.advance(Date.UTC(2030, 0, 1) - cluster.clock.wallMs());
+    const options = {
+      name: "m1",
+      memberId: 1n,
+      hosts: ["host1"],
+      memberCertTtlMs: TTL_MS,
+      adminUser: "root",
+    };
+    const { files } = await createClusterPki(options, { clock: cluster.clock, random: nodeRandom });
+    await cluster.#start(1n, Object.fromEntries(files));
+    for (let id = 2n; id <= size; id++) await cluster.join(id, 1n);
+    await cluster.check();
+    return cluster;
+  }
+
+  member(id: bigint): TestMember {
+    return this.members.get(id)!;
+  }
+
+  keystore(id: bigint): Keystore {
+    return this.member(id).local.keystore;
+  }
+
+  async join(id: bigint, through: bigint): Promise<void> {
+    const { privateKey, csr } = await createCertificateRequest("joiner");
+    const request = { name: `m${id}`, hosts: [`host${id}`], publicKey: new Uint8Array(), csr };
+    const sign = await this.member(through).service.admission.prepareJoiner(request);
+    this.#list.push({ id, name: "", peerURLs: [] });
+    const keys = {
+      [sideFlag("client", "key-file")]: privateKey,
+      [sideFlag("peer", "key-file")]: privateKey,
+    };
+    await this.#start(id, { ...(await sign!(id)), ...keys });
+  }
+
+  remove(id: bigint): void {
+    this.#removed.add(id);
+    this.members.delete(id);
+    this.#list = this.#list.filter((member) => member.id !== id);
+  }
+
+  isRemoved(id: bigint): boolean {
+    return this.#removed.has(id);
+  }
+
+  /** Runs the periodic check of every running member. */
+  async check(): Promise<void> {
+    for (const { isDown, service } of this.members.values()) if (!isDown) await service.check();
+  }
+
+  rotate(id: bigint, request: Partial<RotateCaRequest> = {}): Promise<RotateCaResponse> {
+    return this.member(id).service.rotateCa(RotateCaRequest.create(request));
+  }
+
+  async #start(id: bigint, pems: Record<string, string>): Promise<void> {
+    const fs = new MemoryFileSystem({ clock: nodeClock });
+    const env: Env = { clock: this.clock, random: nodeRandom, fs, log: silentLog };
+    const files = new ManagedFiles(fs, "/data");
+    await files.update(
+      Object.fromEntries(Object.entries(pems).map(([flag, pem]) => [savedFileName(flag), pem])),
+    );
+    const tls = { client: tlsSettings("client", files), peer: tlsSettings("peer", files) };
+    const source = { paths: tls, caKeyFiles: [], files };
+    const local = new LocalMember(
+      {
+        source,
+        hosts: [`host${id}`],
+        whileReloading: (write) => write(),
+        onChange: () => undefined,
+        env,
+      },
+      await readKeystore(source, env),
+    );
+    local.identity = { id: id.toString(16), name: `m${id}` };
+    const cluster = {
+      localId: id,
+      members: () => this.#list,
+      readBarrier: () => Promise.resolve(),
+      isRemoved: (other: bigint) => this.isRemoved(other),
+      connectedSince: (other: bigint) =>
+        this.members.get(other)?.isDown === false ? Number(other) : undefined,
+      connect: (member: PkiMember) => this.#connect(member.id),
+    };
+    const service = new CertificateService({
+      local,
+      cluster,
+      tls,
+      ttlMs: TTL_MS,
+      sharesCaKey: false,
+      env,
+    });
+    this.members.set(id, { id, files, local, service, isDown: false });
+    this.#list = [
+      ...this.#list.filter((member) => member.id !== id),
+      { id, name: `m${id}`, peerURLs: [] },
+    ];
+  }
+
+  #connect(id: bigint): PeerOperations {
+    const call = async (name: keyof PeerOperations, request: unknown): Promise<unknown> => {
+      const member = this.members.get(id);
+      if (member === undefined || member.isDown) throw new Error("connection refused");
+      this.onRequest();
+      const response = await member.service.operations[name](
+        JSON.parse(JSON.stringify(request)) as never,
+      );
+      this.onRequest();
+      return JSON.parse(JSON.stringify(response));
+    };
+    const entries = OPERATIONS.map((name) => [name, (request: unknown) => call(name, request)]);
+    return Object.fromEntries(entries) as PeerOperations;
+  }
+}
+
+function tlsSettings(side: Side, files: ManagedFiles): TlsSettings {
+  return {
+    side,
+    certFile: files.path(sideFileName(side, "cert-file")),
+    keyFile: files.path(sideFileName(side, "key-file")),
+    trustedCaFile: files.path(sideFileName(side, "trusted-ca-file")),
+    dialCertFile: "",
+    dialKeyFile: "",
+    crlFile: "",
+    clientCertAuth: true,
+    allowedNames: [],
+    allowedHostnames: [],
+    checksAddress: false,
+    isSelfSigned: false,
+    selfSignedYears: 1,
+    ciphers: "",
+    minVersion: "TLSv1.2",
+    maxVersion: "TLSv1.3",
+  };
+}
