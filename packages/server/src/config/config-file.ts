@@ -147,7 +147,11 @@ class FileLoader {
       // Go's JSON library ignores the case of keys.
       const key = rawKey.toLowerCase();
       const path = prefix + key;
-      const location = { path: `${this.#path}:${line}`, key: prefix + rawKey };
+      // A key that lacks the space after its colon includes its value, which may be a secret.
+      const location = {
+        path: `${this.#path}:${line}`,
+        key: prefix + rawKey.replace(/[:=].*/s, ""),
+      };
       if (seen.has(key)) this.#warn("duplicate configuration key; using the last value", location);
       seen.set(key, line);
       const nested = NESTED_FLAGS[path];

@@ -2,6 +2,7 @@
 import { captureCallSite } from "../lib/call-site.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
 import type { FlagDefinition } from "./flags/definition.ts";
+import { isSecretValue } from "../lib/redact.ts";
 import { quote, ValueError } from "../lib/value-error.ts";
 import { nearestName } from "./nearest-name.ts";
 import type { ConfigNotice } from "./notice.ts";
@@ -34,8 +35,8 @@ export class ShadowedVariableError extends Error {
   }
 }
 
-function redact(variable: string, value: string): string {
-  return variable.includes("PASSWORD") ? "***" : value;
+function displayValue(variable: string, value: string): string {
+  return isSecretValue(variable, value) ? "***" : value;
 }
 
 function setFromVariable(flags: FlagSet, name: string, variable: string, value: string): void {
@@ -67,7 +68,7 @@ export function applyEnvironment(
       level: "info",
       site: captureCallSite(),
       msg: "recognized and used environment variable",
-      fields: { "variable-name": variable, "variable-value": redact(variable, value) },
+      fields: { "variable-name": variable, "variable-value": displayValue(variable, value) },
     });
   }
   return [...notices, ...unrecognizedVariableNotices(environment, known)];
@@ -81,7 +82,7 @@ function unrecognizedVariableNotices(
     .filter((name) => name.startsWith(PREFIX) && !known.has(name) && !NON_FLAG_VARIABLES.has(name))
     .sort()
     .map((name) => {
-      const variable = `${name}=${redact(name, environment[name] ?? "")}`;
+      const variable = `${name}=${displayValue(name, environment[name] ?? "")}`;
       const nearest = nearestName(name, [...known]);
       const fields = { "environment-variable": variable, ...(nearest && { nearest }) };
       return {

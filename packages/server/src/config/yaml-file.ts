@@ -68,7 +68,11 @@ class YamlReader {
   }
 
   #error(offset: number, reason: string): ValueError {
-    return new ValueError(`${this.#path}:${this.#lineAt(offset)}: ${reason}`);
+    const line = this.#lineAt(offset);
+    // The reason may quote the value, for example a password that starts with "*" or "|".
+    const isSecret = /password|user(?:name)?\s*:/i.test(this.#text.split("\n")[line - 1] ?? "");
+    const text = isSecret ? 'not a valid setting; write name: "value", with the quotes' : reason;
+    return new ValueError(`${this.#path}:${line}: ${text}`);
   }
 
   #lineAt(offset: number): number {

@@ -5,6 +5,7 @@ import type { Env } from "../env/env.ts";
 import { openFilesMax, type ProcessUsage, readProcessUsage } from "../env/process-usage.ts";
 import type { DocumentSource, HttpDocument } from "../http/client-http.ts";
 import { RecentRequests } from "../http/recent-requests.ts";
+import { redact, redactArguments } from "../lib/redact.ts";
 import type { Member } from "../member/member.ts";
 import { hex } from "../raft/messages.ts";
 import type { Status } from "../raft/status.ts";
@@ -64,7 +65,7 @@ function effectiveSettings(config: Config): Readonly<Record<string, string>> {
   return {
     ...Object.fromEntries(Object.entries(compared).map(([name, value]) => [name, String(value)])),
     // Not compared. Included because it shows who can reach the member.
-    "listen-client-urls": listenUrls,
+    "listen-client-urls": redact(listenUrls),
   };
 }
 
@@ -75,7 +76,7 @@ export function debugVars(
   settings: Readonly<Record<string, string>>,
 ): HttpDocument {
   const vars = {
-    cmdline: redactPasswords(usage.commandLine),
+    cmdline: redactArguments(usage.commandLine),
     file_descriptor_limit: openFilesMax(),
     "kvorum.settings": settings,
     memstats: toMemStats(usage),
@@ -84,19 +85,6 @@ export function debugVars(
   const lines = Object.entries(vars).map(([name, value]) => `"${name}": ${JSON.stringify(value)}`);
   return { type: "application/json; charset=utf-8", body: `{\n${lines.join(",\n")}\n}\n` };
 }
-
-/** Redacts passwords, because anyone who can reach the port can read this. */
-function redactPasswords(commandLine: readonly string[]): string[] {
-  return commandLine.map((argument, index) => {
-    if (SECRET_FLAG.test(commandLine[index - 1] ?? "")) return HIDDEN;
-    const [flag = "", value] = argument.split("=", 2);
-    return SECRET_FLAG.test(flag) && value !== undefined ? `${flag}=${HIDDEN}` : argument;
-  });
-}
-
-/** Flags whose value is a password, or `user:password`. */
-const SECRET_FLAG = /^--?(?:[\w-]*password|discovery-user)$/;
-const HIDDEN = "<hidden>";
 
 /** The subset of Go's memory statistics that has a Node.js equivalent. */
 function toMemStats(usage: ProcessUsage) {

@@ -3,6 +3,7 @@
  * `console`: time, level, caller and message separated by tabs, followed by the fields as JSON with spaces.
  */
 import { type CallSite, captureCallSite } from "../lib/call-site.ts";
+import { redact, redactArguments } from "../lib/redact.ts";
 import { formatCaller } from "./caller.ts";
 import type { Clock, Log, LogFields, LogFormat, LogLevel } from "./env.ts";
 import { formatTimestamp } from "./timestamp.ts";
@@ -65,7 +66,7 @@ export class JsonLog implements Log {
     const caller = formatCaller(site ?? captureCallSite(2));
     const line =
       this.#options.format === "console"
-        ? [ts, level, caller, msg].join("\t") + formatConsoleFields(fields)
+        ? [ts, level, caller, redact(msg)].join("\t") + formatConsoleFields(fields)
         : JSON.stringify({ level, ts, caller, msg, ...fields }, jsonReplacer);
     this.#options.write(`${line}\n`);
   }
@@ -75,7 +76,7 @@ export class JsonLog implements Log {
 function formatConsoleFields(fields: LogFields = {}): string {
   const { stacktrace, ...others } = fields;
   const json = Object.keys(others).length === 0 ? "" : `\t${spacedJson(others)}`;
-  return typeof stacktrace === "string" ? `${json}\n${stacktrace}` : json;
+  return typeof stacktrace === "string" ? `${json}\n${redact(stacktrace)}` : json;
 }
 
 /** One line with a space after each colon and comma; line breaks within strings are escaped. */
@@ -84,15 +85,16 @@ function spacedJson(value: unknown): string {
 }
 
 /**
- * A `JSON.stringify` replacer. It reads bytes from `this[name]`, because `toJSON` has already turned a `Buffer` into a
+ * A `JSON.stringify` replacer, which also redacts secrets. It reads bytes from `this[name]`, because `toJSON` has already turned a `Buffer` into a
  * list of numbers in `value`.
  */
 function jsonReplacer(this: Record<string, unknown>, name: string, value: unknown): unknown {
   if (typeof value === "bigint") return value.toString();
+  if (typeof value === "string") return redact(value);
+  if (name === "args" && Array.isArray(value)) return redactArguments(value.map(String));
   if (value instanceof Error) {
-    return value.cause === undefined
-      ? value.message
-      : `${value.message}: ${formatCause(value.cause)}`;
+    const { message, cause } = value;
+    return redact(cause === undefined ? message : `${message}: ${formatCause(cause)}`);
   }
   const raw = this[name];
   return raw instanceof Uint8Array ? Buffer.from(raw).toString("base64") : value;

@@ -2,7 +2,7 @@
  * The token that `kvorumctl member invite` prints and `kvorum --join` accepts. It holds everything that a new
  * host needs to find its cluster and be admitted.
  */
-import { quote, ValueError } from "./value-error.ts";
+import { ValueError } from "./value-error.ts";
 
 export interface JoinToken {
   /** Client URLs of the cluster's members. */
@@ -71,11 +71,10 @@ export function parseJoinToken(text: string): JoinToken {
       caFingerprint: serialized.a ?? "",
       certificate: Buffer.from(serialized.t ?? "", "base64url"),
     };
-  } catch (cause) {
-    const start = quote(`${text.slice(0, 16)}…`);
+  } catch {
+    // The cause is omitted, because JSON errors quote their input.
     throw new ValueError(
-      `--join: the token ${start} is truncated or malformed; copy the output of kvorumctl member invite again`,
-      { cause },
+      `--join: the token "${PREFIX}…" is truncated or malformed; copy the output of kvorumctl member invite again`,
     );
   }
 }

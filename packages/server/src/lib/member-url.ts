@@ -2,6 +2,7 @@
  * URLs of listeners and members. etcd accepts the URLs that Go's `url.Parse` accepts, so this parser follows
  * Go's checks and error messages for the mistakes that an operator is likely to make.
  */
+import { redact } from "./redact.ts";
 import { quote, ValueError } from "./value-error.ts";
 
 export type UrlScheme = "http" | "https" | "unix" | "unixs";
@@ -63,7 +64,20 @@ function splitHostPort(text: string): { hostname: string; port: string } | undef
 
 /** Throws `ValueError` with etcd's message. */
 export function parseUrl(raw: string): MemberUrl {
-  const input = raw.trim();
+  return withoutPasswordInError(raw, () => parseTrimmedUrl(raw.trim()));
+}
+
+/** A "/" or "," in a password splits it, and the usual error would quote a part that `redact` cannot recognize. */
+function withoutPasswordInError<T>(text: string, parse: () => T): T {
+  try {
+    return parse();
+  } catch (error) {
+    if (redact(text) === text) throw error;
+    throw parseError(redact(text), 'expected a URL of the form "scheme://host:port"');
+  }
+}
+
+function parseTrimmedUrl(input: string): MemberUrl {
   const { scheme, rest } = splitScheme(input);
   const { authority, path } = splitAuthority(rest);
   const host = authority.slice(authority.lastIndexOf("@") + 1);
@@ -89,7 +103,7 @@ function compareText(a: MemberUrl, b: MemberUrl): number {
 
 /** Parses a comma-separated list, and returns the URLs sorted and deduplicated. Throws `ValueError`. */
 export function parseUrlList(text: string): MemberUrl[] {
-  const urls = text.split(",").map(parseUrl).sort(compareText);
+  const urls = withoutPasswordInError(text, () => text.split(",").map(parseUrl)).sort(compareText);
   return urls.filter((url, index) => url.text !== urls[index - 1]?.text);
 }
 

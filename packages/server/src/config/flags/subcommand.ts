@@ -1,4 +1,5 @@
 /** Subcommands of the daemon, such as `kvorum gateway start` and `kvorum dev`. */
+import { redact } from "../../lib/redact.ts";
 import type { FlagDefinition } from "./definition.ts";
 import { FlagSet, FlagSyntaxError, HelpRequested } from "./flag-set.ts";
 
@@ -18,7 +19,7 @@ export class UsageRequested extends Error {
   readonly code: number;
 
   constructor(code: number, text: string) {
-    super(text);
+    super(redact(text));
     this.code = code;
   }
 }
