@@ -3,11 +3,13 @@ import {
   InvitationListResponse,
   InvitationRevokeResponse,
   Invitations,
+  type JoinRequest,
   PreflightResponse,
   type Setting,
   WithdrawResponse,
 } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
+import { SHARED_SINCE_0_2 } from "../lib/flag-scopes.ts";
 import type { AdmissionConfig, IssueCredentials, MemberInterface } from "../member/interfaces.ts";
 import { type MethodRegistration, unary } from "../rpc/service.ts";
 import { ResponseHeaders } from "./response-headers.ts";
@@ -88,7 +90,7 @@ export function joinerMethods(
         const peerUrls = await member.invitations.preflight(request, joinConfig);
         const neededFlags = [...(await joinConfig.neededFlags())];
         return PreflightResponse.create({
-          settings: [...joinConfig.settings],
+          settings: settingsFor(request, joinConfig),
           neededFlags,
           peerUrls,
         });
@@ -100,7 +102,7 @@ export function joinerMethods(
       async (request) => {
         await requireSupport(member);
         const response = await member.invitations.join(request, joinConfig);
-        return { ...response, settings: [...joinConfig.settings] };
+        return { ...response, settings: settingsFor(request, joinConfig) };
       },
       complete,
     ),
@@ -117,4 +119,10 @@ export function joinerMethods(
 
 function requireSupport(member: MemberInterface): Promise<void> {
   return requireClusterSupport("invitation", "invitations", member);
+}
+
+/** A member refuses to start with a saved flag that its release does not know. */
+function settingsFor({ knownFlags }: JoinRequest, { settings }: JoinConfig): Setting[] {
+  const known = knownFlags.length > 0 ? knownFlags : SHARED_SINCE_0_2;
+  return settings.filter(({ flag }) => known.includes(flag));
 }

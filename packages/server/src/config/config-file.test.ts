@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as yaml from "yaml";
 import { applyConfigFile } from "./config-file.ts";
-import { decodeFile } from "./parse-config.ts";
+import { decodeFile } from "./text-file.ts";
 import type { FlagKind } from "./flags/flag-kinds.ts";
 import { FlagSet } from "./flags/flag-set.ts";
 import { FLAGS } from "./flags/flags.ts";

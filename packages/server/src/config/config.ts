@@ -1,5 +1,5 @@
 /** The daemon's configuration, validated and converted to internal units. */
-import { COMPARED_SETTINGS } from "@kvorum/proto";
+import { HOST_SPECIFIC_FLAGS, SHARED_FLAGS } from "../lib/flag-scopes.ts";
 import { type AuthTokenSettings, authTokenSettings } from "./auth-token.ts";
 import { getDataDir } from "./data-dir.ts";
 import { type DiscoverySettings, discoverySettings } from "./discovery-settings.ts";
@@ -52,6 +52,8 @@ export interface Config {
   readonly joined: JoinedSettings | undefined;
   /** This member's values for the settings that should be identical across the cluster. */
   readonly shared: readonly SharedSetting[];
+  /** The flags that a member joining through this one must set, because their values belong to one host. */
+  readonly hostSpecificFlags: readonly string[];
 
   readonly clientTls: TlsSettings;
   readonly peerTls: TlsSettings;
@@ -168,6 +170,7 @@ type BootstrapPart = Part<
   | "discovery"
   | "forceNewCluster"
   | "shared"
+  | "hostSpecificFlags"
 >;
 
 function bootstrapPart(flags: FlagSet, fromFile: boolean): BootstrapPart {
@@ -188,6 +191,7 @@ function bootstrapPart(flags: FlagSet, fromFile: boolean): BootstrapPart {
     discovery: discoverySettings(flags),
     forceNewCluster: flags.get("force-new-cluster", "bool"),
     shared: sharedSettings(flags),
+    hostSpecificFlags: HOST_SPECIFIC_FLAGS.filter((flag) => !flags.isDefault(flag)),
   };
 }
 
@@ -352,37 +356,12 @@ export interface SharedSetting {
   readonly value: string;
 }
 
-const SHARED = [
-  // `auth-token` refers to files, which the operator must copy to each host.
-  ...COMPARED_SETTINGS.filter((flag) => flag !== "auth-token"),
-  "max-learners",
-  "join-timeout",
-  "share-ca-key",
-  "member-cert-ttl",
-  "strict-reconfig-check",
-  "pre-vote",
-  "auth-token-ttl",
-  "bcrypt-cost",
-  "auto-tls",
-  "peer-auto-tls",
-  "client-cert-allowed-cn",
-  "client-cert-allowed-hostname",
-  "peer-client-cert-auth",
-  "peer-cert-allowed-cn",
-  "peer-cert-allowed-hostname",
-  "peer-skip-client-san-verification",
-  "self-signed-cert-validity",
-  "cipher-suites",
-  "tls-min-version",
-  "tls-max-version",
-];
-
 /**
  * Returns the non-default settings that should be identical on all members. A joining member receives them from an
  * existing one.
  */
 function sharedSettings(flags: FlagSet): SharedSetting[] {
-  return SHARED.filter((flag) => !flags.isDefault(flag)).map((flag) => {
+  return SHARED_FLAGS.filter((flag) => !flags.isDefault(flag)).map((flag) => {
     return { flag, value: flags.getRaw(flag) ?? "" };
   });
 }

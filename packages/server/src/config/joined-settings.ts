@@ -12,6 +12,12 @@ export interface JoinedSettings {
   readonly flags: Readonly<Record<string, string>>;
   /** Flags whose value is a file in the same directory, named after the flag. */
   readonly files: readonly string[];
+  /** Flags that release 0.2.0 would reject in `flags`. Unknown ones are skipped, so that a member can be rolled back. */
+  readonly newerFlags?: Readonly<Record<string, string>>;
+  /** The unedited sample values that the configuration file had at the join. Each is ignored until it is edited. */
+  readonly sampleValues?: Readonly<Record<string, string>>;
+  /** The value of `--join-file` that the member joined with. */
+  readonly joinFile?: string;
 }
 
 /** Relative to the data directory. */
@@ -40,7 +46,8 @@ export function readJoined(dataDir: string, readSaved: ReadSavedFile): JoinedSet
 export function applySavedFlags(flags: FlagSet, joined: JoinedSettings, dataDir: string): void {
   const directory = `${dataDir}/${JOINED_DIR}`;
   const files = joined.files.map((name) => [name, `${directory}/${savedFileName(name)}`] as const);
-  for (const [name, value] of [...Object.entries(joined.flags), ...files]) {
+  const newer = Object.entries(joined.newerFlags ?? {}).filter(([name]) => FLAGS.has(name));
+  for (const [name, value] of [...Object.entries(joined.flags), ...newer, ...files]) {
     if (!FLAGS.has(name)) {
       throw corruptFileError(joinedFilePath(dataDir), ` (unknown flag ${quote(name)})`);
     }
@@ -54,7 +61,7 @@ export function applySavedFlags(flags: FlagSet, joined: JoinedSettings, dataDir:
   }
 }
 
-function joinedFilePath(dataDir: string): string {
+export function joinedFilePath(dataDir: string): string {
   return `${dataDir}/${JOINED_DIR}/${JOINED_FILE}`;
 }
 
@@ -80,8 +87,18 @@ const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
 
 function isJoinedSettings(value: unknown): value is JoinedSettings {
   if (!isObject(value)) return false;
-  const { invitation, memberId, clusterId, flags, files } = value;
-  const hasFlags = isObject(flags) && Object.values(flags).every(isString);
+  const {
+    invitation,
+    memberId,
+    clusterId,
+    flags,
+    files,
+    newerFlags = {},
+    sampleValues = {},
+  } = value;
+  const hasFlags = [flags, newerFlags, sampleValues].every(
+    (map) => isObject(map) && Object.values(map).every(isString),
+  );
   const hasFiles = Array.isArray(files) && files.every(isString);
   return isString(invitation) && isId(memberId) && isId(clusterId) && hasFlags && hasFiles;
 }

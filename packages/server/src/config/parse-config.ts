@@ -10,11 +10,14 @@ import { ExitCode } from "./exit-codes.ts";
 import { FlagSet, FlagSyntaxError, HelpRequested } from "./flags/flag-set.ts";
 import { FLAGS } from "./flags/flags.ts";
 import { quote, ValueError } from "../lib/value-error.ts";
+import { redact, redactArguments } from "../lib/redact.ts";
 import { formatGoDuration } from "../lib/go-duration.ts";
 import { formatHelp, USAGE, type VersionInfo, formatVersion } from "./help.ts";
-import { getJoinArgument, resolveJoin } from "./join-settings.ts";
+import { resolveJoin } from "./join-settings.ts";
+import { findJoinSource } from "./join-source.ts";
 import type { ReadSavedFile } from "./joined-settings.ts";
 import type { ConfigNotice } from "./notice.ts";
+import { readTextFile } from "./text-file.ts";
 import { validateConfig } from "./validate.ts";
 import { tlsWarnings } from "./validate-tls.ts";
 import type { Yaml } from "./yaml-file.ts";
@@ -24,10 +27,12 @@ export interface ConfigInput {
   readonly argv: readonly string[];
   readonly env: Environment;
   readonly versions: VersionInfo;
-  /** Reads the configuration file. May throw file system errors. */
+  /** Reads the configuration file or the join file, where "-" is standard input. May throw file system errors. */
   readonly readFile: (path: string) => Uint8Array;
   /** Reads settings saved by `--join`. By default, the data directory is treated as empty. */
   readonly readSaved?: ReadSavedFile;
+  /** Finds a joined member's default data directory when its join file is gone. */
+  readonly listWorkingDirectory?: () => readonly string[];
   /** Called only for a configuration file. */
   readonly loadYaml: () => Yaml;
 }
@@ -52,7 +57,14 @@ const LARGE_QUOTA_BYTES = 8 * 1024 ** 3;
 const LARGE_REQUEST_BYTES = 10 * 1024 ** 2;
 
 function exit(code: ExitCode, parts: Partial<Exit> = {}): Exit {
-  return { kind: "exit", code, stdout: "", stderr: "", notices: [], ...parts };
+  return {
+    kind: "exit",
+    code,
+    stdout: "",
+    notices: [],
+    ...parts,
+    stderr: redact(parts.stderr ?? ""),
+  };
 }
 
 function parseCommandLine(flags: FlagSet, input: ConfigInput): Exit | readonly string[] {
@@ -100,7 +112,8 @@ export function parseConfig(input: ConfigInput): ConfigResult {
   const flags = new FlagSet(FLAGS);
   const rest = parseCommandLine(flags, input);
   if ("kind" in rest) return rest;
-  if (rest[0] !== undefined) return verifyFailure(input, `${quote(rest[0])} is not a valid flag`);
+  const stray = redactArguments(input.argv)[input.argv.length - rest.length];
+  if (stray !== undefined) return verifyFailure(input, `${quote(stray)} is not a valid flag`);
   if (flags.get("version", "bool")) {
     return exit(ExitCode.success, { stdout: formatVersion(input.versions) });
   }
@@ -112,11 +125,15 @@ function resolve(commandLine: FlagSet, input: ConfigInput): ConfigResult {
   const notices: ConfigNotice[] = [];
   try {
     const flags = path === "" ? commandLine : new FlagSet(FLAGS);
-    if (path === "") notices.push(...applyEnvironment(flags, FLAGS, input.env));
-    else notices.push(...loadFile(flags, path, input));
-    const { env, readSaved = () => undefined } = input;
-    const joining = resolveJoin(flags, getJoinArgument(commandLine, env), readSaved);
-    const config = buildConfig(flags, path !== "", joining);
+    const hasConfigFile = path !== "";
+    if (hasConfigFile) notices.push(...loadFile(flags, path, input));
+    const { env, readFile, readSaved = () => undefined, listWorkingDirectory = () => [] } = input;
+    const source = findJoinSource(commandLine, env, flags);
+    if (!hasConfigFile) notices.push(...applyEnvironment(flags, FLAGS, env));
+    const joinInput = { source, hasConfigFile, readFile, readSaved, listWorkingDirectory };
+    const { notices: joinNotices, ...joining } = resolveJoin(flags, joinInput);
+    notices.push(...joinNotices);
+    const config = buildConfig(flags, hasConfigFile, joining);
     validateConfig(config, flags);
     return {
       kind: "run",
@@ -129,7 +146,7 @@ function resolve(commandLine: FlagSet, input: ConfigInput): ConfigResult {
 }
 
 function loadFile(flags: FlagSet, path: string, input: ConfigInput): ConfigNotice[] {
-  const file = { path, text: decodeFile(path, readConfigFile(path, input)) };
+  const file = { path, text: readTextFile(path, input.readFile) };
   const loaded: ConfigNotice = {
     level: "info",
     site: captureCallSite(),
@@ -139,15 +156,6 @@ function loadFile(flags: FlagSet, path: string, input: ConfigInput): ConfigNotic
     fields: { path },
   };
   return [loaded, ...applyConfigFile(flags, FLAGS, file, input.loadYaml())];
-}
-
-function readConfigFile(path: string, input: ConfigInput): Uint8Array {
-  try {
-    return input.readFile(path);
-  } catch (error) {
-    const missing = (error as { code?: unknown }).code === "ENOENT";
-    throw new ValueError(`open ${path}: ${missing ? "no such file or directory" : String(error)}`);
-  }
 }
 
 function exitForError(
@@ -243,45 +251,4 @@ function configWarnings(config: Config, flags: FlagSet): ConfigNotice[] {
     );
   }
   return notices;
-}
-
-const ENCODINGS: readonly (readonly [name: string, mark: readonly number[]])[] = [
-  ["utf-16le", [0xff, 0xfe]],
-  ["utf-16be", [0xfe, 0xff]],
-];
-const LINE_FEED = 0x0a;
-
-/**
- * Decodes a file in UTF-8, or in UTF-16 with a byte-order mark, and normalizes line breaks. Throws
- * `ValueError` for other encodings.
- */
-export function decodeFile(path: string, bytes: Uint8Array): string {
-  const bomMatch = ENCODINGS.find(([, mark]) => mark.every((byte, index) => bytes[index] === byte));
-  const encoding = bomMatch?.[0] ?? "utf-8";
-  const text = decode(encoding, bytes);
-  if (text !== undefined && !text.includes("\0")) return text.replaceAll(/\r\n?/g, "\n");
-  const line = bomMatch === undefined ? `:${findInvalidLine(bytes)}` : "";
-  throw new ValueError(
-    `${path}${line}: not valid ${encoding.toUpperCase()}; save the file as UTF-8`,
-  );
-}
-
-function decode(encoding: string, bytes: Uint8Array): string | undefined {
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
-  } catch {
-    return undefined;
-  }
-}
-
-/** Returns the 1-based number of the first line that is not valid UTF-8. */
-function findInvalidLine(bytes: Uint8Array): number {
-  let line = 1;
-  for (let start = 0; start < bytes.length; line++) {
-    const lineFeed = bytes.indexOf(LINE_FEED, start);
-    const end = lineFeed < 0 ? bytes.length : lineFeed + 1;
-    if (decode("utf-8", bytes.subarray(start, end))?.includes("\0") !== false) return line;
-    start = end;
-  }
-  return line;
 }

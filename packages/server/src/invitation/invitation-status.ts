@@ -11,6 +11,9 @@ import type { Invitation, Invitations } from "./invitations.ts";
 /** The ID prefix for the record of a member that joined without an invitation. */
 export const UNINVITED_ID_PREFIX = "open-";
 
+/** Limits the membership changes and records that a host in a restart loop can cause. */
+const ATTEMPTS_MAX = 10;
+
 /** `adopted` means that the learner existed before the join, because an operator added it. */
 export type Marker = "revoked" | "adopted";
 
@@ -19,8 +22,8 @@ export interface InvitationStatus {
   readonly state: "pending" | "used" | "expired" | "revoked";
   /** The record of the latest attempt, which a join redeems. */
   readonly record: Invitation;
-  /** The ID of the record that reopens the invitation. */
-  readonly nextRecordId: string;
+  /** The ID of the record that reopens the invitation. Undefined after `ATTEMPTS_MAX` attempts. */
+  readonly nextRecordId: string | undefined;
 }
 
 type Records = Pick<Invitations, "all" | "get">;
@@ -36,13 +39,15 @@ export function getStatus(
   nowMs: number,
 ): InvitationStatus | undefined {
   let record = records.get(id);
-  if (record === undefined || id.includes("/") || id.startsWith(UNINVITED_ID_PREFIX))
+  if (record === undefined || id.includes("/") || id.startsWith(UNINVITED_ID_PREFIX)) {
     return undefined;
+  }
   for (let attempt = 2; ; attempt++) {
-    const nextRecordId = `${id}/${attempt}`;
-    const next = records.get(nextRecordId);
-    if (next === undefined)
+    const next = records.get(`${id}/${attempt}`);
+    if (next === undefined) {
+      const nextRecordId = attempt > ATTEMPTS_MAX ? undefined : `${id}/${attempt}`;
       return { id, state: getState(records, record, nowMs), record, nextRecordId };
+    }
     record = next;
   }
 }

@@ -5,6 +5,7 @@ import { MemoryFileSystem } from "../env/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { MemoryEngines } from "../storage/memory.ts";
 import { openBackend } from "../storage/open-backend.ts";
+import { listStatuses, markerId } from "./invitation-status.ts";
 import { hashSecret, Invitations, matchesSecret } from "./invitations.ts";
 
 const DAY_MS = 24 * 3_600_000;
@@ -56,4 +57,16 @@ test("a full list rejects new invitations until expired ones are discarded", asy
     invitations.all.map(({ id }) => id),
     ["next"],
   );
+});
+
+test("the state of an invitation follows its latest attempt", async () => {
+  const { invitations, change } = await fixture();
+  const states = (nowMs: number) => listStatuses(invitations, nowMs).map(({ state }) => state);
+  assert.deepEqual([states(5), states(11)], [["pending"], ["expired"]]);
+  change({ id: "a", memberId: 7n });
+  assert.deepEqual(states(11), ["used"]);
+  change({ id: "a/2", expires: 10 });
+  assert.deepEqual(states(5), ["pending"]);
+  for (const id of ["a/2", markerId("a/2", "revoked")]) change({ id, memberId: 1n, expires: 10 });
+  assert.deepEqual(states(5), ["revoked"]);
 });

@@ -76,6 +76,13 @@ const JOINING: FlagSection = {
       { extension: true },
     ),
     supported(
+      "join-file",
+      "string",
+      "",
+      "Like --join, but read the invitation from this file, or from standard input if '-'. Ignored once joined.",
+      { extension: true },
+    ),
+    supported(
       "join-timeout",
       "duration",
       "1h",

@@ -11,6 +11,7 @@ import {
 } from "./flag-kinds.ts";
 import type { FlagDefinition } from "./definition.ts";
 import { unitHint } from "./flag-units.ts";
+import { redactArguments } from "../../lib/redact.ts";
 import { quote, ValueError } from "../../lib/value-error.ts";
 
 /** A command line that Go's `flag` would reject. The message is the line that Go prints. */
@@ -76,6 +77,12 @@ export class FlagSet {
     this.#values.set(name, value);
   }
 
+  /** Restores the default. */
+  unset(name: string): void {
+    this.#rawValues.delete(name);
+    this.#values.set(name, parseDefault(this.#definition(name)));
+  }
+
   /** Sets a list given as separate items, which may contain commas. */
   setList(name: string, items: readonly string[]): void {
     this.#rawValues.set(name, items.join(","));
@@ -96,7 +103,7 @@ export class FlagSet {
   #parseOne(arg: string, rest: string[]): void {
     const body = arg.slice(arg.startsWith("--") ? 2 : 1);
     if (body === "" || body.startsWith("-") || body.startsWith("=")) {
-      throw new FlagSyntaxError(`bad flag syntax: ${arg}`);
+      throw new FlagSyntaxError(`bad flag syntax: ${redactArguments([arg]).join()}`);
     }
     const equals = body.indexOf("=");
     const name = equals < 0 ? body : body.slice(0, equals);
@@ -169,5 +176,7 @@ function parseDefault(flag: FlagDefinition): FlagValue {
 
 function unknownFlag(name: string): Error {
   if (name === "h" || name === "help") return new HelpRequested();
-  return new FlagSyntaxError(`flag provided but not defined: -${name}`);
+  return new FlagSyntaxError(
+    `flag provided but not defined: ${redactArguments([`-${name}`]).join()}`,
+  );
 }

@@ -12,6 +12,7 @@ import { StartError } from "../../member/bootstrap/bootstrap.ts";
 const CLIENT_PORT = 2379;
 const PEER_PORT = 2380;
 const LOOPBACK = "127.0.0.1";
+const LOOPBACK_HOST = /^(?:(?:::ffff:)?127\.[\d.]+|::1|localhost\.?)$/i;
 const WILDCARD_HOSTS: ReadonlySet<string> = new Set(["", "0.0.0.0", "::"]);
 
 /** A default URL has no scheme yet, because the cluster determines whether TLS is used. */
@@ -25,13 +26,19 @@ export interface JoinerUrls {
   readonly peers: ListenerUrls;
 }
 
-/** `address` is the local address used to reach the cluster. Rejects with StartError if a port is in use. */
+/** The connection from this host to a member. */
+export interface Route {
+  readonly address: string;
+  readonly remoteAddress: string;
+}
+
+/** Rejects with StartError if a port is in use, or if the other members could not reach this one. */
 export async function chooseUrls(
   config: Config,
   explicitFlags: ReadonlyMap<string, string>,
-  address: string,
+  { address, remoteAddress }: Route,
 ): Promise<JoinerUrls> {
-  const isLocal = address === "::1" || address.startsWith("127.");
+  const isLocal = LOOPBACK_HOST.test(address);
   const [clientPort = 0, peerPort = 0] = isLocal
     ? await loopbackPorts(address)
     : [CLIENT_PORT, PEER_PORT];
@@ -52,7 +59,34 @@ export async function chooseUrls(
   );
   for (const url of clients.listen) await checkPortFree(url, "--listen-client-urls");
   for (const url of peers.listen) await checkPortFree(url, "--listen-peer-urls");
+  for (const { text } of config.listenClientHttpUrls) {
+    await checkPortFree(text, "--listen-client-http-urls");
+  }
+  for (const { text } of config.listenMetricsUrls) {
+    await checkPortFree(text, "--listen-metrics-urls");
+  }
+  if (!isLocal && address !== remoteAddress) checkReachable({ clients, peers }, address);
   return { clients, peers };
+}
+
+function isHostLocal(text: string): boolean {
+  const { hostname } = parseUrl(withScheme(text, "http"));
+  return LOOPBACK_HOST.test(hostname) || WILDCARD_HOSTS.has(hostname);
+}
+
+/** Members use every peer URL, whereas one reachable client URL is enough. */
+function checkReachable({ clients, peers }: JoinerUrls, address: string): void {
+  const peerUrl = peers.advertise.find(isHostLocal);
+  const url = peerUrl ?? (clients.advertise.every(isHostLocal) ? clients.advertise[0] : undefined);
+  if (url === undefined) return;
+  const flags =
+    peerUrl === undefined
+      ? "--advertise-client-urls and --listen-client-urls"
+      : "--initial-advertise-peer-urls and --listen-peer-urls";
+  throw new StartError(
+    `the cluster is on another host and cannot reach this member at the loopback or local URL ${url}: ` +
+      `use ${address} in ${flags}, or leave them unset`,
+  );
 }
 
 function joinHostPort(address: string, port: number): string {

@@ -14,41 +14,63 @@ import {
 import { replaceFile } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { createPrivateDirectory } from "../../env/private-directory.ts";
+import {
+  HOST_SPECIFIC_FLAGS,
+  NEWER_FLAGS,
+  REMEMBERED_FLAGS,
+  SHARED_FLAGS,
+} from "../../lib/flag-scopes.ts";
 import type { JoinToken } from "../../lib/join-token.ts";
 import { formatId } from "../../membership/member.ts";
 import type { JoinerKey } from "./joiner-key.ts";
 import type { JoinerUrls } from "./joiner-urls.ts";
 
-export interface JoinResult {
+/** What the joining host has chosen, before the cluster responds. */
+export interface JoinPlan {
   readonly config: Pick<Config, "dataDir" | "name">;
   readonly join: JoinSettings;
   readonly token: JoinToken;
   readonly urls: JoinerUrls;
   readonly key: JoinerKey | undefined;
-  readonly response: JoinResponse;
 }
 
-export async function saveJoinSettings(joined: JoinResult, fs: FileSystem): Promise<void> {
-  const { config, token, response } = joined;
-  const directory = `${config.dataDir}/${JOINED_DIR}`;
-  await createPrivateDirectory(fs, directory);
-  const files = collectFiles(joined);
-  for (const [flag, content] of files) {
-    await replaceFile(fs, directory, savedFileName(flag), Buffer.from(content, "latin1"));
-  }
-  const settings: JoinedSettings = {
+const SAVED_LOCAL_FLAGS = [...REMEMBERED_FLAGS, ...HOST_SPECIFIC_FLAGS];
+
+export function createJoinedSettings(plan: JoinPlan, response: JoinResponse): JoinedSettings {
+  const { token, join } = plan;
+  const flags = Object.entries({
+    ...sharedFlags(response),
+    ...rememberedFlags(join),
+    ...urlFlags(plan, response),
+  });
+  return {
     invitation: token.invitation,
     memberId: formatId(response.memberId),
     clusterId: formatId(response.header?.clusterId ?? 0n),
-    flags: { ...sharedFlags(response), ...explicitFileFlags(joined), ...urlFlags(joined) },
-    files: [...files.keys()],
+    flags: Object.fromEntries(flags.filter(([flag]) => !NEWER_FLAGS.includes(flag))),
+    files: [...collectFiles(plan, response).keys()],
+    newerFlags: Object.fromEntries(flags.filter(([flag]) => NEWER_FLAGS.includes(flag))),
+    sampleValues: join.sampleValues,
+    ...(join.file !== "" && { joinFile: join.file }),
   };
-  const text = `${JSON.stringify(settings, undefined, 2)}\n`;
+}
+
+export async function saveJoinSettings(
+  plan: JoinPlan,
+  response: JoinResponse,
+  fs: FileSystem,
+): Promise<void> {
+  const directory = `${plan.config.dataDir}/${JOINED_DIR}`;
+  await createPrivateDirectory(fs, directory);
+  for (const [flag, content] of collectFiles(plan, response)) {
+    await replaceFile(fs, directory, savedFileName(flag), Buffer.from(content, "latin1"));
+  }
+  const text = `${JSON.stringify(createJoinedSettings(plan, response), undefined, 2)}\n`;
   await replaceFile(fs, directory, JOINED_FILE, Buffer.from(text));
 }
 
 /** Returns the files that the cluster sent, plus this member's private key for each of its certificates. */
-function collectFiles({ key, response }: JoinResult): Map<string, string> {
+function collectFiles({ key }: JoinPlan, response: JoinResponse): Map<string, string> {
   const files = new Map(response.files.map(({ flag, content }) => [flag, content]));
   if (key === undefined) return files;
   for (const flag of [...files.keys()].filter((name) => name.endsWith("cert-file"))) {
@@ -61,13 +83,27 @@ function sharedFlags({ settings }: JoinResponse): Record<string, string> {
   return Object.fromEntries(settings.map(({ flag, value }) => [flag, value]));
 }
 
-/** Returns the TLS files given on the command line, which are needed when the cluster cannot sign certificates. */
-function explicitFileFlags({ join }: JoinResult): Record<string, string> {
-  const files = [...join.explicitFlags].filter(([flag]) => /(?:cert|key|ca|crl)-file$/.test(flag));
-  return Object.fromEntries(files.map(([flag, path]) => [flag, resolve(path)]));
+/**
+ * Returns the explicit flags that a restart needs. Overrides of shared flags count too, unless they are in a
+ * configuration file, where removing the key should restore the cluster's value.
+ */
+function rememberedFlags({ explicitFlags, hasConfigFile }: JoinSettings): Record<string, string> {
+  const names = hasConfigFile ? SAVED_LOCAL_FLAGS : [...SAVED_LOCAL_FLAGS, ...SHARED_FLAGS];
+  const flags = [...explicitFlags].filter(([flag]) => names.includes(flag));
+  return Object.fromEntries(flags.map(([flag, value]) => [flag, withAbsolutePaths(flag, value)]));
 }
 
-function urlFlags({ config, token, urls, response }: JoinResult): Record<string, string> {
+/** A restart may have another working directory. */
+function withAbsolutePaths(flag: string, value: string): string {
+  if (/-(?:file|dir)$/.test(flag)) return value === "" ? "" : resolve(value);
+  if (flag !== "auth-token") return value;
+  return value.replaceAll(/(?<=,(?:pub|priv)-key=)[^,]+/g, (path) => resolve(path));
+}
+
+function urlFlags(
+  { config, token, urls }: JoinPlan,
+  response: JoinResponse,
+): Record<string, string> {
   const { memberId, members } = response;
   const peerUrls = members.find(({ ID }) => ID === memberId)?.peerURLs ?? [];
   const named = members

@@ -22,7 +22,7 @@ export async function resolveTlsOptions(
   if (!token.endpoints.some((endpoint) => endpoint.startsWith("https:"))) return undefined;
   if (token.caFingerprint === "") return configuredTls(config, env);
   const pair = tokenKeyPair(token);
-  const { authority: caCert, time } = await fetchCa(token, pair);
+  const { authority, time } = await fetchCa(token, pair);
   // Check the clock first: a wrong clock would make every certificate look invalid, which is harder to diagnose.
   const skewMs = Math.abs(env.clock.wallMs() - time);
   if (skewMs > DAY_MS) {
@@ -31,7 +31,8 @@ export async function resolveTlsOptions(
       `this machine's clock differs from the cluster's by ${days} days: correct it, then run the same command again`,
     );
   }
-  if (!matchesFingerprint(caCert, token.caFingerprint)) {
+  const caCert = findPinnedCa(authority, token.caFingerprint);
+  if (caCert === undefined) {
     throw new StartError(
       `the CA at ${token.endpoints.join(", ")} does not match the invitation: ` +
         "this may be a different cluster or a man-in-the-middle attack",
@@ -57,7 +58,7 @@ async function fetchCa(
     for (const endpoint of endpoints) {
       try {
         response = await client.call(Invitations.greet, {}, { retry: "repeatable", endpoint });
-        if (matchesFingerprint(response.authority, caFingerprint)) break;
+        if (findPinnedCa(response.authority, caFingerprint) !== undefined) break;
       } catch (error) {
         failure = error;
       }
@@ -74,13 +75,18 @@ function unwrapCause(failure: unknown): unknown {
   return failure instanceof Error ? (failure.cause ?? failure) : failure;
 }
 
-function matchesFingerprint(pem: string, fingerprint: string): boolean {
-  try {
-    return getFingerprint(new X509Certificate(pem)) === fingerprint;
-  } catch (error) {
-    if (errorCode(error) === undefined) throw error;
-    return false;
+/** Returns only the certificate with this fingerprint. The rest of the unverified response must not be trusted. */
+export function findPinnedCa(bundle: string, fingerprint: string): string | undefined {
+  for (const pem of bundle.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ??
+    []) {
+    try {
+      const certificate = new X509Certificate(pem);
+      if (getFingerprint(certificate) === fingerprint) return certificate.toString();
+    } catch (error) {
+      if (errorCode(error) === undefined) throw error;
+    }
   }
+  return undefined;
 }
 
 /** Returns the client certificate in the token, with the token's secret as its private key. */

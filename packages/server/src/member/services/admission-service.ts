@@ -89,7 +89,7 @@ export class AdmissionService {
     if (state.invitations.get(markerId(record.id, "adopted")) !== undefined) return;
     if (!learner.isLearner) throw alreadyUsedError();
     await membership.memberRemove(learner.id);
-    if (invitation === undefined) return;
+    if (invitation?.nextRecordId === undefined) return;
     const { name, expiresMs: expires, secretHash } = record;
     await this.#submit({ id: invitation.nextRecordId, name, expires, secretHash });
   }
