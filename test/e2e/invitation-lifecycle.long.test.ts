@@ -73,7 +73,7 @@ describe("the life of an invitation", { skip }, () => {
     assert.match(await joinError(line, dir), /the cluster uses --auth-token/);
     // A key of the wrong type is found only when the member starts.
     const wrongKey = `${line} --wal-dir=wal --auth-token=${jwt.replace("HS256", "RS256")}`;
-    assert.match(await joinError(wrongKey, dir), /RS256|private key/);
+    assert.match(await joinError(wrongKey, dir), /^--auth-token: key file/);
     assert.deepEqual([(await listMembers(ctl)).length, readdirSync(dir)], [1, []]);
     assert.equal(await getState(id), "pending");
 
