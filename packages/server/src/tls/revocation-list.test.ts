@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { test } from "node:test";
 import fc from "fast-check";
-import { readRevokedSerials } from "./revocation.ts";
+import { readRevokedSerials } from "./revocation-list.ts";
 import { TestCa, toDer } from "./testing/test-ca.ts";
 
 const ca = new TestCa();
@@ -38,4 +38,9 @@ test("a file that is truncated or is not a CRL is rejected", () => {
       assert.throws(() => readRevokedSerials(Buffer.from(noise)), RangeError);
     }),
   );
+});
+
+test("a list may have thousands of entries, and dates beyond 2050", () => {
+  const serials = Array.from({ length: 4_000 }, (_, index) => Buffer.of(1, index >> 8, index));
+  assert.equal(readRevokedSerials(toDer(ca.revoke(serials, 20_000))).size, serials.length);
 });
