@@ -163,6 +163,9 @@ auto-compaction-retention: "1h"
 # once joined.
 #join: ""
 
+# Like --join, but read the invitation from this file, or from standard input if '-'. Ignored once joined.
+#join-file: ""
+
 # Remove an invited member that has not caught up within this time. 0 disables the timeout.
 #join-timeout: 1h
 

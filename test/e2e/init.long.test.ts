@@ -152,8 +152,9 @@ class FailingFileSystem extends NodeFileSystem {
 
   override async rename(from: string, to: string): Promise<void> {
     this.#remaining -= 1;
-    if (this.#remaining === 0 || (this.hasFailed && this.#isKilled))
+    if (this.#remaining === 0 || (this.hasFailed && this.#isKilled)) {
       throw new Error("injected failure");
+    }
     await super.rename(from, to);
   }
 

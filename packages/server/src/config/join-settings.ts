@@ -138,7 +138,7 @@ function checkLeftoverSource(
   return [{ level: "warn", msg, fields: { "data-dir": dataDir, remedy }, site: captureCallSite() }];
 }
 
-function findSampleValues(flags: FlagSet): Record<string, string> {
+export function findSampleValues(flags: FlagSet): Record<string, string> {
   const hasMember = flags.getRaw("initial-cluster") === SAMPLE_MEMBER["initial-cluster"];
   const sample = Object.entries({ ...SAMPLE_DEFAULTS, ...(hasMember && SAMPLE_MEMBER) });
   return Object.fromEntries(sample.filter(([name, value]) => flags.getRaw(name) === value));

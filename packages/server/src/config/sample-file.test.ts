@@ -56,5 +56,5 @@ test("the sample file listens on localhost, and leaves the name and URLs to a jo
     ETCD_JOIN: "http://10.0.0.1:2379",
   }).config;
   const keys = [...(joining?.explicitFlags.keys() ?? [])];
-  assert.deepEqual(keys, ["data-dir", "auto-compaction-retention"]);
+  assert.deepEqual(keys, ["data-dir"]);
 });

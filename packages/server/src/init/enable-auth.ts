@@ -1,5 +1,5 @@
 /** Runs the new member in this process, just long enough to enable auth. */
-import { type Client, createClient } from "@kvorum/client";
+import type { Client } from "@kvorum/client";
 import { Auth, EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Config } from "../config/config.ts";
 import { parseConfig } from "../config/parse-config.ts";
@@ -25,6 +25,7 @@ export async function loadMemberConfig(configFile: string): Promise<Config> {
 
 /** Meanwhile, the member listens only on the loopback address, and requires a client certificate. */
 export async function enableAuth(config: Config, admin: AdminCredentials, env: Env): Promise<void> {
+  const { createClient } = await import("@kvorum/client");
   const [port = 0] = await findFreePorts(1);
   const url = httpsUrl("127.0.0.1", port);
   const stopped = createDeferred<Error | undefined>();

@@ -1,6 +1,7 @@
 /** Determines what a data directory holds before `kvorum init` writes to it. */
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
+import { FLAGS } from "../config/flags/flags.ts";
 import {
   JOINED_DIR,
   JOINED_FILE,
@@ -61,13 +62,9 @@ export async function checkSameRequest(
     );
   };
   for (const [flag, value] of options.memberFlags) {
-    const actual = saved.flags[flag];
     if (flag === "data-dir") continue;
-    check(
-      flag,
-      actual !== undefined && isSameValue(flag, actual, value),
-      `${flag} ${actual ?? "unset"}`,
-    );
+    const actual = saved.flags[flag] ?? saved.newerFlags?.[flag] ?? FLAGS.get(flag)!.default;
+    check(flag, isSameValue(flag, actual, value), `${flag} ${actual}`);
   }
   const urls = (...flags: string[]) =>
     flags.flatMap((flag) => parseUrlList(saved.flags[flag] ?? ""));
@@ -117,8 +114,9 @@ export async function readMember(env: Env, location: DataLocation): Promise<Surv
   const { dataDir, walDir } = location;
   await checkNoUnfinishedRestore(env.fs, dataDir);
   if ((await tryStat(env.fs, `${dataDir}/member`)) === undefined) {
-    if ((await listDirectory(env.fs, walDir)).every((name) => name === "lost+found"))
+    if ((await listDirectory(env.fs, walDir)).every((name) => name === "lost+found")) {
       return undefined;
+    }
     throw new ValueError(`wal-dir ${walDir} is not empty: choose another directory`);
   }
   const member = await readSurvivor({ env, engines: createLevelEngines(env) }, location);

@@ -12,6 +12,7 @@ import {
 } from "../config/joined-settings.ts";
 import type { Env } from "../env/env.ts";
 import { toError } from "../lib/error-code.ts";
+import { NEWER_FLAGS } from "../lib/flag-scopes.ts";
 import { joinUrls } from "../lib/member-url.ts";
 import { quote, ValueError } from "../lib/value-error.ts";
 import { computeClusterId, computeMemberId, formatId } from "../membership/member.ts";
@@ -118,8 +119,9 @@ class Initializer {
     await this.#directories.create(dirname(dataDir), 0o755);
     await this.#directories.create(dataDir);
     const unlock = await tryLock(join(dataDir, LOCK));
-    if (unlock === undefined)
+    if (unlock === undefined) {
       throw new ValueError(`another kvorum init is running in ${dataDir}: wait for it`);
+    }
     try {
       return (await this.#checkFinished()) ?? (await this.#initialize());
     } finally {
@@ -202,10 +204,11 @@ class Initializer {
         "initial-cluster-state": "existing",
         "client-cert-auth": "true",
         "peer-client-cert-auth": "true",
-        ...(flags.isSet("member-cert-ttl") && {
-          "member-cert-ttl": flags.getRaw("member-cert-ttl")!,
-        }),
       },
+      newerFlags: Object.fromEntries(
+        [...flags.rawValues].filter(([flag]) => NEWER_FLAGS.includes(flag)),
+      ),
+      sampleValues: this.#config.sampleValues,
       files: [...files.keys()],
     };
     const { context, contextsFile } = options;
@@ -256,8 +259,9 @@ class Initializer {
     try {
       await enableAuth(config, admin, this.#env);
     } finally {
-      for (const path of [join(dataDir, "member"), directory, this.#walDir])
+      for (const path of [join(dataDir, "member"), directory, this.#walDir]) {
         await matchTreeOwner(fs, path, dataDir);
+      }
     }
   }
 

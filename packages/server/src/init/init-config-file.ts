@@ -4,14 +4,15 @@ import { applyConfigFile } from "../config/config-file.ts";
 import { flagValuesEqual } from "../config/flags/flag-kinds.ts";
 import { FlagSet } from "../config/flags/flag-set.ts";
 import { FLAGS } from "../config/flags/flags.ts";
-import { decodeFile } from "../config/parse-config.ts";
+import { findSampleValues } from "../config/join-settings.ts";
+import { decodeFile } from "../config/text-file.ts";
 import { DEFAULT_RETENTION, formatSetting } from "../config/sample-file.ts";
 import { yaml } from "../embed/yaml-library.ts";
 import { readFile, tryStat } from "../env/file-io.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { isSecureUrl } from "../lib/member-url.ts";
 import { ValueError } from "../lib/value-error.ts";
-import { type InitOptions, URL_FLAGS } from "./init-options.ts";
+import { type InitOptions, MEMBER_FLAGS, URL_FLAGS } from "./init-options.ts";
 
 export interface InitConfig {
   /** False if init has to create the file. */
@@ -19,6 +20,8 @@ export interface InitConfig {
   readonly dataDir: string;
   /** The settings of the file, plus the member flags on init's command line. */
   readonly flags: FlagSet;
+  /** The keys that still describe the local member of the 0.2.0 sample file. They are ignored, as in a join. */
+  readonly sampleValues: Readonly<Record<string, string>>;
 }
 
 /** Keys that init saves in the data directory. In the file, even a default value would override them. */
@@ -44,6 +47,10 @@ export async function readInitConfig(fs: FileSystem, options: InitOptions): Prom
     }
     flags.set("data-dir", resolve(flags.get("data-dir", "string")));
   }
+  const sample = Object.entries(findSampleValues(flags)).filter(
+    ([name]) => MEMBER_FLAGS.includes(name) || SAVED_KEYS.test(name),
+  );
+  for (const [name] of sample) flags.unset(name);
   for (const [name, given] of memberFlags) {
     const value = name === "data-dir" ? resolve(given) : given;
     const inFile = flags.getRaw(name);
@@ -55,7 +62,8 @@ export async function readInitConfig(fs: FileSystem, options: InitOptions): Prom
     }
     flags.set(name, value);
   }
-  return { exists, dataDir: flags.getRaw("data-dir") ?? defaultDataDir, flags };
+  const dataDir = flags.getRaw("data-dir") ?? defaultDataDir;
+  return { exists, dataDir, flags, sampleValues: Object.fromEntries(sample) };
 }
 
 /** Compares two values of a daemon flag, which may be spelled differently. */

@@ -25,10 +25,13 @@ export async function writeText(
   await fs.remove(temporary);
   const file = await fs.open(temporary, { access: "read-write", create: "exclusive" });
   try {
-    await writeFully(file, Buffer.from(text), 0)
-      .then(() => chmod(temporary, mode))
-      .then(() => file.sync())
-      .finally(() => file.close());
+    try {
+      await writeFully(file, Buffer.from(text), 0);
+      await chmod(temporary, mode);
+      await file.sync();
+    } finally {
+      await file.close();
+    }
     await fs.rename(temporary, path);
   } catch (error) {
     await fs.remove(temporary);
@@ -60,8 +63,13 @@ export async function matchTreeOwner(
 export async function checkFreeSpace(fs: FileSystem, path: string): Promise<void> {
   if ((await tryStat(fs, path)) === undefined) return checkFreeSpace(fs, dirname(path));
   const space = await fs.space?.(path).catch(() => undefined);
-  if (space === undefined || space.totalBytes === 0 || space.freeBytes >= FREE_MIB_MIN * 1024 ** 2)
+  if (
+    space === undefined ||
+    space.totalBytes === 0 ||
+    space.freeBytes >= FREE_MIB_MIN * 1024 ** 2
+  ) {
     return;
+  }
   throw new ValueError(
     `${path} has less than ${FREE_MIB_MIN} MiB free: free up space, or choose another directory`,
   );
