@@ -75,16 +75,17 @@ function httpStatus(port: number, path: string, pair: Pair): Promise<number | "c
 }
 
 before(async () => {
-  secure = await createSecureCluster({ size: 1, flags: { "member-cert-ttl": "15s" } });
+  secure = await createSecureCluster({ size: 1 });
   await secure.cluster.startAll();
   signer = secure.cluster.member(0);
   await secure.ctl.out("user", "add", "root", "--no-password");
   await secure.ctl.out("auth", "enable");
-  second = await joinByInvitation(secure.cluster, secure.ctl);
+  second = await joinByInvitation(secure.cluster, secure.ctl, "second");
   // This member has no CA key, so it must forward the signing.
   third = await joinByInvitation(
     secure.cluster,
     secure.ctl.withEndpoints(`https://${second.endpoint}`),
+    "third",
   );
 });
 
@@ -97,7 +98,7 @@ test("invited members hold no CA key, and their certificates are nobody's user",
   await secure.ctl.out("user", "add", second.name, "--no-password");
   await secure.ctl.out("user", "grant-role", second.name, "root");
   await assert.rejects(
-    withClient(signer, memberPair(second), (client) => client.get("k")),
+    withClient(signer, memberPair(second), (client) => client.kv.range({ key: "k" })),
     /user name is empty/,
   );
 });
@@ -110,7 +111,7 @@ test("a user's certificate works on the client port only", async () => {
     client.call(Certificates.issue, { user: "root", csr }),
   );
   const pair = { cert: Buffer.from(certificate), key: Buffer.from(privateKey) };
-  await withClient(second, pair, (client) => client.put("k", "v"));
+  await withClient(second, pair, (client) => client.kv.put({ key: "k", value: "v" }));
   assert.equal(await httpStatus(second.peerPort, "/members", pair), "closed");
   assert.equal(await httpStatus(second.peerPort, "/members", memberPair(third)), 200);
 });
@@ -129,25 +130,13 @@ test("an invitation's certificate reaches neither keys, HTTP routes nor peers", 
   });
   const pair = { cert: Buffer.from(x509.toString()), key: Buffer.from(key) };
   await assert.rejects(
-    withClient(signer, pair, (client) => client.get("k")),
+    withClient(signer, pair, (client) => client.kv.range({ key: "k" })),
     /unknown service/,
   );
   for (const path of ["/metrics", "/debug/vars", "/v3/kv/range"]) {
     assert.equal(await httpStatus(signer.clientPort, path, pair), "closed", path);
   }
   assert.equal(await httpStatus(signer.peerPort, "/members", pair), "closed");
-});
-
-test("members that were off past expiry return without help", async () => {
-  await Promise.all([second, third].map((member) => member.stop()));
-  const hasExpired = (member: Member): boolean =>
-    Date.parse(new X509Certificate(memberPair(member).cert).validTo) < Date.now();
-  await waitFor(() => [second, third].every(hasExpired), "the certificates to expire", {
-    timeoutMs: 60_000,
-  });
-  await Promise.all([second, third].map((member) => member.start()));
-  await secure.ctl.withEndpoints(`https://${third.endpoint}`).out("put", "after", "expiry");
-  assert.equal([second, third].some(hasExpired), false);
 });
 
 test("a removed member's certificate is rejected on both ports, and the member stops", async () => {
@@ -160,8 +149,23 @@ test("a removed member's certificate is rejected on both ports, and the member s
   );
   assert.equal(await httpStatus(signer.peerPort, "/members", pair), 410);
   assert.equal(await httpStatus(signer.clientPort, "/version", pair), "closed");
-  assert.ok(signer.hasLogged("belongs to the removed member"), signer.logTail());
+  await signer.waitForLog("belongs to the removed member");
   third.spawn();
   await third.exited();
   assert.ok(third.hasLogged("removed from the cluster"), third.logTail());
+});
+
+test("a cluster that was off past expiry returns without help", async () => {
+  const members = [signer, second];
+  const expiryMs = (): number => Date.parse(new X509Certificate(memberPair(second).cert).validTo);
+  await signer.stop();
+  signer.flags["member-cert-ttl"] = "10s";
+  await signer.start();
+  await waitFor(() => expiryMs() < Date.now() + 10_000, "a short-lived certificate");
+  await Promise.all(members.map((member) => member.stop()));
+  await waitFor(() => expiryMs() + 1_000 < Date.now(), "its expiry", { timeoutMs: 60_000 });
+  const expiredMs = expiryMs();
+  await Promise.all(members.map((member) => member.start()));
+  await secure.ctl.withEndpoints(`https://${second.endpoint}`).out("put", "after", "expiry");
+  assert.ok(expiryMs() > expiredMs, "the certificate was not renewed");
 });

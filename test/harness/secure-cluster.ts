@@ -36,8 +36,8 @@ export async function createSecureCluster(options: ClusterOptions): Promise<Secu
   }
   const cluster = await Cluster.create({ ...options, kind: "kvorum", flags });
   for (const member of cluster.members) {
-    for (const [name, value] of Object.entries(member.flags)) {
-      member.flags[name] = value.replaceAll("http:", "https:");
+    for (const [flag, value] of Object.entries(member.flags)) {
+      member.flags[flag] = value.replaceAll("http:", "https:");
     }
   }
   const tls = [`--cacert=${ca}`, `--cert=${certFile}`, `--key=${keyFile}`];
@@ -51,12 +51,16 @@ export async function createSecureCluster(options: ClusterOptions): Promise<Secu
   };
 }
 
-/** Adds a voting member that gets its certificates and the CA key from the cluster. */
-export async function joinByInvitation(cluster: Cluster, ctl: Ctl): Promise<Member> {
-  const member = await cluster.newMember("invited");
-  for (const [name, value] of Object.entries(member.flags)) {
-    if (name.endsWith("-urls")) member.flags[name] = value.replace("http:", "https:");
-    else if (name !== "data-dir") delete member.flags[name];
+/** Adds a voting member that gets its certificates from the cluster. */
+export async function joinByInvitation(
+  cluster: Cluster,
+  ctl: Ctl,
+  name = "invited",
+): Promise<Member> {
+  const member = await cluster.newMember(name);
+  for (const [flag, value] of Object.entries(member.flags)) {
+    if (flag.endsWith("-urls")) member.flags[flag] = value.replace("http:", "https:");
+    else if (flag !== "data-dir") delete member.flags[flag];
   }
   const line = await ctl.out("member", "invite", `--name=${member.name}`);
   member.command = [...member.command, ...line.trim().split(" ").slice(1)];
