@@ -71,6 +71,20 @@ export interface AuthChange {
   readonly response: { readonly header: ResponseHeader | undefined };
 }
 
+/** Kvorum's additions to the JSON of a membership change. */
+export interface MemberOutcome {
+  readonly changed: boolean;
+  /** Present if the removed member held the CA key. */
+  readonly rotateCa?: { readonly message: string; readonly command?: string } | undefined;
+}
+
+interface MemberChangeReport<Kind, Response> {
+  readonly kind: Kind;
+  readonly id: bigint;
+  readonly response: Response;
+  readonly outcome?: MemberOutcome | undefined;
+}
+
 /**
  * The result of an extension command. It supplies a renderer for each output format, and only the selected
  * one is called.
@@ -116,14 +130,11 @@ export type Report =
       readonly response: MemberAddResponse;
       readonly name: string;
       readonly peerUrls: string;
+      readonly outcome?: MemberOutcome | undefined;
     }
-  | { readonly kind: "memberRemove"; readonly id: bigint; readonly response: MemberRemoveResponse }
-  | { readonly kind: "memberUpdate"; readonly id: bigint; readonly response: MemberUpdateResponse }
-  | {
-      readonly kind: "memberPromote";
-      readonly id: bigint;
-      readonly response: MemberPromoteResponse;
-    }
+  | MemberChangeReport<"memberRemove", MemberRemoveResponse>
+  | MemberChangeReport<"memberUpdate", MemberUpdateResponse>
+  | MemberChangeReport<"memberPromote", MemberPromoteResponse>
   | { readonly kind: "memberList"; readonly response: MemberListResponse }
   | { readonly kind: "endpointHealth"; readonly items: readonly EndpointHealth[] }
   | {

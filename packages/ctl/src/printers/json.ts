@@ -33,7 +33,7 @@ import {
 } from "@kvorum/proto";
 import { jsonArray, jsonBytes, jsonMessage, jsonObject, jsonString } from "../go/json.ts";
 import { toSafeJson } from "../plain-json.ts";
-import type { EndpointHealth, FileHash, SnapshotStatus } from "../report.ts";
+import type { EndpointHealth, FileHash, MemberOutcome, SnapshotStatus } from "../report.ts";
 import type { Output } from "./output.ts";
 import { valuesAsText } from "./plain/stored-value.ts";
 import { createPrinter, type Formatters, type Printer } from "./printer.ts";
@@ -151,43 +151,40 @@ function formatHexMember(value: Member): string {
   return rest === "{}" ? `${id}}` : `${id},${rest.slice(1)}`;
 }
 
-/** Prints member responses with IDs as hexadecimal strings. */
-function printHexMembers(
-  report: {
-    readonly response: {
-      header: ResponseHeader | undefined;
-      member?: Member | undefined;
-      members: Member[];
-    };
-  },
-  output: Output,
-): void {
-  const { header: head, member, members } = report.response;
-  output.line(
-    jsonObject({
-      header: formatHexHeader(head),
-      member: member && formatHexMember(member),
-      members: jsonArray(members.map(formatHexMember)),
-    }),
-  );
+interface MembersResponse {
+  readonly header: ResponseHeader | undefined;
+  readonly member?: Member | undefined;
+  readonly members: readonly Member[];
+}
+
+/** Formats a member response with IDs as hexadecimal strings. */
+function formatHexMembers({ header, member, members }: MembersResponse): string {
+  return jsonObject({
+    header: formatHexHeader(header),
+    member: member && formatHexMember(member),
+    members: jsonArray(members.map(formatHexMember)),
+  });
 }
 
 function memberFormatters(hex: boolean): Formatters {
-  if (hex) {
-    return {
-      memberAdd: printHexMembers,
-      memberRemove: printHexMembers,
-      memberUpdate: printHexMembers,
-      memberPromote: printHexMembers,
-      memberList: printHexMembers,
+  const formatter =
+    <T extends MembersResponse>(type: MessageType<T>) =>
+    (
+      { response, outcome }: { readonly response: T; readonly outcome?: MemberOutcome | undefined },
+      output: Output,
+    ): void => {
+      const json = hex ? formatHexMembers(response) : jsonMessage(type, response);
+      // The response always has a header, so the outcome's fields follow a comma.
+      output.line(
+        outcome === undefined ? json : `${json.slice(0, -1)},${toSafeJson(outcome).slice(1)}`,
+      );
     };
-  }
   return {
-    memberAdd: messageFormatter(MemberAddResponse),
-    memberRemove: messageFormatter(MemberRemoveResponse),
-    memberUpdate: messageFormatter(MemberUpdateResponse),
-    memberPromote: messageFormatter(MemberPromoteResponse),
-    memberList: messageFormatter(MemberListResponse),
+    memberAdd: formatter(MemberAddResponse),
+    memberRemove: formatter(MemberRemoveResponse),
+    memberUpdate: formatter(MemberUpdateResponse),
+    memberPromote: formatter(MemberPromoteResponse),
+    memberList: formatter(MemberListResponse),
   };
 }
 

@@ -11,7 +11,27 @@ import { formatError } from "../../format-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { parseUint64 } from "../../go/strconv.ts";
 import { hexId } from "../../printers/table-data.ts";
+import type { MemberOutcome } from "../../report.ts";
 import type { Session } from "../../session/session.ts";
+import { badArguments } from "../shared/arguments.ts";
+
+export const INVALID_ID_MESSAGE = "bad member ID arg (%s), expecting ID in Hex";
+
+export function parseMemberArgument(args: readonly string[]): string {
+  const [member] = args;
+  if (member === undefined || args.length !== 1) throw badArguments("member ID is not provided");
+  return member;
+}
+
+export const isName = (argument: string): boolean => parseUint64(argument, 16).error !== undefined;
+
+/**
+ * Returns the JSON fields that report a change. With `--write-out`, an invocation that etcdctl accepts gets none,
+ * because its output must equal etcdctl's.
+ */
+export function outcomeFor({ printer }: Session, isExtension: boolean): MemberOutcome | undefined {
+  return isExtension || printer.isStructured === true ? { changed: true } : undefined;
+}
 
 export interface MemberChange<T> {
   /** etcdctl's error for an argument that is not an ID. `%s` is replaced with the parse error. */
@@ -47,14 +67,18 @@ async function resolveMemberName(
     new CtlError(ExitCode.badArgs, etcdctlMessage, { cause: new Explanation(reason) });
   const list = await listMembers(session);
   if ("missing" in list) throw lookupError(list.missing);
-  const [member, ...others] = list.value.filter((item) => item.name === name);
-  if (member === undefined) {
-    const names = list.value.map((item) => sanitize(item.name) || hexId(item.ID)).toSorted();
-    throw lookupError(
-      `${sanitize(name)}: no member has this name; the members are ${names.join(", ")}`,
-    );
-  }
-  if (others.length === 0) return member.ID;
+  const member = findByName(list.value, name);
+  if (member !== undefined) return member.ID;
+  const names = list.value.map((item) => sanitize(item.name) || hexId(item.ID)).toSorted();
+  throw lookupError(
+    `${sanitize(name)}: no member has this name; the members are ${names.join(", ")}`,
+  );
+}
+
+/** Throws if the name is ambiguous. An empty name, such as an unset variable, never selects an unstarted member. */
+export function findByName(members: readonly Member[], name: string): Member | undefined {
+  const [member, ...others] = members.filter((item) => name !== "" && item.name === name);
+  if (member === undefined || others.length === 0) return member;
   const ids = [member, ...others].map(({ ID }) => hexId(ID)).join(" or ");
   const text = `${others.length + 1} members are named ${sanitize(name)}: specify one by ID, ${ids}`;
   throw new CtlError(ExitCode.badArgs, text);
@@ -73,7 +97,7 @@ async function addNameHint(session: Session, argument: string, error: unknown): 
   return new CtlError(ExitCode.error, formatError(error), { cause: new Explanation(reason) });
 }
 
-function listMembers(session: Session): Promise<Observation<readonly Member[]>> {
+export function listMembers(session: Session): Promise<Observation<readonly Member[]>> {
   return new Prober(session).probe(
     undefined,
     async (client, options) => (await client.cluster.memberList(options)).members,

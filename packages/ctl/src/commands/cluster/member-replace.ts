@@ -1,72 +1,30 @@
 /** `member replace`: replaces a member without cluster downtime. */
+import { setTimeout as pause } from "node:timers/promises";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { ExitCode } from "../../exit-codes.ts";
+import { promptYesNo } from "../../io/confirm.ts";
 import { LINE_BREAK } from "../../io/escape.ts";
 import { shellQuote } from "../../io/shell-quote.ts";
-import { checkPeerUrls } from "./peer-urls.ts";
-import { promptYesNo } from "../../io/confirm.ts";
-import { ClusterView, type MemberInfo } from "./replacement/cluster-view.ts";
-import {
-  type Replacement,
-  findMembers,
-  displayName,
-  replacementError,
-} from "./replacement/next-step.ts";
-import { planReplacement, planReport } from "./replacement/plan.ts";
-import { Replacer } from "./replacement/replacer.ts";
+import type { Fields } from "../../plain-json.ts";
 import { badArguments } from "../shared/arguments.ts";
+import { checkPeerUrls } from "./peer-urls.ts";
+import { adviseRotation, checkCanHandOver, checkCanIssue } from "./replacement/ca-key.ts";
+import { ClusterView, type MemberInfo } from "./replacement/cluster-view.ts";
+import { findMembers, findOldAndNew, type Replacement } from "./replacement/next-step.ts";
+import { type Plan, planReplacement, planReport } from "./replacement/plan.ts";
+import { Replacer, type ReplacerResult } from "./replacement/replacer.ts";
+import { findOldHolder, resolveReplacement } from "./replacement/resolve-replacement.ts";
 
-/** Fills in defaults: the new member inherits the old member's name and peer URLs unless they were specified. */
-export function resolveReplacement(
-  members: readonly MemberInfo[],
-  { old, name, peerUrls }: Replacement,
-): Replacement {
-  const [oldMember, duplicate] = findMembers(members, old);
-  const newName = name || oldMember?.name || old;
-  if (peerUrls.length > 0) {
-    const isUrlInUse = members.some((member) =>
-      member.peerUrls.some((url) => peerUrls.includes(url)),
-    );
-    if (oldMember === undefined && !isUrlInUse && !mayBeMissingVoter(members)) {
-      throw unknownMemberError(members, old);
-    }
-    return { old, name: newName, peerUrls };
-  }
-  if (duplicate !== undefined) {
-    throw replacementError(
-      `several members are named ${sanitize(old)}: also specify the new member's --peer-urls`,
-    );
-  }
-  const joiner =
-    oldMember ?? members.find((member) => member.isLearner && ["", newName].includes(member.name));
-  if (joiner === undefined) throw unknownMemberError(members, old);
-  return { old, name: newName, peerUrls: joiner.peerUrls };
-}
-
-/**
- * Reports whether an interrupted replacement may already have removed a member, as an even number of voters suggests.
- * With an odd number, an unknown member name is treated as a typo.
- */
-function mayBeMissingVoter(members: readonly MemberInfo[]): boolean {
-  return members.filter(({ isLearner }) => !isLearner).length % 2 === 0;
-}
-
-function unknownMemberError(members: readonly MemberInfo[], old: string): Error {
-  const names = members.map(displayName).toSorted().join(", ");
-  const hint = mayBeMissingVoter(members)
-    ? "; to resume an interrupted replacement, pass the new member's address with --peer-urls"
-    : "";
-  return replacementError(
-    `${sanitize(old)}: no member has this name; the members are ${names}${hint}`,
-  );
-}
+/** How long the leader may take to notice that a member has failed or restarted. */
+const SETTLE_MS = 8000;
+const POLL_MS = 1000;
 
 /** Parses the arguments. Omitted values are filled in later from the cluster's membership. */
 function parseReplacement({ args, flags }: CommandContext): Replacement {
-  const [old] = args;
-  if (old === undefined || args.length !== 1) {
+  const [old = ""] = args;
+  if (old === "" || args.length !== 1) {
     throw badArguments("member replace takes the name of the member to replace");
   }
   const urls = flags.string("peer-urls");
@@ -81,37 +39,116 @@ function resumeCommand({ old, name, peerUrls }: Replacement): string {
   return sanitize(`kvorumctl member replace ${words.map(shellQuote).join(" ")}`);
 }
 
+/** Treats the old member as down unless it is known to be running. */
+function assumeDown(members: readonly MemberInfo[], old: string): readonly MemberInfo[] {
+  const matches = findMembers(members, old);
+  return members.map((member) =>
+    matches.includes(member) ? { ...member, isRunning: member.isRunning ?? false } : member,
+  );
+}
+
+/** Reads the members. If the leader and this host disagree about the old one, it gives the leader time to notice. */
+async function readSettled(
+  read: () => Promise<readonly MemberInfo[]>,
+  old: string,
+): Promise<readonly MemberInfo[]> {
+  const deadlineMs = performance.now() + SETTLE_MS;
+  for (;;) {
+    const isLast = performance.now() > deadlineMs;
+    const members = await read();
+    const isSettled = findMembers(members, old).every(
+      ({ isRunning, response }) => isRunning === (response !== undefined),
+    );
+    if (isSettled || isLast) return members;
+    await pause(POLL_MS);
+  }
+}
+
+const needsStart = ({ steps }: Plan): boolean => steps.some(({ step }) => step.kind === "start");
+
+/** Throws if the plan would stop halfway for lack of the CA key. */
+function checkSigners(
+  members: readonly MemberInfo[],
+  replacement: Replacement,
+  plan: Plan,
+  isForced: boolean,
+): void {
+  if (plan.steps.length === 0) return;
+  const { old } = findOldAndNew(members, replacement);
+  if (needsStart(plan)) checkCanIssue(members, old, replacement.name);
+  if (old !== undefined && !isForced) checkCanHandOver(members, old);
+}
+
+function resultFields({ isChanged, isDone, startCommand }: ReplacerResult): Fields {
+  const invitation = startCommand?.invitation;
+  return {
+    changed: isChanged,
+    done: isDone,
+    command: startCommand?.lines.map((line) => line.replace(/^ +| \\$/g, "")).join(" "),
+    token: invitation?.token,
+    expires: invitation && new Date(invitation.expiresMs).toISOString(),
+  };
+}
+
+function describeFinished({ name, peerUrls }: Replacement, requested: Replacement): string {
+  const moveHint =
+    requested.peerUrls.length > 0 ? "" : "; to move it, pass the new address with --peer-urls";
+  return `${sanitize(name)} at ${sanitize(peerUrls.join(","))} has its vote: nothing is left to do${moveHint}.`;
+}
+
 export const memberReplace: Command = async (context) => {
-  const { flags, io, print, session } = context;
+  const { flags, io, print } = context;
   const requested = parseReplacement(context);
-  const openSession = await session();
-  const view = new ClusterView(openSession);
-  const members = await view.read();
+  const session = await context.session();
+  const view = new ClusterView(session);
+  const isForced = flags.bool("force");
+  const readMembers = async (): Promise<readonly MemberInfo[]> =>
+    isForced ? assumeDown(await view.read(), requested.old) : view.read();
+  const members = await readSettled(readMembers, requested.old);
   const replacement = resolveReplacement(members, requested);
   const plan = planReplacement(members, replacement);
+  checkSigners(members, replacement, plan, isForced);
+  const holder = findOldHolder(members, replacement);
+  const rotateCa = holder && adviseRotation(members, holder);
+  const printPlan = (outcome: Fields): Promise<void> =>
+    print(planReport(plan, replacement, { name: replacement.name, ...outcome, rotateCa }));
   // In formats other than text, the plan goes to stdout and progress messages go to stderr.
-  const isText = openSession.printer.format === "simple";
+  const isText = session.printer.format === "simple";
   const report = (...lines: readonly string[]): void => {
     const text = `${lines.join(LINE_BREAK)}\n`;
     if (isText) io.out(text);
     else io.err(text);
   };
-  if (plan.steps.length > 0 || !isText) await print(planReport(plan, replacement));
   if (plan.steps.length === 0) {
-    const memberLabel = `${sanitize(replacement.name)} at ${sanitize(replacement.peerUrls.join(","))}`;
-    const moveHint =
-      requested.peerUrls.length > 0 ? "" : "; to move it, pass the new address with --peer-urls";
-    report(`${memberLabel} has its vote: nothing is left to do${moveHint}.`);
+    if (!isText) await printPlan({ changed: false, done: true });
+    report(describeFinished(replacement, requested));
     return undefined;
   }
-  if (flags.bool("dry-run")) return undefined;
-  await openSession.checkWritable();
+  if (flags.bool("dry-run")) {
+    await printPlan({ changed: false, done: false });
+    return undefined;
+  }
+  const waits = !flags.bool("no-wait");
+  // A run that waits for the operator prints its document first. Its exit code tells whether it finished.
+  const printsResult = session.printer.format === "json" && !(waits && needsStart(plan));
+  await session.checkWritable();
+  if (!printsResult) await printPlan({ changed: true });
   if (!(await promptYesNo(io, "Continue?"))) {
     throw new CtlError(ExitCode.interrupted, "nothing was changed");
   }
   report("", "If interrupted, resume with:", `  ${resumeCommand(replacement)}`, "");
-  const explainWait = (reason: string): void => io.err(`Waiting: ${reason}\n`);
-  await new Replacer(replacement, { view, call: openSession.call, report, explainWait }).run();
-  report(`${sanitize(replacement.old)} is replaced.`);
+  const notify = (line: string): void => io.err(`${line}\n`);
+  const options = { session, view, readMembers, waits, isForced, report, notify };
+  // The token must not reach stderr, which scripts log, if stdout carries it.
+  const printCommand = printsResult ? (): void => undefined : report;
+  const result = await new Replacer(replacement, { ...options, printCommand }).run();
+  const wasRemoved = findOldAndNew(members, replacement).old === undefined;
+  if (wasRemoved && rotateCa !== undefined) notify(`Warning: ${rotateCa.message}`);
+  if (printsResult) await printPlan(resultFields(result));
+  report(
+    result.isDone
+      ? `${sanitize(replacement.old)} is replaced.`
+      : `Once ${sanitize(replacement.name)} has started and caught up, rerun the command to finish.`,
+  );
   return undefined;
 };

@@ -1,10 +1,18 @@
-import { quorumSize } from "@kvorum/proto";
+import { type Member, quorumSize } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { checkPeerUrls } from "./peer-urls.ts";
-import { changeMember } from "./change-member.ts";
+import {
+  changeMember,
+  INVALID_ID_MESSAGE,
+  isName,
+  listMembers,
+  outcomeFor,
+  parseMemberArgument,
+} from "./change-member.ts";
 import { badArguments, isSerializable } from "../shared/arguments.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
+import { valueOf } from "../../diagnosis/observations.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Io } from "../../io/io.ts";
 import { isInteractive, promptYesNo } from "../../io/confirm.ts";
@@ -13,13 +21,6 @@ import { ClusterView } from "./replacement/cluster-view.ts";
 import { countVoters, type VoterCounts } from "./replacement/plan.ts";
 
 const NO_PEER_URLS_MESSAGE = "member peer urls not provided";
-const INVALID_ID_MESSAGE = "bad member ID arg (%s), expecting ID in Hex";
-
-function parseMemberArgument(args: readonly string[]): string {
-  const [member] = args;
-  if (member === undefined || args.length !== 1) throw badArguments("member ID is not provided");
-  return member;
-}
 
 export const memberAdd: Command = async ({ args, flags, io, session }) => {
   const [name] = args;
@@ -37,18 +38,13 @@ export const memberAdd: Command = async ({ args, flags, io, session }) => {
   checkPeerUrls(request.peerURLs);
   if (!request.isLearner && !flags.bool("force")) await confirmVoter(io, openSession, name);
   const response = await call((options) => client.cluster.memberAdd(request, options));
-  return { kind: "memberAdd", response, name, peerUrls };
-};
-
-export const memberRemove: Command = async ({ args, session }) => {
-  const member = parseMemberArgument(args);
-  const openSession = await session();
-  const { id, response } = await changeMember(openSession, member, {
-    invalidIdMessage: INVALID_ID_MESSAGE,
-    apply: (ID) =>
-      openSession.call((options) => openSession.client.cluster.memberRemove(ID, options)),
-  });
-  return { kind: "memberRemove", id, response };
+  return {
+    kind: "memberAdd",
+    response,
+    name,
+    peerUrls,
+    outcome: outcomeFor(openSession, flags.bool("force")),
+  };
 };
 
 export const memberUpdate: Command = async ({ args, flags, session }) => {
@@ -58,6 +54,8 @@ export const memberUpdate: Command = async ({ args, flags, session }) => {
   const openSession = await session();
   const peerURLs = peerUrls.split(",");
   checkPeerUrls(peerURLs);
+  const outcome = outcomeFor(openSession, isName(member));
+  const before = outcome && valueOf(await listMembers(openSession));
   const { id, response } = await changeMember(openSession, member, {
     invalidIdMessage: INVALID_ID_MESSAGE,
     apply: (ID) =>
@@ -65,7 +63,13 @@ export const memberUpdate: Command = async ({ args, flags, session }) => {
         openSession.client.cluster.memberUpdate({ ID, peerURLs }, options),
       ),
   });
-  return { kind: "memberUpdate", id, response };
+  const urlsIn = (members: readonly Member[] | undefined): string | undefined =>
+    members
+      ?.find(({ ID }) => ID === id)
+      ?.peerURLs.toSorted()
+      .join();
+  const changed = urlsIn(before) !== urlsIn(response.members);
+  return { kind: "memberUpdate", id, response, outcome: outcome && { changed } };
 };
 
 export const memberPromote: Command = async ({ args, session }) => {
@@ -76,7 +80,8 @@ export const memberPromote: Command = async ({ args, session }) => {
     apply: (ID) =>
       openSession.call((options) => openSession.client.cluster.memberPromote(ID, options)),
   });
-  return { kind: "memberPromote", id, response };
+  const outcome = outcomeFor(openSession, isName(member));
+  return { kind: "memberPromote", id, response, outcome };
 };
 
 export const memberList: Command = async ({ flags, session }) => {

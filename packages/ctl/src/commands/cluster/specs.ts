@@ -20,12 +20,18 @@ const replace: CommandSpec = {
 with the resulting quorum, prints the command that starts the new member, and waits until that member has
 caught up and is a voter. It rejects steps that could cost the cluster its quorum.
 
-If the command is interrupted, rerun it to resume.`,
+A member that the leader is connected to remains a voter until the new one is promoted. If the old member
+holds the CA key, the new one receives it.
+
+Rerun the command to resume after an interruption or after --no-wait. A rerun revokes the earlier join line.`,
   example: `  # Replace m3 on the same host after a disk failure
   kvorumctl member replace m3
 
   # Replace m3 with m4 on another host
-  kvorumctl member replace m3 --name m4 --peer-urls http://10.0.0.4:2380`,
+  kvorumctl member replace m3 --name m4 --peer-urls http://10.0.0.4:2380
+
+  # From a script: get the join line, start the new member with it, then rerun to finish
+  kvorumctl member replace m3 --name m4 --peer-urls http://10.0.0.4:2380 --no-wait -o json`,
   extension: true,
   flags: [
     {
@@ -39,8 +45,42 @@ If the command is interrupted, rerun it to resume.`,
       usage: "comma-separated peer URLs of the new member (default: the old member's URLs)",
     },
     { name: "dry-run", kind: "bool", usage: "show the steps without running them" },
+    {
+      name: "no-wait",
+      kind: "bool",
+      usage: "exit instead of waiting for the new member to start and catch up",
+    },
+    {
+      name: "force",
+      kind: "bool",
+      usage:
+        "treat the old member as failed unless it is known to be running, and go on if the CA key cannot be passed on",
+    },
   ],
   load: async () => (await import("./member-replace.ts")).memberReplace,
+};
+
+const wait: CommandSpec = {
+  name: "wait",
+  use: "wait <member> [options]",
+  completes: ["member"],
+  short: "Wait until a member is a running voter that has caught up",
+  long: `Wait until a member, given by name or ID, has started, is a voter, is connected to the leader and has caught up.
+The member does not have to exist yet. If the timeout expires, the command reports what it was waiting for and
+exits with code 1.`,
+  example: `  # Wait up to ten minutes for an invited member
+  kvorumctl member wait m4 --timeout 10m`,
+  extension: true,
+  flags: [
+    {
+      name: "timeout",
+      kind: "duration",
+      unit: "seconds",
+      default: 300e9,
+      usage: "maximum time to wait, or 0 for no limit; a plain number means seconds",
+    },
+  ],
+  load: async () => (await import("./member-wait.ts")).memberWait,
 };
 
 export const member: CommandSpec = {
@@ -101,7 +141,21 @@ Anyone with the invitation can join the cluster, so keep it secret. It can be us
       use: "remove <memberID>",
       completes: ["member"],
       short: "Remove a member permanently",
-      load: async () => (await import("./member.ts")).memberRemove,
+      flags: [
+        {
+          name: "if-exists",
+          extension: true,
+          kind: "bool",
+          usage: "succeed without a change if the cluster has no such member",
+        },
+        {
+          name: "force",
+          extension: true,
+          kind: "bool",
+          usage: "remove the only signer even if it cannot pass on the CA key",
+        },
+      ],
+      load: async () => (await import("./member-remove.ts")).memberRemove,
     },
     {
       name: "update",
@@ -137,6 +191,7 @@ whether the member is a learner.`,
       load: async () => (await import("./member.ts")).memberPromote,
     },
     replace,
+    wait,
   ],
 };
 

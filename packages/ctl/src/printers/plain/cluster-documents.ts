@@ -1,6 +1,6 @@
 /** Converts member, endpoint and alarm responses to plain data. */
 import { AlarmType, type Member, type ResponseHeader, type StatusResponse } from "@kvorum/proto";
-import type { EndpointStatus, ReportOf } from "../../report.ts";
+import type { EndpointStatus, MemberOutcome, ReportOf } from "../../report.ts";
 import type { Document, Fields } from "./document.ts";
 
 export const ALARM_NAMES: ReadonlyMap<number, string> = new Map(
@@ -23,12 +23,18 @@ interface MemberReport {
     readonly member?: Member | undefined;
     readonly members: readonly Member[];
   };
+  readonly outcome?: MemberOutcome | undefined;
 }
 
-export function membersDocument({ response }: MemberReport): Document {
+export function membersDocument({ response, outcome }: MemberReport): Document {
   const { header, member, members } = response;
-  const changed = member === undefined ? {} : { member: memberFields(member) };
-  const fields = { clusterId: header?.clusterId, ...changed, members: members.map(memberFields) };
+  const added = member === undefined ? {} : { member: memberFields(member) };
+  const fields = {
+    clusterId: header?.clusterId,
+    ...added,
+    members: members.map(memberFields),
+    ...outcome,
+  };
   return { fields, listField: "members" };
 }
 

@@ -1,9 +1,14 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Client } from "@kvorum/client";
-import type { Member, StatusResponse } from "@kvorum/proto";
-import { type Observation, valueOf } from "../../../diagnosis/observations.ts";
+import type { KeyHolder, Member, MemberDetails, StatusResponse } from "@kvorum/proto";
+import { tlsOptions } from "../../../connection/client-options.ts";
+import { parseMetrics, readPage } from "../../../diagnosis/member-http.ts";
+import { valueOf } from "../../../diagnosis/observations.ts";
 import { Prober } from "../../../diagnosis/prober.ts";
+import { MILLISECOND } from "../../../go/duration.ts";
+import { hexId } from "../../../printers/table-data.ts";
 import type { Session } from "../../../session/session.ts";
+import { isRunning, linksFromDetails, linksFromMetrics, type Witness } from "./liveness.ts";
 
 export interface MemberInfo {
   readonly id: bigint;
@@ -12,19 +17,23 @@ export interface MemberInfo {
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
   readonly isLearner: boolean;
-  /** True if the member responds at one of the known endpoints. */
-  readonly isRunning: boolean;
+  /** True if the leader is connected to the member; undefined if that cannot be determined from this host. */
+  readonly isRunning: boolean | undefined;
   readonly isLeader: boolean;
+  /** True if the member holds the CA key, by its own account or else by that of the others. */
+  readonly isSigner?: boolean;
+  /** Absent if the member does not respond to this host. */
+  readonly response?: StatusReply | undefined;
 }
 
-interface ProbeResult {
+export interface StatusReply {
   readonly endpoint: string;
   readonly status: StatusResponse;
+  /** Undefined for etcd. */
+  readonly details: MemberDetails | undefined;
 }
 
-/**
- * The delay before a failed probe is retried. Without the retry, a busy member could be mistaken for dead and removed.
- */
+/** The delay before a failed probe is retried, so that a busy member is not mistaken for an unreachable one. */
 const RETRY_DELAY_MS = 500;
 
 export class ClusterView {
@@ -33,7 +42,6 @@ export class ClusterView {
   readonly #session: Session;
   readonly #prober: Prober;
   #isKvorum = false;
-  #responses: ReadonlyMap<bigint, ProbeResult> = new Map();
 
   constructor(session: Session) {
     this.#session = session;
@@ -46,64 +54,90 @@ export class ClusterView {
     return this.#isKvorum ? "kvorum" : "etcd";
   }
 
-  getEndpoint(id: bigint): string | undefined {
-    return this.#responses.get(id)?.endpoint;
-  }
-
   /** Reads the member list linearizably and probes each member. */
   async read(): Promise<readonly MemberInfo[]> {
     const { endpoints, call } = this.#session;
     const { header, members } = await call((options) => this.client.cluster.memberList(options));
     const urls = new Set([...endpoints, ...members.flatMap(({ clientURLs }) => clientURLs)]);
-    const responses = await Promise.all([...urls].map((endpoint) => this.#probe(endpoint)));
-    // An advertised URL such as http://localhost:2379 may reach a different cluster from this host.
-    const sameCluster = responses.flatMap((response) =>
-      response !== undefined && response.status.header?.clusterId === header?.clusterId
-        ? [response]
-        : [],
+    const replies = (await Promise.all([...urls].map((endpoint) => this.#probe(endpoint))))
+      .filter((reply) => reply !== undefined)
+      // An advertised URL such as http://localhost:2379 may reach a different cluster from this host.
+      .filter(({ status }) => status.header?.clusterId === header?.clusterId)
+      .filter((reply) => members.some(({ ID }) => ID === memberIdOf(reply)));
+    const witnesses = await Promise.all(replies.map((reply) => this.#toWitness(reply)));
+    const infos = members.map((member) => toMemberInfo(member, replies, witnesses));
+    const voterEndpoints = infos.flatMap((member) =>
+      !member.isLearner && member.isRunning === true ? (member.response?.endpoint ?? []) : [],
     );
-    this.#responses = new Map(
-      sameCluster.map((response) => [response.status.header?.memberId ?? 0n, response]),
-    );
-    const voterEndpoints = sameCluster
-      .filter(({ status }) => !status.isLearner)
-      .map(({ endpoint }) => endpoint);
     if (voterEndpoints.length > 0) this.client.setEndpoints(voterEndpoints);
-    const leader = findLeader(sameCluster);
-    return members.map((member) => this.#toMemberInfo(member, leader));
+    return infos;
   }
 
-  #toMemberInfo({ ID, name, peerURLs, clientURLs, isLearner }: Member, leader: bigint): MemberInfo {
-    return {
-      id: ID,
-      name,
-      peerUrls: peerURLs,
-      clientUrls: clientURLs,
-      isLearner,
-      isRunning: this.#responses.has(ID),
-      isLeader: ID === leader,
+  async #probe(endpoint: string): Promise<StatusReply | undefined> {
+    const reply = await this.#probeOnce(endpoint);
+    if (reply !== undefined) return reply;
+    await pause(RETRY_DELAY_MS);
+    return this.#probeOnce(endpoint);
+  }
+
+  async #probeOnce(endpoint: string): Promise<StatusReply | undefined> {
+    let details: MemberDetails | undefined;
+    const onAbout = (about: MemberDetails): void => {
+      details = about;
+      this.#isKvorum = true;
     };
-  }
-
-  async #probe(endpoint: string): Promise<ProbeResult | undefined> {
-    let status = valueOf(await this.#probeOnce(endpoint));
-    if (status === undefined) {
-      await pause(RETRY_DELAY_MS);
-      status = valueOf(await this.#probeOnce(endpoint));
-    }
-    return status && { endpoint, status };
-  }
-
-  #probeOnce(endpoint: string): Promise<Observation<StatusResponse>> {
-    const onAbout = (): void => void (this.#isKvorum = true);
-    return this.#prober.probe(endpoint, (client, options) =>
-      client.maintenance.status(endpoint, { ...options, onAbout }),
+    const status = valueOf(
+      await this.#prober.probe(endpoint, (client, options) =>
+        client.maintenance.status(endpoint, { ...options, onAbout }),
+      ),
     );
+    return status && { endpoint, status, details };
+  }
+
+  async #toWitness(reply: StatusReply): Promise<Witness> {
+    const { endpoint, status, details } = reply;
+    const witness = { id: memberIdOf(reply), leader: status.leader };
+    if (details?.peers !== undefined) return { ...witness, links: linksFromDetails(details.peers) };
+    const { flags } = this.#session;
+    const timeoutMs = flags.number("command-timeout") / MILLISECOND;
+    const page = await readPage(endpoint, "/metrics", { tls: await tlsOptions(flags), timeoutMs });
+    const metrics = valueOf(parseMetrics(page));
+    return { ...witness, links: metrics && linksFromMetrics(metrics, witness.id) };
   }
 }
 
-/** Returns the leader reported by the member with the highest term. */
-function findLeader(responses: readonly ProbeResult[]): bigint {
-  const terms = responses.map(({ status }) => status.raftTerm);
-  return responses[terms.indexOf(Math.max(...terms))]?.status.leader ?? 0n;
+const memberIdOf = ({ status }: StatusReply): bigint => status.header?.memberId ?? 0n;
+
+function toMemberInfo(
+  { ID, name, peerURLs, clientURLs, isLearner }: Member,
+  replies: readonly StatusReply[],
+  witnesses: readonly Witness[],
+): MemberInfo {
+  const leader = findLeader(replies);
+  const response = replies.find((reply) => memberIdOf(reply) === ID);
+  const isKeyHolder = keyHoldersOf(replies).some(({ id }) => id === hexId(ID));
+  return {
+    id: ID,
+    name,
+    peerUrls: peerURLs,
+    clientUrls: clientURLs,
+    isLearner,
+    isRunning: isRunning(ID, leader, witnesses) ?? (name === "" ? false : undefined),
+    isLeader: ID === leader,
+    isSigner: response?.details?.pki?.isSigner ?? isKeyHolder,
+    response,
+  };
+}
+
+/** Returns the members, including removed ones, that any responding member knows to have held the CA key. */
+export function keyHoldersOf(replies: readonly (StatusReply | undefined)[]): readonly KeyHolder[] {
+  return replies.flatMap((reply) => reply?.details?.pki?.keyHolders ?? []);
+}
+
+/** Returns the leader of the highest term that has one. An isolated member reports none, whatever its term. */
+function findLeader(replies: readonly StatusReply[]): bigint {
+  const [newest] = replies
+    .filter(({ status }) => status.leader !== 0n)
+    .toSorted((a, b) => b.status.raftTerm - a.status.raftTerm);
+  return newest?.status.leader ?? 0n;
 }

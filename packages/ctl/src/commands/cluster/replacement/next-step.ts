@@ -3,7 +3,7 @@
  * the same command resumes an interrupted replacement.
  *
  * A member that is down is removed first: it only counts against the quorum, and etcd rejects new members
- * while a voter is down. A running member remains a voter until the new member is promoted.
+ * while a voter is down. A member that may be running remains a voter until the new member is promoted.
  */
 import { CtlError } from "../../../ctl-error.ts";
 import { sanitize } from "../../../diagnosis/format-findings.ts";
@@ -20,6 +20,8 @@ export interface Replacement {
   readonly peerUrls: readonly string[];
   /** The ID of the new member once it is known, so that it is never mistaken for the old one. */
   readonly newId?: bigint | undefined;
+  /** True if the new member must receive the CA key, because the old one was a signer. */
+  readonly needsKey?: boolean;
 }
 
 export type Step =
@@ -27,11 +29,19 @@ export type Step =
   | { readonly kind: "add" }
   /** Wait until the operator starts the new member. */
   | { readonly kind: "start"; readonly member: MemberInfo }
-  | { readonly kind: "promote"; readonly member: MemberInfo };
+  | { readonly kind: "promote"; readonly member: MemberInfo }
+  | { readonly kind: "add-signer"; readonly member: MemberInfo };
 
 /** Returns a member's display name, or its peer URLs if it has no name. */
 export function displayName({ name, peerUrls }: MemberInfo): string {
   return sanitize(name === "" ? peerUrls.join(",") : name);
+}
+
+export function describeUnknown(member: MemberInfo): string {
+  return (
+    `${displayName(member)} may still be running, and this host cannot confirm with the leader that it is down: ` +
+    "add the leader to --endpoints, use --force if the member has failed"
+  );
 }
 
 export function replacementError(message: string): CtlError {
@@ -60,13 +70,13 @@ export function findOldAndNew(members: readonly MemberInfo[], replacement: Repla
   const candidate =
     members.find(({ id }) => id === newId) ??
     members.find((member) => member.peerUrls.some((url) => peerUrls.includes(url)));
-  const isDeadOldMember =
+  const isOldMember =
     candidate !== undefined &&
     candidate.id !== newId &&
     !candidate.isLearner &&
-    !candidate.isRunning &&
+    candidate.isRunning !== true &&
     matches.includes(candidate);
-  const joiner = isDeadOldMember ? undefined : candidate;
+  const joiner = isOldMember ? undefined : candidate;
   const [first, ...others] = matches.filter((member) => member !== joiner);
   if (others.length > 0) {
     const ids = [first, ...others].map((member) => hexId(member?.id ?? 0n)).join(" or ");
@@ -92,13 +102,16 @@ export function nextStep(
     );
   }
   if (joiner.isLearner) return { kind: joiner.name === "" ? "start" : "promote", member: joiner };
+  if (replacement.needsKey === true && joiner.isSigner !== true) {
+    return { kind: "add-signer", member: joiner };
+  }
   return old && { kind: "remove", member: old };
 }
 
 /** Throws if another member is still joining or the name is already in use. */
 function checkCanAdd(
   members: readonly MemberInfo[],
-  { name, newId }: Replacement,
+  { name, peerUrls, newId }: Replacement,
   old: MemberInfo | undefined,
 ): void {
   if (newId !== undefined) throw replacementError("the new member was removed by another client");
@@ -109,8 +122,15 @@ function checkCanAdd(
       `another member, ${displayName(learner)}, is still joining: wait until it is promoted, or remove it: ${remove}`,
     );
   }
+  if (old !== undefined && old.isRunning === undefined) {
+    const mustGoFirst = old.name === name || old.peerUrls.some((url) => peerUrls.includes(url));
+    if (mustGoFirst) {
+      const alternative = "or give the new member another --name and --peer-urls";
+      throw replacementError(`${describeUnknown(old)}, ${alternative}`);
+    }
+  }
   const sameName = members.find((member) => member.name === name);
-  if (sameName === undefined || (sameName === old && !old.isRunning)) return;
+  if (sameName === undefined || (sameName === old && old.isRunning === false)) return;
   const conflict = sameName === old ? "is still running" : "is another member";
   throw replacementError(
     `${displayName(sameName)} ${conflict}: choose a different name for the new member with --name`,

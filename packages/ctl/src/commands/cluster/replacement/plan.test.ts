@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { resolveReplacement } from "../member-replace.ts";
+import { resolveReplacement } from "./resolve-replacement.ts";
 import type { MemberInfo } from "./cluster-view.ts";
 import { nextStep, type Replacement } from "./next-step.ts";
 import { applyStep, planReplacement } from "./plan.ts";
-import { formatStartCommand } from "./replacer.ts";
+import { formatStartCommand } from "./start-command.ts";
 
 const memberUrl = (n: number, port = 2380): string => `http://10.0.0.${n}:${port}`;
 

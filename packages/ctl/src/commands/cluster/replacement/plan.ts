@@ -2,6 +2,7 @@ import { quorumSize } from "@kvorum/proto";
 import type { Style } from "../../../io/style.ts";
 import { sanitize } from "../../../diagnosis/format-findings.ts";
 import { alignLines } from "../../../printers/columns.ts";
+import type { Fields } from "../../../plain-json.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import type { Listing } from "../../../report.ts";
 import type { MemberInfo } from "./cluster-view.ts";
@@ -31,7 +32,7 @@ export interface Plan {
 
 export function countVoters(members: readonly MemberInfo[]): VoterCounts {
   const voters = members.filter(({ isLearner }) => !isLearner);
-  const running = voters.filter(({ isRunning }) => isRunning).length;
+  const running = voters.filter(({ isRunning }) => isRunning === true).length;
   return { voters: voters.length, quorum: quorumSize(voters.length), running };
 }
 
@@ -52,6 +53,10 @@ export function applyStep(
     case "promote":
       return members.map((member) =>
         member === step.member ? { ...member, isLearner: false } : member,
+      );
+    case "add-signer":
+      return members.map((member) =>
+        member === step.member ? { ...member, isSigner: true } : member,
       );
   }
 }
@@ -87,15 +92,20 @@ export function describeQuorumLoss(
   step: Step,
   replacement: Replacement,
 ): string | undefined {
-  if (step.kind === "add" || step.kind === "start") return undefined;
+  if (step.kind !== "remove" && step.kind !== "promote") return undefined;
   const after = applyStep(members, step, replacement);
   const { quorum, running } = countVoters(after);
   if (running >= quorum) return undefined;
-  const down = after
-    .filter(({ isLearner, isRunning }) => !isLearner && !isRunning)
-    .map(displayName);
   const description = formatStep(step, replacement);
-  return `"${description}" could cause quorum loss, because ${down.join(" and ")} cannot be reached from this host`;
+  return `"${description}" could cause quorum loss, because ${describeMissingVoters(after)}`;
+}
+
+/** Names the voters that do not count toward the quorum. Returns an empty string if there are none. */
+export function describeMissingVoters(members: readonly MemberInfo[]): string {
+  return members
+    .filter(({ isLearner, isRunning }) => !isLearner && isRunning !== true)
+    .map((member) => `${displayName(member)} ${member.isRunning === false ? "is" : "may be"} down`)
+    .join(" and ");
 }
 
 export function formatStep(step: Step, { name, peerUrls }: Replacement): string {
@@ -108,6 +118,8 @@ export function formatStep(step: Step, { name, peerUrls }: Replacement): string 
       return `start ${sanitize(name)} on its host`;
     case "promote":
       return `promote ${sanitize(name)} once it has caught up`;
+    case "add-signer":
+      return `send the CA key to ${sanitize(name)}`;
   }
 }
 
@@ -131,7 +143,8 @@ function planLines(rows: readonly (readonly string[])[], { strong }: Style): rea
   return lines.map((line, i) => (i === 0 ? strong(line) : line));
 }
 
-export function planReport(plan: Plan, replacement: Replacement): Listing {
+/** `outcome` holds further JSON fields. */
+export function planReport(plan: Plan, replacement: Replacement, outcome: Fields): Listing {
   const rows = toRows(plan, replacement);
   return {
     kind: "listing",
@@ -144,6 +157,7 @@ export function planReport(plan: Plan, replacement: Replacement): Listing {
         text: formatStep(step, replacement),
         ...counts,
       })),
+      ...outcome,
     }),
   };
 }

@@ -3,32 +3,55 @@
  * survives the loss of a leader, and rerunning the command resumes where it stopped.
  */
 import { setTimeout as pause } from "node:timers/promises";
-import type { CallOptions } from "@kvorum/client";
-import { EtcdError, EtcdErrors, GrpcCode, type InvitationCreateResponse } from "@kvorum/proto";
+import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { hexId } from "../../../printers/table-data.ts";
-import type { Session } from "../../../session/session.ts";
 import { summarizeError } from "../../../session/error-summary.ts";
+import type { Session } from "../../../session/session.ts";
+import { adviseRotation, asHolder, handOverKey, isManaged, sendKey } from "./ca-key.ts";
 import type { ClusterView, MemberInfo } from "./cluster-view.ts";
-import { displayName, nextStep, type Replacement, type Step } from "./next-step.ts";
-import { describeQuorumLoss } from "./plan.ts";
-import { shellQuote } from "../../../io/shell-quote.ts";
+import {
+  describeUnknown,
+  displayName,
+  findOldAndNew,
+  nextStep,
+  type Replacement,
+  replacementError,
+  type Step,
+} from "./next-step.ts";
+import { describeMissingVoters, describeQuorumLoss } from "./plan.ts";
+import { createStartCommand, revokeInvitations, type StartCommand } from "./start-command.ts";
+import { isTransient } from "./transient.ts";
 
 export interface ReplacerOptions {
+  readonly session: Session;
   readonly view: ClusterView;
-  readonly call: Session["call"];
+  readonly readMembers: () => Promise<readonly MemberInfo[]>;
+  /** If false, the run stops at the first step that depends on the new member. */
+  readonly waits: boolean;
+  readonly isForced: boolean;
+  /** Prints progress. */
   readonly report: (...lines: readonly string[]) => void;
-  readonly explainWait: (reason: string) => void;
+  /** Prints the instructions that start the new member, which contain its invitation. */
+  readonly printCommand: (...lines: readonly string[]) => void;
+  /** Prints a line on stderr. */
+  readonly notify: (line: string) => void;
+}
+
+export interface ReplacerResult {
+  readonly isChanged: boolean;
+  readonly isDone: boolean;
+  readonly startCommand: StartCommand | undefined;
+}
+
+/** Why a step cannot complete yet. */
+interface Wait {
+  readonly reason: string;
+  readonly isForNewMember?: boolean;
 }
 
 const POLL_MS = 1000;
-
-/** Codes of errors that a retry cannot fix. All others, such as those during an election, are treated as transient. */
-const PERMANENT_ERROR_CODES: ReadonlySet<number> = new Set([
-  GrpcCode.InvalidArgument,
-  GrpcCode.PermissionDenied,
-  GrpcCode.Unauthenticated,
-  GrpcCode.Unimplemented,
-]);
+/** How long a run that does not wait retries one step. It covers an election and the connectivity check after it. */
+const RETRY_MS_MAX = 30_000;
 
 export class Replacer {
   readonly #options: ReplacerOptions;
@@ -36,117 +59,162 @@ export class Replacer {
   #lastWaitReason = "";
   /** The steps whose instructions or progress message have been printed, so that polling does not repeat them. */
   readonly #announced = new Set<Step["kind"]>();
+  #isChanged = false;
+  #startCommand: StartCommand | undefined;
 
   constructor(replacement: Replacement, options: ReplacerOptions) {
     this.#replacement = replacement;
     this.#options = options;
   }
 
-  /** Resolves when the old member is removed and the new one is a voter. */
-  async run(): Promise<void> {
+  /** Resolves when the old member is removed and the new one is a voter, or earlier if `waits` is false. */
+  async run(): Promise<ReplacerResult> {
+    const { waits, notify } = this.#options;
+    let progressMs = performance.now();
     for (;;) {
-      let members: readonly MemberInfo[] = [];
-      try {
-        members = await this.#options.view.read();
-        const step = nextStep(members, this.#replacement);
-        if (step === undefined) return;
-        if (await this.#execute(step, members)) continue;
-      } catch (error) {
-        if (!(error instanceof EtcdError) || PERMANENT_ERROR_CODES.has(error.code)) throw error;
-        this.#explainWait(describeWaitReason(error, members));
+      const outcome = await this.#advance();
+      if (outcome === "done") return this.#result(true);
+      if (outcome === undefined) {
+        progressMs = performance.now();
+        continue;
       }
+      if (!waits && outcome.isForNewMember === true) return this.#result(false);
+      if (!waits && performance.now() - progressMs > RETRY_MS_MAX) {
+        throw replacementError(`${outcome.reason}; rerun the command to resume`);
+      }
+      if (outcome.reason !== this.#lastWaitReason) notify(`Waiting: ${outcome.reason}`);
+      this.#lastWaitReason = outcome.reason;
       await pause(POLL_MS);
     }
   }
 
-  /** Resolves to false if the step has to wait. */
-  async #execute(step: Step, members: readonly MemberInfo[]): Promise<boolean> {
-    const problem = describeQuorumLoss(members, step, this.#replacement);
-    if (problem !== undefined) {
-      this.#explainWait(problem);
-      return false;
+  #result(isDone: boolean): ReplacerResult {
+    return { isDone, isChanged: this.#isChanged, startCommand: this.#startCommand };
+  }
+
+  /** Resolves to undefined if it completed a step and more may follow. */
+  async #advance(): Promise<Wait | "done" | undefined> {
+    let members: readonly MemberInfo[] = [];
+    try {
+      members = await this.#options.readMembers();
+      const step = nextStep(members, this.#replacement);
+      return step === undefined ? "done" : await this.#execute(step, members);
+    } catch (error) {
+      if (!isTransient(error)) throw error;
+      if (error.is(EtcdErrors.unhealthy)) return { reason: this.#describeUnhealthy(members) };
+      const isForNewMember = error.is(EtcdErrors.learnerNotReady);
+      return { reason: summarizeError(error), isForNewMember };
+    }
+  }
+
+  #describeUnhealthy(members: readonly MemberInfo[]): string {
+    const { old } = findOldAndNew(members, this.#replacement);
+    if (old !== undefined && old.isRunning === undefined) return describeUnknown(old);
+    const missing = describeMissingVoters(members);
+    return missing === ""
+      ? "the other members must stay connected for a few seconds first"
+      : `the cluster rejects new members while ${missing}: start or remove it`;
+  }
+
+  async #execute(step: Step, members: readonly MemberInfo[]): Promise<Wait | "done" | undefined> {
+    const reason = describeQuorumLoss(members, step, this.#replacement);
+    if (reason !== undefined) return { reason };
+    if (step.kind !== "add" && step.kind !== "remove") {
+      this.#replacement = { ...this.#replacement, newId: step.member.id };
     }
     switch (step.kind) {
       case "remove":
         await this.#remove(step.member, members);
-        return true;
+        // The old member may have been the only one that this host can reach, so do not read the cluster again.
+        return findOldAndNew(members, this.#replacement).joiner === undefined ? undefined : "done";
       case "add":
         await this.#add();
-        return true;
+        return undefined;
       case "start":
-        await this.#printStartInstructions(step.member, members);
-        return false;
+        await this.#printStartInstructions(members);
+        return { reason: NOT_STARTED, isForNewMember: true };
       case "promote":
         await this.#promote(step.member);
-        return true;
+        return undefined;
+      case "add-signer":
+        await this.#addSigner(step.member, members);
+        return undefined;
     }
   }
 
   async #remove(member: MemberInfo, members: readonly MemberInfo[]): Promise<void> {
-    const { view, call, report } = this.#options;
+    const { view, session, isForced, report, notify } = this.#options;
+    const handOver = await handOverKey(session, members, { leaving: member, isForced });
+    if (handOver !== undefined) notify(handOver);
     if (member.isLeader) await this.#transferLeadership(member, members);
-    await call((options) => view.client.cluster.memberRemove(member.id, options));
+    // A member that removes itself may exit before it responds.
+    const endpoint = members.find((other) => isOtherVoter(other, member) && other.response)
+      ?.response?.endpoint;
+    await session.call((options) =>
+      view.client.cluster.memberRemove(member.id, { ...options, endpoint }),
+    );
+    this.#isChanged = true;
     report(`Removed ${displayName(member)} (${hexId(member.id)}).`);
+    const holder = asHolder(members, member);
+    if (holder !== undefined) notify(`Warning: ${adviseRotation(members, holder).message}`);
   }
 
   /** Transfers leadership before the leader is removed, to avoid waiting for an election timeout. */
-  async #transferLeadership({ id }: MemberInfo, members: readonly MemberInfo[]): Promise<void> {
-    const { view, call } = this.#options;
-    const endpoint = view.getEndpoint(id);
-    const transferee = members.find(
-      (member) => member.id !== id && member.isRunning && !member.isLearner,
-    );
+  async #transferLeadership(leader: MemberInfo, members: readonly MemberInfo[]): Promise<void> {
+    const { view, session } = this.#options;
+    const endpoint = leader.response?.endpoint;
+    const transferee = members.find((member) => isOtherVoter(member, leader));
     if (endpoint === undefined || transferee === undefined) return;
-    await call((options) => view.client.maintenance.moveLeader(endpoint, transferee.id, options));
+    await session.call((options) =>
+      view.client.maintenance.moveLeader(endpoint, transferee.id, options),
+    );
   }
 
   async #add(): Promise<void> {
-    const { view, call, report } = this.#options;
+    const { view, session, report } = this.#options;
     const request = { peerURLs: [...this.#replacement.peerUrls], isLearner: true };
-    const { member } = await call((options) => view.client.cluster.memberAdd(request, options));
+    const { member } = await session.call((options) =>
+      view.client.cluster.memberAdd(request, options),
+    );
     const id = member?.ID ?? 0n;
     this.#replacement = { ...this.#replacement, newId: id };
+    this.#isChanged = true;
+    this.#announced.add("add");
     // Scripts parse the progress lines on stdout, so their wording is fixed.
     report(`Added ${this.#replacement.name} (${hexId(id)}), without a vote.`);
   }
 
-  async #printStartInstructions({ id }: MemberInfo, members: readonly MemberInfo[]): Promise<void> {
-    this.#replacement = { ...this.#replacement, newId: id };
+  async #printStartInstructions(members: readonly MemberInfo[]): Promise<void> {
     if (this.#announced.has("start")) return;
-    const lines = await this.#buildStartCommand(members);
-    this.#announced.add("start");
-    const instruction = "Now start it on its host with an empty data directory:";
-    this.#options.report(instruction, "", ...lines, "");
-    this.#explainWait(
-      "the new member has not started yet; if interrupted, rerun the same command to resume",
-    );
-  }
-
-  async #buildStartCommand(members: readonly MemberInfo[]): Promise<readonly string[]> {
-    const { view, call } = this.#options;
-    const { name } = this.#replacement;
-    if (view.binary === "kvorum") {
-      try {
-        const invite = (options: CallOptions): Promise<InvitationCreateResponse> =>
-          view.client.cluster.memberInvite({ name }, options);
-        return formatJoinCommand(await call(invite), this.#replacement);
-      } catch (error) {
-        // Older releases do not support invitations.
-        if (!(error instanceof EtcdError)) throw error;
-      }
+    const { view, session, printCommand, notify } = this.#options;
+    const warn = (text: string): void => notify(`Warning: ${text}`);
+    const options = { view, call: session.call, warn };
+    const isRerun = !this.#announced.has("add");
+    if (await revokeInvitations(options, this.#replacement, isRerun)) {
+      const remove = `kvorumctl member remove ${hexId(this.#replacement.newId ?? 0n)}`;
+      notify(
+        `The new member has used its invitation. If it cannot start, run ${remove} and retry.`,
+      );
+    } else {
+      const command = await createStartCommand(options, members, this.#replacement);
+      this.#startCommand = command;
+      this.#isChanged ||= command.invitation !== undefined;
+      const hint = command.needsFiles === true ? [FILES_HINT, ""] : [];
+      const instruction = "Now start it on its host with an empty data directory:";
+      printCommand(instruction, "", ...command.lines, "", ...hint);
     }
-    return formatStartCommand(view.binary, members, this.#replacement);
+    this.#announced.add("start");
   }
 
   async #promote(member: MemberInfo): Promise<void> {
-    const { view, call, report } = this.#options;
-    this.#replacement = { ...this.#replacement, newId: member.id };
+    const { view, session, report } = this.#options;
     if (!this.#announced.has("promote")) {
       report(`${displayName(member)} runs, and receives the data.`);
     }
     this.#announced.add("promote");
     try {
-      await call((options) => view.client.cluster.memberPromote(member.id, options));
+      await session.call((options) => view.client.cluster.memberPromote(member.id, options));
+      this.#isChanged = true;
     } catch (error) {
       // The cluster automatically promotes a member that joined by invitation, and may already have done so.
       if (!(error instanceof EtcdError && error.is(EtcdErrors.memberNotLearner))) throw error;
@@ -154,84 +222,29 @@ export class Replacer {
     report(`${displayName(member)} has its vote.`);
   }
 
-  /** Reports a reason only when it differs from the previous one. */
-  #explainWait(reason: string): void {
-    if (reason !== this.#lastWaitReason) this.#options.explainWait(reason);
-    this.#lastWaitReason = reason;
+  /** Throws if the key cannot be sent, unless `isForced` is set or the new member has certificates of its own. */
+  async #addSigner(member: MemberInfo, members: readonly MemberInfo[]): Promise<void> {
+    const { session, isForced, notify } = this.#options;
+    const problem = await sendKey(session, members, member);
+    this.#replacement = { ...this.#replacement, needsKey: false };
+    if (problem === undefined) {
+      this.#isChanged = true;
+      notify(`${displayName(member)} now holds the CA key, because it replaces a signer.`);
+      return;
+    }
+    const text = `${displayName(member)} is a voter, but did not receive the CA key: ${problem}`;
+    if (isForced || (member.response !== undefined && !isManaged([member]))) {
+      notify(`Warning: ${text}`);
+      return;
+    }
+    throw replacementError(`${text}; rerun the command to retry, or use --force to go on without`);
   }
 }
 
-function describeWaitReason(error: EtcdError, members: readonly MemberInfo[]): string {
-  if (!error.is(EtcdErrors.unhealthy)) return summarizeError(error);
-  const down = members
-    .filter(({ isLearner, isRunning }) => !isLearner && !isRunning)
-    .map(displayName);
-  return down.length === 0
-    ? "the other members must stay connected for a few seconds first"
-    : `the cluster rejects new members while ${down.join(" and ")} is down: start or remove it`;
-}
+const NOT_STARTED =
+  "the new member has not started yet; if interrupted, rerun the same command to resume";
+const FILES_HINT = "Replace each FILE with the path of the corresponding file on that host.";
 
-/** With an invitation, the member fetches all configuration except its own address from the cluster. */
-function formatJoinCommand(
-  { token, neededFlags }: Pick<InvitationCreateResponse, "token" | "neededFlags">,
-  { peerUrls }: Replacement,
-): readonly string[] {
-  const files = neededFlags.map((flag) => ` --${flag}=FILE`).join("");
-  const address = shellQuote(peerUrls.join(","));
-  const command = `kvorum --join ${token} --initial-advertise-peer-urls ${address}${files}`;
-  return files === ""
-    ? [command]
-    : [command, "", "Replace each FILE with the path of the corresponding file on that host."];
-}
-
-/** Builds the start command from flags that etcd also supports. */
-export function formatStartCommand(
-  binary: string,
-  members: readonly MemberInfo[],
-  { name, peerUrls }: Replacement,
-): readonly string[] {
-  const isNew = (member: MemberInfo): boolean =>
-    member.peerUrls.some((url) => peerUrls.includes(url));
-  const cluster = members.flatMap((member) =>
-    member.peerUrls.map((url) => `${isNew(member) ? name : member.name}=${url}`),
-  );
-  const others = members.filter((member) => !isNew(member));
-  const clientUrls = peerUrls.map((url) => deriveClientUrl(url, others));
-  const flags = (all: Readonly<Record<string, string>>): string =>
-    Object.entries(all)
-      .map(([flag, value]) => `--${flag} ${shellQuote(value)}`)
-      .join(" ");
-  return [
-    `${binary} ${flags({ name, "initial-cluster-state": "existing" })} \\`,
-    `  ${flags({ "initial-cluster": cluster.join(",") })} \\`,
-    `  ${flags({ "initial-advertise-peer-urls": peerUrls.join(","), "listen-peer-urls": toListenUrls(peerUrls) })} \\`,
-    `  ${flags({ "advertise-client-urls": clientUrls.join(","), "listen-client-urls": toListenUrls(clientUrls) })}`,
-  ];
-}
-
-/**
- * Derives the new member's client URL. If the other members all use one client port and none runs on the new host, that
- * port is used. Otherwise the client port is the peer port minus one.
- */
-function deriveClientUrl(peerUrl: string, others: readonly MemberInfo[]): string {
-  const url = new URL(peerUrl);
-  const otherClientUrls = others
-    .flatMap(({ clientUrls }) => clientUrls)
-    .map((text) => new URL(text));
-  const [first] = otherClientUrls;
-  const canReusePort = otherClientUrls.every(({ port, hostname }) => {
-    return port === first?.port && hostname !== url.hostname;
-  });
-  const port = canReusePort && first !== undefined ? first.port : String(Number(url.port) - 1);
-  return `${first?.protocol ?? url.protocol}//${url.hostname}:${port}`;
-}
-
-/** Converts advertised URLs to listen URLs, which require an IP address rather than a host name. */
-function toListenUrls(urls: readonly string[]): string {
-  const all = urls.map((text) => {
-    const { protocol, hostname, port } = new URL(text);
-    const isListenable = /^(?:[\d.]+|\[.*\]|localhost)$/.test(hostname);
-    return isListenable ? text : `${protocol}//0.0.0.0:${port}`;
-  });
-  return [...new Set(all)].join(",");
+function isOtherVoter(member: MemberInfo, leaving: MemberInfo): boolean {
+  return member !== leaving && member.isRunning === true && !member.isLearner;
 }

@@ -1,0 +1,122 @@
+/** `member remove`: removes a member, after it has passed on the CA key if it is the only signer. */
+import { EtcdError, EtcdErrors, type MemberListResponse } from "@kvorum/proto";
+import type { Command } from "../../command.ts";
+import { sanitize } from "../../diagnosis/format-findings.ts";
+import { Prober } from "../../diagnosis/prober.ts";
+import { parseUint64 } from "../../go/strconv.ts";
+import type { Io } from "../../io/io.ts";
+import { hexId } from "../../printers/table-data.ts";
+import type { Report } from "../../report.ts";
+import type { Session } from "../../session/session.ts";
+import { badArguments } from "../shared/arguments.ts";
+import {
+  changeMember,
+  findByName,
+  INVALID_ID_MESSAGE,
+  isName,
+  outcomeFor,
+  parseMemberArgument,
+} from "./change-member.ts";
+import {
+  adviseRotation,
+  asHolder,
+  handOverKey,
+  type RotationAdvice,
+} from "./replacement/ca-key.ts";
+import { ClusterView } from "./replacement/cluster-view.ts";
+
+export const memberRemove: Command = async (context) => {
+  const { args, flags, io } = context;
+  const argument = parseMemberArgument(args);
+  const ifExists = flags.bool("if-exists");
+  if (ifExists && argument === "") throw badArguments("the member's name or ID is empty");
+  const session = await context.session();
+  const { client, call } = session;
+  // The list is linearizable, whereas a lagging member may reject the removal of a new member as not found.
+  const list = (): Promise<MemberListResponse> =>
+    call((options) => client.cluster.memberList(options));
+  const before = ifExists ? await list() : undefined;
+  if (before !== undefined && isAbsent(before, argument)) {
+    return reportAbsent(session, io, before, argument);
+  }
+  const isForced = flags.bool("force");
+  let rotateCa: RotationAdvice | undefined;
+  try {
+    const { id, response } = await changeMember(session, argument, {
+      invalidIdMessage: INVALID_ID_MESSAGE,
+      apply: async (ID) => {
+        rotateCa = await prepareRemoval(session, io, ID, isForced);
+        return call((options) => client.cluster.memberRemove(ID, options));
+      },
+    });
+    if (rotateCa !== undefined) io.err(`Warning: ${rotateCa.message}\n`);
+    const isExtension = ifExists || isForced || isName(argument) || rotateCa !== undefined;
+    const outcome = outcomeFor(session, isExtension);
+    return { kind: "memberRemove", id, response, outcome: outcome && { ...outcome, rotateCa } };
+  } catch (error) {
+    const isNotFound = error instanceof EtcdError && error.is(EtcdErrors.memberNotFound);
+    const after = ifExists && isNotFound ? await list() : undefined;
+    if (after === undefined || !isAbsent(after, argument)) throw error;
+    return reportAbsent(session, io, after, argument);
+  }
+};
+
+/** A member whose name looks like an ID is not absent: the removal then fails, and says how to select it. */
+function isAbsent({ members }: MemberListResponse, argument: string): boolean {
+  const id = isName(argument) ? undefined : parseUint64(argument, 16).value;
+  return !members.some(({ ID }) => ID === id) && findByName(members, argument) === undefined;
+}
+
+function reportAbsent(
+  session: Session,
+  io: Io,
+  { header, members }: MemberListResponse,
+  argument: string,
+): Report {
+  const unstarted = members.filter(({ name }) => name === "" && isName(argument));
+  for (const { ID, peerURLs } of unstarted) {
+    const label = `${hexId(ID)} at ${sanitize(peerURLs.join(","))}`;
+    io.err(`Warning: member ${label} has no name until it starts; to remove it, use its ID\n`);
+  }
+  if (session.printer.format !== "simple") {
+    const outcome = { changed: false };
+    return { kind: "memberRemove", id: 0n, response: { header, members }, outcome };
+  }
+  const line = `Member ${sanitize(argument)} is not in cluster ${hexId(header?.clusterId ?? 0n)}: nothing was changed`;
+  return { kind: "listing", lines: () => [line], json: () => ({ changed: false }) };
+}
+
+/** Has the member pass on the CA key if necessary. Returns the advice to print once it has been removed. */
+async function prepareRemoval(
+  session: Session,
+  io: Io,
+  id: bigint,
+  isForced: boolean,
+): Promise<RotationAdvice | undefined> {
+  if (!(await mayHaveSigners(session))) return undefined;
+  await session.checkWritable();
+  const members = await new ClusterView(session).read();
+  const leaving = members.find((member) => member.id === id);
+  if (leaving === undefined) return undefined;
+  const handOver = await handOverKey(session, members, { leaving, isForced });
+  if (handOver !== undefined) io.err(`${handOver}\n`);
+  const holder = asHolder(members, leaving);
+  return holder && adviseRotation(members, holder);
+}
+
+/** Only Kvorum with TLS has signers. Other clusters are spared the probes, which take seconds if a member is down. */
+async function mayHaveSigners(session: Session): Promise<boolean> {
+  let usesTls = false;
+  const prober = new Prober(session);
+  for (const endpoint of session.endpoints) {
+    const status = await prober.probe(endpoint, (client, options) =>
+      client.maintenance.status(endpoint, {
+        ...options,
+        onAbout: ({ certificates }) => void (usesTls = certificates.length > 0),
+      }),
+    );
+    if ("value" in status) return usesTls;
+  }
+  // The cluster may come back in time for the removal, which must not skip the handover.
+  return true;
+}

@@ -1,0 +1,129 @@
+/** `member wait`: waits until a member is a running voter that has caught up. */
+import { setTimeout as pause } from "node:timers/promises";
+import type { Command } from "../../command.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { sanitize } from "../../diagnosis/format-findings.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { formatDuration, MILLISECOND } from "../../go/duration.ts";
+import { hexId } from "../../printers/table-data.ts";
+import { summarizeError } from "../../session/error-summary.ts";
+import { badArguments } from "../shared/arguments.ts";
+import { ClusterView, type MemberInfo } from "./replacement/cluster-view.ts";
+import { displayName, findMembers } from "./replacement/next-step.ts";
+import { isTransient } from "./replacement/transient.ts";
+
+const POLL_MS = 500;
+/** The longest delay of a Node.js timer. */
+const TIMEOUT_MS_MAX = 2 ** 31 - 1;
+
+/** Follows one member through successive views of the cluster. */
+export class MemberWaiter {
+  readonly #argument: string;
+  #seenId: bigint | undefined;
+  /** The commit index at the previous check. The current one would be out of reach under load. */
+  #targetIndex: number | undefined;
+
+  constructor(argument: string) {
+    this.#argument = argument;
+  }
+
+  /** Returns the member once it is ready, or else the reason to wait. Throws if it can never be ready. */
+  check(members: readonly MemberInfo[]): MemberInfo | string {
+    const indexes = members.map(({ response }) => response?.status.raftIndex ?? 0);
+    const targetIndex = this.#targetIndex ?? Math.max(...indexes);
+    this.#targetIndex = Math.max(...indexes);
+    const member = this.#find(members);
+    if (member === undefined) return describeAbsent(members);
+    if (member.name === "") return "it has been added, but has not started";
+    if (member.isRunning === false) return "the leader is not connected to it";
+    if (member.isLearner) {
+      return "it is a learner; unless it joined by invitation, promote it with kvorumctl member promote";
+    }
+    if (member.isRunning === undefined) {
+      return "this host cannot confirm that the leader is connected to it";
+    }
+    const applied = member.response?.status.raftAppliedIndex ?? targetIndex;
+    return applied < targetIndex ? "it is catching up" : member;
+  }
+
+  #find(members: readonly MemberInfo[]): MemberInfo | undefined {
+    const matches = findMembers(members, this.#argument);
+    const label = sanitize(this.#argument);
+    if (matches.length > 1) {
+      const ids = matches.map(({ id }) => hexId(id)).join(" or ");
+      const text = `${matches.length} members are named ${label}: specify one by ID, ${ids}`;
+      throw new CtlError(ExitCode.badArgs, text);
+    }
+    // A name may be reused by a replacement, but an ID never is.
+    if (matches.length === 0 && this.#seenId !== undefined && hexId(this.#seenId) === label) {
+      throw new CtlError(ExitCode.error, `member ${label} was removed from the cluster`);
+    }
+    this.#seenId = matches[0]?.id;
+    return matches[0];
+  }
+}
+
+function describeAbsent(members: readonly MemberInfo[]): string {
+  const names = members.map((member) =>
+    member.name === "" ? `${displayName(member)} (not started)` : displayName(member),
+  );
+  return `it has not joined; the members are ${names.toSorted().join(", ")}`;
+}
+
+async function poll(
+  view: ClusterView,
+  argument: string,
+  signal: AbortSignal,
+  onWait: (reason: string) => void,
+): Promise<MemberInfo> {
+  const waiter = new MemberWaiter(argument);
+  for (;;) {
+    const result = await view.read().then(
+      (members) => waiter.check(members),
+      (error: unknown) => {
+        if (!isTransient(error)) throw error;
+        return `the cluster is unavailable: ${summarizeError(error)}`;
+      },
+    );
+    if (typeof result !== "string") return result;
+    signal.throwIfAborted();
+    onWait(result);
+    await pause(POLL_MS, undefined, { signal });
+  }
+}
+
+export const memberWait: Command = async ({ args, flags, io, session }) => {
+  const [argument = ""] = args;
+  if (argument === "" || args.length !== 1) {
+    throw badArguments("member wait takes the name or ID of one member");
+  }
+  const timeout = flags.number("timeout");
+  if (timeout < 0) throw badArguments("--timeout must not be negative");
+  const view = new ClusterView(await session());
+  const label = sanitize(argument);
+  let reason = "the cluster has not responded";
+  const stop = new AbortController();
+  const { signal } = stop;
+  const expire = async (): Promise<never> => {
+    await pause(Math.min(timeout / MILLISECOND, TIMEOUT_MS_MAX), undefined, { signal });
+    const text = `${label} is not ready after ${formatDuration(timeout)}: ${reason}`;
+    throw new CtlError(ExitCode.error, text);
+  };
+  const ready = poll(view, argument, signal, (latest) => {
+    if (latest !== reason) io.err(`Waiting for ${label}: ${latest}\n`);
+    reason = latest;
+  });
+  const member = await Promise.race(timeout === 0 ? [ready] : [ready, expire()]).finally(() =>
+    stop.abort(),
+  );
+  const { name, peerUrls, clientUrls, response } = member;
+  const id = hexId(member.id);
+  if (response === undefined) {
+    io.err(`Warning: this host cannot reach ${label}, so its log position was not checked\n`);
+  }
+  return {
+    kind: "listing",
+    lines: () => [`${sanitize(name)} (${id}) is a running voter.`],
+    json: () => ({ id, name, peerUrls, clientUrls, changed: false }),
+  };
+};

@@ -1,0 +1,92 @@
+/** Completes the arguments of `member replace` from the cluster's state, which may be that of an earlier run. */
+import { sanitize } from "../../../diagnosis/format-findings.ts";
+import { asHolder, findRemovedHolder, type FormerHolder } from "./ca-key.ts";
+import type { MemberInfo } from "./cluster-view.ts";
+import {
+  displayName,
+  findMembers,
+  findOldAndNew,
+  type Replacement,
+  replacementError,
+} from "./next-step.ts";
+
+/** Member IDs are random, so they are rarely shorter, and names rarely look like this. */
+const MEMBER_ID = /^[0-9a-f]{13,16}$/;
+
+/** Fills in defaults: the new member inherits the old member's name and peer URLs unless they were specified. */
+export function resolveReplacement(
+  members: readonly MemberInfo[],
+  requested: Replacement,
+): Replacement {
+  const { old } = requested;
+  const peerUrls = resolvePeerUrls(members, requested);
+  const name = requested.name || defaultName(members, old, peerUrls);
+  const replacement = { old, name, peerUrls };
+  const { old: oldMember } = findOldAndNew(members, replacement);
+  const wasSigner = oldMember?.isSigner ?? findRemovedHolder(members, old) !== undefined;
+  const hasSigner = members.some(
+    ({ isSigner, isRunning }) => isSigner === true && isRunning !== false,
+  );
+  return { ...replacement, needsKey: wasSigner && hasSigner };
+}
+
+/** Returns the old member if it has held the CA key, even if an earlier run removed it. */
+export function findOldHolder(
+  members: readonly MemberInfo[],
+  replacement: Replacement,
+): FormerHolder | undefined {
+  const { old } = findOldAndNew(members, replacement);
+  return old === undefined ? findRemovedHolder(members, replacement.old) : asHolder(members, old);
+}
+
+const findAt = (members: readonly MemberInfo[], urls: readonly string[]): MemberInfo | undefined =>
+  members.find(({ peerUrls }) => peerUrls.some((url) => urls.includes(url)));
+
+function resolvePeerUrls(
+  members: readonly MemberInfo[],
+  { old, name, peerUrls }: Replacement,
+): readonly string[] {
+  const [oldMember, duplicate] = findMembers(members, old);
+  if (peerUrls.length > 0) {
+    const isKnown = oldMember !== undefined || findAt(members, peerUrls) !== undefined;
+    if (!isKnown && !mayBeMissingVoter(members)) throw unknownMemberError(members, old);
+    return peerUrls;
+  }
+  if (duplicate !== undefined) {
+    throw replacementError(
+      `several members are named ${sanitize(old)}: also specify the new member's --peer-urls`,
+    );
+  }
+  const joiner =
+    oldMember ??
+    members.find((member) => name !== "" && member.name === name) ??
+    members.find((member) => member.isLearner && member.name === "");
+  if (joiner === undefined) throw unknownMemberError(members, old);
+  return joiner.peerUrls;
+}
+
+function defaultName(members: readonly MemberInfo[], old: string, urls: readonly string[]): string {
+  const [oldMember] = findMembers(members, old);
+  if (!MEMBER_ID.test(old)) return oldMember?.name || old;
+  const name = (oldMember ?? findAt(members, urls))?.name ?? "";
+  if (name !== "") return name;
+  throw replacementError(`the name of member ${old} is unknown: name the new member with --name`);
+}
+
+/**
+ * Reports whether an interrupted replacement may already have removed a member, as an even number of voters suggests.
+ * With an odd number, an unknown member name is treated as a typo.
+ */
+function mayBeMissingVoter(members: readonly MemberInfo[]): boolean {
+  return members.filter(({ isLearner }) => !isLearner).length % 2 === 0;
+}
+
+function unknownMemberError(members: readonly MemberInfo[], old: string): Error {
+  const names = members.map(displayName).toSorted().join(", ");
+  const hint = mayBeMissingVoter(members)
+    ? "; to resume an interrupted replacement, pass the new member's address with --peer-urls"
+    : "";
+  return replacementError(
+    `${sanitize(old)}: no member has this name; the members are ${names}${hint}`,
+  );
+}

@@ -1,0 +1,145 @@
+/** Builds the command that starts the new member: a join line, or else the flags that etcd also supports. */
+import { EtcdError, GrpcCode } from "@kvorum/proto";
+import { shellQuote } from "../../../io/shell-quote.ts";
+import { summarizeError } from "../../../session/error-summary.ts";
+import type { Session } from "../../../session/session.ts";
+import { isManaged } from "./ca-key.ts";
+import type { ClusterView, MemberInfo } from "./cluster-view.ts";
+import { type Replacement, replacementError } from "./next-step.ts";
+
+export interface StartCommand {
+  /** The lines of one shell command. */
+  readonly lines: readonly string[];
+  /** Absent if the cluster does not support invitations. */
+  readonly invitation?: { readonly token: string; readonly expiresMs: number };
+  /** True if the operator must replace each FILE in the command. */
+  readonly needsFiles?: boolean;
+}
+
+export interface InviteOptions {
+  readonly view: ClusterView;
+  readonly call: Session["call"];
+  readonly warn: (text: string) => void;
+}
+
+/** Reports whether the cluster cannot serve a request at all, as opposed to not at the moment. */
+function isUnsupported(error: unknown): error is EtcdError {
+  const codes: readonly number[] = [
+    GrpcCode.Unimplemented,
+    GrpcCode.FailedPrecondition,
+    GrpcCode.InvalidArgument,
+  ];
+  return error instanceof EtcdError && codes.includes(error.code);
+}
+
+/**
+ * Revokes the pending invitations for the new member, so that only the latest join line works. Resolves to true if the
+ * learner has already used one. Warns if the cluster is too old, unless this run added the learner.
+ */
+export async function revokeInvitations(
+  { view, call, warn }: InviteOptions,
+  { name, newId }: Replacement,
+  isRerun: boolean,
+): Promise<boolean> {
+  if (view.binary !== "kvorum") return false;
+  const { cluster } = view.client;
+  let hasJoined = false;
+  try {
+    const { invitations } = await call((options) => cluster.invitationList(options));
+    hasJoined = invitations.some(({ memberId }) => memberId === newId);
+    const ids = invitations
+      .filter((invitation) => invitation.name === name && invitation.state === "pending")
+      .map(({ id }) => id);
+    if (ids.length > 0) await call((options) => cluster.invitationRevoke(ids, options));
+  } catch (error) {
+    if (!isUnsupported(error)) throw error;
+    if (isRerun || error.code !== GrpcCode.Unimplemented) {
+      warn(
+        "earlier join lines stay valid until they expire, because revoking them requires Kvorum 0.3.0 on all members",
+      );
+    }
+  }
+  return hasJoined;
+}
+
+export async function createStartCommand(
+  { view, call, warn }: InviteOptions,
+  members: readonly MemberInfo[],
+  replacement: Replacement,
+): Promise<StartCommand> {
+  const withFlags = (): StartCommand => ({
+    lines: formatStartCommand(view.binary, members, replacement),
+  });
+  if (view.binary !== "kvorum") return withFlags();
+  const { name, peerUrls } = replacement;
+  try {
+    const { token, expires, neededFlags } = await call((options) =>
+      view.client.cluster.memberInvite({ name }, options),
+    );
+    const files = neededFlags.map((flag) => ` --${flag}=FILE`).join("");
+    const address = shellQuote(peerUrls.join(","));
+    return {
+      lines: [`kvorum --join ${token} --initial-advertise-peer-urls ${address}${files}`],
+      invitation: { token, expiresMs: expires },
+      needsFiles: files !== "",
+    };
+  } catch (error) {
+    if (!isUnsupported(error)) throw error;
+    const problem = `cannot create an invitation: ${summarizeError(error)}`;
+    // A member of such a cluster gets its certificate only by invitation.
+    if (isManaged(members)) throw replacementError(problem);
+    if (error.code !== GrpcCode.Unimplemented) warn(problem);
+    return withFlags();
+  }
+}
+
+export function formatStartCommand(
+  binary: string,
+  members: readonly MemberInfo[],
+  { name, peerUrls }: Replacement,
+): readonly string[] {
+  const isNew = (member: MemberInfo): boolean =>
+    member.peerUrls.some((url) => peerUrls.includes(url));
+  const cluster = members.flatMap((member) =>
+    member.peerUrls.map((url) => `${isNew(member) ? name : member.name}=${url}`),
+  );
+  const others = members.filter((member) => !isNew(member));
+  const clientUrls = peerUrls.map((url) => deriveClientUrl(url, others));
+  const flags = (all: Readonly<Record<string, string>>): string =>
+    Object.entries(all)
+      .map(([flag, value]) => `--${flag} ${shellQuote(value)}`)
+      .join(" ");
+  return [
+    `${binary} ${flags({ name, "initial-cluster-state": "existing" })} \\`,
+    `  ${flags({ "initial-cluster": cluster.join(",") })} \\`,
+    `  ${flags({ "initial-advertise-peer-urls": peerUrls.join(","), "listen-peer-urls": toListenUrls(peerUrls) })} \\`,
+    `  ${flags({ "advertise-client-urls": clientUrls.join(","), "listen-client-urls": toListenUrls(clientUrls) })}`,
+  ];
+}
+
+/**
+ * Derives the new member's client URL. If the other members all use one client port and none runs on the new host, that
+ * port is used. Otherwise the client port is the peer port minus one.
+ */
+function deriveClientUrl(peerUrl: string, others: readonly MemberInfo[]): string {
+  const url = new URL(peerUrl);
+  const otherClientUrls = others
+    .flatMap(({ clientUrls }) => clientUrls)
+    .map((text) => new URL(text));
+  const [first] = otherClientUrls;
+  const canReusePort = otherClientUrls.every(({ port, hostname }) => {
+    return port === first?.port && hostname !== url.hostname;
+  });
+  const port = canReusePort && first !== undefined ? first.port : String(Number(url.port) - 1);
+  return `${first?.protocol ?? url.protocol}//${url.hostname}:${port}`;
+}
+
+/** Converts advertised URLs to listen URLs, which require an IP address rather than a host name. */
+function toListenUrls(urls: readonly string[]): string {
+  const all = urls.map((text) => {
+    const { protocol, hostname, port } = new URL(text);
+    const isListenable = /^(?:[\d.]+|\[.*\]|localhost)$/.test(hostname);
+    return isListenable ? text : `${protocol}//0.0.0.0:${port}`;
+  });
+  return [...new Set(all)].join(",");
+}
