@@ -12,7 +12,12 @@ import { badArguments } from "../shared/arguments.ts";
 import { checkPeerUrls } from "./peer-urls.ts";
 import { adviseRotation, checkCanHandOver, checkCanIssue } from "./replacement/ca-key.ts";
 import { ClusterView, type MemberInfo } from "./replacement/cluster-view.ts";
-import { findMembers, findOldAndNew, type Replacement } from "./replacement/next-step.ts";
+import {
+  displayName,
+  findMembers,
+  findOldAndNew,
+  type Replacement,
+} from "./replacement/next-step.ts";
 import { type Plan, planReplacement, planReport } from "./replacement/plan.ts";
 import { Replacer, type ReplacerResult } from "./replacement/replacer.ts";
 import { findOldHolder, resolveReplacement } from "./replacement/resolve-replacement.ts";
@@ -96,6 +101,15 @@ function describeFinished({ name, peerUrls }: Replacement, requested: Replacemen
   return `${sanitize(name)} at ${sanitize(peerUrls.join(","))} has its vote: nothing is left to do${moveHint}.`;
 }
 
+function warnIfUnreachable(member: MemberInfo, notify: (line: string) => void): void {
+  const name = displayName(member);
+  if (member.isRunning !== true) {
+    notify(`Warning: ${name} may be down; check it with kvorumctl status`);
+  } else if (member.response === undefined) {
+    notify(`Warning: this host cannot reach ${name}, but the leader can`);
+  }
+}
+
 export const memberReplace: Command = async (context) => {
   const { flags, io, print } = context;
   const requested = parseReplacement(context);
@@ -119,8 +133,11 @@ export const memberReplace: Command = async (context) => {
     if (isText) io.out(text);
     else io.err(text);
   };
+  const notify = (line: string): void => io.err(`${line}\n`);
   if (plan.steps.length === 0) {
     if (!isText) await printPlan({ changed: false, done: true });
+    const { joiner } = findOldAndNew(members, replacement);
+    if (joiner !== undefined) warnIfUnreachable(joiner, notify);
     report(describeFinished(replacement, requested));
     return undefined;
   }
@@ -137,7 +154,6 @@ export const memberReplace: Command = async (context) => {
     throw new CtlError(ExitCode.interrupted, "nothing was changed");
   }
   report("", "If interrupted, resume with:", `  ${resumeCommand(replacement)}`, "");
-  const notify = (line: string): void => io.err(`${line}\n`);
   const options = { session, view, readMembers, waits, isForced, report, notify };
   // The token must not reach stderr, which scripts log, if stdout carries it.
   const printCommand = printsResult ? (): void => undefined : report;

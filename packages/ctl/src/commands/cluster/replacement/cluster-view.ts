@@ -8,7 +8,13 @@ import { Prober } from "../../../diagnosis/prober.ts";
 import { MILLISECOND } from "../../../go/duration.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import type { Session } from "../../../session/session.ts";
-import { isRunning, linksFromDetails, linksFromMetrics, type Witness } from "./liveness.ts";
+import {
+  isRunning,
+  linksFromDetails,
+  linksFromMetrics,
+  METRICS_POLL_MS,
+  type Witness,
+} from "./liveness.ts";
 
 export interface MemberInfo {
   readonly id: bigint;
@@ -33,19 +39,24 @@ export interface StatusReply {
   readonly details: MemberDetails | undefined;
 }
 
-/** The delay before a failed probe is retried, so that a busy member is not mistaken for an unreachable one. */
-const RETRY_DELAY_MS = 500;
+/** The time for a probe in addition to `--dial-timeout`. Every read waits for the members that do not respond. */
+const RESPONSE_MS = 1000;
 
 export class ClusterView {
   /** Uses all responsive voters as endpoints, so that losing one does not abort the replacement. */
   readonly client: Client;
   readonly #session: Session;
   readonly #prober: Prober;
+  readonly #probeTimeoutMs: number;
   #isKvorum = false;
 
   constructor(session: Session) {
     this.#session = session;
     this.#prober = new Prober(session);
+    this.#probeTimeoutMs = Math.min(
+      session.flags.number("dial-timeout") / MILLISECOND + RESPONSE_MS,
+      session.flags.number("command-timeout") / MILLISECOND,
+    );
     this.client = session.createExtraClient({ onWait: undefined });
   }
 
@@ -59,11 +70,16 @@ export class ClusterView {
     const { endpoints, call } = this.#session;
     const { header, members } = await call((options) => this.client.cluster.memberList(options));
     const urls = new Set([...endpoints, ...members.flatMap(({ clientURLs }) => clientURLs)]);
-    const replies = (await Promise.all([...urls].map((endpoint) => this.#probe(endpoint))))
-      .filter((reply) => reply !== undefined)
-      // An advertised URL such as http://localhost:2379 may reach a different cluster from this host.
-      .filter(({ status }) => status.header?.clusterId === header?.clusterId)
-      .filter((reply) => members.some(({ ID }) => ID === memberIdOf(reply)));
+    const probeAll = async (): Promise<readonly StatusReply[]> =>
+      (await Promise.all([...urls].map((endpoint) => this.#probe(endpoint))))
+        .filter((reply) => reply !== undefined)
+        // An advertised URL such as http://localhost:2379 may reach a different cluster from this host.
+        .filter(({ status }) => status.header?.clusterId === header?.clusterId)
+        .filter((reply) => members.some(({ ID }) => ID === memberIdOf(reply)));
+    const first = await probeAll();
+    // The leader's view matters most, so a busy leader gets a second chance.
+    const hasLeader = first.some((reply) => memberIdOf(reply) === findLeader(first));
+    const replies = hasLeader ? first : await probeAll();
     const witnesses = await Promise.all(replies.map((reply) => this.#toWitness(reply)));
     const infos = members.map((member) => toMemberInfo(member, replies, witnesses));
     const voterEndpoints = infos.flatMap((member) =>
@@ -74,13 +90,6 @@ export class ClusterView {
   }
 
   async #probe(endpoint: string): Promise<StatusReply | undefined> {
-    const reply = await this.#probeOnce(endpoint);
-    if (reply !== undefined) return reply;
-    await pause(RETRY_DELAY_MS);
-    return this.#probeOnce(endpoint);
-  }
-
-  async #probeOnce(endpoint: string): Promise<StatusReply | undefined> {
     let details: MemberDetails | undefined;
     const onAbout = (about: MemberDetails): void => {
       details = about;
@@ -88,7 +97,11 @@ export class ClusterView {
     };
     const status = valueOf(
       await this.#prober.probe(endpoint, (client, options) =>
-        client.maintenance.status(endpoint, { ...options, onAbout }),
+        client.maintenance.status(endpoint, {
+          ...options,
+          timeoutMs: this.#probeTimeoutMs,
+          onAbout,
+        }),
       ),
     );
     return status && { endpoint, status, details };
@@ -98,11 +111,14 @@ export class ClusterView {
     const { endpoint, status, details } = reply;
     const witness = { id: memberIdOf(reply), leader: status.leader };
     if (details?.peers !== undefined) return { ...witness, links: linksFromDetails(details.peers) };
-    const { flags } = this.#session;
-    const timeoutMs = flags.number("command-timeout") / MILLISECOND;
-    const page = await readPage(endpoint, "/metrics", { tls: await tlsOptions(flags), timeoutMs });
-    const metrics = valueOf(parseMetrics(page));
-    return { ...witness, links: metrics && linksFromMetrics(metrics, witness.id) };
+    if (witness.id !== witness.leader) return { ...witness, links: undefined };
+    const options = { tls: await tlsOptions(this.#session.flags), timeoutMs: this.#probeTimeoutMs };
+    const links = await linksFromMetrics(
+      witness.id,
+      async () => valueOf(parseMetrics(await readPage(endpoint, "/metrics", options))),
+      () => pause(METRICS_POLL_MS),
+    );
+    return { ...witness, links };
   }
 }
 

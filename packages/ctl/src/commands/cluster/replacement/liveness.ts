@@ -26,17 +26,38 @@ export function linksFromDetails(peers: readonly PeerLink[]): Links {
   );
 }
 
+/** A healthy follower responds to many heartbeats in this many polls. */
+const SILENT_POLLS = 20;
+export const METRICS_POLL_MS = 250;
+
 /**
- * Reads the links of etcd and of Kvorum before 0.3.0. Returns undefined if the metrics are not those of the member
- * `id`, as behind a proxy.
+ * Reads the links of a leader that runs etcd or Kvorum before 0.3.0. Its metrics show a frozen peer as active, so a peer
+ * must also send something. Resolves to undefined if the metrics are unavailable, or are another server's.
  */
-export function linksFromMetrics(metrics: Metrics, id: bigint): Links | undefined {
-  const samples = metrics
-    .samples("etcd_network_active_peers")
-    .filter(({ labels }) => labels["Local"] === hexId(id));
-  if (samples.length === 0) return undefined;
-  const active = samples.filter(({ value }) => value > 0);
-  return new Map(active.map(({ labels }) => [labels["Remote"] ?? "", "up"]));
+export async function linksFromMetrics(
+  leader: bigint,
+  readMetrics: () => Promise<Metrics | undefined>,
+  pause: () => Promise<void>,
+): Promise<Links | undefined> {
+  const first = await readMetrics();
+  const peers = (first?.samples("etcd_network_active_peers") ?? []).filter(
+    ({ labels }) => labels["Local"] === hexId(leader),
+  );
+  if (first === undefined || peers.length === 0) return undefined;
+  const active = peers.filter(({ value }) => value > 0).map(({ labels }) => labels["Remote"] ?? "");
+  let heard: readonly string[] = [];
+  for (let poll = 0; poll < SILENT_POLLS && heard.length < active.length; poll++) {
+    await pause();
+    const latest = await readMetrics();
+    if (latest === undefined) return undefined;
+    heard = active.filter((id) => receivedBytes(latest, id) !== receivedBytes(first, id));
+  }
+  return new Map(heard.map((id) => [id, "up"]));
+}
+
+function receivedBytes(metrics: Metrics, peer: string): number | undefined {
+  const samples = metrics.samples("etcd_network_peer_received_bytes_total");
+  return samples.find(({ labels }) => labels["From"] === peer)?.value;
 }
 
 /**

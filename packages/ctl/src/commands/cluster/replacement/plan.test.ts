@@ -1,25 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { resolveReplacement } from "./resolve-replacement.ts";
+import { managedVoter, memberUrl, voter } from "../testing/members.ts";
 import type { MemberInfo } from "./cluster-view.ts";
 import { nextStep, type Replacement } from "./next-step.ts";
 import { applyStep, planReplacement } from "./plan.ts";
+import { resolveReplacement } from "./resolve-replacement.ts";
 import { formatStartCommand } from "./start-command.ts";
-
-const memberUrl = (n: number, port = 2380): string => `http://10.0.0.${n}:${port}`;
-
-function voter(n: number, overrides: Partial<MemberInfo> = {}): MemberInfo {
-  return {
-    id: BigInt(n),
-    name: `m${n}`,
-    peerUrls: [memberUrl(n)],
-    clientUrls: [memberUrl(n, 2379)],
-    isLearner: false,
-    isRunning: true,
-    isLeader: n === 1,
-    ...overrides,
-  };
-}
 
 const down = { isRunning: false };
 const learner = { isLearner: true };
@@ -166,4 +152,33 @@ test("the start command for the new host uses the same ports as the other member
     lines([voter(1), added(sameHostUrl)], sameHostUrl),
     /-client-urls http:\/\/10\.0\.0\.1:42379/,
   );
+});
+
+test("a member that may be running is not removed before its replacement votes", () => {
+  const members = [voter(1), voter(2), voter(3, { isRunning: undefined })];
+  const expected = ["add 3 2 2", "start 3 2 2", "promote 4 3 3", "remove 3 2 3"];
+  assert.deepEqual(planSteps(members, replaceArgs("m3", "m4", memberUrl(4))), expected);
+  for (const requested of [replaceArgs("m3"), replaceArgs("m3", "m4")]) {
+    assertRejected(members, requested, /^m3 may still be running.*--force/);
+  }
+});
+
+test("rerunning a finished replacement has no steps, however the new member was specified", () => {
+  const members = [voter(1), voter(2), voter(4)];
+  const oldId = "8e9e05c52164694d";
+  assert.deepEqual(planSteps(members, replaceArgs("m3", "m4")), []);
+  assert.deepEqual(planSteps(members, replaceArgs("m3", "m4", memberUrl(4))), []);
+  assert.deepEqual(planSteps(members, replaceArgs(oldId, "", memberUrl(4))), []);
+  assertRejected([voter(1), voter(2)], replaceArgs(oldId, "", memberUrl(4)), /with --name$/);
+});
+
+test("the replacement of a signer receives the CA key, also in a later run", () => {
+  const requested = replaceArgs("m1", "m4", memberUrl(4));
+  const running = [managedVoter(1, { isSigner: true }), managedVoter(2), managedVoter(3)];
+  assert.deepEqual(planSteps(running, requested).slice(3), ["add-signer 4 3 4", "remove 3 2 3"]);
+  const keyHolders = [{ id: "1", name: "m1", ca: "ca", isRemoved: true }];
+  const others = [managedVoter(2, { isSigner: true, keyHolders }), managedVoter(3)];
+  assert.deepEqual(planSteps([...others, managedVoter(4)], requested), ["add-signer 3 2 3"]);
+  assert.deepEqual(planSteps([...others, managedVoter(4, { isSigner: true })], requested), []);
+  assert.equal(planSteps(running, replaceArgs("m2", "m4", memberUrl(4))).length, 4);
 });

@@ -1,0 +1,31 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { MemberWaiter } from "./member-wait.ts";
+import type { MemberInfo } from "./replacement/cluster-view.ts";
+import { reply, voter } from "./testing/members.ts";
+
+const at = (n: number, index: number): MemberInfo =>
+  voter(n, { response: reply({ raftIndex: index, raftAppliedIndex: index }) });
+
+test("a member is ready once it has joined, votes, runs and has caught up", () => {
+  const waiter = new MemberWaiter("m2");
+  const reason = (...members: MemberInfo[]): string => {
+    const result = waiter.check([at(1, 100), ...members]);
+    return typeof result === "string" ? result : "ready";
+  };
+  assert.match(reason(), /^it has not joined; the members are m1$/);
+  assert.match(reason(voter(2, { isLearner: true })), /^it is a learner/);
+  assert.match(reason(voter(2, { isRunning: false })), /not connected/);
+  assert.match(reason(voter(2, { isRunning: undefined })), /cannot confirm/);
+  assert.match(reason(at(2, 99)), /catching up/);
+  // Under load, the leader is always slightly ahead.
+  assert.deepEqual(waiter.check([at(1, 200), at(2, 190)]), at(2, 190));
+});
+
+test("waiting fails for an ambiguous name, and for an ID that was removed", () => {
+  const duplicates = [voter(1), voter(2, { name: "m1" })];
+  assert.throws(() => new MemberWaiter("m1").check(duplicates), /2 members are named m1/);
+  const waiter = new MemberWaiter("2");
+  waiter.check([voter(1), voter(2, { isLearner: true })]);
+  assert.throws(() => waiter.check([voter(1)]), /member 2 was removed/);
+});
