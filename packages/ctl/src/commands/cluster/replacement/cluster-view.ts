@@ -138,7 +138,7 @@ function toMemberInfo(
     peerUrls: peerURLs,
     clientUrls: clientURLs,
     isLearner,
-    isRunning: isRunning(ID, leader, witnesses) ?? (name === "" ? false : undefined),
+    isRunning: isRunning(ID, leader, witnesses),
     isLeader: ID === leader,
     isSigner: response?.details?.pki?.isSigner ?? isKeyHolder,
     response,

@@ -52,6 +52,8 @@ interface Wait {
 const POLL_MS = 1000;
 /** How long a run that does not wait retries one step. It covers an election and the connectivity check after it. */
 const RETRY_MS_MAX = 30_000;
+/** How long a member may take from using its invitation to connecting to the leader. */
+const START_MS_MAX = 15_000;
 
 export class Replacer {
   readonly #options: ReplacerOptions;
@@ -59,6 +61,8 @@ export class Replacer {
   #lastWaitReason = "";
   /** The steps whose instructions or progress message have been printed, so that polling does not repeat them. */
   readonly #announced = new Set<Step["kind"]>();
+  /** When the run found that the learner had used an invitation without starting. */
+  #joinSeenMs: number | undefined;
   #isChanged = false;
   #startCommand: StartCommand | undefined;
 
@@ -131,8 +135,7 @@ export class Replacer {
         await this.#add();
         return undefined;
       case "start":
-        await this.#printStartInstructions(members);
-        return { reason: NOT_STARTED, isForNewMember: true };
+        return this.#start(step.member, members);
       case "promote":
         await this.#promote(step.member);
         return undefined;
@@ -184,26 +187,39 @@ export class Replacer {
     report(`Added ${this.#replacement.name} (${hexId(id)}), without a vote.`);
   }
 
-  async #printStartInstructions(members: readonly MemberInfo[]): Promise<void> {
-    if (this.#announced.has("start")) return;
+  async #start(learner: MemberInfo, members: readonly MemberInfo[]): Promise<Wait | undefined> {
+    const notStarted = { reason: NOT_STARTED, isForNewMember: true };
+    if (this.#announced.has("start")) return notStarted;
     const { view, session, printCommand, notify } = this.#options;
     const warn = (text: string): void => notify(`Warning: ${text}`);
     const options = { view, call: session.call, warn };
     const isRerun = !this.#announced.has("add");
-    if (await revokeInvitations(options, this.#replacement, isRerun)) {
-      const remove = `kvorumctl member remove ${hexId(this.#replacement.newId ?? 0n)}`;
-      notify(
-        `The new member has used its invitation. If it cannot start, run ${remove} and retry.`,
-      );
-    } else {
-      const command = await createStartCommand(options, members, this.#replacement);
-      this.#startCommand = command;
-      this.#isChanged ||= command.invitation !== undefined;
-      const hint = command.needsFiles === true ? [FILES_HINT, ""] : [];
-      const instruction = "Now start it on its host with an empty data directory:";
-      printCommand(instruction, "", ...command.lines, "", ...hint);
-    }
+    const hasJoined = await revokeInvitations(options, this.#replacement, isRerun);
+    // A member that receives a snapshot is connected long before it publishes its name.
+    if (learner.isRunning === true) return notStarted;
+    if (hasJoined) return this.#discardFailedJoin(learner);
+    const command = await createStartCommand(options, members, this.#replacement);
     this.#announced.add("start");
+    this.#startCommand = command;
+    this.#isChanged ||= command.invitation !== undefined;
+    const instruction = "Now start it on its host with an empty data directory:";
+    printCommand(instruction, "", ...command.lines, "");
+    for (const hint of command.hints ?? []) notify(hint);
+    return notStarted;
+  }
+
+  /** A learner that has used an invitation accepts no other, so a new join line needs a new learner. */
+  async #discardFailedJoin(learner: MemberInfo): Promise<Wait | undefined> {
+    const { view, session, notify } = this.#options;
+    this.#joinSeenMs ??= performance.now();
+    if (learner.isRunning !== false || performance.now() - this.#joinSeenMs < START_MS_MAX) {
+      return { reason: "the new member has used its invitation, but has not started yet" };
+    }
+    await session.call((options) => view.client.cluster.memberRemove(learner.id, options));
+    this.#replacement = { ...this.#replacement, newId: undefined };
+    this.#isChanged = true;
+    notify(`Removed the learner ${hexId(learner.id)}, which joined but did not start.`);
+    return undefined;
   }
 
   async #promote(member: MemberInfo): Promise<void> {
@@ -243,7 +259,6 @@ export class Replacer {
 
 const NOT_STARTED =
   "the new member has not started yet; if interrupted, rerun the same command to resume";
-const FILES_HINT = "Replace each FILE with the path of the corresponding file on that host.";
 
 function isOtherVoter(member: MemberInfo, leaving: MemberInfo): boolean {
   return member !== leaving && member.isRunning === true && !member.isLearner;

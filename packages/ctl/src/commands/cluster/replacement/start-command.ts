@@ -12,8 +12,8 @@ export interface StartCommand {
   readonly lines: readonly string[];
   /** Absent if the cluster does not support invitations. */
   readonly invitation?: { readonly token: string; readonly expiresMs: number };
-  /** True if the operator must replace each FILE in the command. */
-  readonly needsFiles?: boolean;
+  /** Explanations of the placeholders in the command. */
+  readonly hints?: readonly string[];
 }
 
 export interface InviteOptions {
@@ -21,6 +21,9 @@ export interface InviteOptions {
   readonly call: Session["call"];
   readonly warn: (text: string) => void;
 }
+
+const PLACEHOLDER_HINT =
+  "Replace each placeholder, such as FILE, with the value for the new member's host.";
 
 /** Reports whether the cluster cannot serve a request at all, as opposed to not at the moment. */
 function isUnsupported(error: unknown): error is EtcdError {
@@ -81,7 +84,7 @@ export async function createStartCommand(
     return {
       lines: [`kvorum --join ${token} --initial-advertise-peer-urls ${address}${files}`],
       invitation: { token, expiresMs: expires },
-      needsFiles: files !== "",
+      hints: files === "" ? [] : [PLACEHOLDER_HINT],
     };
   } catch (error) {
     if (!isUnsupported(error)) throw error;
