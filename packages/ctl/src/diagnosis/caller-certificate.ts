@@ -1,0 +1,35 @@
+/** Describes the client certificate that kvorumctl presents. */
+import { X509Certificate } from "node:crypto";
+
+export interface CallerCertificate {
+  readonly x509: X509Certificate;
+  /** The common name. */
+  readonly user: string;
+  readonly notBeforeMs: number;
+  readonly notAfterMs: number;
+  /** True if `kvorum init` or `cert issue` created the certificate. */
+  readonly isClusterIssued: boolean;
+}
+
+const CLIENT_URI = "URI:urn:kvorum:client";
+
+/** Returns undefined if `pem` holds no valid certificate. */
+export function parseCallerCertificate(
+  pem: string | Buffer | undefined,
+): CallerCertificate | undefined {
+  let x509: X509Certificate;
+  try {
+    x509 = new X509Certificate(pem ?? "");
+  } catch {
+    return undefined;
+  }
+  // Unlike `subject`, the legacy object does not escape special characters. A repeated attribute is an array.
+  const names = [x509.toLegacyObject().subject?.CN ?? []].flat();
+  return {
+    x509,
+    user: names.at(-1) ?? "",
+    notBeforeMs: Date.parse(x509.validFrom),
+    notAfterMs: Date.parse(x509.validTo),
+    isClusterIssued: x509.subjectAltName?.split(", ").includes(CLIENT_URI) === true,
+  };
+}
