@@ -121,6 +121,26 @@ groups:
           summary: "A certificate for the {{ $labels.side }} port of {{ $labels.instance }} expires in {{ $value }} days"
           description: TLS handshakes fail once it expires. Replace the file; no restart is needed.
 
+      - alert: KvorumRenewalOverdue
+        expr: kvorum_member_certificate_renewal_overdue{job="kvorum"} == 1
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} is past half its lifetime and has not been renewed"
+          description: The member drops out of the cluster once it expires. Run `kvorumctl cert status` for the cause.
+
+      # A member omits a certificate from kvorum_certificate_days_left while it relies on a signer to renew it.
+      - alert: KvorumNoSigner
+        expr: >-
+          kvorum_member_certificate_expiry_timestamp_seconds{job="kvorum", side="peer"}
+          unless on (instance) kvorum_certificate_days_left{job="kvorum", side="peer", use="server"}
+          unless on (job) kvorum_member_is_signer{job="kvorum"} == 1
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "No signer is running to renew the certificate of {{ $labels.instance }}"
+          description: Start a signer. If the CA key is lost, run `kvorumctl cert rotate-ca`.
+
       - alert: KvorumMixedVersions
         expr: count(count by (server_version) (kvorum_server_version{job="kvorum"})) > 1
         for: 1h
