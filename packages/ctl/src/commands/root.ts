@@ -1,6 +1,7 @@
 import type { CommandSpec } from "../grammar/command-spec.ts";
 import { GLOBAL_FLAGS } from "../grammar/global-flags.ts";
 import * as auth from "./auth/specs.ts";
+import { cert } from "./cert/specs.ts";
 import { check } from "./check/specs.ts";
 import * as cluster from "./cluster/specs.ts";
 import * as concurrency from "./concurrency/specs.ts";
@@ -73,6 +74,7 @@ export const ROOT: CommandSpec = {
     concurrency.lead,
     ui,
     context,
+    cert,
     utility.options,
     utility.help,
   ],

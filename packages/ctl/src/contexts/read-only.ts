@@ -4,12 +4,14 @@ import {
   type AlarmRequest,
   AlarmRequest_AlarmAction,
   Auth,
+  Certificates,
   Cluster,
   type DowngradeRequest,
   DowngradeRequest_DowngradeAction,
   Election,
   Health,
   History,
+  Invitations,
   KV,
   Lease,
   Maintenance,
@@ -46,6 +48,8 @@ const READ_METHODS: ReadonlySet<string> = new Set(
     History.rangeAt,
     History.revisionAt,
     Settings.list,
+    Invitations.list,
+    Certificates.trust,
   ].map(({ path }) => path),
 );
 

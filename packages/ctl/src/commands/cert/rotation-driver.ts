@@ -1,0 +1,65 @@
+/** Repeats the `RotateCa` request until a step of the rotation is done. The cluster holds all the state. */
+import { setTimeout as pause } from "node:timers/promises";
+import { Certificates, type RotateCaRequest, type RotateCaResponse } from "@kvorum/proto";
+import { CtlError } from "../../ctl-error.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { isConnectionErrorOrTimeout, summarizeError } from "../../session/error-summary.ts";
+import { CERTIFICATES_UNSUPPORTED, type MemberPki } from "../shared/signers.ts";
+import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
+import type { RotationCaller } from "./rotation-caller.ts";
+
+const POLL_MS = 500;
+
+export interface DriverOptions {
+  readonly caller: Pick<RotationCaller, "session" | "refreshCas">;
+  /** Stays the same throughout, because it may be the only member that has the new key. */
+  readonly coordinator: Pick<MemberPki, "name" | "endpoint">;
+  /** 0 for no limit. */
+  readonly timeoutMs: number;
+  readonly report: (line: string) => void;
+}
+
+async function advance(
+  { caller, coordinator: { endpoint } }: DriverOptions,
+  request: RotateCaRequest,
+): Promise<RotateCaResponse> {
+  const { client, call } = caller.session;
+  const response = await withUnsupportedMessage(
+    call((options) => client.call(Certificates.rotateCa, request, { ...options, endpoint })),
+    CERTIFICATES_UNSUPPORTED,
+  );
+  // Without a cross-signature, this connection may be the last that the old CA file can verify.
+  await caller.refreshCas(endpoint);
+  return response;
+}
+
+/** Returns the last response. */
+export async function driveRotation(
+  options: DriverOptions,
+  request: RotateCaRequest,
+): Promise<RotateCaResponse> {
+  const { coordinator, timeoutMs, report } = options;
+  const deadline = timeoutMs === 0 ? Infinity : performance.now() + timeoutMs;
+  let changed = false;
+  let reported = "";
+  for (;;) {
+    let blockers: string;
+    try {
+      const response = await advance(options, request);
+      changed ||= response.changed;
+      if (response.waitingFor.length === 0) return { ...response, changed };
+      blockers = response.waitingFor.map(({ name, reason }) => `${name} (${reason})`).join(", ");
+    } catch (error) {
+      if (!isConnectionErrorOrTimeout(error)) throw error;
+      blockers = `${coordinator.name} (${summarizeError(error)})`;
+    }
+    if (performance.now() >= deadline) {
+      const command = `kvorumctl cert rotate-ca${request.finish ? " --finish" : ""}`;
+      const text = `timed out waiting for ${blockers}; repair or remove the member, then resume: ${command}`;
+      throw new CtlError(ExitCode.error, text);
+    }
+    if (blockers !== reported) report(`Waiting for ${blockers}.`);
+    reported = blockers;
+    await pause(POLL_MS);
+  }
+}

@@ -1,0 +1,143 @@
+import type { CommandSpec } from "../../grammar/command-spec.ts";
+
+const issue: CommandSpec = {
+  name: "issue",
+  use: "issue <user> [options]",
+  short: "Issue a client certificate for a user",
+  long: `Issue a client certificate for a user, and write ca.pem, USER.pem and USER-key.pem. The key is generated on this
+host and never leaves it. Requires the root role and a running signer. A certificate cannot be revoked: to end its
+access, delete the user or rotate the CA.
+
+If your own certificate is lost or expired, run the command with --data-dir on a signer's host.`,
+  example: `  kvorumctl cert issue app --output-dir /etc/app/tls --ttl 90d
+
+  # Renew the certificate of the current context
+  kvorumctl cert issue --update-context
+
+  # Sign a request whose key stays on another host
+  kvorumctl cert issue app --csr app.csr
+
+  # Regain access on a signer's host
+  kvorumctl cert issue root --data-dir /var/lib/kvorum`,
+  extension: true,
+  completes: ["user"],
+  flags: [
+    {
+      name: "output-dir",
+      kind: "string",
+      usage: "directory for the files (default: the working directory)",
+    },
+    {
+      name: "ttl",
+      kind: "duration",
+      unit: "seconds",
+      usage: "lifetime of the certificate, which never outlives the CA (default: one year)",
+    },
+    {
+      name: "csr",
+      kind: "string",
+      usage: "sign this certificate signing request (PEM or DER) instead of generating a key",
+    },
+    {
+      name: "update-context",
+      kind: "bool",
+      usage:
+        "replace the files of the current context; the user defaults to that of its certificate",
+    },
+    {
+      name: "data-dir",
+      kind: "string",
+      usage: "sign with the CA key in this data directory of a signer, without connecting",
+    },
+    {
+      name: "force",
+      kind: "bool",
+      usage: "overwrite existing files; with --update-context, allow another user or CA",
+    },
+  ],
+  load: async () => (await import("./issue.ts")).certIssue,
+};
+
+const status: CommandSpec = {
+  name: "status",
+  use: "status",
+  short: "Show certificates, their renewal, the signers and the CAs",
+  long: `Show each member's certificates with their expiry and next renewal, the signers, the trusted CAs, your own
+certificate, and any CA rotation in progress. Works without a quorum.
+
+Exits with status 7 if a certificate has expired, a renewal is overdue, or a member could not be checked.`,
+  example: `  kvorumctl cert status
+  kvorumctl cert status -o json`,
+  extension: true,
+  load: async () => (await import("./status.ts")).certStatus,
+};
+
+const addSigner: CommandSpec = {
+  name: "add-signer",
+  use: "add-signer <member>",
+  short: "Give the CA key to a member",
+  long: `Give the CA key to a member, so that certificates are still issued and renewed while another signer is down. Does
+nothing if the member is already a signer. Anyone who can read a signer's disk can issue a certificate for any user, so
+rotate the CA after removing a signer.`,
+  example: `  kvorumctl cert add-signer m2`,
+  extension: true,
+  completes: ["member"],
+  load: async () => (await import("./add-signer.ts")).certAddSigner,
+};
+
+const rotateCa: CommandSpec = {
+  name: "rotate-ca",
+  use: "rotate-ca [options]",
+  short: "Replace the CA without downtime",
+  long: `Replace the cluster's CA without downtime, in three steps:
+
+  1. "cert rotate-ca" creates a new CA and moves the members and the current context to it. The old CA stays trusted.
+  2. "cert issue" gives each client a new certificate and CA file. "cert status" lists the clients that remain.
+  3. "cert rotate-ca --finish" stops trusting the old CA.
+
+If the command is interrupted, rerun it to resume. It also works if the old CA key is lost.`,
+  example: `  kvorumctl cert rotate-ca
+
+  # Give the new CA key to m2 and m3 as well
+  kvorumctl cert rotate-ca --signers m2,m3
+
+  kvorumctl cert rotate-ca --finish`,
+  extension: true,
+  flags: [
+    {
+      name: "signers",
+      kind: "strings",
+      completes: "member",
+      usage:
+        "members that get the new key, besides the signer that creates it (default: the current signers)",
+    },
+    { name: "finish", kind: "bool", usage: "stop trusting the old CA" },
+    {
+      name: "force",
+      kind: "bool",
+      usage: "with --finish, proceed even if clients, including this one, still use the old CA",
+    },
+    {
+      name: "timeout",
+      kind: "duration",
+      unit: "seconds",
+      default: 120e9,
+      usage: "how long to wait for the members; 0 waits indefinitely",
+    },
+  ],
+  load: async () => (await import("./rotate-ca.ts")).certRotateCa,
+};
+
+export const cert: CommandSpec = {
+  name: "cert",
+  use: "cert <subcommand>",
+  short: "Issue certificates and rotate the CA",
+  long: `Manage the certificates that the cluster issues. A signer is a member that holds the key of the certificate
+authority (CA); it issues client certificates and renews those of the members. Requires Kvorum 0.3.0, except for
+"cert status".`,
+  example: `  kvorumctl cert status
+  kvorumctl cert issue app`,
+  group: "Authentication commands",
+  extension: true,
+  commands: [issue, status, addSigner, rotateCa],
+};

@@ -1,0 +1,20 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { MemberState } from "../../diagnosis/observations.ts";
+import { cluster, down, member, NOW } from "../../diagnosis/testing/observations.ts";
+import { managedMember, servedCertificate } from "../../diagnosis/testing/pki.ts";
+import { summarize } from "./status-summary.ts";
+
+const needsAttention = (other: MemberState): boolean =>
+  summarize(cluster([managedMember(1), other]), { clients: [], unchecked: [] }).needsAttention;
+
+test("an expired or overdue certificate, or an unchecked member, needs attention", () => {
+  const overdue = managedMember(2, { certificates: [servedCertificate(7)] });
+  const expiredEtcd = member(2, { about: undefined, certificateExpiry: NOW - 1 });
+  assert.deepEqual([overdue, expiredEtcd, down(2)].map(needsAttention), [true, true, true]);
+});
+
+test("a rotation in progress, or a member of an older release, does not", () => {
+  const rotation = { generation: 2, phase: "overlapping", ca: "aa" } as const;
+  assert.deepEqual([managedMember(2, { rotation }), member(2)].map(needsAttention), [false, false]);
+});

@@ -1,0 +1,47 @@
+/** Writes files that belong together, such as a certificate and its key. */
+import { chmod, chown, mkdir } from "node:fs/promises";
+import { dirname } from "node:path";
+import { AtomicFile } from "./atomic-file.ts";
+import { tryStat } from "./file-identity.ts";
+import { withOsError } from "./os-error.ts";
+
+export interface FileToWrite {
+  readonly path: string;
+  readonly content: string;
+  readonly mode: number;
+  /** A file whose owner and mode take precedence if it exists, so that its current readers keep their access. */
+  readonly inheritFrom?: string;
+}
+
+const DIRECTORY_MODE = 0o700;
+const PERMISSION_BITS = 0o777;
+
+async function setAccess(path: string, { mode, inheritFrom }: FileToWrite): Promise<void> {
+  const model = inheritFrom === undefined ? undefined : await tryStat(inheritFrom);
+  if (model === undefined) return chmod(path, mode);
+  const own = await tryStat(path);
+  if (own?.uid !== model.uid || own.gid !== model.gid) {
+    await chown(path, Number(model.uid), Number(model.gid));
+  }
+  return chmod(path, Number(model.mode) & PERMISSION_BITS);
+}
+
+/** Replaces each file atomically, and none until the content of all of them has been written. Creates missing directories. */
+export async function writeFiles(files: readonly FileToWrite[]): Promise<void> {
+  const staged: AtomicFile[] = [];
+  try {
+    for (const file of files) {
+      const directory = dirname(file.path);
+      await withOsError("mkdir", directory, () =>
+        mkdir(directory, { recursive: true, mode: DIRECTORY_MODE }),
+      );
+      const atomic = await AtomicFile.create(file.path);
+      staged.push(atomic);
+      await atomic.append(file.content);
+      await withOsError("chmod", file.path, () => setAccess(atomic.partPath, file));
+    }
+    for (const atomic of staged) await atomic.commit();
+  } finally {
+    for (const atomic of staged) await atomic.close();
+  }
+}
