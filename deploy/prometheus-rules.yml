@@ -129,11 +129,10 @@ groups:
           summary: "The certificate of {{ $labels.instance }} is past half its lifetime and has not been renewed"
           description: The member drops out of the cluster once it expires. Run `kvorumctl cert status` for the cause.
 
-      # A member omits a certificate from kvorum_certificate_days_left while it relies on a signer to renew it.
+      # Only a certificate that a signer renews has an expiry timestamp.
       - alert: KvorumNoSigner
         expr: >-
           kvorum_member_certificate_expiry_timestamp_seconds{job="kvorum", side="peer"}
-          unless on (instance) kvorum_certificate_days_left{job="kvorum", side="peer", use="server"}
           unless on (job) kvorum_member_is_signer{job="kvorum"} == 1
         for: 1h
         labels: { severity: warning }
