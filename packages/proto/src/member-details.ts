@@ -29,6 +29,44 @@ export interface MemberDetails {
   readonly pki?: PkiDetails;
   /** The links to the other members. Absent before 0.3.0. */
   readonly peers?: readonly PeerLink[];
+  /** Absent before 0.3.0. */
+  readonly listeners?: readonly ListenerDetails[];
+  /** The use of each connection limit. Absent before 0.3.0. */
+  readonly connections?: readonly ConnectionCount[];
+  /** Why the member cannot serve requests, if it knows. */
+  readonly unavailable?: string;
+}
+
+export interface ListenerDetails {
+  readonly kind: "client" | "http" | "metrics" | "peer";
+  readonly url: string;
+  readonly requiresCertificate: boolean;
+}
+
+export interface ConnectionCount {
+  readonly port: "client" | "peer" | "metrics";
+  readonly open: number;
+  /** At this count, the member closes existing connections to admit new ones. */
+  readonly limit: number;
+}
+
+/**
+ * The HTTP/1.1 path of `LocalReport` on the client ports, since 0.3.0. With auth enabled, it takes a password (Basic,
+ * with the user name percent-encoded), a token (Bearer) or a client certificate. `?read=false` omits the read.
+ */
+export const DIAGNOSIS_PATH = "/diagnosis";
+
+/** A member's own view, which it reports even without a quorum. */
+export interface LocalReport {
+  /** A `StatusResponse`, in base64. */
+  readonly status: string;
+  /** A `MemberListResponse`, in base64. */
+  readonly memberList: string;
+  readonly details: MemberDetails;
+  /** False from a start until the member has reached a quorum. It serves no clients in that time. */
+  readonly isReady: boolean;
+  /** Present if a linearizable read failed. */
+  readonly readError?: string;
 }
 
 /** The two Raft streams between a member and one peer. Each is dialed by its sender. */
@@ -42,6 +80,9 @@ export interface PeerLink {
   /** Why the last dial failed, or why the stream is unusable. Present only if `canSend` is false. */
   readonly error?: string;
 }
+
+/** The `error` of a link whose peer URL is served by a member of another cluster. */
+export const OTHER_CLUSTER_ERROR = "the peer belongs to another cluster";
 
 /** A member whose release is too old to apply all log entries. */
 export interface RejectedMember {

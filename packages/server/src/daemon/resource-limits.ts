@@ -1,4 +1,5 @@
 /** Budgets the process's file descriptors and memory among its clients, and reports their usage. */
+import type { ConnectionCount } from "@kvorum/proto";
 import type { Env } from "../env/env.ts";
 import { memoryBytesMax, openFilesMax } from "../env/process-usage.ts";
 import { LOG_BYTES_MAX } from "../member/snapshots/checkpointer.ts";
@@ -73,6 +74,13 @@ export class ResourceLimits {
   /** Returns the address with the connection limit that all ports of its kind share. */
   withConnectionLimit(port: ListenerKind, address: ListenAddress): ListenAddress {
     return { ...address, limit: this.#limits[port], onRejection: this.onRejection };
+  }
+
+  get connections(): ConnectionCount[] {
+    return LISTENER_KINDS.map((port) => {
+      const { size: open, max: limit } = this.#limits[port];
+      return { port, open, limit };
+    });
   }
 
   metrics(): MetricFamily[] {

@@ -6,6 +6,7 @@
  */
 import type { ClientRequest, IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
+import { OTHER_CLUSTER_ERROR } from "@kvorum/proto";
 import type { Clock, Timer } from "../env/env.ts";
 import { KVORUM_VERSION } from "../lib/version.ts";
 import { encodeMessage } from "../raft/codec.ts";
@@ -169,14 +170,13 @@ export class OutgoingStream {
     const { identity, onRemoved, onClusterMismatch } = this.#options;
     const clusterId = parseHex(response.headers[HEADERS.clusterId]);
     const { statusCode = 0 } = response;
-    if (clusterId !== undefined && isOtherCluster(response.headers, identity)) {
-      onClusterMismatch(clusterId);
-    }
+    const isMismatch = clusterId !== undefined && isOtherCluster(response.headers, identity);
+    if (isMismatch) onClusterMismatch(clusterId);
     // A wrong URL can point to any server, so trust a removal notice only from our own cluster.
     else if (clusterId !== undefined && statusCode === STATUS_REMOVED) onRemoved();
     const isPermanent = PERMANENT_STATUSES.has(statusCode);
     this.#redial(
-      rejectionReason(response),
+      isMismatch ? OTHER_CLUSTER_ERROR : rejectionReason(response),
       isPermanent ? REJECTED_REDIAL_DELAY_MS : REDIAL_DELAY_MS,
     );
   }

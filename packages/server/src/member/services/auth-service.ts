@@ -93,6 +93,15 @@ export class AuthService {
   }
 
   /**
+   * Checks a password without a quorum. This member may have missed a password change, so the result must not grant
+   * access to keys.
+   */
+  async checkPasswordLocally(name: string, password: string): Promise<void> {
+    const { auth } = this.#options.state;
+    if (auth.isEnabled) await this.#checkPassword(auth, name, password);
+  }
+
+  /**
    * Proposes an auth change, replacing any password with its hash. Retries, checking the caller's permissions again, if
    * the change is rejected because the auth revision has advanced.
    */

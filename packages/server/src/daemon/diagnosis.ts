@@ -1,0 +1,84 @@
+/** Connects a member to `kvorumctl status`: the details that it checks, and access to them without a quorum. */
+import type { Socket } from "node:net";
+import {
+  DIAGNOSIS_PATH,
+  type ListenerDetails,
+  type MemberDetails,
+  type PeerLink,
+} from "@kvorum/proto";
+import type { Config } from "../config/config.ts";
+import type { TlsSettings } from "../config/tls-settings.ts";
+import type { Clock } from "../env/env.ts";
+import { DiagnosisHandler } from "../http/diagnosis.ts";
+import { isSecureUrl, type MemberUrl } from "../lib/member-url.ts";
+import { MemberApi } from "../member/member-api.ts";
+import type { Member } from "../member/member.ts";
+import type { ResourceLimits } from "./resource-limits.ts";
+
+export function getHealthDetails(
+  { unavailableReason: unavailable }: Pick<Member, "unavailableReason">,
+  peers: readonly PeerLink[],
+  config: Config,
+  limits: Pick<ResourceLimits, "connections">,
+): Pick<MemberDetails, "peers" | "listeners" | "connections" | "unavailable"> {
+  const { clientTls, peerTls } = config;
+  const listeners = [
+    ...describeListeners("client", config.listenClientUrls, clientTls),
+    ...describeListeners("http", config.listenClientHttpUrls, clientTls),
+    ...describeListeners("metrics", config.listenMetricsUrls, clientTls),
+    ...describeListeners("peer", config.listenPeerUrls, peerTls),
+  ];
+  const { connections } = limits;
+  return { peers, listeners, connections, ...(unavailable !== undefined && { unavailable }) };
+}
+
+function describeListeners(
+  kind: ListenerDetails["kind"],
+  urls: readonly MemberUrl[],
+  { clientCertAuth, trustedCaFile }: TlsSettings,
+): ListenerDetails[] {
+  const verifiesClients = clientCertAuth || trustedCaFile !== "";
+  return urls.map((url) => ({
+    kind,
+    url: url.text,
+    requiresCertificate: isSecureUrl(url) && verifiesClients,
+  }));
+}
+
+export function createDiagnosisHandler(
+  member: Member,
+  getDetails: () => MemberDetails,
+  clock: Clock,
+): DiagnosisHandler {
+  let isReady = false;
+  member.ready.then(
+    () => (isReady = true),
+    () => undefined, // The daemon reports a failed start.
+  );
+  return new DiagnosisHandler({
+    member: MemberApi.internal(member),
+    clock,
+    checkPassword: (name, password) => member.auth.checkPasswordLocally(name, password),
+    getDetails,
+    isReady: () => isReady,
+  });
+}
+
+const DIAGNOSIS_REQUEST = new RegExp(`^GET ${DIAGNOSIS_PATH}[ ?]`);
+
+/**
+ * Calls `onRequest` if the connection starts with a request for the diagnosis. It consumes and sends nothing, so other
+ * clients cannot tell that the member has looked. Returns a function that stops waiting.
+ */
+export function awaitDiagnosisRequest(socket: Socket, onRequest: () => void): () => void {
+  const stop = (): void => void socket.off("readable", onReadable);
+  const onReadable = (): void => {
+    const bytes = socket.read() as Buffer | null;
+    if (bytes === null) return;
+    stop();
+    socket.unshift(bytes);
+    if (DIAGNOSIS_REQUEST.test(bytes.toString("latin1", 0, 64))) onRequest();
+  };
+  socket.on("readable", onReadable);
+  return stop;
+}

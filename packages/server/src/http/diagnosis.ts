@@ -1,0 +1,124 @@
+/**
+ * Serves `LocalReport`. The gRPC API cannot describe a member that has no quorum: a password yields a token only
+ * through the log, and a restarted member serves no gRPC until it is ready. This endpoint checks credentials against
+ * the member's own state, which may be stale, so it issues no token and reveals only what `Status` and `MemberList` do.
+ */
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { unescape } from "node:querystring";
+import {
+  DIAGNOSIS_PATH,
+  EtcdError,
+  EtcdErrors,
+  type LocalReport,
+  type MemberDetails,
+  MemberListResponse,
+  ResponseHeader,
+  StatusResponse,
+} from "@kvorum/proto";
+import type { Clock } from "../env/env.ts";
+import { toError } from "../lib/error-code.ts";
+import type { Credentials, MemberInterface } from "../member/interfaces.ts";
+import { getClient } from "../rpc/client.ts";
+import { sendResponse } from "../rpc/http1-response.ts";
+import type { PathHandler } from "./client-http.ts";
+
+/** Leaves time for the response within kvorumctl's default timeout. */
+const READ_TIMEOUT_MS = 3_000;
+
+export interface DiagnosisOptions {
+  /** Must have all permissions. */
+  readonly member: MemberInterface;
+  readonly clock: Clock;
+  /** Rejects with an `EtcdError` unless the password is the user's. */
+  readonly checkPassword: (name: string, password: string) => Promise<void>;
+  readonly getDetails: () => MemberDetails;
+  readonly isReady: () => boolean;
+}
+
+export class DiagnosisHandler implements PathHandler {
+  readonly #options: DiagnosisOptions;
+
+  constructor(options: DiagnosisOptions) {
+    this.#options = options;
+  }
+
+  handles(path: string): boolean {
+    return path === DIAGNOSIS_PATH;
+  }
+
+  serve(_path: string, request: IncomingMessage, response: ServerResponse): void {
+    request.resume();
+    const respond = (status: number, body: object): void => {
+      // A member that is not ready admits a connection for this request only.
+      const headers = { "content-type": "application/json", connection: "close" };
+      sendResponse(response, status, headers, JSON.stringify(body));
+    };
+    if (request.method !== "GET") return respond(405, { error: "Method Not Allowed" });
+    this.#authorize(request)
+      .then(() => this.#report(request.url?.endsWith("?read=false") !== true))
+      .then(
+        (report) => respond(200, report),
+        (error: unknown) => respond(httpStatus(error), { error: toError(error).message }),
+      );
+  }
+
+  stop(): void {}
+
+  async #authorize({ headers, socket }: IncomingMessage): Promise<void> {
+    const { member, checkPassword } = this.#options;
+    if (!member.isAuthEnabled) return;
+    const [, scheme = "", value = ""] = /^(\S+) (.*)$/.exec(headers.authorization ?? "") ?? [];
+    if (scheme.toLowerCase() === "basic") {
+      const [name = "", ...password] = Buffer.from(value, "base64").toString().split(":");
+      return checkPassword(unescape(name), password.join(":"));
+    }
+    const credentials: Credentials =
+      scheme === ""
+        ? { token: undefined, certificateName: getClient(socket).certificateName }
+        : { token: value, certificateName: undefined };
+    const scoped = member.withCredentials(credentials);
+    if (credentials.token !== undefined) await scoped.verifyCredentials();
+    // Status throws unless the caller is a user.
+    scoped.status();
+  }
+
+  /** Reads first, so that the links in the report reflect a fault that made the read time out. */
+  async #report(shouldRead: boolean): Promise<LocalReport> {
+    const { member, getDetails, isReady } = this.#options;
+    const readError = shouldRead ? await this.#read() : undefined;
+    const members = await member.memberList(false);
+    const { clusterId, memberId, raftTerm } = member.headerFields();
+    const revision = member.currentRevision;
+    const header = ResponseHeader.create({ clusterId, memberId, raftTerm, revision });
+    const toBase64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");
+    return {
+      status: toBase64(StatusResponse.encode({ ...member.status(), header })),
+      memberList: toBase64(MemberListResponse.encode({ header, members })),
+      details: getDetails(),
+      isReady: isReady(),
+      ...(readError !== undefined && { readError }),
+    };
+  }
+
+  /** Resolves to the reason why a linearizable read fails, or to undefined if it succeeds. */
+  #read(): Promise<string | undefined> {
+    const { member, clock } = this.#options;
+    if (member.leaderId === 0n) return Promise.resolve(EtcdErrors.noLeader.message);
+    return new Promise((resolve) => {
+      const timer = clock.setTimer(READ_TIMEOUT_MS, () => resolve("no response"));
+      void member
+        .memberList(true)
+        .then(
+          () => resolve(undefined),
+          (error: unknown) => resolve(toError(error).message),
+        )
+        .finally(() => timer.cancel());
+    });
+  }
+}
+
+function httpStatus(error: unknown): number {
+  if (!(error instanceof EtcdError)) return 500;
+  const isTransient = [EtcdErrors.tooManyRequests, EtcdErrors.timeout, EtcdErrors.stopped];
+  return isTransient.some((status) => error.is(status)) ? 503 : 401;
+}
