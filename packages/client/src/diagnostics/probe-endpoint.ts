@@ -2,6 +2,7 @@
  * Diagnoses an unreachable endpoint. gRPC's error has little detail, so this module reconnects and checks each
  * step: TCP, the TLS handshake, and the HTTP/2 preface. Loaded only after a failure.
  */
+import { X509Certificate } from "node:crypto";
 import { isIP, type Socket } from "node:net";
 import {
   connect,
@@ -91,7 +92,7 @@ function handshake(raw: Socket, host: string, tls: TlsOptions): Promise<Handshak
     socket.once("secureConnect", () => finish());
     socket.on("error", finish);
     socket.once("close", () => finish(new Error("the server closed the connection")));
-    socket.setTimeout(PROBE_TIMEOUT_MS, () => finish(new Error("no response")));
+    socket.setTimeout(PROBE_TIMEOUT_MS, () => finish(new Error(NO_RESPONSE.text)));
   });
 }
 
@@ -162,11 +163,14 @@ class Probe {
     code = "",
     message,
   }: NodeJS.ErrnoException): Promise<FailureCause> {
-    if (await this.#speaksPlainText()) {
+    if (message === NO_RESPONSE.text) return NO_RESPONSE;
+    // An alert proves that the server uses TLS, and such a server logs a warning for a plaintext probe.
+    if (!isAlert(code) && (await this.#speaksPlainText())) {
       const text = `the server does not use TLS; use ${this.#formatUrl(false)}`;
       return { reason: "serverSpeaksPlainText", text };
     }
     return (
+      this.#explainOwnExpiry() ??
       this.#explainAlert(code) ?? {
         reason: "other",
         text: `TLS handshake failed: ${message}`,
@@ -178,12 +182,22 @@ class Probe {
   /** In TLS 1.3 a server checks the client's certificate after the client has finished its handshake. */
   #explainReply(reply: Reply): FailureCause | undefined {
     if (speaksHttp2(reply)) return undefined;
-    const alert = this.#explainAlert(reply.errorCode);
+    const expiry = reply.isClosed ? this.#explainOwnExpiry() : undefined;
+    const alert = expiry ?? this.#explainAlert(reply.errorCode);
     if (alert !== undefined || !reply.isClosed || this.#tls.cert === undefined) {
       return alert ?? explainUnexpectedReply(reply);
     }
     // Some servers, Node's among them, close the connection without an alert.
     const text = "the server closed the connection after receiving the client certificate";
+    return { reason: "clientCertificateRefused", text };
+  }
+
+  /** Many servers do not say why they reject a client certificate. */
+  #explainOwnExpiry(): FailureCause | undefined {
+    if (this.#tls.cert === undefined) return undefined;
+    const end = Date.parse(new X509Certificate(this.#tls.cert).validTo);
+    if (end > Date.now()) return undefined;
+    const text = `the client certificate expired on ${formatDate(end)}`;
     return { reason: "clientCertificateRefused", text };
   }
 
