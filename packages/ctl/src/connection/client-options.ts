@@ -4,6 +4,7 @@ import { ExitCode } from "../exit-codes.ts";
 import { MILLISECOND } from "../go/duration.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
+import type { Login } from "./token-source.ts";
 
 /** Rejects empty file names. Runs before any other check. */
 export function checkConnectionFlags(flags: FlagValues): void {
@@ -28,14 +29,24 @@ export async function tlsOptions(flags: FlagValues): Promise<TlsOptions | undefi
   return domain === "" ? options : { ...options, serverName: domain };
 }
 
-/** Creates the auth token source. Prompts for the password if only a user is given. */
-export async function authTokenSource(
+/** Reads the credentials and creates their token source. Prompts for the password if only a user is given. */
+export async function readAuthentication(
   flags: FlagValues,
   io: Io,
   prompt = "Password: ",
+): Promise<{ readonly login?: Login; readonly authToken?: ClientOptions["authToken"] }> {
+  if (flags.string("user") === "" && flags.string("auth-jwt-token") === "") return {};
+  const { readLogin, createTokenSource } = await import("./token-source.ts");
+  const login = await readLogin(flags, io, prompt);
+  return login === undefined ? {} : { login, authToken: createTokenSource(login, flags) };
+}
+
+export async function authTokenSource(
+  flags: FlagValues,
+  io: Io,
+  prompt?: string,
 ): Promise<ClientOptions["authToken"]> {
-  if (flags.string("user") === "" && flags.string("auth-jwt-token") === "") return undefined;
-  return (await import("./token-source.ts")).createTokenSource(flags, io, prompt);
+  return (await readAuthentication(flags, io, prompt)).authToken;
 }
 
 /** Returns the client's RPC logger for `--debug`. */

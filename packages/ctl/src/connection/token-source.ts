@@ -31,16 +31,29 @@ async function readCredentials(
   return { name: user.slice(0, colon), password: user.slice(colon + 1) };
 }
 
+export type Login = Credentials | { readonly token: string };
+
 /** Returns undefined if requests need no token. `prompt` is shown if the password is missing. */
-export async function createTokenSource(
+export async function readLogin(
   flags: FlagValues,
   io: Io,
   prompt: string,
-): Promise<ClientOptions["authToken"]> {
+): Promise<Login | undefined> {
   const token = flags.string("auth-jwt-token");
-  if (token !== "") return () => Promise.resolve(token);
+  if (token !== "") return { token };
   const credentials = await readCredentials(flags, io, prompt);
-  if (credentials === undefined || credentials.password === "") return undefined;
+  if (credentials?.password !== "") return credentials;
+  // etcdctl ignores a user without a password too, but a script with an unset variable should learn of it.
+  if (flags.string("cert") !== "") {
+    io.err(
+      "Warning: --user has an empty password and is ignored; the client certificate identifies you\n",
+    );
+  }
+  return undefined;
+}
+
+export function createTokenSource(login: Login, flags: FlagValues): ClientOptions["authToken"] {
+  if ("token" in login) return () => Promise.resolve(login.token);
   const timeoutMs = flags.number("dial-timeout") / MILLISECOND;
-  return (client) => passwordToken(client, credentials, timeoutMs);
+  return (client) => passwordToken(client, login, timeoutMs);
 }

@@ -1,71 +1,82 @@
 /** Queries all members concurrently for the observations that the checks need. It never modifies the cluster. */
 import { parseEndpoint, type TlsOptions } from "@kvorum/client";
-import type { MemberDetails, Member, StatusResponse } from "@kvorum/proto";
+import type { Member, PeerLink, ResponseHeader } from "@kvorum/proto";
+import { CtlError } from "../ctl-error.ts";
+import { ExitCode } from "../exit-codes.ts";
 import { MILLISECOND } from "../go/duration.ts";
+import { hexId } from "../printers/table-data.ts";
 import type { Session } from "../session/session.ts";
 import {
   type ClockReading,
   type ClusterState,
   type Observation,
   type MemberState,
+  type Missing,
   NO_CLUSTER_OBSERVATIONS,
   NO_DEEP_OBSERVATIONS,
+  NOT_READY,
   valueOf,
 } from "./observations.ts";
+import { EndpointProber, type EndpointView } from "./endpoint-prober.ts";
 import { parseMetrics, type Page, readPage } from "./member-http.ts";
+import type { Metrics } from "./metrics.ts";
 import { Prober } from "./prober.ts";
 import type { PageReader } from "./deep-observations.ts";
 import { tlsOptions } from "../connection/client-options.ts";
 
-interface StatusProbe {
-  readonly endpoint: string;
-  readonly status: Observation<StatusResponse>;
-  readonly about: MemberDetails | undefined;
+interface MemberList {
+  readonly members: readonly Member[];
+  /** 0n if unknown. */
+  readonly clusterId: bigint;
+}
+
+interface ProbedMember {
+  readonly member: Member;
+  readonly view: EndpointView;
+  readonly page: Observation<Page>;
+  readonly readError: string | undefined;
 }
 
 const toAddress = (endpoint: string): string => parseEndpoint(endpoint, false).target;
+const headerOf = ({ status }: EndpointView): ResponseHeader | undefined => valueOf(status)?.header;
 
 export class Collector {
   readonly #session: Session;
   readonly #prober: Prober;
+  readonly #endpoints: EndpointProber;
   readonly #readPage: PageReader;
 
   constructor(session: Session, tls: TlsOptions | undefined) {
     this.#session = session;
     this.#prober = new Prober(session);
+    this.#endpoints = new EndpointProber(session, this.#prober, tls);
     const timeoutMs = session.flags.number("command-timeout") / MILLISECOND;
     this.#readPage = (endpoint, path) => readPage(endpoint, path, { tls, timeoutMs });
   }
 
+  /** Throws CtlError if the password is wrong. */
   async collect(): Promise<ClusterState> {
-    const [list, configured] = await Promise.all([
-      // Use a serializable read, so that a cluster without a quorum can still be diagnosed.
-      this.#prober.probe(undefined, (client, options) =>
-        client.cluster.memberList({ ...options, linearizable: false }),
-      ),
-      Promise.all(this.#session.endpoints.map((endpoint) => this.#probeStatus(endpoint))),
-    ]);
-    const known = valueOf(list)?.members;
-    const now = Date.now();
-    if (known === undefined) {
-      const members = configured.map((probe) =>
-        this.#observeMember(placeholderMember(probe), probe),
-      );
-      return {
-        now,
-        members: await Promise.all(members),
-        unknownEndpoints: [],
-        ...NO_CLUSTER_OBSERVATIONS,
-      };
-    }
-    const sorted = known.toSorted((a, b) => (a.name < b.name ? -1 : 1));
-    const members = await Promise.all(
-      sorted.map((member) => this.#probeMember(member, configured)),
+    const configured = await Promise.all(
+      this.#session.endpoints.map((endpoint) => this.#endpoints.probe(endpoint)),
     );
+    checkPassword(configured);
+    const list = await this.#listMembers(configured);
+    const known = valueOf(list);
+    const probed = await Promise.all(
+      known === undefined
+        ? configured.map((view) => this.#observe(placeholderMember(view), view, false))
+        : known.members
+            .toSorted((a, b) => (a.name < b.name ? -1 : 1))
+            .map(async (member) =>
+              this.#observe(member, await this.#locate(member, known, configured), true),
+            ),
+    );
+    const ids = probed.map(({ member }) => member.ID);
     return {
-      now,
-      members,
-      unknownEndpoints: findUnknownEndpoints(configured, known),
+      now: Date.now(),
+      members: (await this.#refreshAfterFailure(probed)).map((item) => toMemberState(item, ids)),
+      ...("missing" in list && { memberListError: list.missing }),
+      unknownEndpoints: known === undefined ? [] : findUnknownEndpoints(configured, known.members),
       ...NO_CLUSTER_OBSERVATIONS,
     };
   }
@@ -75,48 +86,122 @@ export class Collector {
     return collectDeepObservations(await this.collect(), this.#prober, this.#readPage);
   }
 
-  async #probeStatus(endpoint: string): Promise<StatusProbe> {
-    let about: MemberDetails | undefined;
-    const onAbout = (probe: MemberDetails): void => void (about = probe);
-    const status = await this.#prober.probe(endpoint, (client, options) =>
-      client.maintenance.status(endpoint, { ...options, onAbout }),
-    );
-    return { endpoint, status, about };
+  /** Prefers the list of a member that has a leader, because the others may have missed changes. */
+  async #listMembers(configured: readonly EndpointView[]): Promise<Observation<MemberList>> {
+    const rank = ({ status }: EndpointView): number => Number(valueOf(status)?.leader === 0n);
+    const responsive = configured.filter(({ status }) => "value" in status);
+    let failure: Missing = { missing: "no member is responding" };
+    for (const view of responsive.toSorted((a, b) => rank(a) - rank(b))) {
+      const list = await this.#endpoints.listMembers(view);
+      const clusterId = headerOf(view)?.clusterId ?? 0n;
+      if ("value" in list) return { value: { members: list.value, clusterId } };
+      failure = list;
+    }
+    return failure;
   }
 
   /** A member that none of the configured endpoints reaches is probed at its advertised client URLs. */
-  async #probeMember(member: Member, configured: readonly StatusProbe[]): Promise<MemberState> {
-    const direct = configured.find(({ status }) => valueOf(status)?.header?.memberId === member.ID);
-    if (direct !== undefined) return this.#observeMember(member, direct);
-    const probes = await Promise.all(
-      member.clientURLs.map((url) => {
+  async #locate(
+    member: Member,
+    { clusterId }: MemberList,
+    configured: readonly EndpointView[],
+  ): Promise<EndpointView> {
+    const verify = (view: EndpointView): EndpointView => verifyIdentity(view, member, clusterId);
+    const direct = configured.map(verify).find(({ status }) => "value" in status);
+    if (direct !== undefined) return direct;
+    const views = await Promise.all(
+      member.clientURLs.map(async (url) => {
         const known = configured.find(({ endpoint }) => toAddress(endpoint) === toAddress(url));
-        return known === undefined ? this.#probeStatus(url) : Promise.resolve(known);
+        return verify(known ?? (await this.#endpoints.probe(url)));
       }),
     );
-    const best = probes.find(({ status }) => "value" in status) ?? probes[0];
-    return this.#observeMember(member, best ?? NOT_STARTED);
+    return views.find(({ status }) => "value" in status) ?? views[0] ?? NOT_STARTED;
   }
 
-  async #observeMember(
-    { ID, name, isLearner, clientURLs }: Member,
-    { endpoint, status, about }: StatusProbe,
-  ): Promise<MemberState> {
-    const page = "value" in status ? await this.#readPage(endpoint, "/metrics") : status;
-    return {
-      id: ID,
-      name: name || endpoint || ID.toString(16),
-      isLearner,
-      hasStarted: clientURLs.length > 0,
-      clientUrls: clientURLs,
-      endpoint,
-      status,
-      about,
-      metrics: parseMetrics(page),
-      certificateExpiry: valueOf(page)?.certificateExpiry,
-      deep: { ...NO_DEEP_OBSERVATIONS, clock: readClock(page) },
-    };
+  async #observe(member: Member, view: EndpointView, isListed: boolean): Promise<ProbedMember> {
+    const { endpoint, status, local } = view;
+    if ("missing" in status) return { member, view, page: status, readError: undefined };
+    const [page, readError] = await Promise.all([
+      local?.isReady === false ? NOT_READY : this.#readPage(endpoint, "/metrics"),
+      this.#endpoints.read(view, !isListed),
+    ]);
+    return { member, view, page, readError };
   }
+
+  /** A link is reported as broken only after a few seconds, so a fault that has just begun shows in the second sample. */
+  async #refreshAfterFailure(probed: readonly ProbedMember[]): Promise<readonly ProbedMember[]> {
+    const hasFailed = ({ view, readError }: ProbedMember): boolean =>
+      "missing" in view.status || readError !== undefined;
+    if (!probed.some(hasFailed)) return probed;
+    return Promise.all(
+      probed.map(async (item) => ({ ...item, view: await this.#endpoints.refresh(item.view) })),
+    );
+  }
+}
+
+/** One member may reject a password that has changed without its knowledge, so only a unanimous rejection is final. */
+function checkPassword(views: readonly EndpointView[]): void {
+  if (views.some(({ status }) => "value" in status)) return;
+  for (const { status } of views) {
+    if ("missing" in status && status.kind === "wrongPassword") {
+      throw new CtlError(ExitCode.badConnection, status.missing);
+    }
+  }
+}
+
+/** Discards a status that came from someone other than `member`. */
+function verifyIdentity(view: EndpointView, member: Member, clusterId: bigint): EndpointView {
+  const header = headerOf(view);
+  if (header === undefined) return view;
+  const isOtherCluster = ![clusterId, 0n].includes(header.clusterId) && clusterId !== 0n;
+  if (!isOtherCluster && header.memberId === member.ID) return view;
+  const { endpoint } = view;
+  const status: Missing = isOtherCluster
+    ? { missing: `${endpoint} is served by a member of another cluster`, kind: "otherCluster" }
+    : { missing: `${endpoint} is served by another member`, kind: "otherMember" };
+  return { endpoint, status, about: undefined };
+}
+
+function toMemberState(
+  { member, view, page, readError }: ProbedMember,
+  ids: readonly bigint[],
+): MemberState {
+  const { ID, name, isLearner, clientURLs, peerURLs } = member;
+  const { endpoint, status, about, local, rpcError } = view;
+  const metrics = parseMetrics(page);
+  const peerIds = ids.filter((id) => id !== ID && id !== 0n);
+  return {
+    id: ID,
+    name: name || endpoint || ID.toString(16),
+    isLearner,
+    hasStarted: clientURLs.length > 0,
+    clientUrls: clientURLs,
+    peerUrls: peerURLs,
+    endpoint,
+    status,
+    about,
+    isReady: local?.isReady ?? true,
+    readError,
+    rpcError,
+    links: about?.peers === undefined ? linksFromMetrics(metrics, peerIds) : { value: about.peers },
+    metrics,
+    certificateExpiry: valueOf(page)?.certificateExpiry,
+    deep: { ...NO_DEEP_OBSERVATIONS, clock: readClock(page) },
+  };
+}
+
+/** For etcd and releases before 0.3.0. etcd has no series for a peer that it has never reached. */
+function linksFromMetrics(
+  metrics: Observation<Metrics>,
+  peerIds: readonly bigint[],
+): Observation<readonly PeerLink[]> {
+  if ("missing" in metrics) return metrics;
+  if (metrics.value.value("etcd_server_id") === undefined) return { missing: "not in the metrics" };
+  const isActive = new Map(peerIds.map((id) => [hexId(id), false]));
+  for (const { labels, value } of metrics.value.samples("etcd_network_active_peers")) {
+    isActive.set(labels["Remote"] ?? "", value > 0);
+  }
+  return { value: [...isActive].map(([id, isUp]) => ({ id, canSend: isUp, canReceive: isUp })) };
 }
 
 function readClock(page: Observation<Page>): Observation<ClockReading> {
@@ -128,21 +213,21 @@ function readClock(page: Observation<Page>): Observation<ClockReading> {
   return { value: { aheadMs, errorMs: 500 + (receivedAt - sentAt) / 2 } };
 }
 
-const NOT_STARTED: StatusProbe = {
+const NOT_STARTED: EndpointView = {
   endpoint: "",
   status: { missing: "was added and has not started yet" },
   about: undefined,
 };
 
 /** Builds a placeholder for the member at an endpoint when the member list is unavailable. */
-function placeholderMember({ endpoint, status }: StatusProbe): Member {
+function placeholderMember({ endpoint, status }: EndpointView): Member {
   const { header, isLearner = false } = valueOf(status) ?? {};
   const ID = header?.memberId ?? 0n;
   return { ID, name: "", isLearner, clientURLs: [endpoint], peerURLs: [] };
 }
 
 function findUnknownEndpoints(
-  configured: readonly StatusProbe[],
+  configured: readonly EndpointView[],
   members: readonly Member[],
 ): ClusterState["unknownEndpoints"] {
   const ids = new Set(members.map(({ ID }) => ID));

@@ -1,7 +1,7 @@
 /** Collects the observations that `doctor` needs beyond those of `status`. They put some load on the members. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { allKeys, type CallOptions, type Client } from "@kvorum/client";
-import { EtcdError, GrpcCode } from "@kvorum/proto";
+import { Auth, EtcdError, GrpcCode } from "@kvorum/proto";
 import {
   responsiveMembers,
   type ClusterState,
@@ -10,6 +10,7 @@ import {
   type HistoryHash,
   type MemberState,
   type Missing,
+  NOT_READY,
   valueOf,
   type LeaseSample,
 } from "./observations.ts";
@@ -21,7 +22,7 @@ import type { Prober } from "./prober.ts";
 const SAMPLES_MAX = 5;
 const SAMPLE_INTERVAL_MS = 1_000;
 
-const NO_RESPONSE: Missing = { missing: "no member is responding" };
+const NO_RESPONSE: Missing = { missing: "no member serves clients" };
 const UNREACHABLE = { isAuthEnabled: NO_RESPONSE, keys: NO_RESPONSE, leases: NO_RESPONSE };
 
 export type PageReader = (endpoint: string, path: string) => Promise<Observation<Page>>;
@@ -32,7 +33,7 @@ export async function collectDeepObservations(
   fetchPage: PageReader,
 ): Promise<ClusterState> {
   const all = responsiveMembers(state);
-  if (all.length === 0) return { ...state, ...UNREACHABLE };
+  const isServing = all.some(([{ isReady }]) => isReady);
   const revision = Math.min(...all.map(([, { header }]) => header?.revision ?? 0));
   const examine = async (member: MemberState): Promise<MemberState> =>
     "missing" in member.status
@@ -40,7 +41,7 @@ export async function collectDeepObservations(
       : { ...member, deep: await observeMember(member, revision, prober, fetchPage) };
   const [members, clusterObservations] = await Promise.all([
     Promise.all(state.members.map(examine)),
-    observeCluster(prober),
+    isServing ? observeCluster(prober) : UNREACHABLE,
   ]);
   return { ...state, members, ...clusterObservations };
 }
@@ -51,7 +52,16 @@ async function observeMember(
   prober: Prober,
   fetchPage: PageReader,
 ): Promise<DeepObservations> {
-  const { endpoint, deep } = member;
+  const { endpoint, deep, isReady } = member;
+  if (!isReady) {
+    const [settings, lagging, hash, metricsAfterHash] = [
+      NOT_READY,
+      NOT_READY,
+      NOT_READY,
+      NOT_READY,
+    ];
+    return { clock: deep.clock, settings, lagging, hash, metricsAfterHash };
+  }
   const [vars, lagging, hash] = await Promise.all([
     fetchPage(endpoint, "/debug/vars"),
     laggingWatchers(member, fetchPage),
@@ -141,13 +151,18 @@ async function observeCluster(
   return { isAuthEnabled, keys, leases };
 }
 
-/** Detects whether auth is enabled by reading without credentials, which succeeds only if it is disabled. */
+/** Detects whether auth is enabled by reading without a token. */
 function probeAuthEnabled(prober: Prober): Promise<Observation<boolean>> {
   return prober.probe(undefined, async (client, options) => {
     const request = { key: "\0", countOnly: true, serializable: true };
     try {
       await client.kv.range(request, { ...options, withoutToken: true });
-      return false;
+      // The read also succeeds if the client certificate names a user. etcd before 3.5 lacks AuthStatus.
+      const status = client.call(Auth.authStatus, {}, options);
+      return await status.then(
+        ({ enabled }) => enabled,
+        () => false,
+      );
     } catch (error) {
       if (error instanceof EtcdError && AUTH_ERROR_CODES.has(error.code)) return true;
       throw error;

@@ -12,6 +12,7 @@ import {
   voters,
 } from "./checks/membership.ts";
 import { clocks, diskSpace, diskLatency, fileLimit, memory, peers } from "./checks/host.ts";
+import { connections, links, reads } from "./checks/network.ts";
 import { compaction, fragmentation, growth, space } from "./checks/storage.ts";
 import { leases, watchers } from "./checks/workload.ts";
 import { settings, versions } from "./checks/configuration.ts";
@@ -21,6 +22,9 @@ export const CHECKS: readonly Check[] = [
   leader,
   membersDown,
   rejectedMembers,
+  links,
+  reads,
+  connections,
   alarms,
   hashes,
   corruption,

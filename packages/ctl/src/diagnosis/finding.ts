@@ -21,6 +21,9 @@ export interface Gap {
   readonly reason: string;
 }
 
+/** The reason of the only gap that hides nothing: a member that has just started has no trend to check. */
+export const TOO_EARLY = "available six hours after the member starts";
+
 export interface Check {
   /** The name used by `--skip` and in "Not checked" lines. */
   readonly name: string;

@@ -3,6 +3,7 @@ import type { Style } from "../io/style.ts";
 import { formatKey } from "../printers/format-key.ts";
 import { formatTime } from "../printers/wall-time.ts";
 import { displayWidth } from "../printers/display-width.ts";
+import { TOO_EARLY } from "./finding.ts";
 import { groupBy } from "./group-by.ts";
 import type { Diagnosis } from "./diagnose.ts";
 
@@ -53,7 +54,10 @@ function gapLines({ gaps }: Diagnosis, { dim }: Style): readonly string[] {
 export function diagnosisLines(diagnosis: Diagnosis, style: Style): readonly string[] {
   const found = diagnosis.findings.flatMap((finding) => findingLines(finding, style));
   const isHealthy = diagnosis.findings.length === 0;
-  return [...(isHealthy ? [style.good("All is well.")] : found), ...gapLines(diagnosis, style)];
+  const verdict = diagnosis.gaps.every(({ reason }) => reason === TOO_EARLY)
+    ? style.good("All is well.")
+    : style.strong("No problems found, but not everything was checked.");
+  return [...(isHealthy ? [verdict] : found), ...gapLines(diagnosis, style)];
 }
 
 export function diagnosisJson({ findings, gaps }: Diagnosis): Readonly<Record<string, unknown>> {

@@ -2,12 +2,14 @@
 import { type IncomingMessage, type RequestOptions, request as requestPlain } from "node:http";
 import { request as requestSecure } from "node:https";
 import { isIP } from "node:net";
+import { text as readText } from "node:stream/consumers";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
 import { parseEndpoint, type TlsOptions, verifyHost } from "@kvorum/client";
-import type { Observation } from "./observations.ts";
+import type { Missing, Observation } from "./observations.ts";
 import { Metrics } from "./metrics.ts";
 
 export interface Page {
+  readonly statusCode: number;
   readonly text: string;
   /** The member's clock in Unix milliseconds, with one-second resolution. */
   readonly clock: number | undefined;
@@ -36,6 +38,8 @@ function buildRequestOptions(
     cert,
     key,
     ca,
+    // A port that serves only gRPC rejects a client that offers HTTP/1.1, but accepts one that offers nothing.
+    ALPNProtocols: [],
     rejectUnauthorized: !insecureSkipVerify,
     ...(name === undefined ? { checkServerIdentity: verifyHost } : serverNameOptions(name)),
   };
@@ -51,40 +55,63 @@ function certificateExpiry({ socket }: IncomingMessage): number | undefined {
   return Number.isNaN(expiry) ? undefined : expiry;
 }
 
+export interface PageOptions {
+  readonly tls: TlsOptions | undefined;
+  /** Covers the whole exchange. */
+  readonly timeoutMs: number;
+  readonly authorization?: string | undefined;
+}
+
+const SILENT: Missing = { missing: "accepts connections but does not respond", kind: "silent" };
+
+function readResponse(response: IncomingMessage, sentAt: number): Promise<Page> {
+  const date = Date.parse(response.headers.date ?? "");
+  const head = {
+    statusCode: response.statusCode ?? 0,
+    clock: Number.isNaN(date) ? undefined : date,
+    sentAt,
+    receivedAt: Date.now(),
+    certificateExpiry: certificateExpiry(response),
+  };
+  return readText(response).then((text) => ({ ...head, text }));
+}
+
+/** Resolves to the response, whatever its status code. */
+export async function requestPage(
+  endpoint: string,
+  path: string,
+  { tls, timeoutMs, authorization }: PageOptions,
+): Promise<Observation<Page>> {
+  const sentAt = Date.now();
+  const signal = AbortSignal.timeout(timeoutMs);
+  const headers = authorization === undefined ? {} : { authorization };
+  let isConnected = false;
+  try {
+    const { isSecure, ...options } = buildRequestOptions(endpoint, tls);
+    const request = isSecure ? requestSecure : requestPlain;
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      request({ ...options, path, headers, signal, agent: false }, resolve)
+        .once("socket", (socket) => socket.once("connect", () => (isConnected = true)))
+        .on("error", reject)
+        .end();
+    });
+    return { value: await readResponse(response, sentAt) };
+  } catch {
+    const missing = `${path} cannot be read`;
+    if (!isConnected) return { missing, kind: "unreachable" };
+    return signal.aborted ? SILENT : { missing };
+  }
+}
+
 export async function readPage(
   endpoint: string,
   path: string,
-  { tls, timeoutMs }: { readonly tls: TlsOptions | undefined; readonly timeoutMs: number },
+  options: PageOptions,
 ): Promise<Observation<Page>> {
-  const { isSecure, ...options } = buildRequestOptions(endpoint, tls);
-  const request = isSecure ? requestSecure : requestPlain;
-  const sentAt = Date.now();
-  try {
-    return await new Promise((resolve, reject) => {
-      const signal = AbortSignal.timeout(timeoutMs);
-      const call = request({ ...options, path, signal, agent: false }, (response) => {
-        const expiry = certificateExpiry(response);
-        const clock = Date.parse(response.headers.date ?? "");
-        const receivedAt = Date.now();
-        let text = "";
-        response.setEncoding("utf8");
-        response.on("data", (chunk: string) => (text += chunk));
-        response.on("error", reject);
-        response.on("end", () => {
-          const { statusCode } = response;
-          if (statusCode !== 200) resolve({ missing: `${path} returned HTTP ${statusCode}` });
-          const clockMs = Number.isNaN(clock) ? undefined : clock;
-          resolve({
-            value: { text, clock: clockMs, sentAt, receivedAt, certificateExpiry: expiry },
-          });
-        });
-      });
-      call.on("error", reject);
-      call.end();
-    });
-  } catch {
-    return { missing: `${path} cannot be read` };
-  }
+  const page = await requestPage(endpoint, path, options);
+  if ("missing" in page) return { missing: `${path} cannot be read` };
+  const { statusCode } = page.value;
+  return statusCode === 200 ? page : { missing: `${path} returned HTTP ${statusCode}` };
 }
 
 export function parseMetrics(page: Observation<Page>): Observation<Metrics> {

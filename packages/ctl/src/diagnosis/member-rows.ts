@@ -7,13 +7,14 @@ import { formatAge } from "../printers/format-age.ts";
 import { applyLagByMember } from "./checks/membership.ts";
 import { type ClusterState, type MemberState, formatRelease, valueOf } from "./observations.ts";
 import { sanitize } from "./format-findings.ts";
+import { isInOtherCluster, isPresumedRunning } from "./liveness.ts";
 import { processStartTime } from "./metrics.ts";
 import type { Diagnosis } from "./diagnose.ts";
 
 export interface MemberRow {
   readonly member: MemberState;
   readonly role: "leader" | "follower" | "learner" | undefined;
-  /** "unknown" if the member is running but rejects the caller. */
+  /** "unknown" if the member is running but could not be queried. */
   readonly health: "ok" | "attention" | "no leader" | "down" | "unknown";
   /** The number of log entries that the member has yet to apply. */
   readonly behind: number | undefined;
@@ -38,7 +39,7 @@ export function memberRows(state: ClusterState, { findings }: Diagnosis): readon
   return state.members.map((member) => ({
     member,
     role: getRole(member),
-    health: getHealth(member, withFindings.has(member.name)),
+    health: getHealth(member, state, withFindings.has(member.name)),
     behind: behind.get(member.id),
     release: formatRelease(member),
     upSince: processStartTime(valueOf(member.metrics)),
@@ -51,8 +52,16 @@ function getRole({ id, isLearner, status }: MemberState): MemberRow["role"] {
   return status.value.leader === id ? "leader" : "follower";
 }
 
-function getHealth({ status }: MemberState, hasFinding: boolean): MemberRow["health"] {
-  if ("missing" in status) return status.advice === undefined ? "down" : "unknown";
+function getHealth(
+  member: MemberState,
+  state: ClusterState,
+  hasFinding: boolean,
+): MemberRow["health"] {
+  const { status } = member;
+  if ("missing" in status) {
+    const isRunning = status.advice !== undefined || isPresumedRunning(member, state);
+    return isRunning || isInOtherCluster(member, state) ? "unknown" : "down";
+  }
   if (status.value.leader === 0n) return "no leader";
   return hasFinding ? "attention" : "ok";
 }

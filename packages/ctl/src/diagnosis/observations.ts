@@ -1,5 +1,5 @@
 /** The observed state of a cluster at one point in time. It is the only input to the checks. */
-import type { MemberDetails, StatusResponse } from "@kvorum/proto";
+import type { MemberDetails, PeerLink, StatusResponse } from "@kvorum/proto";
 import type { Metrics } from "./metrics.ts";
 
 /** An observed value, or the reason why it is unavailable. */
@@ -9,7 +9,15 @@ export interface Missing {
   readonly missing: string;
   /** How to correct the command line, if that is the cause. */
   readonly advice?: string | undefined;
+  /**
+   * Set for the causes that are treated specially. `silent`: the host accepts connections, but the process does not
+   * respond. `otherMember` and `otherCluster`: the address is served by someone else.
+   */
+  readonly kind?: "unreachable" | "silent" | "wrongPassword" | "otherMember" | "otherCluster";
 }
+
+/** The leader in a status that was derived from a follower's metrics, which do not identify it. */
+export const UNKNOWN_LEADER = -1n;
 
 export function valueOf<T>(observation: Observation<T>): T | undefined {
   return "value" in observation ? observation.value : undefined;
@@ -24,11 +32,19 @@ export interface MemberState {
   /** False for a member that was added and has never run. */
   readonly hasStarted: boolean;
   readonly clientUrls: readonly string[];
+  readonly peerUrls: readonly string[];
   /** The address that was probed. */
   readonly endpoint: string;
   readonly status: Observation<StatusResponse>;
   /** Present if the member runs Kvorum. */
   readonly about: MemberDetails | undefined;
+  /** False for a member that has started and not yet reached a quorum. */
+  readonly isReady: boolean;
+  /** Why a linearizable read through the member failed. Learners serve no such reads and are not tested. */
+  readonly readError: string | undefined;
+  /** Why the Status RPC failed, if the member responded over HTTP. */
+  readonly rpcError: string | undefined;
+  readonly links: Observation<readonly PeerLink[]>;
   readonly metrics: Observation<Metrics>;
   /** The expiry of the certificate that it presents to clients, in Unix milliseconds; undefined without TLS. */
   readonly certificateExpiry: number | undefined;
@@ -71,6 +87,8 @@ export interface ClusterState {
   /** The local time in Unix milliseconds. */
   readonly now: number;
   readonly members: readonly MemberState[];
+  /** Present if the member list could not be read. `members` then has one entry per configured endpoint. */
+  readonly memberListError?: string;
   /** The configured endpoints that do not reach a member of this cluster, with the reason. */
   readonly unknownEndpoints: readonly { readonly endpoint: string; readonly problem: string }[];
   /** True if auth is enabled. This field and the following ones are collected only by `doctor`. */
@@ -78,6 +96,8 @@ export interface ClusterState {
   readonly keys: Observation<number>;
   readonly leases: Observation<LeaseSample>;
 }
+
+export const NOT_READY: Missing = { missing: "it serves no clients yet" };
 
 const NOT_COLLECTED: Missing = { missing: "not collected" };
 export const NO_DEEP_OBSERVATIONS: DeepObservations = {

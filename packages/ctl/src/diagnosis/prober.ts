@@ -35,11 +35,13 @@ export class Prober {
   async probe<T>(
     endpoint: string | undefined,
     send: (client: Client, options: CallOptions) => Promise<T>,
+    cancel?: AbortSignal,
   ): Promise<Observation<T>> {
     const endpoints = endpoint === undefined ? this.#session.endpoints : [endpoint];
     const call: PendingProbe = { endpoints, abort: new AbortController() };
     // One observation may take many RPCs, which all listen to this signal.
     setMaxListeners(0, call.abort.signal);
+    cancel?.addEventListener("abort", () => call.abort.abort(), { once: true });
     this.#pending.add(call);
     try {
       const { signal } = call.abort;
@@ -75,8 +77,12 @@ export class Prober {
  */
 function toMissing(error: unknown, endpoint: string | undefined): Missing {
   const cause = error instanceof Error ? (error.cause ?? error) : error;
-  const failure = cause instanceof UnreachableError ? cause.failures[0] : undefined;
-  if (failure !== undefined && endpoint !== undefined) {
+  const failure =
+    cause instanceof UnreachableError
+      ? cause.failures.find((item) => item.endpoint === endpoint)
+      : undefined;
+  // The failure may be that of another endpoint, which was to issue the token.
+  if (failure !== undefined) {
     return { missing: failure.text, advice: connectionAdvice(failure.reason) };
   }
   if (!(error instanceof EtcdError)) return { missing: summarizeError(error) };

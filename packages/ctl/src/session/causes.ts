@@ -12,9 +12,22 @@ const ADVICE: Partial<Record<UnreachableReason, string>> = {
   connectionRefused: "start the member, or correct --endpoints",
 };
 
-/** Returns advice on which TLS flags to set, or undefined for other failures. */
+const RENEW = "renew the member's certificate, or correct the clock; do not replace the member";
+const CORRECT_SCHEME = "correct the scheme in --endpoints";
+
+/** The remedies for failures of a member that is running. The text of these failures already implies them. */
+const TLS_ADVICE: Partial<Record<UnreachableReason, string>> = {
+  certificateExpired: RENEW,
+  certificateNotYetValid: RENEW,
+  certificateForOthers: "use an address that its certificate lists, or reissue the certificate",
+  clientCertificateRefused: "pass a valid certificate from the cluster's CA with --cert and --key",
+  serverSpeaksTls: CORRECT_SCHEME,
+  serverSpeaksPlainText: CORRECT_SCHEME,
+};
+
+/** Returns advice for a TLS failure, or undefined for a failure that may mean that the member is down. */
 export function connectionAdvice(reason: UnreachableReason): string | undefined {
-  return reason === "connectionRefused" ? undefined : ADVICE[reason];
+  return reason === "connectionRefused" ? undefined : (ADVICE[reason] ?? TLS_ADVICE[reason]);
 }
 
 /** Groups endpoints with the same failure on one line. */

@@ -7,7 +7,10 @@ const HINTS: ReadonlyMap<EtcdStatus, string> = new Map<EtcdStatus, string>([
   [EtcdErrors.authNotEnabled, "enable it: auth enable"],
   [EtcdErrors.rootUserNotExist, "create it: user add root"],
   [EtcdErrors.rootRoleNotExist, "grant it: user grant-role root root"],
-  [EtcdErrors.noSpace, "free up space: run compaction, then defrag; etcd also needs alarm disarm"],
+  [
+    EtcdErrors.noSpace,
+    "the database or a member's disk is full; for the cause and the fix, run kvorumctl status",
+  ],
 ]);
 
 export function hintFor(error: unknown): string | undefined {

@@ -3,6 +3,7 @@
  * are validated in the same order as in etcdctl.
  */
 import { type CallOptions, type Client, type ClientOptions, createClient } from "@kvorum/client";
+import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import {
   chooseContexts,
   withContextDefaults,
@@ -27,11 +28,16 @@ import {
   authTokenSource,
   checkConnectionFlags,
   clientOptions,
+  readAuthentication,
 } from "../connection/client-options.ts";
+import type { Login } from "../connection/token-source.ts";
 import { guardExplicitEndpoints, guardSession, recordClusterId } from "./write-guard.ts";
 
 /** Environment variables of the watch command that do not correspond to a flag. */
 const WATCH_VARIABLES = ["ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END"];
+
+/** These commands diagnose a cluster that may be unable to issue a token, which takes a quorum. */
+const DIAGNOSTIC_COMMANDS = ["status", "doctor", "ui", "cluster rescue"];
 
 const ENV_CONFLICT_MESSAGE =
   "conflicting environment variable is shadowed by corresponding command-line flag " +
@@ -44,6 +50,8 @@ export interface Session {
   readonly checkWritable: () => Promise<void>;
   readonly printer: Printer;
   readonly endpoints: readonly string[];
+  /** The password or token, for requests that cannot use the client. */
+  readonly login?: Login | undefined;
   readonly client: Client;
   /**
    * Creates an additional client for the same cluster, with its own connections. It is closed with the session.
@@ -103,9 +111,13 @@ function printFlags(path: CommandPath, flags: FlagValues, io: Io): void {
 
 /**
  * Creates a client and authenticates before the first RPC, so that a wrong password exits with
- * `ExitCode.badConnection`. The client requests a new token when a server rejects the old one.
+ * `ExitCode.badConnection`. The client requests a new token when a server rejects the old one. With `toleratesOutage`,
+ * only a rejection is an error.
  */
-async function createAuthenticatedClient(options: ClientOptions): Promise<Client> {
+async function createAuthenticatedClient(
+  options: ClientOptions,
+  toleratesOutage = false,
+): Promise<Client> {
   const { authToken: tokenSource } = options;
   if (tokenSource === undefined) return createClient(options);
   let initialToken: Promise<string | undefined> | undefined;
@@ -120,9 +132,16 @@ async function createAuthenticatedClient(options: ClientOptions): Promise<Client
     await initialToken;
     return client;
   } catch (error) {
+    initialToken = undefined;
+    if (toleratesOutage && !isRejection(error)) return client;
     client.close();
     throw new CtlError(ExitCode.badConnection, formatError(error), { cause: error });
   }
+}
+
+function isRejection(error: unknown): boolean {
+  const rejections = [EtcdErrors.authFailed, EtcdErrors.authNoPasswordUser];
+  return !(error instanceof EtcdError) || rejections.some((status) => error.is(status));
 }
 
 /** Opens a client for another cluster. The caller must close it. `prompt` is shown if the password is missing. */
@@ -177,7 +196,7 @@ export async function openSession(
   const debug = flags.bool("debug");
   if (debug) printFlags(path, flags, io);
   checkConnectionFlags(flags);
-  const authToken = await authTokenSource(flags, io);
+  const { login, authToken } = await readAuthentication(flags, io);
   const printer = await choosePrinter(path, cliFlags, flags);
   const baseOptions = await clientOptions(flags, io, authToken);
   if (baseOptions.endpoints.length === 0) {
@@ -193,7 +212,14 @@ export async function openSession(
     hasEndpointOverride && !context.isReadOnly ? guardExplicitEndpoints : guardSession;
   const writeGuard = await createGuard(contexts, baseOptions, flags, io);
   const options = { ...baseOptions, guard: writeGuard.guard };
-  const client = await createAuthenticatedClient(options);
+  const commandName = path
+    .slice(1)
+    .map(({ name }) => name)
+    .join(" ");
+  const client = await createAuthenticatedClient(
+    options,
+    DIAGNOSTIC_COMMANDS.includes(commandName),
+  );
   if (context?.isReadOnly === true && !hasEndpointOverride) {
     await recordClusterId(context, client, io);
   }
@@ -204,6 +230,7 @@ export async function openSession(
     checkWritable: () => writeGuard.checkWritable(client),
     printer,
     endpoints: options.endpoints,
+    login,
     client,
     createExtraClient: (overrides) => {
       const extraClient = createClient({ ...options, ...overrides });

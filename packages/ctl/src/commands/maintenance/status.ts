@@ -18,6 +18,9 @@ import { badArguments } from "../shared/arguments.ts";
 
 function statusReport(state: ClusterState, diagnosis: Diagnosis): Listing {
   const rows = memberRows(state, diagnosis);
+  const otherFindings = diagnosis.findings.filter(({ where }) =>
+    state.members.every(({ name }) => name !== where),
+  );
   return {
     kind: "listing",
     lines: (style) => [
@@ -27,13 +30,22 @@ function statusReport(state: ClusterState, diagnosis: Diagnosis): Listing {
     ],
     table: () => ({
       header: [...HEADER, "needs attention"],
-      rows: rows.map((row) => {
-        const memberFindings = diagnosis.findings.filter(({ where }) => where === row.member.name);
-        return [
-          ...rowCells(row, state.now),
-          memberFindings.map(({ problem }) => problem).join("; "),
-        ];
-      }),
+      rows: [
+        ...rows.map((row) => {
+          const memberFindings = diagnosis.findings.filter(
+            ({ where }) => where === row.member.name,
+          );
+          return [
+            ...rowCells(row, state.now),
+            memberFindings.map(({ problem }) => problem).join("; "),
+          ];
+        }),
+        ...otherFindings.map(({ where, problem }) => [
+          where,
+          ...HEADER.slice(1).map(() => "-"),
+          problem,
+        ]),
+      ],
     }),
     json: () => ({ ...diagnosisJson(diagnosis), members: rows.map(memberJson) }),
   };

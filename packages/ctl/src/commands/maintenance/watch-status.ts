@@ -1,4 +1,5 @@
 /** `status --watch`: keeps the status on screen and refreshes it. */
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Diagnosis } from "../../diagnosis/diagnose.ts";
 import type { Io } from "../../io/io.ts";
 import { requireTerminal } from "../../io/require-terminal.ts";
@@ -62,15 +63,12 @@ export async function watchStatus(io: Io, poll: () => Promise<readonly string[]>
   });
   terminal.open();
   try {
-    const stopped = new Promise<void>((resolve) =>
-      stop.signal.addEventListener("abort", () => resolve()),
-    );
     while (!stop.signal.aborted) {
-      const lines = await Promise.race([poll(), stopped]);
+      const lines = await unlessAborted(poll(), stop.signal);
       if (lines === undefined) break;
       displayed = lines;
       draw();
-      await sleep(REFRESH_INTERVAL_MS, stop.signal);
+      await sleep(REFRESH_INTERVAL_MS, undefined, { signal: stop.signal }).catch(() => undefined);
     }
   } finally {
     terminal.close();
@@ -78,13 +76,11 @@ export async function watchStatus(io: Io, poll: () => Promise<readonly string[]>
   if (failure !== undefined) throw failure;
 }
 
-/** Resolves early if the signal is aborted. */
-function sleep(ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const timer = setTimeout(resolve, ms);
-    signal.addEventListener("abort", () => {
-      clearTimeout(timer);
-      resolve();
-    });
+/** Resolves to undefined as soon as the signal is aborted. Leaves nothing on the signal, which outlives many polls. */
+function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T | undefined> {
+  return new Promise((resolve, reject) => {
+    const onAbort = (): void => resolve(undefined);
+    signal.addEventListener("abort", onAbort);
+    work.finally(() => signal.removeEventListener("abort", onAbort)).then(resolve, reject);
   });
 }

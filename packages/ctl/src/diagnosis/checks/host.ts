@@ -1,32 +1,30 @@
 /** Checks of each member's disk, limits, memory, network and clock. */
-import {
-  responsiveMembers,
-  type Observation,
-  type MemberState,
-  type ClusterState,
-} from "../observations.ts";
+import { valueOf, type Observation, type MemberState, type ClusterState } from "../observations.ts";
 import { type Check, checkEachMember, type Finding, kvorumMetric } from "../finding.ts";
 import { slowSeries, processStartTime, type Metrics } from "../metrics.ts";
 import { hexId } from "../../printers/table-data.ts";
 
 const LOW_DISK_PATTERN = /^disk nearly full: (.*) left$/;
 
-/** Detects disks that are nearly full, which Kvorum members report in their status. */
+export const FREE_DISK_STEP =
+  "free up space on the disk that holds its data directory; the member then resumes automatically";
+
+/** Returns the free space of a member that is low on it, such as "12 MiB". Kvorum members report it in their status. */
+export function lowDiskSpace({ status }: MemberState): string | undefined {
+  return valueOf(status)?.errors.flatMap((text) => LOW_DISK_PATTERN.exec(text)?.[1] ?? [])[0];
+}
+
+/** Detects disks that are full or nearly full. */
 export const diskSpace: Check = {
   name: "disk-room",
   isQuick: true,
-  examine: (state) =>
-    responsiveMembers(state).flatMap(([{ name }, { errors }]) =>
-      errors.flatMap((text) => {
-        const [, left] = LOW_DISK_PATTERN.exec(text) ?? [];
-        if (left === undefined) return [];
-        const problem = `its disk is nearly full: ${left} left`;
-        const next = [
-          "free up space on the disk that holds its data directory; the member then resumes automatically",
-        ];
-        return [{ where: name, severity: "critical", problem, next }];
-      }),
-    ),
+  examine: ({ members }) =>
+    members.flatMap((member): Finding[] => {
+      const left = lowDiskSpace(member);
+      if (left === undefined) return [];
+      const problem = `its disk is ${left === "0 MiB" ? "full" : "nearly full"}: ${left} left`;
+      return [{ where: member.name, severity: "critical", problem, next: [FREE_DISK_STEP] }];
+    }),
 };
 
 /** The KvorumSlowDisk alert uses the same threshold. */

@@ -4,6 +4,7 @@ import {
   type ClusterState,
   type MemberState,
   type HistoryHash,
+  quotaUsage,
   valueOf,
 } from "../observations.ts";
 import {
@@ -14,6 +15,7 @@ import {
   checkEachMember,
   kvorumMetric,
 } from "../finding.ts";
+import { FREE_DISK_STEP, lowDiskSpace } from "./host.ts";
 import { freeSpaceSteps } from "./storage.ts";
 import { shellQuote } from "../../io/shell-quote.ts";
 import { processStartTime } from "../metrics.ts";
@@ -43,17 +45,40 @@ function describeAlarm(
   state: ClusterState,
   member: MemberState | undefined,
 ): Pick<Finding, "problem" | "next"> {
-  if (kind === "NOSPACE") {
-    const problem = "alarm NOSPACE: its database is full, so the cluster rejects writes";
-    // etcd and Kvorum 0.1.0, which send no member details, do not clear the alarm automatically.
-    const disarm = member?.about === undefined ? ["kvorumctl alarm disarm"] : [];
-    return { problem, next: [...freeSpaceSteps(state), ...disarm] };
-  }
+  if (kind === "NOSPACE") return describeNoSpace(state, member);
   if (kind === "CORRUPT") {
     const problem = "alarm CORRUPT: its data differs from the other members' data";
     return { problem, next: ["find the member that differs: kvorumctl endpoint hashkv --cluster"] };
   }
   return { problem: `alarm ${kind}`, next: ["kvorumctl alarm list"] };
+}
+
+/** Below this fraction of the quota, a full database cannot be what keeps the alarm raised. */
+const QUOTA_USAGE_MIN = 0.5;
+
+/** Kvorum members raise NOSPACE for a full disk as well as for a full database. */
+function describeNoSpace(
+  state: ClusterState,
+  member: MemberState | undefined,
+): Pick<Finding, "problem" | "next"> {
+  const because = (cause: string): string =>
+    `alarm NOSPACE: ${cause}, so the cluster rejects writes`;
+  if (member !== undefined && lowDiskSpace(member) !== undefined) {
+    return { problem: because("its disk is full"), next: [FREE_DISK_STEP] };
+  }
+  const usage = member && valueOf(quotaUsage(member));
+  const disarm = "kvorumctl alarm disarm";
+  if (member === undefined || "missing" in member.status) {
+    const next = [`if that member has been removed or has free space again: ${disarm}`];
+    return { problem: because("a member that does not respond ran out of space"), next };
+  }
+  if (member.about !== undefined && usage && usage.size < usage.quota * QUOTA_USAGE_MIN) {
+    const problem = because("it is still raised, although disk and database have free space");
+    return { problem, next: [`if it does not clear within ten seconds: ${disarm}`] };
+  }
+  // etcd and Kvorum 0.1.0, which send no member details, do not clear the alarm automatically.
+  const next = [...freeSpaceSteps(state), ...(member.about === undefined ? [disarm] : [])];
+  return { problem: because("its database is full"), next };
 }
 
 /** Detects members whose data differs. Hashes are comparable only if they have the same compact revision. */

@@ -4,11 +4,13 @@ import {
   responsiveMembers,
   type ClusterState,
   type MemberState,
+  type Missing,
   valueOf,
 } from "../observations.ts";
-import { type Check, CLUSTER, type Finding } from "../finding.ts";
+import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
 import { shellQuote } from "../../io/shell-quote.ts";
 import { hexId } from "../../printers/table-data.ts";
+import { isHeardByPeers, isInOtherCluster, isPresumedRunning } from "../liveness.ts";
 import { processStartTime } from "../metrics.ts";
 
 /** Detects a cluster without a leader, and members that are partitioned from the leader. */
@@ -26,8 +28,13 @@ function examineLeader(state: ClusterState): readonly Finding[] {
       next: ["check the network between the peer ports, and the member's log"],
     }));
   }
+  if (state.memberListError !== undefined) {
+    const problem = "no leader, so writes fail: the members that respond have no quorum";
+    const next = ["start the members that are down, and check the network between the peer ports"];
+    return [{ where: CLUSTER, severity: "critical", problem, next }];
+  }
   const voters = state.members.filter(({ isLearner }) => !isLearner);
-  const up = voters.filter(({ status }) => "value" in status).length;
+  const up = voters.filter((member) => isPresumedRunning(member, state)).length;
   const needed = quorumSize(voters.length);
   const lacksQuorum = up < needed;
   const reason = lacksQuorum
@@ -56,41 +63,93 @@ function recoverySteps(up: ReturnType<typeof responsiveMembers>): readonly strin
 export const membersDown: Check = {
   name: "down",
   isQuick: true,
-  examine: (state) => state.members.flatMap((member) => examineMember(member, state)),
+  examine: (state) => [
+    ...state.members.flatMap((member) => examineMember(member, state)),
+    ...(state.memberListError === undefined || responsiveMembers(state).length === 0
+      ? []
+      : [{ where: "the other members", reason: state.memberListError }]),
+  ],
 };
 
-function examineMember(member: MemberState, state: ClusterState): Finding[] {
-  const { id, name, status, hasStarted } = member;
+type Failure = Pick<Finding, "problem" | "next"> & Partial<Pick<Finding, "severity">>;
+
+function examineMember(member: MemberState, state: ClusterState): (Finding | Gap)[] {
+  const { name: where, status } = member;
   if ("value" in status || findRejection(member, state) !== undefined) return [];
-  const finding = { where: name, severity: "critical" } as const;
-  if (!hasStarted) {
-    const next = [
-      "if it is running, check its log: it is rejected if it was restored from another snapshot or uses an old disk",
-      "otherwise start it with the settings that member add printed, or remove it:",
-    ];
-    const remove = `kvorumctl member remove ${hexId(id)}`;
-    return [{ ...finding, problem: "was added and has not started yet", next: [...next, remove] }];
+  // Members may share a client URL, as behind a load balancer.
+  if (status.kind === "otherMember" && isPresumedRunning(member, state)) {
+    return [{ where, reason: status.missing }];
   }
+  return [{ where, severity: "critical", ...describeAbsence(member, status, state) }];
+}
+
+function describeAbsence(member: MemberState, status: Missing, state: ClusterState): Failure {
   const { missing, advice } = status;
-  if (advice !== undefined) {
-    return [{ ...finding, problem: `cannot be queried: ${missing}`, next: [advice] }];
+  const isHeard = isHeardByPeers(member, state);
+  if (isInOtherCluster(member, state)) {
+    const problem = "a member of another cluster is running at its address";
+    const next = [
+      "on its host: check --data-dir and the --initial-cluster flags; that member has other data",
+    ];
+    return { problem, next };
   }
-  if (id === 0n) {
-    const next = ["start the member at that address, or correct --endpoints"];
-    return [{ ...finding, problem: `is not responding: ${missing}`, next }];
+  if (!member.hasStarted) return describeUnstarted(member, isHeard);
+  if (advice !== undefined) return { problem: `cannot be queried: ${missing}`, next: [advice] };
+  if (isHeard) {
+    const problem = `is running and its peers hear it, but it is unreachable from this host: ${missing}`;
+    const next = [
+      `check the network from this host to ${member.endpoint}; do not replace the member`,
+    ];
+    return { problem, next };
+  }
+  return describeDown(member, status, state);
+}
+
+function describeUnstarted({ id, isLearner }: MemberState, isHeard: boolean): Failure {
+  if (isHeard) {
+    const next = ["wait until it has caught up: kvorumctl status --watch"];
+    return { severity: "warning", problem: "is joining, and serves no clients yet", next };
+  }
+  const problem = "was added and has not started yet";
+  const checkLog =
+    "if it is running, check its log: it is rejected if it was restored from another snapshot or uses an old disk";
+  // A learner does not count toward the quorum, and `member replace` may be waiting for it.
+  if (isLearner) {
+    const start = "otherwise start it with the settings that were printed when it was added";
+    return { severity: "warning", problem, next: [checkLog, start] };
+  }
+  const start = "otherwise start it with the settings that member add printed, or remove it:";
+  return { problem, next: [checkLog, start, `kvorumctl member remove ${hexId(id)}`] };
+}
+
+function describeDown(
+  member: MemberState,
+  { missing, kind }: Missing,
+  state: ClusterState,
+): Failure {
+  const inspect =
+    kind === "silent"
+      ? ["its process is paused, hung or still starting, possibly on a full disk: check its log"]
+      : [];
+  if (member.id === 0n) {
+    const start = "start the member at that address, or correct --endpoints";
+    return {
+      problem: `is not responding: ${missing}`,
+      next: kind === "silent" ? inspect : [start],
+    };
   }
   const tolerance = failureTolerance(state);
   const problem = `down: ${missing}${tolerance === 0 ? "; if one more fails, writes stop" : ""}`;
   const restart = `on its host: systemctl restart ${serviceName(state)}`;
-  const replace = `if its data is lost: kvorumctl member replace ${shellQuote(name)}`;
+  const replace = `if its data is lost: kvorumctl member replace ${shellQuote(member.name)}`;
   // A member cannot be replaced without quorum. The `leader` check gives the advice for that case.
-  return [{ ...finding, problem, next: tolerance < 0 ? [restart] : [restart, replace] }];
+  return { problem, next: [...inspect, restart, ...(tolerance < 0 ? [] : [replace])] };
 }
 
 /** Returns how many more voters can fail before quorum is lost. Negative if it is already lost. */
-function failureTolerance({ members }: ClusterState): number {
-  const voters = members.filter(({ isLearner }) => !isLearner);
-  const up = voters.filter(({ status }) => "value" in status).length;
+function failureTolerance(state: ClusterState): number {
+  const voters = state.members.filter(({ isLearner }) => !isLearner);
+  const up = voters.filter((member) => isPresumedRunning(member, state)).length;
   return up - quorumSize(voters.length);
 }
 
@@ -170,7 +229,8 @@ export const applyLag: Check = {
 export const voters: Check = {
   name: "voters",
   examine: (state) => {
-    const { members } = state;
+    const { members, memberListError } = state;
+    if (memberListError !== undefined) return [{ where: CLUSTER, reason: memberListError }];
     const count = members.filter(({ isLearner, id }) => !isLearner && id !== 0n).length;
     if (count === 0 || count % 2 === 1) return [];
     const tolerance = count / 2 - 1;

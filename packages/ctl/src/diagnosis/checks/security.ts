@@ -1,6 +1,6 @@
 /** Checks of network exposure and certificates. */
 import { BlockList, isIP } from "node:net";
-import type { CertificateValidity } from "@kvorum/proto";
+import type { CertificateValidity, ListenerDetails } from "@kvorum/proto";
 import {
   type ClusterState,
   type MemberState,
@@ -10,7 +10,7 @@ import {
 import { type Check, CLUSTER, type Finding, type Gap, checkEachMember } from "../finding.ts";
 import { pluralize } from "../../printers/format-key.ts";
 
-/** Detects publicly exposed client ports. Private addresses are assumed to be on a trusted network. */
+/** Detects publicly exposed listeners. Private addresses are assumed to be on a trusted network. */
 export const access: Check = { name: "access", examine: examineAccess };
 
 const PRIVATE_NETWORKS = new BlockList();
@@ -39,19 +39,42 @@ function isExposed(url: string): boolean {
   return family !== 0 && !PRIVATE_NETWORKS.check(address, family === 4 ? "ipv4" : "ipv6");
 }
 
-function exposedUrls({ clientUrls, deep: { settings } }: MemberState): readonly string[] {
-  const listenUrls = valueOf(settings)?.get("listen-client-urls")?.split(",") ?? [];
-  return [...listenUrls, ...clientUrls].filter(isExposed);
+const LISTENER_FLAGS: Readonly<Record<ListenerDetails["kind"], string>> = {
+  client: "listen-client-urls",
+  http: "listen-client-http-urls",
+  metrics: "listen-metrics-urls",
+  peer: "listen-peer-urls",
+};
+
+/** Includes the advertised URLs, because a public address may be forwarded to a private listener. */
+function exposedListeners(member: MemberState): readonly ListenerDetails[] {
+  const { about, clientUrls, peerUrls, deep } = member;
+  const toListener = (kind: ListenerDetails["kind"], url: string): ListenerDetails => {
+    const reported = about?.listeners?.filter((listener) => listener.kind === kind);
+    const isRequired =
+      reported?.some(({ requiresCertificate }) => requiresCertificate) ??
+      requiresClientCertificates(member, kind === "peer" ? "peer-" : "");
+    return { kind, url, requiresCertificate: url.startsWith("https:") && isRequired };
+  };
+  const fromFlags = Object.entries(LISTENER_FLAGS).flatMap(([kind, flag]) => {
+    const urls = valueOf(deep.settings)?.get(flag)?.split(",") ?? [];
+    return urls.map((url) => toListener(kind as ListenerDetails["kind"], url));
+  });
+  return [
+    ...(about?.listeners ?? fromFlags),
+    ...clientUrls.map((url) => toListener("client", url)),
+    ...peerUrls.map((url) => toListener("peer", url)),
+  ].filter(({ url }) => isExposed(url));
 }
 
 function examineAccess(state: ClusterState): readonly (Finding | Gap)[] {
   const { members, isAuthEnabled } = state;
   const gaps = checkEachMember(
     state,
-    ({ deep }) => deep.settings,
+    ({ about, deep }) => (about?.listeners === undefined ? deep.settings : { value: new Map() }),
     () => [],
   );
-  const exposed = members.filter((member) => exposedUrls(member).length > 0);
+  const exposed = members.filter((member) => exposedListeners(member).length > 0);
   if (exposed.length === 0) return gaps;
   if ("missing" in isAuthEnabled) {
     return [...gaps, { where: CLUSTER, reason: isAuthEnabled.missing }];
@@ -59,35 +82,62 @@ function examineAccess(state: ClusterState): readonly (Finding | Gap)[] {
   return [...gaps, ...exposed.flatMap((member) => exposureFindings(member, isAuthEnabled.value))];
 }
 
+/** Returns at most one finding for each kind of listener, preferring a listener without TLS. */
 function exposureFindings(member: MemberState, isAuthEnabled: boolean): readonly Finding[] {
-  const urls = exposedUrls(member);
-  const [first = ""] = urls;
-  const plaintextUrl = urls.find((url) => url.startsWith("http:"));
-  const hasTls = plaintextUrl === undefined;
-  const isAuthenticated = isAuthEnabled || (hasTls && requiresClientCertificates(member));
-  if (hasTls && isAuthenticated) return [];
+  const listeners = exposedListeners(member);
+  return Object.keys(LISTENER_FLAGS).flatMap((kind) => {
+    const ofKind = listeners.filter((listener) => listener.kind === kind);
+    const listener = ofKind.find(({ url }) => url.startsWith("http:")) ?? ofKind[0];
+    const exposure = listener && describeExposure(listener, isAuthEnabled);
+    return exposure === undefined ? [] : [{ where: member.name, severity: "warning", ...exposure }];
+  });
+}
+
+const OPEN_RISKS: Readonly<Record<ListenerDetails["kind"], string>> = {
+  client: "read and write all keys",
+  http: "read and write all keys",
+  metrics: "read its metrics and health",
+  peer: "act as a member, and read and write all keys",
+};
+
+function describeExposure(
+  { kind, url, requiresCertificate }: ListenerDetails,
+  isAuthEnabled: boolean,
+): Pick<Finding, "problem" | "next"> | undefined {
+  const hasTls = !url.startsWith("http:");
+  // Users and roles protect neither the peer port nor the metrics.
+  const hasUsers = kind === "client" || kind === "http";
+  const isAuthenticated = requiresCertificate || (hasUsers && isAuthEnabled);
+  if (hasTls && isAuthenticated) return undefined;
   const missingProtections = [
     ...(hasTls ? [] : ["no TLS"]),
     ...(isAuthenticated ? [] : ["no authentication"]),
   ];
   const risk = isAuthenticated
     ? "anyone on the network path can read data and passwords"
-    : "anyone who can reach it can read and write all keys";
-  const problem = `${plaintextUrl ?? first} is exposed to all networks with ${missingProtections.join(" and ")}: ${risk}`;
+    : `anyone who can reach it can ${OPEN_RISKS[kind]}`;
+  const problem = `${url} is exposed to all networks with ${missingProtections.join(" and ")}: ${risk}`;
+  const flag = kind === "peer" ? "--peer-" : "--";
+  const authenticate = hasUsers
+    ? "kvorumctl user add root && kvorumctl auth enable"
+    : `${flag}client-cert-auth ${flag}trusted-ca-file=FILE`;
   const next = [
-    "listen on private addresses only (--listen-client-urls), or secure it:",
-    ...(hasTls ? [] : ["--cert-file=FILE --key-file=FILE, and https: in its URLs"]),
-    ...(isAuthenticated ? [] : ["kvorumctl user add root && kvorumctl auth enable"]),
+    `listen on private addresses only (--${LISTENER_FLAGS[kind]}), or secure it:`,
+    ...(hasTls ? [] : [`${flag}cert-file=FILE ${flag}key-file=FILE, and https: in its URLs`]),
+    ...(isAuthenticated ? [] : [authenticate]),
   ];
-  return [{ where: member.name, severity: "warning", problem, next }];
+  return { problem, next };
 }
 
 /** Also returns true if the setting is unknown, because etcd may take it from an environment variable. */
-function requiresClientCertificates({ deep }: MemberState): boolean {
+function requiresClientCertificates({ deep }: MemberState, prefix: "" | "peer-"): boolean {
   const settings = valueOf(deep.settings);
-  const clientCertAuth = settings?.get("client-cert-auth");
-  if (settings === undefined || clientCertAuth !== undefined) return clientCertAuth !== "false";
-  return settings.has("trusted-ca-file") || !settings.has("cert-file");
+  if (settings === undefined) return true;
+  // A CA file makes the certificate mandatory, whatever the flag says.
+  if ((settings.get(`${prefix}trusted-ca-file`) ?? "") !== "") return true;
+  const clientCertAuth = settings.get(`${prefix}client-cert-auth`);
+  if (clientCertAuth !== undefined) return clientCertAuth !== "false";
+  return !settings.has(`${prefix}cert-file`) && !settings.has(`${prefix}auto-tls`);
 }
 
 const DAYS_MIN = 14;

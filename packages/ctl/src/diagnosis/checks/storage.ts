@@ -16,6 +16,7 @@ import {
   kvorumMetric,
   CLUSTER,
   type Gap,
+  TOO_EARLY,
 } from "../finding.ts";
 import { processStartTime } from "../metrics.ts";
 import { pluralize } from "../../printers/format-key.ts";
@@ -77,7 +78,7 @@ function hourlyGrowth({ metrics, about }: MemberState, now: number): Observation
   const metric = kvorumMetric(metrics, "kvorum_db_hourly_growth_in_bytes");
   const age = now - (processStartTime(valueOf(metrics)) ?? 0);
   if ("value" in metric || about === undefined || age > SIX_HOURS_MS) return metric;
-  return { missing: "available six hours after the member starts" };
+  return { missing: TOO_EARLY };
 }
 
 /** The minimum free fraction of the database for a finding. */

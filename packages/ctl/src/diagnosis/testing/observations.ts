@@ -59,6 +59,11 @@ export function member(id: number, overrides: Partial<MemberState> = {}): Member
     isLearner: false,
     hasStarted: true,
     clientUrls: [`http://127.0.0.1:${id}`],
+    peerUrls: [],
+    isReady: true,
+    readError: undefined,
+    rpcError: undefined,
+    links: { value: overrides.about?.peers ?? [] },
     endpoint: `127.0.0.1:${id}`,
     status: { value: memberStatus(id) },
     about: { version: "0.2.0", clusterVersion: "0.2.0", certificates: [] },
@@ -70,7 +75,7 @@ export function member(id: number, overrides: Partial<MemberState> = {}): Member
 }
 
 export const down = (id: number, missing = "connection refused"): MemberState =>
-  member(id, { status: { missing }, metrics: { missing }, about: undefined });
+  member(id, { status: { missing }, metrics: { missing }, links: { missing }, about: undefined });
 
 export function cluster(
   members: readonly MemberState[] = [member(1), member(2), member(3)],

@@ -1,0 +1,127 @@
+/** Checks that members reach each other, and that each can serve clients. */
+import { EtcdErrors, OTHER_CLUSTER_ERROR } from "@kvorum/proto";
+import { hexId } from "../../printers/table-data.ts";
+import { type Check, checkEachMember, type Finding } from "../finding.ts";
+import { isHeardByPeers } from "../liveness.ts";
+import {
+  type ClusterState,
+  type MemberState,
+  responsiveMembers,
+  valueOf,
+} from "../observations.ts";
+
+/** Detects each direction of each link that carries no Raft messages. `down` covers members that are not running. */
+export const links: Check = {
+  name: "links",
+  isQuick: true,
+  examine: (state) => {
+    if (state.members.length === 1 && state.memberListError === undefined) return [];
+    return checkEachMember(
+      state,
+      ({ links }) => links,
+      (all, member) =>
+        all.flatMap(({ id, canSend, canReceive, error }) => {
+          const peer = state.members.find((candidate) => hexId(candidate.id) === id);
+          if (peer === undefined) {
+            // With a member list, an unlisted peer is one that is being added or removed.
+            const isBroken = !canSend && state.memberListError !== undefined;
+            return isBroken ? [brokenLink(member, { name: `member ${id}` }, error)] : [];
+          }
+          if ("missing" in peer.status && !isHeardByPeers(peer, state)) return [];
+          // A peer that reports its links names its own direction.
+          const isUnheard = !canReceive && valueOf(peer.links) === undefined;
+          return [
+            ...(canSend ? [] : [brokenLink(member, peer, error)]),
+            ...(isUnheard ? [brokenLink(peer, member, undefined)] : []),
+          ];
+        }),
+    );
+  },
+};
+
+function brokenLink(
+  from: MemberState,
+  { name, peerUrls = [] }: Pick<MemberState, "name"> & Partial<MemberState>,
+  error: string | undefined,
+): Finding {
+  const cause = error === undefined ? "" : `: ${error}`;
+  const problem = `cannot send to ${name} (the link ${from.name} -> ${name} is broken)${cause}`;
+  const port = peerUrls.length === 0 ? `the peer port of ${name}` : peerUrls.join(", ");
+  const steps = [
+    [error === OTHER_CLUSTER_ERROR, `compare the data directories and flags of both members`],
+    [
+      /certificate|TLS|SSL/i.test(error ?? ""),
+      "check the peer certificates and CAs of both members",
+    ],
+  ] as const;
+  const next =
+    steps.find(([applies]) => applies)?.[1] ??
+    `check the network and firewall from ${from.name} to ${port}, and the logs of both`;
+  return { where: from.name, severity: "critical", problem, next: [next] };
+}
+
+/** Detects members through which a linearizable read fails. `leader` covers those that have no leader. */
+export const reads: Check = {
+  name: "reads",
+  isQuick: true,
+  examine: (state) =>
+    responsiveMembers(state).flatMap(([member, { leader }]): Finding[] => {
+      const failure =
+        describeReadFailure(member, leader !== 0n) ?? describeRpcFailure(member, state);
+      return failure === undefined
+        ? []
+        : [{ where: member.name, severity: "critical", ...failure }];
+    }),
+};
+
+type Failure = Pick<Finding, "problem" | "next">;
+
+function describeReadFailure(
+  { isReady, readError, about }: MemberState,
+  hasLeader: boolean,
+): Failure | undefined {
+  if (!isReady) {
+    const problem = "has started, but serves no clients until it reaches a quorum and catches up";
+    return { problem, next: ["if this lasts, resolve the other findings and check its log"] };
+  }
+  const unavailable = about?.unavailable;
+  if (unavailable !== undefined && unavailable !== EtcdErrors.noLeader.message) {
+    const next = ["check the disks that hold its data directory and its WAL"];
+    return { problem: `cannot serve clients: ${unavailable}`, next };
+  }
+  if (readError === undefined || !hasLeader) return undefined;
+  const next = ["check its links to the leader, its disk and its log"];
+  return { problem: `a linearizable read through it fails: ${readError}`, next };
+}
+
+/** All members are queried with one token, so a member that fails to issue it explains the others' failures. */
+function describeRpcFailure({ rpcError }: MemberState, state: ClusterState): Failure | undefined {
+  const isExplained = state.members.some(({ readError }) => readError !== undefined);
+  if (rpcError === undefined || isExplained) return undefined;
+  return {
+    problem: `responds over HTTP, but authentication or gRPC requests fail: ${rpcError}`,
+    next: ["check its load and its log; on a slow network, raise --dial-timeout"],
+  };
+}
+
+/** A member closes connections in batches at its limit, so the count stays a little below it. */
+const CONNECTION_USAGE_MAX = 0.9;
+
+/** Detects members that close connections to admit new ones. */
+export const connections: Check = {
+  name: "connections",
+  isQuick: true,
+  examine: (state) =>
+    responsiveMembers(state).flatMap(([{ name, about }]) =>
+      (about?.connections ?? [])
+        .filter(({ open, limit }) => open >= Math.floor(limit * CONNECTION_USAGE_MAX))
+        .map(({ port, open, limit }) => ({
+          where: name,
+          severity: port === "metrics" ? "warning" : "critical",
+          problem: `has ${open} ${port} connections, and its connection limit is ${limit}; at the limit, each new one closes another`,
+          next: [
+            "find the client that holds them: ss -tn; or raise LimitNOFILE (elsewhere: ulimit -n) and restart it",
+          ],
+        })),
+    ),
+};

@@ -1,0 +1,151 @@
+/** Observes the member at one endpoint: as a client does if that works, and otherwise through its local view. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { parseEndpoint, type TlsOptions } from "@kvorum/client";
+import {
+  EtcdError,
+  EtcdErrors,
+  type Member,
+  type MemberDetails,
+  type StatusResponse,
+} from "@kvorum/proto";
+import { MILLISECOND } from "../go/duration.ts";
+import type { Session } from "../session/session.ts";
+import {
+  type LocalView,
+  type PageRequester,
+  readLocalReport,
+  readOpenEndpoints,
+} from "./local-view.ts";
+import { requestPage } from "./member-http.ts";
+import { type Missing, type Observation, valueOf } from "./observations.ts";
+import type { Prober } from "./prober.ts";
+
+/** A member that takes longer to return its status is also queried over HTTP. */
+const FALLBACK_DELAY_MS = 1_000;
+
+export interface EndpointView {
+  readonly endpoint: string;
+  readonly status: Observation<StatusResponse>;
+  readonly about: MemberDetails | undefined;
+  /** Present if the status was obtained over HTTP. */
+  readonly local?: LocalView;
+  /** Why the Status RPC failed, if the member responded over HTTP. */
+  readonly rpcError?: string;
+}
+
+function fromLocal(endpoint: string, local: LocalView, rpc?: Missing): EndpointView {
+  const view = { endpoint, status: { value: local.status }, about: local.about, local };
+  return rpc === undefined ? view : { ...view, rpcError: rpc.missing };
+}
+
+export class EndpointProber {
+  readonly #session: Session;
+  readonly #prober: Prober;
+  readonly #tls: TlsOptions | undefined;
+
+  constructor(session: Session, prober: Prober, tls: TlsOptions | undefined) {
+    this.#session = session;
+    this.#prober = prober;
+    this.#tls = tls;
+  }
+
+  async probe(endpoint: string): Promise<EndpointView> {
+    const stop = new AbortController();
+    const rpc = this.#requestStatus(endpoint, stop.signal);
+    try {
+      const delay = sleep(FALLBACK_DELAY_MS, undefined, { signal: stop.signal });
+      const early = await Promise.race([rpc, delay]);
+      const isFinal = early && ("value" in early.status || early.status.advice !== undefined);
+      return isFinal === true ? early! : await this.#fallBack(endpoint, rpc);
+    } finally {
+      stop.abort();
+    }
+  }
+
+  /** Returns newer details from the same source, or the view itself if there are none. */
+  async refresh(view: EndpointView): Promise<EndpointView> {
+    if (view.about?.peers === undefined) return view;
+    const about =
+      view.local === undefined
+        ? (await this.#requestStatus(view.endpoint)).about
+        : valueOf(await this.#readReport(view.endpoint, false))?.about;
+    return { ...view, about: about ?? view.about };
+  }
+
+  /** Returns the member's own list, which needs no quorum. */
+  async listMembers({ endpoint, local }: EndpointView): Promise<Observation<readonly Member[]>> {
+    if (local !== undefined) return local.members;
+    const list = await this.#prober.probe(endpoint, async (client, options) => {
+      return (await client.cluster.memberList({ ...options, linearizable: false })).members;
+    });
+    // Learners reject the RPC.
+    if ("missing" in list) return valueOf(await this.#readReport(endpoint, false))?.members ?? list;
+    // etcd's gRPC proxy lists proxies, without IDs.
+    const isProxy = list.value.every(({ ID }) => ID === 0n);
+    return isProxy ? { missing: "the endpoint is a proxy; use a member's address" } : list;
+  }
+
+  /** Resolves to the reason why a linearizable read fails, or to undefined. Needs no permissions on keys. */
+  async read(view: EndpointView, isProxyPossible: boolean): Promise<string | undefined> {
+    const { endpoint, local } = view;
+    const status = valueOf(view.status);
+    if (status === undefined || status.isLearner) return undefined;
+    if (local !== undefined) return local.readError;
+    if (status.leader === 0n) return EtcdErrors.noLeader.message;
+    // MemberList keeps the probe out of the KV metrics, but proxies and etcd before 3.5 serve it locally.
+    const needsRange = isProxyPossible || /^3\.[0-4]\./.test(status.version);
+    const result = await this.#prober.probe(endpoint, async (client, options) => {
+      try {
+        if (needsRange) await client.kv.range({ key: "health", countOnly: true }, options);
+        else await client.cluster.memberList({ ...options, linearizable: true });
+      } catch (error) {
+        // Permissions are checked after the quorum has confirmed the read.
+        if (!(error instanceof EtcdError && error.is(EtcdErrors.permissionDenied))) throw error;
+      }
+    });
+    return "missing" in result ? result.missing : undefined;
+  }
+
+  async #fallBack(endpoint: string, rpc: Promise<EndpointView>): Promise<EndpointView> {
+    const report = await this.#readReport(endpoint, true);
+    const local = valueOf(report);
+    const cannotServe = local !== undefined && (!local.isReady || local.readError !== undefined);
+    if (cannotServe) return fromLocal(endpoint, local);
+    const failure = "missing" in report ? report : undefined;
+    if (failure?.kind === "wrongPassword") return { endpoint, status: failure, about: undefined };
+    const view = await rpc;
+    const { status } = view;
+    if ("value" in status || status.advice !== undefined) return view;
+    if (local !== undefined) return fromLocal(endpoint, local, status);
+    if (failure?.kind === "silent") return { ...view, status: failure };
+    if (failure?.kind === "unreachable") return view;
+    const open = await readOpenEndpoints(this.#requester(endpoint));
+    return open === undefined ? view : fromLocal(endpoint, open, status);
+  }
+
+  async #requestStatus(endpoint: string, signal?: AbortSignal): Promise<EndpointView> {
+    let about: MemberDetails | undefined;
+    const onAbout = (details: MemberDetails): void => void (about = details);
+    const status = await this.#prober.probe(
+      endpoint,
+      (client, options) => client.maintenance.status(endpoint, { ...options, onAbout }),
+      signal,
+    );
+    return { endpoint, status, about: "value" in status ? about : undefined };
+  }
+
+  #readReport(endpoint: string, shouldRead: boolean): Promise<Observation<LocalView>> {
+    const { endpoints, login } = this.#session;
+    const isSecure = (url: string): boolean => parseEndpoint(url, this.#tls !== undefined).isSecure;
+    // A member may advertise a plaintext URL although the caller chose TLS.
+    const isDowngrade = !isSecure(endpoint) && endpoints.every(isSecure);
+    const request = this.#requester(endpoint);
+    return readLocalReport(request, isDowngrade ? undefined : login, { shouldRead });
+  }
+
+  #requester(endpoint: string): PageRequester {
+    const timeoutMs = this.#session.flags.number("command-timeout") / MILLISECOND;
+    return (path, authorization) =>
+      requestPage(endpoint, path, { tls: this.#tls, timeoutMs, authorization });
+  }
+}

@@ -1,0 +1,29 @@
+/** Infers the state of a member that does not respond from what its peers report. */
+import { OTHER_CLUSTER_ERROR, type PeerLink } from "@kvorum/proto";
+import { hexId } from "../printers/table-data.ts";
+import { type ClusterState, type MemberState, responsiveMembers } from "./observations.ts";
+
+/** Returns the other members' links to `member`. Only members of 0.3.0 or later report them promptly enough. */
+function linksTo({ id }: MemberState, state: ClusterState): readonly PeerLink[] {
+  return responsiveMembers(state)
+    .flatMap(([{ about }]) => about?.peers ?? [])
+    .filter((link) => link.id === hexId(id));
+}
+
+export function isHeardByPeers(member: MemberState, state: ClusterState): boolean {
+  return linksTo(member, state).some(({ canSend, canReceive }) => canSend || canReceive);
+}
+
+/** Reports whether a member of another cluster runs at the member's address. */
+export function isInOtherCluster(member: MemberState, state: ClusterState): boolean {
+  const { status } = member;
+  if (linksTo(member, state).some(({ error }) => error === OTHER_CLUSTER_ERROR)) return true;
+  return "missing" in status && status.kind === "otherCluster" && !isHeardByPeers(member, state);
+}
+
+/** Reports whether there is no evidence that the member is down. */
+export function isPresumedRunning(member: MemberState, state: ClusterState): boolean {
+  const { status } = member;
+  if ("value" in status || isHeardByPeers(member, state)) return true;
+  return status.kind === "otherMember" && linksTo(member, state).length === 0;
+}
