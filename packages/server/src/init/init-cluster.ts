@@ -12,6 +12,7 @@ import {
 } from "../config/joined-settings.ts";
 import type { Env } from "../env/env.ts";
 import { toError } from "../lib/error-code.ts";
+import { NEWER_FLAGS } from "../lib/flag-scopes.ts";
 import { joinUrls } from "../lib/member-url.ts";
 import { quote, ValueError } from "../lib/value-error.ts";
 import { computeClusterId, computeMemberId, formatId } from "../membership/member.ts";
@@ -34,7 +35,14 @@ import {
   type InitConfig,
   readInitConfig,
 } from "./init-config-file.ts";
-import { listDirectory, matchTreeOwner, NewDirectories, readText, writeText } from "./init-files.ts";
+import {
+  checkFreeSpace,
+  listDirectory,
+  matchTreeOwner,
+  NewDirectories,
+  readText,
+  writeText,
+} from "./init-files.ts";
 import { type InitJournal, readJournal, removeJournal, writeJournal } from "./init-journal.ts";
 import type { InitOptions } from "./init-options.ts";
 import { certificateHosts, checkCanListen, chooseMemberUrls } from "./member-urls.ts";
@@ -111,8 +119,9 @@ class Initializer {
     await this.#directories.create(dirname(dataDir), 0o755);
     await this.#directories.create(dataDir);
     const unlock = await tryLock(join(dataDir, LOCK));
-    if (unlock === undefined)
+    if (unlock === undefined) {
       throw new ValueError(`another kvorum init is running in ${dataDir}: wait for it`);
+    }
     try {
       return (await this.#checkFinished()) ?? (await this.#initialize());
     } finally {
@@ -132,6 +141,7 @@ class Initializer {
     }
     const restored = await readMember(this.#env, { dataDir, walDir: this.#walDir });
     if (restored !== undefined && interrupted?.isRestored !== true) checkNewlyRestored(restored);
+    for (const path of [dataDir, this.#walDir]) await checkFreeSpace(fs, path);
     const plan = await this.#plan(restored);
     try {
       await this.#apply(plan);
@@ -194,10 +204,11 @@ class Initializer {
         "initial-cluster-state": "existing",
         "client-cert-auth": "true",
         "peer-client-cert-auth": "true",
-        ...(flags.isSet("member-cert-ttl") && {
-          "member-cert-ttl": flags.getRaw("member-cert-ttl")!,
-        }),
       },
+      newerFlags: Object.fromEntries(
+        [...flags.rawValues].filter(([flag]) => NEWER_FLAGS.includes(flag)),
+      ),
+      sampleValues: this.#config.sampleValues,
       files: [...files.keys()],
     };
     const { context, contextsFile } = options;
@@ -236,7 +247,11 @@ class Initializer {
     const directory = join(dataDir, JOINED_DIR);
     await this.#directories.create(directory);
     for (const [flag, pem] of files) await writeText(fs, join(directory, savedFileName(flag)), pem);
-    await writeText(fs, join(directory, JOINED_FILE), `${JSON.stringify(settings, undefined, 2)}\n`);
+    await writeText(
+      fs,
+      join(directory, JOINED_FILE),
+      `${JSON.stringify(settings, undefined, 2)}\n`,
+    );
     await this.#writeConfigFile();
     const config = await loadMemberConfig(this.#options.configFile);
     const endpoints = config.advertiseClientUrls.map(({ text }) => text);
@@ -244,8 +259,9 @@ class Initializer {
     try {
       await enableAuth(config, admin, this.#env);
     } finally {
-      for (const path of [join(dataDir, "member"), directory, this.#walDir])
+      for (const path of [join(dataDir, "member"), directory, this.#walDir]) {
         await matchTreeOwner(fs, path, dataDir);
+      }
     }
   }
 
