@@ -14,10 +14,11 @@ import { faultFlag, listFindings, getDoctorReport, restartWith } from "./doctor-
 
 const tools = await goTools("etcd");
 
-/** The checks that doctor skips shortly after startup, by server kind. */
-const NOT_CHECKED: Readonly<Record<ServerKind, string>> = {
-  kvorum: "Not checked on m0, m1, m2 (available six hours after the member starts): growth\n",
-  etcd: "Not checked on m0, m1, m2 (not in the metrics): damage, growth, memory\n",
+/** The output for a healthy cluster shortly after startup, by server kind. */
+const HEALTHY: Readonly<Record<ServerKind, string>> = {
+  kvorum:
+    "All is well.\nNot checked on m0, m1, m2 (available six hours after the member starts): growth\n",
+  etcd: "No problems found, but not everything was checked.\nNot checked on m0, m1, m2 (only closed connections are reported): links\nNot checked on m0, m1, m2 (not in the metrics): damage, growth, memory\n",
 };
 
 for (const kind of ["kvorum", "etcd"] as const) {
@@ -33,7 +34,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
 
     test("a healthy cluster has no findings", async () => {
       const { stdout, stderr, code } = await kvorumctl(cluster.member(0).endpoint).run(["doctor"]);
-      assert.deepEqual([stdout, stderr, code], [`All is well.\n${NOT_CHECKED[kind]}`, "", 0]);
+      assert.deepEqual([stdout, stderr, code], [HEALTHY[kind], "", 0]);
     });
 
     test("doctor reports a member that is down", async (t) => {

@@ -11,6 +11,14 @@ await cluster.leader();
 // `status` discovers the other members from one endpoint.
 const ctl = kvorumctl(cluster.member(0).endpoint);
 
+const VERDICT =
+  cluster.member(0).kind === "etcd"
+    ? [
+        "No problems found, but not everything was checked.",
+        "Not checked on m0, m1, m2 (only closed connections are reported): links",
+      ]
+    : ["All is well."];
+
 /** Masks the values that vary between runs. */
 const maskVolatile = (text: string): string =>
   text
@@ -28,7 +36,7 @@ test("a healthy cluster is shown as a table of its members", async () => {
       "MEMBER  ROLE  HEALTH  BEHIND  SIZE  VERSION  UP",
       ...["m0", "m1", "m2"].map((name) => `${name}  ROLE  ok  0  SIZE  RELEASE  AGE`),
       "",
-      "All is well.",
+      ...VERDICT,
       "",
     ].join("\n"),
   );
@@ -65,7 +73,7 @@ for (const [TERM, displayMode] of [
     const child = startCommand(node, args, { pty: true, env: minimalEnv({ TERM }) });
     let screen = "";
     child.stdout?.on("data", (chunk: Buffer) => (screen += chunk.toString()));
-    await waitFor(() => screen.includes("All is well."), "the healthy cluster");
+    await waitFor(() => screen.includes(VERDICT[0]!), "the healthy cluster");
     await cluster.member(1).stop();
     t.after(() => cluster.member(1).start());
     await waitFor(() => /m1: down: [^]*\(since/.test(screen), "the stopped member");

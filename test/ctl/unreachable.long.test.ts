@@ -99,6 +99,8 @@ for (const kind of ["kvorum", "etcd"] as const) {
       await assertCause(get(target), target, `the server requires TLS; use https://${target}`);
       const noTls = `the server does not use TLS; use http://${plain}`;
       await assertCause(get(plain, CA, ...clientFlags), plain, noTls);
+      const expired = certFlags(testCa.issueFiles(dir, "lapsed", { days: 0.5 }));
+      assert.match((await get(target, CA, ...expired)).stderr, /the client certificate expired on/);
       const untrustedFlags = certFlags(otherCa.issueFiles(dir, "strange"));
       const rejected = await get(target, CA, ...untrustedFlags);
       assert.match(

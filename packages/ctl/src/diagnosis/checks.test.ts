@@ -75,14 +75,16 @@ test("without a leader, the number of missing voters is reported", () => {
 
 test("an alarm that every member reports produces one finding", () => {
   const errors = ["memberID:2  alarm:NOSPACE "];
-  const lastStep = (overrides: Partial<MemberState>): unknown => {
-    const status = (id: number) => ({ status: { value: memberStatus(id, { errors }) } });
+  const lastStep = (overrides: Partial<MemberState>, dbSize = 70): unknown => {
+    const usage = { dbSize, dbSizeInUse: dbSize, dbSizeQuota: 100 };
+    const status = (id: number) => ({ status: { value: memberStatus(id, { errors, ...usage }) } });
     const members = [1, 2, 3].map((id) => member(id, { ...status(id), ...overrides }));
     const { findings } = diagnose(cluster(members), CHECKS);
     return findings.map(({ where, next }) => [where, next.at(-1)]);
   };
   assert.deepEqual(lastStep({}), [["m2", "kvorumctl defrag --cluster"]]);
   assert.deepEqual(lastStep({ about: undefined }), [["m2", "kvorumctl alarm disarm"]]);
+  assert.match(String(lastStep({}, 1)), /if it does not clear/);
 });
 
 test("free space does not count toward the quota of a member that reclaims it", () => {

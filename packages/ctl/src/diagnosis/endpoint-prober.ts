@@ -116,7 +116,11 @@ export class EndpointProber {
     const view = await rpc;
     const { status } = view;
     if ("value" in status || status.advice !== undefined) return view;
-    if (local !== undefined) return fromLocal(endpoint, local, status);
+    if (local !== undefined) {
+      // The token may have been requested from a member that cannot issue one. The client now avoids that member.
+      const retry = await this.#requestStatus(endpoint);
+      return "value" in retry.status ? retry : fromLocal(endpoint, local, retry.status);
+    }
     if (failure?.kind === "silent") return { ...view, status: failure };
     if (failure?.kind === "unreachable") return view;
     const open = await readOpenEndpoints(this.#requester(endpoint));

@@ -32,7 +32,7 @@ fix. The command is read-only. The consistency check makes each member read all 
 
 Checks that cannot run are listed with the reason. If authentication is enabled, use a user with the root role.
 
-The exit status is 0 if the cluster is healthy and 7 if a problem was found.`,
+The exit status is 7 if a problem was found, and otherwise 0, even if some checks could not run.`,
   example: `  kvorumctl doctor
 
   # Run from cron, and produce output only if there is a problem

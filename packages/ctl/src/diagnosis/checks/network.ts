@@ -16,7 +16,7 @@ export const links: Check = {
   isQuick: true,
   examine: (state) => {
     if (state.members.length === 1 && state.memberListError === undefined) return [];
-    return checkEachMember(
+    const findings = checkEachMember(
       state,
       ({ links }) => links,
       (all, member) =>
@@ -36,6 +36,11 @@ export const links: Check = {
           ];
         }),
     );
+    // etcd counts a link as active for as long as its connection is open, even if every packet is dropped.
+    const gaps = state.members
+      .filter(({ about, links }) => about === undefined && "value" in links)
+      .map(({ name }) => ({ where: name, reason: "only closed connections are reported" }));
+    return [...findings, ...gaps];
   },
 };
 

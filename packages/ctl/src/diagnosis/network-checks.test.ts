@@ -1,0 +1,162 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type MemberDetails, OTHER_CLUSTER_ERROR, type PeerLink } from "@kvorum/proto";
+import { unstyled } from "../io/style.ts";
+import { CHECKS, diagnose, QUICK_CHECKS } from "./diagnose.ts";
+import { diagnosisLines } from "./format-findings.ts";
+import { memberRows } from "./member-rows.ts";
+import type { ClusterState, MemberState } from "./observations.ts";
+import {
+  cluster,
+  deepObservations,
+  down,
+  member,
+  memberStatus,
+  metrics,
+} from "./testing/observations.ts";
+
+function reporting(id: number, details: Partial<MemberDetails>): MemberState {
+  const about = { version: "0.3.0", clusterVersion: "0.3.0", certificates: [], ...details };
+  return member(id, { about });
+}
+
+const working = (id: number): PeerLink => ({ id: String(id), canSend: true, canReceive: true });
+const broken = (id: number, error: string): PeerLink => ({
+  ...working(id),
+  canSend: false,
+  canReceive: false,
+  error,
+});
+
+/** Returns a cluster whose first two members have `link` to the third. */
+function withThird(third: MemberState, link: PeerLink): ClusterState {
+  return cluster([
+    reporting(1, { peers: [working(2), link] }),
+    reporting(2, { peers: [working(1), link] }),
+    third,
+  ]);
+}
+
+function problems(state: ClusterState, checks = QUICK_CHECKS): readonly string[] {
+  return diagnose(state, checks).findings.map(({ where, problem }) => `${where}: ${problem}`);
+}
+
+const steps = (state: ClusterState): string =>
+  diagnose(state, QUICK_CHECKS)
+    .findings.flatMap(({ next }) => next)
+    .join("\n");
+
+test("a link that is broken in one direction is named with that direction", () => {
+  const state = cluster([
+    reporting(1, { peers: [working(2), working(3)] }),
+    reporting(2, { peers: [working(1), { ...broken(3, "dial timed out"), canReceive: true }] }),
+    reporting(3, { peers: [working(1), { ...working(2), canReceive: false }] }),
+  ]);
+  assert.deepEqual(problems(state), [
+    "m2: cannot send to m3 (the link m2 -> m3 is broken): dial timed out",
+  ]);
+});
+
+test("the links to a member that is down are not reported separately", () => {
+  assert.deepEqual(problems(withThird(down(3), broken(3, "ECONNREFUSED"))), [
+    "m3: down: connection refused; if one more fails, writes stop",
+  ]);
+});
+
+test("a member that its peers hear is not called down", () => {
+  const state = withThird(down(3, "no response"), working(3));
+  assert.deepEqual(problems(state), [
+    "m3: is running and its peers hear it, but it is unreachable from this host: no response",
+  ]);
+  assert.doesNotMatch(steps(state), /member replace/);
+  assert.equal(memberRows(state, diagnose(state, QUICK_CHECKS))[2]?.health, "unknown");
+});
+
+test("a member of another cluster is not called down", () => {
+  assert.deepEqual(problems(withThird(down(3), broken(3, OTHER_CLUSTER_ERROR))), [
+    "m3: a member of another cluster is running at its address",
+  ]);
+});
+
+test("removal is not suggested for a learner that is joining or has yet to start", () => {
+  const learner = { ...down(3), hasStarted: false, isLearner: true };
+  assert.deepEqual(problems(withThird(learner, working(3))), [
+    "m3: is joining, and serves no clients yet",
+  ]);
+  for (const link of [working(3), broken(3, "ECONNREFUSED")]) {
+    assert.doesNotMatch(steps(withThird(learner, link)), /remove/);
+  }
+});
+
+test("a member through which clients cannot read is reported with the reason", () => {
+  const problemOf = (state: MemberState): string => problems(cluster([state])).join();
+  assert.match(
+    problemOf(member(1, { readError: "no response" })),
+    /linearizable read .* no response/,
+  );
+  assert.match(
+    problemOf(member(1, { isReady: false })),
+    /serves no clients until it reaches a quorum/,
+  );
+  assert.match(
+    problemOf(member(1, { rpcError: "no response" })),
+    /authentication or gRPC requests fail/,
+  );
+  assert.match(
+    problemOf(reporting(1, { unavailable: "disk stall" })),
+    /cannot serve clients: disk stall/,
+  );
+});
+
+test("a member at its connection limit is reported", () => {
+  const problemsAt = (open: number) =>
+    problems(cluster([reporting(1, { connections: [{ port: "client", open, limit: 100 }] })]));
+  assert.deepEqual(problemsAt(89), []);
+  assert.match(problemsAt(97).join(), /97 client connections, and its connection limit is 100/);
+});
+
+test("a NOSPACE alarm from a member with a full disk blames the disk", () => {
+  const errors = ["memberID:1 alarm:NOSPACE", "disk nearly full: 0 MiB left"];
+  const state = cluster([member(1, { status: { value: memberStatus(1, { errors }) } })]);
+  assert.deepEqual(problems(state), [
+    "m1: alarm NOSPACE: its disk is full, so the cluster rejects writes",
+    "m1: its disk is full: 0 MiB left",
+  ]);
+  assert.doesNotMatch(steps(state), /compaction|quota/);
+});
+
+test("every kind of exposed listener is reported, and auth does not protect the peer port", () => {
+  const exposed = (state: MemberState): readonly string[] =>
+    problems(cluster([state], { isAuthEnabled: { value: true } }), CHECKS).map(
+      (text) => text.split(" ")[1]!,
+    );
+  const listeners = [
+    { kind: "client", url: "https://0.0.0.0:1", requiresCertificate: false },
+    { kind: "http", url: "http://0.0.0.0:2", requiresCertificate: false },
+    { kind: "metrics", url: "http://0.0.0.0:3", requiresCertificate: false },
+    { kind: "peer", url: "https://0.0.0.0:4", requiresCertificate: true },
+    { kind: "peer", url: "http://10.0.0.1:5", requiresCertificate: false },
+  ] as const;
+  assert.deepEqual(exposed(reporting(1, { listeners })), ["http://0.0.0.0:2", "http://0.0.0.0:3"]);
+  const flags = new Map([
+    ["listen-peer-urls", "https://0.0.0.0:4"],
+    ["peer-cert-file", "peer.pem"],
+  ]);
+  const older = member(1, { deep: deepObservations({ settings: { value: flags } }) });
+  assert.deepEqual(exposed(older), ["https://0.0.0.0:4"]);
+});
+
+test("all is well only if every check ran", () => {
+  const verdict = (state: ClusterState) => diagnosisLines(diagnose(state, CHECKS), unstyled)[0];
+  const young = member(1, { metrics: metrics({ kvorum_db_hourly_growth_in_bytes: undefined }) });
+  assert.equal(verdict(cluster([young])), "All is well.");
+  const denied = member(1, { deep: deepObservations({ hash: { missing: "permission denied" } }) });
+  const etcd = cluster([1, 2, 3].map((id) => member(id, { about: undefined })));
+  for (const state of [
+    etcd,
+    cluster([denied]),
+    cluster([member(1)], { memberListError: "a proxy" }),
+  ]) {
+    assert.equal(verdict(state), "No problems found, but not everything was checked.");
+  }
+});
