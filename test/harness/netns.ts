@@ -1,7 +1,14 @@
 /** Runs commands in a private network namespace, where every loopback port is free. */
 import { runCommand, type RunOptions, type RunResult } from "./run-command.ts";
 
-const UNSHARE_FLAGS = ["--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"];
+export const UNSHARE_FLAGS: readonly string[] = [
+  "--net",
+  "--mount",
+  "--pid",
+  "--fork",
+  "--kill-child",
+  "--mount-proc",
+];
 
 /** Returns why a network namespace cannot be created on this host, or false if it can. */
 export async function netnsSkipReason(): Promise<string | false> {

@@ -1,0 +1,120 @@
+/**
+ * Hosts in network namespaces, on one bridge. The calling process is the operator's workstation, and must already run in
+ * a private network namespace (see main.ts).
+ */
+import assert from "node:assert/strict";
+import { readlinkSync } from "node:fs";
+import { join } from "node:path";
+import { makeTempDir } from "../harness/cleanup.ts";
+import { Member } from "../harness/member.ts";
+import { minimalEnv, runCommand, type RunResult, startCommand } from "../harness/run-command.ts";
+import { launcher } from "../harness/server-kind.ts";
+import { waitFor } from "../harness/wait-for.ts";
+
+export const OPERATOR_ADDRESS = "10.0.0.254";
+const COMMAND_TIMEOUT_MS = 180_000;
+
+/** Returns the stdout of a command that must have succeeded. */
+export function succeeded({ code, stdout, stderr }: RunResult, what: string): string {
+  assert.equal(code, 0, `${what}:\n${stdout}${stderr}`);
+  return stdout;
+}
+
+async function shell(script: string, prefix: readonly string[] = []): Promise<void> {
+  const [program = "", ...args] = [...prefix, "sh", "-ec", script];
+  succeeded(await runCommand(program, args), script);
+}
+
+export function createBridge(): Promise<void> {
+  return shell(
+    `ip link set lo up; ip link add name sw0 up type bridge; ip addr add ${OPERATOR_ADDRESS}/24 dev sw0`,
+  );
+}
+
+export class Host {
+  readonly name: string;
+  readonly address: string;
+  /** The working directory of the host's commands. */
+  readonly dir: string;
+  readonly dataDir: string;
+  readonly contextsFile: string;
+  /** The daemon, once `start` has been called. */
+  member: Member | undefined;
+  readonly #enter: readonly string[];
+
+  private constructor(number: number, pid: number, dir: string) {
+    this.name = `m${number}`;
+    this.address = `10.0.0.${number}`;
+    this.dir = dir;
+    this.dataDir = join(dir, "data");
+    this.contextsFile = join(dir, "kvorumctl/contexts.json");
+    this.#enter = ["nsenter", `--net=/proc/${pid}/ns/net`];
+  }
+
+  /** Creates the host mN at 10.0.0.N. */
+  static async create(number: number, dir: string = makeTempDir(`m${number}`)): Promise<Host> {
+    const { pid = 0 } = startCommand("unshare", ["--net", "sleep", "infinity"]);
+    const namespaceOf = (process: number | "self") => readlinkSync(`/proc/${process}/ns/net`);
+    await waitFor(() => namespaceOf(pid) !== namespaceOf("self"), "a network namespace");
+    const host = new Host(number, pid, dir);
+    await shell(`ip link add name v${number} up master sw0 type veth peer name e0 netns ${pid}`);
+    await host.shell(`ip addr add ${host.address}/24 dev e0; ip link set e0 up; ip link set lo up`);
+    return host;
+  }
+
+  get clientUrl(): string {
+    return `https://${this.address}:2379`;
+  }
+
+  get peerUrl(): string {
+    return `https://${this.address}:2380`;
+  }
+
+  shell(script: string): Promise<void> {
+    return shell(script, this.#enter);
+  }
+
+  run(name: "kvorum" | "kvorumctl", args: readonly string[]): Promise<RunResult> {
+    const [program = "", ...rest] = [...this.#enter, ...launcher(name), ...args];
+    const env = minimalEnv({ KVORUMCTL_CONTEXTS: this.contextsFile });
+    return runCommand(program, rest, { env, cwd: this.dir, timeoutMs: COMMAND_TIMEOUT_MS });
+  }
+
+  /** Starts the daemon without waiting for it. `member.ready()` waits until it serves. */
+  start(args: readonly string[], env: Record<string, string> = {}): Member {
+    const { name, dataDir, dir: cwd } = this;
+    const command = [...this.#enter, ...launcher("kvorum"), ...args];
+    this.member = new Member({
+      name,
+      command,
+      flags: {},
+      clientPort: 2379,
+      peerPort: 2380,
+      dataDir,
+      cwd,
+    });
+    Object.assign(this.member.env, env);
+    this.member.spawn();
+    return this.member;
+  }
+}
+
+/** The operator's machine, with its own contexts. */
+export class Workstation {
+  readonly dir: string = makeTempDir("workstation");
+
+  run(args: readonly string[]): Promise<RunResult> {
+    const [program = "", ...rest] = [...launcher("kvorumctl"), ...args];
+    const env = minimalEnv({ KVORUMCTL_CONTEXTS: join(this.dir, "contexts.json") });
+    return runCommand(program, rest, { env, cwd: this.dir, timeoutMs: COMMAND_TIMEOUT_MS });
+  }
+
+  /** Runs kvorumctl, which must succeed. */
+  async out(...args: string[]): Promise<string> {
+    return succeeded(await this.run(args), `kvorumctl ${args.join(" ")}`);
+  }
+
+  async json<T>(...args: string[]): Promise<T> {
+    return JSON.parse(await this.out(...args, "-o", "json")) as T;
+  }
+}

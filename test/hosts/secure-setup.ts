@@ -1,0 +1,48 @@
+/** Sets up a cluster with the commands of docs/secure-cluster.md, without systemd. */
+import { cpSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { type Host, succeeded, Workstation } from "./network.ts";
+
+/** Starts a member with only the token of its join line. */
+export function joinWith(host: Host, token: string): void {
+  host.start([`--data-dir=${host.dataDir}`], { ETCD_JOIN: token });
+}
+
+export async function useEndpoints(operator: Workstation, hosts: readonly Host[]): Promise<void> {
+  const files = ["--cacert=kvorum/ca.pem", "--cert=kvorum/root.pem", "--key=kvorum/root-key.pem"];
+  const endpoints = hosts.map(({ clientUrl }) => clientUrl).join(",");
+  await operator.out("context", "add", "kvorum", ...files, `--endpoints=${endpoints}`);
+  await operator.out("context", "use", "kvorum");
+}
+
+/** Runs `kvorum init`, and returns a workstation that is connected as root. */
+export async function initCluster(host: Host, flags: readonly string[] = []): Promise<Workstation> {
+  const configFile = `--config-file=${join(host.dir, "kvorum.conf.yml")}`;
+  const args = ["init", `--name=${host.name}`, `--data-dir=${host.dataDir}`, configFile, ...flags];
+  succeeded(await host.run("kvorum", args), "kvorum init");
+  await host.start([configFile]).ready();
+  const operator = new Workstation();
+  cpSync(join(dirname(host.contextsFile), "kvorum"), join(operator.dir, "kvorum"), {
+    recursive: true,
+  });
+  await useEndpoints(operator, [host]);
+  return operator;
+}
+
+export async function addMember(operator: Workstation, host: Host): Promise<void> {
+  const { token } = await operator.json<{ token: string }>(
+    "member",
+    "invite",
+    `--name=${host.name}`,
+  );
+  joinWith(host, token);
+  await operator.out("member", "wait", host.name);
+}
+
+/** Creates the user `app`, which may read and write the keys under /app/. */
+export async function addApplication(operator: Workstation): Promise<void> {
+  await operator.out("role", "add", "app");
+  await operator.out("role", "grant-permission", "app", "readwrite", "/app/", "--prefix");
+  await operator.out("user", "add", "app", "--no-password");
+  await operator.out("user", "grant-role", "app", "app");
+}
