@@ -92,7 +92,7 @@ export function resolveJoin(flags: FlagSet, input: JoinInput): ResolvedJoin {
   const { target } = line;
   const explicitFlags = flags.rawValues;
   const join = { source: target, file: source.file, explicitFlags, hasConfigFile, sampleValues };
-  return { join, joined, notices: [] };
+  return { join, joined, notices: sampleNotices(sampleValues) };
 }
 
 /** Returns the error instead of throwing it, because a member that has joined does not need its token. */
@@ -142,6 +142,13 @@ function findSampleValues(flags: FlagSet): Record<string, string> {
   const hasMember = flags.getRaw("initial-cluster") === SAMPLE_MEMBER["initial-cluster"];
   const sample = Object.entries({ ...SAMPLE_DEFAULTS, ...(hasMember && SAMPLE_MEMBER) });
   return Object.fromEntries(sample.filter(([name, value]) => flags.getRaw(name) === value));
+}
+
+function sampleNotices(sampleValues: Readonly<Record<string, string>>): ConfigNotice[] {
+  const keys = Object.keys(sampleValues);
+  if (keys.length === 0) return [];
+  const msg = "using the cluster's settings in place of the configuration file's sample values";
+  return [{ level: "info", msg, fields: { keys }, site: captureCallSite() }];
 }
 
 function unsetValues(flags: FlagSet, values: Readonly<Record<string, string>>): void {

@@ -4,6 +4,8 @@ export const invitation: CommandSpec = {
   name: "invitation",
   use: "invitation <subcommand>",
   short: "List and revoke invitations",
+  example: `  # Find the pending invitations
+  kvorumctl member invitation list`,
   extension: true,
   commands: [
     {

@@ -3,6 +3,7 @@ import type { InvitationInfo } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
+import { unsupportedFormatError } from "../../printers/printer.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
 
@@ -40,7 +41,11 @@ export const invitationRevoke: Command = async ({ args, session }) => {
       "expected an ID, not a token: find it with kvorumctl member invitation list",
     );
   }
-  const { client, call } = await session();
+  const { client, call, printer } = await session();
+  // The result could not be printed, so fail before anything changes.
+  if (printer.format === "fields" || printer.format === "protobuf") {
+    throw unsupportedFormatError(printer.format);
+  }
   const list = async (): Promise<InvitationInfo[]> => {
     const listing = call((options) => client.cluster.invitationList(options));
     const { invitations } = await withUnsupportedMessage(listing, UNSUPPORTED_MESSAGE);

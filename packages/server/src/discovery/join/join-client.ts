@@ -125,7 +125,7 @@ export class JoinClient {
 
 /** Reports whether the cluster has rejected the invitation or the host's clock, which every member would do. */
 export function isVerdict(error: unknown): boolean {
-  const pattern = /^the (?:invitation (?:has|expired) |new host's clock)/;
+  const pattern = /^the (?:invitation (?:has|was|expired) |new host's clock)/;
   return error instanceof EtcdError && pattern.test(error.message);
 }
 

@@ -50,7 +50,7 @@ export async function joinCluster(
       throw explainExpiry(error, token, env);
     });
     const { name, dataDir } = config;
-    const key = token.caFingerprint === "" ? undefined : await createJoinerKey(urls);
+    const key = token.caFingerprint === "" ? undefined : await createJoinerKey(name, urls);
     const peerUrls = [...urls.peers.advertise];
     const fields = { name, endpoints: token.endpoints, "peer-urls": peerUrls, "data-dir": dataDir };
     env.log.info("joining a running cluster", fields);
@@ -76,7 +76,7 @@ async function admit(plan: JoinPlan, context: JoinContext): Promise<Admission> {
   };
   const preflight = await client.preflight().catch(explain);
   if (preflight !== undefined) {
-    checkNeededFlags(preflight.neededFlags, plan.join);
+    checkNeededFlags(preflight.neededFlags, plan);
     mergeSettings(plan, createJoinedSettings(plan, predictResponse(plan, preflight)), input);
   }
   const response = await client.join().catch(explain);
