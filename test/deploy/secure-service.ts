@@ -54,7 +54,7 @@ async function checkJoins(sh: Shell): Promise<void> {
   await sh("kvorum --config-file /run/m1.yml >/run/m1.log 2>&1 &");
   await sh("until kvorumctl put a 1; do sleep 0.2; done");
   const invite = async (name: string): Promise<string> =>
-    /--join[ =](\S+)/.exec(await sh(`kvorumctl member invite ${name}`))![1]!;
+    /--join[ =](\S+)/.exec(await sh(`kvorumctl member invite --name ${name}`))![1]!;
   const waitForVoter = (name: string) =>
     waitFor(
       async () => new RegExp(`, ${name}, .*false`).test(await sh("kvorumctl member list")),
@@ -68,7 +68,7 @@ async function checkJoins(sh: Shell): Promise<void> {
   await waitForVoter("m2");
   assert.ok(!(await sh("ps axww")).includes(token), "the token is in the process list");
   await sh(
-    `kvorumctl member remove m2; systemctl stop kvorum; rm -r /etc/kvorum/join.env ${DATA_DIR}`,
+    `until kvorumctl member remove m2; do sleep 1; done; systemctl stop kvorum; rm -r /etc/kvorum/join.env ${DATA_DIR}`,
   );
 
   // An operator pastes the join line into a root shell, and later hands the member over to the service.

@@ -1,14 +1,43 @@
 /** Creates the files and directories of `kvorum init`. */
-import { chmod, rmdir } from "node:fs/promises";
+import { chmod, readdir, rmdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { readFile, tryStat } from "../env/file-io.ts";
+import { readFile, tryStat, writeFully } from "../env/file-io.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { createPrivateDirectory } from "../env/private-directory.ts";
+import { ValueError } from "../lib/value-error.ts";
+
+const FREE_MIB_MIN = 16;
 
 /** Returns undefined if the file does not exist. */
 export async function readText(fs: FileSystem, path: string): Promise<string | undefined> {
   if ((await tryStat(fs, path)) === undefined) return undefined;
   return Buffer.from(await readFile(fs, path)).toString();
+}
+
+/** Replaces a file atomically. It gets this mode regardless of the umask. A failure leaves no temporary file. */
+export async function writeText(
+  fs: FileSystem,
+  path: string,
+  text: string,
+  mode = 0o600,
+): Promise<void> {
+  const temporary = `${path}.tmp`;
+  await fs.remove(temporary);
+  const file = await fs.open(temporary, { access: "read-write", create: "exclusive" });
+  try {
+    try {
+      await writeFully(file, Buffer.from(text), 0);
+      await chmod(temporary, mode);
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+    await fs.rename(temporary, path);
+  } catch (error) {
+    await fs.remove(temporary);
+    throw error;
+  }
+  await fs.syncDirectory(dirname(path));
 }
 
 /** Returns an empty list if the directory does not exist. */
@@ -24,7 +53,26 @@ export async function matchTreeOwner(
 ): Promise<void> {
   if (fs.matchOwner === undefined || (await tryStat(fs, path))?.kind !== "directory") return;
   await fs.matchOwner(path, reference);
-  for (const name of await fs.readdir(path)) await matchTreeOwner(fs, join(path, name), reference);
+  // Unlike `stat`, the entry types do not follow symbolic links, which the service user controls.
+  for (const entry of await readdir(path, { withFileTypes: true })) {
+    if (entry.isDirectory()) await matchTreeOwner(fs, join(path, entry.name), reference);
+  }
+}
+
+/** A member waits indefinitely on a full disk, so init must not start it there. Rejects with `ValueError`. */
+export async function checkFreeSpace(fs: FileSystem, path: string): Promise<void> {
+  if ((await tryStat(fs, path)) === undefined) return checkFreeSpace(fs, dirname(path));
+  const space = await fs.space?.(path).catch(() => undefined);
+  if (
+    space === undefined ||
+    space.totalBytes === 0 ||
+    space.freeBytes >= FREE_MIB_MIN * 1024 ** 2
+  ) {
+    return;
+  }
+  throw new ValueError(
+    `${path} has less than ${FREE_MIB_MIN} MiB free: free up space, or choose another directory`,
+  );
 }
 
 /** Tracks the directories that it creates, so that a failed run can remove them. */
