@@ -9,14 +9,17 @@ import { type ConfigInput, parseConfig } from "./config/parse-config.ts";
 import type { Daemon } from "./daemon/daemon.ts";
 import { openLogOutput } from "./daemon/log/log-output.ts";
 import type { ServiceNotifier } from "./daemon/service-notifier.ts";
+import type { Admission } from "./discovery/join/join-cluster.ts";
 import { loadConfigInput } from "./embed/config-input.ts";
 import type { Env, LogFormat, LogLevel } from "./env/env.ts";
 import { notifyLauncher } from "./env/launcher.ts";
 import { createNodeEnv } from "./env/node-env.ts";
+import { hideSecretArguments } from "./env/process-title.ts";
 import { findServiceManager } from "./env/service-manager.ts";
 import { stayAlive } from "./env/stay-alive.ts";
 import { checkNoUnfinishedInit } from "./init/init-journal.ts";
 import { toError } from "./lib/error-code.ts";
+import { redact } from "./lib/redact.ts";
 import { CannotApplyError } from "./member/apply/cannot-apply-error.ts";
 import { StartError } from "./member/bootstrap/bootstrap.ts";
 import { ListenError } from "./rpc/listener.ts";
@@ -88,16 +91,15 @@ async function openServiceNotifier(daemon: Daemon, env: Env): Promise<ServiceNot
   }
 }
 
-/** Joins the cluster given by `--join`, unless already joined. Returns the configuration to start with. */
-async function joinIfNeeded(config: Config, input: ConfigInput, env: Env): Promise<Config> {
-  const { join } = config;
-  if (join === undefined) return config;
+/** Joins the cluster given by `--join`. Returns undefined without it, or if the member has already joined. */
+async function joinIfNeeded(
+  config: Config,
+  input: ConfigInput,
+  env: Env,
+): Promise<Admission | undefined> {
+  if (config.join === undefined) return undefined;
   const { joinCluster } = await import("./discovery/join/join-cluster.ts");
-  await joinCluster(config, join, env);
-  const result = parseConfig(input);
-  if (result.kind === "run") return result.config;
-  const reason = result.notices.at(-1)?.fields["error"];
-  throw new StartError(`the cluster's settings are not valid on this host: ${String(reason)}`);
+  return joinCluster(config, config.join, { input, env });
 }
 
 async function run(args: readonly string[]): Promise<void> {
@@ -116,17 +118,25 @@ async function run(args: readonly string[]): Promise<void> {
     return;
   }
   logNotices(env, result.notices);
-  let config: Config;
+  let admission: Admission | undefined;
   try {
     await checkNoUnfinishedInit(env.fs, result.config.dataDir);
-    config = await joinIfNeeded(result.config, input, env);
+    admission = await joinIfNeeded(result.config, input, env);
   } catch (error) {
     env.log.fatal(failureMessage(error), { error });
     process.exit(ExitCode.failure);
   }
   // Imported lazily, because `--version` and flag errors do not need it.
   const { Daemon } = await import("./daemon/daemon.ts");
-  const daemon = new Daemon({ config, env, onStopped: (failure) => exitOnStop(env, failure) });
+  let undoing: Promise<void> | undefined;
+  // A failed first start undoes the join. Later calls queue behind the first, which exits with the original cause.
+  const exitAfterUndo = (exit: () => void): void => {
+    if (admission === undefined) exit();
+    else void (undoing ??= admission.withdraw()).then(exit);
+  };
+  const onStopped = (failure: Error | undefined): void =>
+    exitAfterUndo(() => exitOnStop(env, failure));
+  const daemon = new Daemon({ config: admission?.config ?? result.config, env, onStopped });
   const notifier = await openServiceNotifier(daemon, env);
   const stop = async (): Promise<void> => {
     await notifier?.stopping();
@@ -135,11 +145,14 @@ async function run(args: readonly string[]): Promise<void> {
   stopOnSignal({ stop }, env);
   try {
     await daemon.start();
+    if (undoing === undefined) admission = undefined;
     notifyLauncher(true);
     notifier?.ready();
   } catch (error) {
-    env.log.fatal(failureMessage(error), { error });
-    process.exit(ExitCode.failure);
+    exitAfterUndo(() => {
+      env.log.fatal(failureMessage(error), { error });
+      process.exit(ExitCode.failure);
+    });
   }
 }
 
@@ -174,7 +187,7 @@ const GATEWAY: SubcommandEntry = {
 function reportSubcommandError(error: unknown): void {
   const isUsageText = error instanceof UsageRequested;
   const isHelp = isUsageText && error.code === 0;
-  const text = isUsageText ? error.message : `Error: ${toError(error).message}\n`;
+  const text = isUsageText ? error.message : `Error: ${redact(toError(error).message)}\n`;
   (isHelp ? process.stdout : process.stderr).write(text);
   process.exitCode = isHelp ? ExitCode.success : ExitCode.failure;
 }
@@ -207,6 +220,7 @@ const SUBCOMMANDS = new Map<string, (args: readonly string[]) => Promise<void>>(
   ["init", runInit],
 ]);
 
+hideSecretArguments();
 const argv = process.argv.slice(2);
 // No top-level await: this module is bundled as CommonJS so that its compiled code can be cached.
 void stayAlive((SUBCOMMANDS.get(argv[0] ?? "") ?? run)(argv));

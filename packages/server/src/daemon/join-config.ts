@@ -26,7 +26,10 @@ export function createJoinConfig(context: JoinContext): JoinConfig {
     isOpen: clientTls.trustedCaFile === "" && peerTls.trustedCaFile === "",
     caCert: async () => (await pinnedCas(context)).join(""),
     issue: credentialIssuer(context),
-    neededFlags: async () => ((await pki?.service.admission.findSigner()) ? [] : fileFlags(config)),
+    neededFlags: async () => [
+      ...((await pki?.service.admission.findSigner()) ? [] : fileFlags(config)),
+      ...config.hostSpecificFlags,
+    ],
     settings: shared.map((setting) => Setting.create(setting)),
     prepareFiles: (request) => prepareFiles(request, pki),
   };

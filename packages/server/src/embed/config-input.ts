@@ -1,7 +1,8 @@
 /** Collects the configuration input from the process, for both the binary and embedded members. */
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import type { Yaml } from "../config/yaml-file.ts";
 import type { Environment } from "../config/environment.ts";
+import { STDIN } from "../config/join-source.ts";
 import type { ConfigInput } from "../config/parse-config.ts";
 import { ETCD_VERSION, KVORUM_VERSION } from "../lib/version.ts";
 
@@ -23,7 +24,8 @@ export async function loadConfigInput(
       node: process.version,
       platform: `${process.platform}/${process.arch}`,
     },
-    readFile: (path) => readFileSync(path),
+    readFile: (path) => readFileSync(path === STDIN ? 0 : path),
+    listWorkingDirectory: () => readdirSync("."),
     readSaved: (path) => (existsSync(path) ? readFileSync(path) : undefined),
     loadYaml: () => {
       if (yaml === undefined) throw new TypeError("the YAML library was not loaded");

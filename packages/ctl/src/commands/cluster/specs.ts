@@ -1,5 +1,6 @@
 import type { CommandSpec } from "../../grammar/command-spec.ts";
 import { CONSISTENCY_FLAG } from "../shared/flags.ts";
+import { invitation } from "./invitation-specs.ts";
 
 const group = "Cluster maintenance commands";
 export const moveLeader: CommandSpec = {
@@ -136,6 +137,7 @@ Anyone with the invitation can join the cluster, so keep it secret. It can be us
       ],
       load: async () => (await import("./member-invite.ts")).memberInvite,
     },
+    invitation,
     {
       name: "remove",
       use: "remove <memberID>",
