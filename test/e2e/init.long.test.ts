@@ -104,6 +104,7 @@ test("init never changes or overwrites an existing cluster", async () => {
 test("init rejects a member that has run without TLS, and unusable input", async () => {
   const host = await InitHost.create();
   await rejectsUnchanged(host, ["--ca-file=a.pem", "--ca-key-file=b.pem"], /a.pem does not exist/);
+  await rejectsUnchanged(host, ["--member-cert-ttl=1s"], /must be 0 or at least 5s/);
   await rejectsUnchanged(host, ["--name=a=b"], /invalid member name/);
   await rejectsUnchanged(host, [`--peer-port=${host.clientPort}`], /cannot share port/);
   const [port] = await freePorts(1);

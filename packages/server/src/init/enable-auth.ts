@@ -8,6 +8,7 @@ import { loadConfigInput } from "../embed/config-input.ts";
 import type { Env } from "../env/env.ts";
 import { findFreePorts } from "../env/free-ports.ts";
 import { createDeferred } from "../lib/deferred.ts";
+import { toError } from "../lib/error-code.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { ADMIN_USER, type AdminCredentials } from "./admin-context.ts";
 import { httpsUrl } from "./member-urls.ts";
@@ -66,10 +67,23 @@ export async function enableAuth(config: Config, admin: AdminCredentials, env: E
       stopped.promise.then((error) => error ?? new Error("the member stopped")),
     ]);
     if (failure !== undefined) throw failure;
+  } catch (error) {
+    throw explainRejection(error);
   } finally {
     client.close();
     await daemon.stop();
   }
+}
+
+/** The client reports a failed TLS handshake as a timeout, with the reason as its cause. */
+function explainRejection(error: unknown): Error {
+  const { cause } = toError(error);
+  if (!(error instanceof EtcdError) || !(cause instanceof Error)) return toError(error);
+  return new Error(
+    `cannot connect to the new member (${cause.message}): ` +
+      "if you gave --ca-file, it must hold a valid CA and its whole chain up to the root",
+    { cause: error },
+  );
 }
 
 /** A restored member has the peer URLs that were given to the restore, by default http://localhost:2380. */

@@ -49,6 +49,8 @@ import { certificateHosts, checkCanListen, chooseMemberUrls } from "./member-url
 
 const LOCK = "init.lock";
 const TOKEN_BYTES = 16;
+/** A shorter-lived certificate could expire before init has used it. */
+const CERT_TTL_SECONDS_MIN = 5;
 /** These characters would break `--initial-cluster`, which has the syntax of a URL query. */
 const INVALID_NAME = /^$|[\s,=&;%+\p{Cc}]/u;
 
@@ -173,7 +175,9 @@ class Initializer {
       );
     }
     const memberCertTtlMs = flags.get("member-cert-ttl", "duration");
-    if (memberCertTtlMs < 0) throw new ValueError("--member-cert-ttl must not be negative");
+    if (memberCertTtlMs !== 0 && memberCertTtlMs < CERT_TTL_SECONDS_MIN * 1000) {
+      throw new ValueError(`--member-cert-ttl must be 0 or at least ${CERT_TTL_SECONDS_MIN}s`);
+    }
     await new AdminContext(this.#env.fs, options).checkUnused();
     const restoredUrls = restored?.self.peerURLs ?? [];
     const urls = await chooseMemberUrls({

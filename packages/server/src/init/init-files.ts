@@ -10,7 +10,9 @@ const FREE_MIB_MIN = 16;
 
 /** Returns undefined if the file does not exist. */
 export async function readText(fs: FileSystem, path: string): Promise<string | undefined> {
-  if ((await tryStat(fs, path)) === undefined) return undefined;
+  const stat = await tryStat(fs, path);
+  if (stat === undefined) return undefined;
+  if (stat.kind !== "file") throw new ValueError(`${path} is not a regular file`);
   return Buffer.from(await readFile(fs, path)).toString();
 }
 

@@ -54,7 +54,7 @@ export const COMMAND: Subcommand = {
     supported("context", "string", "kvorum", "Name of the kvorumctl context to create."),
     text("contexts-file", "File to add the context to. Default: the one that kvorumctl reads."),
     { ...FLAGS.get("member-cert-ttl")!, help: "Lifetime of member certificates." },
-    text("ca-file", "Certificate of an existing CA to use instead of a new one."),
+    text("ca-file", "Certificate of an existing CA to use, with its chain up to the root."),
     text("ca-key-file", "Private key of --ca-file. It is copied to the data directory."),
     supported("start", "bool", "false", "Run the member afterward, instead of exiting."),
     supported("write-out", "choice", "simple", "Output format, also as -w: simple or json.", {
