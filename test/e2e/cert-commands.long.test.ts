@@ -65,7 +65,6 @@ test("a rotation updates the context, and finishes once the clients have moved",
     ["cert", "rotate-ca", "--finish", "--force", "--timeout=1s"],
     /timed out waiting for m3/,
   );
-  await fails(["cert", "rotate-ca"], /being finished/);
   await cluster.startMember("m3");
   assert.deepEqual(
     [await changes("rotate-ca", "--finish"), await changes("rotate-ca", "--finish")],

@@ -75,7 +75,7 @@ export class ManagedCluster {
 
   #run(name: "kvorum" | "kvorumctl", args: readonly string[]): Promise<RunResult> {
     const [program = "", ...rest] = [...launcher(name), ...args];
-    return runCommand(program, rest, { ...this.#options, timeoutMs: 120_000 });
+    return runCommand(program, rest, { ...this.#options, timeoutMs: 60_000 });
   }
 
   async #hostFlags(name: string): Promise<readonly string[]> {

@@ -25,7 +25,6 @@ const NOT_CROSS_SIGNED =
   '(see "kvorumctl cert status").';
 
 interface Step extends Omit<DriverOptions, "coordinator"> {
-  readonly caller: RotationCaller;
   readonly members: readonly MemberPki[];
 }
 

@@ -9,11 +9,13 @@ import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
 import type { RotationCaller } from "./rotation-caller.ts";
 
 const POLL_MS = 500;
+/** One request makes several rounds of calls to all members, which can outlast `--command-timeout`. */
+const REQUEST_TIMEOUT_MS = 30_000;
 
 export interface DriverOptions {
-  readonly caller: Pick<RotationCaller, "session" | "refreshCas">;
+  readonly caller: RotationCaller;
   /** Stays the same throughout, because it may be the only member that has the new key. */
-  readonly coordinator: Pick<MemberPki, "name" | "endpoint">;
+  readonly coordinator: MemberPki;
   /** 0 for no limit. */
   readonly timeoutMs: number;
   readonly report: (line: string) => void;
@@ -22,10 +24,17 @@ export interface DriverOptions {
 async function advance(
   { caller, coordinator: { endpoint } }: DriverOptions,
   request: RotateCaRequest,
+  deadline: number,
 ): Promise<RotateCaResponse> {
   const { client, call } = caller.session;
+  const extendedMs = Math.min(REQUEST_TIMEOUT_MS, deadline - performance.now());
   const response = await withUnsupportedMessage(
-    call((options) => client.call(Certificates.rotateCa, request, { ...options, endpoint })),
+    call(({ timeoutMs = 0 }) =>
+      client.call(Certificates.rotateCa, request, {
+        endpoint,
+        timeoutMs: Math.max(timeoutMs, extendedMs),
+      }),
+    ),
     CERTIFICATES_UNSUPPORTED,
   );
   // Without a cross-signature, this connection may be the last that the old CA file can verify.
@@ -45,7 +54,7 @@ export async function driveRotation(
   for (;;) {
     let blockers: string;
     try {
-      const response = await advance(options, request);
+      const response = await advance(options, request, deadline);
       changed ||= response.changed;
       if (response.waitingFor.length === 0) return { ...response, changed };
       blockers = response.waitingFor.map(({ name, reason }) => `${name} (${reason})`).join(", ");

@@ -18,9 +18,16 @@ const rotating = (id: number, phase: RotationPhase, hasKey: boolean): MemberPki 
 test("the coordinator holds the newest key, or else is the first signer, or else any member", () => {
   assert.equal(chooseCoordinator([managed(1), rotating(3, "distributing", true)]).name, "m3");
   assert.equal(chooseCoordinator([managed(2, { isSigner: true }), managed(1)]).name, "m1");
-  const keyless = [toMemberPki(down(1)), managed(3), managed(2)];
+  const keyless = [managed(3), managed(2)];
   assert.equal(chooseCoordinator(keyless).name, "m2");
   assert.equal(chooseCoordinator(keyless, [3n]).name, "m3");
+});
+
+test("an unreachable signer is not mistaken for a lost key", () => {
+  assert.throws(
+    () => chooseCoordinator([toMemberPki(down(1)), managed(2)]),
+    /start a signer.*m1: connection refused/,
+  );
 });
 
 test("a cluster of an older release cannot rotate", () => {

@@ -27,9 +27,11 @@ export function chooseCoordinator(
 ): MemberPki {
   const newest = currentRotation(pkiViews(members))?.ca;
   const sorted = members.filter(({ pki }) => pki !== undefined).toSorted(byMemberId);
+  const signer = sorted.find((member) => holdsKey(member, newest)) ?? findSigners(members)[0];
+  if (signer !== undefined) return signer;
+  // The key is not known to be lost while a member that may hold it is unreachable from this host.
+  if (members.some(({ problem }) => problem !== undefined)) throw noSignerError(members);
   const coordinator =
-    sorted.find((member) => holdsKey(member, newest)) ??
-    findSigners(members)[0] ??
     sorted.find(({ id }) => preferred.includes(id)) ??
     sorted.find(({ pki }) => pki?.isManaged) ??
     sorted[0];
@@ -52,6 +54,7 @@ export function checkNotFinishing(members: readonly MemberPki[]): void {
 /** Throws unless the first step of a rotation has got far enough. */
 export function rotationToFinish(members: readonly MemberPki[]): Rotation {
   const views = pkiViews(members);
+  if (views.length === 0) throw noSignerError(members);
   const rotation = currentRotation(views);
   if (rotation !== undefined && rotation.phase !== "distributing") {
     const used = views.flatMap((view) => [...view.keyHolders, ...view.certificates]);
