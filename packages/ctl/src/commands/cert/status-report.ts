@@ -69,10 +69,8 @@ function statusLines(summary: StatusSummary, style: Style): readonly string[] {
       : []),
     ...rotationLines(summary),
   ].map(sanitize);
-  // The verdict on a healthy cluster is left to `status`, which checks more than certificates.
-  const problems = diagnosisLines(diagnosis, style).filter(
-    (line) => line !== style.good("All is well."),
-  );
+  // Without findings, the first line is a verdict on the cluster, which is left to `status`.
+  const problems = diagnosisLines(diagnosis, style).slice(diagnosis.findings.length === 0 ? 1 : 0);
   const sections = [details, problems].filter((lines) => lines.length > 0);
   return [style.dim(header), ...rows, ...sections.flatMap((lines) => ["", ...lines])];
 }

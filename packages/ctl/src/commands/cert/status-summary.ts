@@ -4,6 +4,7 @@ import type { CallerCertificate } from "../../diagnosis/caller-certificate.ts";
 import { certificates } from "../../diagnosis/checks/certificates.ts";
 import { currentRotation, isOverdue, keyHolders, trustedCas } from "../../diagnosis/cluster-pki.ts";
 import { diagnose, type Diagnosis } from "../../diagnosis/diagnose.ts";
+import { CLUSTER } from "../../diagnosis/finding.ts";
 import type { ClusterState, MemberState } from "../../diagnosis/observations.ts";
 import type { StaleClient, StaleClients } from "./stale-clients.ts";
 
@@ -87,6 +88,9 @@ export function summarize(state: ClusterState, stale: StaleClients): StatusSumma
   const { findings } = diagnose(state, [certificates]);
   const gaps = [
     ...unchecked.map(({ name, reason }) => ({ where: name, reason, check: certificates.name })),
+    ...(state.memberListError === undefined
+      ? []
+      : [{ where: CLUSTER, reason: state.memberListError, check: "member list" }]),
     ...stale.unchecked.map(({ name, reason }) => ({ where: name, reason, check: "clients" })),
   ];
   return {
