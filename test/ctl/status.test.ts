@@ -12,7 +12,7 @@ await cluster.leader();
 const ctl = kvorumctl(cluster.member(0).endpoint);
 
 const VERDICT =
-  cluster.member(0).kind === "etcd"
+  cluster.kind === "etcd"
     ? [
         "No problems found, but not everything was checked.",
         "Not checked on m0, m1, m2 (only closed connections are reported): links",

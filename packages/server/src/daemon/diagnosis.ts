@@ -1,4 +1,5 @@
 /** Connects a member to `kvorumctl status`: the details that it checks, and access to them without a quorum. */
+import type { RequestListener } from "node:http";
 import type { Socket } from "node:net";
 import {
   DIAGNOSIS_PATH,
@@ -62,6 +63,14 @@ export function createDiagnosisHandler(
     getDetails,
     isReady: () => isReady,
   });
+}
+
+/** Returns the listener for gRPC-only ports. They serve the diagnosis, because members advertise no other port. */
+export function onlyDiagnosis(listener: RequestListener): RequestListener {
+  return (request, response) => {
+    if (request.url?.split("?", 1)[0] === DIAGNOSIS_PATH) listener(request, response);
+    else request.socket.destroy();
+  };
 }
 
 const DIAGNOSIS_REQUEST = new RegExp(`^GET ${DIAGNOSIS_PATH}[ ?]`);
