@@ -17,6 +17,7 @@ import {
   NOT_READY,
   valueOf,
 } from "./observations.ts";
+import { type CallerCertificate, parseCallerCertificate } from "./caller-certificate.ts";
 import { EndpointProber, type EndpointView } from "./endpoint-prober.ts";
 import { parseMetrics, type Page, readPage } from "./member-http.ts";
 import type { Metrics } from "./metrics.ts";
@@ -45,9 +46,11 @@ export class Collector {
   readonly #prober: Prober;
   readonly #endpoints: EndpointProber;
   readonly #readPage: PageReader;
+  readonly #callerCertificate: CallerCertificate | undefined;
 
   constructor(session: Session, tls: TlsOptions | undefined) {
     this.#session = session;
+    this.#callerCertificate = parseCallerCertificate(tls?.cert);
     this.#prober = new Prober(session);
     this.#endpoints = new EndpointProber(session, this.#prober, tls);
     const timeoutMs = session.flags.number("command-timeout") / MILLISECOND;
@@ -74,6 +77,7 @@ export class Collector {
     const ids = probed.map(({ member }) => member.ID);
     return {
       now: Date.now(),
+      callerCertificate: this.#callerCertificate,
       members: (await this.#refreshAfterFailure(probed)).map((item) => toMemberState(item, ids)),
       ...("missing" in list && { memberListError: list.missing }),
       unknownEndpoints: known === undefined ? [] : findUnknownEndpoints(configured, known.members),

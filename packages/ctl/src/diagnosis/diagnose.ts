@@ -1,6 +1,7 @@
 import type { ClusterState } from "./observations.ts";
 import type { Check, Finding, Gap } from "./finding.ts";
-import { access, certificates } from "./checks/security.ts";
+import { certificates } from "./checks/certificates.ts";
+import { access } from "./checks/security.ts";
 import { alarms, backups, corruption, hashes } from "./checks/integrity.ts";
 import {
   applyLag,

@@ -1,5 +1,6 @@
 /** The observed state of a cluster at one point in time. It is the only input to the checks. */
 import type { MemberDetails, PeerLink, StatusResponse } from "@kvorum/proto";
+import type { CallerCertificate } from "./caller-certificate.ts";
 import type { Metrics } from "./metrics.ts";
 
 /** An observed value, or the reason why it is unavailable. */
@@ -87,6 +88,7 @@ export interface ClusterState {
   /** The local time in Unix milliseconds. */
   readonly now: number;
   readonly members: readonly MemberState[];
+  readonly callerCertificate?: CallerCertificate | undefined;
   /** Present if the member list could not be read. `members` then has one entry per configured endpoint. */
   readonly memberListError?: string;
   /** The configured endpoints that do not reach a member of this cluster, with the reason. */

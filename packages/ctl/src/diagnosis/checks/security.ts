@@ -1,14 +1,8 @@
-/** Checks of network exposure and certificates. */
+/** Checks of network exposure. */
 import { BlockList, isIP } from "node:net";
-import type { CertificateValidity, ListenerDetails } from "@kvorum/proto";
-import {
-  type ClusterState,
-  type MemberState,
-  valueOf,
-  responsiveMembers,
-} from "../observations.ts";
+import type { ListenerDetails } from "@kvorum/proto";
+import { type ClusterState, type MemberState, valueOf } from "../observations.ts";
 import { type Check, CLUSTER, type Finding, type Gap, checkEachMember } from "../finding.ts";
-import { pluralize } from "../../printers/format-key.ts";
 
 /** Detects publicly exposed listeners. Private addresses are assumed to be on a trusted network. */
 export const access: Check = { name: "access", examine: examineAccess };
@@ -138,54 +132,4 @@ function requiresClientCertificates({ deep }: MemberState, prefix: "" | "peer-")
   const clientCertAuth = settings.get(`${prefix}client-cert-auth`);
   if (clientCertAuth !== undefined) return clientCertAuth !== "false";
   return !settings.has(`${prefix}cert-file`) && !settings.has(`${prefix}auto-tls`);
-}
-
-const DAYS_MIN = 14;
-const DAY_MS = 86_400_000;
-
-/**
- * Detects certificates that expire soon. Kvorum members report all of theirs; for etcd, only the server
- * certificate presented to clients is visible.
- */
-export const certificates: Check = {
-  name: "certificates",
-  isQuick: true,
-  examine: (state) =>
-    responsiveMembers(state).flatMap(([member]) => {
-      const candidates = member.about?.certificates ?? presentedCertificate(member, state.now);
-      return candidates
-        .filter(({ daysLeft }) => daysLeft < DAYS_MIN)
-        .map((certificate) => expiryFinding(member, certificate));
-    }),
-};
-
-function presentedCertificate(
-  { certificateExpiry }: MemberState,
-  now: number,
-): readonly CertificateValidity[] {
-  if (certificateExpiry === undefined) return [];
-  const daysLeft = Math.floor((certificateExpiry - now) / DAY_MS);
-  return [{ side: "client", use: "server", daysLeft }];
-}
-
-const USES: Readonly<Record<CertificateValidity["use"], string>> = {
-  server: "certificate",
-  client: "client certificate",
-  authority: "CA certificate",
-};
-
-function expiryFinding(
-  { name }: MemberState,
-  { side, use, daysLeft }: CertificateValidity,
-): Finding {
-  const counterpart = side === "client" ? "clients" : "members";
-  const isExpired = daysLeft < 0;
-  const days = pluralize(Math.abs(daysLeft), "day");
-  const when = isExpired ? `expired ${days} ago` : `expires in ${days}`;
-  return {
-    where: name,
-    severity: isExpired ? "critical" : "warning",
-    problem: `the ${USES[use]} for connections with ${counterpart} ${when}`,
-    next: ["replace the file; Kvorum and etcd members reload it automatically"],
-  };
 }
