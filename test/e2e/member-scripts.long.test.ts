@@ -59,7 +59,8 @@ async function invite(name: string, settings = ""): Promise<void> {
 }
 
 async function kill(name: string): Promise<void> {
-  await members.get(name)?.kill();
+  const member = members.get(name);
+  if (member?.running === true) await member.kill();
   endpoints.delete(name);
 }
 
