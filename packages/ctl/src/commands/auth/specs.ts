@@ -26,6 +26,20 @@ export const auth: CommandSpec = {
       short: "Show whether authentication is enabled",
       load: async () => (await import("./auth.ts")).authStatus,
     },
+    {
+      name: "reset-root",
+      use: "reset-root --data-dir <directory>",
+      short: "Replace a lost root password, on a member's host",
+      long: `Give the root user a new random password, and print it. The command needs no credentials. Instead, run it on the
+host of a running member, as root or as the user that runs the member. The cluster must have a quorum, and keeps
+serving clients. The member logs the reset.`,
+      example: "  kvorumctl auth reset-root --data-dir /var/lib/kvorum",
+      extension: true,
+      flags: [
+        { name: "data-dir", kind: "string", usage: "the data directory of a running member" },
+      ],
+      load: async () => (await import("./reset-root.ts")).authResetRoot,
+    },
   ],
 };
 
