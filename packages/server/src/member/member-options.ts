@@ -3,6 +3,7 @@ import type { TokenSigner } from "../auth/signed-token-provider.ts";
 import type { SnapshotStream } from "../backup/snapshot-stream.ts";
 import type { DiskSpaceMonitor } from "../env/disk-space-monitor.ts";
 import type { Env } from "../env/env.ts";
+import type { RescueReply, RescueReport } from "../membership/rescue.ts";
 import type { VersionId } from "../mvcc/records/corrupt-records.ts";
 import type { Entry } from "../raft/messages.ts";
 import type { Backend } from "../storage/backend.ts";
@@ -120,6 +121,12 @@ export interface MemberDeps {
   /** Called once, before any message is sent. */
   readonly connect: (identity: Identity, host: PeerHandler) => Transport;
   readonly bootstrap: BootstrapOptions;
+  /** Sends a report to a peer URL, and never rejects. If unset, the member does not detect rescues. */
+  readonly exchangeRescueReports?: (
+    identity: Identity & { readonly originId: () => bigint | undefined },
+    url: string,
+    report: RescueReport,
+  ) => Promise<RescueReply>;
   readonly passwordHashing: PasswordHasher;
   /** Signs tokens. If unset, members use simple tokens, which they keep in memory. */
   readonly tokenSigner?: TokenSigner | undefined;

@@ -10,8 +10,8 @@ import type { MetricFamily } from "../metrics/metric-family.ts";
 import { WatchableStore } from "../mvcc/watch/watchable-store.ts";
 import { LostEntriesError } from "../raft/errors.ts";
 import { NONE } from "../raft/messages.ts";
-import { StartError } from "./bootstrap/bootstrap.ts";
-import { howToReplace } from "./bootstrap/recovery-hints.ts";
+import { lostEntriesError } from "./bootstrap/recovery-hints.ts";
+import { FENCED } from "./bootstrap/rescue-fence.ts";
 import type { LogPosition } from "./log/stable-log.ts";
 import { MemberCore } from "./member-core.ts";
 import { memberMetrics } from "./member-metrics.ts";
@@ -34,14 +34,20 @@ import {
 } from "./member-services.ts";
 import { type OpenedMember, openMember } from "./open-member.ts";
 import type { HeaderFields } from "./interfaces.ts";
+import { createRescueMonitor } from "./rescue/create-rescue-monitor.ts";
+import type { RescueMonitor } from "./rescue/rescue-monitor.ts";
 import { AutoCompactor } from "./routines/auto-compactor.ts";
 import type { CorruptionCheck } from "./routines/corruption-check.ts";
 import { maybeDefragment } from "./routines/maybe-defragment.ts";
 import { HistoryBackfill } from "./routines/history-backfill.ts";
 import { LeaderLossMonitor } from "./routines/leader-loss-monitor.ts";
 import type { LeaderRoutine } from "./routines/leader-routine.ts";
-import { createCorruptionCheck, createLeaderRoutines } from "./routines/leader-routines.ts";
-import { LeaseExpiry } from "./routines/lease-expiry.ts";
+import {
+  createCorruptionCheck,
+  createLeaderRoutines,
+  createLeaseExpiry,
+} from "./routines/leader-routines.ts";
+import type { LeaseExpiry } from "./routines/lease-expiry.ts";
 import { Publisher } from "./routines/publisher.ts";
 import { ReleaseTracker } from "./routines/release-tracker.ts";
 import type { AuthService } from "./services/auth-service.ts";
@@ -78,6 +84,7 @@ export class Member {
   readonly leaderTransfer: LeaderTransfer;
   readonly disk: LowDiskMonitor;
   readonly releases: ReleaseTracker;
+  readonly rescues: RescueMonitor;
   readonly #settings: MemberSettings;
   readonly #deps: MemberDeps;
   readonly #opened: OpenedMember;
@@ -111,6 +118,7 @@ export class Member {
     // Measure the size before serving any Status request, because etcdctl divides by it.
     await member.#space.measure();
     member.core.connect();
+    member.rescues.start();
     if (settings.initialCorruptCheck === true) await member.#corruptionCheck.checkAtStart();
     member.core.start();
     member.#publisher.start();
@@ -170,10 +178,11 @@ export class Member {
       electionTimeoutMs: electionTimeoutMs(settings),
       hasLeader: () => this.leaderId !== NONE,
     });
-    this.#leaseExpiry = this.#createLeaseExpiry();
+    this.#leaseExpiry = createLeaseExpiry(parts);
     this.leaderTransfer = this.#createLeaderTransfer();
     this.#publisher = this.#createPublisher();
     this.releases = this.#createReleases();
+    this.rescues = createRescueMonitor(parts, this, () => this.#stopWith(undefined));
     this.#compactor = new AutoCompactor({
       compaction: () => state.settings.values.autoCompaction ?? settings.autoCompaction,
       isLeader: () => this.isLeader,
@@ -268,6 +277,7 @@ export class Member {
 
   /** Why this member cannot currently serve linearizable requests, or undefined if no reason is known. */
   get unavailableReason(): string | undefined {
+    if (this.rescues.isFenced) return FENCED.message;
     if (this.leaderLoss.isLost) return EtcdErrors.noLeader.message;
     return this.leaderTransfer.isDiskStalled
       ? "disk stall: the write-ahead log is not syncing"
@@ -292,7 +302,7 @@ export class Member {
     applyQueue.stop();
     proposals.stop();
     reads.stop();
-    await transport.close();
+    await Promise.all([transport.close(), this.rescues.stop()]);
     await driver.waitForInstall();
     await checkpointer.stop();
     await snapshots.close();
@@ -339,7 +349,7 @@ export class Member {
       "local-member-id": formatId(this.identity.memberId),
       "data-dir": this.#opened.store.dataDirectory,
       remedy:
-        "delete the obsolete data directory; to rejoin, " +
+        "delete the obsolete data directory, unless the cluster was rescued and lacks its writes; to rejoin, " +
         'run the command that "kvorumctl member invite" prints',
     });
     clock.setTimer(electionTimeoutMs(this.#settings), () => this.#stopWith(undefined));
@@ -350,20 +360,10 @@ export class Member {
     this.#hasFailed = true;
     // ENOSPC is expected during shutdown, which does not wait for free disk space.
     if (this.#stopping !== undefined && isOutOfSpace(error)) return;
-    this.#stopWith(
-      error instanceof LostEntriesError ? this.#lostEntriesError(error) : toError(error),
-    );
-  }
-
-  #lostEntriesError({ message }: LostEntriesError): StartError {
-    const { name } = this.#settings;
+    if (!(error instanceof LostEntriesError)) return this.#stopWith(toError(error));
     const { advertisePeerURLs: peerURLs } = this.#deps.bootstrap;
-    const id = this.identity.memberId;
-    return new StartError(
-      `member ${formatId(id)} has lost data that it had acknowledged (${message}): its data directory ` +
-        `(${this.#opened.store.dataDirectory}) is corrupt or an older copy; ` +
-        howToReplace({ id, name, peerURLs }),
-    );
+    const local = { id: this.identity.memberId, name: this.#settings.name, peerURLs };
+    this.#stopWith(lostEntriesError(error, local, this.dataDirectory));
   }
 
   #stopWith(failure: Error | undefined): void {
@@ -420,19 +420,6 @@ export class Member {
       transport: this.core.transport,
       transferLeadership: (transferees) => this.leaderTransfer.transferLeadership(transferees),
       log: env.log,
-    });
-  }
-
-  #createLeaseExpiry(): LeaseExpiry {
-    const { proposals, reads } = this.core;
-    const { lessor } = this.#opened.state;
-    return new LeaseExpiry({
-      isAnyDue: () => lessor.isAnyDue,
-      expired: (limit) => lessor.expired(limit),
-      isLeader: () => this.isLeader,
-      whenConfirmed: (action) => reads.runLinearizable(action),
-      proposals,
-      log: this.#deps.env.log,
     });
   }
 

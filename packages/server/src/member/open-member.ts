@@ -13,9 +13,15 @@ import type { WalContent } from "../wal/wal-reader.ts";
 import type { Wal } from "../wal/wal.ts";
 import { StateMachine } from "./apply/state-machine.ts";
 import { continueLog, checkStoreNotStale } from "./continue-log.ts";
-import { forceNewCluster, forceOnce, type ForceOptions } from "./bootstrap/force-new-cluster.ts";
+import {
+  forceNewCluster,
+  forceOnce,
+  type ForceOptions,
+  loadRescueRecord,
+} from "./bootstrap/force-new-cluster.ts";
 import { bootstrap, StartError } from "./bootstrap/bootstrap.ts";
 import { checkNotFenced } from "./bootstrap/rescue-fence.ts";
+import { NO_RESCUES, type RescueRecord } from "./bootstrap/rescue-record.ts";
 import { isUnusedRestore, checkNoEarlierRestore } from "./bootstrap/repeated-restore.ts";
 import { checkRestoredMembership } from "./bootstrap/restored-membership.ts";
 import { checkNoUnfinishedRestore } from "./bootstrap/unfinished-restore.ts";
@@ -36,6 +42,7 @@ export interface OpenedMember extends LoadedMember {
   readonly stableLog: StableLog;
   /** Peers to connect to before they appear in the log. */
   readonly remotes: readonly Member[];
+  readonly rescueRecord: RescueRecord;
 }
 
 /** Large enough that the WAL never rejects an entry. Raft already bounds the entries in flight. */
@@ -179,7 +186,8 @@ async function start(
   });
   // A new cluster has no members to remove. Record `--force-new-cluster` anyway, so that the next start ignores it.
   await forceOnce({ ...forceOptions(settings, deps, loaded), force: async () => undefined });
-  return { identity: { memberId, clusterId }, ...loaded, wal, stableLog, remotes };
+  const identity = { memberId, clusterId };
+  return { identity, ...loaded, wal, stableLog, remotes, rescueRecord: NO_RESCUES };
 }
 
 async function restart(
@@ -199,16 +207,17 @@ async function restart(
   }
   const isLogEmpty = stableLog.lastIndex() === 0;
   const remotes = isLogEmpty ? await retryBootstrap(deps, identity, { wal, stableLog }) : [];
+  const { state, store } = loaded;
+  const log = { wal, stableLog };
+  const member = { identity, state, log, env: deps.env, dataDir: store.dataDirectory };
   await forceOnce({
     ...forceOptions(settings, deps, loaded),
     force: async () => {
-      if (isLogEmpty) return;
-      const log = { wal, stableLog };
-      const { state } = loaded;
-      await forceNewCluster({ identity, state, log, env: deps.env, fetchMembership });
+      if (!isLogEmpty) await forceNewCluster({ ...member, fetchMembership });
     },
   });
-  return { identity, ...loaded, wal, stableLog, remotes };
+  const rescueRecord = await loadRescueRecord(member);
+  return { identity, ...loaded, wal, stableLog, remotes, rescueRecord };
 }
 
 function forceOptions(

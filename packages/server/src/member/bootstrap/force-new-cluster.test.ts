@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Log } from "../../env/env.ts";
+import type { Log, Random } from "../../env/env.ts";
+import { MemoryFileSystem } from "../../env/memory-file-system.ts";
+import { nodeClock } from "../../env/node-env.ts";
 import { encodeMemberChange } from "../../membership/member-change.ts";
 import type { Member } from "../../membership/member.ts";
 import { encodeConfChange } from "../../raft/codec.ts";
@@ -8,7 +10,7 @@ import { createConfState, type Entry, type HardState } from "../../raft/messages
 import type { Wal } from "../../wal/wal.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import { StableLog } from "../log/stable-log.ts";
-import { forceNewCluster } from "./force-new-cluster.ts";
+import { forceNewCluster, loadRescueRecord, recordRescue } from "./force-new-cluster.ts";
 
 const log = { warn() {} } as unknown as Log;
 
@@ -17,7 +19,7 @@ function createMember(id: bigint): Member {
 }
 
 /** Member 1 of two, whose log has `entries` after the last applied one. */
-function setUp(entries: readonly Entry[]) {
+async function setUp(entries: readonly Entry[]) {
   const members = [createMember(1n), createMember(2n)];
   const applied = { index: 5, term: 2, confState: { ...createConfState(), voters: [1n, 2n] } };
   const stableLog = new StableLog({
@@ -28,24 +30,30 @@ function setUp(entries: readonly Entry[]) {
   });
   const saved: (HardState | undefined)[] = [];
   const append: Wal["append"] = async ({ hardState }) => void saved.push(hardState);
+  const fs = new MemoryFileSystem({ clock: nodeClock });
+  await fs.mkdir("/member", 0o700);
+  const member = {
+    identity: { memberId: 1n, clusterId: 7n },
+    state: { applied, cluster: { members: () => members } } as unknown as StateMachine,
+    log: { wal: { append } as Wal, stableLog },
+    env: { log, fs, clock: nodeClock, random: { nextUint64: () => 9n } as Random },
+    dataDir: "",
+  };
   /** `respondingCluster` is the ID of the cluster that responds at the other member's URL. */
   const force = (respondingCluster?: bigint): Promise<void> =>
     forceNewCluster({
-      identity: { memberId: 1n, clusterId: 7n },
-      state: { applied, cluster: { members: () => members } } as unknown as StateMachine,
-      log: { wal: { append } as Wal, stableLog },
-      env: { log },
+      ...member,
       fetchMembership: async () =>
         respondingCluster === undefined ? undefined : { clusterId: respondingCluster, members: [] },
     });
-  return { force, saved, stableLog };
+  return { member, force, saved, stableLog };
 }
 
 test("a pending removal that lacks quorum is committed", async () => {
   const context = encodeMemberChange({ requestId: 0n, isPromote: false, member: createMember(2n) });
   const removal = { type: "ConfChangeRemoveNode", nodeId: 2n, context, id: 0n } as const;
   const entry = { term: 2, index: 6, ...encodeConfChange(removal) };
-  const { force, saved, stableLog } = setUp([entry]);
+  const { force, saved, stableLog } = await setUp([entry]);
   await force();
   assert.equal(stableLog.lastIndex(), 6);
   assert.equal(stableLog.initialState().hardState.commit, 6);
@@ -55,7 +63,7 @@ test("a pending removal that lacks quorum is committed", async () => {
 });
 
 test("members that still respond are not removed, and responses from another cluster are ignored", async () => {
-  const { force, saved, stableLog } = setUp([]);
+  const { force, saved, stableLog } = await setUp([]);
   await assert.rejects(force(7n), {
     name: "StartError",
     message: /still responding \(http:\/\/m2\)/,
@@ -63,4 +71,17 @@ test("members that still respond are not removed, and responses from another clu
   assert.deepEqual([stableLog.lastIndex(), saved.length], [5, 0]);
   await force(8n);
   assert.equal(stableLog.lastIndex(), 6);
+});
+
+test("a rescue is recorded once, and only if it removed the other members", async () => {
+  const { member, force } = await setUp([]);
+  await recordRescue(member, { isForced: false });
+  assert.deepEqual((await loadRescueRecord(member)).rescues, []);
+  await force();
+  await force();
+  const { rescues } = await loadRescueRecord(member);
+  assert.deepEqual(
+    rescues.map(({ name, isForced, excluded }) => [name, isForced, excluded]),
+    [["m1", true, [{ id: "2", name: "m2", peerURLs: ["http://m2"] }]]],
+  );
 });

@@ -19,6 +19,7 @@ import type { StateMachine } from "../apply/state-machine.ts";
 import type { StableLog } from "../log/stable-log.ts";
 import type { Identity } from "../member-options.ts";
 import { type BootstrapOptions, StartError } from "./bootstrap.ts";
+import { readRescueRecord, type RescueRecord, writeRescueRecord } from "./rescue-record.ts";
 
 const PROBE_TIMEOUT_MS = 1_000;
 
@@ -37,7 +38,12 @@ export interface SurvivingMember {
 /** The membership in the store, and the applied position that it reflects. */
 export type ReplicatedMembers = Pick<StateMachine, "cluster" | "applied">;
 
-export interface ForcedMember extends SurvivingMember {
+export interface RescuedMember extends SurvivingMember {
+  readonly dataDir: string;
+  readonly env: Env;
+}
+
+export interface ForcedMember extends RescuedMember {
   readonly fetchMembership: BootstrapOptions["fetchMembership"];
 }
 
@@ -50,7 +56,56 @@ export async function forceNewCluster(member: ForcedMember): Promise<void> {
   const members = membersAfter(state, log.stableLog);
   const isMember = members.delete(identity.memberId);
   if (isMember) await checkOthersAreDown(member, [...members.values()]);
+  await recordRescue(member, { isForced: true });
   await removeOthers(member);
+}
+
+/**
+ * Records the members that `removeOthers` is about to exclude, so that they can be fenced if they return. Call it first:
+ * after the removal, their URLs may be gone.
+ */
+export async function recordRescue(
+  member: RescuedMember,
+  { isForced }: { readonly isForced: boolean },
+): Promise<void> {
+  const { identity, state, log, env, dataDir } = member;
+  const latest = membersAfter(state, log.stableLog);
+  const others = new Map([...committedMembers(state, log.stableLog), ...latest]);
+  others.delete(identity.memberId);
+  const local = latest.get(identity.memberId);
+  if (local === undefined || others.size === 0) return;
+  const rescue = {
+    id: formatId(env.random.nextUint64()),
+    memberId: formatId(local.id),
+    name: local.name,
+    timeMs: Math.floor(env.clock.wallMs()),
+    isForced,
+    excluded: [...others.values()].map(({ id, name, peerURLs }) => {
+      return { id: formatId(id), name, peerURLs };
+    }),
+  };
+  const { rescues, dismissed } = await loadRescueRecord(member);
+  await writeRescueRecord(env.fs, dataDir, { rescues: [...rescues, rescue], dismissed });
+}
+
+/** Reads the record, without a rescue of this member that was interrupted before it removed the others. */
+export async function loadRescueRecord(member: RescuedMember): Promise<RescueRecord> {
+  const { identity, state, log, env, dataDir } = member;
+  const record = await readRescueRecord(env.fs, dataDir);
+  if (record.rescues.length === 0) return record;
+  const members = committedMembers(state, log.stableLog);
+  const rescues = record.rescues.filter(
+    ({ memberId, excluded }) =>
+      memberId !== formatId(identity.memberId) ||
+      excluded.every(({ id }) => !members.has(BigInt(`0x${id}`))),
+  );
+  if (rescues.length === record.rescues.length) return record;
+  await writeRescueRecord(env.fs, dataDir, { ...record, rescues });
+  return { ...record, rescues };
+}
+
+function committedMembers(state: ReplicatedMembers, stableLog: StableLog): Map<bigint, Member> {
+  return membersAfter(state, stableLog, stableLog.initialState().hardState.commit);
 }
 
 /**

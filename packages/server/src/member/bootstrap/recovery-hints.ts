@@ -1,5 +1,7 @@
 /** Recovery hints for a member that has lost its data or holds another cluster's data. */
 import { formatId, type Member } from "../../membership/member.ts";
+import type { LostEntriesError } from "../../raft/errors.ts";
+import { StartError } from "./bootstrap.ts";
 
 export const HOW_TO_RESTORE: string =
   "restore every member into an empty data directory from the same snapshot, with the same kvorumctl release, " +
@@ -15,5 +17,16 @@ export function howToReplace({
     `run "kvorumctl member remove ${formatId(id)}" and ` +
     `"kvorumctl member add ${name === "" ? "NAME" : name} --peer-urls=${peerURLs.join(",")}", ` +
     "then start it with an empty data directory and --initial-cluster-state=existing"
+  );
+}
+
+export function lostEntriesError(
+  { message }: LostEntriesError,
+  member: Omit<Member, "clientURLs" | "isLearner">,
+  dataDirectory: string,
+): StartError {
+  return new StartError(
+    `member ${formatId(member.id)} has lost data that it had acknowledged (${message}): its data directory ` +
+      `(${dataDirectory}) is corrupt or an older copy; ${howToReplace(member)}`,
   );
 }

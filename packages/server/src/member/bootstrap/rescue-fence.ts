@@ -2,13 +2,35 @@
  * Fences off members that were excluded when a cluster was rescued from one member's data after quorum loss.
  * If they restarted by mistake, they could elect a leader together with members presumed lost and revive the
  * old cluster. A marker file in their data directories prevents them from starting. The rescued member also
- * rejects them, but the marker works even if that member is unreachable.
+ * rejects them, but the marker works even if that member is unreachable. The rescue writes the marker into the
+ * directories that it is given; any other member writes its own when it hears of the rescue (`../rescue/`).
  */
+import { type EtcdStatus, GrpcCode, type RescueSummary } from "@kvorum/proto";
 import { readFile, replaceFile, tryStat } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
+import { formatTimestamp } from "../../env/timestamp.ts";
 import { StartError } from "./bootstrap.ts";
 
 const MARKER_FILE = "LEFT-BEHIND";
+
+/** The error with which a running, fenced member rejects writes and linearizable reads. */
+export const FENCED: EtcdStatus = {
+  code: GrpcCode.Unavailable,
+  message: "etcdserver: this member is fenced, because the cluster was rescued without it",
+};
+
+export function describeRescue({ name, memberId, timeMs }: Omit<RescueSummary, "id">): string {
+  const time = formatTimestamp(timeMs).replace(/\.\d+/, "");
+  return `${name || "member"} (${memberId}) became the only member at ${time}`;
+}
+
+export function fenceRemedy(dataDir: string): string {
+  return (
+    'keep its data, which may hold writes that the rescued cluster lacks (see "Split brain" in docs/recovery.md); ' +
+    'to rejoin, it needs an empty data directory and an invitation ("kvorumctl member invite"); ' +
+    `if the rescue was a mistake, stop the rescued cluster, delete ${dataDir}/member/${MARKER_FILE} and start this member again`
+  );
+}
 
 /** Writes the marker. `description` says which member the cluster was rescued from, and when. */
 export function fenceMember(fs: FileSystem, dataDir: string, description: string): Promise<void> {
@@ -34,7 +56,6 @@ export async function checkNotFenced(fs: FileSystem, dataDir: string): Promise<v
   const description = await readFence(fs, dataDir);
   if (description === undefined) return;
   throw new StartError(
-    `the cluster was rescued without this member (${dataDir}): ${description}; to rejoin, ` +
-      'it needs an empty data directory and an invitation ("kvorumctl member invite")',
+    `the cluster was rescued without this member (${dataDir}): ${description}; ${fenceRemedy(dataDir)}`,
   );
 }

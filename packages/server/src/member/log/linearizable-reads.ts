@@ -5,7 +5,7 @@
  * All reads that arrive while a round is in flight share the next round. Every round and every retry has its
  * own ID, so a late response never confirms a different round. Correctness does not depend on clocks.
  */
-import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
 import {
   isAsyncResult,
@@ -104,14 +104,14 @@ export class LinearizableReads {
   #confirmed: ConfirmedBatch[] = [];
   #slowTotal = 0;
   #lostTotal = 0;
-  #isStopped = false;
+  #stopReason: EtcdStatus | undefined;
 
   constructor(options: LinearizableReadsOptions) {
     this.#options = options;
   }
 
   get isStopped(): boolean {
-    return this.#isStopped;
+    return this.#stopReason !== undefined;
   }
 
   /** The number of rounds retried because the response timed out. */
@@ -153,7 +153,7 @@ export class LinearizableReads {
   }
 
   #enqueue<T>(read: () => T | AsyncResult<T>, isLeaderOnly: boolean): Reply<T> {
-    if (this.#isStopped) return Reply.rejected(EtcdError.from(EtcdErrors.stopped));
+    if (this.#stopReason !== undefined) return Reply.rejected(EtcdError.from(this.#stopReason));
     const pending = new PendingRead(read, isLeaderOnly);
     this.#openBatch().reads.push(pending as PendingRead<unknown>);
     return pending;
@@ -202,9 +202,9 @@ export class LinearizableReads {
   }
 
   /** Rejects all pending and future reads. */
-  stop(): void {
-    this.#isStopped = true;
-    this.#rejectAll(() => true, EtcdError.from(EtcdErrors.stopped));
+  stop(reason: EtcdStatus = EtcdErrors.stopped): void {
+    this.#stopReason = reason;
+    this.#rejectAll(() => true, EtcdError.from(reason));
   }
 
   /** Returns the batch for the next round, creating it if needed. */

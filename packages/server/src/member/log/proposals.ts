@@ -71,7 +71,8 @@ export class Proposals {
    * was lost or delayed and a later one was applied first.
    */
   readonly #outOfOrder = new Map<bigint, PendingProposal>();
-  #isStopped = false;
+  /** The error for new proposals, once stopped. */
+  #stopReason: EtcdStatus | undefined;
 
   constructor(options: ProposalsOptions) {
     this.#options = options;
@@ -238,9 +239,9 @@ export class Proposals {
     }
   }
 
-  /** Rejects all pending and future proposals. */
-  stop(): void {
-    this.#isStopped = true;
+  /** Rejects all pending proposals, whose outcome is unknown, and rejects future ones with `reason`. */
+  stop(reason: EtcdStatus = EtcdErrors.stopped): void {
+    this.#stopReason = reason;
     const all = this.#listPending();
     this.#inOrder.clear();
     this.takeQueued();
@@ -248,7 +249,7 @@ export class Proposals {
   }
 
   #admissionError(bytes: number, mayUseReserve = false): EtcdStatus | undefined {
-    if (this.#isStopped) return EtcdErrors.stopped;
+    if (this.#stopReason !== undefined) return this.#stopReason;
     const countMax = mayUseReserve ? PENDING_MAX : PENDING_MAX - PENDING_RESERVE;
     const full = this.#count >= countMax || this.#bytes + bytes > PENDING_BYTES_MAX;
     return full ? EtcdErrors.tooManyRequests : undefined;

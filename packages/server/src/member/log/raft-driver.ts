@@ -121,6 +121,12 @@ export class RaftDriver {
     this.#isStopped = true;
   }
 
+  /** Stops, and reports the loss of the leader, for a member that keeps running without Raft. */
+  halt(): void {
+    this.stop();
+    this.#updateLeader({ lead: NONE, raftState: "StateFollower" });
+  }
+
   /** Calls `listener` whenever the leader changes or is lost. The returned function removes it. */
   onLeaderChange(listener: () => void): () => void {
     this.#leaderListeners.add(listener);

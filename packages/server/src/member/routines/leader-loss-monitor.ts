@@ -35,12 +35,15 @@ export class LeaderLossMonitor {
     if (hasLeader()) {
       this.#leaderSeenMs = nowMs;
       this.#isLost = false;
-    } else if (
-      !this.#isLost &&
-      nowMs - this.#leaderSeenMs >= ELECTION_TIMEOUTS * electionTimeoutMs
-    ) {
-      this.#isLost = true;
-      for (const listener of [...this.#listeners]) listener();
+    } else if (nowMs - this.#leaderSeenMs >= ELECTION_TIMEOUTS * electionTimeoutMs) {
+      this.declareLost();
     }
+  }
+
+  /** Notifies the listeners without waiting for the timeout. */
+  declareLost(): void {
+    if (this.#isLost) return;
+    this.#isLost = true;
+    for (const listener of [...this.#listeners]) listener();
   }
 }

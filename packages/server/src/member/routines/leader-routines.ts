@@ -9,6 +9,7 @@ import type { MembershipService } from "../services/membership-service.ts";
 import { CorruptionCheck } from "./corruption-check.ts";
 import { InvitedLearners } from "./invited-learners.ts";
 import { LeaderRoutine } from "./leader-routine.ts";
+import { LeaseExpiry } from "./lease-expiry.ts";
 
 const LEASE_CHECKPOINT_INTERVAL_MS = 500;
 const LEARNER_CHECK_INTERVAL_MS = 500;
@@ -35,6 +36,18 @@ export function createCorruptionCheck(
     proposals: core.proposals,
     clock,
     log,
+  });
+}
+
+export function createLeaseExpiry({ deps, opened, core }: MemberComponents): LeaseExpiry {
+  const { lessor } = opened.state;
+  return new LeaseExpiry({
+    isAnyDue: () => lessor.isAnyDue,
+    expired: (limit) => lessor.expired(limit),
+    isLeader: () => core.driver.isLeader,
+    whenConfirmed: (action) => core.reads.runLinearizable(action),
+    proposals: core.proposals,
+    log: deps.env.log,
   });
 }
 

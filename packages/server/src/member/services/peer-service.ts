@@ -22,6 +22,7 @@ import { type Measurements, timed } from "../measurements.ts";
 import type { MemberCore } from "../member-core.ts";
 import type { Identity } from "../member-options.ts";
 import type { EraseStep, OfferedSegment, PeerHandler, SegmentChunkRequest } from "../interfaces.ts";
+import type { RescueMonitor } from "../rescue/rescue-monitor.ts";
 import type { HistoryBackfill } from "../routines/history-backfill.ts";
 import type { LowDiskMonitor } from "../space/low-disk-monitor.ts";
 import type { ErasureService } from "./erasure-service.ts";
@@ -41,6 +42,7 @@ interface PeerServiceMember {
   readonly disk: Pick<LowDiskMonitor, "isLow">;
   readonly erasure: Pick<ErasureService, "poll">;
   readonly backfill: Pick<HistoryBackfill, "offer" | "chunk">;
+  readonly rescues: Pick<RescueMonitor, "isEnabled" | "isFenced" | "isExcluded" | "confirmRemoval">;
 }
 
 export interface PeerServiceOptions {
@@ -122,7 +124,17 @@ export class PeerService implements PeerHandler {
   }
 
   isRemoved(id: bigint): boolean {
-    return this.#options.state.cluster.isRemoved(id);
+    const { state, member } = this.#options;
+    return state.cluster.isRemoved(id) || member().rescues.isExcluded(id);
+  }
+
+  /** A peer also reports a removal after it was rescued, in which case the rescue monitor decides what happens. */
+  removedFromCluster(reporterId: bigint): void {
+    const { rescues } = this.#options.member();
+    if (!rescues.isEnabled) return this.#handleRemovalReport(reporterId, true);
+    void rescues.confirmRemoval(reporterId).then((isConfirmed) => {
+      if (!rescues.isFenced) this.#handleRemovalReport(reporterId, isConfirmed);
+    });
   }
 
   /**
@@ -130,9 +142,9 @@ export class PeerService implements PeerHandler {
    * partitioned and forced into a single-member cluster. If this member really was removed, it loses contact with the
    * leader, and its peers repeat the report a second later.
    */
-  removedFromCluster(reporterId: bigint): void {
+  #handleRemovalReport(reporterId: bigint, isConfirmed: boolean): void {
     const { log, onRemoved } = this.#options;
-    if (!this.#hasLeaderContact()) return onRemoved();
+    if (!this.#hasLeaderContact()) return isConfirmed ? onRemoved() : undefined;
     if (this.#falseReporters.has(reporterId)) return;
     this.#falseReporters.add(reporterId);
     log.error(
@@ -140,8 +152,8 @@ export class PeerService implements PeerHandler {
       {
         "remote-peer-id": formatId(reporterId),
         remedy:
-          "the peer was probably started with --force-new-cluster while partitioned: if its data is not needed, " +
-          "stop it and add it again with an empty data directory",
+          "the peer was probably rescued or started with --force-new-cluster, and is a second cluster: " +
+          'stop one of the two sides; "kvorumctl status" shows them',
       },
     );
   }

@@ -1,14 +1,14 @@
 /**
  * Turns the most up-to-date survivor into a single-member cluster. The other survivors are fenced first, so that they
  * cannot resume as the old cluster even if the rescue is interrupted. Then the entries that remove the other members
- * are appended to the survivor's log in one durable write; nothing else in it changes. Every step is idempotent, so
- * rerunning an interrupted rescue completes it.
+ * are appended to the survivor's log in one durable write; nothing else in the log changes. A record of the rescue lets
+ * it fence the remaining members if they return. Every step is idempotent, so rerunning an interrupted rescue
+ * completes it.
  */
-import { formatTimestamp } from "../../env/timestamp.ts";
 import { ValueError } from "../../lib/value-error.ts";
 import { type ContinuedLog, continueLog, reconcileLog } from "../../member/continue-log.ts";
-import { removeOthers } from "../../member/bootstrap/force-new-cluster.ts";
-import { fenceMember, unfenceMember } from "../../member/bootstrap/rescue-fence.ts";
+import { recordRescue, removeOthers } from "../../member/bootstrap/force-new-cluster.ts";
+import { describeRescue, fenceMember, unfenceMember } from "../../member/bootstrap/rescue-fence.ts";
 import { formatId } from "../../membership/member.ts";
 import { openWal } from "../../wal/open-wal.ts";
 import type { WalContent } from "../../wal/wal-reader.ts";
@@ -43,7 +43,9 @@ async function forceSingleMember(
   try {
     const { nodeId: memberId, clusterId } = content.metadata;
     const stableLog = await continueLog(wal, content, state.applied);
-    await removeOthers({ identity: { memberId, clusterId }, state, log: { wal, stableLog }, env });
+    const member = { identity: { memberId, clusterId }, state, log: { wal, stableLog }, env };
+    await recordRescue({ ...member, dataDir: survivor.dataDir }, { isForced: false });
+    await removeOthers(member);
   } finally {
     await wal.close();
   }
@@ -54,8 +56,7 @@ async function fenceOthers(
   { self: { id, name } }: Survivor,
   others: readonly Survivor[],
 ): Promise<void> {
-  const time = formatTimestamp(clock.wallMs()).replace(/\.\d+/, "");
-  const reason = `${name || "member"} (${formatId(id)}) became the only member at ${time}`;
+  const reason = describeRescue({ name, memberId: formatId(id), timeMs: clock.wallMs() });
   for (const { dataDir, fenceReason } of others) {
     if (fenceReason === undefined) await fenceMember(fs, dataDir, reason);
   }

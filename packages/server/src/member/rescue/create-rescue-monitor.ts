@@ -1,0 +1,49 @@
+/** Connects the rescue monitor to a member, and defines what a fence does to a running member. */
+import { NONE } from "../../raft/messages.ts";
+import { FENCED } from "../bootstrap/rescue-fence.ts";
+import type { MemberComponents } from "../member-services.ts";
+import type { LeaderLossMonitor } from "../routines/leader-loss-monitor.ts";
+import { RescueMonitor } from "./rescue-monitor.ts";
+
+interface MonitoredMember {
+  readonly ready: Promise<void>;
+  readonly leaderLoss: LeaderLossMonitor;
+}
+
+/**
+ * A fenced member leaves Raft, so it neither votes nor acknowledges entries for peers of an older release, and its
+ * leases and compactions no longer change its data. If it already serves clients, it keeps serving its status and
+ * serializable reads. Otherwise it could never become ready, so `stop` is called.
+ */
+export function createRescueMonitor(
+  { settings, deps, opened, core }: MemberComponents,
+  member: MonitoredMember,
+  stop: () => void,
+): RescueMonitor {
+  const { driver, proposals, reads, transport } = core;
+  const { exchangeRescueReports: exchange, env } = deps;
+  const identity = { ...opened.identity, originId: () => opened.state.cluster.originId };
+  let isReady = false;
+  void member.ready.then(() => (isReady = true));
+  return new RescueMonitor({
+    memberId: identity.memberId,
+    name: settings.name,
+    dataDir: opened.store.dataDirectory,
+    record: opened.rescueRecord,
+    cluster: () => opened.state.cluster,
+    transport,
+    leaderSinceMs: () => (driver.leader === NONE ? undefined : driver.leaderKnownMs),
+    isCaughtUp: () => isReady,
+    exchange: exchange && ((url, report) => exchange(identity, url, report)),
+    halt: () => {
+      proposals.stop(FENCED);
+      reads.stop(FENCED);
+      driver.halt();
+      member.leaderLoss.declareLost();
+    },
+    onFenced: () => {
+      if (!isReady) stop();
+    },
+    env,
+  });
+}
