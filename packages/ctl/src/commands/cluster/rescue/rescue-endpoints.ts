@@ -5,6 +5,7 @@
 import { quorumSize } from "@kvorum/proto";
 import type { CommandContext } from "../../../command.ts";
 import { CtlError, SilentExit } from "../../../ctl-error.ts";
+import { findSplitBrain } from "../../../diagnosis/checks/split-brain.ts";
 import { Collector } from "../../../diagnosis/collect.ts";
 import { responsiveMembers, type ClusterState } from "../../../diagnosis/observations.ts";
 import { sanitize } from "../../../diagnosis/format-findings.ts";
@@ -44,6 +45,11 @@ function runningMembers(state: ClusterState): readonly SurvivingMember[] {
 
 function checkRecoveryApplies(state: ClusterState, running: readonly SurvivingMember[]): void {
   if (running.length === 0) throw new CtlError(ExitCode.badConnection, "no member is responding");
+  // Fenced members have no leader either, but rescuing one of them would create yet another cluster.
+  const split = findSplitBrain(state);
+  if (split !== undefined) {
+    throw new CtlError(ExitCode.error, `${sanitize(split.problem)}: see "kvorumctl status"`);
+  }
   const [, follower] = responsiveMembers(state).find(([, { leader }]) => leader !== 0n) ?? [];
   if (follower !== undefined) {
     const leader = state.members.find(({ id }) => id === follower.leader);
