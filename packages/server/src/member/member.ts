@@ -10,7 +10,8 @@ import type { MetricFamily } from "../metrics/metric-family.ts";
 import { WatchableStore } from "../mvcc/watch/watchable-store.ts";
 import { LostEntriesError } from "../raft/errors.ts";
 import { NONE } from "../raft/messages.ts";
-import { lostEntriesError } from "./bootstrap/recovery-hints.ts";
+import { StartError } from "./bootstrap/bootstrap.ts";
+import { describeLostEntries } from "./bootstrap/recovery-hints.ts";
 import { FENCED } from "./bootstrap/rescue-fence.ts";
 import type { LogPosition } from "./log/stable-log.ts";
 import { MemberCore } from "./member-core.ts";
@@ -363,7 +364,7 @@ export class Member {
     if (!(error instanceof LostEntriesError)) return this.#stopWith(toError(error));
     const { advertisePeerURLs: peerURLs } = this.#deps.bootstrap;
     const local = { id: this.identity.memberId, name: this.#settings.name, peerURLs };
-    this.#stopWith(lostEntriesError(error, local, this.dataDirectory));
+    this.#stopWith(new StartError(describeLostEntries(error, local, this.dataDirectory)));
   }
 
   #stopWith(failure: Error | undefined): void {

@@ -1,7 +1,6 @@
 /** Recovery hints for a member that has lost its data or holds another cluster's data. */
 import { formatId, type Member } from "../../membership/member.ts";
 import type { LostEntriesError } from "../../raft/errors.ts";
-import { StartError } from "./bootstrap.ts";
 
 export const HOW_TO_RESTORE: string =
   "restore every member into an empty data directory from the same snapshot, with the same kvorumctl release, " +
@@ -20,13 +19,13 @@ export function howToReplace({
   );
 }
 
-export function lostEntriesError(
+export function describeLostEntries(
   { message }: LostEntriesError,
   member: Omit<Member, "clientURLs" | "isLearner">,
   dataDirectory: string,
-): StartError {
-  return new StartError(
+): string {
+  return (
     `member ${formatId(member.id)} has lost data that it had acknowledged (${message}): its data directory ` +
-      `(${dataDirectory}) is corrupt or an older copy; ${howToReplace(member)}`,
+    `(${dataDirectory}) is corrupt or an older copy; ${howToReplace(member)}`
   );
 }
