@@ -131,7 +131,7 @@ test("a member that joined after the rescue fences the old side without the resc
   await waitFor(() => existsSync(join(joined.dataDir, "member", "RESCUES")), "the record");
   assert.equal((await via(joined).run(["status"])).code, 0);
   await rescued.kill();
-  await startAll(a, b);
+  for (const member of [a, b]) member.spawn();
   await Promise.all([a.waitForLog(FENCED), b.waitForLog(FENCED)]);
   await rescued.start();
   await via(joined).out("put", "k", "v");

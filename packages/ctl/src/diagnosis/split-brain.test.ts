@@ -74,3 +74,10 @@ test("the leader of an unrelated cluster is not split brain", async () => {
   const unrelated = running(2, { leader: 2n, header });
   assert.deepEqual(await findingsOf([running(1, {}, RESCUED)], [unrelated]), []);
 });
+
+test("an unfenced side is listed in full, and the advice allows for a rehearsal", async () => {
+  const rivals = [{ id: "1", name: "m1", isFenced: false, rescue: RESCUE }];
+  const [finding] = await findingsOf([running(1, {}), running(2, {}, { rivals }), running(3, {})]);
+  assert.match(finding?.problem ?? "", /not fenced, .*: m1, m2 and m3$/);
+  assert.match(finding?.next[0] ?? "", /^if the rescue was a rehearsal/);
+});

@@ -79,14 +79,23 @@ function findOldMembers(state: ClusterState, rescue: RescueSummary): OldMember[]
   );
   const excluded = new Set(rescued.flatMap((details) => details.excluded));
   const reported = rescued.flatMap(({ rivals }) => rivals);
-  const observed = all.flatMap((responder): OldMember[] => {
-    const { own, fencedBy, rivals = [] } = responder.about?.rescue ?? {};
-    const id = idOf(responder);
-    const isFenced = fencedBy !== undefined;
-    const hasRival = own?.id !== rescue.id && rivals.some((item) => item.rescue?.id === rescue.id);
-    const isOld = isFenced || hasRival || excluded.has(id);
-    return isOld ? [{ id, name: findName(id, state), isFenced }] : [];
+  const others = all.filter(
+    ({ about }) => about?.rescue?.own?.id !== rescue.id || about.rescue.fencedBy,
+  );
+  const known = others.filter((responder) => {
+    const { fencedBy, rivals = [] } = responder.about?.rescue ?? {};
+    const hasRival = rivals.some((item) => item.rescue?.id === rescue.id);
+    return fencedBy !== undefined || hasRival || excluded.has(idOf(responder));
   });
+  // A member of an older release reports nothing, but follows the same leader as the rest of its side.
+  const leaders = new Set(known.map(({ status }) => status.leader).filter((id) => id > 0n));
+  const observed = others
+    .filter((responder) => known.includes(responder) || leaders.has(responder.status.leader))
+    .map((responder): OldMember => {
+      const id = idOf(responder);
+      const isFenced = responder.about?.rescue?.fencedBy !== undefined;
+      return { id, name: findName(id, state), isFenced };
+    });
   return [...new Map([...reported, ...observed].map((item) => [item.id, item])).values()];
 }
 
@@ -104,15 +113,20 @@ function describeOldSide({ name }: RescueSummary, old: readonly OldMember[]): De
     ...(unfenced.length > 0 ? [`not fenced, so writes may diverge: ${listNames(unfenced)}`] : []),
     ...(fenced.length > 0 ? [`fenced, so writes fail: ${listNames(fenced)}`] : []),
   ];
+  const stopOld = `stop the old side (${listNames(old)}), and point all clients at the rescued side`;
+  const steps =
+    unfenced.length > 0
+      ? [
+          `if the rescue was a rehearsal or a mistake, stop the rescued side (the process that runs on the rescued data of ${name})`,
+          `otherwise ${stopOld}`,
+        ]
+      : [
+          stopOld,
+          "if the rescue was a mistake, the log of each fenced member says how to undo the fence",
+        ];
   return {
     problem: `split brain: the cluster was rescued from ${name}, but the old side is still running; ${states.join("; ")}`,
-    next: [
-      `stop the old side (${listNames(old)}), and point all clients at the rescued side (${name})`,
-      unfenced.length > 0
-        ? "if the rescue was a trial or a mistake, stop the rescued side instead"
-        : "if the rescue was a mistake, the log of each fenced member says how to undo the fence",
-      KEEP_DATA,
-    ],
+    next: [...steps, KEEP_DATA],
   };
 }
 
