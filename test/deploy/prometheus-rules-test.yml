@@ -140,6 +140,27 @@ tests:
         expr: ALERTS
         exp_samples: []
 
+  - name: self-renewing certificates need a running signer
+    interval: 1m
+    input_series:
+      - series: 'kvorum_member_is_signer{job="kvorum",instance="m1"}'
+        values: "1x70 0x100"
+      - series: 'kvorum_member_certificate_expiry_timestamp_seconds{job="kvorum",instance="m1",side="peer"}'
+        values: "1000000x170"
+      - series: 'kvorum_member_certificate_renewal_overdue{job="kvorum",instance="m1"}'
+        values: "0x150 1x20"
+    promql_expr_test:
+      - eval_time: 69m
+        expr: ALERTS
+        exp_samples: []
+      - eval_time: 169m
+        expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - labels: '{alertname="KvorumNoSigner",instance="m1"}'
+            value: 1
+          - labels: '{alertname="KvorumRenewalOverdue",instance="m1"}'
+            value: 1
+
   - name: members of two releases are an upgrade for an hour, then a forgotten one
     interval: 1m
     input_series:

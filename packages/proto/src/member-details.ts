@@ -4,6 +4,7 @@
  * metadata. etcd ignores the key, and etcd's clients never send it.
  */
 import type { PkiDetails } from "./pki-details.ts";
+import type { RescueDetails } from "./rescue-details.ts";
 
 export const DETAILS_REQUEST = "kvorum-about";
 export const DETAILS_RESPONSE = "kvorum-about-bin";
@@ -23,6 +24,8 @@ export interface MemberDetails {
   readonly lastWriteMs?: number;
   /** An absolute path. */
   readonly dataDir?: string;
+  /** Absent if the member knows of no rescue, and before 0.3.0. */
+  readonly rescue?: RescueDetails | undefined;
   /** The peers that this member rejects; absent if there are none. */
   readonly refused?: readonly RejectedMember[];
   /** Absent without TLS, and before 0.3.0. */

@@ -90,15 +90,24 @@ export class ClusterClient {
 
   /**
    * Creates an invitation for one new member, which joins with `kvorum --join TOKEN`. The default name is the first
-   * unused one of m1, m2, … The invitation is valid for `ttlSeconds`, one hour by default. etcd returns Unimplemented.
+   * unused one of m1, m2, … The invitation is valid for `ttlSeconds`, one hour by default. `peerUrls` become the new
+   * member's default. etcd returns Unimplemented.
    */
   memberInvite(
-    { name = "", ttlSeconds = 0 }: { readonly name?: string; readonly ttlSeconds?: number } = {},
+    {
+      name = "",
+      ttlSeconds = 0,
+      peerUrls = [],
+    }: {
+      readonly name?: string;
+      readonly ttlSeconds?: number;
+      readonly peerUrls?: readonly string[];
+    } = {},
     options?: CallOptions,
   ): Promise<InvitationCreateResponse> {
     return this.#invoker.unary(
       Invitations.create,
-      { name, ttl: ttlSeconds },
+      { name, ttl: ttlSeconds, peerUrls: [...peerUrls] },
       "nonRepeatable",
       options,
     );

@@ -22,6 +22,7 @@ import { EndpointProber, type EndpointView } from "./endpoint-prober.ts";
 import { parseMetrics, type Page, readPage } from "./member-http.ts";
 import type { Metrics } from "./metrics.ts";
 import { Prober } from "./prober.ts";
+import { observeSides } from "./sides.ts";
 import type { PageReader } from "./deep-observations.ts";
 import { tlsOptions } from "../connection/client-options.ts";
 
@@ -81,6 +82,10 @@ export class Collector {
       members: (await this.#refreshAfterFailure(probed)).map((item) => toMemberState(item, ids)),
       ...("missing" in list && { memberListError: list.missing }),
       unknownEndpoints: known === undefined ? [] : findUnknownEndpoints(configured, known.members),
+      responders: await observeSides(
+        [...configured, ...probed.map(({ view }) => view)],
+        this.#endpoints,
+      ),
       ...NO_CLUSTER_OBSERVATIONS,
     };
   }

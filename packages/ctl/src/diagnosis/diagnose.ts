@@ -15,11 +15,13 @@ import {
 import { clocks, diskSpace, diskLatency, fileLimit, memory, peers } from "./checks/host.ts";
 import { connections, links, reads } from "./checks/network.ts";
 import { compaction, fragmentation, growth, space } from "./checks/storage.ts";
+import { splitBrain, withoutUnsafeAdvice } from "./checks/split-brain.ts";
 import { leases, watchers } from "./checks/workload.ts";
 import { settings, versions } from "./checks/configuration.ts";
 
 /** All checks, in the order in which their findings are displayed. */
 export const CHECKS: readonly Check[] = [
+  splitBrain,
   leader,
   membersDown,
   rejectedMembers,
@@ -64,7 +66,8 @@ export function diagnose(state: ClusterState, checks: readonly Check[]): Diagnos
   const results = checks.flatMap(({ name: check, examine }) =>
     examine(state).map((result) => ({ ...result, check })),
   );
-  const findings = results.filter((result) => "problem" in result);
+  const problems = results.filter((result) => "problem" in result);
+  const findings = withoutUnsafeAdvice(problems, state);
   const gaps = results.filter((result) => "reason" in result);
   const rank = ({ severity }: Finding): number => (severity === "critical" ? 0 : 1);
   return { findings: findings.toSorted((a, b) => rank(a) - rank(b)), gaps };

@@ -84,6 +84,15 @@ export interface LeaseSample {
   readonly keys: readonly { readonly id: bigint; readonly keys: number }[];
 }
 
+/** An endpoint that responded, whether or not it is in the member list. */
+export interface Responder {
+  readonly endpoint: string;
+  readonly status: StatusResponse;
+  readonly about: MemberDetails | undefined;
+  /** True if its leader was shown to be serving at the same time as a different leader with the same cluster ID. */
+  readonly hasRivalLeader: boolean;
+}
+
 export interface ClusterState {
   /** The local time in Unix milliseconds. */
   readonly now: number;
@@ -93,6 +102,7 @@ export interface ClusterState {
   readonly memberListError?: string;
   /** The configured endpoints that do not reach a member of this cluster, with the reason. */
   readonly unknownEndpoints: readonly { readonly endpoint: string; readonly problem: string }[];
+  readonly responders?: readonly Responder[];
   /** True if auth is enabled. This field and the following ones are collected only by `doctor`. */
   readonly isAuthEnabled: Observation<boolean>;
   readonly keys: Observation<number>;

@@ -10,6 +10,8 @@ export interface InvitationCreateRequest {
   name: string;
   /** Seconds until the invitation expires; 0 for an hour. */
   ttl: number;
+  /** The new member's default peer URLs, which the token carries. Members before 0.3.0 ignore them. */
+  peerUrls: string[];
 }
 
 export const InvitationCreateRequest: MessageType<InvitationCreateRequest> = {
@@ -22,6 +24,7 @@ export const InvitationCreateRequest: MessageType<InvitationCreateRequest> = {
   fields: () => [
     { name: "name", localName: "name", number: 1, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "ttl", localName: "ttl", number: 2, kind: "int64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "peer_urls", localName: "peerUrls", number: 3, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -29,6 +32,7 @@ function emptyInvitationCreateRequest(): InvitationCreateRequest {
   return {
     name: "",
     ttl: 0,
+    peerUrls: [],
   };
 }
 
@@ -39,6 +43,7 @@ function createInvitationCreateRequest(init?: Partial<InvitationCreateRequest>):
   return {
     name: init.name ?? "",
     ttl: init.ttl ?? 0,
+    peerUrls: init.peerUrls ?? [],
   };
 }
 
@@ -50,6 +55,11 @@ function writeInvitationCreateRequest(m: InvitationCreateRequest, w: BinaryWrite
   if (m.ttl !== 0) {
     w.byte(16);
     w.int64Number(m.ttl);
+  }
+  for (let i = 0; i < m.peerUrls.length; i++) {
+    const value = m.peerUrls[i] as string;
+    w.byte(26);
+    w.string(value);
   }
 }
 
@@ -63,6 +73,9 @@ function readInvitationCreateRequest(r: BinaryReader, end: number, target?: Invi
         break;
       case 16:
         m.ttl = r.int64Number();
+        break;
+      case 26:
+        m.peerUrls.push(r.string());
         break;
       default:
         r.skip(tag);

@@ -166,6 +166,9 @@ function applyLine(flags: FlagSet, { token, flags: lineFlags }: JoinLine): void 
     flags.set(name, value);
   }
   if (token !== undefined && !flags.isSet("name")) flags.set("name", token.name);
+  if (token?.peerUrls !== undefined && !flags.isSet("initial-advertise-peer-urls")) {
+    flags.set("initial-advertise-peer-urls", token.peerUrls.join(","));
+  }
   const conflicting = CONFLICTING_FLAGS.find((name) => flags.isSet(name) && !flags.isDefault(name));
   if (conflicting !== undefined) {
     throw new ValueError(`--join and --${conflicting} are mutually exclusive`);

@@ -5,10 +5,13 @@ import type { Clock } from "../env/env.ts";
 import { createHttp1Server } from "../rpc/http1-server.ts";
 import { listen, type ListenAddress, type Listener } from "../rpc/listener.ts";
 import { getClientPurpose } from "../rpc/tls.ts";
+import { awaitDiagnosisRequest } from "./diagnosis.ts";
 
 export class ClientPorts {
   readonly #listeners: Listener[] = [];
-  readonly #waiting = new Set<Socket>();
+  /** The held connections, each with the function that stops waiting for a diagnosis request on it. */
+  readonly #waiting = new Map<Socket, (() => void) | undefined>();
+  #prepared: ((socket: Socket) => void) | undefined;
   #serve: ((socket: Socket) => void) | undefined;
 
   /** Rejects with `ListenError`. */
@@ -18,24 +21,47 @@ export class ClientPorts {
     return listener;
   }
 
+  /** Until `release` is called, passes only the connections that request the diagnosis to `handler`. */
+  prepare(handler: (socket: Socket) => void): void {
+    this.#prepared = handler;
+    for (const socket of this.#waiting.keys()) this.#hold(socket);
+  }
+
+  /** Passes all connections to the handler of `prepare`. */
+  release(): void {
+    if (this.#prepared !== undefined) this.serve(this.#prepared);
+  }
+
   /** Passes every connection to `handler`, starting with those that are already waiting. */
   serve(handler: (socket: Socket) => void): void {
     this.#serve = handler;
-    for (const socket of this.#waiting) if (!socket.destroyed) handler(socket);
+    for (const [socket, stopWaiting] of this.#waiting) {
+      stopWaiting?.();
+      if (!socket.destroyed) handler(socket);
+    }
     this.#waiting.clear();
   }
 
   /** Stops accepting connections and closes the waiting ones. */
   async close(): Promise<void> {
-    for (const socket of this.#waiting) socket.destroy();
+    for (const socket of this.#waiting.keys()) socket.destroy();
     this.#waiting.clear();
     await Promise.all(this.#listeners.map((listener) => listener.close()));
   }
 
   #accept(socket: Socket): void {
     if (this.#serve !== undefined) return this.#serve(socket);
-    this.#waiting.add(socket);
+    this.#hold(socket);
     socket.once("close", () => this.#waiting.delete(socket));
+  }
+
+  #hold(socket: Socket): void {
+    const handler = this.#prepared;
+    const onRequest = (): void => {
+      this.#waiting.delete(socket);
+      handler?.(socket);
+    };
+    this.#waiting.set(socket, handler && awaitDiagnosisRequest(socket, onRequest));
   }
 }
 

@@ -9,6 +9,7 @@ import { RpcServer, type RpcServerOptions } from "../rpc/server.ts";
 import { getClientPurpose } from "../rpc/tls.ts";
 import { ClientPorts } from "./client-ports.ts";
 import type { ClientService } from "./client-service.ts";
+import { onlyDiagnosis } from "./diagnosis.ts";
 import { listenAddresses, type ListenOptions } from "./listen-addresses.ts";
 import type { ResourceLimits } from "./resource-limits.ts";
 
@@ -62,11 +63,11 @@ export class ClientServers {
     }
   }
 
-  serve({ api, http, pathHandlers }: ClientService): void {
+  /** Creates the servers. Until `serve` is called, they receive only requests for the diagnosis. */
+  prepare({ api, http, pathHandlers }: ClientService): void {
     const { allowedHosts: hosts, allowedOrigins: origins } = this.#config;
     const onHttp1 = withHostAndCorsChecks(createClientHttp(http, pathHandlers), { hosts, origins });
     this.#pathHandlers = pathHandlers;
-    this.#env.log.info("ready to serve client requests");
     // A separate server, so that no RPC or HTTP route has to remember to reject an invitation's certificate.
     const joiners = new RpcServer({
       ...this.#serverOptions(api),
@@ -79,12 +80,19 @@ export class ClientServers {
       const server = new RpcServer({
         ...this.#serverOptions(api),
         methods,
-        ...(group.traffic !== "grpc" && { onHttp1 }),
+        onHttp1: group.traffic === "grpc" ? onlyDiagnosis(onHttp1) : onHttp1,
       });
       this.#servers.push(server);
-      group.ports.serve((socket) =>
+      group.ports.prepare((socket) =>
         (getClientPurpose(socket)?.kind === "invitation" ? joiners : server).accept(socket),
       );
+    }
+  }
+
+  serve(): void {
+    this.#env.log.info("ready to serve client requests");
+    for (const group of this.#portGroups) {
+      group.ports.release();
       this.#logServing(group);
     }
   }

@@ -20,6 +20,7 @@ import type { PeerStatistics } from "../v2/http/stats-route.ts";
 import { createJoinConfig } from "./join-config.ts";
 import { memberDetailsMetrics } from "./member-details.ts";
 import { createDebugEndpoints } from "./debug-endpoints.ts";
+import { createDiagnosisHandler } from "./diagnosis.ts";
 import type { ResourceLimits } from "./resource-limits.ts";
 import { processMetrics } from "./process-metrics.ts";
 import { RpcMetrics } from "./rpc-metrics.ts";
@@ -84,7 +85,7 @@ export async function createClientService(
     documents: debugging.documents,
     log: env.log,
   };
-  const pathHandlers: PathHandler[] = [];
+  const pathHandlers: PathHandler[] = [createDiagnosisHandler(member, getDetails, env.clock)];
   if (config.enableGateway) pathHandlers.push(createGateway(member, api, options));
   if (config.enableV2) {
     // Loaded lazily to keep startup fast when it is not needed.

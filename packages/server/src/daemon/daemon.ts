@@ -20,6 +20,7 @@ import type { PeerHandler, Transport } from "../member/interfaces.ts";
 import { formatId } from "../membership/member.ts";
 import { Dialer } from "../peer/dialer.ts";
 import { fetchRemoteCluster } from "../peer/remote-cluster.ts";
+import { exchangeRescueReports } from "../peer/rescue-exchange.ts";
 import { PeerServer } from "../peer/server.ts";
 import { PeerTransport } from "../peer/transport.ts";
 import type { PkiCluster } from "../pki/peer-protocol.ts";
@@ -30,12 +31,14 @@ import { BackupThreads } from "./backup-threads.ts";
 import { Bcrypt } from "./bcrypt.ts";
 import { ClientServers } from "./client-servers.ts";
 import { createClientService } from "./client-service.ts";
+import { getHealthDetails } from "./diagnosis.ts";
 import { openTokenSigner } from "./jwt.ts";
 import { listenAddresses } from "./listen-addresses.ts";
 import { bootstrapOptions, memberSettings } from "./member-settings.ts";
 import { MetricsPorts } from "./client-ports.ts";
 import { ResourceLimits } from "./resource-limits.ts";
 import { loadTlsConfigs, type TlsConfigs } from "./tls-configs.ts";
+import { serveRootPasswordResets } from "./root-password-reset.ts";
 import type { Tracing } from "./tracing/tracing.ts";
 
 const LOOPBACK_OR_UNSPECIFIED = /^(127\.|::1$|0\.0\.0\.0$|::$)/;
@@ -118,13 +121,14 @@ export class Daemon {
       peerTraffic: () => this.#transport?.traffic() ?? [],
       getDetails: () => ({
         ...getMemberDetails(member, tls, this.#transport?.rejectedMembers ?? []),
-        peers: this.#transport?.links ?? [],
+        ...getHealthDetails(member, this.#transport?.links ?? [], config, limits),
       }),
       pki: tls.pki,
       limits,
       interceptors: this.#tracing === undefined ? [] : [this.#tracing.interceptor],
     });
     this.#metricsPorts.serve(createMonitoringHttp(service.http));
+    this.#clients.prepare(service);
     await member.ready;
     if (this.#stopping !== undefined) return;
     const { log } = env;
@@ -132,7 +136,8 @@ export class Daemon {
       "local-member-id": formatId(member.identity.memberId),
       "cluster-id": formatId(member.identity.clusterId),
     });
-    this.#clients.serve(service);
+    this.#clients.serve();
+    void serveRootPasswordResets(member, env, () => this.#stopping !== undefined);
   }
 
   /** Returns the member's role and revision as one human-readable line. */
@@ -189,6 +194,7 @@ export class Daemon {
         fetchRemoteCluster(this.#dialer, url, timeoutMs),
       ),
       connect: (identity, host) => this.#connect(identity, host, requestTimeoutMs(settings)),
+      exchangeRescueReports: (...call) => exchangeRescueReports(this.#dialer, ...call),
       openSnapshotFile: (...snapshot) => backups.open(...snapshot),
       onStopped,
     };
@@ -259,6 +265,7 @@ export class Daemon {
       transport,
       log,
       certificates,
+      rescues: () => this.#member?.rescues,
       streamIdleTimeoutMs: readTimeoutMs,
     });
     return transport;

@@ -6,10 +6,13 @@ import { type MetricFamily, gauge, labels } from "../metrics/metric-family.ts";
 import type { Pki } from "../pki/pki.ts";
 import type { TlsConfigs } from "./tls-configs.ts";
 
-type DescribedMember = Pick<Member, "dataDirectory" | "lastEntry" | "lastWriteMs" | "releases">;
+type DescribedMember = Pick<
+  Member,
+  "dataDirectory" | "lastEntry" | "lastWriteMs" | "releases" | "rescues"
+>;
 
 export function getMemberDetails(
-  { dataDirectory: dataDir, lastEntry, lastWriteMs, releases }: DescribedMember,
+  { dataDirectory: dataDir, lastEntry, lastWriteMs, releases, rescues }: DescribedMember,
   { clients, peers, pki }: TlsConfigs,
   refused: readonly RejectedMember[],
 ): MemberDetails {
@@ -21,6 +24,7 @@ export function getMemberDetails(
     lastLogIndex: lastEntry.index,
     ...(lastWriteMs !== undefined && { lastWriteMs }),
     dataDir,
+    rescue: rescues.details,
     ...(refused.length > 0 && { refused }),
     ...(pki !== undefined && { pki: pki.details }),
   };

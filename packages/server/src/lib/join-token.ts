@@ -12,6 +12,8 @@ export interface JoinToken {
   readonly secret: Uint8Array;
   readonly expiresMs: number;
   readonly name: string;
+  /** The peer URLs that the cluster expects, if `member replace` has already added the member. */
+  readonly peerUrls?: readonly string[];
   /** The SHA-256 of the CA certificate in hexadecimal. Empty if the cluster does not use TLS. */
   readonly caFingerprint: string;
   /**
@@ -32,6 +34,7 @@ interface SerializedToken {
   readonly s: string;
   readonly x: number;
   readonly n: string;
+  readonly p?: readonly string[];
   readonly a?: string;
   readonly t?: string;
 }
@@ -48,6 +51,7 @@ export function encodeJoinToken(token: JoinToken): string {
     s: Buffer.from(token.secret).toString("base64url"),
     x: Math.floor(token.expiresMs / 1000),
     n: token.name,
+    ...(token.peerUrls !== undefined && token.peerUrls.length > 0 && { p: token.peerUrls }),
     ...(token.caFingerprint !== "" && { a: token.caFingerprint }),
     ...(token.certificate.length > 0 && {
       t: Buffer.from(token.certificate).toString("base64url"),
@@ -68,6 +72,7 @@ export function parseJoinToken(text: string): JoinToken {
       secret: Buffer.from(serialized.s, "base64url"),
       expiresMs: serialized.x * 1000,
       name: String(serialized.n),
+      ...(serialized.p !== undefined && { peerUrls: serialized.p.map(String) }),
       caFingerprint: serialized.a ?? "",
       certificate: Buffer.from(serialized.t ?? "", "base64url"),
     };

@@ -280,6 +280,7 @@ export class Member {
   get unavailableReason(): string | undefined {
     if (this.rescues.isFenced) return FENCED.message;
     if (this.leaderLoss.isLost) return EtcdErrors.noLeader.message;
+    if (this.disk.isFull) return "the disk is full: writes are waiting for free space";
     return this.leaderTransfer.isDiskStalled
       ? "disk stall: the write-ahead log is not syncing"
       : undefined;

@@ -95,6 +95,12 @@ export async function issueClientCertificate(
   return issueFromDataDir(options, createNodeEnv({ logLevel: "warn" }));
 }
 
+/** Has the running member of a data directory give root a random password, and returns that password. */
+export async function resetRootPassword(dataDir: string): Promise<string> {
+  const { requestRootPassword } = await import("./root-password-request.ts");
+  return requestRootPassword((await createDeps("warn")).env, dataDir);
+}
+
 /** A planned recovery of a cluster that has lost its quorum. */
 export interface Rescue {
   readonly recoverable: RecoverableData;

@@ -25,7 +25,7 @@ type Handler = (host: PeerHandler, request: IncomingMessage) => Promise<string |
 /** Serves an operation of the certificate service. The request and the result are JSON values. */
 export type CertificateHandler = (operation: string, request: unknown) => Promise<unknown>;
 
-async function readBody(request: IncomingMessage): Promise<Buffer> {
+export async function readBody(request: IncomingMessage): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {

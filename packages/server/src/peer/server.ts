@@ -31,6 +31,7 @@ import {
   STREAM_PROTOCOL,
 } from "./protocol.ts";
 import { PeerRejectionLog } from "./peer-rejection-log.ts";
+import { isRescueExchange, type RescueResponder, serveRescueExchange } from "./rescue-exchange.ts";
 import { type CertificateHandler, handlePeerRequest } from "./server-routes.ts";
 import { parseLeaderPriority, parsePeerUrls, parseRelease } from "./peer-headers.ts";
 import type { PeerTransport } from "./transport.ts";
@@ -39,6 +40,7 @@ export interface PeerServerOptions {
   readonly identity: PeerIdentity;
   readonly host: PeerHandler;
   readonly transport: PeerTransport;
+  readonly rescues?: () => RescueResponder | undefined;
   readonly log: Log;
   /** Undefined if the member has no certificate from a CA. */
   readonly certificates?: CertificateHandler | undefined;
@@ -136,6 +138,10 @@ function respond(request: IncomingMessage, response: ServerResponse, options: Se
     response.setHeader(name, value);
   }
   const status = rejectionStatus(request, options);
+  if (isRescueExchange(request, status)) {
+    void serveRescueExchange(request, response, options.rescues?.(), status);
+    return;
+  }
   if (status !== undefined) {
     response.writeHead(status).end();
     return;

@@ -31,7 +31,7 @@ export class InvitationService {
 
   /** Requires the root role, which is checked when the entry is applied. */
   async create(
-    { name: requestedName, ttl }: InvitationCreateRequest,
+    { name: requestedName, ttl, peerUrls }: InvitationCreateRequest,
     issue: IssueCredentials,
     getCaller: GetCaller,
   ): Promise<InvitationCreateResponse> {
@@ -58,6 +58,7 @@ export class InvitationService {
       invitation: id,
       expiresMs: expires,
       name,
+      peerUrls,
       ...credentials,
     });
     return InvitationCreateResponse.create({ header, token, name, expires, id });

@@ -3,6 +3,7 @@ import { EtcdError, GrpcCode } from "@kvorum/proto";
 import { shellQuote } from "../../../io/shell-quote.ts";
 import { summarizeError } from "../../../session/error-summary.ts";
 import type { Session } from "../../../session/session.ts";
+import { formatNeededFlag } from "../member-invite.ts";
 import { isManaged } from "./ca-key.ts";
 import type { ClusterView, MemberInfo } from "./cluster-view.ts";
 import { type Replacement, replacementError } from "./next-step.ts";
@@ -77,9 +78,10 @@ export async function createStartCommand(
   const { name, peerUrls } = replacement;
   try {
     const { token, expires, neededFlags } = await call((options) =>
-      view.client.cluster.memberInvite({ name }, options),
+      view.client.cluster.memberInvite({ name, peerUrls }, options),
     );
-    const files = neededFlags.map((flag) => ` --${flag}=FILE`).join("");
+    const files = neededFlags.map((flag) => ` ${formatNeededFlag(flag)}`).join("");
+    // The token also carries the address, for a configuration file. The flag is for releases before 0.3.0.
     const address = shellQuote(peerUrls.join(","));
     return {
       lines: [`kvorum --join ${token} --initial-advertise-peer-urls ${address}${files}`],
