@@ -13,11 +13,14 @@ const SOURCE = join(import.meta.dirname, "../../packages/server/src");
 const SCRAPE_TIMEOUT_MS = 30_000;
 const SCRAPE_INTERVAL_MS = 200;
 
-/** Metrics without labels that a new member does not report yet, or reports only on some platforms. */
+/** Metrics without labels that a new member does not report yet, or reports only with TLS or on some platforms. */
 const CONDITIONAL: ReadonlySet<string> = new Set([
   "kvorum_db_hourly_growth_in_bytes",
   "kvorum_disk_free_bytes",
   "kvorum_last_backup_time_seconds",
+  "kvorum_member_certificate_expiry_timestamp_seconds",
+  "kvorum_member_certificate_renewal_overdue",
+  "kvorum_member_is_signer",
   "kvorum_memory_used_ratio",
   "os_fd_limit",
   "os_fd_used",
@@ -57,8 +60,8 @@ export async function metricsPage(): Promise<string[]> {
     "Every client port serves these metrics at `/metrics` in the Prometheus text format. " +
       "[Monitoring](../monitoring.md) covers alerts and dashboards.",
     "A labeled metric is omitted while it has no series, for example when there are no peers, alarms or " +
-      "certificates. Metrics marked ‡ are omitted until their value is known, or on platforms that do not " +
-      "provide it. `grpc_server_handling_seconds` requires `--metrics=extensive`.",
+      "certificates. Metrics marked ‡ are omitted until their value is known, or if the platform or configuration " +
+      "does not provide it. `grpc_server_handling_seconds` requires `--metrics=extensive`.",
     ...[...new Set(metrics.map(prefixOf))].flatMap((prefix) => [
       `## ${code(`${prefix}*`)}`,
       table(

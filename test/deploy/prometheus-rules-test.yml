@@ -145,7 +145,7 @@ tests:
     input_series:
       - series: 'kvorum_member_is_signer{job="kvorum",instance="m1"}'
         values: "1x70 0x100"
-      - series: 'kvorum_member_certificate_expiry_timestamp_seconds{job="kvorum",instance="m1",side="peer"}'
+      - series: 'kvorum_member_certificate_expiry_timestamp_seconds{job="kvorum",instance="m1"}'
         values: "1000000x170"
       - series: 'kvorum_member_certificate_renewal_overdue{job="kvorum",instance="m1"}'
         values: "0x150 1x20"

@@ -4,6 +4,7 @@
  */
 import { isIP } from "node:net";
 import { join, resolve } from "node:path";
+import type { ConnectionOptions } from "node:tls";
 import type { Config } from "../config/config.ts";
 import { DiskSpaceMonitor } from "../env/disk-space-monitor.ts";
 import type { Env } from "../env/env.ts";
@@ -183,6 +184,8 @@ export class Daemon {
     const engines = createLevelEngines({ clock, fs, log, sharing: backups });
     const disks = memberDisks(env, dataDir, walDirectory);
     const diskSpace = disks.data;
+    const anyMember = (): ConnectionOptions => this.#tls?.peers?.dialAnyMemberOptions() ?? {};
+    const rescueDialer = new Dialer(anyMember, this.#localAddress);
     const deps: MemberDeps = {
       env,
       openStore: () =>
@@ -194,7 +197,7 @@ export class Daemon {
         fetchRemoteCluster(this.#dialer, url, timeoutMs),
       ),
       connect: (identity, host) => this.#connect(identity, host, requestTimeoutMs(settings)),
-      exchangeRescueReports: (...call) => exchangeRescueReports(this.#dialer, ...call),
+      exchangeRescueReports: (...call) => exchangeRescueReports(rescueDialer, ...call),
       openSnapshotFile: (...snapshot) => backups.open(...snapshot),
       onStopped,
     };

@@ -59,12 +59,13 @@ export function isRenewedOnSchedule(keystore: Keystore, side: Side, nowMs: numbe
 
 export function pkiMetrics(keystore: Keystore, nowMs: number): MetricFamily[] {
   const renewed = SIDES.filter((side) => keystore.renews(side));
+  const expiries = renewed.map((side) => notAfterMs(keystore.sides[side].chain[0]!) / 1000);
   const isOverdue = renewed.some((side) => !isRenewedOnSchedule(keystore, side, nowMs));
   return [
     gauge(
       "kvorum_member_certificate_expiry_timestamp_seconds",
-      "When a member certificate that signers renew expires, in seconds since the Unix epoch.",
-      renewed.map((side) => [labels({ side }), notAfterMs(keystore.sides[side].chain[0]!) / 1000]),
+      "When this member's certificate expires, in seconds since the Unix epoch. Absent unless signers renew it.",
+      renewed.length === 0 ? [] : [[labels({}), Math.min(...expiries)]],
     ),
     gauge(
       "kvorum_member_certificate_renewal_overdue",

@@ -62,6 +62,8 @@ export class TlsConfig implements TlsListenerConfig {
   readonly options: () => TlsOptions;
   /** Options for outgoing connections to members. */
   readonly dialOptions: () => ConnectionOptions;
+  /** Like `dialOptions`, but accepts a removed member, which must still be told of a rescue. */
+  readonly dialAnyMemberOptions: () => ConnectionOptions;
   readonly checkClient: TlsListenerConfig["checkClient"];
 
   private constructor(
@@ -85,7 +87,9 @@ export class TlsConfig implements TlsListenerConfig {
       return checkRevocation(certificate, revoked, authorities);
     };
     this.options = certificates.derive((latest) => this.#buildServerOptions(latest));
-    this.dialOptions = certificates.derive((latest) => this.#buildDialOptions(latest));
+    const anyMember = certificates.derive((latest) => this.#buildDialOptions(latest));
+    this.dialAnyMemberOptions = anyMember;
+    this.dialOptions = certificates.derive(() => this.#rejectingRemoved(anyMember()));
     if (this.#requiresClientCertificate) this.checkClient = (client) => this.#admit(client);
   }
 
@@ -176,7 +180,6 @@ export class TlsConfig implements TlsListenerConfig {
         // `checkServerIdentity` rejects every IPv6 address in some releases of Node.js, such as 22.23.
         const isListed = isIPv6(host) && !host.includes("%") && parsed.checkIP(host) !== undefined;
         return (
-          this.#checkRemoved(parsed) ??
           this.#checkRevocation(certificate) ??
           (isListed ? undefined : checkServerIdentity(host, certificate))
         );
@@ -184,7 +187,16 @@ export class TlsConfig implements TlsListenerConfig {
     };
   }
 
-  #checkRemoved(certificate: X509Certificate): Error | undefined {
+  #rejectingRemoved(options: ConnectionOptions): ConnectionOptions {
+    return {
+      ...options,
+      checkServerIdentity: (host, certificate) =>
+        this.#checkRemoved({ subjectAltName: certificate.subjectaltname }) ??
+        options.checkServerIdentity?.(host, certificate),
+    };
+  }
+
+  #checkRemoved(certificate: Pick<X509Certificate, "subjectAltName">): Error | undefined {
     const purpose = getPurpose(certificate);
     if (purpose?.kind !== "member" || this.#policy?.isRemoved(purpose.memberId) !== true) {
       return undefined;
