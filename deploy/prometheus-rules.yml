@@ -132,7 +132,7 @@ groups:
       # Only a certificate that a signer renews has an expiry timestamp.
       - alert: KvorumNoSigner
         expr: >-
-          kvorum_member_certificate_expiry_timestamp_seconds{job="kvorum", side="peer"}
+          kvorum_member_certificate_expiry_timestamp_seconds{job="kvorum"}
           unless on (job) kvorum_member_is_signer{job="kvorum"} == 1
         for: 1h
         labels: { severity: warning }
