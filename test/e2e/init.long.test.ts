@@ -161,7 +161,9 @@ class FailingFileSystem extends NodeFileSystem {
 
   override async remove(path: string): Promise<void> {
     if (path.endsWith("/init.json") && this.#isKilled) this.#remaining -= 1;
-    if (this.hasFailed && this.#isKilled) throw new Error("injected failure");
+    // The member must still close its files, because a killed process would release their locks.
+    const isMemberFile = path.includes("/member/");
+    if (this.hasFailed && this.#isKilled && !isMemberFile) throw new Error("injected failure");
     await super.remove(path);
   }
 }
