@@ -1,5 +1,6 @@
 /** The observed state of a cluster at one point in time. It is the only input to the checks. */
 import type { MemberDetails, PeerLink, StatusResponse } from "@kvorum/proto";
+import type { CallerCertificate } from "./caller-certificate.ts";
 import type { Metrics } from "./metrics.ts";
 
 /** An observed value, or the reason why it is unavailable. */
@@ -83,14 +84,25 @@ export interface LeaseSample {
   readonly keys: readonly { readonly id: bigint; readonly keys: number }[];
 }
 
+/** An endpoint that responded, whether or not it is in the member list. */
+export interface Responder {
+  readonly endpoint: string;
+  readonly status: StatusResponse;
+  readonly about: MemberDetails | undefined;
+  /** True if its leader was shown to be serving at the same time as a different leader with the same cluster ID. */
+  readonly hasRivalLeader: boolean;
+}
+
 export interface ClusterState {
   /** The local time in Unix milliseconds. */
   readonly now: number;
   readonly members: readonly MemberState[];
+  readonly callerCertificate?: CallerCertificate | undefined;
   /** Present if the member list could not be read. `members` then has one entry per configured endpoint. */
   readonly memberListError?: string;
   /** The configured endpoints that do not reach a member of this cluster, with the reason. */
   readonly unknownEndpoints: readonly { readonly endpoint: string; readonly problem: string }[];
+  readonly responders?: readonly Responder[];
   /** True if auth is enabled. This field and the following ones are collected only by `doctor`. */
   readonly isAuthEnabled: Observation<boolean>;
   readonly keys: Observation<number>;
