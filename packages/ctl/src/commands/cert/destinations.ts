@@ -93,8 +93,9 @@ async function checkSameCluster(
   issued: Issued,
 ): Promise<void> {
   const known = parseBundle(await readIfPresent(paths.cacert));
-  if (known.length === 0 || parseBundle(issued.trustedCas).some((ca) => includesCa(known, ca)))
+  if (known.length === 0 || parseBundle(issued.trustedCas).some((ca) => includesCa(known, ca))) {
     return;
+  }
   const cause = `context ${name} trusts none of the signer's CAs, so it may belong to another cluster`;
   throw new CtlError(ExitCode.error, `${cause}; if the CA was rotated, use --force`);
 }

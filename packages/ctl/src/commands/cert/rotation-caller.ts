@@ -81,8 +81,9 @@ export class RotationCaller {
     if (this.#hasOldCertificate(rotation)) return "your own certificate is from the old CA";
     const ca = this.#findCa(rotation.ca);
     const { ca: file, insecureSkipVerify = false } = this.#ownTls;
-    if (file === undefined || insecureSkipVerify || this.managedContext !== undefined)
+    if (file === undefined || insecureSkipVerify || this.managedContext !== undefined) {
       return undefined;
+    }
     const isKnown = ca !== undefined && includesCa(parseBundle(file.toString()), ca);
     return isKnown ? undefined : "your own CA file lacks the new CA";
   }
