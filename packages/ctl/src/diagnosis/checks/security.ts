@@ -22,13 +22,14 @@ PRIVATE_NETWORKS.addAddress("::1", "ipv6");
 PRIVATE_NETWORKS.addSubnet("fc00::", 7, "ipv6");
 PRIVATE_NETWORKS.addSubnet("fe80::", 10, "ipv6");
 
-/** Reports whether a URL has a wildcard or a public IP address. Host names are not resolved. */
-function isExposed(url: string): boolean {
+/** Reports whether a listener has a wildcard or a public IP address. Host names are not resolved. */
+function isExposed({ kind, url }: ListenerDetails): boolean {
   const host = /^https?:\/\/(\[[^\]]*\]|[^:/]*)/.exec(url)?.[1];
   // A URL without a host is a Unix socket.
   if (host === undefined) return false;
   const address = host.replaceAll(/[[\]]/g, "");
-  if (["", "0.0.0.0", "::"].includes(address)) return true;
+  // A metrics port exists so that probes can reach it without credentials, in a container through the wildcard.
+  if (["", "0.0.0.0", "::"].includes(address)) return kind !== "metrics";
   const family = isIP(address);
   return family !== 0 && !PRIVATE_NETWORKS.check(address, family === 4 ? "ipv4" : "ipv6");
 }
@@ -58,7 +59,7 @@ function exposedListeners(member: MemberState): readonly ListenerDetails[] {
     ...(about?.listeners ?? fromFlags),
     ...clientUrls.map((url) => toListener("client", url)),
     ...peerUrls.map((url) => toListener("peer", url)),
-  ].filter(({ url }) => isExposed(url));
+  ].filter(isExposed);
 }
 
 function examineAccess(state: ClusterState): readonly (Finding | Gap)[] {
