@@ -11,6 +11,7 @@ import { makeTempDir } from "../harness/cleanup.ts";
 import { runCommand } from "../harness/run-command.ts";
 import { INSTALLERS, packTarball } from "../package/installed.ts";
 import { checkUnit, systemdSkipReason } from "../package/systemd.ts";
+import { ansibleSkipReason, checkPlaybook } from "./ansible.ts";
 import { checkCompose, composeFile } from "./compose.ts";
 import { type Image, containerSkipReason } from "./containers.ts";
 import { checkImage } from "./image.ts";
@@ -73,6 +74,7 @@ const CHECKS: readonly Check[] = [
       await checkSecureService(dir);
     },
   },
+  { name: "ansible", skipReason: ansibleSkipReason, run: checkPlaybook },
   {
     name: "image",
     skipReason: imageSkipReason,

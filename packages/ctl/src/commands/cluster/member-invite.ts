@@ -41,6 +41,13 @@ export const memberInvite: Command = async ({ args, flags, io, session }) => {
   return {
     kind: "listing",
     lines: () => [command],
-    json: () => ({ id, command, token, name, expires: new Date(expires).toISOString() }),
+    json: () => ({
+      id,
+      command,
+      token,
+      name,
+      expires: new Date(expires).toISOString(),
+      changed: true,
+    }),
   };
 };
