@@ -209,7 +209,8 @@ Stop all surviving members and pass their data directories. Nothing is written u
 are still running, pass their endpoints instead: the command then shows which one is most up to date and what
 to run on its host.
 
-An interrupted recovery is safe to rerun.`,
+An interrupted recovery is safe to rerun. The excluded members stop serving when they hear of the rescue. To
+rehearse on a copy without affecting them, delete member/RESCUES in the rescued directory before starting it.`,
   example: `  # Compare the data directories, then recover from the most up-to-date one
   kvorumctl cluster rescue --dry-run /var/lib/kvorum/m1 /mnt/old-disk/m2
   kvorumctl cluster rescue /var/lib/kvorum/m1 /mnt/old-disk/m2
