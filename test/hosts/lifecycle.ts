@@ -61,6 +61,7 @@ async function replace(scenario: Scenario, old: Host, next: Host): Promise<void>
   ];
   const { token } = await operator.json<{ token: string }>(...args, "--no-wait");
   joinWith(next, token);
+  await operator.out("member", "wait", next.name);
   await operator.out(...args);
   await old.member!.exited(60_000);
   await useHosts(scenario, [...scenario.hosts.filter((host) => host !== old), next]);

@@ -41,6 +41,7 @@ export class ClientServers {
   readonly #limits: ResourceLimits;
   readonly #portGroups: readonly PortGroup[];
   #servers: RpcServer[] = [];
+  #isServing = false;
   #pathHandlers: readonly PathHandler[] = [];
 
   constructor(
@@ -68,6 +69,7 @@ export class ClientServers {
     const { allowedHosts: hosts, allowedOrigins: origins } = this.#config;
     const onHttp1 = withHostAndCorsChecks(createClientHttp(http, pathHandlers), { hosts, origins });
     this.#pathHandlers = pathHandlers;
+    const diagnosis = onlyDiagnosis(onHttp1);
     // A separate server, so that no RPC or HTTP route has to remember to reject an invitation's certificate.
     const joiners = new RpcServer({
       ...this.#serverOptions(api),
@@ -80,7 +82,8 @@ export class ClientServers {
       const server = new RpcServer({
         ...this.#serverOptions(api),
         methods,
-        onHttp1: group.traffic === "grpc" ? onlyDiagnosis(onHttp1) : onHttp1,
+        onHttp1: (...call) =>
+          (this.#isServing && group.traffic !== "grpc" ? onHttp1 : diagnosis)(...call),
       });
       this.#servers.push(server);
       group.ports.prepare((socket) =>
@@ -90,6 +93,7 @@ export class ClientServers {
   }
 
   serve(): void {
+    this.#isServing = true;
     this.#env.log.info("ready to serve client requests");
     for (const group of this.#portGroups) {
       group.ports.release();

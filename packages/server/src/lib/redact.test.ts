@@ -42,7 +42,14 @@ test("passwords in URLs and flags are hidden", () => {
 
 test("ordinary text is unchanged", () => {
   const text = `http://h:2379 rejected a@b; --discovery-password is unset; ${"0f".repeat(32)}`;
-  assert.equal(redact(text), text);
+  const keys = [
+    "/kvorum1_config/x",
+    'key:"/svc/http://host:web/a" range_end:"/u/bob@x"',
+    'key:"img:v1@sha256:0abc"',
+    // A backtracking pattern would not finish this one within the suite's time limit.
+    "=a:".repeat(500_000),
+  ];
+  for (const ordinary of [text, ...keys]) assert.equal(redact(ordinary), ordinary);
 });
 
 test("a command line keeps everything but its secrets", () => {

@@ -5,6 +5,8 @@
  */
 const HIDDEN = "<hidden>";
 
+// Clients choose the keys that the request log prints, so every scan that can fail and restart is bounded.
+
 /** The name of a flag or variable whose whole value is secret. `--discovery-user` may hold `user:password`. */
 const SECRET_NAME = "[\\w-]{0,40}(?:pass(?:w(?:or)?d)?|secret|discovery[-_]user)";
 const SECRET_SETTING = new RegExp(`^${SECRET_NAME}$|PASSWORD`, "i");
@@ -14,10 +16,14 @@ const SECRET_ASSIGNMENT = new RegExp(
   "gi",
 );
 /** Digits after the colon are usually a port, so spaces are not taken to be part of such a password. */
-const URL_PASSWORD = /(:\/\/[^\s/:"[]*:)(?:(?!\d+\b)(?:(?!:\/\/).)*|(?:(?!:\/\/)\S)*)@/g;
+const URL_PASSWORD =
+  /(:\/\/[^\s/:"[]*:)(?:(?!\d+\b)(?:(?!:\/\/|" ).){0,256}|(?:(?!:\/\/)\S){0,256})@/g;
 /** As in `user:password@host:2379`, without a scheme. */
-const ENDPOINT_PASSWORD = /((?:^|[\s",=[])[\w.-]+:)(?!\/\/)[^\s",]+@(?=[\w.[\]:-]+:\d)/g;
-const TOKEN = /kvorum\d_[\w-]+/g;
+const ENDPOINT_PASSWORD =
+  /((?:^|[\s",=[])[\w.-]{1,256}:)(?!\/\/)[^\s",]{1,256}@(?=[\w.[\]:-]{1,256}:\d+\b)/g;
+/** Longer texts hold keys rather than settings, and are too costly to search for that pattern. */
+const ENDPOINT_TEXT_MAX = 16 * 1024;
+const TOKEN = /kvorum\d_(?:ey[\w-]*|[\w-]{20,})/g;
 const BASE64_RUN = /[\w-]{20,}/g;
 /** The JSON inside a join token, at its start and around its secret. */
 const TOKEN_CONTENT = /\{"e":\["|","s":"|","x":\d|","t":"MI/;
@@ -32,12 +38,14 @@ function isTokenFragment(run: string): boolean {
 
 /** Hides join tokens, passwords in URLs, and the values of secret flags. */
 export function redact(text: string): string {
-  return text
+  const redacted = text
     .replace(TOKEN, HIDDEN)
     .replace(BASE64_RUN, (run) => (isTokenFragment(run) ? HIDDEN : run))
     .replace(URL_PASSWORD, `$1${HIDDEN}@`)
-    .replace(ENDPOINT_PASSWORD, `$1${HIDDEN}@`)
     .replace(SECRET_ASSIGNMENT, `$1$2$3$4${HIDDEN}`);
+  return text.length > ENDPOINT_TEXT_MAX
+    ? redacted
+    : redacted.replace(ENDPOINT_PASSWORD, `$1${HIDDEN}@`);
 }
 
 /** `name` is a flag, with or without its dashes, or a variable. Any value of `join` but a URL may be a damaged token. */

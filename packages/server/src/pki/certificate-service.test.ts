@@ -1,10 +1,18 @@
 import assert from "node:assert/strict";
 import { createPrivateKey } from "node:crypto";
 import { test } from "node:test";
+import { nodeRandom } from "../env/node-env.ts";
 import { getPurpose } from "../lib/certificate-purpose.ts";
 import { Prng } from "../lib/prng.ts";
 import { createCertificateRequest } from "../tls/certificate-request.ts";
-import { findIssuer, notAfterMs, parseCertificates } from "./certificates.ts";
+import { generateCa } from "./bootstrap.ts";
+import {
+  findIssuer,
+  formatCertificates,
+  formatKeys,
+  notAfterMs,
+  parseCertificates,
+} from "./certificates.ts";
 import { describePki } from "./details.ts";
 import { CA_KEY_FILE, sideFileName, SIDES, STATE_FILE } from "./managed-files.ts";
 import { DAY_MS, PkiTestCluster, TTL_MS } from "./testing/pki-cluster.ts";
@@ -178,3 +186,52 @@ for (const seed of [1, 2, 3]) {
     assert.deepEqual(signers(cluster), [1n, 2n]);
   });
 }
+
+test("a signer replaces the certificate that it issued while its clock was ahead", async () => {
+  const cluster = await PkiTestCluster.create(1);
+  const { clock } = cluster;
+  const correctMs = clock.wallMs();
+  clock.advance(100 * DAY_MS);
+  await cluster.check();
+  clock.wallMs = () => correctMs;
+  clock.advance(DAY_MS);
+  await cluster.check();
+  assert.equal(notAfterMs(leaf(cluster, 1n)), correctMs + TTL_MS);
+});
+
+test("members follow a CA that the operator introduces by hand, also after a rotation", async () => {
+  const cluster = await PkiTestCluster.create(2);
+  await cluster.rotate(1n);
+  await cluster.rotate(1n, { finish: true });
+  cluster.clock.advance(60_000);
+  const next = await generateCa({ clock: cluster.clock, random: nodeRandom });
+  const trust = async (id: bigint, pem: string): Promise<void> => {
+    const names = SIDES.map((side) => sideFileName(side, "trusted-ca-file"));
+    await cluster.member(id).files.update(Object.fromEntries(names.map((name) => [name, pem])));
+  };
+  const both = formatCertificates([...cluster.keystore(1n).trusted, next.certificate]);
+  await trust(1n, both);
+  await cluster.member(1n).files.update({ [CA_KEY_FILE]: formatKeys([next.key]) });
+  await cluster.check();
+  await assertConnected(cluster);
+  await trust(2n, both);
+  cluster.clock.advance(60_000);
+  await cluster.check();
+  for (const id of [1n, 2n]) await trust(id, next.certificate.toString());
+  await cluster.check();
+  await cluster.join(3n, 1n);
+  await cluster.check();
+  await assertConnected(cluster);
+  assert.equal(cluster.keystore(3n).trusted.length, 1);
+});
+
+test("a CA key file that a rotation has made obsolete is no error", async () => {
+  const cluster = await PkiTestCluster.create(1);
+  const { files } = cluster.member(1n);
+  await files.update({ "operator-key": await files.read(CA_KEY_FILE) });
+  await cluster.rotate(1n);
+  await cluster.rotate(1n, { finish: true });
+  const keystore = await cluster.readWithKeyFile(1n, files.path("operator-key"));
+  assert.deepEqual([keystore.keyError, keystore.isSigner], [undefined, true]);
+  assert.match(keystore.obsoleteKeyError ?? "", /is not the key of a CA/);
+});

@@ -8,9 +8,20 @@ import { StaleClient } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { getPurpose } from "../lib/certificate-purpose.ts";
 import { getCommonName } from "../tls/certificate-names.ts";
+import { getChain } from "../tls/revocation.ts";
 
 /** Bounds the memory for clients that are no longer connected. */
 const REMEMBERED_MAX = 1000;
+
+/** A well-behaved peer closes its side at once, and nothing that it has already sent is lost. */
+const CLOSE_GRACE_MS = 1_000;
+
+type TrackerClock = Pick<Clock, "wallMs" | "setTimer">;
+
+export interface RotatedCas {
+  readonly retiring: readonly X509Certificate[];
+  readonly current: X509Certificate;
+}
 
 interface Connection {
   readonly certificate: X509Certificate;
@@ -18,14 +29,14 @@ interface Connection {
 }
 
 export class ClientTracker {
-  readonly #clock: Pick<Clock, "wallMs">;
+  readonly #clock: TrackerClock;
   readonly #connections = new Map<Socket, Connection>();
   readonly #members = new Map<Socket, bigint>();
   /** The clients whose latest connection during the rotation used a retiring CA, by address and name. */
   readonly #seen = new Map<string, StaleClient>();
-  #retiring: readonly X509Certificate[] = [];
+  #rotating: RotatedCas | undefined;
 
-  constructor(clock: Pick<Clock, "wallMs">) {
+  constructor(clock: TrackerClock) {
     this.#clock = clock;
   }
 
@@ -39,21 +50,22 @@ export class ClientTracker {
       this.#connections.delete(socket);
       this.#members.delete(socket);
     });
-    if (this.#retiring.length > 0) this.#remember(connection);
+    this.#remember(connection);
   }
 
-  /** Sets the CAs whose clients are reported as stale; none outside a rotation. */
-  setRetiring(cas: readonly X509Certificate[]): void {
-    this.#retiring = cas;
+  /** Starts reporting the clients of the retiring CAs as stale. Undefined ends that. */
+  setRotating(cas: RotatedCas | undefined): void {
+    this.#rotating = cas;
     this.#seen.clear();
-    if (cas.length === 0) return;
     for (const connection of this.#connections.values()) this.#remember(connection);
   }
 
   staleClients(): StaleClient[] {
+    const cas = this.#rotating;
+    if (cas === undefined) return [];
     const stale = new Map(this.#seen);
     for (const connection of this.#connections.values()) {
-      if (!isReported(connection) || !hasIssuer(connection, this.#retiring)) continue;
+      if (!isReported(connection) || !hasIssuer(connection, cas)) continue;
       const client = this.#describe(connection);
       stale.set(keyOf(client), { ...client, isConnected: true });
     }
@@ -61,9 +73,12 @@ export class ClientTracker {
   }
 
   /** Returns the number of connections that were closed. */
-  closeIssuedBy(cas: readonly X509Certificate[]): number {
+  closeRetired(cas: RotatedCas): number {
     const sockets = [...this.#connections].filter(([, connection]) => hasIssuer(connection, cas));
-    for (const [socket] of sockets) socket.destroy();
+    for (const [socket] of sockets) {
+      socket.end();
+      this.#clock.setTimer(CLOSE_GRACE_MS, () => socket.destroy());
+    }
     return sockets.length;
   }
 
@@ -72,9 +87,10 @@ export class ClientTracker {
   }
 
   #remember(connection: Connection): void {
-    if (!isReported(connection)) return;
+    const cas = this.#rotating;
+    if (cas === undefined || !isReported(connection)) return;
     const client = this.#describe(connection);
-    if (!hasIssuer(connection, this.#retiring)) this.#seen.delete(keyOf(client));
+    if (!hasIssuer(connection, cas)) this.#seen.delete(keyOf(client));
     else if (this.#seen.size < REMEMBERED_MAX) this.#seen.set(keyOf(client), client);
   }
 
@@ -89,9 +105,16 @@ function isReported({ certificate }: Connection): boolean {
   return getPurpose(certificate)?.kind !== "invitation";
 }
 
-/** The handshake has verified the signatures, so matching names and key identifiers is enough. */
-function hasIssuer({ certificate }: Connection, cas: readonly X509Certificate[]): boolean {
-  return cas.some((ca) => certificate.checkIssued(ca));
+/**
+ * The handshake has verified the signatures, so matching names and key identifiers is enough. A certificate depends
+ * on the first trusted CA in its chain: a cross certificate after that does not tie it to the old CA.
+ */
+function hasIssuer({ certificate }: Connection, { retiring, current }: RotatedCas): boolean {
+  for (const link of getChain(certificate)) {
+    if (retiring.some((ca) => link.checkIssued(ca))) return true;
+    if (link.checkIssued(current)) return false;
+  }
+  return false;
 }
 
 function keyOf({ name, address }: StaleClient): string {

@@ -54,6 +54,7 @@ interface KeystoreContents {
   readonly state: PkiState;
   readonly isManaged: boolean;
   readonly keyError: string | undefined;
+  readonly obsoleteKeyError: string | undefined;
 }
 
 /** An immutable view of the files at one time. */
@@ -68,6 +69,8 @@ export class Keystore implements KeystoreContents {
   readonly isManaged: boolean;
   /** Why a key file that the operator configured is unusable. */
   readonly keyError: string | undefined;
+  /** Like `keyError`, after the cluster has rotated its CA. The file is then expected to be outdated or gone. */
+  readonly obsoleteKeyError: string | undefined;
   /** The CAs that either side trusts. */
   readonly trusted: readonly X509Certificate[];
   /** The latest rotation, unless the operator has since replaced its CA by hand. */
@@ -80,6 +83,7 @@ export class Keystore implements KeystoreContents {
     this.state = contents.state;
     this.isManaged = contents.isManaged;
     this.keyError = contents.keyError;
+    this.obsoleteKeyError = contents.obsoleteKeyError;
     this.trusted = allTrusted(contents.sides);
     const { rotation } = contents.state;
     const [certificate] = parseCertificates(rotation?.ca ?? "");
@@ -92,13 +96,17 @@ export class Keystore implements KeystoreContents {
     return SIDES.every((side) => this.signingCa(side) !== undefined);
   }
 
+  get isRotating(): boolean {
+    return this.rotation !== undefined && this.rotation.phase !== "complete";
+  }
+
   /** Returns the CA whose certificates `side` accepts. A side that verifies no certificates accepts any. */
   signingCa(side: Side): SigningCa | undefined {
     const { trusted } = this.sides[side];
     const usable = this.cas.filter(({ certificate }) => {
       return trusted.length === 0 || includesCertificate(trusted, certificate);
     });
-    if (this.rotation === undefined) return usable[0];
+    if (this.rotation === undefined || !this.isRotating) return usable[0];
     const { certificate, phase } = this.rotation;
     // The new CA signs only once every member trusts it, and the old ones never do after that.
     return usable.find(
@@ -219,13 +227,21 @@ function parseKeystore(
   const sides = { client: parseSide("client"), peer: parseSide("peer") };
   const trusted = allTrusted(sides);
   const cas: SigningCa[] = [];
+  const state = parseState(texts.state);
+  const isManaged = SIDES.every((side) => {
+    const { certFile, trustedCaFile } = paths[side];
+    const hasOwnTrust = trustedCaFile === "" || isAt(side, "trusted-ca-file", trustedCaFile);
+    return hasOwnTrust && (certFile === "" || sides[side].isReplaceable);
+  });
   let keyError: string | undefined;
+  let obsoleteKeyError: string | undefined;
   let ownKeys: KeyObject[] = [];
   for (const keyFile of texts.operatorKeys) {
     try {
       cas.push(...parseOperatorCas(keyFile, trusted, env));
     } catch (error) {
-      keyError ??= toError(error).message;
+      if (isManaged && state.rotation !== undefined) obsoleteKeyError ??= toError(error).message;
+      else keyError ??= toError(error).message;
     }
   }
   try {
@@ -235,12 +251,7 @@ function parseKeystore(
   } catch (error) {
     keyError ??= toError(error).message;
   }
-  const isManaged = SIDES.every((side) => {
-    const { certFile, trustedCaFile } = paths[side];
-    const hasOwnTrust = trustedCaFile === "" || isAt(side, "trusted-ca-file", trustedCaFile);
-    return hasOwnTrust && (certFile === "" || sides[side].isReplaceable);
-  });
-  return new Keystore({ sides, cas, ownKeys, state: parseState(texts.state), isManaged, keyError });
+  return new Keystore({ sides, cas, ownKeys, state, isManaged, keyError, obsoleteKeyError });
 }
 
 /** A corrupt state reads as empty: the next exchange with a peer restores it. */

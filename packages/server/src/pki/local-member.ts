@@ -99,7 +99,7 @@ export class LocalMember implements MemberOperations {
       const merged = mergeStates(this.state, state);
       const { rotation } = merged;
       const isNew = rotation !== undefined && !isSameRotation(rotation, keystore.state.rotation);
-      const applies = isNew && keystore.isManaged;
+      const applies = isNew && keystore.isManaged && !isSuperseded(rotation, keystore);
       const trusted = applies ? rotateTrust(keystore.trusted, rotation) : keystore.trusted;
       const fingerprints = trusted.map(getFingerprint);
       const holders = merged.holders.filter(({ ca }) => fingerprints.includes(ca));
@@ -224,6 +224,13 @@ export class LocalMember implements MemberOperations {
       throw failedPrecondition(this.writeError);
     }
   }
+}
+
+/** A member that joins later must not trust the CA of a finished rotation if the operator has since replaced it. */
+function isSuperseded({ phase, ca }: Rotation, { trusted }: Keystore): boolean {
+  return (
+    phase === "complete" && !parseCertificates(ca).every((one) => includesCertificate(trusted, one))
+  );
 }
 
 function encodeState({ rotation, holders }: PkiState): string {

@@ -22,6 +22,11 @@ const ALLOWED_AFTER_EXPIRY: ReadonlySet<keyof PeerOperations> = new Set([
   "install",
 ]);
 
+const VALIDITY_ERRORS: ReadonlySet<string | undefined> = new Set([
+  "CERT_HAS_EXPIRED",
+  "CERT_NOT_YET_VALID",
+]);
+
 export interface ConnectorOptions {
   readonly dialer: Dialer;
   readonly identity: PeerIdentity;
@@ -92,7 +97,7 @@ async function callMember(
   } as const;
   const send = (url: string) =>
     callPeer(url, { ...call, dialer }).catch((error: unknown) => {
-      if (errorCode(error) !== "CERT_HAS_EXPIRED" || !ALLOWED_AFTER_EXPIRY.has(name)) throw error;
+      if (!VALIDITY_ERRORS.has(errorCode(error)) || !ALLOWED_AFTER_EXPIRY.has(name)) throw error;
       return callPeer(url, { ...call, dialer: new ExpiredMemberDialer(tls, localAddress) });
     });
   let reply = send(urls[0]!);

@@ -28,6 +28,7 @@ export class Pki {
   readonly #env: Env;
   readonly #local: LocalMember;
   readonly #clients: ClientTracker;
+  readonly #peers: ClientTracker;
   #listeners: readonly TlsConfig[] = [];
   #cluster: PkiCluster | undefined;
   #service: CertificateService | undefined;
@@ -40,6 +41,7 @@ export class Pki {
     this.#config = config;
     this.#env = env;
     this.#clients = new ClientTracker(env.clock);
+    this.#peers = new ClientTracker(env.clock);
     const urls = [...config.advertiseClientUrls, ...config.advertisePeerUrls];
     const hosts = urls.filter((url) => !isSocketUrl(url)).map(({ hostname }) => hostname);
     const options = {
@@ -62,9 +64,15 @@ export class Pki {
 
   /** Rejects with `CertificateError` if a configured CA key is unusable. Later failures only disable signing. */
   async checkKeys(): Promise<void> {
-    const { keyError } = this.#local.keystore;
+    const { keyError, obsoleteKeyError } = this.#local.keystore;
     const { fs, log } = this.#env;
     const files = new ManagedFiles(fs, this.#config.dataDir);
+    if (obsoleteKeyError !== undefined) {
+      log.warn("ignoring a CA key file from before the last CA rotation", {
+        error: obsoleteKeyError,
+      });
+      return;
+    }
     const paths = keyFiles(this.#config).filter((path) => !files.isAt(CA_KEY_FILE, path));
     if (keyError !== undefined && paths.length > 0) throw new CertificateError(keyError);
     if (keyError !== undefined) log.warn("cannot use the CA key", { error: keyError });
@@ -83,9 +91,8 @@ export class Pki {
       isRenewedOnSchedule: () =>
         isRenewedOnSchedule(this.#local.keystore, side, this.#env.clock.wallMs()),
       onClient: ({ socket, certificate, host = "" }) => {
-        if (side === "client" && certificate !== undefined) {
-          this.#clients.add(socket, certificate, host);
-        }
+        const tracker = side === "client" ? this.#clients : this.#peers;
+        if (certificate !== undefined) tracker.add(socket, certificate, host);
       },
     };
   }
@@ -187,13 +194,20 @@ export class Pki {
 
   #followRotation({ rotation }: Keystore): void {
     if (isSameRotation(rotation, this.#rotation)) return;
-    const isComplete = rotation?.phase === "complete";
-    const retiring = parseCertificates(rotation?.retiring ?? "");
-    if (isComplete || rotation?.ca !== this.#rotation?.ca) {
-      this.#clients.setRetiring(isComplete ? [] : retiring);
-    }
+    const isNewCa = rotation?.ca !== this.#rotation?.ca;
     this.#rotation = rotation;
-    const count = isComplete ? this.#clients.closeIssuedBy(retiring) : 0;
+    const cas = rotation && {
+      retiring: parseCertificates(rotation.retiring),
+      current: rotation.certificate,
+    };
+    if (cas === undefined || rotation?.phase !== "complete") {
+      if (isNewCa) this.#clients.setRotating(cas);
+      return;
+    }
+    this.#clients.setRotating(undefined);
+    // Raft streams outlive the certificates that opened them. The members redial with their new ones.
+    this.#peers.closeRetired(cas);
+    const count = this.#clients.closeRetired(cas);
     if (count > 0) this.#env.log.warn("closed client connections that use a retired CA", { count });
   }
 }

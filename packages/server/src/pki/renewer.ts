@@ -91,7 +91,7 @@ export class Renewer {
       const chain = parseCertificates(report.certificates[side] ?? "");
       const [leaf] = chain;
       if (leaf === undefined) return [];
-      const context = { ...round, member, hosts: report.hosts, ttlMs, nowMs: env.clock.wallMs() };
+      const context = { ...round, member, report, ttlMs, nowMs: env.clock.wallMs() };
       return isDue(side, chain, context) ? [{ side, leaf }] : [];
     });
     if (due.length === 0) return;
@@ -133,29 +133,40 @@ interface Round {
 
 interface DueContext extends Round {
   readonly member: PkiMember;
-  readonly hosts: readonly string[];
+  readonly report: MemberReport;
   readonly ttlMs: number;
   readonly nowMs: number;
 }
 
 function isDue(side: Side, chain: readonly X509Certificate[], context: DueContext): boolean {
-  const { keystore, member, hosts, ttlMs, nowMs } = context;
+  const { keystore, member, report, ttlMs, nowMs } = context;
+  const { rotation } = keystore;
   const leaf = chain[0]!;
   const ca = servingCa(keystore, side).certificate;
-  const hasCurrentIssuer = isIssuedBy(leaf, ca);
-  if (!hasCurrentIssuer && mustUseNewCa(keystore.rotation)) return true;
+  const isCurrent = isIssuedBy(leaf, ca);
+  if (!isCurrent && mustUseNewCa(rotation)) return true;
+  const issuer = isCurrent ? ca : findIssuer([leaf], keystore.trusted);
+  // Never moving to an older CA keeps two signers with different keys from undoing each other's work.
+  const hasNewerCa = issuer !== undefined && notBeforeMs(issuer) > notBeforeMs(ca);
+  const mayMove = !isCurrent && !hasNewerCa && allTrustSigner(context);
   const purpose = getPurpose(leaf);
-  // An operator put this certificate here, or 0.2.0 did. Only a rotation replaces it.
-  if (purpose?.kind !== "member") return false;
-  const { renewAtMs, lifetimeMs } = getSchedule(leaf);
+  if (purpose?.kind !== "member") {
+    // Release 0.2.0 issued the certificate if the member has the CA key too. Any other is the operator's own.
+    return mayMove && issuer !== undefined && report.keys.includes(getFingerprint(issuer));
+  }
+  const { renewAtMs, overdueAtMs, lifetimeMs } = getSchedule(leaf);
+  if (hasNewerCa && nowMs < overdueAtMs) return false;
+  const hasObsoleteChain =
+    rotation?.phase === "complete" && chain.length > 1 && isIssuedBy(leaf, rotation.certificate);
   return (
     nowMs >= renewAtMs ||
+    // A clock that was ahead when the certificate was issued has since been corrected.
+    nowMs < notBeforeMs(leaf) ||
     (ttlMs > 0 && lifetimeMs > ttlMs + LIFETIME_SLACK_MS) ||
     purpose.memberId !== member.id ||
-    hosts.some((host) => !isValidFor(leaf, host)) ||
-    (hasCurrentIssuer
-      ? keystore.rotation?.phase === "complete" && chain.length > 1
-      : followsManualRotation(leaf, ca, context))
+    report.hosts.some((host) => !isValidFor(leaf, host)) ||
+    hasObsoleteChain ||
+    mayMove
   );
 }
 
@@ -165,18 +176,9 @@ export function mustUseNewCa(rotation: Keystore["rotation"]): boolean {
   return rotation?.phase === "retiring";
 }
 
-/**
- * Reports whether the operator has given this signer the key of a newer CA that all members trust. Moving only to a
- * newer CA keeps two signers with different keys from undoing each other's work.
- */
-function followsManualRotation(
-  leaf: X509Certificate,
-  ca: X509Certificate,
-  { keystore, observations, isComplete }: Round,
-): boolean {
-  if (keystore.rotation !== undefined || !isComplete) return false;
-  const issuer = findIssuer([leaf], keystore.trusted);
-  if (issuer !== undefined && notBeforeMs(issuer) > notBeforeMs(ca)) return false;
+/** Reports whether members may move to this signer's CA, which the operator has introduced by hand. */
+function allTrustSigner({ keystore, observations, isComplete }: Round): boolean {
+  if (keystore.isRotating || !isComplete) return false;
   const peerCa = getFingerprint(servingCa(keystore, "peer").certificate);
   return observations.every(({ report }) => report?.trusted.includes(peerCa) === true);
 }

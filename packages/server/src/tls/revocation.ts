@@ -12,7 +12,9 @@ export interface ChainLink {
   readonly issuerCertificate?: ChainLink | undefined;
 }
 
-function getChain(certificate: ChainLink): ChainLink[] {
+export function getChain<Link extends { readonly issuerCertificate?: Link | undefined }>(
+  certificate: Link,
+): Link[] {
   const chain = [certificate];
   for (let { issuerCertificate: next } = certificate; next && next !== chain.at(-1); ) {
     chain.push(next);

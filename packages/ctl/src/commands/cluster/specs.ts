@@ -31,7 +31,7 @@ Rerun the command to resume after an interruption or after --no-wait. A rerun re
   # Replace m3 with m4 on another host
   kvorumctl member replace m3 --name m4 --peer-urls http://10.0.0.4:2380
 
-  # From a script: get the join line, start the new member with it, then rerun to finish
+  # From a script: get the join line, start the new member with it, run "member wait m4", then rerun to finish
   kvorumctl member replace m3 --name m4 --peer-urls http://10.0.0.4:2380 --no-wait -o json`,
   extension: true,
   flags: [

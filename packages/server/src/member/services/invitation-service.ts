@@ -8,7 +8,12 @@ import {
   type InvitationInfo,
 } from "@kvorum/proto";
 import type { GetCaller } from "../../auth/caller.ts";
-import { getStatus, listStatuses, markerId } from "../../invitation/invitation-status.ts";
+import {
+  getStatus,
+  type InvitationStatus,
+  listStatuses,
+  markerId,
+} from "../../invitation/invitation-status.ts";
 import { hashSecret } from "../../invitation/invitations.ts";
 import { encodeJoinToken } from "../../lib/join-token.ts";
 import { quote } from "../../lib/value-error.ts";
@@ -67,7 +72,9 @@ export class InvitationService {
   async list(): Promise<InvitationInfo[]> {
     const { reads, state, env } = this.#options;
     await reads.wait();
-    return listStatuses(state.invitations, env.clock.wallMs()).map(({ id, state, record }) => {
+    return listStatuses(state.invitations, env.clock.wallMs()).map((status) => {
+      const { id, record } = status;
+      const state = this.#getState(status);
       const memberId = state === "used" ? (record.memberId ?? 0n) : 0n;
       return { id, name: record.name, expires: record.expiresMs, state, memberId };
     });
@@ -86,11 +93,12 @@ export class InvitationService {
         `unknown invitation ${quote(id)}: find its ID with kvorumctl member invitation list`,
       );
     });
-    const pending = statuses.filter((status) => status.state === "pending");
+    const pending = statuses.filter((status) => this.#getState(status) === "pending");
     for (const { record } of pending) {
       const change = { time, memberId: identity.memberId, expires: record.expiresMs };
       // The first entry fails if a concurrent join has redeemed the invitation.
-      for (const id of [record.id, markerId(record.id, "revoked")]) {
+      const redemption = record.memberId === undefined ? [record.id] : [];
+      for (const id of [...redemption, markerId(record.id, "revoked")]) {
         await proposals.submit(
           "invitation",
           InvitationChange.create({ ...change, id }),
@@ -99,6 +107,19 @@ export class InvitationService {
       }
     }
     return pending.map(({ id }) => id);
+  }
+
+  /** A join that redeemed the invitation but failed to add its member can be retried, so the invitation is not used up. */
+  #getState({ state, record }: InvitationStatus): InvitationStatus["state"] {
+    const {
+      state: { cluster },
+      env,
+    } = this.#options;
+    const { memberId = 0n, expiresMs } = record;
+    if (state !== "used" || cluster.member(memberId) !== undefined || cluster.isRemoved(memberId)) {
+      return state;
+    }
+    return expiresMs < env.clock.wallMs() ? "expired" : "pending";
   }
 
   /** Returns the next name of the form m1, m2, … that no member or pending invitation uses. */

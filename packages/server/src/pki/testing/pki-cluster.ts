@@ -20,6 +20,7 @@ export const TTL_MS: number = 9 * DAY_MS;
 
 export interface TestMember {
   readonly id: bigint;
+  readonly env: Env;
   readonly files: ManagedFiles;
   readonly local: LocalMember;
   readonly service: CertificateService;
@@ -58,6 +59,13 @@ export class PkiTestCluster {
 
   keystore(id: bigint): Keystore {
     return this.member(id).local.keystore;
+  }
+
+  /** Reads the member's files as a start with `--ca-key-file` would. */
+  readWithKeyFile(id: bigint, path: string): Promise<Keystore> {
+    const { files, env } = this.member(id);
+    const paths = { client: tlsSettings("client", files), peer: tlsSettings("peer", files) };
+    return readKeystore({ paths, caKeyFiles: [path], files }, env);
   }
 
   async join(id: bigint, through: bigint): Promise<void> {
@@ -128,7 +136,7 @@ export class PkiTestCluster {
       sharesCaKey: false,
       env,
     });
-    this.members.set(id, { id, files, local, service, isDown: false });
+    this.members.set(id, { id, env, files, local, service, isDown: false });
     this.#list = [
       ...this.#list.filter((member) => member.id !== id),
       { id, name: `m${id}`, peerURLs: [] },
