@@ -5,7 +5,8 @@
  */
 const HIDDEN = "<hidden>";
 
-// Clients choose the keys that the request log prints, so every scan that can fail and restart is bounded.
+/** A longer text is a key in the request log, not a setting. Searching it for more than tokens would stall the member. */
+const SEARCHED_LENGTH_MAX = 16 * 1024;
 
 /** The name of a flag or variable whose whole value is secret. `--discovery-user` may hold `user:password`. */
 const SECRET_NAME = "[\\w-]{0,40}(?:pass(?:w(?:or)?d)?|secret|discovery[-_]user)";
@@ -21,9 +22,7 @@ const URL_PASSWORD =
 /** As in `user:password@host:2379`, without a scheme. */
 const ENDPOINT_PASSWORD =
   /((?:^|[\s",=[])[\w.-]{1,256}:)(?!\/\/)[^\s",]{1,256}@(?=[\w.[\]:-]{1,256}:\d+\b)/g;
-/** Longer texts hold keys rather than settings, and are too costly to search for that pattern. */
-const ENDPOINT_TEXT_MAX = 16 * 1024;
-const TOKEN = /kvorum\d_(?:ey[\w-]*|[\w-]{20,})/g;
+const TOKEN = /kvorum\d_(?:ey[\w-]{0,8192}|[\w-]{20,8192})/g;
 const BASE64_RUN = /[\w-]{20,}/g;
 /** The JSON inside a join token, at its start and around its secret. */
 const TOKEN_CONTENT = /\{"e":\["|","s":"|","x":\d|","t":"MI/;
@@ -38,14 +37,13 @@ function isTokenFragment(run: string): boolean {
 
 /** Hides join tokens, passwords in URLs, and the values of secret flags. */
 export function redact(text: string): string {
-  const redacted = text
-    .replace(TOKEN, HIDDEN)
+  const withoutTokens = text.replace(TOKEN, HIDDEN);
+  if (text.length > SEARCHED_LENGTH_MAX) return withoutTokens;
+  return withoutTokens
     .replace(BASE64_RUN, (run) => (isTokenFragment(run) ? HIDDEN : run))
     .replace(URL_PASSWORD, `$1${HIDDEN}@`)
+    .replace(ENDPOINT_PASSWORD, `$1${HIDDEN}@`)
     .replace(SECRET_ASSIGNMENT, `$1$2$3$4${HIDDEN}`);
-  return text.length > ENDPOINT_TEXT_MAX
-    ? redacted
-    : redacted.replace(ENDPOINT_PASSWORD, `$1${HIDDEN}@`);
 }
 
 /** `name` is a flag, with or without its dashes, or a variable. Any value of `join` but a URL may be a damaged token. */

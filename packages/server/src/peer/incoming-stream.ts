@@ -30,12 +30,16 @@ export function readIncomingStream(
   const idle = new IdleDetector(clock, idleTimeoutMs);
   const reader = new FrameReader();
   let reason = "";
+  // Writing to an ended socket would destroy it, together with the messages that have not been read yet.
+  const writeIfIdle = (bytes: Uint8Array): void => {
+    if (socket.writable && socket.writableLength === 0) socket.write(bytes);
+  };
   const onChunk = (chunk: Buffer): void => {
     idle.reset();
     try {
       const { heartbeats } = reader;
       const frames = reader.push(chunk);
-      if (reader.heartbeats > heartbeats && socket.writableLength === 0) socket.write(LINK_ACK);
+      if (reader.heartbeats > heartbeats) writeIfIdle(LINK_ACK);
       const messages = frames.map(decodeMessage);
       if (messages.length > 0) handlers.onMessages(messages);
     } catch (error) {
@@ -56,7 +60,7 @@ export function readIncomingStream(
       socket.destroy();
       return;
     }
-    if (socket.writableLength === 0) socket.write(LINK_HEARTBEAT);
+    writeIfIdle(LINK_HEARTBEAT);
     timer = clock.setTimer(LINK_HEARTBEAT_INTERVAL_MS, heartbeat);
   };
   heartbeat();

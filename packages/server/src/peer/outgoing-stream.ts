@@ -115,7 +115,10 @@ export class OutgoingStream {
   /** Returns false if the messages were dropped because there is no connection or the send buffer is full. */
   send(messages: readonly Message[]): boolean {
     const socket = this.#socket;
-    if (socket === undefined || socket.writableLength > STREAM_BUFFERED_BYTES_MAX) return false;
+    // A socket that the peer has ended discards writes until it closes.
+    if (socket?.writable !== true || socket.writableLength > STREAM_BUFFERED_BYTES_MAX) {
+      return false;
+    }
     socket.cork();
     for (const message of messages) {
       const bytes = encodeMessage(message);
@@ -243,7 +246,7 @@ export class OutgoingStream {
     this.#timer = clock.setTimer(LINK_HEARTBEAT_INTERVAL_MS, () => {
       if (this.#idle?.hasTimedOut() === true) this.#socket?.destroy();
       this.#heartbeatSentMs ??= clock.monotonicMs();
-      this.#socket?.write(LINK_HEARTBEAT);
+      if (this.#socket?.writable === true) this.#socket.write(LINK_HEARTBEAT);
       this.#sendOrigin(url);
       this.#scheduleHeartbeat(url);
     });
