@@ -12,7 +12,7 @@
   # A host that cannot be checked may have a member, so no new cluster must be created without it.
   any_errors_fatal: true
   tasks:
-    - name: Copy the package, the configuration file and the unit
+    - name: Copy the package and the unit
       ansible.builtin.copy:
         src: "{{ item.src }}"
         dest: "{{ item.dest }}"
@@ -20,9 +20,24 @@
         directory_mode: "0755"
       loop:
         - { src: "{{ kvorum_package }}", dest: /usr/local/lib/kvorum.tgz }
-        - { src: ../kvorum.conf.yml, dest: /etc/kvorum/ }
         - { src: ../kvorum.service, dest: /etc/systemd/system/ }
       register: files
+
+    - name: Create the configuration directory
+      ansible.builtin.file:
+        path: /etc/kvorum
+        state: directory
+        mode: "0755"
+
+    # The added line keeps a host without data from starting an empty cluster that has neither TLS nor auth.
+    - name: Write the configuration file
+      ansible.builtin.copy:
+        content: |
+          {{ lookup('ansible.builtin.file', '../kvorum.conf.yml') }}
+          initial-cluster-state: existing
+        dest: /etc/kvorum/kvorum.conf.yml
+        mode: "0644"
+      register: config
 
     - name: Check for an installed package
       ansible.builtin.command: kvorum --version
@@ -112,7 +127,7 @@
       ansible.builtin.systemd_service:
         name: kvorum
         state: restarted
-      when: member.stat.exists and files is changed
+      when: member.stat.exists and (files is changed or config is changed)
 
     - name: Wait until the member is a voter and has caught up
       ansible.builtin.command: "{{ kvorumctl }} member wait {{ inventory_hostname | quote }}"

@@ -9,6 +9,7 @@ import { parseJoinToken } from "../../packages/server/src/lib/join-token.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { type Ctl, kvorumctl } from "../harness/ctl.ts";
+import { freePorts } from "../harness/free-ports.ts";
 import { serverKind } from "../harness/server-kind.ts";
 import {
   joinError,
@@ -41,6 +42,23 @@ describe("the life of an invitation", { skip }, () => {
     ctl = kvorumctl(cluster.endpoints);
   });
   after(() => cluster.dispose());
+
+  test("a member that the cluster cannot reach is withdrawn, on a signal or by itself", async () => {
+    const { line } = await invite();
+    const [port] = await freePorts(1);
+    const urls = `--initial-advertise-peer-urls=http://127.0.0.1:1 --listen-peer-urls=http://127.0.0.1:${port}`;
+    const unreachable = `${line} ${urls} --auth-token=${jwt}`;
+    const interrupted = memberFromCommand(unreachable);
+    interrupted.spawn();
+    await interrupted.waitForLog("starting an etcd server");
+    await interrupted.stop();
+    assert.equal((await listMembers(ctl)).length, 1);
+    const abandoned = memberFromCommand(unreachable);
+    abandoned.spawn();
+    assert.equal((await abandoned.exited(90_000)).code, 1);
+    assert.match(abandoned.logTail(), /no leader has connected to this member/);
+    assert.equal((await listMembers(ctl)).length, 1);
+  });
 
   test("a revoked invitation admits nobody, and revoking it again changes nothing", async () => {
     const { id, line } = await invite();

@@ -21,7 +21,7 @@ export function succeeded({ code, stdout, stderr }: RunResult, what: string): st
 }
 
 async function shell(script: string, prefix: readonly string[] = []): Promise<void> {
-  const [program = "", ...args] = [...prefix, "sh", "-ec", script];
+  const [program, ...args] = [...prefix, "sh", "-ec", script];
   succeeded(await runCommand(program, args), script);
 }
 

@@ -25,6 +25,9 @@ import { StartError } from "./member/bootstrap/bootstrap.ts";
 import { ListenError } from "./rpc/listener.ts";
 import { CertificateError } from "./tls/certificate-error.ts";
 
+/** A leader dials a new member at once, so a longer silence means a wrong address or a firewall. */
+const FIRST_CONTACT_TIMEOUT_MS = 30_000;
+
 function logNotices(env: Env, notices: readonly ConfigNotice[]): void {
   for (const { level, msg, fields, site } of notices) env.log[level](msg, fields, site);
 }
@@ -130,19 +133,28 @@ async function run(args: readonly string[]): Promise<void> {
   const { Daemon } = await import("./daemon/daemon.ts");
   let undoing: Promise<void> | undefined;
   // A failed first start undoes the join. Later calls queue behind the first, which exits with the original cause.
+  const undo = (): Promise<void> => (undoing ??= admission?.withdraw() ?? Promise.resolve());
   const exitAfterUndo = (exit: () => void): void => {
     if (admission === undefined) exit();
-    else void (undoing ??= admission.withdraw()).then(exit);
+    else void undo().then(exit);
   };
   const onStopped = (failure: Error | undefined): void =>
     exitAfterUndo(() => exitOnStop(env, failure));
-  const daemon = new Daemon({ config: admission?.config ?? result.config, env, onStopped });
+  const daemon: Daemon = new Daemon({ config: admission?.config ?? result.config, env, onStopped });
   const notifier = await openServiceNotifier(daemon, env);
+  // A join that the cluster has reached is left alone, so that a restart resumes catching up.
+  const isUnreached = (): boolean => admission !== undefined && !daemon.hasHadLeader;
   const stop = async (): Promise<void> => {
     await notifier?.stopping();
+    const shouldUndo = isUnreached();
     await daemon.stop();
+    if (shouldUndo) await undo();
   };
   stopOnSignal({ stop }, env);
+  const { advertisePeerUrls } = admission?.config ?? result.config;
+  env.clock.setTimer(FIRST_CONTACT_TIMEOUT_MS, () => {
+    if (isUnreached()) onStopped(unreachedError(advertisePeerUrls.map(({ text }) => text)));
+  });
   try {
     await daemon.start();
     if (undoing === undefined) admission = undefined;
@@ -154,6 +166,13 @@ async function run(args: readonly string[]): Promise<void> {
       process.exit(ExitCode.failure);
     });
   }
+}
+
+function unreachedError(peerUrls: readonly string[]): StartError {
+  return new StartError(
+    `no leader has connected to this member at ${peerUrls.join(", ")}: open that port to the other members, ` +
+      "or correct --initial-advertise-peer-urls",
+  );
 }
 
 function exitOnStop(env: Env, failure: Error | undefined): void {

@@ -134,10 +134,14 @@ test("every kind of exposed listener is reported, and auth does not protect the 
     { kind: "client", url: "https://0.0.0.0:1", requiresCertificate: false },
     { kind: "http", url: "http://0.0.0.0:2", requiresCertificate: false },
     { kind: "metrics", url: "http://0.0.0.0:3", requiresCertificate: false },
+    { kind: "metrics", url: "http://203.0.113.1:3", requiresCertificate: false },
     { kind: "peer", url: "https://0.0.0.0:4", requiresCertificate: true },
     { kind: "peer", url: "http://10.0.0.1:5", requiresCertificate: false },
   ] as const;
-  assert.deepEqual(exposed(reporting(1, { listeners })), ["http://0.0.0.0:2", "http://0.0.0.0:3"]);
+  assert.deepEqual(exposed(reporting(1, { listeners })), [
+    "http://0.0.0.0:2",
+    "http://203.0.113.1:3",
+  ]);
   const flags = new Map([
     ["listen-peer-urls", "https://0.0.0.0:4"],
     ["peer-cert-file", "peer.pem"],

@@ -28,13 +28,16 @@ async function findingsOf(
 ) {
   const all = [...members, ...unlisted];
   const later = (endpoint: string) => afterRead(all.find((item) => item.endpoint === endpoint)!);
-  const responders = await observeSides(all, {
-    probe: async (endpoint) => {
-      const value = later(endpoint) ?? memberStatus(1);
-      return { endpoint, status: { value }, about: undefined };
+  const responders = await observeSides(
+    all.map(({ endpoint, status, about }) => ({ endpoint, status, about })),
+    {
+      probe: async (endpoint) => {
+        const value = later(endpoint) ?? memberStatus(1);
+        return { endpoint, status: { value }, about: undefined };
+      },
+      read: async ({ endpoint }) => (later(endpoint) === undefined ? "no response" : undefined),
     },
-    read: async ({ endpoint }) => (later(endpoint) === undefined ? "no response" : undefined),
-  });
+  );
   const checks = QUICK_CHECKS.filter(({ name }) =>
     ["split-brain", "leader", "down"].includes(name),
   );

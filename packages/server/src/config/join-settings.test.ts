@@ -112,6 +112,13 @@ test("a joined member restarts when its join file is gone, empty, damaged or sta
   }
 });
 
+test("an invitation to another cluster is never ignored", () => {
+  const member = { "d/joined/settings.json": saved({ clusterId: "2" }) };
+  const result = parse(["--data-dir=d"], member, { ETCD_JOIN: createToken("cd") });
+  assert.equal(result.kind, "exit");
+  assert.match(JSON.stringify(result.notices), /another cluster/);
+});
+
 test("the unedited values of the file shipped with 0.2.0 yield to the cluster's", () => {
   const { join } = run(["--config-file=c", `--join=${TOKEN}`], { c: FILE_OF_0_2 });
   assert.deepEqual(Object.fromEntries(join?.explicitFlags ?? []), { "data-dir": "d", name: "m2" });
@@ -129,7 +136,7 @@ test("errors about settings do not quote secrets", () => {
     parse(["--join=s3cret"]),
     parse(["---discovery-password=s3cret"]),
     parse(["--discovery-password s3cret"]),
-    parse(["--snapshot-count=kvorum1_s3cret"]),
+    parse(["--snapshot-count=kvorum1_eys3cret"]),
     parse(["--join-file=f"], { f: "s3cret" }),
     parse(["--config-file=c"], { c: "discovery-password: *s3cret" }),
     parse(["--snapshot-count=1"], {}, { ETCD_DISCOVERY_USER: "u:s3cret", ETCD_JOIN: "s3cret" }),

@@ -117,7 +117,7 @@ function findName(line: JoinLine | ValueError | undefined, input: JoinInput): st
   return directories.length === 1 ? directories[0]?.replace(/\.etcd$/, "") : undefined;
 }
 
-/** A different invitation is an error if it was typed for this run, and otherwise only a warning. */
+/** Another invitation is only a warning if it is for the same cluster and was not typed for this run. */
 function checkLeftoverSource(
   joined: JoinedSettings,
   line: JoinLine | ValueError | undefined,
@@ -131,6 +131,12 @@ function checkLeftoverSource(
     throw new ValueError(
       `data directory ${dataDir} already has a member: start it without --join, ` +
         "or choose another directory with --data-dir",
+    );
+  }
+  if (line.token?.clusterId !== BigInt(`0x${joined.clusterId}`)) {
+    throw new ValueError(
+      `data directory ${dataDir} has a member that may belong to another cluster than the one to join: ` +
+        "move the directory away to join, or remove the join setting to start that member",
     );
   }
   const msg = "ignoring the invitation, because the data directory already has a member";

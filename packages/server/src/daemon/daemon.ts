@@ -141,6 +141,11 @@ export class Daemon {
     void serveRootPasswordResets(member, env, () => this.#stopping !== undefined);
   }
 
+  /** True if the member has known a leader at any time since it started. */
+  get hasHadLeader(): boolean {
+    return this.#member?.core.driver.leaderKnownMs !== undefined;
+  }
+
   /** Returns the member's role and revision as one human-readable line. */
   describe(): string {
     const member = this.#member;

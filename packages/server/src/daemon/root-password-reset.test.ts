@@ -1,7 +1,13 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test } from "node:test";
-import { AuthenticateResponse, EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
+import {
+  AuthenticateResponse,
+  EtcdError,
+  EtcdErrors,
+  ResponseHeader,
+  type EtcdStatus,
+} from "@kvorum/proto";
 import type { Env } from "../env/env.ts";
 import { MemoryFileSystem } from "../env/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
@@ -28,7 +34,7 @@ async function reset({ loginError, delayMs = 0, isRunning = true }: Scenario) {
   const api: Parameters<typeof handleResetRequest>[0] = {
     changeAuth: async (_kind, request) => {
       changes.push(request);
-      return { header: undefined };
+      return { header: ResponseHeader.create() };
     },
     authenticate: async () => {
       if (loginError !== undefined) throw EtcdError.from(loginError);

@@ -27,6 +27,8 @@ export interface InitConfig {
 /** Keys that init saves in the data directory. In the file, even a default value would override them. */
 const SAVED_KEYS =
   /^(?:(?:peer-)?(?:cert|key|trusted-ca)-file|authority-key-file|initial-cluster(?:-state|-token)?)$/;
+/** As "existing", it keeps a host that has lost its data directory from starting an empty cluster without auth. */
+const STATE_KEY = "initial-cluster-state";
 /** Keys that select another cluster or other certificates, unless they have their default value. */
 const CONFLICTING_KEYS =
   /^(?:join|join-file|force-new-cluster|discovery-(?:srv|endpoints))$|auto-tls$|-allowed-|(?:ca-key|client-cert|client-key)-file$/;
@@ -84,10 +86,11 @@ export function checkCompatible({ flags }: InitConfig, options: InitOptions): vo
   );
   const given = plaintext.find((name) => options.memberFlags.has(name));
   if (given !== undefined) throw new ValueError(`--${given} must use https`);
+  const isBootstrapGuard = (name: string): boolean => name === STATE_KEY && !flags.isDefault(name);
   const conflicts = [...flags.setNames].filter(
     (name) =>
       plaintext.includes(name) ||
-      SAVED_KEYS.test(name) ||
+      (SAVED_KEYS.test(name) && !isBootstrapGuard(name)) ||
       (name.endsWith("client-cert-auth") && flags.isDefault(name)) ||
       (CONFLICTING_KEYS.test(name) && !flags.isDefault(name)),
   );
@@ -104,6 +107,7 @@ export function formatConfigFile(dataDir: string): string {
     "# Written by `kvorum init`. The member's name, URLs and certificates are saved in its data directory.\n" +
     "# Keys in this file override them; see `kvorum --help` for all keys.\n" +
     formatSetting(FLAGS.get("data-dir")!, dataDir) +
+    formatSetting(FLAGS.get(STATE_KEY)!, "existing") +
     formatSetting(FLAGS.get("auto-compaction-retention")!, DEFAULT_RETENTION)
   );
 }

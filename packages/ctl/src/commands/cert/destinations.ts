@@ -124,6 +124,11 @@ export async function contextDestination(
       `context ${name} has a certificate for ${previous.user}; use --force to replace it with one for ${user}`,
     );
   }
+  if (previous?.isClusterIssued === false && !force) {
+    throw badArguments(
+      `the cluster did not issue ${paths.cert}, which may be in use elsewhere; use --output-dir, or --force to overwrite it and its key`,
+    );
+  }
   const store: Destination["store"] = async (issued, key) => {
     if (!force) await checkSameCluster(credentials, issued);
     await credentials.updateCas(

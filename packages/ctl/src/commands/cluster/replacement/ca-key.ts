@@ -167,7 +167,9 @@ export async function handOverKey(
     }
     reason = problem;
   }
-  const needsSigner = others.some(({ response }) => response?.details?.pki?.isManaged !== false);
+  const needsSigner = others.some(
+    ({ response }) => response === undefined || response.details?.pki?.isManaged === true,
+  );
   if (needsSigner && !isForced) throw handOverError(leaving, reason);
   return `Warning: ${name} is the only signer and could not pass on the CA key (${reason}), so the cluster cannot issue certificates without it`;
 }
