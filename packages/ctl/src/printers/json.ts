@@ -30,6 +30,7 @@ import {
   StatusResponse,
   type TxnResponse,
   type WatchResponse,
+  type MemberDetails,
 } from "@kvorum/proto";
 import { jsonArray, jsonBytes, jsonMessage, jsonObject, jsonString } from "../go/json.ts";
 import { toSafeJson } from "../plain-json.ts";
@@ -213,7 +214,7 @@ const endpointFormatters: Formatters = {
       jsonObject({
         Endpoint: jsonString(endpoint),
         Status: jsonMessage(StatusResponse, response),
-        Kvorum: about && JSON.stringify(about),
+        Kvorum: about && JSON.stringify(publicDetails(about)),
       }),
     );
     output.line(arrayOrNull(entries));
@@ -249,4 +250,20 @@ export function createJsonPrinter(hex: boolean): Printer {
     hashKv: ({ hash }, output) => output.line(formatFileHash(hash)),
     snapshotStatus: ({ status }, output) => output.line(formatSnapshotStatus(status)),
   });
+}
+
+/** The other details exist for `status` and `cert status`, and their format is internal. */
+function publicDetails(details: MemberDetails): object {
+  const { version, clusterVersion, certificates, lastLogTerm, lastLogIndex } = details;
+  const { lastWriteMs, dataDir, refused } = details;
+  return {
+    version,
+    clusterVersion,
+    certificates,
+    lastLogTerm,
+    lastLogIndex,
+    lastWriteMs,
+    dataDir,
+    refused,
+  };
 }
