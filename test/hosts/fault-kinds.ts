@@ -1,0 +1,223 @@
+/** The faults that can be injected, with what `status` must say about each, and how it is healed. */
+import { X509Certificate } from "node:crypto";
+import { existsSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { waitFor } from "../harness/wait-for.ts";
+import type { FaultCluster } from "./fault-cluster.ts";
+import { type Host, OPERATOR_ADDRESS, succeeded } from "./network.ts";
+import { addMember, useEndpoints } from "./secure-setup.ts";
+import type { Cause, Effect } from "./verdict.ts";
+
+export interface Target {
+  readonly cluster: FaultCluster;
+  readonly host: Host;
+  /** Another member. */
+  readonly peer: Host;
+  readonly leader: Host;
+  readonly action: "drop" | "reject";
+}
+
+export interface Fault extends Effect {
+  /** Undoes the fault. Firewall rules are removed before that. */
+  readonly heal?: () => void | Promise<void>;
+  /** Restores the initial configuration once the cluster has recovered. */
+  readonly reset?: () => Promise<void>;
+}
+
+type Inject = (target: Target) => Fault | Promise<Fault>;
+
+const LONG_WAIT = { timeoutMs: 120_000 };
+const REFUSED = /connection refused/;
+const SHORT_TTL_SECONDS = 15;
+
+function block(host: Host, match: string, action: Target["action"]): Promise<void> {
+  // The resets that the other host's rule sends must get through.
+  const verdict = action === "drop" ? "drop" : "tcp flags & rst == 0 reject with tcp reset";
+  const chain = "add chain inet faults input { type filter hook input priority 0; }";
+  const rule = `add rule inet faults input meta l4proto tcp ${match} ${verdict}`;
+  return host.shell(`nft 'add table inet faults; ${chain}; ${rule}'`);
+}
+
+export async function unblock({ hosts }: FaultCluster): Promise<void> {
+  for (const host of hosts) await host.shell("nft flush ruleset");
+}
+
+const link = (from: Host, to: Host): string => `${from.name} -> ${to.name}`;
+const bothLinks = (a: Host, b: Host): string[] => [link(a, b), link(b, a)];
+const finding = (host: Host, problem: string): Cause => ({
+  pattern: new RegExp(`^${host.name}: .*${problem}`),
+  needs: [host],
+});
+const brokenLink = (from: Host, to: Host): Cause => ({
+  pattern: new RegExp(`the link ${link(from, to)} is broken`),
+  needs: [from, to],
+});
+
+/** Blocks all traffic between `host` and each of `peers`. */
+async function cut(host: Host, peers: readonly Host[], action: Target["action"]): Promise<Effect> {
+  for (const peer of peers) {
+    await block(host, `ip saddr ${peer.address}`, action);
+    await block(peer, `ip saddr ${host.address}`, action);
+  }
+  return {
+    causes: peers.flatMap((peer) => [brokenLink(host, peer), brokenLink(peer, host)]),
+    links: peers.flatMap((peer) => bothLinks(host, peer)),
+  };
+}
+
+async function kill(cluster: FaultCluster, hosts: readonly Host[]): Promise<Fault> {
+  for (const host of hosts) await host.member!.kill();
+  return {
+    hidden: hosts.map((node) => ({ node, reason: REFUSED })),
+    stopped: hosts,
+    heal: () => hosts.forEach((host) => cluster.start(host)),
+  };
+}
+
+function fillDisks({ disks }: FaultCluster, hosts: readonly Host[]): Fault {
+  for (const host of hosts) disks.get(host)!.fill();
+  return {
+    causes: hosts.map((host) => finding(host, "disk is (nearly )?full")),
+    heal: () => hosts.forEach((host) => disks.get(host)!.freeSpace()),
+  };
+}
+
+/** Kills the member, and starts it while it cannot reach a quorum. */
+async function restartUnready(cluster: FaultCluster, host: Host): Promise<Cause> {
+  await host.member!.kill();
+  cluster.start(host);
+  const isListening = () => host.shell("ss -Hltn 'sport = 2379' | grep -q .").then(() => true);
+  await waitFor(isListening, `${host.name} to listen`, LONG_WAIT);
+  return finding(host, "serves no clients until it reaches a quorum");
+}
+
+function msToExpiry(file: string): number {
+  return Date.parse(new X509Certificate(readFileSync(file)).validTo) - Date.now();
+}
+
+/** Validity is inclusive, and has a resolution of one second. */
+async function waitForExpiry(files: readonly string[]): Promise<void> {
+  await waitFor(() => files.every((file) => msToExpiry(file) < -1000), "expiry", LONG_WAIT);
+}
+
+/** Has the signer issue short-lived certificates, and lets those of the others expire once `stopRenewals` has run. */
+async function expireMembers(
+  cluster: FaultCluster,
+  stopRenewals: () => Promise<Fault>,
+): Promise<Fault> {
+  const { signer, hosts } = cluster;
+  const fileOf = ({ dataDir }: Host): string => join(dataDir, "joined/cert-file.pem");
+  const isShort = (host: Host): boolean => msToExpiry(fileOf(host)) <= SHORT_TTL_SECONDS * 1000;
+  await cluster.restart(signer, `--member-cert-ttl=${SHORT_TTL_SECONDS}s`);
+  await waitFor(() => hosts.every(isShort), "short-lived certificates", LONG_WAIT);
+  const fault = await stopRenewals();
+  const others = cluster.others(signer);
+  await waitForExpiry(others.map(fileOf));
+  const expired = others.map((node) => ({ node, reason: /certificate.* expired/ }));
+  return {
+    ...fault,
+    hidden: [...(fault.hidden ?? []), ...expired],
+    reset: async () => {
+      await cluster.restart(signer);
+      await waitFor(() => !hosts.some(isShort), "long-lived certificates", LONG_WAIT);
+    },
+  };
+}
+
+/** Rescues `host`, and lets the other members return and form a quorum while they cannot reach it. */
+async function splitBrain({ cluster, host, action }: Target): Promise<Fault> {
+  const old = cluster.others(host);
+  for (const { member } of [...old, host]) await member!.kill();
+  succeeded(await host.run("kvorumctl", ["cluster", "rescue", host.dataDir, "--yes"]), "rescue");
+  await cut(host, old, action);
+  for (const each of cluster.hosts) cluster.start(each);
+  for (const { member } of cluster.hosts) await member!.ready(LONG_WAIT.timeoutMs);
+  const pattern = new RegExp(`^cluster: split brain: the cluster was rescued from ${host.name}`);
+  return { causes: [{ pattern, needs: [] }], heal: () => rejoin(cluster, host) };
+}
+
+/** Follows "Split brain" in docs/recovery.md. This is the only fault that needs an operator. */
+async function rejoin(cluster: FaultCluster, rescued: Host): Promise<void> {
+  const { operator } = cluster;
+  const old = cluster.others(rescued);
+  for (const { member, dataDir } of old) {
+    if (member!.running) await member!.stop();
+    rmSync(dataDir, { recursive: true });
+  }
+  await useEndpoints(operator, [rescued]);
+  if (cluster.signer !== rescued) {
+    await operator.out("cert", "rotate-ca");
+    await cluster.issueCertificates();
+    await operator.out("cert", "rotate-ca", "--finish", "--force");
+    cluster.signer = rescued;
+  }
+  for (const host of old) await addMember(operator, host);
+  await useEndpoints(operator, cluster.hosts);
+}
+
+/** Any two of these can be injected together, on different members. */
+export const SIMPLE_FAULTS: Readonly<Record<string, Inject>> = {
+  isolated: ({ cluster, host, action }) => cut(host, cluster.others(host), action),
+  link: ({ host, peer, action }) => cut(host, [peer], action),
+  "follower-link": ({ cluster, leader, action }) => {
+    const [a, b] = cluster.others(leader);
+    return cut(a!, [b!], action);
+  },
+  "one-way-dial": async ({ host, peer, action }) => {
+    await block(peer, `ip saddr ${host.address} tcp dport 2380`, action);
+    return { causes: [brokenLink(host, peer)], links: [link(host, peer)] };
+  },
+  // TCP needs both directions, so this also breaks the connections that the member dials.
+  "one-way-packets": async ({ cluster, host, action }) => {
+    const peers = cluster.others(host);
+    for (const peer of peers) await block(host, `ip saddr ${peer.address}`, action);
+    const links = peers.flatMap((peer) => bothLinks(host, peer));
+    return { causes: peers.map((peer) => brokenLink(peer, host)), links };
+  },
+  "client-port": async ({ host, action }) => {
+    await block(host, `ip saddr ${OPERATOR_ADDRESS} tcp dport 2379`, action);
+    return { hidden: [{ node: host, reason: /unreachable from this host|is not responding/ }] };
+  },
+  paused: ({ host }) => {
+    host.member!.pause();
+    const hidden = [{ node: host, reason: /accepts connections but does not respond/ }];
+    return { hidden, stopped: [host], heal: () => host.member!.resume() };
+  },
+  killed: ({ cluster, host }) => kill(cluster, [host]),
+  "restarted-isolated": async ({ cluster, host, action }) => {
+    const effect = await cut(host, cluster.others(host), action);
+    return { ...effect, causes: [...effect.causes!, await restartUnready(cluster, host)] };
+  },
+  "full-disk": ({ cluster, host }) => fillDisks(cluster, [host]),
+};
+
+/** Each of these affects the whole cluster. */
+export const COMPOUND_FAULTS: Readonly<Record<string, Inject>> = {
+  "restarted-alone": async ({ cluster, host }) => {
+    const fault = await kill(cluster, cluster.others(host));
+    return { ...fault, causes: [await restartUnready(cluster, host)] };
+  },
+  "full-disks": ({ cluster, host, peer }) => fillDisks(cluster, [host, peer]),
+  "expired-signer-stopped": ({ cluster }) =>
+    expireMembers(cluster, () => kill(cluster, [cluster.signer])),
+  "expired-signer-cut-off": ({ cluster, action }) =>
+    expireMembers(cluster, () => cut(cluster.signer, cluster.others(cluster.signer), action)),
+  "expired-caller": async ({ cluster }) => {
+    await cluster.issueCertificates("--ttl=2s");
+    await waitForExpiry([join(cluster.tlsDir, "guest.pem")]);
+    const pattern = /^cluster: your client certificate \(\w+\) expired/;
+    return { causes: [{ pattern, needs: [] }], heal: () => cluster.issueCertificates() };
+  },
+  "split-brain-fenced": async (target) => {
+    const { cluster, host } = target;
+    const fault = await splitBrain(target);
+    await unblock(cluster);
+    const isFenced = ({ dataDir }: Host) => existsSync(join(dataDir, "member/LEFT-BEHIND"));
+    await waitFor(() => cluster.others(host).every(isFenced), "the fence", LONG_WAIT);
+    return fault;
+  },
+  "split-brain-unheard": async (target) => ({
+    ...(await splitBrain(target)),
+    blindEndpoint: target.host,
+  }),
+};
