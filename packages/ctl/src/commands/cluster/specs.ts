@@ -31,7 +31,7 @@ Rerun the command to resume after an interruption or after --no-wait. A rerun re
   # Replace m3 with m4 on another host
   kvorumctl member replace m3 --name m4 --peer-urls http://10.0.0.4:2380
 
-  # From a script: get the join line, start the new member with it, then rerun to finish
+  # From a script: get the join line, start the new member with it, run "member wait m4", then rerun to finish
   kvorumctl member replace m3 --name m4 --peer-urls http://10.0.0.4:2380 --no-wait -o json`,
   extension: true,
   flags: [
@@ -209,7 +209,8 @@ Stop all surviving members and pass their data directories. Nothing is written u
 are still running, pass their endpoints instead: the command then shows which one is most up to date and what
 to run on its host.
 
-An interrupted recovery is safe to rerun.`,
+An interrupted recovery is safe to rerun. The excluded members stop serving when they hear of the rescue. To
+rehearse on a copy without affecting them, delete member/RESCUES in the rescued directory before starting it.`,
   example: `  # Compare the data directories, then recover from the most up-to-date one
   kvorumctl cluster rescue --dry-run /var/lib/kvorum/m1 /mnt/old-disk/m2
   kvorumctl cluster rescue /var/lib/kvorum/m1 /mnt/old-disk/m2
