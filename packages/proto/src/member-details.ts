@@ -72,6 +72,9 @@ export interface LocalReport {
   readonly readError?: string;
 }
 
+/** The body of the 503 response at `DIAGNOSIS_PATH` while a full disk keeps a member from opening its data. */
+export const STARTUP_DISK_FULL = '{"error":"the disk is full"}';
+
 /** The two Raft streams between a member and one peer. Each is dialed by its sender. */
 export interface PeerLink {
   /** The peer's ID, in hexadecimal. */

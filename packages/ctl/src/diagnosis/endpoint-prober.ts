@@ -112,7 +112,9 @@ export class EndpointProber {
     const cannotServe = local !== undefined && (!local.isReady || local.readError !== undefined);
     if (cannotServe) return fromLocal(endpoint, local);
     const failure = "missing" in report ? report : undefined;
-    if (failure?.kind === "wrongPassword") return { endpoint, status: failure, about: undefined };
+    if (failure?.kind === "wrongPassword" || failure?.kind === "diskFull") {
+      return { endpoint, status: failure, about: undefined };
+    }
     const view = await rpc;
     const { status } = view;
     if ("value" in status || status.advice !== undefined) return view;

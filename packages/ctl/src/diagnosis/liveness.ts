@@ -25,5 +25,7 @@ export function isInOtherCluster(member: MemberState, state: ClusterState): bool
 export function isPresumedRunning(member: MemberState, state: ClusterState): boolean {
   const { status } = member;
   if ("value" in status || isHeardByPeers(member, state)) return true;
+  // It took part in a TLS handshake or rejected a request, so only certificates or credentials are at fault.
+  if (status.advice !== undefined) return true;
   return status.kind === "otherMember" && linksTo(member, state).length === 0;
 }

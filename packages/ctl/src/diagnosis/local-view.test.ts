@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { STARTUP_DISK_FULL } from "@kvorum/proto";
+import { diagnose, QUICK_CHECKS } from "./diagnose.ts";
 import { type PageRequester, readLocalReport, readOpenEndpoints } from "./local-view.ts";
+import { cluster, down, member } from "./testing/observations.ts";
 
 function serving(pages: Readonly<Record<string, readonly [number, string]>>): PageRequester {
   return (path) => {
@@ -28,4 +31,13 @@ test("a server that is not a member yields no view", async () => {
   assert.deepEqual(await readLocalReport(serving({}), undefined, { shouldRead: true }), {
     missing: "/diagnosis returned no report (HTTP 404)",
   });
+});
+
+test("a member that a full disk keeps from starting is reported with that cause and remedy", async () => {
+  const request = serving({ "/diagnosis": [503, STARTUP_DISK_FULL] });
+  const status = await readLocalReport(request, undefined, { shouldRead: true });
+  assert.ok("missing" in status, "the member has no report");
+  const state = cluster([member(1), member(2), { ...down(3), status }]);
+  const [finding] = diagnose(state, QUICK_CHECKS).findings;
+  assert.match(`${finding?.problem}; ${finding?.next.join()}`, /disk is full; free up space[^,]*$/);
 });

@@ -7,6 +7,7 @@ import {
   type MemberDetails,
   MemberListResponse,
   ResponseHeader,
+  STARTUP_DISK_FULL,
   StatusResponse,
 } from "@kvorum/proto";
 import type { Login } from "../connection/token-source.ts";
@@ -44,6 +45,9 @@ export async function readLocalReport(
   if (statusCode === 401 && text.includes(EtcdErrors.authFailed.message)) {
     const advice = "correct --user and its password";
     return { missing: EtcdErrors.authFailed.message, advice, kind: "wrongPassword" };
+  }
+  if (statusCode === 503 && text === STARTUP_DISK_FULL) {
+    return { missing: "it cannot finish starting, because its disk is full", kind: "diskFull" };
   }
   try {
     const { status, memberList, details, isReady, readError } = JSON.parse(text) as LocalReport;

@@ -59,8 +59,7 @@ function getHealth(
 ): MemberRow["health"] {
   const { status } = member;
   if ("missing" in status) {
-    const isRunning = status.advice !== undefined || isPresumedRunning(member, state);
-    return isRunning || isInOtherCluster(member, state) ? "unknown" : "down";
+    return isPresumedRunning(member, state) || isInOtherCluster(member, state) ? "unknown" : "down";
   }
   if (status.value.leader === 0n) return "no leader";
   return hasFinding ? "attention" : "ok";

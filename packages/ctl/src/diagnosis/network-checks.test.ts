@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type MemberDetails, OTHER_CLUSTER_ERROR, type PeerLink } from "@kvorum/proto";
 import { unstyled } from "../io/style.ts";
+import { connectionAdvice } from "../session/causes.ts";
 import { CHECKS, diagnose, QUICK_CHECKS } from "./diagnose.ts";
 import { diagnosisLines } from "./format-findings.ts";
 import { memberRows } from "./member-rows.ts";
@@ -133,11 +134,14 @@ test("every kind of exposed listener is reported, and auth does not protect the 
   const listeners = [
     { kind: "client", url: "https://0.0.0.0:1", requiresCertificate: false },
     { kind: "http", url: "http://0.0.0.0:2", requiresCertificate: false },
-    { kind: "metrics", url: "http://0.0.0.0:3", requiresCertificate: false },
+    { kind: "metrics", url: "http://203.0.113.1:3", requiresCertificate: false },
     { kind: "peer", url: "https://0.0.0.0:4", requiresCertificate: true },
     { kind: "peer", url: "http://10.0.0.1:5", requiresCertificate: false },
   ] as const;
-  assert.deepEqual(exposed(reporting(1, { listeners })), ["http://0.0.0.0:2", "http://0.0.0.0:3"]);
+  assert.deepEqual(exposed(reporting(1, { listeners })), [
+    "http://0.0.0.0:2",
+    "http://203.0.113.1:3",
+  ]);
   const flags = new Map([
     ["listen-peer-urls", "https://0.0.0.0:4"],
     ["peer-cert-file", "peer.pem"],
@@ -159,4 +163,31 @@ test("all is well only if every check ran", () => {
   ]) {
     assert.equal(verdict(state), "No problems found, but not everything was checked.");
   }
+});
+
+const leaderless = (id: number, peers: readonly PeerLink[]): MemberState => ({
+  ...reporting(id, { peers }),
+  status: { value: memberStatus(id, { leader: 0n }) },
+});
+
+test("members whose certificates are rejected count as running, and their links are checked", () => {
+  const status = { missing: "certificate expired", advice: connectionAdvice("certificateExpired") };
+  const state = cluster([
+    leaderless(1, [broken(2, "dial timed out"), broken(3, "dial timed out")]),
+    { ...down(2), status },
+    { ...down(3), status },
+  ]);
+  assert.match(problems(state).join(), /the link m1 -> m2 is broken/);
+  assert.match(steps(state), /start a signer/);
+  assert.doesNotMatch(steps(state), /cluster rescue|members that are down/);
+});
+
+test("replacement is not suggested while the running voters have no leader", () => {
+  const state = cluster([
+    leaderless(1, [broken(2, "no response"), broken(3, "ECONNREFUSED")]),
+    leaderless(2, [broken(1, "no response"), broken(3, "ECONNREFUSED")]),
+    down(3),
+  ]);
+  assert.match(problems(state).join("\n"), /^m3: down: connection refused$/m);
+  assert.doesNotMatch(steps(state), /member replace/);
 });

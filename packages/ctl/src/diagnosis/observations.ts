@@ -12,9 +12,16 @@ export interface Missing {
   readonly advice?: string | undefined;
   /**
    * Set for the causes that are treated specially. `silent`: the host accepts connections, but the process does not
-   * respond. `otherMember` and `otherCluster`: the address is served by someone else.
+   * respond. `otherMember` and `otherCluster`: the address is served by someone else. `diskFull`: the process waits for
+   * free space before it opens its data.
    */
-  readonly kind?: "unreachable" | "silent" | "wrongPassword" | "otherMember" | "otherCluster";
+  readonly kind?:
+    | "unreachable"
+    | "silent"
+    | "diskFull"
+    | "wrongPassword"
+    | "otherMember"
+    | "otherCluster";
 }
 
 /** The leader in a status that was derived from a follower's metrics, which do not identify it. */

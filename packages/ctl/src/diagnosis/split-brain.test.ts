@@ -81,3 +81,15 @@ test("an unfenced side is listed in full, and the advice allows for a rehearsal"
   assert.match(finding?.problem ?? "", /not fenced, .*: m1, m2 and m3$/);
   assert.match(finding?.next[0] ?? "", /^if the rescue was a rehearsal/);
 });
+
+test("an endpoint on the old side is not also called a mistake in --endpoints", () => {
+  const rivals = [{ id: "2", name: "m2", isFenced: true }];
+  const rescued = running(1, {}, { ...RESCUED, rivals });
+  const responders = [{ ...rescued, status: memberStatus(1), hasRivalLeader: false }];
+  const unknownEndpoints = [{ endpoint: "127.0.0.1:2", problem: "belongs to another cluster" }];
+  const { findings } = diagnose(cluster([rescued], { responders, unknownEndpoints }), QUICK_CHECKS);
+  assert.deepEqual(
+    findings.map(({ check }) => check),
+    ["split-brain"],
+  );
+});

@@ -12,6 +12,7 @@ import { shellQuote } from "../../io/shell-quote.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { isHeardByPeers, isInOtherCluster, isPresumedRunning } from "../liveness.ts";
 import { processStartTime } from "../metrics.ts";
+import { FREE_DISK_STEP } from "./host.ts";
 
 /** Detects a cluster without a leader, and members that are partitioned from the leader. */
 export const leader: Check = { name: "leader", isQuick: true, examine: examineLeader };
@@ -93,6 +94,7 @@ function describeAbsence(member: MemberState, status: Missing, state: ClusterSta
     ];
     return { problem, next };
   }
+  if (status.kind === "diskFull") return { problem: `down: ${missing}`, next: [FREE_DISK_STEP] };
   if (!member.hasStarted) return describeUnstarted(member, isHeard);
   if (advice !== undefined) return { problem: `cannot be queried: ${missing}`, next: [advice] };
   if (isHeard) {
@@ -138,7 +140,8 @@ function describeDown(
       next: kind === "silent" ? inspect : [start],
     };
   }
-  const tolerance = failureTolerance(state);
+  const hasLeader = responsiveMembers(state).some(([, status]) => status.leader !== 0n);
+  const tolerance = hasLeader ? failureTolerance(state) : -1;
   const problem = `down: ${missing}${tolerance === 0 ? "; if one more fails, writes stop" : ""}`;
   const restart = `on its host: systemctl restart ${serviceName(state)}`;
   const replace = `if its data is lost: kvorumctl member replace ${shellQuote(member.name)}`;

@@ -2,7 +2,7 @@
 import { EtcdErrors, OTHER_CLUSTER_ERROR } from "@kvorum/proto";
 import { hexId } from "../../printers/table-data.ts";
 import { type Check, checkEachMember, type Finding } from "../finding.ts";
-import { isHeardByPeers } from "../liveness.ts";
+import { isPresumedRunning } from "../liveness.ts";
 import {
   type ClusterState,
   type MemberState,
@@ -27,7 +27,7 @@ export const links: Check = {
             const isBroken = !canSend && state.memberListError !== undefined;
             return isBroken ? [brokenLink(member, { name: `member ${id}` }, error)] : [];
           }
-          if ("missing" in peer.status && !isHeardByPeers(peer, state)) return [];
+          if (!isPresumedRunning(peer, state)) return [];
           // A peer that reports its links names its own direction.
           const isUnheard = !canReceive && valueOf(peer.links) === undefined;
           return [

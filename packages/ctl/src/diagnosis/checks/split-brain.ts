@@ -156,11 +156,12 @@ function describeLeaders(contested: readonly Responder[], state: ClusterState): 
   };
 }
 
-/** These checks assume that the members share one log. */
+/** These checks assume that the members share one log and one member list. */
 const COMPARING_CHECKS: ReadonlySet<string> = new Set([
   "leader",
   "links",
   "reads",
+  "endpoints",
   "behind",
   "hashes",
 ]);
