@@ -28,6 +28,7 @@ type Inject = (target: Target) => Fault | Promise<Fault>;
 
 const LONG_WAIT = { timeoutMs: 120_000 };
 const REFUSED = /connection refused/;
+const PADDING_BYTES = 64 * 1024;
 const SHORT_TTL_SECONDS = 15;
 
 function block(host: Host, match: string, action: Target["action"]): Promise<void> {
@@ -74,8 +75,19 @@ async function kill(cluster: FaultCluster, hosts: readonly Host[]): Promise<Faul
   };
 }
 
-function fillDisks({ disks }: FaultCluster, hosts: readonly Host[]): Fault {
-  for (const host of hosts) disks.get(host)!.fill();
+async function fillDisks(
+  { disks, operator }: FaultCluster,
+  hosts: readonly Host[],
+): Promise<Fault> {
+  for (const host of hosts) {
+    const disk = disks.get(host)!;
+    disk.fill();
+    // The member would release its reserve and carry on, so that space is used up too.
+    rmSync(join(host.dataDir, "member/reserve"), { force: true });
+    disk.fill();
+  }
+  // Makes the members run out of space in a write. The put itself may fail.
+  await operator.run(["put", "/padding", "x".repeat(PADDING_BYTES), "--command-timeout=1s"]);
   return {
     causes: hosts.map((host) => finding(host, "disk is (nearly )?full")),
     heal: () => hosts.forEach((host) => disks.get(host)!.freeSpace()),
@@ -100,9 +112,10 @@ async function waitForExpiry(files: readonly string[]): Promise<void> {
   await waitFor(() => files.every((file) => msToExpiry(file) < -1000), "expiry", LONG_WAIT);
 }
 
-/** Has the signer issue short-lived certificates, and lets those of the others expire once `stopRenewals` has run. */
+/** Has the signer issue short-lived certificates, and lets those of `victims` expire once `stopRenewals` has run. */
 async function expireMembers(
   cluster: FaultCluster,
+  victims: readonly Host[],
   stopRenewals: () => Promise<Fault>,
 ): Promise<Fault> {
   const { signer, hosts } = cluster;
@@ -111,11 +124,18 @@ async function expireMembers(
   await cluster.restart(signer, `--member-cert-ttl=${SHORT_TTL_SECONDS}s`);
   await waitFor(() => hosts.every(isShort), "short-lived certificates", LONG_WAIT);
   const fault = await stopRenewals();
-  const others = cluster.others(signer);
-  await waitForExpiry(others.map(fileOf));
-  const expired = others.map((node) => ({ node, reason: /certificate.* expired/ }));
+  await waitForExpiry(victims.map(fileOf));
+  const expired = victims.map((node) => ({ node, reason: /certificate.* expired/ }));
   return {
     ...fault,
+    // The signer names the links that keep it from renewing. An expired certificate may break the member's other links.
+    causes:
+      fault.links === undefined
+        ? []
+        : victims.map((victim) => finding(signer, link(signer, victim))),
+    links: victims.flatMap((victim) =>
+      cluster.others(victim).flatMap((peer) => bothLinks(victim, peer)),
+    ),
     hidden: [...(fault.hidden ?? []), ...expired],
     reset: async () => {
       await cluster.restart(signer);
@@ -197,11 +217,24 @@ export const COMPOUND_FAULTS: Readonly<Record<string, Inject>> = {
     const fault = await kill(cluster, cluster.others(host));
     return { ...fault, causes: [await restartUnready(cluster, host)] };
   },
+  "restarted-full-disk": async ({ cluster, host }) => {
+    const fault = await fillDisks(cluster, [host]);
+    await host.member!.kill();
+    cluster.start(host);
+    await host.member!.waitForLog("the disk is full", LONG_WAIT.timeoutMs);
+    return { ...fault, hidden: [{ node: host, reason: /its disk is full/ }], stopped: [host] };
+  },
   "full-disks": ({ cluster, host, peer }) => fillDisks(cluster, [host, peer]),
   "expired-signer-stopped": ({ cluster }) =>
-    expireMembers(cluster, () => kill(cluster, [cluster.signer])),
-  "expired-signer-cut-off": ({ cluster, action }) =>
-    expireMembers(cluster, () => cut(cluster.signer, cluster.others(cluster.signer), action)),
+    expireMembers(cluster, cluster.others(cluster.signer), () => kill(cluster, [cluster.signer])),
+  "expired-signer-cut-off": ({ cluster, action }) => {
+    const victims = cluster.others(cluster.signer);
+    return expireMembers(cluster, victims, () => cut(cluster.signer, victims, action));
+  },
+  "expired-member": ({ cluster, host, peer, action }) => {
+    const victims = [host === cluster.signer ? peer : host];
+    return expireMembers(cluster, victims, () => cut(cluster.signer, victims, action));
+  },
   "expired-caller": async ({ cluster }) => {
     await cluster.issueCertificates("--ttl=2s");
     await waitForExpiry([join(cluster.tlsDir, "guest.pem")]);

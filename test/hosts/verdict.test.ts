@@ -36,6 +36,7 @@ test("rejects the wrong member, link or kind of fault", () => {
   assert.match(complaints([killed], "m2: down: connection refused"), /named no injected cause/);
   assert.match(complaints([killed], "m1: its disk is full"), /named no injected cause/);
   assert.match(complaints([killed], `${DOWN}\nm3: down: no response`), /wrongly reported "m3/);
+  assert.match(complaints([killed], `${DOWN}\n    kvorumctl cluster rescue`), /wrongly advised/);
   const link = "m2: cannot send (the link m2 -> m3 is broken)";
   assert.match(complaints([killed], `${DOWN}\n${link}`), /wrongly reported "m2/);
 });

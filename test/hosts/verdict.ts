@@ -72,8 +72,21 @@ function observableCauses(effects: readonly Effect[], { endpoints }: Sample): Re
   return [...reasons, ...causes.map(({ pattern }) => pattern)];
 }
 
+const stoppedNames = (effects: readonly Effect[]): string[] =>
+  effects.flatMap((effect) => effect.stopped ?? []).map(({ name }) => name);
+
+/** Returns the suggested commands that would discard a running member. */
+function unsafeAdvice(effects: readonly Effect[], { output, nodes }: Sample): string[] {
+  const stopped = stoppedNames(effects);
+  const commands = [
+    ...nodes.flatMap(({ name }) => (stopped.includes(name) ? [] : [`member replace ${name}`])),
+    ...(stopped.length > nodes.length / 2 ? [] : ["cluster rescue"]),
+  ];
+  return commands.filter((command) => output.replaceAll(/\s+/g, " ").includes(command));
+}
+
 function wrongBlame(effects: readonly Effect[], findings: readonly string[]): string[] {
-  const stopped = effects.flatMap((effect) => effect.stopped ?? []).map(({ name }) => name);
+  const stopped = stoppedNames(effects);
   const links = effects.flatMap((effect) => effect.links ?? []);
   return findings.filter((finding) => {
     const down = /^(\w+): down/.exec(finding)?.[1];
@@ -107,6 +120,7 @@ export function judge(effects: readonly Effect[], sample: Sample, secret: string
     pending: [
       ...unnamed.map((cause) => `did not report ${String(cause)}`),
       ...wrongBlame(effects, findings).map((finding) => `wrongly reported "${finding}"`),
+      ...unsafeAdvice(effects, sample).map((command) => `wrongly advised "${command}"`),
       ...failed({ [`did not say "${ALL_IS_WELL}"`]: effects.length === 0 && !isWell }),
     ],
   };
