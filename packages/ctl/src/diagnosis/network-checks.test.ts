@@ -134,6 +134,7 @@ test("every kind of exposed listener is reported, and auth does not protect the 
   const listeners = [
     { kind: "client", url: "https://0.0.0.0:1", requiresCertificate: false },
     { kind: "http", url: "http://0.0.0.0:2", requiresCertificate: false },
+    { kind: "metrics", url: "http://0.0.0.0:3", requiresCertificate: false },
     { kind: "metrics", url: "http://203.0.113.1:3", requiresCertificate: false },
     { kind: "peer", url: "https://0.0.0.0:4", requiresCertificate: true },
     { kind: "peer", url: "http://10.0.0.1:5", requiresCertificate: false },
