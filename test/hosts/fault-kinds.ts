@@ -29,7 +29,7 @@ type Inject = (target: Target) => Fault | Promise<Fault>;
 const LONG_WAIT = { timeoutMs: 120_000 };
 const REFUSED = /connection refused/;
 const PADDING_BYTES = 64 * 1024;
-const SHORT_TTL_SECONDS = 15;
+const SHORT_TTL_SECONDS = 30;
 
 function block(host: Host, match: string, action: Target["action"]): Promise<void> {
   // The resets that the other host's rule sends must get through.
