@@ -40,6 +40,12 @@ test("without a running signer, the time left and the signer to start are report
   );
 });
 
+test("a signer that its peers hear is not reported missing", () => {
+  const peer = managedMember(2);
+  const about = { ...peer.about!, peers: [{ id: "1", canSend: true, canReceive: true }] };
+  assert.equal(examine([down(1, "no response"), { ...peer, about }]), "");
+});
+
 test("a signer's key error is reported", () => {
   assert.match(
     examine([managedMember(1, { error: "the key is corrupt" })]),

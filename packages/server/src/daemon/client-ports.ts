@@ -5,7 +5,7 @@ import type { Clock } from "../env/env.ts";
 import { createHttp1Server } from "../rpc/http1-server.ts";
 import { listen, type ListenAddress, type Listener } from "../rpc/listener.ts";
 import { getClientPurpose } from "../rpc/tls.ts";
-import { awaitDiagnosisRequest } from "./diagnosis.ts";
+import { awaitDiagnosisRequest, reportFullDisk } from "./diagnosis.ts";
 
 export class ClientPorts {
   readonly #listeners: Listener[] = [];
@@ -13,6 +13,12 @@ export class ClientPorts {
   readonly #waiting = new Map<Socket, (() => void) | undefined>();
   #prepared: ((socket: Socket) => void) | undefined;
   #serve: ((socket: Socket) => void) | undefined;
+  readonly #isDiskFull: () => boolean;
+
+  /** Until `prepare` is called, `isDiskFull` decides whether a request for the diagnosis gets a response. */
+  constructor(isDiskFull: () => boolean = () => false) {
+    this.#isDiskFull = isDiskFull;
+  }
 
   /** Rejects with `ListenError`. */
   async listen(address: ListenAddress): Promise<Listener> {
@@ -56,7 +62,8 @@ export class ClientPorts {
   }
 
   #hold(socket: Socket): void {
-    const handler = this.#prepared;
+    this.#waiting.get(socket)?.();
+    const handler = this.#prepared ?? (this.#isDiskFull() ? reportFullDisk : undefined);
     const onRequest = (): void => {
       this.#waiting.delete(socket);
       handler?.(socket);

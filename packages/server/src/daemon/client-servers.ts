@@ -23,12 +23,15 @@ interface PortGroup {
   readonly ports: ClientPorts;
 }
 
-function createPortGroups({ listenClientUrls: urls, listenClientHttpUrls: httpUrls }: Config) {
+function createPortGroups(
+  { listenClientUrls: urls, listenClientHttpUrls: httpUrls }: Config,
+  isDiskFull: () => boolean,
+) {
   const createGroup = (
     traffic: PortGroup["traffic"],
     groupUrls: readonly MemberUrl[],
   ): PortGroup => {
-    return { traffic, urls: groupUrls, ports: new ClientPorts() };
+    return { traffic, urls: groupUrls, ports: new ClientPorts(isDiskFull) };
   };
   return httpUrls.length === 0
     ? [createGroup("grpc+http", urls)]
@@ -47,11 +50,12 @@ export class ClientServers {
   constructor(
     { config, env }: { readonly config: Config; readonly env: Env },
     limits: ResourceLimits,
+    isDiskFull: () => boolean,
   ) {
     this.#limits = limits;
     this.#config = config;
     this.#env = env;
-    this.#portGroups = createPortGroups(config);
+    this.#portGroups = createPortGroups(config, isDiskFull);
   }
 
   /** Rejects with `ListenError`. Connections are held until `serve` is called. */

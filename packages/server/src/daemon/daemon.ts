@@ -66,6 +66,7 @@ export class Daemon {
   readonly #clients: ClientServers;
   readonly #metricsPorts: MetricsPorts;
   #member: Member | undefined;
+  #disks: MemberDisks | undefined;
   #tls: TlsConfigs | undefined;
   #tracing: Tracing | undefined;
   #transport: PeerTransport | undefined;
@@ -76,7 +77,9 @@ export class Daemon {
     this.#options = options;
     this.#limits = new ResourceLimits(options.env);
     this.#peers = new PeerServer({ clock: options.env.clock });
-    this.#clients = new ClientServers(options, this.#limits);
+    const isDiskFull = (): boolean =>
+      [this.#disks?.data, this.#disks?.log].some((disk) => disk?.isFull);
+    this.#clients = new ClientServers(options, this.#limits, isDiskFull);
     this.#metricsPorts = new MetricsPorts(options.env.clock);
     const { featureGates, advertisePeerUrls } = options.config;
     const setsAddress = featureGates.get("SetMemberLocalAddr") === true;
@@ -188,6 +191,7 @@ export class Daemon {
     const backups = new BackupThreads();
     const engines = createLevelEngines({ clock, fs, log, sharing: backups });
     const disks = memberDisks(env, dataDir, walDirectory);
+    this.#disks = disks;
     const diskSpace = disks.data;
     const anyMember = (): ConnectionOptions => this.#tls?.peers?.dialAnyMemberOptions() ?? {};
     const rescueDialer = new Dialer(anyMember, this.#localAddress);

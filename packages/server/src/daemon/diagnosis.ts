@@ -6,6 +6,7 @@ import {
   type ListenerDetails,
   type MemberDetails,
   type PeerLink,
+  STARTUP_DISK_FULL,
 } from "@kvorum/proto";
 import type { Config } from "../config/config.ts";
 import type { TlsSettings } from "../config/tls-settings.ts";
@@ -71,6 +72,20 @@ export function onlyDiagnosis(listener: RequestListener): RequestListener {
     if (request.url?.split("?", 1)[0] === DIAGNOSIS_PATH) listener(request, response);
     else request.socket.destroy();
   };
+}
+
+/** Needs no credentials, because the users are in the data that cannot be opened, and a running member reports this on `/readyz`. */
+export function reportFullDisk(socket: Socket): void {
+  const head = [
+    "HTTP/1.1 503 Service Unavailable",
+    "Content-Type: application/json",
+    `Content-Length: ${STARTUP_DISK_FULL.length}`,
+    "Connection: close",
+  ];
+  // Closing a socket that has unread data would reset the connection.
+  socket.resume();
+  socket.write(`${head.join("\r\n")}\r\n\r\n${STARTUP_DISK_FULL}`);
+  socket.destroySoon();
 }
 
 const DIAGNOSIS_REQUEST = new RegExp(`^GET ${DIAGNOSIS_PATH}[ ?]`);

@@ -79,6 +79,13 @@ test("certificates are renewed with a new key after a third of their lifetime, a
   await assertConnected(cluster);
 });
 
+test("a certificate with a shorter lifetime than the signer's setting is renewed on time", async () => {
+  const cluster = await PkiTestCluster.create(2, 30_000);
+  cluster.clock.advance(15_000);
+  await cluster.check();
+  assert.equal(notAfterMs(leaf(cluster, 1n)), cluster.clock.wallMs() + TTL_MS);
+});
+
 test("a rotation keeps old clients working until it is finished, and then leaves no old key", async () => {
   const cluster = await PkiTestCluster.create(3);
   assert.equal(await cluster.member(1n).service.addSigner(2n), true);

@@ -14,6 +14,7 @@ import { Mutex } from "../lib/mutex.ts";
 import { quote } from "../lib/value-error.ts";
 import { getFingerprint } from "../tls/fingerprint.ts";
 import { Admission, type AdmissionOptions } from "./admission.ts";
+import { getSchedule, parseCertificates } from "./certificates.ts";
 import {
   failedPrecondition,
   type IssuedClientCertificate,
@@ -34,6 +35,15 @@ const CHECKS_PER_LIFETIME = 20;
 /** Returns `maxMs`, or less for certificates that are so short-lived that they need it. */
 export function checkInterval(ttlMs: number, maxMs: number): number {
   return Math.max(INTERVAL_MS_MIN, Math.min(maxMs, (ttlMs || Infinity) / CHECKS_PER_LIFETIME));
+}
+
+/** Certificates may have been issued with a shorter lifetime than this signer's, by another signer or before a restart. */
+function quietInterval(observations: readonly Observation[], ttlMs: number): number {
+  const lifetimes = observations
+    .flatMap(({ report }) => SIDES.map((side) => report?.certificates[side] ?? ""))
+    .flatMap((pem) => parseCertificates(pem).slice(0, 1))
+    .map((leaf) => getSchedule(leaf).lifetimeMs);
+  return Math.min(...[ttlMs, ...lifetimes].map((ms) => checkInterval(ms, QUIET_INTERVAL_MS_MAX)));
 }
 
 /** A member that rejects the request, such as one of an older release, will do so again. */
@@ -58,7 +68,7 @@ export class CertificateService {
   readonly #mutex = new Mutex();
   /** The last round, if it left nothing to do. */
   #quiet:
-    | { readonly sinceMs: number; readonly keystore: Keystore; readonly connections: string }
+    | { readonly untilMs: number; readonly keystore: Keystore; readonly connections: string }
     | undefined;
 
   constructor(options: CertificateServiceOptions) {
@@ -86,8 +96,7 @@ export class CertificateService {
     const { local, cluster, ttlMs, env } = this.#options;
     if ((await local.refresh()).cas.length === 0) return;
     const nowMs = env.clock.monotonicMs();
-    const isRecent =
-      nowMs - (this.#quiet?.sinceMs ?? -Infinity) < checkInterval(ttlMs, QUIET_INTERVAL_MS_MAX);
+    const isRecent = nowMs < (this.#quiet?.untilMs ?? -Infinity);
     const connections = this.#describeConnections();
     if (
       isRecent &&
@@ -105,7 +114,8 @@ export class CertificateService {
       const failures = await this.#renewer.renew(observations);
       const isQuiet =
         failures.size === 0 && connections !== undefined && observations.every(hasResponded);
-      this.#quiet = isQuiet ? { sinceMs: nowMs, keystore, connections } : undefined;
+      const untilMs = nowMs + quietInterval(observations, ttlMs);
+      this.#quiet = isQuiet ? { untilMs, keystore, connections } : undefined;
     });
   }
 

@@ -210,7 +210,12 @@ export class LocalMember implements MemberOperations {
   }
 
   async #write(update: FileUpdate): Promise<void> {
-    await this.#change(() => this.#options.source.files.update(update));
+    const { source, env } = this.#options;
+    await this.#change(async () => {
+      await source.files.update(update);
+      // The listeners ask the keystore whether a certificate needs an expiry warning, so it must not lag behind them.
+      this.#keystore = await readKeystore(source, env);
+    });
     await this.#read();
   }
 

@@ -13,6 +13,7 @@ import {
 } from "../cluster-pki.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
 import { groupBy } from "../group-by.ts";
+import { isPresumedRunning } from "../liveness.ts";
 import { type ClusterState, type MemberState, responsiveMembers } from "../observations.ts";
 
 const DAYS_MIN = 14;
@@ -42,7 +43,7 @@ function examine(state: ClusterState): readonly Finding[] {
   return [
     ...members.flatMap((member) => expiringFiles(member, pki)),
     ...expiringCas(pki),
-    ...missingSigner(pki, state.members),
+    ...missingSigner(pki, state),
     ...views.flatMap((view) => overdueRenewal(view, pki)),
     ...views.flatMap(keyError),
     ...differingCas(pki),
@@ -125,12 +126,19 @@ function signerSteps({ views, isManaged }: PkiState, members: readonly MemberSta
   return [start, `if the key is lost, ${remove}create a new CA: ${ROTATE}`];
 }
 
-function missingSigner(pki: PkiState, members: readonly MemberState[]): readonly Finding[] {
+function missingSigner(pki: PkiState, state: ClusterState): readonly Finding[] {
   const { now, views } = pki;
+  const { members } = state;
   const expiries = views
     .flatMap((view) => view.certificates)
     .flatMap(({ renewAtMs, notAfterMs }) => (renewAtMs === undefined ? [] : [notAfterMs]));
   if (expiries.length === 0 || views.some(({ isSigner }) => isSigner)) return [];
+  // A signer that only this host cannot query still renews certificates.
+  const holders = new Set(keyHolders(views).map(({ id }) => id));
+  const unqueried = members.filter(
+    ({ id, status }) => "missing" in status && holders.has(id.toString(16)),
+  );
+  if (unqueried.some((member) => isPresumedRunning(member, state))) return [];
   const first = formatExpiry(Math.min(...expiries), now);
   const problem = `no running signer was found, so member certificates are not renewed; the first ${first}`;
   return [{ where: CLUSTER, severity: "warning", problem, next: signerSteps(pki, members) }];

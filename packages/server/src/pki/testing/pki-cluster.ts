@@ -36,14 +36,14 @@ export class PkiTestCluster {
   readonly #removed = new Set<bigint>();
 
   /** Member 1 is the signer, and admits the others. */
-  static async create(size: number): Promise<PkiTestCluster> {
+  static async create(size: number, signerCertTtlMs: number = TTL_MS): Promise<PkiTestCluster> {
     const cluster = new PkiTestCluster();
     cluster.clock.advance(Date.UTC(2030, 0, 1) - cluster.clock.wallMs());
     const options = {
       name: "m1",
       memberId: 1n,
       hosts: ["host1"],
-      memberCertTtlMs: TTL_MS,
+      memberCertTtlMs: signerCertTtlMs,
       adminUser: "root",
     };
     const { files } = await createClusterPki(options, { clock: cluster.clock, random: nodeRandom });
