@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
+import { joinError } from "./invitation-helpers.ts";
 import { ManagedCluster } from "./managed-cluster.ts";
 
 let cluster: ManagedCluster;
@@ -39,6 +40,26 @@ test("a lost admin certificate is replaced on the signer's host", async () => {
   rmSync(join(cluster.dir, "kvorum"), { recursive: true });
   await cluster.out("cert", "issue", "root", "--data-dir=m1", "--update-context");
   await cluster.out("get", "a");
+});
+
+test("a member with a plaintext peer URL cannot join or replace another", async () => {
+  const url = "http://127.0.0.1:1";
+  await fails(
+    ["member", "replace", "m3", "--name=m4", `--peer-urls=${url}`],
+    /use https:\/\/ in --peer-urls/,
+  );
+  const { command } = await cluster.json<{ command: string }>("member", "invite");
+  assert.match(
+    await joinError(`${command} --initial-advertise-peer-urls=${url}`),
+    /the members use TLS/,
+  );
+  assert.equal((await cluster.out("member", "list")).trim().split("\n").length, 3);
+});
+
+test("a directory that cannot be created is an error", {
+  skip: process.platform !== "linux",
+}, async () => {
+  await fails(["cert", "issue", "root", "--output-dir=/proc/kvorum"], /mkdir \/proc\/kvorum/);
 });
 
 test("adding a signer is idempotent", async () => {

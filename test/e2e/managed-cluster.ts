@@ -37,8 +37,12 @@ export class ManagedCluster {
     return cluster;
   }
 
-  async startMember(name: string): Promise<void> {
-    const [program = "", ...args] = [...launcher("kvorum"), ...(this.#args.get(name) ?? [])];
+  async startMember(name: string, ...flags: string[]): Promise<void> {
+    const [program = "", ...args] = [
+      ...launcher("kvorum"),
+      ...(this.#args.get(name) ?? []),
+      ...flags,
+    ];
     const child = startCommand(program, args, this.#options);
     this.#running.set(name, child);
     let log = "";

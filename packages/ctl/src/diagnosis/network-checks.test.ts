@@ -140,6 +140,7 @@ test("every kind of exposed listener is reported, and auth does not protect the 
     { kind: "peer", url: "http://10.0.0.1:5", requiresCertificate: false },
   ] as const;
   assert.deepEqual(exposed(reporting(1, { listeners })), [
+    "http://10.0.0.1:5",
     "http://0.0.0.0:2",
     "http://203.0.113.1:3",
   ]);

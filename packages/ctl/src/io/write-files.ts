@@ -1,5 +1,5 @@
 /** Writes files that belong together, such as a certificate and its key. */
-import { chmod, chown, mkdir } from "node:fs/promises";
+import { chmod, chown, mkdir, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { AtomicFile } from "./atomic-file.ts";
 import { tryStat } from "./file-identity.ts";
@@ -26,15 +26,23 @@ async function setAccess(path: string, { mode, inheritFrom }: FileToWrite): Prom
   return chmod(path, Number(model.mode) & PERMISSION_BITS);
 }
 
+/** Node's recursive `mkdir` never returns if a file system rejects new entries with ENOENT, as /proc does. */
+async function createDirectory(path: string): Promise<void> {
+  if ((await stat(path).catch(() => undefined))?.isDirectory() === true) return;
+  if (dirname(path) !== path) await createDirectory(dirname(path));
+  await mkdir(path, { mode: DIRECTORY_MODE }).catch(async (error: unknown) => {
+    // Another process may have created it in the meantime.
+    if ((await stat(path).catch(() => undefined))?.isDirectory() !== true) throw error;
+  });
+}
+
 /** Replaces each file atomically, and none until the content of all of them has been written. Creates missing directories. */
 export async function writeFiles(files: readonly FileToWrite[]): Promise<void> {
   const staged: AtomicFile[] = [];
   try {
     for (const file of files) {
       const directory = dirname(file.path);
-      await withOsError("mkdir", directory, () =>
-        mkdir(directory, { recursive: true, mode: DIRECTORY_MODE }),
-      );
+      await withOsError("mkdir", directory, () => createDirectory(directory));
       const atomic = await AtomicFile.create(file.path);
       staged.push(atomic);
       await atomic.append(file.content);

@@ -17,7 +17,7 @@ const CORRECT_SCHEME = "correct the scheme in --endpoints";
 
 /** The remedies for failures of a member that is running. The text of these failures already implies them. */
 const TLS_ADVICE: Partial<Record<UnreachableReason, string>> = {
-  certificateExpired: `${RENEW}. If the cluster issued the certificate, start a signer and let it reach the member's peer port`,
+  certificateExpired: `if the cluster issued the certificate, start a signer and let it reach the member's peer port; otherwise ${RENEW}`,
   certificateNotYetValid: RENEW,
   certificateForOthers: "use an address that its certificate lists, or reissue the certificate",
   clientCertificateRefused: "pass a valid certificate from the cluster's CA with --cert and --key",

@@ -609,6 +609,8 @@ export interface TrustResponse {
    * not been seen with a new certificate since. The list is lost when the member restarts.
    */
   staleClients: StaleClient[];
+  /** Clients whose latest connection during the rotation used another CA. Other members may still list them as stale. */
+  renewedClients: StaleClient[];
 }
 
 export const TrustResponse: MessageType<TrustResponse> = {
@@ -622,6 +624,7 @@ export const TrustResponse: MessageType<TrustResponse> = {
     { name: "header", localName: "header", number: 1, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: ResponseHeader as MessageType<unknown>, enumType: undefined },
     { name: "trusted_cas", localName: "trustedCas", number: 2, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "stale_clients", localName: "staleClients", number: 3, kind: "message", repeated: true, bigint: false, oneof: undefined, messageType: StaleClient as MessageType<unknown>, enumType: undefined },
+    { name: "renewed_clients", localName: "renewedClients", number: 4, kind: "message", repeated: true, bigint: false, oneof: undefined, messageType: StaleClient as MessageType<unknown>, enumType: undefined },
   ],
 };
 
@@ -630,6 +633,7 @@ function emptyTrustResponse(): TrustResponse {
     header: undefined,
     trustedCas: "",
     staleClients: [],
+    renewedClients: [],
   };
 }
 
@@ -641,6 +645,7 @@ function createTrustResponse(init?: Partial<TrustResponse>): TrustResponse {
     header: init.header,
     trustedCas: init.trustedCas ?? "",
     staleClients: init.staleClients ?? [],
+    renewedClients: init.renewedClients ?? [],
   };
 }
 
@@ -662,6 +667,13 @@ function writeTrustResponse(m: TrustResponse, w: BinaryWriter): void {
     writeStaleClient(value, w);
     w.join(mark);
   }
+  for (let i = 0; i < m.renewedClients.length; i++) {
+    const value = m.renewedClients[i] as StaleClient;
+    w.byte(34);
+    const mark = w.fork(0);
+    writeStaleClient(value, w);
+    w.join(mark);
+  }
 }
 
 function readTrustResponse(r: BinaryReader, end: number, target?: TrustResponse): TrustResponse {
@@ -678,6 +690,10 @@ function readTrustResponse(r: BinaryReader, end: number, target?: TrustResponse)
         break;
       case 26:
         m.staleClients.push(readStaleClient(r, r.enter()));
+        r.leave();
+        break;
+      case 34:
+        m.renewedClients.push(readStaleClient(r, r.enter()));
         r.leave();
         break;
       default:

@@ -26,6 +26,11 @@ export async function issueFromDataDir(
   const keystore = await readKeystore({ paths, caKeyFiles: [], files }, env);
   const ca = keystore.signingCa("client");
   if (ca !== undefined) return signClient(ca, subject, { ...env, trusted: keystore.clientTrust });
+  if (paths.client.certFile + paths.peer.certFile === "") {
+    throw new Error(
+      `${dataDir} is not the data directory of a member that kvorum init or an invitation created: correct the path`,
+    );
+  }
   const signers = [...new Set(keystore.state.holders.map(({ name }) => name))];
   const hint = signers.length > 0 ? ` (${signers.join(", ")})` : "";
   throw new Error(

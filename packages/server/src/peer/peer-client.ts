@@ -1,5 +1,6 @@
 /** HTTP requests to one peer: small request and response bodies, and streamed uploads. */
 import type { Agent, ClientRequest, IncomingMessage } from "node:http";
+import type { TLSSocket } from "node:tls";
 import { errorCode, toError } from "../lib/error-code.ts";
 import type { Dialer } from "./dialer.ts";
 import { clusterHeaders, formatHex, type PeerIdentity } from "./identity.ts";
@@ -22,6 +23,8 @@ export interface PeerCall {
   readonly body?: Uint8Array;
   /** The intended recipient. Any other member at the URL rejects the request. */
   readonly to?: bigint;
+  /** Called when a new TLS connection has verified the peer's certificate. */
+  readonly onVerified?: (socket: TLSSocket) => void;
   /** Aborts the call. */
   readonly signal?: AbortSignal;
   /** Omitted if this member does not belong to a cluster yet. */
@@ -44,6 +47,12 @@ function openRequest(baseUrl: string, call: PeerCall, agent?: Agent): ClientRequ
   const { method, timeoutMs: timeout, signal } = call;
   const options = { method, headers, timeout, agent: agent ?? false, ...(signal && { signal }) };
   const request = call.dialer.request(baseUrl, call.path, options);
+  const { onVerified } = call;
+  if (onVerified !== undefined) {
+    request.once("socket", (socket) =>
+      socket.once("secureConnect", () => onVerified(socket as TLSSocket)),
+    );
+  }
   request.once("timeout", () =>
     request.destroy(new Error(`no response within ${call.timeoutMs} ms`)),
   );

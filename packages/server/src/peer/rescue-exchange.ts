@@ -3,6 +3,8 @@
  * because a rescue removes exactly the members that must hear of it.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
+import type { TLSSocket } from "node:tls";
+import { getPurpose } from "../lib/certificate-purpose.ts";
 import { decodeRescueReport, type RescueReply, type RescueReport } from "../membership/rescue.ts";
 import type { Dialer } from "./dialer.ts";
 import { isOtherCluster, parseHex, type PeerIdentity } from "./identity.ts";
@@ -27,16 +29,20 @@ export async function exchangeRescueReports(
 ): Promise<RescueReply> {
   const body = Buffer.from(JSON.stringify(report));
   const call = { dialer, identity, method: "POST", path: PATH, timeoutMs: TIMEOUT_MS } as const;
+  let isMember = false;
+  const onVerified = (socket: TLSSocket): void => {
+    isMember = getPurpose(socket.getPeerX509Certificate())?.kind === "member";
+  };
   try {
-    const { status, headers, ...reply } = await callPeer(url, { ...call, body });
+    const { status, headers, ...reply } = await callPeer(url, { ...call, body, onVerified });
     const hasClusterId = parseHex(headers[HEADERS.clusterId]) !== undefined;
     if (!hasClusterId || isOtherCluster(headers, identity)) return undefined;
     if (status === STATUS_NOT_FOUND) return "unsupported";
     if (status === STATUS_REMOVED) return "removed";
     return status === 200 ? decodeRescueReport(reply.body.toString()) : undefined;
   } catch {
-    // The peer is down, or the server at its URL is not a member.
-    return undefined;
+    // After a CA rotation on this side, the other side still proves who it is, but then closes the connection.
+    return isMember ? "untrusted" : undefined;
   }
 }
 

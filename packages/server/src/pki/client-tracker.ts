@@ -34,6 +34,8 @@ export class ClientTracker {
   readonly #members = new Map<Socket, bigint>();
   /** The clients whose latest connection during the rotation used a retiring CA, by address and name. */
   readonly #seen = new Map<string, StaleClient>();
+  /** The other clients of the rotation. */
+  readonly #renewed = new Map<string, StaleClient>();
   #rotating: RotatedCas | undefined;
 
   constructor(clock: TrackerClock) {
@@ -57,6 +59,7 @@ export class ClientTracker {
   setRotating(cas: RotatedCas | undefined): void {
     this.#rotating = cas;
     this.#seen.clear();
+    this.#renewed.clear();
     for (const connection of this.#connections.values()) this.#remember(connection);
   }
 
@@ -70,6 +73,10 @@ export class ClientTracker {
       stale.set(keyOf(client), { ...client, isConnected: true });
     }
     return [...stale.values()];
+  }
+
+  renewedClients(): StaleClient[] {
+    return [...this.#renewed.values()];
   }
 
   /** Returns the number of connections that were closed. */
@@ -90,8 +97,11 @@ export class ClientTracker {
     const cas = this.#rotating;
     if (cas === undefined || !isReported(connection)) return;
     const client = this.#describe(connection);
-    if (!hasIssuer(connection, cas)) this.#seen.delete(keyOf(client));
-    else if (this.#seen.size < REMEMBERED_MAX) this.#seen.set(keyOf(client), client);
+    const [list, other] = hasIssuer(connection, cas)
+      ? [this.#seen, this.#renewed]
+      : [this.#renewed, this.#seen];
+    other.delete(keyOf(client));
+    if (list.size < REMEMBERED_MAX) list.set(keyOf(client), client);
   }
 
   #describe({ certificate, address }: Connection): StaleClient {

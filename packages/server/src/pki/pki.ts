@@ -152,7 +152,11 @@ export class Pki {
   async trust(): Promise<TrustResponse> {
     const { clientTrust } = await this.#local.refresh();
     const staleClients = this.#clients.staleClients();
-    return TrustResponse.create({ trustedCas: formatCertificates(clientTrust), staleClients });
+    return TrustResponse.create({
+      trustedCas: formatCertificates(clientTrust),
+      staleClients,
+      renewedClients: this.#clients.renewedClients(),
+    });
   }
 
   get details(): PkiDetails {

@@ -63,7 +63,13 @@ async function checkUserExists({ client, call }: Session, name: string): Promise
 async function sign(context: CommandContext, request: SigningRequest): Promise<Issued> {
   const dataDir = context.flags.string("data-dir");
   if (dataDir !== "") {
-    return withOffline((offline) => offline.issueClientCertificate({ ...request, dataDir }));
+    const issued = await withOffline((offline) =>
+      offline.issueClientCertificate({ ...request, dataDir }),
+    );
+    if (request.user !== "root") {
+      context.io.err("Warning: with --data-dir, the user is not checked to exist\n");
+    }
+    return issued;
   }
   const session = await context.session();
   await session.checkWritable();

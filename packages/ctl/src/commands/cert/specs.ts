@@ -18,7 +18,7 @@ If your own certificate is lost or expired, run the command with --data-dir on a
   kvorumctl cert issue app --csr app.csr
 
   # Regain access on a signer's host
-  kvorumctl cert issue root --data-dir /var/lib/kvorum`,
+  kvorumctl cert issue root --data-dir /var/lib/kvorum/data`,
   extension: true,
   completes: ["user"],
   flags: [

@@ -20,6 +20,9 @@ export interface StaleClients {
   readonly unchecked: readonly { readonly name: string; readonly reason: string }[];
 }
 
+const keyOf = ({ name, address }: Pick<StaleClient, "name" | "address">): string =>
+  `${address} ${name}`;
+
 export async function readStaleClients(
   session: Session,
   members: readonly MemberPki[],
@@ -39,7 +42,15 @@ export async function readStaleClients(
       ? response.value.staleClients.map((client) => ({ ...client, member: response.name }))
       : [],
   );
-  const groups = groupBy(reports, ({ name, address }) => `${address} ${name}`);
+  // A client connects to one member at a time, so the others never see its new certificate.
+  const renewed = groupBy(
+    responses.flatMap((response) => ("value" in response ? response.value.renewedClients : [])),
+    keyOf,
+  );
+  const isStale = (client: (typeof reports)[number]): boolean =>
+    client.isConnected ||
+    (renewed.get(keyOf(client)) ?? []).every(({ lastSeen }) => lastSeen < client.lastSeen);
+  const groups = groupBy(reports.filter(isStale), keyOf);
   return {
     clients: [...groups.values()].map((group) => ({
       name: group[0]?.name ?? "",

@@ -66,7 +66,11 @@ async function resolveMemberName(
   const lookupError = (reason: string): CtlError =>
     new CtlError(ExitCode.badArgs, etcdctlMessage, { cause: new Explanation(reason) });
   const list = await listMembers(session);
-  if ("missing" in list) throw lookupError(list.missing);
+  if ("missing" in list) {
+    throw lookupError(
+      `cannot look up the member named ${sanitize(name)} (${list.missing}): check the cluster with kvorumctl status`,
+    );
+  }
   const member = findByName(list.value, name);
   if (member !== undefined) return member.ID;
   const names = list.value.map((item) => sanitize(item.name) || hexId(item.ID)).toSorted();

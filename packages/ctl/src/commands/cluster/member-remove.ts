@@ -1,5 +1,11 @@
 /** `member remove`: removes a member, after it has passed on the CA key if it is the only signer. */
-import { EtcdError, EtcdErrors, type MemberListResponse } from "@kvorum/proto";
+import { setTimeout as pause } from "node:timers/promises";
+import {
+  EtcdError,
+  EtcdErrors,
+  type MemberListResponse,
+  type MemberRemoveResponse,
+} from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { Prober } from "../../diagnosis/prober.ts";
@@ -25,6 +31,10 @@ import {
 } from "./replacement/ca-key.ts";
 import { ClusterView } from "./replacement/cluster-view.ts";
 
+/** A cluster rejects removals until its members have been connected for five seconds, as just after `member wait`. */
+const SETTLE_MS = 8000;
+const POLL_MS = 500;
+
 export const memberRemove: Command = async (context) => {
   const { args, flags, io } = context;
   const argument = parseMemberArgument(args);
@@ -40,18 +50,18 @@ export const memberRemove: Command = async (context) => {
     return reportAbsent(session, io, before, argument);
   }
   const isForced = flags.bool("force");
+  const isExtension = ifExists || isForced || isName(argument);
   let rotateCa: RotationAdvice | undefined;
   try {
     const { id, response } = await changeMember(session, argument, {
       invalidIdMessage: INVALID_ID_MESSAGE,
       apply: async (ID) => {
         rotateCa = await prepareRemoval(session, io, ID, isForced);
-        return call((options) => client.cluster.memberRemove(ID, options));
+        return remove(session, ID, isExtension ? SETTLE_MS : 0);
       },
     });
     if (rotateCa !== undefined) io.err(`Warning: ${rotateCa.message}\n`);
-    const isExtension = ifExists || isForced || isName(argument) || rotateCa !== undefined;
-    const outcome = outcomeFor(session, isExtension);
+    const outcome = outcomeFor(session, isExtension || rotateCa !== undefined);
     return { kind: "memberRemove", id, response, outcome: outcome && { ...outcome, rotateCa } };
   } catch (error) {
     const isNotFound = error instanceof EtcdError && error.is(EtcdErrors.memberNotFound);
@@ -60,6 +70,30 @@ export const memberRemove: Command = async (context) => {
     return reportAbsent(session, io, after, argument);
   }
 };
+
+/** Retries for `settleMs` while the cluster calls itself unhealthy. */
+async function remove(
+  session: Session,
+  id: bigint,
+  settleMs: number,
+): Promise<MemberRemoveResponse> {
+  const { client, call } = session;
+  for (const deadlineMs = performance.now() + settleMs; ; await pause(POLL_MS)) {
+    try {
+      return await call((options) => client.cluster.memberRemove(id, options));
+    } catch (error) {
+      if (!(error instanceof EtcdError)) throw error;
+      if (error.is(EtcdErrors.unhealthy) && performance.now() < deadlineMs) continue;
+      if (!error.is(EtcdErrors.stopped)) throw error;
+      // A member that serves its own removal may stop before it responds.
+      const after = await call((options) => client.cluster.memberList(options)).catch(
+        () => undefined,
+      );
+      if (after === undefined || after.members.some(({ ID }) => ID === id)) throw error;
+      return after;
+    }
+  }
+}
 
 /** A member whose name looks like an ID is not absent: the removal then fails, and says how to select it. */
 function isAbsent({ members }: MemberListResponse, argument: string): boolean {

@@ -69,6 +69,18 @@ async function readSettled(
   }
 }
 
+/** The cluster would reject the join, but only after the old member may have been removed. */
+function checkPeerTls(members: readonly MemberInfo[], { peerUrls }: Replacement): void {
+  const plaintext = peerUrls.find((url) => url.startsWith("http:"));
+  const usesTls = members.every((member) =>
+    member.peerUrls.every((url) => url.startsWith("https:")),
+  );
+  if (plaintext === undefined || !usesTls) return;
+  throw badArguments(
+    `the members use TLS, but ${sanitize(plaintext)} does not: use https:// in --peer-urls`,
+  );
+}
+
 const needsStart = ({ steps }: Plan): boolean => steps.some(({ step }) => step.kind === "start");
 
 /** Throws if the plan would stop halfway for lack of the CA key. */
@@ -120,6 +132,7 @@ export const memberReplace: Command = async (context) => {
     isForced ? assumeDown(await view.read(), requested.old) : view.read();
   const members = await readSettled(readMembers, requested.old);
   const replacement = resolveReplacement(members, requested);
+  checkPeerTls(members, replacement);
   const plan = planReplacement(members, replacement);
   checkSigners(members, replacement, plan, isForced);
   const holder = findOldHolder(members, replacement);

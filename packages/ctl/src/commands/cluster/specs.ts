@@ -29,10 +29,10 @@ Rerun the command to resume after an interruption or after --no-wait. A rerun re
   kvorumctl member replace m3
 
   # Replace m3 with m4 on another host
-  kvorumctl member replace m3 --name m4 --peer-urls http://10.0.0.4:2380
+  kvorumctl member replace m3 --name m4 --peer-urls https://10.0.0.4:2380
 
   # From a script: get the join line, start the new member with it, run "member wait m4", then rerun to finish
-  kvorumctl member replace m3 --name m4 --peer-urls http://10.0.0.4:2380 --no-wait -o json`,
+  kvorumctl member replace m3 --name m4 --peer-urls https://10.0.0.4:2380 --no-wait -o json`,
   extension: true,
   flags: [
     {

@@ -69,12 +69,37 @@ function examineAccess(state: ClusterState): readonly (Finding | Gap)[] {
     ({ about, deep }) => (about?.listeners === undefined ? deep.settings : { value: new Map() }),
     () => [],
   );
+  const results = [...gaps, ...plaintextPeers(members)];
   const exposed = members.filter((member) => exposedListeners(member).length > 0);
-  if (exposed.length === 0) return gaps;
+  if (exposed.length === 0) return results;
   if ("missing" in isAuthEnabled) {
-    return [...gaps, { where: CLUSTER, reason: isAuthEnabled.missing }];
+    return [...results, { where: CLUSTER, reason: isAuthEnabled.missing }];
   }
-  return [...gaps, ...exposed.flatMap((member) => exposureFindings(member, isAuthEnabled.value))];
+  return [
+    ...results,
+    ...exposed.flatMap((member) => exposureFindings(member, isAuthEnabled.value)),
+  ];
+}
+
+/** On any address, one plaintext peer port defeats the certificates that the other members require. */
+function plaintextPeers(members: readonly MemberState[]): readonly Finding[] {
+  const peerListeners = ({ about }: MemberState) =>
+    about?.listeners?.filter(({ kind }) => kind === "peer") ?? [];
+  if (!members.flatMap(peerListeners).some(({ requiresCertificate }) => requiresCertificate)) {
+    return [];
+  }
+  return members.flatMap((member) =>
+    peerListeners(member)
+      .filter((listener) => listener.url.startsWith("http:") && !isExposed(listener))
+      .map(({ url }) => ({
+        where: member.name,
+        severity: "warning",
+        problem: `${url} accepts peers without TLS, although other peer ports require a certificate: anyone who can reach it can ${OPEN_RISKS.peer}`,
+        next: [
+          "use https: in its --listen-peer-urls, and in its peer URLs (kvorumctl member update)",
+        ],
+      })),
+  );
 }
 
 /** Returns at most one finding for each kind of listener, preferring a listener without TLS. */

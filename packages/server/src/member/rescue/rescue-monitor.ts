@@ -174,14 +174,20 @@ export class RescueMonitor {
     const reused = new Set(this.#members().flatMap(({ peerURLs }) => peerURLs));
     const excluded = this.#record.rescues.flatMap((rescue) => rescue.excluded);
     const polls = excluded.map(async ({ id, name, peerURLs }) => {
-      const reply = await this.#exchange(peerURLs.filter((url) => !reused.has(url)));
+      const reply = await this.#send(peerURLs.filter((url) => !reused.has(url)));
       if (typeof reply === "string") this.#recordRival({ id, name, isFenced: false });
     });
     await Promise.all(polls);
   }
 
-  /** Sends this member's report to each URL of one member, and returns the first reply. */
+  /** Like `#send`, for decisions: a member that rejects this one's certificate has told it nothing. */
   async #exchange(urls: readonly string[]): Promise<RescueReply> {
+    const reply = await this.#send(urls);
+    return reply === "untrusted" ? undefined : reply;
+  }
+
+  /** Sends this member's report to each URL of one member, and returns the first reply. */
+  async #send(urls: readonly string[]): Promise<RescueReply> {
     const report = this.#report();
     const replies = await Promise.all(
       urls.map(async (url) => this.#options.exchange?.(url, report)),

@@ -104,6 +104,7 @@ export class AdmissionService {
       throw expiredError(invitation.record);
     }
     checkName(request.name, state);
+    checkPeerTls(peerURLs, state);
     if ((learner ?? findUnstartedLearner(state, peerURLs)) === undefined) this.#checkUrls(peerURLs);
     return applicant;
   }
@@ -225,6 +226,18 @@ export class AdmissionService {
       throw EtcdError.from(EtcdErrors.memberBadUrls, { cause: error });
     }
   }
+}
+
+/** One plaintext peer port would let anyone act as a member of a cluster that otherwise uses TLS. */
+function checkPeerTls(peerURLs: readonly string[], { cluster }: MembershipState): void {
+  const plaintext = peerURLs.find((url) => url.startsWith("http:"));
+  const usesTls = cluster
+    .voters()
+    .every((voter) => voter.peerURLs.every((url) => url.startsWith("https:")));
+  if (plaintext === undefined || !usesTls) return;
+  throw failedPrecondition(
+    `the members use TLS, but the peer URL ${plaintext} does not: use https:// in the peer URLs`,
+  );
 }
 
 /** Throws an `EtcdError` if a new member cannot have this name. */

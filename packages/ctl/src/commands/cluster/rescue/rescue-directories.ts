@@ -1,4 +1,6 @@
 /** Recovers a cluster from the data directories of stopped members. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import type { RecoverableData, Rescue, Survivor } from "@kvorum/server/offline";
 import type { CommandContext } from "../../../command.ts";
 import { CtlError } from "../../../ctl-error.ts";
@@ -69,7 +71,14 @@ function remarks(recoverable: RecoverableData): readonly string[] {
 
 function nextSteps(recoverable: RecoverableData): readonly string[] {
   const { self, dataDir } = recoverable.survivors[0];
-  return formatNextSteps({ name: displayName(self), dataDir, clientUrls: self.clientURLs });
+  const hasFile = (flag: string): boolean => existsSync(join(dataDir, "joined", `${flag}.pem`));
+  const needsSigner = hasFile("peer-cert-file") && !hasFile("authority-key-file");
+  return formatNextSteps({
+    name: displayName(self),
+    dataDir,
+    clientUrls: self.clientURLs,
+    needsSigner,
+  });
 }
 
 async function confirmRecovery(

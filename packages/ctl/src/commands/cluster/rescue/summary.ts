@@ -32,15 +32,29 @@ export interface RecoveredMember {
   readonly name: string;
   readonly dataDir: string;
   readonly clientUrls: readonly string[];
+  /** True if the cluster issued its certificate, but it has no CA key. */
+  readonly needsSigner?: boolean;
 }
 
 /** Returns the commands to run after a recovery. */
-export function formatNextSteps({ name, dataDir, clientUrls }: RecoveredMember): readonly string[] {
+export function formatNextSteps({
+  name,
+  dataDir,
+  clientUrls,
+  needsSigner,
+}: RecoveredMember): readonly string[] {
   const endpoints =
     clientUrls.length === 0 ? "" : ` --endpoints=${shellQuote(clientUrls.join(","))}`;
   return [
     `Start ${sanitize(name)} with its usual flags or service:`,
     `  kvorum --name ${shellQuote(name)} --data-dir ${shellQuote(dataDir)} …`,
+    ...(needsSigner === true
+      ? [
+          "Unless you start it with --ca-key-file, it needs a new CA to invite members. The old members do not trust",
+          "that CA and so cannot hear of this rescue: keep them stopped.",
+          `  kvorumctl${endpoints} cert rotate-ca`,
+        ]
+      : []),
     "Then add new members one at a time. This prints the command that starts a member on its host:",
     `  kvorumctl${endpoints} member invite`,
   ];
