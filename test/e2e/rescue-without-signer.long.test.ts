@@ -29,9 +29,9 @@ test("the rescued side reports the old side, although that can no longer be fenc
   await waitFor(hasMoved, "a certificate of the new CA");
   await Promise.all(["m1", "m2"].map((name) => cluster.startMember(name)));
   const findSplit = async () =>
-    /split brain.*/.exec((await cluster.ctl("status", ...rescued)).stdout)?.[0];
+    /split brain.*/s.exec((await cluster.ctl("status", ...rescued)).stdout)?.[0];
   assert.match(
     await waitFor(findSplit, "status to report the split"),
-    /rescued from m3.*not fenced/,
+    /rescued from m3.*not\s+fenced/s,
   );
 });
