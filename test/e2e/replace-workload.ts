@@ -102,18 +102,33 @@ async function replace({ cluster, victim, joiner, random, log }: ReplaceContext)
     `--peer-urls=${joiner.peerUrl}`,
   ];
   const remainingSteps = new Set(STEPS.filter(() => random.chance(0.8)));
-  const onOutput = (output: string): void => {
-    const printed = joiner.running ? undefined : parsePrintedFlags(output);
-    if (printed !== undefined) startJoiner(joiner, printed);
+  let unused: Record<string, string> | undefined;
+  let lastLine = "";
+  // A rerun revokes the earlier join line. A joiner that was too slow for it exits, and starts again with the new one.
+  const startIfNeeded = (): void => {
+    if (joiner.running || unused === undefined) return;
+    startJoiner(joiner, unused);
+    unused = undefined;
   };
-  for (;;) {
-    const { output, killedAt, code } = await runUntilStep(args, remainingSteps, onOutput);
-    if (killedAt === undefined) {
-      assert.equal(code, 0, output);
-      return;
+  const onOutput = (output: string): void => {
+    const printed = parsePrintedFlags(output);
+    if (printed === undefined || JSON.stringify(printed) === lastLine) return;
+    [unused, lastLine] = [printed, JSON.stringify(printed)];
+    startIfNeeded();
+  };
+  const timer = setInterval(startIfNeeded, 100);
+  try {
+    for (;;) {
+      const { output, killedAt, code } = await runUntilStep(args, remainingSteps, onOutput);
+      if (killedAt === undefined) {
+        assert.equal(code, 0, output);
+        return;
+      }
+      remainingSteps.delete(killedAt);
+      log(`  killed after ${JSON.stringify(killedAt.exec(output)?.[0].trim().slice(0, 60))}`);
     }
-    remainingSteps.delete(killedAt);
-    log(`  killed after ${JSON.stringify(killedAt.exec(output)?.[0].trim().slice(0, 60))}`);
+  } finally {
+    clearInterval(timer);
   }
 }
 

@@ -19,7 +19,12 @@ import {
   type Step,
 } from "./next-step.ts";
 import { describeMissingVoters, describeQuorumLoss } from "./plan.ts";
-import { createStartCommand, revokeInvitations, type StartCommand } from "./start-command.ts";
+import {
+  createStartCommand,
+  hasPendingInvitation,
+  revokeInvitations,
+  type StartCommand,
+} from "./start-command.ts";
 import { isTransient } from "./transient.ts";
 
 export interface ReplacerOptions {
@@ -54,6 +59,8 @@ const POLL_MS = 1000;
 const RETRY_MS_MAX = 30_000;
 /** How long a member may take from using its invitation to connecting to the leader. */
 const START_MS_MAX = 15_000;
+/** How long a rerun lets a member that is already starting use its invitation, before it revokes that. */
+const JOIN_GRACE_MS = 5_000;
 
 export class Replacer {
   readonly #options: ReplacerOptions;
@@ -63,6 +70,8 @@ export class Replacer {
   readonly #announced = new Set<Step["kind"]>();
   /** When the run found that the learner had used an invitation without starting. */
   #joinSeenMs: number | undefined;
+  /** When the run first found the learner unstarted. */
+  #rerunSeenMs: number | undefined;
   #isChanged = false;
   #startCommand: StartCommand | undefined;
 
@@ -194,6 +203,10 @@ export class Replacer {
     const warn = (text: string): void => notify(`Warning: ${text}`);
     const options = { view, call: session.call, warn };
     const isRerun = !this.#announced.has("add");
+    const isInGrace = performance.now() - (this.#rerunSeenMs ??= performance.now()) < JOIN_GRACE_MS;
+    if (isRerun && isInGrace && (await hasPendingInvitation(options, this.#replacement))) {
+      return { reason: "the new member may be starting with the earlier join line" };
+    }
     const hasJoined = await revokeInvitations(options, this.#replacement, isRerun);
     // A member that receives a snapshot is connected long before it publishes its name.
     if (learner.isRunning === true) return notStarted;

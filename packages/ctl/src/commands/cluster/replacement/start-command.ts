@@ -1,5 +1,5 @@
 /** Builds the command that starts the new member: a join line, or else the flags that etcd also supports. */
-import { EtcdError, GrpcCode } from "@kvorum/proto";
+import { EtcdError, GrpcCode, type InvitationInfo } from "@kvorum/proto";
 import { shellQuote } from "../../../io/shell-quote.ts";
 import { summarizeError } from "../../../session/error-summary.ts";
 import type { Session } from "../../../session/session.ts";
@@ -36,6 +36,27 @@ function isUnsupported(error: unknown): error is EtcdError {
   return error instanceof EtcdError && codes.includes(error.code);
 }
 
+/** Reports whether the new member has an unused invitation. False if the cluster cannot list invitations. */
+export async function hasPendingInvitation(
+  { view, call }: InviteOptions,
+  { name }: Replacement,
+): Promise<boolean> {
+  if (view.binary !== "kvorum") return false;
+  try {
+    const { invitations } = await call((options) => view.client.cluster.invitationList(options));
+    return pendingIds(invitations, name).length > 0;
+  } catch (error) {
+    if (isUnsupported(error)) return false;
+    throw error;
+  }
+}
+
+function pendingIds(invitations: readonly InvitationInfo[], name: string): string[] {
+  return invitations
+    .filter((invitation) => invitation.name === name && invitation.state === "pending")
+    .map(({ id }) => id);
+}
+
 /**
  * Revokes the pending invitations for the new member, so that only the latest join line works. Resolves to true if the
  * learner has already used one. Warns if the cluster is too old, unless this run added the learner.
@@ -51,9 +72,7 @@ export async function revokeInvitations(
   try {
     const { invitations } = await call((options) => cluster.invitationList(options));
     hasJoined = invitations.some(({ memberId }) => memberId === newId);
-    const ids = invitations
-      .filter((invitation) => invitation.name === name && invitation.state === "pending")
-      .map(({ id }) => id);
+    const ids = pendingIds(invitations, name);
     if (ids.length > 0) await call((options) => cluster.invitationRevoke(ids, options));
   } catch (error) {
     if (!isUnsupported(error)) throw error;
