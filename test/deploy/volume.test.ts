@@ -12,7 +12,10 @@ import { hostAsImage } from "./images.ts";
 import { createSecureCluster, joinByInvitation } from "../harness/secure-cluster.ts";
 
 test("data, WAL and CA key are usable after fsGroup or chmod -R 755", async (t) => {
-  const { cluster, ctl, secretsDir } = await createSecureCluster({ size: 1 });
+  const { cluster, ctl, secretsDir } = await createSecureCluster({
+    size: 1,
+    flags: { "share-ca-key": "true" },
+  });
   t.after(() => cluster.dispose());
   const first = cluster.member(0);
   first.flags["wal-dir"] = join(cluster.dir, "wal");

@@ -141,7 +141,7 @@ test("without the CA key, the join command requires certificates", { skip }, asy
   after(() => cluster.dispose());
   const ctl = await operatorCtl(cluster.member(0).endpoint);
   const { stdout, stderr } = await ctl.run(["member", "invite"]);
-  assert.match(stderr, /^The responding member cannot sign certificates/);
+  assert.match(stderr, /^The cluster cannot sign certificates/);
   const files: Readonly<Record<string, string>> = TLS_FLAGS;
   const line = stdout.replaceAll(/--([\w-]+)=FILE/g, (_all, flag: string) => {
     return `--${flag}=${files[flag]}`;

@@ -145,14 +145,9 @@ test("after the only signer has failed, the advised commands work", async () => 
 
 test("removing the only signer passes on the key, so that invitations keep working", async () => {
   await ctl("cert", "rotate-ca", "--finish");
-  const isSigner = async (name: string): Promise<boolean> => {
-    const { stdout } = await admin.run("kvorumctl", [
-      ...["--context=kvorum", `--endpoints=${endpoints.get(name)}`],
-      ...["endpoint", "status", "-w", "json"],
-    ]);
-    return stdout.includes('"isSigner":true');
-  };
-  const { stdout, stderr } = await remove((await isSigner("m2")) ? "m2" : "m3");
+  type CertStatus = { members: { name: string; signer: boolean | null }[] };
+  const status = JSON.parse((await run("cert", "status", "-o", "json")).stdout) as CertStatus;
+  const { stdout, stderr } = await remove(status.members.find(({ signer }) => signer)!.name);
   assert.match(stderr, /was the only signer, so m\d now holds the CA key/);
   assert.match(stdout, /"changed":true,"rotateCa":/);
   await invite("m6");
