@@ -15,6 +15,9 @@ import type { Session } from "../session/session.ts";
 import { summarizeError } from "../session/error-summary.ts";
 import type { Observation, Missing } from "./observations.ts";
 
+/** The reason for a probe that timed out. */
+export const NO_RESPONSE = "no response";
+
 interface PendingProbe {
   readonly endpoints: readonly string[];
   readonly abort: AbortController;
@@ -86,7 +89,7 @@ function toMissing(error: unknown, endpoint: string | undefined): Missing {
     return { missing: failure.text, advice: connectionAdvice(failure.reason) };
   }
   if (!(error instanceof EtcdError)) return { missing: summarizeError(error) };
-  if (error.is(EtcdErrors.contextDeadlineExceeded)) return { missing: "no response" };
+  if (error.is(EtcdErrors.contextDeadlineExceeded)) return { missing: NO_RESPONSE };
   const isDenied = [EtcdErrors.userEmpty, EtcdErrors.permissionDenied].some((status) =>
     error.is(status),
   );

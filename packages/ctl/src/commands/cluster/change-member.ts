@@ -6,7 +6,7 @@ import { EtcdError, EtcdErrors, type Member } from "@kvorum/proto";
 import { CtlError, Explanation } from "../../ctl-error.ts";
 import type { Observation } from "../../diagnosis/observations.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
-import { Prober } from "../../diagnosis/prober.ts";
+import { NO_RESPONSE, Prober } from "../../diagnosis/prober.ts";
 import { formatError } from "../../format-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { parseUint64 } from "../../go/strconv.ts";
@@ -67,9 +67,9 @@ async function resolveMemberName(
     new CtlError(ExitCode.badArgs, etcdctlMessage, { cause: new Explanation(reason) });
   const list = await listMembers(session);
   if ("missing" in list) {
-    throw lookupError(
-      `cannot look up the member named ${sanitize(name)} (${list.missing}): check the cluster with kvorumctl status`,
-    );
+    // A connection error explains itself. A timeout usually means that the cluster has no quorum.
+    const hint = ` while looking up the member named ${sanitize(name)}: check the cluster with kvorumctl status`;
+    throw lookupError(list.missing + (list.missing === NO_RESPONSE ? hint : ""));
   }
   const member = findByName(list.value, name);
   if (member !== undefined) return member.ID;
