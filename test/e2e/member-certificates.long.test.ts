@@ -1,4 +1,4 @@
-/** What the certificates that a cluster issues can and cannot do, over real TLS connections. */
+/** Tests the access that each kind of cluster-issued certificate grants, over real TLS connections. */
 import assert from "node:assert/strict";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";

@@ -13,7 +13,7 @@ export interface Cause {
   readonly needs: readonly Node[];
 }
 
-/** What a fault does to the cluster. */
+/** Describes the effect of a fault on the cluster. */
 export interface Effect {
   readonly causes?: readonly Cause[];
   /** The members that the operator cannot query, each with the findings that name the reason. */

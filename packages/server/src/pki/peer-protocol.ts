@@ -29,7 +29,7 @@ export interface JoinerDescription {
   readonly canRenew: boolean;
 }
 
-/** What every member serves to signers. */
+/** Every member serves these operations to signers. */
 export interface MemberOperations {
   sync(request: { readonly state: PkiState }): Promise<MemberReport>;
   /** Generates the member's next private key. */
@@ -39,7 +39,7 @@ export interface MemberOperations {
   storeKeys(request: { readonly keys: string }): Promise<null>;
 }
 
-/** What a signer serves to the members that invite and admit. Each rejects with the reason if it cannot sign. */
+/** A signer serves these operations to members that invite and admit. Each rejects with the reason if it cannot sign. */
 export interface SignerOperations {
   checkSigner(request: Record<string, never>): Promise<null>;
   signInvitation(request: {

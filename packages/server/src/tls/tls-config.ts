@@ -39,7 +39,7 @@ export interface CertificateExpiry {
   readonly renews?: true;
 }
 
-/** What the cluster knows about certificates, beyond the files. */
+/** Connects a listener to cluster state that the certificate files lack, such as removals and renewals. */
 export interface CertificatePolicy {
   isRemoved(memberId: bigint): boolean;
   /** Reports whether signers renew the served certificate. */

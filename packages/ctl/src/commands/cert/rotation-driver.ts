@@ -9,7 +9,7 @@ import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
 import type { RotationCaller } from "./rotation-caller.ts";
 
 const POLL_MS = 500;
-/** One request makes several rounds of calls to all members, which can outlast `--command-timeout`. */
+/** One request makes several rounds of calls to all members, which can exceed `--command-timeout`. */
 const REQUEST_TIMEOUT_MS = 30_000;
 
 export interface DriverOptions {

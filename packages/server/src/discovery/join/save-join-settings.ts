@@ -25,7 +25,7 @@ import { formatId } from "../../membership/member.ts";
 import type { JoinerKey } from "./joiner-key.ts";
 import type { JoinerUrls } from "./joiner-urls.ts";
 
-/** What the joining host has chosen, before the cluster responds. */
+/** Holds the choices that the joining host makes before the cluster responds. */
 export interface JoinPlan {
   readonly config: Pick<Config, "dataDir" | "name">;
   readonly join: JoinSettings;
