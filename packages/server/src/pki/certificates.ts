@@ -1,6 +1,7 @@
 /** Reads PEM files, and the properties of certificates that issuance and renewal depend on. */
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { parseOpensslTime } from "../env/timestamp.ts";
+import { isIssuedBy } from "../tls/revocation.ts";
 import { BACKDATE_MS } from "../tls/signing-ca.ts";
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g;
@@ -33,11 +34,6 @@ export function includesCertificate(
 
 export function uniqueCertificates(certificates: readonly X509Certificate[]): X509Certificate[] {
   return certificates.filter((item, i) => !includesCertificate(certificates.slice(0, i), item));
-}
-
-/** Checks the signature too, because two CAs may have the same name. */
-export function isIssuedBy(certificate: X509Certificate, ca: X509Certificate): boolean {
-  return certificate.checkIssued(ca) && certificate.verify(ca.publicKey);
 }
 
 /** Returns the CA that issued the earliest possible link of `chain`, which starts with the leaf. */

@@ -5,8 +5,9 @@ import type { Clock } from "../env/env.ts";
 import { formatPurpose } from "../lib/certificate-purpose.ts";
 import { toError } from "../lib/error-code.ts";
 import { readCertificateRequest } from "../tls/certificate-request.ts";
+import { isIssuedBy } from "../tls/revocation.ts";
 import type { SigningCa } from "../tls/signing-ca.ts";
-import { formatCertificates, isIssuedBy, notAfterMs, parseCertificates } from "./certificates.ts";
+import { formatCertificates, notAfterMs, parseCertificates } from "./certificates.ts";
 import type { Keystore } from "./keystore.ts";
 import { type Side, sideFlag } from "./managed-files.ts";
 

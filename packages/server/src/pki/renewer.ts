@@ -8,13 +8,8 @@ import { getPurpose } from "../lib/certificate-purpose.ts";
 import { toError } from "../lib/error-code.ts";
 import { getCommonName, getSubjectAltNames, isValidFor } from "../tls/certificate-names.ts";
 import { getFingerprint } from "../tls/fingerprint.ts";
-import {
-  findIssuer,
-  getSchedule,
-  isIssuedBy,
-  notBeforeMs,
-  parseCertificates,
-} from "./certificates.ts";
+import { isIssuedBy } from "../tls/revocation.ts";
+import { findIssuer, getSchedule, notBeforeMs, parseCertificates } from "./certificates.ts";
 import { readRequestedKey, servingCa, signMember } from "./issuer.ts";
 import type { Keystore } from "./keystore.ts";
 import type { LocalMember } from "./local-member.ts";

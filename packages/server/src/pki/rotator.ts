@@ -15,6 +15,7 @@ import type { Env } from "../env/env.ts";
 import { assert } from "../lib/assert.ts";
 import { quote } from "../lib/value-error.ts";
 import { getFingerprint } from "../tls/fingerprint.ts";
+import { isIssuedBy } from "../tls/revocation.ts";
 import type { SigningCa } from "../tls/signing-ca.ts";
 import { generateCa } from "./bootstrap.ts";
 import {
@@ -22,7 +23,6 @@ import {
   formatCertificates,
   formatKeys,
   includesCertificate,
-  isIssuedBy,
   parseCertificates,
   uniqueCertificates,
 } from "./certificates.ts";

@@ -23,8 +23,8 @@ export function getChain<Link extends { readonly issuerCertificate?: Link | unde
   return chain;
 }
 
-export function isSignedBy(certificate: X509Certificate, ca: X509Certificate): boolean {
-  if (certificate.raw.equals(ca.raw)) return true;
+/** Checks the signature too, because two CAs may have the same name. */
+export function isIssuedBy(certificate: X509Certificate, ca: X509Certificate): boolean {
   return certificate.checkIssued(ca) && certificate.verify(ca.publicKey);
 }
 
@@ -35,7 +35,7 @@ function reachesTrustedCa(
 ): boolean {
   return chain.some(({ raw }) => {
     const certificate = new X509Certificate(raw);
-    return caCertificates.some((ca) => isSignedBy(certificate, ca));
+    return caCertificates.some((ca) => raw.equals(ca.raw) || isIssuedBy(certificate, ca));
   });
 }
 

@@ -18,7 +18,7 @@ import type { CertificatePair, Certificates } from "./certificate-files.ts";
 import { checkAddress, isAllowed, isValidFor } from "./certificate-names.ts";
 import { RejectionLog } from "./rejection-log.ts";
 import { CertificateReloader } from "./certificate-reloader.ts";
-import { type ChainLink, checkRevocation, isSignedBy } from "./revocation.ts";
+import { type ChainLink, checkRevocation, isIssuedBy } from "./revocation.ts";
 
 const NOT_ALLOWED = new Error("client certificate authentication failed");
 
@@ -133,7 +133,7 @@ export class TlsConfig implements TlsListenerConfig {
   /** Verifies everything about a member's certificate except its validity period. Returns the reason to reject it. */
   checkExpiredMember(certificate: X509Certificate, host: string): Error | undefined {
     const isMember = getPurpose(certificate)?.kind === "member" && isValidFor(certificate, host);
-    if (!isMember || !this.#trusted().some((ca) => isSignedBy(certificate, ca))) {
+    if (!isMember || !this.#trusted().some((ca) => isIssuedBy(certificate, ca))) {
       return new Error("x509: certificate has expired, and is not one that the cluster renews");
     }
     return this.#checkRemoved(certificate) ?? this.#checkRevocation(certificate);
