@@ -25,6 +25,21 @@ export async function writeFully(file: File, data: Uint8Array, position: number)
   }
 }
 
+/** Like `writeFully`, for parts that follow one another in the file. */
+export async function writevFully(
+  file: File,
+  parts: readonly Uint8Array[],
+  position: number,
+): Promise<void> {
+  const written = await file.writev(parts, position);
+  let start = 0;
+  for (const part of parts) {
+    const done = Math.max(0, written - start);
+    if (done < part.length) await writeFully(file, part.subarray(done), position + start + done);
+    start += part.length;
+  }
+}
+
 /** Reads a small file in full. Rejects with `ENOENT` if it does not exist. */
 export async function readFile(fs: FileSystem, path: string): Promise<Uint8Array> {
   const file = await fs.open(path);

@@ -29,6 +29,11 @@ export interface OpenOptions {
    * Other operations are not affected.
    */
   readonly dataSync?: boolean;
+  /**
+   * Lets a `dataSync` file bypass the page cache where that is supported. Writes must not overlap in time, and each
+   * must be followed in the file only by zeros. A write may extend the file with zeros to the next page boundary.
+   */
+  readonly direct?: boolean;
 }
 
 /**
@@ -41,9 +46,9 @@ export interface File {
   read(buffer: Uint8Array, position: number): Promise<number>;
   /**
    * Like `read`, but blocks the event loop: for a few microseconds if the data is in the page cache,
-   * otherwise for the duration of the disk read. Undefined if the implementation has no synchronous reads.
+   * otherwise for the duration of the disk read.
    */
-  readonly readSync?: (buffer: Uint8Array, position: number) => number;
+  readSync(buffer: Uint8Array, position: number): number;
   /** Writes at `position`, extending the file if needed. Resolves to the count, which may be short. */
   write(data: Uint8Array, position: number): Promise<number>;
   /** Writes the parts one after the other. Resolves to the total count, which may be short. */

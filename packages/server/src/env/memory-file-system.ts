@@ -235,6 +235,11 @@ export class MemoryFile implements File {
     return this.#run("read", () => this.#node.read(buffer, position));
   }
 
+  readSync(buffer: Uint8Array, position: number): number {
+    if (this.#closed) throw new FileSystemError("EBADF", "read", this.path);
+    return this.#node.read(buffer, position);
+  }
+
   write(data: Uint8Array, position: number): Promise<number> {
     return this.writev([data], position);
   }

@@ -2,6 +2,7 @@
 import * as fs from "node:fs";
 import { promisify } from "node:util";
 import { errorCode } from "../lib/error-code.ts";
+import { DirectWriter } from "./direct-writer.ts";
 import type { DiskSpace, File, FileStat, FileSystem, OpenOptions } from "./file-system.ts";
 
 /** Errors of systems that cannot sync a directory: Windows, and some network and FUSE file systems. */
@@ -122,6 +123,51 @@ class ExplicitSyncFile extends NodeFile {
   }
 }
 
+/** Writes through a second descriptor that has `O_DIRECT`, unless the file system rejects such writes. */
+class DirectFile extends NodeFile {
+  readonly #writer: DirectWriter;
+  #isSupported = true;
+
+  constructor(path: string, fd: number, directFd: number) {
+    super(path, fd);
+    this.#writer = new DirectWriter(new NodeFile(path, directFd));
+  }
+
+  override async write(data: Uint8Array, position: number): Promise<number> {
+    if (this.#isSupported) {
+      try {
+        return await this.#writer.write(data, position);
+      } catch (error) {
+        // The alignment is checked before anything is written.
+        if (errorCode(error) !== "EINVAL") throw error;
+        this.#isSupported = false;
+      }
+    }
+    return super.write(data, position);
+  }
+
+  override writev(parts: readonly Uint8Array[], position: number): Promise<number> {
+    return this.write(Buffer.concat(parts), position);
+  }
+
+  override truncate(size: number): Promise<void> {
+    this.#writer.invalidate();
+    return super.truncate(size);
+  }
+
+  override async close(): Promise<void> {
+    await Promise.all([this.#writer.close(), super.close()]);
+  }
+}
+
+/** Falls back to the page cache if the file cannot be opened with `O_DIRECT`, as on older tmpfs and ZFS. */
+async function withDirectWrites(path: string, fd: number): Promise<File> {
+  const { O_DIRECT, O_DSYNC, O_RDWR } = fs.constants;
+  const opening = call<number>((done) => fs.open(path, O_RDWR | O_DSYNC | O_DIRECT, done));
+  const directFd = await opening.catch(() => undefined);
+  return directFd === undefined ? new NodeFile(path, fd) : new DirectFile(path, fd, directFd);
+}
+
 export class NodeFileSystem implements FileSystem {
   readonly uid: number = process.geteuid?.() ?? 0;
   readonly #platform: NodeJS.Platform;
@@ -135,7 +181,9 @@ export class NodeFileSystem implements FileSystem {
     const flags = toFlags(syncsExplicitly ? { ...options, dataSync: false } : options);
     const mode = options.mode ?? 0o600;
     const fd = await call<number>((done) => fs.open(path, flags, mode, done));
-    return syncsExplicitly ? new ExplicitSyncFile(path, fd) : new NodeFile(path, fd);
+    if (syncsExplicitly) return new ExplicitSyncFile(path, fd);
+    const isDirect = options.dataSync === true && options.direct === true;
+    return isDirect ? withDirectWrites(path, fd) : new NodeFile(path, fd);
   }
 
   async stat(path: string): Promise<FileStat> {

@@ -74,6 +74,10 @@ class RetryingFile implements File {
     return this.#inner.read(buffer, position);
   }
 
+  readSync(buffer: Uint8Array, position: number): number {
+    return this.#inner.readSync(buffer, position);
+  }
+
   write(data: Uint8Array, position: number): Promise<number> {
     return this.#retryPolicy.retryWhileFull(() => this.#inner.write(data, position));
   }

@@ -106,7 +106,7 @@ export async function openWal(
   const chain = new SegmentChain(
     chainOptions(env, directory, content.metadata, options),
     segments.map((segment) => ({ ...segment, previousIndex: segment.header.previous.index })),
-    { file, position: current.content.end, capacity: current.size },
+    { file, position: current.content.end, capacity: current.size, zeroedEnd: current.size },
   );
   return { ...content, wal: toWal(env, chain, toLogHead(readResult), options) };
 }
@@ -162,7 +162,7 @@ async function openDurably(
   bytes: Uint8Array,
 ): Promise<File> {
   const { maybeUnsyncedStart, end } = segment.content;
-  const file = await fs.open(segment.path, { access: "read-write", dataSync: true });
+  const file = await fs.open(segment.path, { access: "read-write", dataSync: true, direct: true });
   if (maybeUnsyncedStart < end) {
     await writeFully(file, bytes.subarray(maybeUnsyncedStart, end), maybeUnsyncedStart);
   }

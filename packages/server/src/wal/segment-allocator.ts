@@ -1,7 +1,6 @@
 import type { Clock } from "../env/env.ts";
 import type { File, FileSystem } from "../env/file-system.ts";
 import { writeFully } from "../env/file-io.ts";
-import { assert } from "../lib/assert.ts";
 import { toError } from "../lib/error-code.ts";
 
 const CHUNK_BYTES = 1024 * 1024;
@@ -11,8 +10,8 @@ export const PREALLOCATED_NAME = "next.tmp";
 
 /**
  * Preallocates the next segment file by writing and syncing zeros in chunks in the background, so that later
- * syncs need not update the file's size or extents. It keeps pace with the current segment's fill rate, so an
- * idle log writes nothing and a busy one spreads the load.
+ * syncs need not update the file's size or extents. It keeps pace with the writes that benefit from this, so an
+ * idle log writes nothing and a busy one spreads the load. The rest of the file is left as a hole.
  */
 export class SegmentAllocator {
   readonly #fs: FileSystem;
@@ -23,6 +22,7 @@ export class SegmentAllocator {
   #file: File | undefined;
   #written = 0;
   #target = 0;
+  #isExtended = false;
   #failure: Error | undefined;
   #task: Promise<void> | undefined;
 
@@ -43,27 +43,27 @@ export class SegmentAllocator {
     return this.#size;
   }
 
-  /**
-   * `fraction` is how full the current segment is. Preallocates up to twice that fraction of the next one. Never
-   * throws; `take` reports failures.
-   */
+  /** The number of bytes at the start of the file that have been written with zeros. */
+  get zeroedBytes(): number {
+    return this.#written;
+  }
+
+  /** Preallocates up to twice `fraction` of the file. Never throws; `take` reports failures. */
   advance(fraction: number): void {
     this.#target = Math.max(this.#target, Math.min(this.#size, 2 * fraction * this.#size));
     if (this.#task === undefined && this.#failure === undefined && this.#written < this.#target) {
-      this.#task = this.#run()
-        .catch((error: unknown) => {
-          this.#failure = toError(error);
-        })
-        .finally(() => {
-          this.#task = undefined;
-        });
+      this.#start(() => this.#writeZeros());
     }
   }
 
   /** Finishes preallocating and returns the file, opened for durable writes. Rejects if any step failed. */
   async take(): Promise<File> {
-    await this.#finish(1);
-    assert(this.#written >= this.#size, `prepared ${this.#written} of ${this.#size} bytes`);
+    while (this.#task !== undefined) await this.#task;
+    if (this.#failure !== undefined) throw this.#failure;
+    // The file must exist at its full size even if nothing was preallocated.
+    this.#start(() => this.#extend());
+    await this.#task;
+    if (this.#failure !== undefined) throw this.#failure;
     return this.#file!;
   }
 
@@ -74,23 +74,40 @@ export class SegmentAllocator {
     await this.#fs.remove(this.#path);
   }
 
-  async #finish(fraction: number): Promise<void> {
-    this.advance(fraction);
-    await this.#task;
-    if (this.#failure !== undefined) throw this.#failure;
-    if (this.#written < this.#size) await this.#finish(fraction);
+  #start(work: () => Promise<void>): void {
+    this.#task = work()
+      .catch((error: unknown) => {
+        this.#failure = toError(error);
+      })
+      .finally(() => {
+        this.#task = undefined;
+      });
   }
 
-  async #run(): Promise<void> {
+  async #open(): Promise<File> {
     this.#file ??= await this.#fs.open(this.#path, {
       access: "read-write",
       create: "if-missing",
       truncate: true,
       dataSync: true,
+      direct: true,
     });
+    return this.#file;
+  }
+
+  async #extend(): Promise<void> {
+    const file = await this.#open();
+    if (this.#isExtended || this.#written >= this.#size) return;
+    await file.truncate(this.#size);
+    await file.datasync();
+    this.#isExtended = true;
+  }
+
+  async #writeZeros(): Promise<void> {
+    const file = await this.#open();
     while (this.#written < this.#target) {
       const chunk = this.#zeros.subarray(0, this.#size - this.#written);
-      await writeFully(this.#file, chunk, this.#written);
+      await writeFully(file, chunk, this.#written);
       this.#written += chunk.length;
       await new Promise<void>((resolve) => {
         this.#clock.defer(resolve);

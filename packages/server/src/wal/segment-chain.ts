@@ -7,6 +7,14 @@ import { SegmentAllocator } from "./segment-allocator.ts";
 import { BROKEN_SUFFIX } from "./segment-files.ts";
 import { encodeHeader, HEADER_BYTES, segmentName, type WalMetadata } from "./segment-header.ts";
 
+/**
+ * A write into a hole must also sync the file's extents. That would dominate the latency of a small group, so those
+ * overwrite zeros. For a group of at least this size, writing the zeros first would cost more than it saves.
+ */
+const LARGE_GROUP_BYTES = 64 * 1024;
+/** A small group that reaches a hole is followed by this many zeros, which the next groups overwrite. */
+const ZEROS = new Uint8Array(128 * 1024);
+
 export interface SegmentSizes {
   readonly segmentBytes: number;
   /** The size of the first segment. Each later one is twice as large, up to `segmentBytes`. */
@@ -26,6 +34,8 @@ export interface OpenSegment {
   readonly position: number;
   /** Size of the file in bytes. */
   readonly capacity: number;
+  /** The file may have a hole from this offset on. */
+  readonly zeroedEnd: number;
 }
 
 export interface SegmentChainOptions {
@@ -41,6 +51,9 @@ export class SegmentChain {
   #file: File;
   #position: number;
   #capacity: number;
+  #zeroedEnd: number;
+  /** Bytes of large groups in the active segment. */
+  #largeBytes = 0;
   #next: SegmentAllocator;
 
   /** `segments` lists the segments on disk, and `open` is the last of them. */
@@ -50,6 +63,7 @@ export class SegmentChain {
     this.#file = open.file;
     this.#position = open.position;
     this.#capacity = open.capacity;
+    this.#zeroedEnd = open.zeroedEnd;
     this.#next = this.#prepareNext(2);
   }
 
@@ -61,6 +75,7 @@ export class SegmentChain {
   static async create(options: SegmentChainOptions, head: LogHead): Promise<SegmentChain> {
     const { env, directory, sizes } = options;
     const allocator = new SegmentAllocator(env.fs, env.clock, directory, sizes.firstSegmentBytes);
+    allocator.advance(1);
     const segment = await installSegment(options, allocator, 0, head);
     return new SegmentChain(options, [segment.info], segment);
   }
@@ -71,9 +86,18 @@ export class SegmentChain {
     if (this.#position + bytes.length > this.#capacity) {
       await this.#extend(this.#position + bytes.length);
     }
-    await writeFully(this.#file, bytes, this.#position);
-    this.#position += bytes.length;
-    this.#next.advance(this.#position / this.#capacity);
+    const end = this.#position + bytes.length;
+    const isLarge = bytes.length >= LARGE_GROUP_BYTES;
+    const needsZeros = !isLarge && end > this.#zeroedEnd;
+    const data = needsZeros
+      ? Buffer.concat([bytes, ZEROS.subarray(0, this.#capacity - end)])
+      : bytes;
+    await writeFully(this.#file, data, this.#position);
+    if (needsZeros) this.#zeroedEnd = this.#position + data.length;
+    if (isLarge) this.#largeBytes += bytes.length;
+    this.#position = end;
+    // The next segment is likely to get the same mix of groups as this one.
+    if (2 * this.#largeBytes < end) this.#next.advance(end / this.#capacity);
   }
 
   /** Removes the segments that hold only entries up to `index`, oldest first. Never removes the last segment. */
@@ -116,7 +140,7 @@ export class SegmentChain {
     await this.#next.take();
     await this.#file.truncate(this.#position);
     await this.#file.datasync();
-    const { info, file, position, capacity } = await installSegment(
+    const { info, file, position, capacity, zeroedEnd } = await installSegment(
       this.#options,
       this.#next,
       sequence,
@@ -127,6 +151,8 @@ export class SegmentChain {
     this.#file = file;
     this.#position = position;
     this.#capacity = capacity;
+    this.#zeroedEnd = zeroedEnd;
+    this.#largeBytes = 0;
     this.#next = this.#prepareNext(growth);
   }
 
@@ -167,5 +193,6 @@ async function installSegment(
   await env.fs.rename(allocator.path, path);
   await env.fs.syncDirectory(directory);
   const info = { sequence, path, previousIndex: previous.index };
-  return { info, file, position: HEADER_BYTES, capacity: allocator.size };
+  const { size: capacity, zeroedBytes: zeroedEnd } = allocator;
+  return { info, file, position: HEADER_BYTES, capacity, zeroedEnd };
 }

@@ -173,6 +173,11 @@ class FaultFile implements File {
     this.path = inner.path;
   }
 
+  /** Faults are not injected into synchronous reads. */
+  readSync(buffer: Uint8Array, position: number): number {
+    return this.#inner.readSync(buffer, position);
+  }
+
   read(buffer: Uint8Array, position: number): Promise<number> {
     return this.#guard("read", () => this.#inner.read(buffer, position));
   }
