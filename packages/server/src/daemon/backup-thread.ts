@@ -14,6 +14,7 @@ import { assert } from "../lib/assert.ts";
 import { etcdBuckets } from "../member/snapshots/etcd-buckets.ts";
 import { CorruptRecordError, type VersionId } from "../mvcc/records/corrupt-records.ts";
 import { EngineView } from "../storage/engine-view.ts";
+import { openBlobEngine } from "../storage/blobs/blob-engine.ts";
 import type { Engine } from "../storage/engine.ts";
 import { checkedLevelOpener, SECONDARY_HANDLE } from "../storage/level/classic-level.ts";
 import type {
@@ -46,11 +47,8 @@ try {
   // A seccomp filter denied the call, or the process already has a lower priority. The backup works either way.
 }
 
-const openEngine = checkedLevelOpener({
-  clock: nodeClock,
-  fs: new NodeFileSystem(),
-  sharing: SECONDARY_HANDLE,
-});
+const host = { clock: nodeClock, fs: new NodeFileSystem() };
+const openLevel = checkedLevelOpener({ ...host, sharing: SECONDARY_HANDLE });
 
 /** The number of chunks of the current file that the main thread has not returned yet. */
 let chunksInFlight = 0;
@@ -74,7 +72,8 @@ port.on("message", (message: BackupRequest | StopRequest | Uint8Array) => {
 });
 
 async function createFile({ directory, requestCounter, isPartial }: BackupRequest): Promise<void> {
-  const engine = await openEngine(directory);
+  const level = await openLevel(directory);
+  const engine = await openBlobEngine(level, directory, { ...host, isSecondary: true });
   try {
     await send(engine, requestCounter, isPartial);
   } catch (error) {

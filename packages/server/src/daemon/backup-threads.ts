@@ -80,6 +80,11 @@ export class BackupThreads implements EngineSharing {
     await Promise.all([...threads].map(stopThread));
   }
 
+  isReadElsewhere(directory: string): boolean {
+    const threads = [...(this.#threads.get(directory) ?? [])];
+    return threads.some(({ mayHaveOpen }) => Atomics.load(mayHaveOpen, 0) === 1);
+  }
+
   /**
    * Runs `checkpoint`, then returns a snapshot file of the directory as of that checkpoint. The thread
    * throttles itself while `requestCounter` keeps changing. Returns undefined if the database is closed, the

@@ -16,6 +16,9 @@ export const SUPPORTED_SINCE: Readonly<Record<NewRequestKind, string>> = {
   settingsChange: "0.2.0",
 };
 
+/** The first release that can open a store with blob files. */
+export const BLOB_FILES_SINCE = "0.3.0";
+
 /** Returns undefined for a request that all releases support. */
 export function getMinRelease(kind: RaftRequestKind): string | undefined {
   const since: Partial<Record<RaftRequestKind, string>> = SUPPORTED_SINCE;

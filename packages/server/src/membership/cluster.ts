@@ -118,6 +118,12 @@ export class Cluster {
     return this.#neededRelease;
   }
 
+  /** True if there are members, and each has published that it runs `release` or a later one. */
+  allRun(release: string): boolean {
+    const releases = this.members().map((member) => member.release ?? FIRST_VERSION);
+    return releases.length > 0 && !releases.some((other) => isReleaseBefore(other, release));
+  }
+
   /** Raises `neededRelease` if necessary. Call for each request, with the oldest release that supports it. */
   requireRelease(release: string): void {
     if (!isReleaseBefore(this.#neededRelease, release)) return;

@@ -22,6 +22,8 @@ export const buckets = {
   keyValue: 13,
   /** The block directory: the keys of the `keyValue` blocks. */
   keyValueBlocks: 14,
+  /** The locations of the `keyValue` blocks that are stored in blob files (see `blob-index.ts`). */
+  blobIndex: 15,
 } as const;
 
 export type BucketName = keyof typeof buckets;
@@ -36,12 +38,20 @@ export const revisionMetaPrefix: Uint8Array = Buffer.from("origins/");
 /** The bucket in which older builds stored each value as a separate entry. */
 export const legacyKeyValue = 3;
 
+/**
+ * The engine key of the record that describes the blob files. Releases 0.1.0 and 0.2.0 cannot read those files, and
+ * refuse to open a store that has any key in this bucket. The key sorts after all keys of the older builds.
+ */
+export const blobHeaderKey: Uint8Array = Uint8Array.of(legacyKeyValue, 0xff);
+
 /** True for the buckets that the backend uses internally. */
 export function isInternalBucket(bucket: number): boolean {
-  return bucket === buckets.backend || bucket === buckets.keyValueBlocks;
+  return (
+    bucket === buckets.backend || bucket === buckets.keyValueBlocks || bucket === buckets.blobIndex
+  );
 }
 
-export const bucketsEnd = 15;
+export const bucketsEnd = 16;
 
 const names: readonly (BucketName | undefined)[] = namesByNumber();
 

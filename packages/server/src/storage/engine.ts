@@ -45,6 +45,11 @@ export interface EngineIterator {
 /** An ordered list of writes that are applied atomically. The last write to a key wins. */
 export interface EngineBatch {
   readonly size: number;
+  /**
+   * Permits blob files for this many leading writes. They must put record blocks under increasing keys that the engine
+   * has never held, except from a failed attempt to write this batch, and that the rest of the batch does not write.
+   */
+  readonly appendedCount?: number;
   keyAt(index: number): Uint8Array;
   /** Returns undefined for a delete. */
   valueAt(index: number): Uint8Array | undefined;
@@ -81,13 +86,15 @@ export class ListBatch implements EngineBatch {
 /** Concatenates batches. Access is fast when it is sequential. */
 export class ConcatBatch implements EngineBatch {
   readonly size: number;
+  readonly appendedCount: number;
   readonly #parts: readonly EngineBatch[];
   /** The most recently accessed part and its start index. */
   #part = 0;
   #start = 0;
 
   /** The parts must not grow afterward. */
-  constructor(parts: readonly EngineBatch[]) {
+  constructor(parts: readonly EngineBatch[], appendedCount = 0) {
+    this.appendedCount = appendedCount;
     this.#parts = parts;
     this.size = parts.reduce((sum, part) => sum + part.size, 0);
   }
@@ -136,6 +143,8 @@ export interface Engine {
     keys: readonly Uint8Array[],
     memory: SlabArena,
   ) => Promise<(Uint8Array | undefined)[]>;
+  /** Returns the length of a key's value if the engine knows it without reading. */
+  knownLength?(key: Uint8Array): number | undefined;
   /** Writes one atomic batch, which is durable when the promise resolves. Calls are applied in order. */
   write(batch: EngineBatch): Promise<void>;
   /** Returns a snapshot that includes all completed writes. */

@@ -150,6 +150,10 @@ export class ReopeningEngine implements Engine {
     return engine.getMany(keys, inner);
   }
 
+  knownLength(key: Uint8Array): number | undefined {
+    return this.#generation.engine.knownLength?.(key);
+  }
+
   write(batch: EngineBatch): Promise<void> {
     return this.#writes.run(() => this.#write(batch));
   }

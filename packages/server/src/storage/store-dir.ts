@@ -27,7 +27,7 @@ import { assert } from "../lib/assert.ts";
 import { toError } from "../lib/error-code.ts";
 import { ValueError } from "../lib/value-error.ts";
 import type { Backend } from "./backend.ts";
-import { legacyKeyValue } from "./buckets.ts";
+import { blobHeaderKey, legacyKeyValue } from "./buckets.ts";
 import { type Engine, EngineError, type Engines } from "./engine.ts";
 import { EngineRelocator } from "./engine-relocator.ts";
 import { openBackend } from "./open-backend.ts";
@@ -354,7 +354,7 @@ async function warnAboutEtcdFiles({ env }: StoreDirOptions, memberDir: string): 
 }
 
 async function hasLegacyRecords(engine: Engine): Promise<boolean> {
-  const range = { gte: Uint8Array.of(legacyKeyValue), lt: Uint8Array.of(legacyKeyValue + 1) };
+  const range = { gte: Uint8Array.of(legacyKeyValue), lt: blobHeaderKey };
   const iterator = engine.iterate({ ...range, keysOnly: true });
   try {
     return (await iterator.next(1)).length > 0;

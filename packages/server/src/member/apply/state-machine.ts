@@ -31,7 +31,7 @@ import { Foreground } from "../../mvcc/time-slicer.ts";
 import { createConfState, type SnapshotMetadata } from "../../raft/messages.ts";
 import type { AppliedState, Backend, FrozenView } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
-import { SUPPORTED_SINCE } from "../supported-since.ts";
+import { BLOB_FILES_SINCE, SUPPORTED_SINCE } from "../supported-since.ts";
 import { ClusterSettings } from "../settings/cluster-settings.ts";
 import { AlarmStore } from "./alarm-store.ts";
 import { decodeApplied, encodeApplied } from "./applied.ts";
@@ -237,6 +237,8 @@ export class StateMachine {
     const isCurrent = live === this.#live && !this.#isReplacing;
     saveRecordCounts(live.backend, isCurrent ? this : undefined);
     if (isCurrent) this.#revisionMeta.save();
+    // A member can be rolled back for as long as another one runs an older release.
+    live.backend.mayUseBlobFiles = isCurrent && this.#cluster.allRun(BLOB_FILES_SINCE);
     return encodeApplied(live.applied);
   }
 

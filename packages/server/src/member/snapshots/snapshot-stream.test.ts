@@ -161,7 +161,7 @@ test("the backend's internal records are neither sent nor accepted", async () =>
   all.set(buckets.keyMeta, [[encodeRevision(2, 0), Buffer.from(meta)]]);
   all.set(buckets.keyValue, [[encodeRevision(2, 0), Buffer.from("v")]]);
   const records = decode(await encode(all), 1000);
-  const internal = [buckets.backend, buckets.keyValueBlocks];
+  const internal = [buckets.backend, buckets.keyValueBlocks, buckets.blobIndex];
   const sent = records.map((record) => Number(record.split(" ")[0]));
   const others = Object.values(buckets).filter(
     (bucket) => !internal.some((item) => item === bucket),

@@ -20,8 +20,8 @@ import {
 } from "./record-block.ts";
 
 /** A larger record gets its own slab. */
-const SLAB_BYTES = 64 * 1024;
-const POOLED_SLABS_MAX = 256;
+const SLAB_BYTES = 256 * 1024;
+const POOLED_SLABS_MAX = 64;
 
 /** Creates a pool for the blocks and pages that are waiting for a store's checkpoints. */
 export function blockSlabs(): SlabPool {

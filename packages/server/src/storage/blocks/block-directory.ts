@@ -8,6 +8,7 @@
  */
 import { asBuffer, bytesToKey, keyToBytes } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
+import { partitionPoint } from "../../lib/partition-point.ts";
 
 /** Pages are merged up to this many blocks. */
 const PAGE_BLOCKS_MAX = 400;
@@ -114,19 +115,4 @@ export class BlockDirectory {
 function pageChange(key: string, blocks: readonly string[]): PageChange {
   const entries = blocks.map((block) => directoryEntry(keyToBytes(block)));
   return [keyToBytes(key), entries.length === 0 ? undefined : Buffer.concat(entries)];
-}
-
-/** Returns the number of leading items that satisfy `isWithin`, by binary search. */
-function partitionPoint(length: number, isWithin: (pos: number) => boolean): number {
-  let low = 0;
-  let high = length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (isWithin(middle)) {
-      low = middle + 1;
-    } else {
-      high = middle;
-    }
-  }
-  return low;
 }

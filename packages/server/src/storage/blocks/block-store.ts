@@ -2,7 +2,7 @@
  * Manages the blocks that hold the key-value bucket's records in the engine (see `record-block.ts`). It
  * locates a record's block and computes the writes needed to delete records.
  */
-import { copyBytes, keyToBytes } from "../../lib/bytes.ts";
+import { copyBytes } from "../../lib/bytes.ts";
 import type { SlabArena } from "../../lib/slab-arena.ts";
 import { engineKey, iterateBucket } from "../bucket-iterator.ts";
 import { buckets } from "../buckets.ts";
@@ -11,7 +11,7 @@ import { type Engine, type EngineBatch, type EngineSnapshot, ListBatch } from ".
 import { entryBatches } from "../entry-batches.ts";
 import { BlockDirectory, directoryEntry } from "./block-directory.ts";
 import { BlockView, readBlock, readBlocks } from "./read-blocks.ts";
-import { findInBlock, withoutRecords } from "./record-block.ts";
+import { BLOCK_BYTES, findInBlock, withoutRecords } from "./record-block.ts";
 
 const { keyValue, keyValueBlocks } = buckets;
 const PAGES_PER_READ = 16;
@@ -189,7 +189,8 @@ export class BlockStore {
       const blockKey = this.#directory.findBlockByString(key);
       if (blockKey !== undefined && !seen.has(blockKey)) {
         seen.add(blockKey);
-        affected.push(blockKey);
+        if (this.#holdsOnly(blockKey, key)) removeBlock(blockKey, ctx);
+        else affected.push(blockKey);
       }
       // Rewrite in slices, so that the engine reads yield to the event loop.
       if (++count % KEYS_PER_SLICE === 0) {
@@ -200,24 +201,26 @@ export class BlockStore {
     await this.#rewrite(affected, keys, ctx);
   }
 
+  /** True if the block is known, without reading it, to hold no other record than `key`. */
+  #holdsOnly(blockKey: string, key: string): boolean {
+    if (blockKey !== key) return false;
+    return (this.#engine.knownLength?.(blockEngineKey(blockKey)) ?? 0) > BLOCK_BYTES;
+  }
+
   /** Adds the rewritten blocks to the batch and tracks those that have become empty. */
   async #rewrite(
     blockKeys: readonly string[],
     dropped: ReadonlySet<string>,
-    { batch, emptied, arena, snapshot }: RewriteContext,
+    ctx: RewriteContext,
   ): Promise<void> {
+    const { batch, arena, snapshot } = ctx;
     for (let start = 0; start < blockKeys.length; start += BLOCKS_PER_READ) {
       const chunk = blockKeys.slice(start, start + BLOCKS_PER_READ);
       const blocks = await readBlocks(this.#engine, chunk.map(blockEngineKey), snapshot);
       for (const [i, blockKey] of chunk.entries()) {
         const rest = withoutRecords(blocks[i] ?? NO_BLOCK, dropped, arena);
-        const stored = engineKey(keyValue, keyToBytes(blockKey));
-        if (rest.length > 0) {
-          batch.put(stored, rest);
-        } else {
-          batch.delete(stored);
-          emptied.add(blockKey);
-        }
+        if (rest.length > 0) batch.put(blockEngineKey(blockKey), rest);
+        else removeBlock(blockKey, ctx);
       }
     }
   }
@@ -235,8 +238,16 @@ export class BlockStore {
   }
 }
 
+function removeBlock(blockKey: string, { batch, emptied }: RewriteContext): void {
+  batch.delete(blockEngineKey(blockKey));
+  emptied.add(blockKey);
+}
+
 function blockEngineKey(block: string): Uint8Array {
-  return engineKey(keyValue, keyToBytes(block));
+  const key = Buffer.allocUnsafe(1 + block.length);
+  key[0] = keyValue;
+  for (let i = 0; i < block.length; i++) key[1 + i] = block.charCodeAt(i);
+  return key;
 }
 
 /** Rebuilds each corrupt `keyValueBlocks` page from the keys of the blocks between it and the next page. */

@@ -75,12 +75,15 @@ export interface EngineSharing {
   onOpened(directory: string): void;
   /** Prevents other threads from opening the database, and resolves once they have closed their handles. */
   onClosing(directory: string): Promise<void>;
+  /** True if another thread may have the database open. */
+  isReadElsewhere(directory: string): boolean;
 }
 
 /** For threads that open another thread's database and close it before the owner does. */
 export const SECONDARY_HANDLE: EngineSharing = {
   onOpened: () => undefined,
   onClosing: () => Promise.resolve(),
+  isReadElsewhere: () => true,
 };
 
 const MIB = 1024 * 1024;

@@ -7,6 +7,7 @@ import { ClassicLevel } from "classic-level";
 import { readFile, tryStat, writeFully } from "../../env/file-io.ts";
 import { type FileSystem, LINK_UNSUPPORTED_CODES } from "../../env/file-system.ts";
 import { errorCode, toError } from "../../lib/error-code.ts";
+import { withBlobFiles } from "../blobs/blob-engine.ts";
 import { type Engine, EngineError, type Engines, type EngineCloneOpener } from "../engine.ts";
 import {
   type ClassicLevelOptions,
@@ -20,7 +21,7 @@ import { isLevelFileName, checkLevelFiles, type LiveFile } from "./check.ts";
 const LOCK = "LOCK";
 
 export function createLevelEngines(options: ClassicLevelOptions): Engines {
-  const { fs } = options;
+  const { clock, fs } = options;
   const open = (directory: string): Promise<Engine> => openInPlace(options, directory);
   const openVerified = checkedLevelOpener(options);
   const openClone: EngineCloneOpener = async (from, into) => {
@@ -51,7 +52,9 @@ export function createLevelEngines(options: ClassicLevelOptions): Engines {
     }
     return openVerified(into);
   };
-  return { open, openClone, openLiveClone };
+  const isReadElsewhere = (directory: string): boolean =>
+    options.sharing?.isReadElsewhere(directory) === true;
+  return withBlobFiles({ open, openClone, openLiveClone }, { clock, fs, isReadElsewhere });
 }
 
 /**

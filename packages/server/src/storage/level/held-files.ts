@@ -72,7 +72,7 @@ export class HeldFiles {
 
   /** Reads from a file synchronously (see `File.readSync`). Returns undefined if that is not possible. */
   readSync(name: string, buffer: Uint8Array, position: number): number | undefined {
-    return this.#files.get(name)?.file.readSync?.(buffer, position);
+    return this.#files.get(name)?.file.readSync(buffer, position);
   }
 
   /** Opens new files and closes deleted ones; `names` are the files in the directory. Never rejects. */

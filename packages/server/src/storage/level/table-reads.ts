@@ -11,6 +11,7 @@ import { readFully } from "../../env/file-io.ts";
 import { useNativeChecksums } from "../../env/native-checksums.ts";
 import { compareBytes } from "../../lib/bytes.ts";
 import type { SlabArena } from "../../lib/slab-arena.ts";
+import { SYNC_READ_BYTES_MAX, WarmReads } from "../warm-reads.ts";
 import type { HeldFiles } from "./held-files.ts";
 import { type BlockHandle, TableIndex, TRAILER_BYTES, findValueInBlock } from "./table-index.ts";
 
@@ -21,15 +22,6 @@ const NEW_TABLES_MAX = 50;
 const INDEX_BYTES_MAX = 8 * 1024 * 1024;
 /** Maximum size of a single read. */
 const CHUNK_BYTES_MAX = 256 * 1024;
-/** Larger chunks are read on the thread pool. For smaller ones, the handoff would cost more than the read. */
-const SYNC_BYTES_MAX = 64 * 1024;
-/** A synchronous read that takes longer than this is assumed to have missed the page cache. */
-const WARM_MS_MAX = 0.2;
-/**
- * After two consecutive page cache misses, this many small chunks are left to LevelDB, which reads them on other
- * threads.
- */
-const COLD_CHUNKS = 1000;
 /** Two blocks are read as one chunk if the gap between them is at most this large. */
 const GAP_BYTES_MAX = 8 * 1024;
 /** Maximum number of overlapping tables searched per key. */
@@ -70,15 +62,11 @@ export class TableReads {
   #seen = new Set<string>();
   /** The value of `HeldFiles.version` when all held files had last been loaded. */
   #loadedVersion = 0;
-
-  #wasSlow = false;
-  /** Number of small chunks still to be left to LevelDB. */
-  #coldChunksLeft = 0;
-  readonly #clock: Clock;
+  readonly #warmReads: WarmReads;
 
   constructor(files: HeldFiles, from: Uint8Array, clock: Clock) {
     this.#files = files;
-    this.#clock = clock;
+    this.#warmReads = new WarmReads(clock);
     this.#lowestKey = from;
   }
 
@@ -91,35 +79,21 @@ export class TableReads {
     const reads: Promise<void>[] = [];
     for (const chunk of this.#planChunks(keys)) {
       const length = chunk.end - chunk.start;
-      if (length > SYNC_BYTES_MAX) {
+      if (length > SYNC_READ_BYTES_MAX) {
         const bytes = memory.allocate(length);
         const { name } = chunk.table;
         const read = this.#files.read(name, (file) => readFully(file, bytes, chunk.start));
         const extracted = read.then((count) => this.#extract(chunk, bytes, count, keys, values));
         reads.push(extracted.catch(() => undefined));
-      } else if (this.#coldChunksLeft > 0) {
-        this.#coldChunksLeft -= 1;
       } else {
+        // If the page cache is cold, the chunk is left to LevelDB, which reads on other threads.
         const bytes = memory.allocate(length);
-        this.#extract(chunk, bytes, this.#readSync(chunk, bytes), keys, values);
+        const read = () => this.#files.readSync(chunk.table.name, bytes, chunk.start);
+        this.#extract(chunk, bytes, this.#warmReads.attempt(read), keys, values);
       }
     }
     await Promise.all(reads);
     return values;
-  }
-
-  #readSync({ table, start }: Chunk, bytes: Buffer): number | undefined {
-    const startMs = this.#clock.monotonicMs();
-    try {
-      return this.#files.readSync(table.name, bytes, start);
-    } catch {
-      return undefined;
-    } finally {
-      const isSlow = this.#clock.monotonicMs() - startMs > WARM_MS_MAX;
-      // One slow read may only have waited for a CPU, so require two in a row.
-      if (isSlow && this.#wasSlow) this.#coldChunksLeft = COLD_CHUNKS;
-      this.#wasSlow = isSlow;
-    }
   }
 
   /** Extracts the requested values from a chunk, of which `count` bytes were read. */

@@ -78,9 +78,10 @@ export class PendingChanges {
     return bucket === buckets.keyValue ? this.#blocks.find(key) : this.#buckets[bucket]!.find(key);
   }
 
-  /** Returns all changes except `deletedRecords`, by bucket and in write order. No changes may be added afterward. */
-  batches(): EngineBatch[] {
-    return [...this.#buckets.flatMap((bucket) => bucket.batches()), this.#blocks.buildBatch()];
+  /** Returns the new record blocks, and all other changes except `deletedRecords`. No changes may be added afterward. */
+  batches(): { readonly blocks: EngineBatch; readonly others: readonly EngineBatch[] } {
+    const others = this.#buckets.flatMap((bucket) => bucket.batches());
+    return { blocks: this.#blocks.buildBatch(), others };
   }
 
   /** Keys of the records to delete from the engine. */

@@ -58,6 +58,7 @@ interface CheckpointTrailer {
 }
 
 export class WriteBehindBackend implements Backend {
+  mayUseBlobFiles = false;
   readonly #engine: Engine;
   readonly #blocks: BlockStore;
   readonly #addBlock = (key: Uint8Array, startsPage: boolean): void =>
@@ -296,10 +297,12 @@ export class WriteBehindBackend implements Backend {
   ): Promise<void> {
     const arena = new SlabArena(this.#slabs);
     try {
-      const changes = frozen.batches();
+      const { blocks, others } = frozen.batches();
       const { deletedRecords, emptiedBlocks } = frozen;
       const deletes = await this.#blocks.buildDeleteBatch(deletedRecords, emptiedBlocks, arena);
-      await this.#engine.write(new ConcatBatch([...changes, deletes, trailerBatch]));
+      const appendedCount = this.mayUseBlobFiles ? blocks.size : 0;
+      const parts = [blocks, ...others, deletes, trailerBatch];
+      await this.#engine.write(new ConcatBatch(parts, appendedCount));
       await this.#blocks.markDurable(lastBlock);
     } catch (error) {
       throw this.#poison(toError(error));

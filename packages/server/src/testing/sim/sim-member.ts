@@ -12,6 +12,7 @@ import { MemberApi } from "../../member/member-api.ts";
 import type { MemberSettings, MemberDeps } from "../../member/member-options.ts";
 import { Member } from "../../member/member.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
+import { withBlobFiles } from "../../storage/blobs/blob-engine.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openStoreDir } from "../../storage/store-dir.ts";
 import type { CommitRecorder } from "./commit-record.ts";
@@ -252,7 +253,9 @@ export class SimMember {
       fs,
       log: new SimLog(this.name, report, onViolation),
     };
-    const engines = new MemoryEngines(fs);
+    // The limits are low, so that the simulation's small values fill blob files.
+    const blobOptions = { clock: env.clock, fs, fileBytes: 2048, batchBytesMin: 256 };
+    const engines = withBlobFiles(new MemoryEngines(fs), blobOptions);
     const diskMonitor = new DiskSpaceMonitor({ env, directory: "/data" });
     let id = 0n;
     const guard = (action: () => void): void => {

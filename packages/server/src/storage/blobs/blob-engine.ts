@@ -1,0 +1,418 @@
+/**
+ * An engine wrapper that stores appended record blocks in blob files, and all other entries in the underlying engine
+ * (key-value separation). An LSM tree writes each value to its log, to a table, and again at each level. Record blocks
+ * gain nothing from that, because they arrive in key order. A blob file is written once, and rewritten only to reclaim
+ * garbage.
+ *
+ * A block is either in a blob file or inline, that is, in the underlying engine. Overwriting a block moves it inline.
+ */
+import type { Clock } from "../../env/env.ts";
+import type { FileSystem } from "../../env/file-system.ts";
+import { useNativeChecksums } from "../../env/native-checksums.ts";
+import { isOutOfSpace } from "../../env/out-of-space.ts";
+import { assert } from "../../lib/assert.ts";
+import { bytesToKey } from "../../lib/bytes.ts";
+import { toError } from "../../lib/error-code.ts";
+import { Mutex } from "../../lib/mutex.ts";
+import type { SlabArena } from "../../lib/slab-arena.ts";
+import {
+  type Engine,
+  type EngineBatch,
+  type EngineCloneOpener,
+  EngineError,
+  type EngineIterator,
+  type Engines,
+  type EngineSnapshot,
+  type IterateOptions,
+  type KeyBounds,
+  ListBatch,
+} from "../engine.ts";
+import { BlobAppender } from "./blob-files.ts";
+import { type BlobChange, type BlobHandle, isBlobKey } from "./blob-index.ts";
+import { BlobIterator } from "./blob-iterator.ts";
+import { type Allocate, BlobReader } from "./blob-reader.ts";
+import { BlobRewriter } from "./blob-rewriter.ts";
+import { BlobState, type BlobVersion } from "./blob-state.ts";
+
+/** Each file stays open, and rewriting one needs free space for its live blocks. */
+const FILE_BYTES = 16 * 1024 * 1024;
+/** Fewer appended bytes stay inline, because syncing a second file would cost more than it saves. */
+const BATCH_BYTES_MIN = 64 * 1024;
+/** Limits for one slice of a batch, about a millisecond of checksumming, before yielding to the event loop. */
+const SLICE_OPERATIONS = 2048;
+const SLICE_BYTES = 1024 * 1024;
+
+export interface BlobOptions {
+  readonly clock: Clock;
+  readonly fs: FileSystem;
+  /** True while another thread reads the directory. No files are removed meanwhile. */
+  readonly isReadElsewhere?: ((directory: string) => boolean) | undefined;
+  /** Set by such a thread. Its snapshots all show the state at the time of opening, and it must not write. */
+  readonly isSecondary?: boolean;
+  readonly fileBytes?: number;
+  readonly batchBytesMin?: number;
+}
+
+type Values = (Uint8Array | undefined)[];
+
+/** Adds blob files to engines whose clones include the other files in their directory. */
+export function withBlobFiles(engines: Engines, options: BlobOptions): Engines {
+  const wrap =
+    (openClone: EngineCloneOpener): EngineCloneOpener =>
+    async (from, into) => {
+      const engine = await openClone(from, into);
+      return engine && openBlobEngine(engine, into, options);
+    };
+  return {
+    open: async (directory) => openBlobEngine(await engines.open(directory), directory, options),
+    openClone: wrap(engines.openClone),
+    openLiveClone: wrap(engines.openLiveClone),
+  };
+}
+
+/** Takes ownership of `inner`, which is open in `directory`. Throws `CorruptionError` or `EngineError`. */
+export async function openBlobEngine(
+  inner: Engine,
+  directory: string,
+  options: BlobOptions,
+): Promise<Engine> {
+  let state: BlobState | undefined;
+  try {
+    const snapshot = inner.snapshot();
+    state = await BlobState.load(inner, snapshot, { fs: options.fs, directory });
+    if (options.isSecondary === true) {
+      return new BlobEngine({ inner, state, directory, options, frozen: snapshot });
+    }
+    await snapshot.close();
+    await state.files.loadUnreferenced();
+    return new BlobEngine({ inner, state, directory, options });
+  } catch (error) {
+    await state?.files.close();
+    await inner.close();
+    throw error;
+  }
+}
+
+class BlobSnapshot implements EngineSnapshot {
+  readonly inner: EngineSnapshot;
+  readonly version: BlobVersion;
+  readonly close: () => Promise<void>;
+
+  constructor(inner: EngineSnapshot, version: BlobVersion, close: () => Promise<void>) {
+    this.inner = inner;
+    this.version = version;
+    this.close = close;
+  }
+}
+
+interface BlobEngineParts {
+  readonly inner: Engine;
+  readonly state: BlobState;
+  readonly directory: string;
+  readonly options: BlobOptions;
+  /** The snapshot that `state` was loaded from, if another thread writes to the engine. */
+  readonly frozen?: EngineSnapshot;
+}
+
+class BlobEngine implements Engine {
+  readonly #parts: BlobEngineParts;
+  readonly #inner: Engine;
+  readonly #state: BlobState;
+  readonly #reader: BlobReader;
+  readonly #appender: BlobAppender;
+  readonly #rewriter: BlobRewriter;
+  readonly #writes = new Mutex();
+  readonly #rewrites = new Mutex();
+  readonly #removals = new Mutex();
+  /** Reads in progress. A descriptor must not be closed under them, because its number would be reused. */
+  readonly #reads = new Set<Promise<unknown>>();
+  /** False until the first write, because startup must verify everything before it changes any file. */
+  #mayRemove = false;
+  #isClosed = false;
+  #failure: EngineError | undefined;
+
+  constructor(parts: BlobEngineParts) {
+    const { inner, state, options } = parts;
+    const { clock, fileBytes = FILE_BYTES } = options;
+    this.#parts = parts;
+    this.#inner = inner;
+    this.#state = state;
+    this.#reader = new BlobReader(state.files, clock);
+    this.#appender = new BlobAppender(state.files, fileBytes);
+    const exclusive = (write: () => Promise<void>): Promise<void> => this.#exclusive(write);
+    this.#rewriter = new BlobRewriter({ state, reader: this.#reader, clock, fileBytes, exclusive });
+  }
+
+  get(key: Uint8Array, snapshot?: EngineSnapshot): Uint8Array | undefined {
+    const handle = this.#version(snapshot).index.find(key);
+    if (handle === undefined) return this.#inner.get(key, unwrap(snapshot));
+    try {
+      this.#requireOpen();
+      return this.#reader.readSync(handle);
+    } catch (error) {
+      throw this.#toEngineError(error);
+    }
+  }
+
+  getMany(keys: readonly Uint8Array[], snapshot?: EngineSnapshot): Promise<Values> {
+    const readInline = (rest: Uint8Array[]) => this.#inner.getMany(rest, unwrap(snapshot));
+    return this.#getMany(keys, this.#version(snapshot), readInline);
+  }
+
+  getManyStale(keys: readonly Uint8Array[], memory: SlabArena): Promise<Values> {
+    useNativeChecksums();
+    const readInline = async (rest: Uint8Array[]): Promise<Values> =>
+      (await this.#inner.getManyStale?.(rest, memory)) ?? [];
+    return this.#getMany(keys, this.#state.current, readInline, (bytes) => memory.allocate(bytes));
+  }
+
+  knownLength(key: Uint8Array): number | undefined {
+    return this.#state.current.index.find(key)?.length;
+  }
+
+  async write(batch: EngineBatch): Promise<void> {
+    const isInline = (): boolean => !batch.appendedCount && this.#state.current.index.isEmpty;
+    await this.#exclusive(() => (isInline() ? this.#inner.write(batch) : this.#write(batch)));
+    this.#removeUnusedSoon();
+  }
+
+  snapshot(): BlobSnapshot {
+    const { frozen } = this.#parts;
+    if (frozen !== undefined) return new BlobSnapshot(frozen, this.#state.current, async () => {});
+    const inner = this.#inner.snapshot();
+    const version = this.#state.versionAt(inner);
+    const unpin = this.#state.pin(version);
+    return new BlobSnapshot(inner, version, () => {
+      unpin();
+      return inner.close();
+    });
+  }
+
+  iterate({ snapshot: given, ...options }: IterateOptions = {}): EngineIterator {
+    if (this.#version(given).index.entries(options).next().done === true) {
+      const snapshot = unwrap(given);
+      return this.#inner.iterate(snapshot === undefined ? options : { ...options, snapshot });
+    }
+    assert(options.reverse !== true, "blob files cannot be iterated in reverse");
+    const snapshot = given instanceof BlobSnapshot ? given : this.snapshot();
+    const { inner, version } = snapshot;
+    return new BlobIterator(
+      {
+        inline: this.#inner.iterate({ ...options, valuesOnly: false, snapshot: inner }),
+        blobs: version.index.entries(options),
+        read: (handles) => this.#read(handles, version),
+        onClosed: () => (snapshot === given ? Promise.resolve() : snapshot.close()),
+      },
+      options,
+    );
+  }
+
+  async flush(): Promise<void> {
+    await this.#inner.flush();
+    await this.#removeUnused();
+  }
+
+  async compact(range?: KeyBounds): Promise<void> {
+    await this.#rewrite(range);
+    await this.#inner.compact(range);
+  }
+
+  async snapshotsClosed(): Promise<void> {
+    await this.#inner.snapshotsClosed?.();
+  }
+
+  async expunge(): Promise<void> {
+    await this.#rewrite(undefined);
+    await (this.#inner.expunge?.() ?? this.#inner.compact());
+  }
+
+  async obsoleteFiles(): Promise<string[]> {
+    const { directory, options } = this.#parts;
+    await this.#removeUnused();
+    const unused = this.#state.files.all.filter(({ liveBytes }) => liveBytes === 0);
+    await options.fs.syncDirectory(directory);
+    return [...unused.map(({ name }) => name), ...((await this.#inner.obsoleteFiles?.()) ?? [])];
+  }
+
+  async sizeBytes(): Promise<number> {
+    // An idle store has no write that would remove the files that a reader has just released.
+    this.#removeUnusedSoon();
+    const inline = await this.#inner.sizeBytes();
+    return this.#state.files.all.reduce((sum, { size }) => sum + size, inline);
+  }
+
+  /** The garbage of a file is attributed to its live blocks, in proportion to their lengths. */
+  async rangeBytes(range: KeyBounds): Promise<number> {
+    let bytes = await this.#inner.rangeBytes(range);
+    this.#requireOpen();
+    for (const { file, length } of this.#state.current.index.entries(range)) {
+      const { size, liveBytes } = this.#state.files.get(file);
+      bytes += (length * size) / liveBytes;
+    }
+    return Math.round(bytes);
+  }
+
+  get needsReopen(): boolean {
+    return this.#inner.needsReopen === true;
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#writes.idle;
+    this.#failure ??= this.#closedError();
+    await Promise.allSettled([this.#rewrites.idle, this.#removals.idle, ...this.#reads]);
+    await this.#parts.frozen?.close();
+    try {
+      await this.#inner.close();
+    } finally {
+      await this.#state.files.close();
+    }
+  }
+
+  #version(snapshot: EngineSnapshot | undefined): BlobVersion {
+    return snapshot instanceof BlobSnapshot ? snapshot.version : this.#state.current;
+  }
+
+  async #getMany(
+    keys: readonly Uint8Array[],
+    version: BlobVersion,
+    readInline: (keys: Uint8Array[]) => Promise<Values>,
+    allocate?: Allocate,
+  ): Promise<Values> {
+    const handles = keys.map((key) => version.index.find(key));
+    const rest = keys.filter((_key, i) => handles[i] === undefined);
+    if (rest.length === keys.length) return readInline(rest);
+    const reads = [this.#read(handles, version, allocate), rest.length > 0 ? readInline(rest) : []];
+    // Neither read may still be writing to the caller's memory when the other's failure is reported.
+    await Promise.allSettled(reads);
+    const [blocks = [], inline = []] = await Promise.all(reads);
+    let next = 0;
+    return handles.map((handle, i) => (handle === undefined ? inline[next++] : blocks[i]));
+  }
+
+  async #read(
+    handles: readonly (BlobHandle | undefined)[],
+    version: BlobVersion,
+    allocate?: Allocate,
+  ): Promise<Values> {
+    this.#requireOpen();
+    const unpin = this.#state.pin(version);
+    const read = this.#reader.read(handles, allocate);
+    this.#reads.add(read);
+    try {
+      return await read;
+    } catch (error) {
+      throw this.#toEngineError(error);
+    } finally {
+      this.#reads.delete(read);
+      unpin();
+    }
+  }
+
+  #exclusive(write: () => Promise<void>): Promise<void> {
+    return this.#writes.run(async () => {
+      if (this.#failure !== undefined) throw this.#failure;
+      try {
+        await write();
+      } catch (error) {
+        this.#failure = this.#toEngineError(error);
+        throw this.#failure;
+      }
+      this.#mayRemove = true;
+    });
+  }
+
+  async #write(batch: EngineBatch): Promise<void> {
+    const { index } = this.#state.current;
+    const { keys, values } = await this.#collect(batch);
+    const separated = this.#countSeparated(batch, keys, values);
+    const changes = new Map<string, BlobChange>();
+    if (separated > 0) {
+      const blocks = values.slice(0, separated) as Uint8Array[];
+      for (const handle of await this.#appender.append(keys.slice(0, separated), blocks)) {
+        changes.set(bytesToKey(handle.key), { key: handle.key, handle });
+      }
+    }
+    const inline = new ListBatch();
+    for (let i = separated; i < keys.length; i++) {
+      const [key, value] = [keys[i]!, values[i]];
+      const isInBlobFile = index.find(key) !== undefined;
+      if (isInBlobFile) changes.set(bytesToKey(key), { key, handle: undefined });
+      if (value !== undefined) inline.put(key, value);
+      else if (!isInBlobFile) inline.delete(key);
+    }
+    await this.#state.commit([...changes.values()], inline);
+  }
+
+  /** Reads a batch in slices, because it computes its checksums on demand. */
+  async #collect(batch: EngineBatch): Promise<{ keys: Uint8Array[]; values: Values }> {
+    const keys: Uint8Array[] = [];
+    const values: Values = [];
+    for (let i = 0, bytes = 0; i < batch.size; i++) {
+      const value = batch.valueAt(i);
+      keys.push(batch.keyAt(i));
+      values.push(value);
+      bytes += value?.length ?? 0;
+      if (bytes < SLICE_BYTES && (i + 1) % SLICE_OPERATIONS !== 0) continue;
+      bytes = 0;
+      await new Promise<void>((resolve) => this.#parts.options.clock.defer(resolve));
+    }
+    return { keys, values };
+  }
+
+  /** Returns how many of the batch's first writes go to a blob file. */
+  #countSeparated({ appendedCount = 0 }: EngineBatch, keys: Uint8Array[], values: Values): number {
+    const { batchBytesMin = BATCH_BYTES_MIN } = this.#parts.options;
+    let bytes = 0;
+    for (let i = 0; i < appendedCount; i++) {
+      if (!isBlobKey(keys[i]!)) return 0;
+      bytes += values[i]!.length;
+    }
+    return bytes < batchBytesMin ? 0 : appendedCount;
+  }
+
+  #rewrite(range: KeyBounds | undefined): Promise<void> {
+    return this.#rewrites.run(async () => {
+      try {
+        await this.#rewriter.run(range, () => this.#removeUnused());
+        await this.#removeUnused();
+      } catch (thrown) {
+        const error = this.#toEngineError(thrown);
+        // The copy was never referenced, so a full disk leaves the engine usable. Other write errors are fatal.
+        if (!isOutOfSpace(error)) this.#failure ??= error;
+        throw error;
+      }
+    });
+  }
+
+  #removeUnused(): Promise<void> {
+    const { directory, options } = this.#parts;
+    const mayRemove = (): boolean =>
+      this.#mayRemove && !this.#isClosed && options.isReadElsewhere?.(directory) !== true;
+    return this.#removals.run(() => this.#state.removeUnused(mayRemove));
+  }
+
+  /** A file that cannot be removed stays in the engine's size, and the next call retries it. */
+  #removeUnusedSoon(): void {
+    this.#removeUnused().catch(() => undefined);
+  }
+
+  #requireOpen(): void {
+    if (this.#isClosed) throw this.#closedError();
+  }
+
+  #closedError(): EngineError {
+    return new EngineError("engine/closed", `${this.#parts.directory} is closed`);
+  }
+
+  #toEngineError(thrown: unknown): EngineError {
+    if (thrown instanceof EngineError) return thrown;
+    const error = toError(thrown);
+    const message = `storage engine in ${this.#parts.directory}: ${error.message}`;
+    return new EngineError("engine/io", message, error);
+  }
+}
+
+function unwrap(snapshot: EngineSnapshot | undefined): EngineSnapshot | undefined {
+  return snapshot instanceof BlobSnapshot ? snapshot.inner : undefined;
+}

@@ -1,0 +1,199 @@
+/**
+ * The blob files of one engine directory. A file is a sequence of record blocks with no framing of its own, because
+ * the index has their locations and each record has a checksum.
+ *
+ * Only the engine that created a file appends to it. A hard-link clone therefore never modifies the original's files.
+ */
+import { writevFully } from "../../env/file-io.ts";
+import type { File, FileSystem } from "../../env/file-system.ts";
+import { fail } from "../../lib/assert.ts";
+import { compareBytes } from "../../lib/bytes.ts";
+import { CorruptionError } from "../../lib/corruption-error.ts";
+import type { BlobEntry, BlobHandle, BlobIndex } from "./blob-index.ts";
+
+const NAME_PATTERN = /^(\d+)\.blob$/;
+
+export class BlobFile {
+  readonly number: number;
+  size = 0;
+  /** Bytes that the index references, or that an unfinished write is about to add to it. */
+  liveBytes = 0;
+  /** The generation of the index that stopped referencing the last block. Older readers may still need the file. */
+  releasedAt = 0;
+  /** True if nothing more may be appended. */
+  isSealed = true;
+  /** Bounds of the keys that the file has ever held. */
+  firstKey: Uint8Array | undefined = undefined;
+  lastKey: Uint8Array | undefined = undefined;
+  /** Undefined for a file that was already unreferenced when the engine was opened. */
+  handle: File | undefined = undefined;
+
+  constructor(number: number) {
+    this.number = number;
+  }
+
+  get name(): string {
+    return `${String(this.number).padStart(6, "0")}.blob`;
+  }
+
+  get garbageBytes(): number {
+    return this.size - this.liveBytes;
+  }
+
+  addBlock(key: Uint8Array, length: number): void {
+    this.liveBytes += length;
+    if (this.firstKey === undefined || compareBytes(key, this.firstKey) < 0) this.firstKey = key;
+    if (this.lastKey === undefined || compareBytes(key, this.lastKey) > 0) this.lastKey = key;
+  }
+}
+
+export class BlobFiles {
+  readonly #fs: FileSystem;
+  readonly #directory: string;
+  readonly #files = new Map<number, BlobFile>();
+  #lastNumber = 0;
+
+  constructor(fs: FileSystem, directory: string) {
+    this.#fs = fs;
+    this.#directory = directory;
+  }
+
+  get all(): BlobFile[] {
+    return [...this.#files.values()];
+  }
+
+  get(number: number): BlobFile {
+    return this.#files.get(number) ?? fail(`blob file ${number} is not open`);
+  }
+
+  /** Opens the files that `index` references. Throws `CorruptionError` if one is missing or truncated. */
+  async load(index: BlobIndex): Promise<void> {
+    const ends = new Map<number, number>();
+    for (const { key, file, offset, length } of index.entries()) {
+      (this.#files.get(file) ?? this.#add(file)).addBlock(key, length);
+      ends.set(file, Math.max(ends.get(file) ?? 0, offset + length));
+    }
+    const names = new Set(await this.#fs.readdir(this.#directory));
+    for (const file of this.#files.values()) {
+      const path = this.#path(file);
+      if (!names.has(file.name)) {
+        throw new CorruptionError(path, 0, "the file is missing, but the store references it");
+      }
+      file.handle = await this.#fs.open(path);
+      file.size = (await file.handle.stat()).size;
+      if (file.size < ends.get(file.number)!) {
+        throw new CorruptionError(path, file.size, "it is truncated");
+      }
+    }
+  }
+
+  /** Adds the files that a crash left unreferenced, so that they are removed and their numbers are not reused. */
+  async loadUnreferenced(): Promise<void> {
+    for (const name of await this.#fs.readdir(this.#directory)) {
+      const number = Number(NAME_PATTERN.exec(name)?.[1]);
+      if (Number.isNaN(number) || this.#files.has(number)) continue;
+      this.#add(number).size = (await this.#fs.stat(`${this.#directory}/${name}`)).size;
+    }
+  }
+
+  /** Creates an empty file with a durable directory entry. The caller must `adopt` it. */
+  async create(): Promise<BlobFile> {
+    const file = new BlobFile(++this.#lastNumber);
+    const handle = await this.#fs.open(this.#path(file), {
+      access: "read-write",
+      create: "exclusive",
+    });
+    try {
+      await this.#fs.syncDirectory(this.#directory);
+    } catch (error) {
+      await handle.close();
+      throw error;
+    }
+    return Object.assign(file, { handle, isSealed: false });
+  }
+
+  adopt(file: BlobFile): void {
+    this.#files.set(file.number, file);
+  }
+
+  /** Accounts for a block that the index of this generation does not reference. */
+  release({ file: number, length }: BlobHandle, generation: number): void {
+    const file = this.get(number);
+    file.liveBytes -= length;
+    file.releasedAt = Math.max(file.releasedAt, generation);
+  }
+
+  async remove(file: BlobFile): Promise<void> {
+    file.isSealed = true;
+    await this.#fs.remove(this.#path(file));
+    this.#files.delete(file.number);
+    await file.handle?.close();
+  }
+
+  async close(): Promise<void> {
+    const files = this.all;
+    this.#files.clear();
+    for (const { handle } of files) await handle?.close();
+  }
+
+  #add(number: number): BlobFile {
+    const file = new BlobFile(number);
+    this.#lastNumber = Math.max(this.#lastNumber, number);
+    this.adopt(file);
+    return file;
+  }
+
+  #path({ name }: BlobFile): string {
+    return `${this.#directory}/${name}`;
+  }
+}
+
+/** Appends blocks to one file after another. Calls must not overlap. */
+export class BlobAppender {
+  readonly #files: BlobFiles;
+  readonly #fileBytes: number;
+  #file: BlobFile | undefined;
+
+  /** A file is sealed once it has reached `fileBytes`. */
+  constructor(files: BlobFiles, fileBytes: number) {
+    this.#files = files;
+    this.#fileBytes = fileBytes;
+  }
+
+  /** Resolves when the blocks are durable. They count as live until the caller releases them. */
+  async append(keys: readonly Uint8Array[], blocks: readonly Uint8Array[]): Promise<BlobEntry[]> {
+    const file = this.#file?.isSealed === false ? this.#file : await this.#files.create();
+    // No await may separate this from the accounting below, because a file without live bytes is removed.
+    this.#files.adopt(file);
+    this.#file = file;
+    const start = file.size;
+    const entries = blocks.map(({ length }, i): BlobEntry => {
+      const entry = { key: keys[i]!, file: file.number, offset: file.size, length };
+      file.addBlock(entry.key, length);
+      file.size += length;
+      return entry;
+    });
+    if (file.size >= this.#fileBytes) file.isSealed = true;
+    try {
+      await writevFully(file.handle!, blocks, start);
+      await file.handle!.datasync();
+    } catch (error) {
+      await this.#abandon(file, start);
+      throw error;
+    }
+    return entries;
+  }
+
+  /** Frees the space of a failed write at once, because the usual cause is a full disk. */
+  async #abandon(file: BlobFile, start: number): Promise<void> {
+    const failedBytes = file.size - start;
+    file.isSealed = true;
+    try {
+      await file.handle!.truncate(start);
+      file.size = start;
+    } catch {
+      // The bytes remain as garbage.
+    }
+    file.liveBytes -= failedBytes;
+  }
+}

@@ -1,0 +1,175 @@
+/**
+ * Locates the record blocks that are stored in blob files. The index is held in memory in the same pages that the
+ * `blobIndex` bucket stores, so that a block costs no heap object and a read needs no engine lookup:
+ *
+ *     page     entry …                                             in key order; stored under the first key
+ *     entry    engine key (18 bytes) · u32 file number · u32 offset · u32 length
+ *
+ * An index is immutable. An edit returns a new one that shares the unchanged pages, so a snapshot costs nothing.
+ */
+import { asBuffer, getUint32, putUint32 } from "../../lib/bytes.ts";
+import { partitionPoint } from "../../lib/partition-point.ts";
+import { engineKey } from "../bucket-iterator.ts";
+import { buckets } from "../buckets.ts";
+import { sealValue } from "../checked-value.ts";
+import type { KeyBounds, ListBatch } from "../engine.ts";
+
+/** A bucket number and a revision. */
+const KEY_BYTES = 18;
+const ENTRY_BYTES = KEY_BYTES + 12;
+/** A full page is about the size of a record block. */
+const PAGE_BYTES_MAX = 128 * ENTRY_BYTES;
+
+export interface BlobHandle {
+  readonly file: number;
+  readonly offset: number;
+  readonly length: number;
+}
+
+export interface BlobEntry extends BlobHandle {
+  readonly key: Uint8Array;
+}
+
+/** Sets the location of a block, or removes it if `handle` is undefined. */
+export interface BlobChange {
+  readonly key: Uint8Array;
+  readonly handle: BlobHandle | undefined;
+}
+
+/** True for the keys that an index can hold. */
+export function isBlobKey(key: Uint8Array): boolean {
+  return key[0] === buckets.keyValue && key.length === KEY_BYTES;
+}
+
+export class BlobIndex {
+  readonly #pages: readonly Buffer[];
+
+  /** The pages must be sorted and not empty. */
+  constructor(pages: readonly Uint8Array[] = []) {
+    this.#pages = pages.map(asBuffer);
+  }
+
+  get isEmpty(): boolean {
+    return this.#pages.length === 0;
+  }
+
+  find(key: Uint8Array): BlobHandle | undefined {
+    const page = isBlobKey(key) ? this.#pages[this.#findPage(key)] : undefined;
+    if (page === undefined) return undefined;
+    const start = seek(page, key);
+    return isEntryOf(page, start, key) ? decodeHandle(page, start) : undefined;
+  }
+
+  /** Yields the entries in a key range, in order. */
+  *entries({ gte, lt }: KeyBounds = {}): Generator<BlobEntry, undefined> {
+    const first = gte === undefined ? 0 : this.#findPage(gte);
+    for (let position = first; position < this.#pages.length; position++) {
+      const page = this.#pages[position]!;
+      const from = gte !== undefined && position === first ? seek(page, gte) : 0;
+      for (let start = from; start < page.length; start += ENTRY_BYTES) {
+        if (lt !== undefined && compareKey(page, start, lt) >= 0) return;
+        const { file, offset, length } = decodeHandle(page, start);
+        yield { key: page.subarray(start, start + KEY_BYTES), file, offset, length };
+      }
+    }
+  }
+
+  /** Returns the index after `changes`, whose keys must be increasing. Adds the page writes to `batch`. */
+  edit(changes: readonly BlobChange[], batch: ListBatch): BlobIndex {
+    const old = this.isEmpty ? [Buffer.alloc(0)] : this.#pages;
+    const pages: Buffer[] = [];
+    const added = new Set<Buffer>();
+    const remove = (page: Buffer): void => {
+      if (page.length > 0 && !added.delete(page)) batch.delete(pageKey(page));
+    };
+    let start = 0;
+    for (const [position, page] of old.entries()) {
+      const next = old[position + 1];
+      let end = start;
+      while (end < changes.length && (!next || compareKey(next, 0, changes[end]!.key) > 0)) end++;
+      if (end === start) {
+        pages.push(page);
+        continue;
+      }
+      let entries = applyChanges(page, changes.slice(start, end));
+      start = end;
+      remove(page);
+      const previous = pages.at(-1);
+      if (previous !== undefined && previous.length + entries.length <= PAGE_BYTES_MAX) {
+        remove(pages.pop()!);
+        entries = Buffer.concat([previous, entries]);
+      }
+      for (const piece of splitIntoPages(entries)) {
+        pages.push(piece);
+        added.add(piece);
+      }
+    }
+    // The puts follow the deletes, because a new page usually has the key of the page that it replaces.
+    for (const page of added) batch.put(pageKey(page), sealValue(pageKey(page), page));
+    return new BlobIndex(pages);
+  }
+
+  /** Returns the position of the only page that can hold `key`. */
+  #findPage(key: Uint8Array): number {
+    const pages = this.#pages;
+    return Math.max(0, partitionPoint(pages.length, (i) => compareKey(pages[i]!, 0, key) <= 0) - 1);
+  }
+}
+
+function applyChanges(page: Buffer, changes: readonly BlobChange[]): Buffer {
+  const result = Buffer.allocUnsafe(page.length + changes.length * ENTRY_BYTES);
+  let copied = 0;
+  let length = 0;
+  for (const { key, handle } of changes) {
+    const start = seek(page, key);
+    if (start > copied) length += page.copy(result, length, copied, start);
+    copied = isEntryOf(page, start, key) ? start + ENTRY_BYTES : start;
+    if (handle === undefined) continue;
+    result.set(key, length);
+    putUint32(result, length + KEY_BYTES, handle.file);
+    putUint32(result, length + KEY_BYTES + 4, handle.offset);
+    putUint32(result, length + KEY_BYTES + 8, handle.length);
+    length += ENTRY_BYTES;
+  }
+  return result.subarray(0, length + page.copy(result, length, copied));
+}
+
+/** Each page gets its own memory, because it may live long and must not retain a larger buffer. */
+function* splitIntoPages(entries: Buffer): Generator<Buffer> {
+  for (let start = 0; start < entries.length; start += PAGE_BYTES_MAX) {
+    const page = Buffer.allocUnsafeSlow(Math.min(PAGE_BYTES_MAX, entries.length - start));
+    entries.copy(page, 0, start);
+    yield page;
+  }
+}
+
+function pageKey(page: Buffer): Uint8Array {
+  return engineKey(buckets.blobIndex, page.subarray(1, KEY_BYTES));
+}
+
+/** Returns the offset of the first entry at or above `key`, or the end of the page. */
+function seek(page: Buffer, key: Uint8Array): number {
+  const isBelow = (entry: number): boolean => compareKey(page, entry * ENTRY_BYTES, key) < 0;
+  return partitionPoint(page.length / ENTRY_BYTES, isBelow) * ENTRY_BYTES;
+}
+
+function isEntryOf(page: Buffer, start: number, key: Uint8Array): boolean {
+  return start < page.length && compareKey(page, start, key) === 0;
+}
+
+function compareKey(page: Buffer, start: number, key: Uint8Array): number {
+  const common = Math.min(KEY_BYTES, key.length);
+  for (let i = 0; i < common; i++) {
+    const difference = page[start + i]! - key[i]!;
+    if (difference !== 0) return difference;
+  }
+  return KEY_BYTES - key.length;
+}
+
+function decodeHandle(page: Buffer, start: number): BlobHandle {
+  return {
+    file: getUint32(page, start + KEY_BYTES),
+    offset: getUint32(page, start + KEY_BYTES + 4),
+    length: getUint32(page, start + KEY_BYTES + 8),
+  };
+}

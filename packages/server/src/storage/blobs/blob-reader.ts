@@ -1,0 +1,87 @@
+import type { Clock } from "../../env/env.ts";
+import { readFully } from "../../env/file-io.ts";
+import { SYNC_READ_BYTES_MAX, WarmReads } from "../warm-reads.ts";
+import type { BlobFiles } from "./blob-files.ts";
+import type { BlobHandle } from "./blob-index.ts";
+
+/** Maximum size of one read, unless a single block is larger. */
+const CHUNK_BYTES_MAX = 256 * 1024;
+/** Two blocks are read together if the gap between them is at most this large. */
+const GAP_BYTES_MAX = 8 * 1024;
+
+/** Returns uninitialized memory. */
+export type Allocate = (bytes: number) => Buffer;
+
+/** Blocks of one file that are read together, and their positions in the request. */
+interface Chunk {
+  readonly file: number;
+  readonly start: number;
+  end: number;
+  readonly positions: number[];
+}
+
+/** Reads blocks from blob files. A block that a truncated file lacks is returned as undefined. */
+export class BlobReader {
+  readonly #files: BlobFiles;
+  readonly #warmReads: WarmReads;
+
+  constructor(files: BlobFiles, clock: Clock) {
+    this.#files = files;
+    this.#warmReads = new WarmReads(clock);
+  }
+
+  readSync({ file, offset, length }: BlobHandle): Uint8Array | undefined {
+    const handle = this.#files.get(file).handle!;
+    const block = Buffer.allocUnsafe(length);
+    return handle.readSync(block, offset) === length ? block : undefined;
+  }
+
+  /** Returns views into allocated chunks. Undefined handles are skipped. Settles only after every read has. */
+  async read(
+    handles: readonly (BlobHandle | undefined)[],
+    allocate: Allocate = (bytes) => Buffer.allocUnsafe(bytes),
+  ): Promise<(Uint8Array | undefined)[]> {
+    const blocks = handles.map((): Uint8Array | undefined => undefined);
+    const reads: Promise<void>[] = [];
+    for (const { file, start, end, positions } of planChunks(handles)) {
+      const handle = this.#files.get(file).handle!;
+      const bytes = allocate(end - start);
+      const extract = (count: number): void => {
+        for (const position of positions) {
+          const { offset, length } = handles[position]!;
+          const from = offset - start;
+          if (from + length <= count) blocks[position] = bytes.subarray(from, from + length);
+        }
+      };
+      const isSmall = bytes.length <= SYNC_READ_BYTES_MAX;
+      const count = isSmall ? this.#warmReads.attempt(() => handle.readSync(bytes, start)) : 0;
+      if (count === bytes.length) extract(count);
+      else reads.push(readFully(handle, bytes, start).then(extract));
+    }
+    await Promise.allSettled(reads);
+    await Promise.all(reads);
+    return blocks;
+  }
+}
+
+/** Callers request blocks in key order, which is usually their order in a file, so only neighbors are merged. */
+function planChunks(handles: readonly (BlobHandle | undefined)[]): Chunk[] {
+  const chunks: Chunk[] = [];
+  let chunk: Chunk | undefined;
+  for (const [position, handle] of handles.entries()) {
+    if (handle === undefined) continue;
+    const { file, offset, length } = handle;
+    const isAdjacent =
+      chunk?.file === file &&
+      offset >= chunk.end &&
+      offset - chunk.end <= GAP_BYTES_MAX &&
+      offset + length - chunk.start <= CHUNK_BYTES_MAX;
+    if (chunk === undefined || !isAdjacent) {
+      chunk = { file, start: offset, end: offset, positions: [] };
+      chunks.push(chunk);
+    }
+    chunk.end = offset + length;
+    chunk.positions.push(position);
+  }
+  return chunks;
+}
