@@ -1,24 +1,18 @@
 import { BinaryWriter, KeyValue } from "@kvorum/proto";
 import type { Log } from "../env/env.ts";
-import { memoryBytesMax } from "../env/process-usage.ts";
 import { createDeferred, type Deferred } from "../lib/deferred.ts";
 import type { SlabArena } from "../lib/slab-arena.ts";
 import type { SlabPool } from "../lib/slab-pool.ts";
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import { TreeIndex } from "./index/tree-index.ts";
-import { RepeatedReads } from "./range/repeated-reads.ts";
 import { CorruptRecords } from "./records/corrupt-records.ts";
 import { createRecordSlabPool } from "./records/record-buffer.ts";
 import { RecordCache } from "./records/record-cache.ts";
 import { encodeRevision } from "./revision.ts";
 
-export interface CacheLimits {
-  /** Size limit of the record cache. */
-  readonly cacheBytesMax: number;
-  /** The cache may grow to this size for repeated large reads. */
-  readonly grownCacheBytesMax: number;
-}
+/** The default size limit of the record cache. */
+export const CACHE_BYTES_MAX: number = 24 * 1024 * 1024;
 
 /**
  * All state that installing a snapshot replaces atomically. An in-flight read continues with the state it started with.
@@ -27,7 +21,6 @@ export class StoreState {
   readonly backend: Backend;
   readonly index: TreeIndex = new TreeIndex();
   readonly cache: RecordCache;
-  readonly repeatedReads: RepeatedReads;
   readonly pins: ReadPins = new ReadPins();
   readonly slabs: SlabPool = createRecordSlabPool();
   readonly corruptRecords: CorruptRecords;
@@ -40,11 +33,10 @@ export class StoreState {
 
   readonly #recordWriter = new BinaryWriter();
 
-  constructor(backend: Backend, { cacheBytesMax, grownCacheBytesMax }: CacheLimits, log?: Log) {
+  constructor(backend: Backend, cacheBytesMax: number, log?: Log) {
     this.backend = backend;
     this.corruptRecords = new CorruptRecords(log);
-    this.cache = new RecordCache(cacheBytesMax, grownCacheBytesMax);
-    this.repeatedReads = new RepeatedReads(this.index, this.cache);
+    this.cache = new RecordCache(cacheBytesMax);
   }
 
   /** Encodes a record in wire format. The result is valid until the next call. */
@@ -73,20 +65,6 @@ export class StoreState {
     const keys = mains.map((main, i) => encodeRevision(main, subs[i]!));
     return this.backend.getMany(buckets.keyValue, keys, memory);
   }
-}
-
-const CACHE_BYTES_MAX = 24 * 1024 * 1024;
-const GROWN_CACHE_BYTES_MAX = 128 * 1024 * 1024;
-/** The cache grows to at most the total memory divided by this. */
-const GROWN_CACHE_DIVISOR = 16;
-
-/** Sizes the record cache according to the memory available to the process. */
-export function defaultCacheLimits(): CacheLimits {
-  const grown = Math.min(GROWN_CACHE_BYTES_MAX, memoryBytesMax() / GROWN_CACHE_DIVISOR);
-  return {
-    cacheBytesMax: CACHE_BYTES_MAX,
-    grownCacheBytesMax: Math.max(CACHE_BYTES_MAX, Math.floor(grown)),
-  };
 }
 
 /** Operation counters since startup. The fields are mutable because they are updated often. */

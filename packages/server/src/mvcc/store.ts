@@ -43,12 +43,7 @@ import { planRange } from "./range/range.ts";
 import { readRange, readRangeSync, recordAt } from "./range/range-reader.ts";
 import { type RestoredState, restoreState } from "./index/restore.ts";
 import { type ImageContext, PeriodicImages } from "./index/periodic-images.ts";
-import {
-  type CacheLimits,
-  defaultCacheLimits,
-  StoreCounts,
-  type StoreState,
-} from "./store-state.ts";
+import { CACHE_BYTES_MAX, StoreCounts, type StoreState } from "./store-state.ts";
 import type { Foreground } from "./time-slicer.ts";
 import { KeyMetaBuffer } from "./txn/key-meta-buffer.ts";
 import { type LeaseHooks, TxnGuard, type TxnOwner, WriteTxn } from "./txn/write-txn.ts";
@@ -70,8 +65,8 @@ export interface StoreOptions {
   readonly archive?: VersionArchive | undefined;
   /** Configures index images, which persist the index across restarts. */
   readonly images?: IndexImageOptions;
-  /** The default depends on the available memory. */
-  readonly cacheLimits?: CacheLimits;
+  /** Size limit of the record cache. */
+  readonly cacheBytesMax?: number;
 }
 
 /** Receives the changes of each write transaction when it ends, in order. */
@@ -113,6 +108,7 @@ export class Store {
       leases: options.leases,
       counts: this.counts,
       capturesPrevious: false,
+      capturesRecords: true,
       onEnd: (txn) => {
         this.#endWrite(txn);
       },
@@ -184,6 +180,11 @@ export class Store {
   /** If true, writes capture the record that they replace, for prevKv watchers. */
   set capturesPrevious(capturesPrevious: boolean) {
     this.#txnOwner.capturesPrevious = capturesPrevious;
+  }
+
+  /** Set this to false while the change listener does not read the records of the changes. */
+  set capturesRecords(capturesRecords: boolean) {
+    this.#txnOwner.capturesRecords = capturesRecords;
   }
 
   /** Sets the single listener that is called after `restore` has replaced the contents. */
@@ -493,6 +494,6 @@ function load(
   backend: Backend,
   images?: IndexImageOptions,
 ): ReturnType<typeof restoreState> {
-  const { leases, clock, log, cacheLimits = defaultCacheLimits() } = options;
-  return restoreState({ backend, cacheLimits, leases, clock, log, images });
+  const { leases, clock, log, cacheBytesMax = CACHE_BYTES_MAX } = options;
+  return restoreState({ backend, cacheBytesMax, leases, clock, log, images });
 }

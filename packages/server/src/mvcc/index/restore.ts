@@ -17,7 +17,7 @@ import {
 } from "../compaction/compact-marks.ts";
 import { repairPagesFromRecords } from "../records/repair-pages.ts";
 import { encodeRevision } from "../revision.ts";
-import { type CacheLimits, StoreState } from "../store-state.ts";
+import { StoreState } from "../store-state.ts";
 import { TimeSlicer } from "../time-slicer.ts";
 import type { LeaseHooks } from "../txn/write-txn.ts";
 import { findImage, type IndexImageOptions } from "./image-policy.ts";
@@ -40,7 +40,7 @@ export interface RestoredState {
 export interface RestoreOptions {
   /** Must have no pending changes. */
   readonly backend: Backend;
-  readonly cacheLimits: CacheLimits;
+  readonly cacheBytesMax: number;
   /** The lessor must have loaded its leases already. */
   readonly leases: LeaseHooks;
   readonly clock: Clock;
@@ -53,7 +53,7 @@ export async function restoreState(options: RestoreOptions): Promise<RestoredSta
   const { backend, leases, images } = options;
   const slicer = new TimeSlicer(options.clock);
   const pause: MaybeYield = () => slicer.pause();
-  const create = (): StoreState => new StoreState(backend, options.cacheLimits, options.log);
+  const create = (): StoreState => new StoreState(backend, options.cacheBytesMax, options.log);
   const storedImage = images && (await findImage(backend, images, pause));
   const loaded = storedImage && (await tryLoadFromImage(create(), storedImage, options, pause));
   const state = loaded ?? create();

@@ -198,34 +198,28 @@ async function readMissing(
       : missing;
   // A large selection may take over this memory. Otherwise it is released after each batch.
   const memory = selection.buffer === undefined ? undefined : new SlabArena(state.slabs);
-  const read = state.repeatedReads.begin();
-  try {
-    let count = INITIAL_BATCH_RECORDS;
-    let readBytes = 0;
-    for (let start = 0, end = 0; start < positions.length; start = end) {
-      end = Math.min(start + count, positions.length);
-      const batch = [...positions.subarray(start, end)];
-      const mains = batch.map((i) => selection.mains[i]!);
-      const subs = batch.map((i) => selection.subs[i]!);
-      const fetched = await state.readRecords(mains, subs, memory);
-      const corruptIndex = fetched.indexOf(undefined);
-      if (corruptIndex >= 0) {
-        throw state.corruptRecords.report(
-          await findVersion(state, plan, selection, batch[corruptIndex]!),
-        );
-      }
-      const records = fetched as Uint8Array[];
-      if (selection.buffer !== undefined) state.repeatedReads.observe(read, mains, subs, records);
-      selection.setRecords(batch, records, memory);
-      memory?.release();
-      const bytes = records.reduce((sum, { length }) => sum + length, 0);
-      readBytes += bytes;
-      reserve(budget, selection, (readBytes / end) * (positions.length - end));
-      count = nextBatchSize(records.length, bytes);
-      await slicer.pause();
+  let count = INITIAL_BATCH_RECORDS;
+  let readBytes = 0;
+  for (let start = 0, end = 0; start < positions.length; start = end) {
+    end = Math.min(start + count, positions.length);
+    const batch = [...positions.subarray(start, end)];
+    const mains = batch.map((i) => selection.mains[i]!);
+    const subs = batch.map((i) => selection.subs[i]!);
+    const fetched = await state.readRecords(mains, subs, memory);
+    const corruptIndex = fetched.indexOf(undefined);
+    if (corruptIndex >= 0) {
+      throw state.corruptRecords.report(
+        await findVersion(state, plan, selection, batch[corruptIndex]!),
+      );
     }
-  } finally {
-    state.repeatedReads.end(read);
+    const records = fetched as Uint8Array[];
+    selection.setRecords(batch, records, memory);
+    memory?.release();
+    const bytes = records.reduce((sum, { length }) => sum + length, 0);
+    readBytes += bytes;
+    reserve(budget, selection, (readBytes / end) * (positions.length - end));
+    count = nextBatchSize(records.length, bytes);
+    await slicer.pause();
   }
 }
 

@@ -70,19 +70,3 @@ test("frequently overwritten keys use little memory", () => {
   for (const keyIndex of keys) assert.ok(cache.get(keyIndex) !== undefined);
   assert.ok(cache.bytes < 50_000, `${cache.bytes} bytes`);
 });
-
-test("the cache grows up to its limit for records that large reads request repeatedly", () => {
-  const cache = new RecordCache(10_000, 50_000);
-  const putRepeated = (main: number): KeyIndex => {
-    const keyIndex = new KeyIndex();
-    keyIndex.put(main, 0);
-    cache.putRepeated(keyIndex, createRecord(main, 500));
-    return keyIndex;
-  };
-  const first = Array.from({ length: 70 }, (_none, i) => putRepeated(2 + i));
-  assert.ok(first.every((keyIndex) => cache.get(keyIndex) !== undefined));
-  for (let main = 100; main < 300; main++) {
-    putRepeated(main);
-    assert.ok(cache.bytes <= 50_000, `${cache.bytes} bytes`);
-  }
-});

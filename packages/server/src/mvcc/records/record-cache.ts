@@ -1,5 +1,5 @@
 /**
- * A size-limited FIFO cache of the newest record of each key. The limit grows for repeated range reads.
+ * A size-limited FIFO cache of the newest record of each key.
  *
  * Records are copied into pages, and a `KeyIndex` refers to its record by a numeric handle, because one
  * object per record would dominate garbage collection. Pages are evicted whole, so handles can become stale.
@@ -19,10 +19,7 @@ const PAGES_MIN = 8;
 const PAGE_NUMBERS = 2 ** 31 / SLOTS_PER_PAGE;
 
 export class RecordCache {
-  #bytesMax: number;
-  readonly #grownBytesMax: number;
-  /** Extra capacity available for repeated range reads, in bytes. */
-  readonly growthBytesMax: number;
+  readonly #bytesMax: number;
   readonly #pageBytes: number;
   readonly #pages = new RingBuffer<RecordPage>(PAGE_NUMBERS);
   /** Number of the oldest page. Starts at 1, because keys without a cached record have handle 0. */
@@ -32,10 +29,8 @@ export class RecordCache {
   #bytes = 0;
   #allocatedBytes = 0;
 
-  constructor(bytesMax: number, grownBytesMax: number = bytesMax) {
+  constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
-    this.#grownBytesMax = grownBytesMax;
-    this.growthBytesMax = grownBytesMax - bytesMax;
     this.#pageBytes = Math.min(PAGE_BYTES, Math.floor(bytesMax / PAGES_MIN));
   }
 
@@ -63,13 +58,6 @@ export class RecordCache {
     const pageNumber = (this.#firstPageNumber + this.#pages.size - 1) % PAGE_NUMBERS;
     keyIndex.cacheHandle = pageNumber * SLOTS_PER_PAGE + slot;
     return this.#lastPage.recordAt(slot);
-  }
-
-  /** Like `put`, for a record that large reads request repeatedly. Grows the cache, if allowed, instead of evicting. */
-  putRepeated(keyIndex: KeyIndex, record: Uint8Array): void {
-    const bytes = this.#bytes + Math.max(this.#pageBytes, RecordPage.bytesFor(record));
-    this.#bytesMax = Math.max(this.#bytesMax, Math.min(this.#grownBytesMax, bytes));
-    this.put(keyIndex, record);
   }
 
   #findPage(cacheHandle: number): RecordPage | undefined {

@@ -188,9 +188,7 @@ export class TestStore {
       onFatal: (error) => {
         this.errors.push(error);
       },
-      ...(cacheBytesMax === undefined
-        ? {}
-        : { cacheLimits: { cacheBytesMax, grownCacheBytesMax: cacheBytesMax * 4 } }),
+      ...(cacheBytesMax === undefined ? {} : { cacheBytesMax }),
       ...(this.#options.images === true ? { images: this.#images() } : {}),
     });
   }

@@ -8,7 +8,7 @@
  */
 import { KeyValue, type RangeRequest, RangeResponse } from "@kvorum/proto";
 import { assert } from "../../lib/assert.ts";
-import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
+import { bytesToKey, copyBytes, EMPTY, keyToBytes } from "../../lib/bytes.ts";
 import { createDeferred, type Deferred } from "../../lib/deferred.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { Change } from "../change.ts";
@@ -33,10 +33,13 @@ export interface TxnOwner {
   readonly counts: StoreCounts;
   /** If true, each change includes the record that it replaces, if that record is cached. */
   capturesPrevious: boolean;
+  /** If false, nothing reads the records of the changes, and they may be empty. */
+  capturesRecords: boolean;
   readonly onEnd: (txn: WriteTxn) => void;
 }
 
 const NO_CHANGES: readonly Change[] = [];
+const LARGE_VALUE_BYTES = 2 * 1024;
 
 export class WriteTxn {
   readonly beginRevision: number;
@@ -78,6 +81,7 @@ export class WriteTxn {
     const keyIndex = state.index.getOrCreate(keyString);
     const isCreate = keyIndex.isDeleted;
     const replaced = this.#getReplacedRecord(keyIndex);
+    const shouldCache = this.#shouldCache(keyIndex, value);
     keyIndex.put(main, sub);
     const version = {
       key,
@@ -87,13 +91,14 @@ export class WriteTxn {
       value,
       lease,
     };
-    const record = state.cache.put(keyIndex, state.encodeRecord(version));
+    const record = state.encodeRecord(version);
     const revisionKey = encodeRevision(main, sub);
     const meta = encodePutMeta({ main, sub }, version, record.length, key);
     state.backend.pack(buckets.keyMeta, revisionKey, meta);
     state.backend.append(revisionKey, record);
     state.keysTotal += isCreate ? 1 : 0;
-    const change = new Change(keyString, main, sub, record, isCreate);
+    const copy = shouldCache ? state.cache.put(keyIndex, record) : this.#copyForWatchers(record);
+    const change = new Change(keyString, main, sub, copy, isCreate);
     if (replaced !== undefined) change.setPrevious(replaced);
     this.#add(change);
     this.#moveLease(keyIndex, keyString, lease);
@@ -191,6 +196,19 @@ export class WriteTxn {
   #add(change: Change): void {
     if (this.#changes === undefined) this.#changes = [change];
     else this.#changes.push(change);
+  }
+
+  /**
+   * Caching a large value costs about as much as reading it back, so one is cached only if a read is likely: the
+   * version that it replaces is cached, or watchers will need it as a previous version.
+   */
+  #shouldCache(keyIndex: KeyIndex, value: Uint8Array): boolean {
+    if (value.length < LARGE_VALUE_BYTES || this.#owner.capturesPrevious) return true;
+    return this.#state.cache.get(keyIndex) !== undefined;
+  }
+
+  #copyForWatchers(record: Uint8Array): Uint8Array {
+    return this.#owner.capturesRecords ? copyBytes(record) : EMPTY;
   }
 
   /** Returns the newest record if watchers need it, it is cached, and this transaction did not write it. */

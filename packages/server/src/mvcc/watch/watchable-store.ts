@@ -114,6 +114,7 @@ export class WatchableStore {
   openStream(sink: WatchSink): WatchStream {
     const stream = new WatchStream(this, sink);
     this.#streams.add(stream);
+    this.#store.capturesRecords = true;
     this.#scheduleProgress(stream);
     return stream;
   }
@@ -183,6 +184,7 @@ export class WatchableStore {
   #notify(revision: number, changes: readonly Change[]): void {
     if (this.#streams.size === 0) {
       this.#window.clear(revision);
+      this.#store.capturesRecords = false;
     } else {
       this.#window.add(changes);
     }
