@@ -1,15 +1,30 @@
 const { availableParallelism } = require("node:os");
-const { setFlagsFromString } = require("node:v8");
+const { constants, PerformanceObserver } = require("node:perf_hooks");
+const { getHeapStatistics, setFlagsFromString } = require("node:v8");
 
 const V8_POOL_THREADS = 4;
+/**
+ * V8 counts buffers, even short-lived ones, as growth of the heap, but collects them in a minor collection only once
+ * there are 32 MiB. With less headroom than that, large requests would cause a full collection every few megabytes.
+ */
+const HEADROOM_BYTES_MIN = 48 * 1024 * 1024;
+
+/** Lets the heap at least double between marking cycles. By default, several cycles can run back to back. */
+function setHeadroom() {
+  const factor = Math.max(1, HEADROOM_BYTES_MIN / getHeapStatistics().used_heap_size);
+  setFlagsFromString(`--heap-growing-percent=${Math.round(100 * factor)}`);
+}
 
 /**
  * Tunes the garbage collector for request latency. Call it only once the server is serving: after a flag
  * change, V8 rejects all cached code, including Node's own.
  */
 module.exports = function tuneGc() {
-  // Let the heap double between marking cycles. By default, several cycles can run back to back.
-  setFlagsFromString("--heap-growing-percent=100");
+  setHeadroom();
+  new PerformanceObserver((list) => {
+    const isMajor = ({ detail }) => detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR;
+    if (list.getEntries().some(isMajor)) setHeadroom();
+  }).observe({ entryTypes: ["gc"] });
 
   // A parallel collection wakes V8's whole thread pool, and on few cores requests then wait for a CPU. Only Node's
   // command line can shrink the pool, and a portable shebang line cannot pass options.

@@ -2,6 +2,9 @@
  * Framing of a peer stream: a 32-bit little-endian length followed by one encoded Raft message. A zero length
  * is a link heartbeat, which distinguishes an idle stream from a dead one.
  */
+import { ByteWriter } from "../raft/codec/byte-writer.ts";
+import { writeMessage } from "../raft/codec/message-codec.ts";
+import type { Message } from "../raft/messages.ts";
 
 /** A longer frame means that the peer is not speaking this protocol, and the stream is closed. */
 const FRAME_BYTES_MAX: number = 512 * 1024 * 1024;
@@ -17,6 +20,31 @@ export function frameHeader(length: number): Uint8Array {
   const header = Buffer.allocUnsafe(HEADER_BYTES);
   header.writeUInt32LE(length, 0);
   return header;
+}
+
+/** Buffers kept for reuse. A write usually completes before the next two are made. */
+const POOLED_WRITERS_MAX = 3;
+const POOLED_BYTES_MAX = 4 * 1024 * 1024;
+
+/** Encodes each batch of messages into one reused buffer. Given several buffers, TLS would copy them into a new one. */
+export class FrameWriter {
+  readonly #free: ByteWriter[] = [];
+
+  /** Writes the frames to `sink`, and returns the size of the messages without their headers. */
+  write(
+    messages: readonly Message[],
+    sink: { write(bytes: Uint8Array, done: () => void): unknown },
+  ): number {
+    const writer = this.#free.pop() ?? new ByteWriter();
+    writer.clear();
+    for (const message of messages) writer.framed(() => writeMessage(writer, message));
+    const messageBytes = writer.length - messages.length * HEADER_BYTES;
+    sink.write(writer.bytes(), () => {
+      const isReusable = writer.capacity <= POOLED_BYTES_MAX;
+      if (isReusable && this.#free.length < POOLED_WRITERS_MAX) this.#free.push(writer);
+    });
+    return messageBytes;
+  }
 }
 
 /** Splits a byte stream into frames, regardless of chunk boundaries. Heartbeats are counted but not returned. */

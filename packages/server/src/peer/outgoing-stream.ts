@@ -9,10 +9,9 @@ import type { Socket } from "node:net";
 import { OTHER_CLUSTER_ERROR } from "@kvorum/proto";
 import type { Clock, Timer } from "../env/env.ts";
 import { KVORUM_VERSION } from "../lib/version.ts";
-import { encodeMessage } from "../raft/codec.ts";
 import type { Message } from "../raft/messages.ts";
 import type { Dialer } from "./dialer.ts";
-import { frameHeader, LINK_ACK, LINK_HEARTBEAT } from "./framing.ts";
+import { FrameWriter, LINK_ACK, LINK_HEARTBEAT } from "./framing.ts";
 import {
   clusterHeaders,
   formatHex,
@@ -72,6 +71,7 @@ function rejectionReason({ statusCode, headers }: IncomingMessage): string {
 
 export class OutgoingStream {
   readonly #options: OutgoingStreamOptions;
+  readonly #frames = new FrameWriter();
   #urls: readonly string[];
   /** The number of dial attempts. Each attempt uses the next URL. */
   #attempt = 0;
@@ -119,14 +119,7 @@ export class OutgoingStream {
     if (socket?.writable !== true || socket.writableLength > STREAM_BUFFERED_BYTES_MAX) {
       return false;
     }
-    socket.cork();
-    for (const message of messages) {
-      const bytes = encodeMessage(message);
-      socket.write(frameHeader(bytes.length));
-      socket.write(bytes);
-      this.#options.traffic.sentBytes += bytes.length;
-    }
-    socket.uncork();
+    this.#options.traffic.sentBytes += this.#frames.write(messages, socket);
     return true;
   }
 

@@ -106,8 +106,12 @@ export class MessageReader {
   #ensureCapacity(bytes: number): Buffer {
     const old = this.#buffer;
     if (old !== undefined && old.length >= bytes) return old;
+    // Flow control limits the total of the windows it grants, so a message that fits in its window needs no more steps.
+    const isGranted = old !== undefined && this.#length - bytes <= this.#call.stream.receiveWindow;
     const doubled = Math.max(bytes, INITIAL_BUFFER_BYTES, (old?.length ?? 0) * 2);
-    const buffer = Buffer.allocUnsafeSlow(Math.min(doubled, this.#length));
+    const buffer = Buffer.allocUnsafeSlow(
+      isGranted ? this.#length : Math.min(doubled, this.#length),
+    );
     if (old !== undefined) old.copy(buffer, 0, 0, this.#bytes);
     this.#buffer = buffer;
     this.#call.connection.hold(buffer.length - (old?.length ?? 0));

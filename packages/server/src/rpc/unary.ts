@@ -74,8 +74,8 @@ export class UnaryCall
   onMessage(bytes: Buffer): void {
     // As in grpc-go, data after the request is ignored.
     this.#reader?.stop();
-    // Copy the message: the client has not half-closed yet, and the underlying buffer may be much larger.
-    this.#message = Buffer.from(bytes);
+    // The client may not have half-closed yet, so do not retain a larger buffer.
+    this.#message = bytes.buffer.byteLength > bytes.length ? Buffer.from(bytes) : bytes;
     this.connection.hold(bytes.length);
   }
 

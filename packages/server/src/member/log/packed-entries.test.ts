@@ -9,7 +9,7 @@ let serial = 0;
 
 function entry(index: number, term: number, bytes: number, isChange = false): Entry {
   // Some payloads are part of a larger buffer.
-  const data = Buffer.alloc(bytes * (1 + (serial % 3)), (serial += 1)).subarray(0, bytes);
+  const data = Buffer.alloc(bytes * (1 + (serial % 3)), `${(serial += 1)},`).subarray(0, bytes);
   return { index, term, type: isChange ? "EntryConfChange" : "EntryNormal", data };
 }
 
@@ -19,7 +19,7 @@ const readAll = (packed: PackedEntries, first: number): Entry[] =>
 test("packed entries round-trip under truncation at either end", () => {
   const run = fc.record({
     count: fc.nat(600),
-    bytes: fc.constantFrom(0, 1, 300, 5000, 70_000),
+    bytes: fc.constantFrom(0, 1, 300, 5000, 70_000, 256 * 1024, 600_000),
     isNewTerm: fc.boolean(),
     isChange: fc.boolean(),
   });
@@ -93,6 +93,7 @@ test("a long log reads the same from its packed and unpacked parts", () => {
     checkpoint: { index: 8_000, term: 2, confState: createConfState() },
   });
   for (let at = 5_000; at < model.length; at += 100) log.append(model.slice(at, at + 100));
+  log.pack(6_000);
   const check = (): void => {
     const first = model[0]!.index;
     const end = first + model.length;

@@ -406,8 +406,12 @@ export class RaftDriver {
   }
 
   #apply(message: Message): void {
-    this.#options.applyEntries(message.entries, () => {
-      this.#runOrFail(() => this.#deliver(message.responses));
+    const { applyEntries, stableLog } = this.#options;
+    applyEntries(message.entries, () => {
+      this.#runOrFail(() => {
+        stableLog.pack(message.entries.at(-1)?.index ?? 0);
+        this.#deliver(message.responses);
+      });
     });
   }
 

@@ -72,20 +72,15 @@ test("the log is compacted only up to its checkpoint", () => {
   assert.equal(log.snapshot().metadata.index, 20);
 });
 
-test("packing is limited by size but keeps up with appends", () => {
+test("applied entries are packed, and later ones remain the original objects", () => {
   const log = setUp();
-  const data = Buffer.alloc(256 * 1024);
-  const largeEntries = Array.from({ length: 5000 }, (_none, index): Entry => {
-    return { index: 11 + index, term: 1, type: "EntryNormal", data };
-  });
-  const isPacked = (index: number): boolean =>
-    log.entries(11 + index, 12 + index, 1)[0] !== largeEntries[index];
-  const packed = (): number =>
-    largeEntries.slice(0, 100).filter((_entry, index) => isPacked(index)).length;
-  for (const entry of largeEntries.slice(0, 4091)) log.append([entry]);
-  assert.equal(packed(), 0);
-  log.append(largeEntries.slice(4091, 4092));
-  assert.ok(packed() <= 4);
-  log.append(largeEntries.slice(4092, 4142));
-  assert.ok(packed() >= 45 && packed() < 60, `${packed()} packed`);
+  const originals = log.entries(6, 11, Infinity);
+  log.pack(8);
+  log.pack(7);
+  const entries = log.entries(6, 11, Infinity);
+  assert.deepEqual(entries, originals);
+  assert.deepEqual(
+    entries.map((read, i) => read === originals[i]),
+    [false, false, false, true, true],
+  );
 });

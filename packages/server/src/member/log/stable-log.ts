@@ -16,14 +16,6 @@ import {
 import type { LogStorage } from "../../raft/storage.ts";
 import { PackedEntries } from "./packed-entries.ts";
 
-/**
- * The maximum number of recent entries that stay unpacked. Packing leaves at least half of this number unpacked.
- * Unapplied entries should stay unpacked, because the original objects can be applied without decoding.
- */
-const RECENT_MAX = 4096;
-/** Maximum bytes copied per event-loop iteration, which takes about a millisecond. */
-const PACKED_BYTES_MAX = 1024 * 1024;
-
 export interface LogPosition {
   readonly index: number;
   readonly term: number;
@@ -116,7 +108,15 @@ export class StableLog implements LogStorage {
       this.#recent.push(entry);
       this.#bytes += entry.data.length;
     }
-    if (this.#recent.length > RECENT_MAX) this.#pack(entries.length);
+  }
+
+  /**
+   * Packs the entries up to `index`. Call it once they are applied: until then the original objects are needed, because
+   * they can be applied without decoding. Afterward their buffers should be garbage at the next minor collection.
+   */
+  pack(index: number): void {
+    const count = Math.max(0, index + 1 - this.#firstRecent);
+    for (const entry of this.#recent.splice(0, count)) this.#packed.push(entry);
   }
 
   setHardState(state: HardState): void {
@@ -183,23 +183,6 @@ export class StableLog implements LogStorage {
       bytes += this.#recent[index - firstRecent]!.data.length;
     }
     return bytes;
-  }
-
-  /**
-   * Packs the older half of the recent entries, limited by `PACKED_BYTES_MAX`. Packs at least `countMin`
-   * entries, to keep up with appends.
-   */
-  #pack(countMin: number): void {
-    const countMax = this.#recent.length - RECENT_MAX / 2;
-    let count = 0;
-    for (
-      let bytes = 0;
-      count < countMax && (count < countMin || bytes < PACKED_BYTES_MAX);
-      count++
-    ) {
-      bytes += this.#recent[count]!.data.length;
-    }
-    for (const entry of this.#recent.splice(0, count)) this.#packed.push(entry);
   }
 
   /** Discards the entry at `index` and all later ones. `index` is at most one past the last entry. */

@@ -20,6 +20,10 @@ export class ByteWriter {
     return this.#length;
   }
 
+  get capacity(): number {
+    return this.#buffer.length;
+  }
+
   /** Resets the writer and keeps its memory. Invalidates earlier results of `bytes`. */
   clear(): void {
     this.#length = 0;
@@ -47,6 +51,15 @@ export class ByteWriter {
     this.#reserve(8);
     this.#buffer.writeBigUInt64LE(value, this.#length);
     this.#length += 8;
+  }
+
+  /** Writes what `write` appends, preceded by its length as four bytes little-endian. */
+  framed(write: (writer: ByteWriter) => void): void {
+    this.#reserve(4);
+    const start = this.#length;
+    this.#length += 4;
+    write(this);
+    this.#buffer.writeUInt32LE(this.#length - start - 4, start);
   }
 
   /** Writes the bytes without a length prefix. */
