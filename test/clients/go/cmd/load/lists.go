@@ -28,25 +28,34 @@ func listedKey(i int) []byte {
 	return fmt.Appendf(nil, "%sspace-%02d/pod-%07d", listed, i%listedSpaces, i)
 }
 
-// fill puts keys with values of a size.
-func fill(endpoint string, clients, keys, valueBytes int) error {
+// fill puts each of the listed keys once.
+func fill(endpoint string, clients, keys int, values valueSpec) error {
 	conn, err := dial(endpoint)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
 	kv := pb.NewKVClient(conn)
-	value := bytes.Repeat([]byte("0123456789abcdef"), valueBytes/16+1)[:valueBytes]
 	var next atomic.Int64
-	return inParallel(clients, func(int) error {
+	took := make([]time.Duration, keys)
+	start := time.Now()
+	err = inParallel(clients, func(int) error {
+		generator := values.newGenerator()
 		for i := int(next.Add(1)) - 1; i < keys; i = int(next.Add(1)) - 1 {
-			request := &pb.PutRequest{Key: listedKey(i), Value: value}
+			request := &pb.PutRequest{Key: listedKey(i), Value: generator.next(i)}
+			begin := time.Now()
 			if _, err := kv.Put(context.Background(), request); err != nil {
 				return err
 			}
+			took[i] = time.Since(begin)
 		}
 		return nil
 	})
+	if err != nil {
+		return err
+	}
+	report(time.Since(start), keys, took)
+	return nil
 }
 
 // rangeResponse has the parts of a RangeResponse that the load needs.
@@ -173,24 +182,24 @@ func listPages(conn *grpc.ClientConn, request *pb.RangeRequest) (rangeResponse, 
 	}
 }
 
-// lists reads all listed keys again and again, and reports how long a list took.
-func lists(endpoint string, clients, page, keys, total int) error {
+// lists reads all listed keys repeatedly, from each endpoint in turn, and reports how long a list took.
+func lists(endpoints []string, clients, page, keys, total int) error {
 	var next atomic.Int64
 	took := make([]time.Duration, total)
 	start := time.Now()
 	err := inParallel(clients, func(int) error {
-		conn, err := dial(endpoint)
+		pool, err := dialPool(endpoints, len(endpoints))
 		if err != nil {
 			return err
 		}
-		defer conn.Close()
+		defer closePool(pool)
 		for {
 			at := int(next.Add(1)) - 1
 			if at >= total {
 				return nil
 			}
 			begin := time.Now()
-			response, err := list(conn, page)
+			response, err := list(pool[at%len(pool)], page)
 			if err != nil {
 				return err
 			}

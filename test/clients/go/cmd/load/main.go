@@ -8,7 +8,10 @@
 //	load fill        puts the keys that the next loads read
 //	load list        reads all of them, by one stream or by pages
 //	load mix         updates, lists and watches them, as Kubernetes does
+//	load overwrite   overwrites them under watch, and compacts regularly
 //	load scatter     puts new keys in no order, a hundred a transaction
+//
+// The TLS flags apply to fan-out, hold, fill, list, mix and overwrite.
 package main
 
 import (
@@ -31,7 +34,7 @@ import (
 
 func main() {
 	if len(os.Args) < 2 {
-		fatal(fmt.Errorf("usage: load grant|first-read|steady|fan-out|hold|fill|list|mix|scatter"))
+		fatal(fmt.Errorf("usage: load grant|first-read|steady|fan-out|hold|fill|list|mix|overwrite|scatter"))
 	}
 	flags := flag.NewFlagSet("load", flag.ExitOnError)
 	endpoints := flags.String("endpoints", "", "of the cluster, separated by commas")
@@ -41,9 +44,22 @@ func main() {
 	rate := flags.Int("rate", 500, "puts a second")
 	watchers := flags.Int("watchers", 0, "watchers")
 	keys := flags.Int("keys", 10000, "keys of a list")
-	valueBytes := flags.Int("value-bytes", 1024, "length of the values of a list")
+	valueBytes := flags.Int("value-bytes", 1024, "length of the values; 0 for mixed lengths")
+	content := flags.String("values", "pattern", "content of the values: pattern, random or json")
 	page := flags.Int("page", 0, "keys of a page; 0 for a stream")
+	compactEvery := flags.Int64("compact-every", 2500, "revisions between compactions")
+	retain := flags.Int64("retain", 10000, "revisions that a compaction keeps")
+	caFile := flags.String("cacert", "", "CA certificate; enables TLS")
+	certFile := flags.String("cert", "", "client certificate")
+	keyFile := flags.String("key", "", "key of the client certificate")
+	rootCertFile := flags.String("root-cert", "", "client certificate for compactions")
+	rootKeyFile := flags.String("root-key", "", "key of the client certificate for compactions")
 	flags.Parse(os.Args[2:])
+	var err error
+	userCredentials, err = loadCredentials(*caFile, *certFile, *keyFile)
+	fatal(err)
+	values, err := newValueSpec(*content, *valueBytes)
+	fatal(err)
 	targets := strings.Split(*endpoints, ",")
 	switch os.Args[1] {
 	case "grant":
@@ -57,11 +73,19 @@ func main() {
 	case "hold":
 		fatal(hold(targets[0], *conns, *watchers))
 	case "fill":
-		fatal(fill(targets[0], *clients, *keys, *valueBytes))
+		fatal(fill(targets[0], *clients, *keys, values))
 	case "list":
-		fatal(lists(targets[0], *clients, *page, *keys, *total))
+		fatal(lists(targets, *clients, *page, *keys, *total))
 	case "mix":
 		fatal(mix(targets[0], *clients, *watchers, *keys, *valueBytes, *total))
+	case "overwrite":
+		root, err := loadCredentials(*caFile, *rootCertFile, *rootKeyFile)
+		fatal(err)
+		load := overwriteLoad{
+			endpoints: targets, conns: *conns, clients: *clients, watchers: *watchers, keys: *keys,
+			values: values, compactEvery: *compactEvery, retain: *retain, root: root,
+		}
+		fatal(load.run(*total))
 	case "scatter":
 		fatal(scatter(targets[0], *clients, *keys))
 	default:

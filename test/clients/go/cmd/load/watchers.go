@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials/insecure"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
@@ -23,10 +22,6 @@ func watchedKey(i int) []byte {
 	key := make([]byte, watchedKeyBytes)
 	binary.PutVarint(key, int64(i))
 	return key
-}
-
-func dial(endpoint string) (*grpc.ClientConn, error) {
-	return grpc.NewClient(endpoint, grpc.WithTransportCredentials(insecure.NewCredentials()))
 }
 
 // watchStream is a connection with one stream of many watchers.
@@ -87,6 +82,9 @@ func (s *watchStream) receive(events int) error {
 	for s.events < events {
 		if err := s.stream.RecvMsg(&response); err != nil {
 			return err
+		}
+		if response.canceled {
+			return fmt.Errorf("watcher %d was canceled", response.id)
 		}
 		last := s.last[response.id]
 		for _, revision := range response.revisions {
