@@ -19,7 +19,7 @@ export interface SecureCluster {
   readonly issue: (user: string) => IssuedFiles;
 }
 
-/** Creates members with mTLS on both ports and with the CA key. Does not start them. */
+/** Creates members with mTLS on both ports. Kvorum, the default, also gets the CA key. Does not start them. */
 export async function createSecureCluster(options: ClusterOptions): Promise<SecureCluster> {
   const secretsDir = makeTempDir("secrets");
   const testCa = new TestCa();
@@ -27,14 +27,18 @@ export async function createSecureCluster(options: ClusterOptions): Promise<Secu
   const caKey = join(secretsDir, "ca-key.pem");
   writeFileSync(caKey, testCa.key, { mode: 0o600 });
   const { certFile, keyFile } = testCa.issueFiles(secretsDir, "root", { commonName: "root" });
-  const flags: Record<string, string> = { "authority-key-file": caKey, ...options.flags };
+  const { kind = "kvorum" } = options;
+  const flags: Record<string, string> = {
+    ...(kind === "kvorum" ? { "authority-key-file": caKey } : {}),
+    ...options.flags,
+  };
   for (const side of ["", "peer-"]) {
     flags[`${side}cert-file`] = certFile;
     flags[`${side}key-file`] = keyFile;
     flags[`${side}trusted-ca-file`] = ca;
     flags[`${side}client-cert-auth`] = "true";
   }
-  const cluster = await Cluster.create({ ...options, kind: "kvorum", flags });
+  const cluster = await Cluster.create({ ...options, kind, flags });
   for (const member of cluster.members) {
     for (const [flag, value] of Object.entries(member.flags)) {
       member.flags[flag] = value.replaceAll("http:", "https:");

@@ -5,21 +5,37 @@ import type { IssuedFiles } from "../../packages/server/src/tls/testing/test-ca.
 import type { Cluster } from "../harness/cluster.ts";
 import type { Ctl } from "../harness/ctl.ts";
 import { createSecureCluster } from "../harness/secure-cluster.ts";
+import type { ServerKind } from "../harness/server-kind.ts";
 
 export interface Deployment {
   readonly cluster: Cluster;
   readonly endpoints: readonly string[];
   readonly caFile: string;
   readonly rootFiles: IssuedFiles;
+  readonly appFiles: IssuedFiles;
   readonly root: Client;
-  /** A client whose user has permissions only under /soak/. */
+  /** A client whose user has permissions only under `appPrefix`. */
   readonly app: Client;
   /** kvorumctl as root. */
   readonly ctl: Ctl;
 }
 
-export async function deploy(flags: Readonly<Record<string, string>>): Promise<Deployment> {
-  const { caFile, cluster, ctl: first, issue } = await createSecureCluster({ size: 3, flags });
+export interface DeploymentOptions {
+  readonly kind?: ServerKind;
+  /** The prefix of the keys that the user app may read and write. Empty for all keys. */
+  readonly appPrefix?: string;
+}
+
+export async function deploy(
+  flags: Readonly<Record<string, string>>,
+  { kind = "kvorum", appPrefix = "/soak/" }: DeploymentOptions = {},
+): Promise<Deployment> {
+  const {
+    caFile,
+    cluster,
+    ctl: first,
+    issue,
+  } = await createSecureCluster({ size: 3, kind, flags });
   await cluster.startAll();
   const endpoints = cluster.members.map(({ endpoint }) => `https://${endpoint}`);
   const connect = ({ certFile, keyFile }: IssuedFiles): Client => {
@@ -31,12 +47,13 @@ export async function deploy(flags: Readonly<Record<string, string>>): Promise<D
     return createClient({ endpoints, tls, commandTimeoutMs: 30_000 });
   };
   const rootFiles = issue("root");
+  const appFiles = issue("app");
   const ctl = first.withEndpoints(endpoints.join());
   for (const line of [
     "user add root --no-password",
     "user add app --no-password",
     "role add app",
-    "role grant-permission app readwrite /soak/ --prefix",
+    `role grant-permission app readwrite ${appPrefix} --prefix`,
     "user grant-role app app",
     "auth enable",
   ]) {
@@ -47,8 +64,9 @@ export async function deploy(flags: Readonly<Record<string, string>>): Promise<D
     endpoints,
     caFile,
     rootFiles,
+    appFiles,
     root: connect(rootFiles),
-    app: connect(issue("app")),
+    app: connect(appFiles),
     ctl,
   };
 }

@@ -5,7 +5,7 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
-import { request } from "node:https";
+import { Agent, request } from "node:https";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
@@ -34,7 +34,7 @@ export async function findKubeApiserver(): Promise<string | undefined> {
   return existsSync(program) ? program : undefined;
 }
 
-interface ConfigMap {
+export interface ConfigMap {
   readonly metadata: { readonly name: string; readonly resourceVersion?: string | undefined };
   readonly data: { readonly payload: string };
 }
@@ -43,14 +43,24 @@ export class KubeApiserver {
   updates = 0;
   readonly #deployment: Deployment;
   readonly #acknowledged = new Map<string, ConfigMap>();
+  readonly #agent: Agent;
   #port = 0;
   #child: ChildProcess | undefined;
 
   constructor(deployment: Deployment) {
     this.#deployment = deployment;
+    const { caFile, rootFiles } = deployment;
+    const [ca, cert, key] = [caFile, rootFiles.certFile, rootFiles.keyFile].map((file) =>
+      readFileSync(file),
+    );
+    this.#agent = new Agent({ keepAlive: true, ca, cert, key });
   }
 
-  async start(program: string): Promise<void> {
+  /**
+   * Compaction is off by default. The soak test compacts by bytes written, so that its size limit does not depend on
+   * the host's speed.
+   */
+  async start(program: string, compactionIntervalMs = 0): Promise<void> {
     const {
       caFile,
       endpoints,
@@ -62,8 +72,7 @@ export class KubeApiserver {
       "etcd-cafile": caFile,
       "etcd-certfile": certFile,
       "etcd-keyfile": keyFile,
-      // The soak test compacts by bytes written, so that its size limit does not depend on the host's speed.
-      "etcd-compaction-interval": 0,
+      "etcd-compaction-interval": `${compactionIntervalMs}ms`,
       "bind-address": "127.0.0.1",
       "advertise-address": "127.0.0.1",
       "endpoint-reconciler-type": "none",
@@ -92,6 +101,7 @@ export class KubeApiserver {
 
   stop(): void {
     this.#child?.kill("SIGKILL");
+    this.#agent.destroy();
   }
 
   async write(isRunning: () => boolean): Promise<void> {
@@ -102,7 +112,7 @@ export class KubeApiserver {
         metadata: { name, resourceVersion },
         data: { payload: randomBytes(4000).toString("hex") },
       };
-      const stored = await waitFor(() => this.#store(object), `an update of ${name}`, LONG_WAIT);
+      const stored = await waitFor(() => this.store(object), `an update of ${name}`, LONG_WAIT);
       assert.ok(stored.data.payload === object.data.payload, `${name} has lost a write`);
       this.#acknowledged.set(name, stored);
       await pause(200);
@@ -129,7 +139,7 @@ export class KubeApiserver {
    * Writes the object and resolves to the stored version. After a conflict, the stored version must come from an
    * earlier attempt whose response was lost.
    */
-  async #store(object: ConfigMap): Promise<ConfigMap> {
+  async store(object: ConfigMap): Promise<ConfigMap> {
     const path = `${CONFIG_MAPS}/${object.metadata.name}`;
     const isNew = object.metadata.resourceVersion === undefined;
     let response = await this.#call(isNew ? "POST" : "PUT", isNew ? CONFIG_MAPS : path, object);
@@ -143,21 +153,9 @@ export class KubeApiserver {
     path: string,
     body?: object,
   ): Promise<{ status: number; body: string }> {
-    const { caFile, rootFiles } = this.#deployment;
-    const [ca, cert, key] = [caFile, rootFiles.certFile, rootFiles.keyFile].map((file) =>
-      readFileSync(file),
-    );
     const headers = { "content-type": "application/json" };
-    const sent = request({
-      host: "127.0.0.1",
-      port: this.#port,
-      method,
-      path,
-      headers,
-      ca,
-      cert,
-      key,
-    });
+    const agent = this.#agent;
+    const sent = request({ host: "127.0.0.1", port: this.#port, method, path, headers, agent });
     const [response] = (await once(sent.end(JSON.stringify(body)), "response")) as [
       IncomingMessage,
     ];
