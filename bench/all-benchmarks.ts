@@ -2,18 +2,25 @@ import { bulkCommandsBenchmark } from "./rows/bulk-commands.ts";
 import { disturbancesBenchmark } from "./rows/disturbances.ts";
 import { storeSizeBenchmark } from "./rows/growth.ts";
 import { historyDayBenchmark } from "./rows/history-day.ts";
-import { kubernetesBenchmark, listBenchmarks } from "./rows/lists.ts";
+import { kubeApiserverBenchmark } from "./rows/kube-apiserver.ts";
+import { kubernetesBenchmark, listBenchmarks, secureListBenchmark } from "./rows/lists.ts";
 import { manyKeysBenchmark } from "./rows/many-keys.ts";
 import { millionKeysBenchmark } from "./rows/million.ts";
 import { putAmongWatchersBenchmark } from "./rows/put-among-watchers.ts";
 import { requestBenchmarks } from "./rows/requests.ts";
+import { secureRequestBenchmarks } from "./rows/secure-requests.ts";
+import { steadyStateBenchmarks } from "./rows/steady-state.ts";
 import { watchersBenchmark } from "./rows/watchers.ts";
 import type { Benchmark } from "./benchmark.ts";
 
 /** All benchmarks, in report order. */
 export const benchmarks: readonly Benchmark[] = [
-  ...requestBenchmarks,
+  ...secureRequestBenchmarks,
+  ...steadyStateBenchmarks,
+  kubeApiserverBenchmark,
+  secureListBenchmark,
   ...listBenchmarks,
+  ...requestBenchmarks,
   kubernetesBenchmark,
   watchersBenchmark,
   putAmongWatchersBenchmark,

@@ -8,9 +8,11 @@ export interface Sample {
   /** CPU time of all members per operation, in microseconds. */
   readonly cpuMicros?: number;
   /** CPU time of the load generator per operation, in microseconds. */
-  readonly loadCpuMicros?: number;
+  readonly loadCpuMicros?: number | undefined;
   /** Peak resident memory of the largest member. */
   readonly peakMiB?: number;
+  /** Bytes written to disk per member, divided by the bytes of the keys and values that were put. */
+  readonly writeAmplification?: number;
 }
 
 export type Samples = Record<ServerKind, Sample[]>;
@@ -51,7 +53,11 @@ export interface RunConfig {
 export interface Benchmark {
   readonly name: string;
   /** True if the benchmark takes minutes. `--quick` skips it. */
-  readonly isSlow?: boolean;
+  readonly isSlow?: boolean | undefined;
+  /** Replaces the default number and duration of runs in full mode. */
+  readonly fullConfig?: RunConfig | undefined;
+  /** Resolves to the reason why this host cannot run the benchmark, or to undefined if it can. */
+  readonly skipReason?: () => Promise<string | undefined>;
   /** Measures both servers, alternating between them. */
   readonly run: (config: RunConfig) => Promise<Metric[]>;
 }

@@ -6,10 +6,23 @@ type Selection = readonly [row: string, metric: number, field?: keyof typeof MET
 
 const METRIC_LABELS = {
   p99Ms: "latency p99",
+  cpuMicros: "server CPU",
   peakMiB: "peak RSS",
 } as const satisfies Partial<Record<Detail, string>>;
 
 const SELECTED: readonly Selection[] = [
+  ["secure-put-256", 0],
+  ["secure-put-4k", 0],
+  ["secure-put-100k", 0],
+  ["secure-put-leader", 0],
+  ["secure-put-follower", 0],
+  ["secure-get", 0],
+  ["steady-random", 0],
+  ["steady-json", 0],
+  ["kube-apiserver", 0],
+  ["kube-apiserver", 0, "cpuMicros"],
+  ["secure-list", 0],
+  ["secure-list", 1],
   ["put-100x1000", 0],
   ["put-100x1000", 0, "p99Ms"],
   ["put-100x1000", 0, "peakMiB"],
@@ -88,10 +101,14 @@ function drawBar({ label, winner, factor }: Bar, top: number, scale: number): st
   ];
 }
 
-export function renderChart(getSummaries: (benchmark: string) => readonly Summary[]): string {
-  const bars = SELECTED.map((selection) =>
-    toBar(getSummaries(selection[0])[selection[1]], selection),
-  );
+/** Omits the benchmarks that have no result, because a host may have to skip some. */
+export function renderChart(
+  getSummaries: (benchmark: string) => readonly Summary[] | undefined,
+): string {
+  const bars = SELECTED.flatMap((selection) => {
+    const summaries = getSummaries(selection[0]);
+    return summaries === undefined ? [] : [toBar(summaries[selection[1]], selection)];
+  });
   const scale = Math.min(...bars.map((bar) => BAR_LENGTH_MAX[bar.winner] / Math.log(bar.factor)));
   const height = HEADER_HEIGHT + bars.length * LINE_HEIGHT + MARGIN / 2;
   return [

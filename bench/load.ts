@@ -11,6 +11,10 @@ export interface Load {
   readonly clients: number;
   /** Returns the subcommand, arguments and flags for `total` operations. */
   readonly args: (total: number) => readonly string[];
+  /** True if the load leaves no background work to wait for. */
+  readonly isReadOnly?: boolean;
+  /** The size of the key and value of each put, if all operations are puts of one size. */
+  readonly bytesPerPut?: number;
 }
 
 /** A load generator's report. Latencies are measured on the client side. */
@@ -20,9 +24,27 @@ export interface LoadReport {
   readonly p50Ms: number;
   readonly p99Ms: number;
   readonly slowestMs: number;
+  /** The total size of the keys and values that were put, if it is known. */
+  readonly bytesPut?: number | undefined;
 }
 
-export async function runLoad(load: Load, endpoints: string, total: number): Promise<LoadReport> {
+/** Returns a load that runs a command of etcd's `benchmark` tool. */
+export function benchmarkToolLoad(
+  conns: number,
+  clients: number,
+  command: string,
+  ...flags: string[]
+): Load {
+  const args = (total: number) => [command, ...flags, `--total=${total}`];
+  return { tool: "benchmark", conns, clients, args };
+}
+
+export async function runLoad(
+  load: Load,
+  endpoints: string,
+  total: number,
+  tlsFlags: readonly string[] = [],
+): Promise<LoadReport> {
   const tools = await goTools("benchmark", "load");
   if (tools.skip !== false) throw new Error(tools.skip);
   const [command = "", ...rest] = load.args(total);
@@ -34,6 +56,7 @@ export async function runLoad(load: Load, endpoints: string, total: number): Pro
       `--conns=${load.conns}`,
       `--clients=${load.clients}`,
       ...(load.tool === "benchmark" ? ["--precise"] : []),
+      ...tlsFlags,
       ...rest,
     ],
     { timeoutMs: 1_800_000 },
@@ -43,7 +66,10 @@ export async function runLoad(load: Load, endpoints: string, total: number): Pro
       `${load.tool} ${command} failed:\n${result.stdout.slice(-2000)}${result.stderr}`,
     );
   }
-  return parseReport(result.stdout);
+  const report = parseReport(result.stdout);
+  return load.bytesPerPut === undefined
+    ? report
+    : { ...report, bytesPut: load.bytesPerPut * total };
 }
 
 function numbersAfter(text: string, label: RegExp): number[] {
@@ -62,11 +88,15 @@ export function parseReport(text: string): LoadReport {
   const maxLatencyMs = (label: RegExp): number =>
     Math.max(...last(numbersAfter(text, label))) * 1000;
   if (seconds.length === 0) throw new Error(`no report in:\n${text.slice(-2000)}`);
+  const slowestMs = maxLatencyMs(/Slowest:\s*([\d.e+-]+) secs/g);
+  const p99Ms = maxLatencyMs(/\b99% in ([\d.e+-]+) secs/g);
   return {
     operations: seconds.reduce((sum, second, i) => sum + second * (rates[i] ?? 0), 0),
     seconds: Math.max(...seconds),
     p50Ms: maxLatencyMs(/\b50% in ([\d.e+-]+) secs/g),
-    p99Ms: maxLatencyMs(/\b99% in ([\d.e+-]+) secs/g),
-    slowestMs: maxLatencyMs(/Slowest:\s*([\d.e+-]+) secs/g),
+    // etcd's tool omits the p99 of very short runs.
+    p99Ms: Number.isFinite(p99Ms) ? p99Ms : slowestMs,
+    slowestMs,
+    bytesPut: numbersAfter(text, /Bytes put:\s*(\d+)/g).at(-1),
   };
 }

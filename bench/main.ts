@@ -1,8 +1,10 @@
 /**
- * Benchmarks Kvorum against etcd on this host: `pnpm bench [--quick] [--row name]… [--fresh] [--report] [--list]`.
+ * Benchmarks Kvorum against etcd on this host: `pnpm bench [options]`.
  *
- *   --quick   three short runs of each fast benchmark, in under five minutes
+ *   --quick   three short runs of each fast benchmark
  *   --row     run only this benchmark, even if it has a saved result (repeatable)
+ *   --runs    the number of runs per server, instead of each benchmark's default
+ *   --seconds the duration of a run, instead of each benchmark's default
  *   --fresh   discard the saved results of this mode (quick or full)
  *   --report  publish the saved full-length results without measuring
  *   --list    list the benchmarks
@@ -25,6 +27,8 @@ const { values: options } = parseArgs({
   options: {
     quick: { type: "boolean", default: false },
     row: { type: "string", multiple: true, default: [] },
+    runs: { type: "string" },
+    seconds: { type: "string" },
     fresh: { type: "boolean", default: false },
     report: { type: "boolean", default: false },
     list: { type: "boolean", default: false },
@@ -32,7 +36,20 @@ const { values: options } = parseArgs({
 });
 
 const mode = options.quick ? "quick" : "full";
-const config = options.quick ? QUICK : FULL;
+const runs = parseCount("runs");
+const seconds = parseCount("seconds");
+
+function parseCount(option: "runs" | "seconds"): number | undefined {
+  const text = options[option];
+  if (text === undefined) return undefined;
+  if (!/^[1-9]\d*$/.test(text)) throw new Error(`--${option} must be a positive integer`);
+  return Number(text);
+}
+
+function configOf(benchmark: Benchmark): RunConfig {
+  const defaults = options.quick ? QUICK : (benchmark.fullConfig ?? FULL);
+  return { runs: runs ?? defaults.runs, seconds: seconds ?? defaults.seconds };
+}
 
 function selectBenchmarks(): readonly Benchmark[] {
   const unknown = options.row.filter(
@@ -47,7 +64,7 @@ function selectBenchmarks(): readonly Benchmark[] {
 
 async function measure(benchmark: Benchmark): Promise<BenchmarkResult> {
   console.error(`measuring ${benchmark.name} …`);
-  const metrics = await benchmark.run(config);
+  const metrics = await benchmark.run(configOf(benchmark));
   return { name: benchmark.name, setup: describeSetup(), metrics };
 }
 
@@ -69,6 +86,11 @@ async function measureAll(selected: readonly Benchmark[]): Promise<void> {
   if (options.fresh) results.clear();
   for (const benchmark of selected) {
     if (options.row.length === 0 && results.get(benchmark.name) !== undefined) continue;
+    const skipReason = await benchmark.skipReason?.();
+    if (skipReason !== undefined) {
+      console.error(`skipped ${benchmark.name}: ${skipReason}`);
+      continue;
+    }
     const result = await measure(benchmark);
     results.set(result);
     console.error(terminalTable([result]));

@@ -53,7 +53,7 @@ export function renderPublished(): ReadonlyMap<string, string> {
   }
   return new Map([
     [PAGE_PATH, page],
-    [CHART_PATH, renderChart((name) => getResult(name).metrics)],
+    [CHART_PATH, renderChart((name) => published[name]?.metrics)],
   ]);
 }
 

@@ -4,6 +4,8 @@ import { goTools } from "../test/harness/go-tools.ts";
 import { minimalEnv, runCommand } from "../test/harness/run-command.ts";
 import { asBackground } from "./scheduling.ts";
 import { type Load, runLoad } from "./load.ts";
+import { settle } from "./measure.ts";
+import { runLoadOn, type Target } from "./target.ts";
 
 const TIMEOUT_MS = 180_000;
 const PUTS_PER_TXN = 100;
@@ -47,4 +49,26 @@ export async function fill(
     ],
   };
   await runLoad(load, cluster.endpoints, Math.ceil(puts / PUTS_PER_TXN));
+}
+
+/** The content of the values that `load` generates: a repeated pattern, random bytes, or Kubernetes-like objects. */
+export type ValueContent = "pattern" | "random" | "json";
+/** The value size that selects `load`'s distribution of sizes. */
+export const MIXED_SIZES = 0;
+
+/** Puts the keys that `load list`, `load mix` and `load overwrite` use, and waits for the resulting background work. */
+export async function fillListedKeys(
+  target: Target,
+  keys: number,
+  valueBytes: number,
+  content: ValueContent,
+): Promise<void> {
+  const args = () => [
+    "fill",
+    `--keys=${keys}`,
+    `--value-bytes=${valueBytes}`,
+    `--values=${content}`,
+  ];
+  await runLoadOn(target, { tool: "load", conns: 1, clients: 200, args }, keys);
+  await settle(target.cluster);
 }

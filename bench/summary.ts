@@ -4,7 +4,14 @@ import type { Metric, Sample } from "./benchmark.ts";
 import { type Spread, computeSpread } from "./statistics.ts";
 
 /** The fields that a sample may have in addition to its main value. */
-export const DETAILS = ["p50Ms", "p99Ms", "cpuMicros", "loadCpuMicros", "peakMiB"] as const;
+export const DETAILS = [
+  "p50Ms",
+  "p99Ms",
+  "cpuMicros",
+  "loadCpuMicros",
+  "peakMiB",
+  "writeAmplification",
+] as const;
 export type Detail = (typeof DETAILS)[number];
 
 export interface Summary

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
+import { operationsPerRun } from "../bench/alternate-runs.ts";
+import { formatDevice } from "../bench/disk-writes.ts";
 import { renderPublished } from "../bench/publish.ts";
 import { markdownTable } from "../bench/report.ts";
 import { summarize } from "../bench/summary.ts";
@@ -22,4 +24,28 @@ test("a benchmark table shows medians, ranges and the ratio, and omits empty col
       "| put | 200 op/s (100–300) | 400 op/s (390–410) | 2.00 (noisy) | 2.00 / 4.00 |",
     ],
   );
+});
+
+test("a benchmark table has a disk column if one of its rows has the figure", () => {
+  const row = (title: string, extra: object) => {
+    const samples = { etcd: [{ value: 1, ...extra }], kvorum: [{ value: 2, ...extra }] };
+    return summarize({ title, unit: "op/s", goals: [], samples });
+  };
+  const lines = markdownTable([row("put", { writeAmplification: 3 }), row("get", {})]).split("\n");
+  assert.match(lines[0]!, /\| disk bytes per byte put \|$/);
+  assert.match(lines[2]!, /\| 3\.00 \/ 3\.00 \|$/);
+  assert.match(lines[3]!, /\| {2}\|$/);
+});
+
+test("a run has whole multiples of operations, within the limit for all runs", () => {
+  const config = { runs: 3, seconds: 4 };
+  assert.equal(operationsPerRun(1500, config, { initial: 1 }), 6000);
+  assert.equal(operationsPerRun(1500, config, { initial: 1, max: 9000 }), 3000);
+  assert.equal(operationsPerRun(1500, config, { initial: 1, multipleOf: 2500 }), 5000);
+  assert.equal(operationsPerRun(10, config, { initial: 1, multipleOf: 2500 }), 2500);
+});
+
+test("device numbers are decoded beyond eight bits", () => {
+  assert.equal(formatDevice(0xfe00n), "254:0");
+  assert.equal(formatDevice(0x11032cn), "259:300");
 });

@@ -3,7 +3,7 @@ import { rmSync } from "node:fs";
 import { Cluster } from "../../test/harness/cluster.ts";
 import type { ServerKind } from "../../test/harness/server-kind.ts";
 import { fill, KEY_BYTES } from "../setup.ts";
-import { measureLoad } from "../load-benchmark.ts";
+import { measureLoad } from "../measure.ts";
 import { type Load, runLoad } from "../load.ts";
 import {
   type Metric,

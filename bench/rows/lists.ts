@@ -1,88 +1,114 @@
-/** Benchmarks large responses: lists of 10,000 keys, and a Kubernetes-like request mix. */
-import { Cluster } from "../../test/harness/cluster.ts";
-import { goTools } from "../../test/harness/go-tools.ts";
-import { runCommand } from "../../test/harness/run-command.ts";
-import type { ServerKind } from "../../test/harness/server-kind.ts";
-import { createLoadBenchmark, measureLoad } from "../load-benchmark.ts";
-import type { Load } from "../load.ts";
+/** Benchmarks large responses: lists of 300 MB, and a Kubernetes-like request mix. */
+import type { Cluster } from "../../test/harness/cluster.ts";
+import { alternateRuns } from "../alternate-runs.ts";
 import {
-  type Metric,
-  type Goal,
-  SERVER_KINDS,
-  emptySamples,
-  type RunConfig,
   type Benchmark,
+  emptySamples,
+  type Goal,
+  type Metric,
+  type RunConfig,
+  type Sample,
+  type Samples,
 } from "../benchmark.ts";
+import { createLoadBenchmark } from "../load-benchmark.ts";
+import type { Load } from "../load.ts";
+import { loadWorkload, measure, settle } from "../measure.ts";
+import { fillListedKeys } from "../setup.ts";
+import { startPlain, startSecure, type Target, withTargets } from "../target.ts";
 
-const KEYS = 10_000;
 const PAGE_KEYS = 500;
-/** Number of warm-up lists. Both servers speed up over their first few lists. */
-const WARM_UP = 10;
-/**
- * A run makes this many list requests per second of `RunConfig.seconds`. The rate is low enough for the slowest
- * benchmark.
- */
-const LISTS_PER_SECOND = 3;
-const FILL_TIMEOUT_MS = 300_000;
+const RESTARTS_MAX = 3;
+const MIX_KEYS = 10_000;
 
 const GOALS: readonly Goal[] = [
   { of: "value", atMost: 1 },
   { of: "cpuMicros", atMost: 1 },
 ];
 
-function list(page: number): Load {
-  const args = (total: number) => ["list", `--page=${page}`, `--keys=${KEYS}`, `--total=${total}`];
-  return { tool: "load", conns: 1, clients: 1, args };
+interface ListOptions {
+  readonly name: string;
+  readonly keys: number;
+  readonly valueKiB: number;
+  readonly isSecure?: boolean;
 }
 
-async function fill(endpoints: string, valueBytes: number): Promise<void> {
-  const tools = await goTools("load");
-  if (tools.skip !== false) throw new Error(tools.skip);
-  const flags = [`--endpoints=${endpoints}`, `--keys=${KEYS}`, `--value-bytes=${valueBytes}`];
-  const result = await runCommand(tools.path.load, ["fill", "--clients=50", ...flags], {
-    timeoutMs: FILL_TIMEOUT_MS,
-  });
-  if (result.code !== 0) throw new Error(`load fill failed:\n${result.stderr}`);
+function list(keys: number, page: number): Load {
+  const args = (total: number) => ["list", `--page=${page}`, `--keys=${keys}`, `--total=${total}`];
+  return { tool: "load", conns: 1, clients: 1, args, isReadOnly: true };
 }
 
-async function start(kind: ServerKind, valueBytes: number): Promise<Cluster> {
-  const cluster = await Cluster.start({ size: 1, kind });
-  await fill(cluster.endpoints, valueBytes);
-  return cluster;
+/** Empties the servers' own caches. The operating system's page cache stays warm for both. */
+async function restart(cluster: Cluster): Promise<void> {
+  for (const member of cluster.members) await member.stop();
+  await cluster.startAll();
+  await settle(cluster);
 }
 
-function createListBenchmark(valueBytes: number): Benchmark {
-  const size = `${valueBytes / 1024} KiB`;
-  const run = async ({ runs, seconds }: RunConfig): Promise<Metric[]> => {
-    const modes = [
-      {
-        title: `list latency, 10 k keys × ${size}, streamed`,
-        load: list(0),
-        samples: emptySamples(),
-      },
-      { title: "… in pages of 500", load: list(PAGE_KEYS), samples: emptySamples() },
-    ];
-    const clusters = new Map<ServerKind, Cluster>();
-    try {
-      for (const kind of SERVER_KINDS) clusters.set(kind, await start(kind, valueBytes));
-      for (const { load, samples } of modes) {
-        for (const cluster of clusters.values()) await measureLoad(cluster, load, WARM_UP);
-        for (let round = 0; round < runs; round++) {
-          for (const [kind, cluster] of clusters) {
-            const sample = await measureLoad(cluster, load, seconds * LISTS_PER_SECOND);
-            samples[kind].push({ ...sample, value: sample.p50Ms ?? Number.NaN });
-          }
-        }
-      }
-    } finally {
-      for (const cluster of clusters.values()) await cluster.dispose();
+async function measureFirstLists(
+  targets: readonly Target[],
+  load: Load,
+  runs: number,
+): Promise<Samples> {
+  const samples = emptySamples();
+  for (let round = 0; round < Math.min(runs, RESTARTS_MAX); round++) {
+    for (const target of targets) {
+      const { cluster } = target;
+      await restart(cluster);
+      samples[cluster.kind].push(await measure(loadWorkload(target, load), 1));
     }
-    return modes.map(({ title, samples }) => ({ title, unit: "ms", goals: GOALS, samples }));
-  };
-  return { name: `lists-${valueBytes / 1024}k`, run };
+  }
+  return samples;
 }
 
-export const listBenchmarks: readonly Benchmark[] = [1024, 10_240].map(createListBenchmark);
+function toLatencyMetric(title: string, { etcd, kvorum }: Samples): Metric {
+  const convert = ({ p50Ms = Number.NaN, ...sample }: Sample): Sample => ({
+    ...sample,
+    value: p50Ms,
+  });
+  const samples = { etcd: etcd.map(convert), kvorum: kvorum.map(convert) };
+  return { title, unit: "ms", goals: GOALS, samples };
+}
+
+function createListBenchmark({ name, keys, valueKiB, isSecure = false }: ListOptions): Benchmark {
+  const subject = `${keys / 1000} k × ${valueKiB} KiB, ${isSecure ? "3 members, mTLS" : "1 member"}`;
+  const measureLists = async (targets: readonly Target[], config: RunConfig): Promise<Metric[]> => {
+    for (const target of targets) await fillListedKeys(target, keys, valueKiB * 1024, "random");
+    const repeat = (page: number): Promise<Samples> => {
+      const workloads = targets.map((target) => loadWorkload(target, list(keys, page)));
+      // The lists go to each member in turn, so every member gets the same number.
+      const members = targets[0]!.cluster.members.length;
+      return alternateRuns(workloads, config, { initial: members, multipleOf: members });
+    };
+    const first = await measureFirstLists(targets, list(keys, 0), config.runs);
+    const metrics = [
+      toLatencyMetric(`first streamed list, ${subject}`, first),
+      toLatencyMetric(`repeated streamed list, ${subject}`, await repeat(0)),
+    ];
+    if (isSecure) return metrics;
+    return [...metrics, toLatencyMetric(`… in pages of ${PAGE_KEYS}`, await repeat(PAGE_KEYS))];
+  };
+  return {
+    name,
+    isSlow: true,
+    fullConfig: { runs: 3, seconds: 2 },
+    run: (config) =>
+      withTargets<Target, Metric[]>(isSecure ? startSecure : startPlain, (targets) =>
+        measureLists(targets, config),
+      ),
+  };
+}
+
+export const secureListBenchmark: Benchmark = createListBenchmark({
+  name: "secure-list",
+  keys: 30_000,
+  valueKiB: 10,
+  isSecure: true,
+});
+
+export const listBenchmarks: readonly Benchmark[] = [
+  createListBenchmark({ name: "list-300k-1k", keys: 300_000, valueKiB: 1 }),
+  createListBenchmark({ name: "list-30k-10k", keys: 30_000, valueKiB: 10 }),
+];
 
 /**
  * Out of every 50 operations, 47 are compare-and-swap updates, one lists a page of 500 keys, one streams 500
@@ -92,7 +118,7 @@ const kubernetes: Load = {
   tool: "load",
   conns: 20,
   clients: 20,
-  args: (total) => ["mix", "--watchers=500", `--keys=${KEYS}`, `--total=${total}`],
+  args: (total) => ["mix", "--watchers=500", `--keys=${MIX_KEYS}`, `--total=${total}`],
 };
 
 export const kubernetesBenchmark: Benchmark = createLoadBenchmark({
@@ -104,5 +130,5 @@ export const kubernetesBenchmark: Benchmark = createLoadBenchmark({
     { of: "cpuMicros", atMost: 1 },
   ],
   warmUp: 5000,
-  prepare: (endpoints) => fill(endpoints, 1024),
+  prepare: (target) => fillListedKeys(target, MIX_KEYS, 1024, "pattern"),
 });

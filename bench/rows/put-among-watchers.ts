@@ -2,7 +2,7 @@
 import { Cluster } from "../../test/harness/cluster.ts";
 import type { ServerKind } from "../../test/harness/server-kind.ts";
 import { IdleWatchers } from "../idle-watchers.ts";
-import { measureLoad } from "../load-benchmark.ts";
+import { measureLoad } from "../measure.ts";
 import { type Load, runLoad } from "../load.ts";
 import {
   type Metric,

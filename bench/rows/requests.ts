@@ -1,22 +1,13 @@
 /** Request throughput benchmarks. Most use etcd's `benchmark` tool as the load generator. */
 import { type LoadBenchmarkOptions, createLoadBenchmark } from "../load-benchmark.ts";
-import { type Load, runLoad } from "../load.ts";
+import { benchmarkToolLoad, type Load } from "../load.ts";
 import type { Benchmark } from "../benchmark.ts";
+import { runLoadOn, startPlain, type Target } from "../target.ts";
 
 const KEY_FLAGS = ["--key-size=16", "--val-size=64", "--key-space-size=10000"];
 
-function benchmarkToolLoad(
-  conns: number,
-  clients: number,
-  command: string,
-  ...flags: string[]
-): Load {
-  const args = (total: number) => [command, ...flags, `--total=${total}`];
-  return { tool: "benchmark", conns, clients, args };
-}
-
 function put(conns: number, clients: number): Load {
-  return benchmarkToolLoad(conns, clients, "put", ...KEY_FLAGS);
+  return { ...benchmarkToolLoad(conns, clients, "put", ...KEY_FLAGS), bytesPerPut: 16 + 64 };
 }
 
 function range(consistency: "l" | "s"): Load {
@@ -26,11 +17,11 @@ function range(consistency: "l" | "s"): Load {
     `--consistency=${consistency}`,
     `--total=${total}`,
   ];
-  return { tool: "benchmark", conns: 100, clients: 1000, args };
+  return { tool: "benchmark", conns: 100, clients: 1000, args, isReadOnly: true };
 }
 
 /** Writes the ten keys that the mixed load reads. */
-async function prepareKeys(endpoints: string): Promise<void> {
+async function prepareKeys(target: Target): Promise<void> {
   const load = benchmarkToolLoad(
     1,
     10,
@@ -39,7 +30,7 @@ async function prepareKeys(endpoints: string): Promise<void> {
     "--sequential-keys",
     "--val-size=64",
   );
-  await runLoad(load, endpoints, 100);
+  await runLoadOn(target, load, 100);
 }
 
 const leaseGrant: Load = {
@@ -98,7 +89,7 @@ const OPTIONS: readonly LoadBenchmarkOptions[] = [
   {
     name: "put-3-members",
     title: "put, 3 members, 100 connections, 1000 clients",
-    members: 3,
+    start: (kind) => startPlain(kind, 3),
     load: put(100, 1000),
     goals: [atLeast(2), cpuAtMost(0.4), MEMORY_GOAL],
   },

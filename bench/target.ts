@@ -1,0 +1,81 @@
+/** Starts the clusters that loads run against, with the same flags for both servers. */
+import { Cluster } from "../test/harness/cluster.ts";
+import type { ServerKind } from "../test/harness/server-kind.ts";
+import { deploy, type Deployment } from "../test/soak/deployment.ts";
+import { SERVER_KINDS } from "./benchmark.ts";
+import { type Load, type LoadReport, runLoad } from "./load.ts";
+
+const FLAGS = { "quota-backend-bytes": String(8 * 1024 ** 3) };
+
+export interface Target {
+  readonly cluster: Cluster;
+  readonly tlsFlags?: readonly string[];
+  /** Selects the endpoints before each run. Default: all members. */
+  readonly selectEndpoints?: () => Promise<string>;
+}
+
+export interface SecureTarget extends Target {
+  readonly deployment: Deployment;
+}
+
+interface EndpointStatus {
+  readonly Endpoint: string;
+  readonly Status: { readonly header: { readonly member_id: number }; readonly leader: number };
+}
+
+export async function startPlain(kind: ServerKind, size = 1): Promise<Target> {
+  return { cluster: await Cluster.start({ size, kind, flags: FLAGS }) };
+}
+
+/** Starts three members with mTLS and auth. Loads run as a user without the root role. */
+export async function startSecure(kind: ServerKind): Promise<SecureTarget> {
+  // The keys of etcd's benchmark tool have no common prefix.
+  const deployment = await deploy(FLAGS, { kind, appPrefix: "" });
+  const { cluster, caFile, appFiles, root, app } = deployment;
+  for (const client of [root, app]) client.close();
+  const tlsFlags = [
+    `--cacert=${caFile}`,
+    `--cert=${appFiles.certFile}`,
+    `--key=${appFiles.keyFile}`,
+  ];
+  return { cluster, tlsFlags, deployment };
+}
+
+/** Restricts loads to one member that has the role at the start of the run. */
+export function pinTo(role: "leader" | "follower", target: SecureTarget): Target {
+  const selectEndpoints = async (): Promise<string> => {
+    const statuses = await target.deployment.ctl.json<EndpointStatus[]>("endpoint", "status");
+    const found = statuses.find(
+      ({ Status }) => (Status.header.member_id === Status.leader) === (role === "leader"),
+    );
+    if (found === undefined) throw new Error(`the cluster has no ${role}`);
+    return found.Endpoint;
+  };
+  return { ...target, selectEndpoints };
+}
+
+/** Runs a load through all members, without measuring the servers. */
+export function runLoadOn(
+  { cluster, tlsFlags }: Target,
+  load: Load,
+  total: number,
+): Promise<LoadReport> {
+  return runLoad(load, cluster.endpoints, total, tlsFlags);
+}
+
+/** Starts a cluster of each server for `use`. Deletes their data afterward, because it can take many gigabytes. */
+export async function withTargets<T extends Target, R>(
+  start: (kind: ServerKind) => Promise<T>,
+  use: (targets: readonly T[]) => Promise<R>,
+): Promise<R> {
+  const targets: T[] = [];
+  try {
+    for (const kind of SERVER_KINDS) targets.push(await start(kind));
+    return await use(targets);
+  } finally {
+    for (const { cluster } of targets) {
+      await cluster.dispose();
+      for (const member of cluster.members) member.wipe();
+    }
+  }
+}
