@@ -14,6 +14,9 @@ import { encodeRevision } from "./revision.ts";
 /** The default size limit of the record cache. */
 export const CACHE_BYTES_MAX: number = 24 * 1024 * 1024;
 
+/** Fits a record of the default maximum request size. The kernel backs only the part that is used. */
+const RECORD_BUFFER_BYTES = 2 * 1024 * 1024;
+
 /**
  * All state that installing a snapshot replaces atomically. An in-flight read continues with the state it started with.
  */
@@ -31,7 +34,7 @@ export class StoreState {
   /** Number of live keys. */
   keysTotal = 0;
 
-  readonly #recordWriter = new BinaryWriter();
+  readonly #recordWriter = new BinaryWriter(RECORD_BUFFER_BYTES);
 
   constructor(backend: Backend, cacheBytesMax: number, log?: Log) {
     this.backend = backend;

@@ -136,13 +136,10 @@ export interface Engine {
     snapshot?: EngineSnapshot,
   ): Promise<(Uint8Array | undefined)[]>;
   /**
-   * Like `getMany`, but values may be stale and are views into `memory`. An undefined result does not prove that the
-   * key is absent; the caller must fall back to `getMany`.
+   * Like `get`, but only if the page cache is likely to hold the value. The value may be stale and is a view into
+   * `memory`. An undefined result does not prove that the key is absent; the caller must fall back to `getMany`.
    */
-  readonly getManyStale?: (
-    keys: readonly Uint8Array[],
-    memory: SlabArena,
-  ) => Promise<(Uint8Array | undefined)[]>;
+  getWarm?(key: Uint8Array, memory: SlabArena): Uint8Array | undefined;
   /** Returns the length of a key's value if the engine knows it without reading. */
   knownLength?(key: Uint8Array): number | undefined;
   /** Writes one atomic batch, which is durable when the promise resolves. Calls are applied in order. */

@@ -126,15 +126,10 @@ export class ReopeningEngine implements Engine {
   readonly #compactions = new Mutex();
   /** Replaced engines that are still open, each with a promise that resolves when it is closed. */
   readonly #retired = new Map<Generation, Promise<void>>();
-  readonly getManyStale?: NonNullable<Engine["getManyStale"]>;
 
   constructor(options: ReopeningEngineOptions) {
     this.#options = options;
     this.#generation = new Generation(options.engine);
-    if (options.engine.getManyStale !== undefined) {
-      this.getManyStale = (keys: readonly Uint8Array[], memory: SlabArena) =>
-        this.#generation.engine.getManyStale!(keys, memory);
-    }
   }
 
   get(key: Uint8Array, snapshot?: EngineSnapshot): Uint8Array | undefined {
@@ -148,6 +143,10 @@ export class ReopeningEngine implements Engine {
   ): Promise<(Uint8Array | undefined)[]> {
     const [{ engine }, inner] = this.#resolve(snapshot);
     return engine.getMany(keys, inner);
+  }
+
+  getWarm(key: Uint8Array, memory: SlabArena): Uint8Array | undefined {
+    return this.#generation.engine.getWarm?.(key, memory);
   }
 
   knownLength(key: Uint8Array): number | undefined {

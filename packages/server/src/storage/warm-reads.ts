@@ -1,13 +1,19 @@
 import type { Clock } from "../env/env.ts";
+import type { File } from "../env/file-system.ts";
+import type { SlabArena } from "../lib/slab-arena.ts";
 
-/** Larger reads belong on the thread pool. For smaller ones, the handoff would cost more than the read. */
-export const SYNC_READ_BYTES_MAX: number = 128 * 1024;
-/** A synchronous read that takes longer than this is assumed to have missed the page cache. */
+/** A larger read would block the event loop for too long, even from the page cache. */
+const BYTES_MAX = 2 * 1024 * 1024;
+/** A read that takes longer than this, plus its time at `WARM_BYTES_PER_MS`, has probably missed the page cache. */
 const WARM_MS_MAX = 0.2;
+const WARM_BYTES_PER_MS = 1024 * 1024;
 /** After two consecutive page cache misses, this many reads are declined. */
 const COLD_READS = 1000;
 
-/** Reads synchronously for as long as the page cache serves the reads, which then take microseconds. */
+/**
+ * Reads synchronously for as long as the page cache serves the reads. They then take less time than a handoff to the
+ * thread pool.
+ */
 export class WarmReads {
   readonly #clock: Clock;
   #wasSlow = false;
@@ -17,22 +23,25 @@ export class WarmReads {
     this.#clock = clock;
   }
 
-  /** Returns the result of `read`, or undefined if it fails or the caller should read on another thread. */
-  attempt(read: () => number | undefined): number | undefined {
+  /** Returns undefined if the read is declined, fails or is short. The caller should then read on another thread. */
+  read(file: File, position: number, length: number, memory?: SlabArena): Buffer | undefined {
+    if (length > BYTES_MAX) return undefined;
     if (this.#coldReadsLeft > 0) {
       this.#coldReadsLeft -= 1;
       return undefined;
     }
+    const bytes = memory === undefined ? Buffer.allocUnsafe(length) : memory.allocate(length);
     const startMs = this.#clock.monotonicMs();
+    let count: number;
     try {
-      return read();
+      count = file.readSync(bytes, position);
     } catch {
       return undefined;
-    } finally {
-      const isSlow = this.#clock.monotonicMs() - startMs > WARM_MS_MAX;
-      // One slow read may only have waited for a CPU, so require two in a row.
-      if (isSlow && this.#wasSlow) this.#coldReadsLeft = COLD_READS;
-      this.#wasSlow = isSlow;
     }
+    const isSlow = this.#clock.monotonicMs() - startMs > WARM_MS_MAX + length / WARM_BYTES_PER_MS;
+    // One slow read may only have waited for a CPU, so require two in a row.
+    if (isSlow && this.#wasSlow) this.#coldReadsLeft = COLD_READS;
+    this.#wasSlow = isSlow;
+    return count === length ? bytes : undefined;
   }
 }

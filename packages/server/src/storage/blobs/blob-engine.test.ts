@@ -30,7 +30,9 @@ async function setUp(options: Partial<BlobOptions> = {}) {
   await memory.mkdir("store", 0o700);
   await memory.syncDirectory("");
   const fs = new FaultFileSystem(memory);
-  const all = { clock: nodeClock, fs, fileBytes: 4096, batchBytesMin: 200, ...options };
+  // Time stands still, so that no read is taken for a page cache miss.
+  const clock = { ...nodeClock, monotonicMs: () => 0 };
+  const all = { clock, fs, fileBytes: 4096, batchBytesMin: 200, ...options };
   const open = (): Promise<Engine> => withBlobFiles(new MemoryEngines(fs), all).open("store");
   const blobFiles = async () => (await fs.readdir("store")).filter((n) => n.endsWith(".blob"));
   return { memory, fs, open, blobFiles };
@@ -270,6 +272,6 @@ test("small batches, and batches that do not permit blob files, leave the format
   await engine.write(append(model, 51, 50));
   assert.notEqual(engine.get(blobHeaderKey), undefined);
   const memory = new SlabArena(new SlabPool(8192, 1));
-  const blocks = await engine.getManyStale!([52, 60, 200].map(blockKey), memory);
+  const blocks = [52, 60, 200].map((number) => engine.getWarm!(blockKey(number), memory));
   assert.deepEqual(blocks, [model.get(52), model.get(60), undefined]);
 });

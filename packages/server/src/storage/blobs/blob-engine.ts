@@ -30,7 +30,7 @@ import {
 import { BlobAppender } from "./blob-files.ts";
 import { type BlobChange, type BlobHandle, isBlobKey } from "./blob-index.ts";
 import { BlobIterator } from "./blob-iterator.ts";
-import { type Allocate, BlobReader } from "./blob-reader.ts";
+import { BlobReader } from "./blob-reader.ts";
 import { BlobRewriter } from "./blob-rewriter.ts";
 import { BlobState, type BlobVersion } from "./blob-state.ts";
 
@@ -154,16 +154,24 @@ class BlobEngine implements Engine {
     }
   }
 
-  getMany(keys: readonly Uint8Array[], snapshot?: EngineSnapshot): Promise<Values> {
-    const readInline = (rest: Uint8Array[]) => this.#inner.getMany(rest, unwrap(snapshot));
-    return this.#getMany(keys, this.#version(snapshot), readInline);
+  async getMany(keys: readonly Uint8Array[], snapshot?: EngineSnapshot): Promise<Values> {
+    const version = this.#version(snapshot);
+    const handles = keys.map((key) => version.index.find(key));
+    const rest = keys.filter((_key, i) => handles[i] === undefined);
+    if (rest.length === keys.length) return this.#inner.getMany(keys, unwrap(snapshot));
+    const [blocks, inline] = await Promise.all([
+      this.#read(handles, version),
+      rest.length > 0 ? this.#inner.getMany(rest, unwrap(snapshot)) : [],
+    ]);
+    let next = 0;
+    return handles.map((handle, i) => (handle === undefined ? inline[next++] : blocks[i]));
   }
 
-  getManyStale(keys: readonly Uint8Array[], memory: SlabArena): Promise<Values> {
-    useNativeChecksums();
-    const readInline = async (rest: Uint8Array[]): Promise<Values> =>
-      (await this.#inner.getManyStale?.(rest, memory)) ?? [];
-    return this.#getMany(keys, this.#state.current, readInline, (bytes) => memory.allocate(bytes));
+  getWarm(key: Uint8Array, memory: SlabArena): Uint8Array | undefined {
+    if (this.#isClosed) return undefined;
+    const handle = this.#state.current.index.find(key);
+    if (handle === undefined) return this.#inner.getWarm?.(key, memory);
+    return this.#reader.readWarm(handle, memory);
   }
 
   knownLength(key: Uint8Array): number | undefined {
@@ -273,31 +281,10 @@ class BlobEngine implements Engine {
     return snapshot instanceof BlobSnapshot ? snapshot.version : this.#state.current;
   }
 
-  async #getMany(
-    keys: readonly Uint8Array[],
-    version: BlobVersion,
-    readInline: (keys: Uint8Array[]) => Promise<Values>,
-    allocate?: Allocate,
-  ): Promise<Values> {
-    const handles = keys.map((key) => version.index.find(key));
-    const rest = keys.filter((_key, i) => handles[i] === undefined);
-    if (rest.length === keys.length) return readInline(rest);
-    const reads = [this.#read(handles, version, allocate), rest.length > 0 ? readInline(rest) : []];
-    // Neither read may still be writing to the caller's memory when the other's failure is reported.
-    await Promise.allSettled(reads);
-    const [blocks = [], inline = []] = await Promise.all(reads);
-    let next = 0;
-    return handles.map((handle, i) => (handle === undefined ? inline[next++] : blocks[i]));
-  }
-
-  async #read(
-    handles: readonly (BlobHandle | undefined)[],
-    version: BlobVersion,
-    allocate?: Allocate,
-  ): Promise<Values> {
+  async #read(handles: readonly (BlobHandle | undefined)[], version: BlobVersion): Promise<Values> {
     this.#requireOpen();
     const unpin = this.#state.pin(version);
-    const read = this.#reader.read(handles, allocate);
+    const read = this.#reader.read(handles);
     this.#reads.add(read);
     try {
       return await read;
@@ -328,6 +315,8 @@ class BlobEngine implements Engine {
     const separated = this.#countSeparated(batch, keys, values);
     const changes = new Map<string, BlobChange>();
     if (separated > 0) {
+      // A load that fills blob files needs many long checksums, both here and in the write-ahead log.
+      useNativeChecksums();
       const blocks = values.slice(0, separated) as Uint8Array[];
       for (const handle of await this.#appender.append(keys.slice(0, separated), blocks)) {
         changes.set(bytesToKey(handle.key), { key: handle.key, handle });

@@ -8,7 +8,6 @@
  * An index is immutable. An edit returns a new one that shares the unchanged pages, so a snapshot costs nothing.
  */
 import { asBuffer, getUint32, putUint32 } from "../../lib/bytes.ts";
-import { partitionPoint } from "../../lib/partition-point.ts";
 import { engineKey } from "../bucket-iterator.ts";
 import { buckets } from "../buckets.ts";
 import { sealValue } from "../checked-value.ts";
@@ -43,10 +42,16 @@ export function isBlobKey(key: Uint8Array): boolean {
 
 export class BlobIndex {
   readonly #pages: readonly Buffer[];
+  /** The first key of each page. Searching these avoids a cache miss for every page. */
+  readonly #firstKeys: Buffer;
 
   /** The pages must be sorted and not empty. */
   constructor(pages: readonly Uint8Array[] = []) {
     this.#pages = pages.map(asBuffer);
+    this.#firstKeys = Buffer.allocUnsafe(pages.length * KEY_BYTES);
+    for (const [position, page] of pages.entries()) {
+      for (let i = 0; i < KEY_BYTES; i++) this.#firstKeys[position * KEY_BYTES + i] = page[i]!;
+    }
   }
 
   get isEmpty(): boolean {
@@ -111,8 +116,8 @@ export class BlobIndex {
 
   /** Returns the position of the only page that can hold `key`. */
   #findPage(key: Uint8Array): number {
-    const pages = this.#pages;
-    return Math.max(0, partitionPoint(pages.length, (i) => compareKey(pages[i]!, 0, key) <= 0) - 1);
+    const start = seek(this.#firstKeys, key, KEY_BYTES);
+    return Math.max(0, start / KEY_BYTES - (isEntryOf(this.#firstKeys, start, key) ? 0 : 1));
   }
 }
 
@@ -148,9 +153,15 @@ function pageKey(page: Buffer): Uint8Array {
 }
 
 /** Returns the offset of the first entry at or above `key`, or the end of the page. */
-function seek(page: Buffer, key: Uint8Array): number {
-  const isBelow = (entry: number): boolean => compareKey(page, entry * ENTRY_BYTES, key) < 0;
-  return partitionPoint(page.length / ENTRY_BYTES, isBelow) * ENTRY_BYTES;
+function seek(page: Buffer, key: Uint8Array, entryBytes = ENTRY_BYTES): number {
+  let low = 0;
+  let high = page.length / entryBytes;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (compareKey(page, middle * entryBytes, key) < 0) low = middle + 1;
+    else high = middle;
+  }
+  return low * entryBytes;
 }
 
 function isEntryOf(page: Buffer, start: number, key: Uint8Array): boolean {

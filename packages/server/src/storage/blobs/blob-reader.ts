@@ -1,6 +1,7 @@
 import type { Clock } from "../../env/env.ts";
 import { readFully } from "../../env/file-io.ts";
-import { SYNC_READ_BYTES_MAX, WarmReads } from "../warm-reads.ts";
+import type { SlabArena } from "../../lib/slab-arena.ts";
+import { WarmReads } from "../warm-reads.ts";
 import type { BlobFiles } from "./blob-files.ts";
 import type { BlobHandle } from "./blob-index.ts";
 
@@ -8,9 +9,6 @@ import type { BlobHandle } from "./blob-index.ts";
 const CHUNK_BYTES_MAX = 256 * 1024;
 /** Two blocks are read together if the gap between them is at most this large. */
 const GAP_BYTES_MAX = 8 * 1024;
-
-/** Returns uninitialized memory. */
-export type Allocate = (bytes: number) => Buffer;
 
 /** Blocks of one file that are read together, and their positions in the request. */
 interface Chunk {
@@ -36,27 +34,36 @@ export class BlobReader {
     return handle.readSync(block, offset) === length ? block : undefined;
   }
 
-  /** Returns views into allocated chunks. Undefined handles are skipped. Settles only after every read has. */
+  /** Returns undefined if the block should be read with `read` instead. */
+  readWarm({ file, offset, length }: BlobHandle, memory: SlabArena): Uint8Array | undefined {
+    return this.#warmReads.read(this.#files.get(file).handle!, offset, length, memory);
+  }
+
+  /** Returns views into larger chunks. Undefined handles are skipped. Settles only after every read has. */
   async read(
     handles: readonly (BlobHandle | undefined)[],
-    allocate: Allocate = (bytes) => Buffer.allocUnsafe(bytes),
+    memory?: SlabArena,
   ): Promise<(Uint8Array | undefined)[]> {
     const blocks = handles.map((): Uint8Array | undefined => undefined);
     const reads: Promise<void>[] = [];
     for (const { file, start, end, positions } of planChunks(handles)) {
       const handle = this.#files.get(file).handle!;
-      const bytes = allocate(end - start);
-      const extract = (count: number): void => {
+      const extract = (bytes: Buffer): void => {
         for (const position of positions) {
           const { offset, length } = handles[position]!;
-          const from = offset - start;
-          if (from + length <= count) blocks[position] = bytes.subarray(from, from + length);
+          const block = bytes.subarray(offset - start, offset - start + length);
+          if (block.length === length) blocks[position] = block;
         }
       };
-      const isSmall = bytes.length <= SYNC_READ_BYTES_MAX;
-      const count = isSmall ? this.#warmReads.attempt(() => handle.readSync(bytes, start)) : 0;
-      if (count === bytes.length) extract(count);
-      else reads.push(readFully(handle, bytes, start).then(extract));
+      const warm = this.#warmReads.read(handle, start, end - start, memory);
+      if (warm !== undefined) {
+        extract(warm);
+        continue;
+      }
+      const bytes = memory?.allocate(end - start) ?? Buffer.allocUnsafe(end - start);
+      reads.push(
+        readFully(handle, bytes, start).then((count) => extract(bytes.subarray(0, count))),
+      );
     }
     await Promise.allSettled(reads);
     await Promise.all(reads);

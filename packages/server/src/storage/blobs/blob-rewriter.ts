@@ -16,8 +16,8 @@ const STEP_BYTES = 2 * 1024 * 1024;
 const SLAB_BYTES = 256 * 1024;
 /** Index entries examined per event-loop iteration, about a millisecond of work. */
 const ENTRIES_PER_SLICE = 8192;
-/** A file is worth rewriting with this much garbage per live byte. */
-const GARBAGE_RATIO_MIN = 1 / 8;
+/** A file is worth rewriting above this much garbage per live byte, which is also what a member tolerates in total. */
+const GARBAGE_RATIO_MIN = 1 / 4;
 /** Each restart seals a file early. Files below this fraction of the usual size are merged, to bound their number. */
 const SMALL_FILE_FRACTION = 1 / 16;
 
@@ -94,7 +94,7 @@ export class BlobRewriter {
   /** Blocks are copied as they are, so corrupt records remain detectably corrupt. */
   async #move(entries: readonly BlobEntry[], memory: SlabArena): Promise<void> {
     const { state, reader, exclusive } = this.#options;
-    const blocks = await reader.read(entries, (bytes) => memory.allocate(bytes));
+    const blocks = await reader.read(entries, memory);
     const lost = entries[blocks.indexOf(undefined)];
     if (lost !== undefined) {
       const { handle } = state.files.get(lost.file);

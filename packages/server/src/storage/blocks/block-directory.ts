@@ -8,15 +8,17 @@
  */
 import { asBuffer, bytesToKey, keyToBytes } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
-import { partitionPoint } from "../../lib/partition-point.ts";
 
 /** Pages are merged up to this many blocks. */
 const PAGE_BLOCKS_MAX = 400;
+const PREFIX_BYTES = 8;
 
 interface Page {
   readonly key: string;
   /** Sorted. */
   readonly blocks: string[];
+  /** The prefix of each block's key. Searching these avoids a cache miss for every string. */
+  readonly prefixes: number[];
 }
 
 /** The new contents of a page, or undefined to delete it. The last change to a page wins. */
@@ -31,8 +33,8 @@ export function directoryEntry(key: Uint8Array): Uint8Array {
 
 export class BlockDirectory {
   #pages: Page[] = [];
-  /** The result of the last lookup. Deletes proceed in key order, so they usually hit the same block again. */
-  #lastFound = { blocks: [] as readonly string[], at: -1 };
+  /** The keys of `#pages`, in the form that `countUpTo` searches. */
+  #pageKeys: Page = createPage("", []);
 
   /** Adds a page read from the engine. Pages must arrive in order. */
   load(key: Uint8Array, bytes: Uint8Array): void {
@@ -46,17 +48,16 @@ export class BlockDirectory {
       blocks.push(page.toString("latin1", pos + 1, end));
       pos = end;
     }
-    this.#pages.push({ key: bytesToKey(key), blocks });
+    this.#addPage(createPage(bytesToKey(key), blocks));
   }
 
   /** Appends a block with a key above all others, to a new page or to the last one. */
   add(key: Uint8Array, startsPage: boolean): void {
     const block = bytesToKey(key);
-    if (startsPage) {
-      this.#pages.push({ key: block, blocks: [block] });
-    } else {
-      this.#pages.at(-1)!.blocks.push(block);
-    }
+    if (startsPage) this.#addPage(createPage(block, []));
+    const { blocks, prefixes } = this.#pages.at(-1)!;
+    blocks.push(block);
+    prefixes.push(bytesPrefix(key));
   }
 
   /** The highest block key; empty if there is none. */
@@ -66,24 +67,14 @@ export class BlockDirectory {
 
   /** Returns the key of the only block that can contain `key`, if any. */
   findBlock(key: Uint8Array): string | undefined {
-    return this.findBlockByString(bytesToKey(key));
-  }
-
-  /** Like `findBlock`, for a latin1 string key. */
-  findBlockByString(target: string): string | undefined {
-    const last = this.#lastFound;
-    const block = last.blocks[last.at];
-    const next = last.blocks[last.at + 1];
-    if (block !== undefined && next !== undefined && block <= target && target < next) return block;
-    const blocks = this.#findPage(target)?.blocks ?? [];
-    const pos = partitionPoint(blocks.length, (index) => blocks[index]! <= target) - 1;
-    this.#lastFound = { blocks, at: pos };
-    return blocks[pos];
+    const page = this.#findPage(key);
+    const count = page === undefined ? 0 : countUpTo(page, key, bytesPrefix(key));
+    return count === 0 ? undefined : page!.blocks[count - 1];
   }
 
   /** Removes blocks. A page that shrinks is merged into its predecessor if it fits. */
   remove(removed: ReadonlySet<string>): PageChange[] {
-    const shrunk = new Set([...removed].map((block) => this.#findPage(block)));
+    const shrunk = new Set([...removed].map((block) => this.#findPage(keyToBytes(block))));
     const changes: PageChange[] = [];
     const pages: Page[] = [];
     for (const page of this.#pages) {
@@ -95,21 +86,71 @@ export class BlockDirectory {
       const previous = pages.at(-1);
       if (previous !== undefined && previous.blocks.length + blocks.length <= PAGE_BLOCKS_MAX) {
         previous.blocks.push(...blocks);
+        previous.prefixes.push(...blocks.map(stringPrefix));
         changes.push(pageChange(page.key, []), pageChange(previous.key, previous.blocks));
       } else {
-        pages.push({ key: page.key, blocks });
+        pages.push(createPage(page.key, blocks));
         changes.push(pageChange(page.key, blocks));
       }
     }
     this.#pages = pages.filter(({ blocks }) => blocks.length > 0);
-    this.#lastFound = { blocks: [], at: -1 };
+    this.#pageKeys = createPage(
+      "",
+      this.#pages.map(({ key }) => key),
+    );
     return changes;
   }
 
-  #findPage(key: string): Page | undefined {
-    const pages = this.#pages;
-    return pages[partitionPoint(pages.length, (pos) => pages[pos]!.key <= key) - 1];
+  #addPage(page: Page): void {
+    this.#pages.push(page);
+    this.#pageKeys.blocks.push(page.key);
+    this.#pageKeys.prefixes.push(stringPrefix(page.key));
   }
+
+  #findPage(key: Uint8Array): Page | undefined {
+    return this.#pages[countUpTo(this.#pageKeys, key, bytesPrefix(key)) - 1];
+  }
+}
+
+function createPage(key: string, blocks: string[]): Page {
+  const prefixes: number[] = [];
+  for (const block of blocks) prefixes.push(stringPrefix(block));
+  return { key, blocks, prefixes };
+}
+
+/** Returns the first eight bytes as a number, which for a revision is its main revision. Rounding preserves order. */
+function bytesPrefix(key: Uint8Array): number {
+  let prefix = 0;
+  for (let i = 0; i < PREFIX_BYTES; i++) prefix = prefix * 256 + (i < key.length ? key[i]! : 0);
+  return prefix;
+}
+
+function stringPrefix(key: string): number {
+  let prefix = 0;
+  for (let i = 0; i < PREFIX_BYTES; i++) prefix = prefix * 256 + (key.charCodeAt(i) || 0);
+  return prefix;
+}
+
+/** Returns how many of the keys are at most `key`, whose prefix is `prefix`. */
+function countUpTo({ blocks, prefixes }: Page, key: Uint8Array, prefix: number): number {
+  let low = 0;
+  let high = prefixes.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    const other = prefixes[middle]!;
+    if (other < prefix || (other === prefix && !isAbove(blocks[middle]!, key))) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+function isAbove(block: string, key: Uint8Array): boolean {
+  const common = Math.min(block.length, key.length);
+  for (let i = 0; i < common; i++) {
+    const difference = block.charCodeAt(i) - key[i]!;
+    if (difference !== 0) return difference > 0;
+  }
+  return block.length > key.length;
 }
 
 function pageChange(key: string, blocks: readonly string[]): PageChange {

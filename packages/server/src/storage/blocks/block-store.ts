@@ -2,7 +2,8 @@
  * Manages the blocks that hold the key-value bucket's records in the engine (see `record-block.ts`). It
  * locates a record's block and computes the writes needed to delete records.
  */
-import { copyBytes } from "../../lib/bytes.ts";
+import { useNativeChecksums } from "../../env/native-checksums.ts";
+import { copyBytes, keyToBytes } from "../../lib/bytes.ts";
 import type { SlabArena } from "../../lib/slab-arena.ts";
 import { engineKey, iterateBucket } from "../bucket-iterator.ts";
 import { buckets } from "../buckets.ts";
@@ -23,6 +24,8 @@ const KEYS_PER_SLICE = 4096;
 const NO_BLOCK = Buffer.alloc(0);
 /** The shared view is closed after this many checkpoints, because it pins deleted data on disk. */
 const VIEW_CHECKPOINTS_MAX = 16;
+
+type Values = (Uint8Array | undefined)[];
 
 interface RewriteContext {
   readonly batch: ListBatch;
@@ -97,9 +100,9 @@ export class BlockStore {
     await view?.retire();
   }
 
-  /** Returns the key of the only block that can contain the latin1 string `key`, if any. */
-  findBlockByString(key: string): string | undefined {
-    return this.#directory.findBlockByString(key);
+  /** Returns the key of the only block that can contain `key`, if any. */
+  findBlock(key: Uint8Array): string | undefined {
+    return this.#directory.findBlock(key);
   }
 
   /** Synchronously returns a copy of a record's value, or undefined if it is missing or corrupt. */
@@ -112,41 +115,40 @@ export class BlockStore {
   }
 
   /**
-   * Like `get`, for many records, but returns views into the blocks. Each block is read once. If `memory` is
-   * given, some blocks are read into it.
+   * Like `get`, for many records, but returns views into the blocks. Keys should be in order, so that each block is
+   * read once. If `memory` is given, some blocks are read into it.
    */
-  async getMany(
-    keys: readonly Uint8Array[],
-    memory?: SlabArena,
-  ): Promise<(Uint8Array | undefined)[]> {
-    const blockIndexes = new Map<string, number>();
-    const blockIndexByKey = keys.map((key) => {
-      const blockKey = this.#directory.findBlock(key);
-      if (blockKey === undefined) return -1;
-      const index = blockIndexes.get(blockKey) ?? blockIndexes.size;
-      blockIndexes.set(blockKey, index);
-      return index;
-    });
-    const blockKeys = [...blockIndexes.keys()];
-    const values = keys.map((): Uint8Array | undefined => undefined);
-    const find = (blocks: readonly (Uint8Array | undefined)[]): void =>
-      keys.forEach((key, i) => {
-        const block = blocks[blockIndexByKey[i]!];
-        if (block !== undefined) values[i] ??= findInBlock(block, key);
-      });
-    if (memory !== undefined && this.#engine.getManyStale !== undefined) {
-      // Records are immutable, so a stale version of the block is sufficient. Records that are corrupt or
-      // missing there are read from the current state.
-      find(await this.#engine.getManyStale(blockKeys.map(blockEngineKey), memory));
-    }
-    const missing = new Set(
-      blockIndexByKey.filter((index, i) => index >= 0 && values[i] === undefined),
+  async getMany(keys: readonly Uint8Array[], memory?: SlabArena): Promise<Values> {
+    const values = memory === undefined ? [] : this.#getWarm(keys, memory);
+    if (values.length === keys.length && !values.includes(undefined)) return values;
+    const blockKeys = keys.map((key, i) =>
+      values[i] ? undefined : this.#directory.findBlock(key),
     );
-    const rest = [...missing];
-    const blocks = await this.#readShared(rest.map((index) => blockKeys[index]!));
-    const current: (Uint8Array | undefined)[] = [];
-    for (const [i, index] of rest.entries()) current[index] = blocks[i];
-    find(current);
+    const distinct = [...new Set(blockKeys)].filter((blockKey) => blockKey !== undefined);
+    const read = await this.#readShared(distinct);
+    const blocks = new Map<string | undefined, Uint8Array | undefined>(
+      distinct.map((blockKey, i) => [blockKey, read[i]]),
+    );
+    return keys.map((key, i) => {
+      const block = blocks.get(blockKeys[i]);
+      return block === undefined ? values[i] : findInBlock(block, key);
+    });
+  }
+
+  /** Records are immutable, so a stale version of their block is sufficient. */
+  #getWarm(keys: readonly Uint8Array[], memory: SlabArena): Values {
+    useNativeChecksums();
+    const values: Values = [];
+    let lastKey: string | undefined;
+    let block: Uint8Array | undefined;
+    for (const key of keys) {
+      const blockKey = this.#directory.findBlock(key);
+      if (blockKey !== lastKey) {
+        lastKey = blockKey;
+        block = blockKey ? this.#engine.getWarm?.(blockEngineKey(blockKey), memory) : undefined;
+      }
+      values.push(block && findInBlock(block, key));
+    }
     return values;
   }
 
@@ -186,7 +188,7 @@ export class BlockStore {
     let affected: string[] = [];
     let count = 0;
     for (const key of keys) {
-      const blockKey = this.#directory.findBlockByString(key);
+      const blockKey = this.#directory.findBlock(keyToBytes(key));
       if (blockKey !== undefined && !seen.has(blockKey)) {
         seen.add(blockKey);
         if (this.#holdsOnly(blockKey, key)) removeBlock(blockKey, ctx);

@@ -288,11 +288,8 @@ class ClassicLevelEngine implements Engine {
     }
   }
 
-  getManyStale(
-    keys: readonly Uint8Array[],
-    memory: SlabArena,
-  ): Promise<(Uint8Array | undefined)[]> {
-    return this.#tableReads.read(keys, memory);
+  getWarm(key: Uint8Array, memory: SlabArena): Uint8Array | undefined {
+    return this.#tableReads.read(key, memory);
   }
 
   write(batch: EngineBatch): Promise<void> {

@@ -70,9 +70,9 @@ export class HeldFiles {
     }
   }
 
-  /** Reads from a file synchronously (see `File.readSync`). Returns undefined if that is not possible. */
-  readSync(name: string, buffer: Uint8Array, position: number): number | undefined {
-    return this.#files.get(name)?.file.readSync(buffer, position);
+  /** Returns a held file for synchronous use. */
+  get(name: string): File | undefined {
+    return this.#files.get(name)?.file;
   }
 
   /** Opens new files and closes deleted ones; `names` are the files in the directory. Never rejects. */

@@ -25,7 +25,9 @@ function valueAt(keyNumber: number, version = 0): Uint8Array {
 /** Opens an engine with all values flushed to tables. */
 async function populatedEngine(t: TestContext): Promise<Engine> {
   const directory = await mkdtemp(join(tmpdir(), "kvorum-tables-"));
-  const open = classicLevelOpener({ clock: nodeClock, fs: new NodeFileSystem() });
+  // Time stands still, so that no read is taken for a page cache miss.
+  const clock = { ...nodeClock, monotonicMs: () => 0 };
+  const open = classicLevelOpener({ clock, fs: new NodeFileSystem() });
   const engine = await open(join(directory, "store"));
   t.after(async () => {
     await engine.close();
@@ -46,24 +48,23 @@ async function populatedEngine(t: TestContext): Promise<Engine> {
 /** Calls `sizeBytes`, which rescans the directory, until the engine has opened its new tables. */
 async function scanFiles(engine: Engine): Promise<void> {
   const memory = createArena();
-  for (;;) {
+  const keys = Array.from({ length: KEYS / 2 }, (_none, half) => keyAt(2 * half));
+  do {
     await engine.sizeBytes();
-    const [value] = await engine.getManyStale!([keyAt(2)], memory);
-    if (value !== undefined) return;
-  }
+    memory.release();
+  } while (!keys.every((key) => engine.getWarm!(key, memory) !== undefined));
 }
 
 function createArena(): SlabArena {
   return new SlabArena(new SlabPool(256 * 1024, 16));
 }
 
-test("getManyStale reads table values in any key order, and returns undefined for other keys", async (t) => {
+test("getWarm reads table values in any key order, and returns undefined for other keys", async (t) => {
   const engine = await populatedEngine(t);
   const memory = createArena();
-  // Adjacent keys are read in large chunks, and scattered ones individually.
   const scattered = Array.from({ length: KEYS }, (_none, keyNumber) => (keyNumber * 7) % KEYS);
   for (const requested of [scattered, scattered.slice(0, 30), [KEYS + 5], []]) {
-    const values = await engine.getManyStale!(requested.map(keyAt), memory);
+    const values = requested.map((keyNumber) => engine.getWarm!(keyAt(keyNumber), memory));
     for (const [index, keyNumber] of requested.entries()) {
       const expected = keyNumber % 2 === 0 && keyNumber < KEYS ? valueAt(keyNumber) : undefined;
       assert.deepEqual(values[index] && Buffer.from(values[index]), expected, `key ${keyNumber}`);
@@ -83,7 +84,7 @@ test("an overwritten value is returned in either its old or its current version"
   for (const isCompacted of [false, true]) {
     if (isCompacted) await engine.compact();
     await engine.sizeBytes();
-    const values = await engine.getManyStale!(keys.map(keyAt), createArena());
+    const values = keys.map((keyNumber) => engine.getWarm!(keyAt(keyNumber), createArena()));
     for (const [index, keyNumber] of keys.entries()) {
       const value = values[index];
       if (value === undefined) continue;

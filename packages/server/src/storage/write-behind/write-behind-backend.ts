@@ -97,7 +97,7 @@ export class WriteBehindBackend implements Backend {
       return;
     }
     const keyString = bytesToKey(key);
-    this.#current.deleteRecord(key, keyString, this.#blocks.findBlockByString(keyString));
+    this.#current.deleteRecord(key, keyString, this.#blocks.findBlock(key));
   }
 
   append(key: Uint8Array, value: Uint8Array): void {
@@ -118,6 +118,7 @@ export class WriteBehindBackend implements Backend {
     keys: readonly Uint8Array[],
     memory?: SlabArena,
   ): Promise<(Uint8Array | undefined)[]> {
+    if (this.pendingBytes === 0) return this.#getManyStored(bucket, keys, memory);
     const values: (Uint8Array | undefined)[] = [];
     const missing: Uint8Array[] = [];
     const indexes: number[] = [];
