@@ -65,8 +65,25 @@ export interface SegmentDirectory {
 }
 
 export function compress(part: Uint8Array): Buffer {
-  const level = looksRandom(part) ? 0 : COMPRESSION_LEVEL;
-  return deflateRawSync(part, { level });
+  return looksRandom(part) ? storeRaw(part) : deflateRawSync(part, { level: COMPRESSION_LEVEL });
+}
+
+const STORED_BYTES_MAX = 0xffff;
+const STORED_HEADER_BYTES = 5;
+
+/** Encodes stored deflate blocks (RFC 1951, section 3.2.4). Setting up zlib costs several times as much as the copy. */
+function storeRaw(part: Uint8Array): Buffer {
+  const blocks = Math.ceil(part.length / STORED_BYTES_MAX);
+  const bytes = Buffer.allocUnsafe(part.length + blocks * STORED_HEADER_BYTES);
+  for (let block = 0, offset = 0; block < blocks; block++) {
+    const data = part.subarray(block * STORED_BYTES_MAX, (block + 1) * STORED_BYTES_MAX);
+    bytes[offset] = block === blocks - 1 ? 1 : 0;
+    bytes.writeUInt16LE(data.length, offset + 1);
+    bytes.writeUInt16LE(data.length ^ 0xffff, offset + 3);
+    bytes.set(data, offset + STORED_HEADER_BYTES);
+    offset += STORED_HEADER_BYTES + data.length;
+  }
+  return bytes;
 }
 
 const SAMPLES = 512;

@@ -1,5 +1,5 @@
 import { KeyValue } from "@kvorum/proto";
-import { writeFully } from "../../env/file-io.ts";
+import { writevFully } from "../../env/file-io.ts";
 import type { File, FileSystem } from "../../env/file-system.ts";
 import { keyToBytes } from "../../lib/bytes.ts";
 import { crc32c } from "../../lib/crc32c.ts";
@@ -174,10 +174,9 @@ export class SegmentWriter {
   }
 
   async #flush(): Promise<void> {
-    const bytes = Buffer.concat(this.#buffered);
-    if (this.#written + bytes.length > this.#bytesMax) throw new SegmentTooLargeError();
-    await writeFully(this.#file, bytes, this.#written);
-    this.#written += bytes.length;
+    if (this.#written + this.#bufferedBytes > this.#bytesMax) throw new SegmentTooLargeError();
+    await writevFully(this.#file, this.#buffered, this.#written);
+    this.#written += this.#bufferedBytes;
     this.#buffered = [];
     this.#bufferedBytes = 0;
     if (this.#written - this.#synced < SYNC_BYTES) return;
