@@ -27,6 +27,7 @@ import type { SoftState } from "../../raft/ready.ts";
 import type { BasicStatus } from "../../raft/status.ts";
 import type { Wal } from "../../wal/wal.ts";
 import type { Transport } from "../interfaces.ts";
+import { AckFilter } from "./ack-filter.ts";
 import { HeldProposals } from "./held-proposals.ts";
 import type { LinearizableReads } from "./linearizable-reads.ts";
 import type { PendingProposal, Proposals } from "./proposals.ts";
@@ -75,6 +76,7 @@ export class RaftDriver {
   #isLeaderUnreachable = false;
   #leaderKnownMs: number | undefined;
   #leaderChanges = 0;
+  readonly #acks = new AckFilter();
   readonly #heldProposals = new HeldProposals();
   readonly #leaderListeners = new Set<() => void>();
   #lateHeartbeats = 0;
@@ -337,6 +339,8 @@ export class RaftDriver {
   }
 
   #dispatch(messages: readonly Message[]): void {
+    const { clock, proposals } = this.#options;
+    const { pendingCount } = proposals;
     const outgoing: Message[] = [];
     for (const message of messages) {
       if (message.to === LOCAL_APPEND_THREAD) this.#append(message);
@@ -344,11 +348,16 @@ export class RaftDriver {
       else if (message.type === "MsgSnap") this.#options.sendSnapshot(message);
       else outgoing.push(message);
     }
-    if (outgoing.length > 0) this.#send(outgoing);
+    if (outgoing.length === 0) return;
+    // Responses to local clients are flushed first. If a later append overtakes these, they are merely redundant.
+    const canWait = proposals.pendingCount < pendingCount && outgoing.every(isCommitNotice);
+    if (canWait) clock.defer(() => this.#runOrFail(() => this.#send(outgoing)));
+    else this.#send(outgoing);
   }
 
   /** Proposals for an unreachable leader are requeued and forwarded again on the next tick. */
   #send(messages: Message[]): void {
+    if (this.#isStopped) return;
     const { transport, proposals } = this.#options;
     for (const unsent of transport.send(coalesceMessages(messages, MESSAGE_BYTES_MAX))) {
       if (unsent.type !== "MsgProp") continue;
@@ -421,7 +430,7 @@ export class RaftDriver {
     const outgoing: Message[] = [];
     for (const response of responses) {
       if (response.to === this.#options.id) this.step(response);
-      else outgoing.push(response);
+      else if (this.#acks.admit(response)) outgoing.push(response);
     }
     if (outgoing.length > 0) this.#send(outgoing);
     this.wake();
@@ -446,6 +455,7 @@ export class RaftDriver {
       this.#lateHeartbeats += node.status().progress.size - 1;
     }
     this.#isLeaderUnreachable = false;
+    this.#acks.reset();
     node.tick();
     if (now > this.#nextTickMs + PAUSE_MS) this.#graceUntilMs = now + PAUSE_MS;
     if (now >= this.#graceUntilMs) proposals.expire(now);
@@ -472,6 +482,10 @@ export class RaftDriver {
     this.#isStopped = true;
     this.#options.onFatal(error);
   }
+}
+
+function isCommitNotice({ type, entries }: Message): boolean {
+  return type === "MsgApp" && entries.length === 0;
 }
 
 /** Returns the hard state in a MsgStorageAppend, or undefined if it did not change. */
