@@ -48,6 +48,7 @@ const STRESS = [
   "ctl/config.",
   "ctl/doctor-data.",
   "e2e/bad-invitations.",
+  "e2e/blob-files.",
   "e2e/corrupt-record.",
   "e2e/force-new-cluster.",
   "e2e/invite.",

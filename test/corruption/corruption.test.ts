@@ -14,7 +14,9 @@ test("a corrupt data directory is either served correctly, or rejected and left 
   const store = await prepareStore({ isKilled: false });
   after(() => store.cluster.dispose());
   const { dataDir, files } = store;
-  const requiredFiles = files.filter((file) => /(STORE|CURRENT|\.log|\.ldb|\.wal)$/.test(file));
+  const requiredFiles = files.filter((file) =>
+    /(STORE|CURRENT|\.log|\.ldb|\.blob|\.wal)$/.test(file),
+  );
   const corruptions = [
     ...removals(requiredFiles),
     ...truncations(dataDir, requiredFiles).slice(-2),

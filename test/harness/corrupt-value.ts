@@ -4,14 +4,14 @@ import { join } from "node:path";
 import type { Member } from "./member.ts";
 
 /**
- * Flips a bit of a value in a stopped member's SSTables, as a faulty disk might. Defragment the member first, so that
- * the value is in an SSTable and not in LevelDB's log.
+ * Flips a bit of a value in a stopped member's SSTables or blob files, as a faulty disk might. Defragment the member
+ * first, so that the value is not in LevelDB's log.
  */
 export function corruptValue(member: Member, value: string): void {
   assert.ok(!member.running, `${member.name} is running`);
   const files = readdirSync(member.dataDir, { recursive: true, encoding: "utf8" });
   let found = 0;
-  for (const file of files.filter((name) => name.endsWith(".ldb"))) {
+  for (const file of files.filter((name) => /\.(ldb|blob)$/.test(name))) {
     const path = join(member.dataDir, file);
     const bytes = readFileSync(path);
     const offset = bytes.indexOf(value);
@@ -20,5 +20,5 @@ export function corruptValue(member: Member, value: string): void {
     writeFileSync(path, bytes);
     found += 1;
   }
-  assert.equal(found, 1, `"${value}" is in ${found} tables of ${member.name}`);
+  assert.equal(found, 1, `"${value}" is in ${found} files of ${member.name}`);
 }

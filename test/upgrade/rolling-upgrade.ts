@@ -1,5 +1,6 @@
 /** Performs a rolling upgrade from one release to another under client load. */
 import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
 import { Auth } from "@kvorum/proto";
 import { type Client, createClient } from "@kvorum/proto/client";
 import { FIRST_VERSION, isReleaseBefore } from "../../packages/server/src/lib/version.ts";
@@ -59,12 +60,14 @@ export async function rollingUpgrade(options: UpgradeOptions): Promise<void> {
     await checkAlarm(context);
     if (isReleaseBefore(oldRelease, "0.3.0")) await checkErasure(context, first);
     await restartUnderLoad(context, options, [second, to, "upgraded"]);
+    await putLargeValue(context);
     await restartUnderLoad(context, options, [second, from, "rolled back"]);
     await restartUnderLoad(context, options, [second, to, "upgraded again"]);
     if (!hasExtensions(oldRelease)) await checkVersionGate(context, [first, last]);
     await restartUnderLoad(context, options, [last, to, "upgraded"]);
     await waitForLowestRelease(first, await fetchRelease(last));
     await checkVersionGateOpen(context, [first, last]);
+    if (isReleaseBefore(oldRelease, "0.3.0")) await checkBlobFiles(context, options, first);
     await checkAuthentication(client);
   } catch (error) {
     log(cluster.logs(15));
@@ -211,6 +214,30 @@ async function checkVersionGateOpen(
   await down.stop();
   await client.cluster.changeSettings(SETTINGS_CHANGE, { endpoint: last.endpoint });
   await down.start();
+}
+
+/** The value is large enough for a blob file, which must not prevent a rollback during the upgrade. */
+async function putLargeValue({ client }: UpgradeContext): Promise<void> {
+  await client.kv.put({ key: "load/large", value: Buffer.alloc(200_000, "large") });
+}
+
+/** After the upgrade a member writes blob files. The old release must refuse them and leave the data usable. */
+async function checkBlobFiles(
+  context: UpgradeContext,
+  { from, to }: UpgradeOptions,
+  member: Member,
+): Promise<void> {
+  await putLargeValue(context);
+  await waitFor(
+    () => readdirSync(member.dataDir, { recursive: true }).join().includes(".blob"),
+    "a blob file",
+  );
+  await member.stop();
+  member.command = from;
+  await assert.rejects(member.start(), /format cannot be read/);
+  member.command = to;
+  await member.start();
+  await verify(context);
 }
 
 /** Authenticates with a password that the other release stored. */

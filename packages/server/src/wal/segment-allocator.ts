@@ -52,17 +52,15 @@ export class SegmentAllocator {
   advance(fraction: number): void {
     this.#target = Math.max(this.#target, Math.min(this.#size, 2 * fraction * this.#size));
     if (this.#task === undefined && this.#failure === undefined && this.#written < this.#target) {
-      this.#start(() => this.#writeZeros());
+      void this.#start(() => this.#writeZeros());
     }
   }
 
   /** Finishes preallocating and returns the file, opened for durable writes. Rejects if any step failed. */
   async take(): Promise<File> {
     while (this.#task !== undefined) await this.#task;
-    if (this.#failure !== undefined) throw this.#failure;
     // The file must exist at its full size even if nothing was preallocated.
-    this.#start(() => this.#extend());
-    await this.#task;
+    if (this.#failure === undefined) await this.#start(() => this.#extend());
     if (this.#failure !== undefined) throw this.#failure;
     return this.#file!;
   }
@@ -74,7 +72,8 @@ export class SegmentAllocator {
     await this.#fs.remove(this.#path);
   }
 
-  #start(work: () => Promise<void>): void {
+  /** Never rejects. */
+  #start(work: () => Promise<void>): Promise<void> {
     this.#task = work()
       .catch((error: unknown) => {
         this.#failure = toError(error);
@@ -82,6 +81,7 @@ export class SegmentAllocator {
       .finally(() => {
         this.#task = undefined;
       });
+    return this.#task;
   }
 
   async #open(): Promise<File> {
