@@ -1,5 +1,5 @@
 const { availableParallelism } = require("node:os");
-const { constants, PerformanceObserver } = require("node:perf_hooks");
+const { PerformanceObserver } = require("node:perf_hooks");
 const { getHeapStatistics, setFlagsFromString } = require("node:v8");
 
 const V8_POOL_THREADS = 4;
@@ -8,11 +8,23 @@ const V8_POOL_THREADS = 4;
  * there are 32 MiB. With less headroom than that, large requests would cause a full collection every few megabytes.
  */
 const HEADROOM_BYTES_MIN = 48 * 1024 * 1024;
+const PERCENT_STEP = 25;
+const PERCENT_MAX = 400;
 
-/** Lets the heap at least double between marking cycles. By default, several cycles can run back to back. */
+let growthPercent;
+
+/**
+ * Lets the heap at least double between marking cycles; by default, several can run back to back. V8 reads the flag
+ * at the end of a full collection, so it is updated after every collection as the heap grows.
+ */
 function setHeadroom() {
-  const factor = Math.max(1, HEADROOM_BYTES_MIN / getHeapStatistics().used_heap_size);
-  setFlagsFromString(`--heap-growing-percent=${Math.round(100 * factor)}`);
+  const percent = (100 * HEADROOM_BYTES_MIN) / getHeapStatistics().used_heap_size;
+  const next = Math.min(
+    PERCENT_MAX,
+    Math.max(100, PERCENT_STEP * Math.ceil(percent / PERCENT_STEP)),
+  );
+  if (next !== growthPercent) setFlagsFromString(`--heap-growing-percent=${next}`);
+  growthPercent = next;
 }
 
 /**
@@ -21,10 +33,7 @@ function setHeadroom() {
  */
 module.exports = function tuneGc() {
   setHeadroom();
-  new PerformanceObserver((list) => {
-    const isMajor = ({ detail }) => detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR;
-    if (list.getEntries().some(isMajor)) setHeadroom();
-  }).observe({ entryTypes: ["gc"] });
+  new PerformanceObserver(setHeadroom).observe({ entryTypes: ["gc"] });
 
   // A parallel collection wakes V8's whole thread pool, and on few cores requests then wait for a CPU. Only Node's
   // command line can shrink the pool, and a portable shebang line cannot pass options.

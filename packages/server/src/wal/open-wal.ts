@@ -1,9 +1,10 @@
 /** Creates a log, or opens an existing one for writing after a clean shutdown or a crash. */
 import type { Env } from "../env/env.ts";
 import { writeFully } from "../env/file-io.ts";
-import type { File, FileSystem } from "../env/file-system.ts";
+import { type File, type FileSystem, LINK_UNSUPPORTED_CODES } from "../env/file-system.ts";
 import { ensurePrivateDirectory } from "../env/private-directory.ts";
 import { assert } from "../lib/assert.ts";
+import { errorCode } from "../lib/error-code.ts";
 import type { HardState } from "../raft/messages.ts";
 import { WalError, withPathInError } from "./errors.ts";
 import { PREALLOCATED_NAME } from "./segment-allocator.ts";
@@ -106,7 +107,7 @@ export async function openWal(
   const chain = new SegmentChain(
     chainOptions(env, directory, content.metadata, options),
     segments.map((segment) => ({ ...segment, previousIndex: segment.header.previous.index })),
-    { file, position: current.content.end, capacity: current.size, zeroedEnd: current.size },
+    { file, position: current.content.end, capacity: current.size, zeroedEnd: current.content.end },
   );
   return { ...content, wal: toWal(env, chain, toLogHead(readResult), options) };
 }
@@ -171,8 +172,9 @@ async function openDurably(
 }
 
 /**
- * Replaces the segment with a file that is zeroed after the last good record, and keeps a copy of the old file for
- * inspection. `bytes` holds the file as it was read, and is zeroed in place.
+ * Replaces the segment with a file that is zeroed after the last good record, and keeps the old file for inspection.
+ * `bytes` holds the file as it was read, and is zeroed in place. A full disk can tear a write, so this uses as little
+ * space as it can.
  */
 async function truncateTornTail(
   fs: FileSystem,
@@ -180,19 +182,35 @@ async function truncateTornTail(
   segment: ReadSegmentInfo,
   bytes: Uint8Array,
 ): Promise<void> {
-  await writeNewFile(fs, `${segment.path}${BROKEN_SUFFIX}`, bytes);
-  bytes.fill(0, segment.content.goodEnd);
+  const brokenPath = `${segment.path}${BROKEN_SUFFIX}`;
+  // After a crash, this name may be a link to the segment, which must not be overwritten.
+  await fs.remove(brokenPath);
+  try {
+    await fs.link(segment.path, brokenPath);
+  } catch (error) {
+    if (!LINK_UNSUPPORTED_CODES.has(errorCode(error))) throw error;
+    await writeNewFile(fs, brokenPath, bytes, bytes.length);
+  }
+  const { goodEnd } = segment.content;
+  bytes.fill(0, goodEnd);
   const tempPath = `${directory}/${PREALLOCATED_NAME}`;
-  await writeNewFile(fs, tempPath, bytes);
+  await writeNewFile(fs, tempPath, bytes.subarray(0, goodEnd), bytes.length);
   await fs.syncDirectory(directory);
   await fs.rename(tempPath, segment.path);
   await fs.syncDirectory(directory);
 }
 
-async function writeNewFile(fs: FileSystem, path: string, bytes: Uint8Array): Promise<void> {
+/** Leaves the file sparse from the end of `bytes` to `size`. */
+async function writeNewFile(
+  fs: FileSystem,
+  path: string,
+  bytes: Uint8Array,
+  size: number,
+): Promise<void> {
   const file = await fs.open(path, { access: "read-write", create: "if-missing", truncate: true });
   try {
     await writeFully(file, bytes, 0);
+    await file.truncate(size);
     await file.sync();
   } finally {
     await file.close();

@@ -56,8 +56,15 @@ export class SegmentAllocator {
     }
   }
 
-  /** Finishes preallocating and returns the file, opened for durable writes. Rejects if any step failed. */
+  /** Preallocates the whole file. Never rejects; `take` reports failures. */
+  async fill(): Promise<void> {
+    this.advance(1);
+    await this.#task;
+  }
+
+  /** Stops preallocating, because the log is waiting, and returns the file for durable writes. Rejects if any step failed. */
   async take(): Promise<File> {
+    this.#target = 0;
     while (this.#task !== undefined) await this.#task;
     // The file must exist at its full size even if nothing was preallocated.
     if (this.#failure === undefined) await this.#start(() => this.#extend());

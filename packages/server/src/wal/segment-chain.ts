@@ -75,7 +75,7 @@ export class SegmentChain {
   static async create(options: SegmentChainOptions, head: LogHead): Promise<SegmentChain> {
     const { env, directory, sizes } = options;
     const allocator = new SegmentAllocator(env.fs, env.clock, directory, sizes.firstSegmentBytes);
-    allocator.advance(1);
+    await allocator.fill();
     const segment = await installSegment(options, allocator, 0, head);
     return new SegmentChain(options, [segment.info], segment);
   }
@@ -124,7 +124,7 @@ export class SegmentChain {
     await env.fs.syncDirectory(directory);
   }
 
-  /** Finishes preallocating the next segment, so that a cut does not block writes while the file is being zeroed. */
+  /** Creates the next segment's file, so that a cut blocks writes for less time. */
   async prepareCut(): Promise<void> {
     if (this.#position > HEADER_BYTES) await this.#next.take();
   }

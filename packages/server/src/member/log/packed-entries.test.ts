@@ -93,7 +93,7 @@ test("a long log reads the same from its packed and unpacked parts", () => {
     checkpoint: { index: 8_000, term: 2, confState: createConfState() },
   });
   for (let at = 5_000; at < model.length; at += 100) log.append(model.slice(at, at + 100));
-  log.pack(6_000);
+  log.pack(model.slice(0, 6_000));
   const check = (): void => {
     const first = model[0]!.index;
     const end = first + model.length;

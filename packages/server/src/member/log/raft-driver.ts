@@ -360,6 +360,7 @@ export class RaftDriver {
     if (this.#isStopped) return;
     const { transport, proposals } = this.#options;
     for (const unsent of transport.send(coalesceMessages(messages, MESSAGE_BYTES_MAX))) {
+      if (unsent.type === "MsgAppResp") this.#acks.reset();
       if (unsent.type !== "MsgProp") continue;
       proposals.requeueUnsent(unsent.entries);
       this.#isLeaderUnreachable = true;
@@ -418,7 +419,7 @@ export class RaftDriver {
     const { applyEntries, stableLog } = this.#options;
     applyEntries(message.entries, () => {
       this.#runOrFail(() => {
-        stableLog.pack(message.entries.at(-1)?.index ?? 0);
+        stableLog.pack(message.entries);
         this.#deliver(message.responses);
       });
     });

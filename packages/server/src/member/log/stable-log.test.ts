@@ -75,12 +75,24 @@ test("the log is compacted only up to its checkpoint", () => {
 test("applied entries are packed, and later ones remain the original objects", () => {
   const log = setUp();
   const originals = log.entries(6, 11, Infinity);
-  log.pack(8);
-  log.pack(7);
+  log.pack([entry(8)]);
+  log.pack([entry(7)]);
   const entries = log.entries(6, 11, Infinity);
   assert.deepEqual(entries, originals);
   assert.deepEqual(
     entries.map((read, i) => read === originals[i]),
     [false, false, false, true, true],
   );
+});
+
+test("a backlog of unpacked entries is packed a little at a time", () => {
+  const log = setUp();
+  const backlog = Array.from({ length: 40 }, (_none, i) => entry(11 + i, 1, 256 * 1024));
+  log.append(backlog);
+  const countPacked = (): number =>
+    log.entries(11, 51, Infinity).filter((read, i) => read !== backlog[i]).length;
+  log.pack(backlog.slice(-1));
+  assert.equal(countPacked(), 5);
+  log.pack(backlog.slice(-2));
+  assert.equal(countPacked(), 11);
 });

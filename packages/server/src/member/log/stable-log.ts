@@ -4,7 +4,7 @@
  */
 import { assert } from "../../lib/assert.ts";
 import { RaftError } from "../../raft/errors.ts";
-import { entrySize } from "../../raft/log/entry-size.ts";
+import { entrySize, payloadsSize } from "../../raft/log/entry-size.ts";
 import {
   type ConfState,
   EMPTY_BYTES,
@@ -15,6 +15,9 @@ import {
 } from "../../raft/messages.ts";
 import type { LogStorage } from "../../raft/storage.ts";
 import { PackedEntries } from "./packed-entries.ts";
+
+/** Bytes of the entries loaded at startup that one call packs, which takes about a millisecond. */
+const BACKLOG_BYTES_MAX = 1024 * 1024;
 
 export interface LogPosition {
   readonly index: number;
@@ -111,11 +114,22 @@ export class StableLog implements LogStorage {
   }
 
   /**
-   * Packs the entries up to `index`. Call it once they are applied: until then the original objects are needed, because
+   * Packs entries up to the last of those just applied. Until they are applied, the original objects are needed, because
    * they can be applied without decoding. Afterward their buffers should be garbage at the next minor collection.
    */
-  pack(index: number): void {
-    const count = Math.max(0, index + 1 - this.#firstRecent);
+  pack(applied: readonly Entry[]): void {
+    const countMax = Math.min(
+      this.#recent.length,
+      (applied.at(-1)?.index ?? 0) + 1 - this.#firstRecent,
+    );
+    let count = 0;
+    for (
+      let left = payloadsSize(applied) + BACKLOG_BYTES_MAX;
+      count < countMax && left > 0;
+      count++
+    ) {
+      left -= this.#recent[count]!.data.length;
+    }
     for (const entry of this.#recent.splice(0, count)) this.#packed.push(entry);
   }
 

@@ -17,13 +17,13 @@ import type { Http2Stream } from "./stream.ts";
 const PREFIX_BYTES = 5;
 const FRAME_BYTES_MAX = 16 * 1024;
 /** The amount of queued data sent per event-loop iteration. Sending it takes a fraction of a millisecond. */
-const ITERATION_BYTES = 512 * 1024;
+const ITERATION_BYTES = 256 * 1024;
 /**
  * After an iteration that takes longer than this, proportionally more data is sent, so that a busy event loop does not
  * starve large responses.
  */
 const TYPICAL_ITERATION_MS = 2;
-const ITERATION_BYTES_MAX = 2 * 1024 * 1024;
+const ITERATION_BYTES_MAX = 1024 * 1024;
 
 function messagePrefix(length: number): Buffer {
   const prefix = Buffer.allocUnsafe(PREFIX_BYTES);

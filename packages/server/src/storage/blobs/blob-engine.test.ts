@@ -11,6 +11,7 @@ import { SlabPool } from "../../lib/slab-pool.ts";
 import { blobHeaderKey, buckets } from "../buckets.ts";
 import { ConcatBatch, type Engine, type EngineSnapshot, ListBatch } from "../engine.ts";
 import { MemoryEngines } from "../memory.ts";
+import { openBackend } from "../open-backend.ts";
 import { engineConformance } from "../testing/engine-conformance.ts";
 import { type BlobOptions, withBlobFiles } from "./blob-engine.ts";
 
@@ -231,6 +232,57 @@ test("a rewrite that fills the disk frees its copy and leaves the engine usable"
   await engine.write(append(model, 50, 50));
   await engine.compact();
   await assertHolds(engine, model);
+});
+
+test("a rewrite stops before the files that a snapshot pins fill the disk", async () => {
+  const { fs, open, blobFiles } = await setUp();
+  const model: Model = new Map();
+  const engine = await open();
+  for (let first = 0; first < 500; first += 50) await engine.write(append(model, first, 50));
+  await engine.write(remove(model, (number) => number % 2 === 0));
+  Object.assign(fs, { space: () => Promise.resolve({ totalBytes: 1e6, freeBytes: 10_000 }) });
+  const snapshot = engine.snapshot();
+  await assert.rejects(engine.compact(), /too full to reclaim space/);
+  assert.equal((await blobFiles()).length, 12);
+  await snapshot.close();
+  await engine.compact();
+  assert.equal((await blobFiles()).length, 5);
+  await assertHolds(engine, model);
+});
+
+test("a corrupt index page loses only its own blocks", async () => {
+  const { open } = await setUp();
+  const model: Model = new Map();
+  let engine = await open();
+  await engine.write(append(model, 0, 300));
+  const garble = new ListBatch();
+  garble.put(Buffer.from([buckets.blobIndex, ...blockKey(128).subarray(1)]), Buffer.alloc(99, 1));
+  await engine.write(garble);
+  engine = await engine.close().then(open);
+  await engine.write(remove(model, (number) => number >= 128 && number < 256));
+  await assertHolds(engine, model);
+});
+
+test("reads during a defragmentation do not pin the files that it replaces", async () => {
+  const { open, blobFiles } = await setUp();
+  const backend = await openBackend(await open());
+  const key = (number: number): Buffer => blockKey(number).subarray(1);
+  const checkpoint = () => backend.checkpoint(() => ({ index: 1, term: 1, confState: key(0) }));
+  backend.mayUseBlobFiles = true;
+  for (let number = 0; number < 12; number++) {
+    backend.append(key(number), Buffer.alloc(5000, number));
+    if (number % 3 === 2) await checkpoint();
+  }
+  for (const number of [0, 3, 6, 9]) backend.delete(buckets.keyValue, key(number));
+  await checkpoint();
+  const before = await blobFiles();
+  const [, values] = await Promise.all([
+    backend.defragment(),
+    backend.getMany(buckets.keyValue, [key(1), key(11)]),
+  ]);
+  assert.deepEqual(values, [Buffer.alloc(5000, 1), Buffer.alloc(5000, 11)]);
+  const remaining = (await blobFiles()).filter((name) => before.includes(name));
+  assert.deepEqual([before.length, remaining], [4, []]);
 });
 
 test("a failed sync of a blob file fails the write and all later ones", async () => {

@@ -34,8 +34,10 @@ import { BlobReader } from "./blob-reader.ts";
 import { BlobRewriter } from "./blob-rewriter.ts";
 import { BlobState, type BlobVersion } from "./blob-state.ts";
 
-/** Each file stays open, and rewriting one needs free space for its live blocks. */
+/** The minimum size of a full file. Rewriting one needs free space for its live blocks. */
 const FILE_BYTES = 16 * 1024 * 1024;
+/** Short reads may pin a file or two without stopping a rewrite. */
+const PINNED_FILES_MIN = 3;
 /** Fewer appended bytes stay inline, because syncing a second file would cost more than it saves. */
 const BATCH_BYTES_MIN = 64 * 1024;
 /** Limits for one slice of a batch, about a millisecond of checksumming, before yielding to the event loop. */
@@ -79,7 +81,7 @@ export async function openBlobEngine(
   let state: BlobState | undefined;
   try {
     const snapshot = inner.snapshot();
-    state = await BlobState.load(inner, snapshot, { fs: options.fs, directory });
+    state = await BlobState.load(inner, snapshot, { ...options, directory });
     if (options.isSecondary === true) {
       return new BlobEngine({ inner, state, directory, options, frozen: snapshot });
     }
@@ -245,8 +247,7 @@ class BlobEngine implements Engine {
   async sizeBytes(): Promise<number> {
     // An idle store has no write that would remove the files that a reader has just released.
     this.#removeUnusedSoon();
-    const inline = await this.#inner.sizeBytes();
-    return this.#state.files.all.reduce((sum, { size }) => sum + size, inline);
+    return (await this.#inner.sizeBytes()) + this.#state.files.bytes;
   }
 
   /** The garbage of a file is attributed to its live blocks, in proportion to their lengths. */
@@ -363,7 +364,7 @@ class BlobEngine implements Engine {
   #rewrite(range: KeyBounds | undefined): Promise<void> {
     return this.#rewrites.run(async () => {
       try {
-        await this.#rewriter.run(range, () => this.#removeUnused());
+        await this.#rewriter.run(range, () => this.#prepareRewrite());
         await this.#removeUnused();
       } catch (thrown) {
         const error = this.#toEngineError(thrown);
@@ -372,6 +373,20 @@ class BlobEngine implements Engine {
         throw error;
       }
     });
+  }
+
+  /** Rejects as if the disk were full when readers pin the emptied files, and copying more would fill it. */
+  async #prepareRewrite(): Promise<void> {
+    const { directory, options } = this.#parts;
+    await this.#removeUnused();
+    const pinned = this.#state.files.all.filter(({ liveBytes }) => liveBytes === 0);
+    if (pinned.length < PINNED_FILES_MIN) return;
+    const space = await options.fs.space?.(directory).catch(() => undefined);
+    const pinnedBytes = pinned.reduce((sum, { size }) => sum + size, 0);
+    if ((space?.freeBytes ?? Infinity) > pinnedBytes) return;
+    const reason =
+      "the disk is too full to reclaim space during a backup or snapshot transfer: retry later";
+    throw Object.assign(new Error(reason), { code: "ENOSPC" });
   }
 
   #removeUnused(): Promise<void> {

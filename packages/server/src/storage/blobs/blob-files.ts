@@ -4,12 +4,22 @@
  *
  * Only the engine that created a file appends to it. A hard-link clone therefore never modifies the original's files.
  */
+import type { Clock } from "../../env/env.ts";
 import { writevFully } from "../../env/file-io.ts";
 import type { File, FileSystem } from "../../env/file-system.ts";
 import { fail } from "../../lib/assert.ts";
 import { compareBytes } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
-import type { BlobEntry, BlobHandle, BlobIndex } from "./blob-index.ts";
+import {
+  type BlobEntry,
+  type BlobHandle,
+  type BlobIndex,
+  ENTRIES_PER_SLICE,
+} from "./blob-index.ts";
+
+/** Every file stays open, so files grow with the store: 8 GiB then take about 120 descriptors. */
+const STORE_FRACTION_PER_FILE = 1 / 32;
+const FILE_BYTES_MAX = 1024 ** 3;
 
 const NAME_PATTERN = /^(\d+)\.blob$/;
 
@@ -62,14 +72,21 @@ export class BlobFiles {
     return [...this.#files.values()];
   }
 
+  get bytes(): number {
+    return this.all.reduce((sum, { size }) => sum + size, 0);
+  }
+
   get(number: number): BlobFile {
     return this.#files.get(number) ?? fail(`blob file ${number} is not open`);
   }
 
   /** Opens the files that `index` references. Throws `CorruptionError` if one is missing or truncated. */
-  async load(index: BlobIndex): Promise<void> {
+  async load(index: BlobIndex, clock: Clock): Promise<void> {
     const ends = new Map<number, number>();
+    let count = 0;
     for (const { key, file, offset, length } of index.entries()) {
+      // A serving member loads the index when it reopens its engine.
+      if (++count % ENTRIES_PER_SLICE === 0) await new Promise<void>((done) => clock.defer(done));
       (this.#files.get(file) ?? this.#add(file)).addBlock(key, length);
       ends.set(file, Math.max(ends.get(file) ?? 0, offset + length));
     }
@@ -154,7 +171,7 @@ export class BlobAppender {
   readonly #fileBytes: number;
   #file: BlobFile | undefined;
 
-  /** A file is sealed once it has reached `fileBytes`. */
+  /** In a small store, a file is sealed once it has reached `fileBytes`. */
   constructor(files: BlobFiles, fileBytes: number) {
     this.#files = files;
     this.#fileBytes = fileBytes;
@@ -173,7 +190,8 @@ export class BlobAppender {
       file.size += length;
       return entry;
     });
-    if (file.size >= this.#fileBytes) file.isSealed = true;
+    const share = Math.min(FILE_BYTES_MAX, this.#files.bytes * STORE_FRACTION_PER_FILE);
+    if (file.size >= Math.max(this.#fileBytes, share)) file.isSealed = true;
     try {
       await writevFully(file.handle!, blocks, start);
       await file.handle!.datasync();

@@ -7,7 +7,7 @@
  *
  * An index is immutable. An edit returns a new one that shares the unchanged pages, so a snapshot costs nothing.
  */
-import { asBuffer, getUint32, putUint32 } from "../../lib/bytes.ts";
+import { getUint32, putUint32 } from "../../lib/bytes.ts";
 import { engineKey } from "../bucket-iterator.ts";
 import { buckets } from "../buckets.ts";
 import { sealValue } from "../checked-value.ts";
@@ -18,6 +18,9 @@ const KEY_BYTES = 18;
 const ENTRY_BYTES = KEY_BYTES + 12;
 /** A full page is about the size of a record block. */
 const PAGE_BYTES_MAX = 128 * ENTRY_BYTES;
+
+/** Entries to visit per event-loop iteration, about a millisecond of work. */
+export const ENTRIES_PER_SLICE = 8192;
 
 export interface BlobHandle {
   readonly file: number;
@@ -46,12 +49,9 @@ export class BlobIndex {
   readonly #firstKeys: Buffer;
 
   /** The pages must be sorted and not empty. */
-  constructor(pages: readonly Uint8Array[] = []) {
-    this.#pages = pages.map(asBuffer);
-    this.#firstKeys = Buffer.allocUnsafe(pages.length * KEY_BYTES);
-    for (const [position, page] of pages.entries()) {
-      for (let i = 0; i < KEY_BYTES; i++) this.#firstKeys[position * KEY_BYTES + i] = page[i]!;
-    }
+  constructor(pages: readonly Buffer[], firstKeys: Buffer = Buffer.concat(pages.map(firstKey))) {
+    this.#pages = pages;
+    this.#firstKeys = firstKeys;
   }
 
   get isEmpty(): boolean {
@@ -81,37 +81,48 @@ export class BlobIndex {
 
   /** Returns the index after `changes`, whose keys must be increasing. Adds the page writes to `batch`. */
   edit(changes: readonly BlobChange[], batch: ListBatch): BlobIndex {
-    const old = this.isEmpty ? [Buffer.alloc(0)] : this.#pages;
     const pages: Buffer[] = [];
+    // Unchanged pages are not touched, because a large index has thousands.
+    const firstKeys: Buffer[] = [];
     const added = new Set<Buffer>();
-    const remove = (page: Buffer): void => {
-      if (page.length > 0 && !added.delete(page)) batch.delete(pageKey(page));
+    let position = 0;
+    const keepUpTo = (end: number): void => {
+      if (position >= end) return;
+      firstKeys.push(this.#firstKeys.subarray(position * KEY_BYTES, end * KEY_BYTES));
+      while (position < end) pages.push(this.#pages[position++]!);
     };
-    let start = 0;
-    for (const [position, page] of old.entries()) {
-      const next = old[position + 1];
-      let end = start;
-      while (end < changes.length && (!next || compareKey(next, 0, changes[end]!.key) > 0)) end++;
-      if (end === start) {
-        pages.push(page);
-        continue;
-      }
-      let entries = applyChanges(page, changes.slice(start, end));
-      start = end;
-      remove(page);
+    for (const [target, group] of this.#groupByPage(changes)) {
+      keepUpTo(target);
+      const page = this.#pages[position++] ?? Buffer.alloc(0);
+      if (page.length > 0) batch.delete(pageKey(page));
+      let entries = applyChanges(page, group);
       const previous = pages.at(-1);
       if (previous !== undefined && previous.length + entries.length <= PAGE_BYTES_MAX) {
-        remove(pages.pop()!);
-        entries = Buffer.concat([previous, entries]);
+        // The merged page has the first key of `previous`, and so overwrites it.
+        added.delete(previous);
+        entries = Buffer.concat([pages.pop()!, entries]);
+        const keys = firstKeys.pop()!;
+        if (keys.length > KEY_BYTES) firstKeys.push(keys.subarray(0, -KEY_BYTES));
       }
       for (const piece of splitIntoPages(entries)) {
         pages.push(piece);
+        firstKeys.push(firstKey(piece));
         added.add(piece);
       }
     }
+    keepUpTo(this.#pages.length);
     // The puts follow the deletes, because a new page usually has the key of the page that it replaces.
     for (const page of added) batch.put(pageKey(page), sealValue(pageKey(page), page));
-    return new BlobIndex(pages);
+    return new BlobIndex(pages, Buffer.concat(firstKeys));
+  }
+
+  #groupByPage(changes: readonly BlobChange[]): Map<number, BlobChange[]> {
+    const groups = new Map<number, BlobChange[]>();
+    for (const change of changes) {
+      const position = this.#findPage(change.key);
+      if (groups.get(position)?.push(change) === undefined) groups.set(position, [change]);
+    }
+    return groups;
   }
 
   /** Returns the position of the only page that can hold `key`. */
@@ -146,6 +157,10 @@ function* splitIntoPages(entries: Buffer): Generator<Buffer> {
     entries.copy(page, 0, start);
     yield page;
   }
+}
+
+function firstKey(page: Buffer): Buffer {
+  return page.subarray(0, KEY_BYTES);
 }
 
 function pageKey(page: Buffer): Uint8Array {

@@ -7,15 +7,13 @@ import { SlabArena } from "../../lib/slab-arena.ts";
 import { SlabPool } from "../../lib/slab-pool.ts";
 import { type KeyBounds, ListBatch } from "../engine.ts";
 import { BlobAppender, type BlobFile } from "./blob-files.ts";
-import type { BlobEntry } from "./blob-index.ts";
+import { type BlobEntry, ENTRIES_PER_SLICE } from "./blob-index.ts";
 import type { BlobReader } from "./blob-reader.ts";
 import type { BlobState } from "./blob-state.ts";
 
 /** Bytes moved per step. Each step ends with a sync, and a long sync would delay those of the WAL. */
 const STEP_BYTES = 2 * 1024 * 1024;
 const SLAB_BYTES = 256 * 1024;
-/** Index entries examined per event-loop iteration, about a millisecond of work. */
-const ENTRIES_PER_SLICE = 8192;
 /** A file is worth rewriting above this much garbage per live byte, which is also what a member tolerates in total. */
 const GARBAGE_RATIO_MIN = 1 / 4;
 /** Each restart seals a file early. Files below this fraction of the usual size are merged, to bound their number. */
@@ -41,7 +39,7 @@ export class BlobRewriter {
   }
 
   /** Empties the files worth rewriting in a range, or every file with garbage if there is no range. */
-  async run(range: KeyBounds | undefined, afterFile: () => Promise<void>): Promise<void> {
+  async run(range: KeyBounds | undefined, beforeFile: () => Promise<void>): Promise<void> {
     const { state, exclusive } = this.#options;
     let files: BlobFile[] = [];
     // A write in progress could still add blocks to a selected file.
@@ -51,8 +49,8 @@ export class BlobRewriter {
     });
     const memory = new SlabArena(new SlabPool(SLAB_BYTES, Infinity));
     for (const file of files) {
+      await beforeFile();
       await this.#empty(file, memory);
-      await afterFile();
     }
   }
 

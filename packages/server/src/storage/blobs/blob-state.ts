@@ -6,8 +6,15 @@
  *
  * A crash before the batch leaves unreferenced bytes, which are garbage like any other.
  */
-import type { FileSystem } from "../../env/file-system.ts";
-import { compareBytes, getUint32, getUint64, putUint32, putUint64 } from "../../lib/bytes.ts";
+import type { Env } from "../../env/env.ts";
+import {
+  asBuffer,
+  compareBytes,
+  getUint32,
+  getUint64,
+  putUint32,
+  putUint64,
+} from "../../lib/bytes.ts";
 import { iterateBucket } from "../bucket-iterator.ts";
 import { blobHeaderKey, buckets } from "../buckets.ts";
 import { sealValue, unsealValue } from "../checked-value.ts";
@@ -45,18 +52,19 @@ export class BlobState {
   static async load(
     engine: Engine,
     snapshot: EngineSnapshot,
-    { fs, directory }: { readonly fs: FileSystem; readonly directory: string },
+    { clock, fs, directory }: Pick<Env, "clock" | "fs"> & { readonly directory: string },
   ): Promise<BlobState> {
     const generation = readGeneration(engine, snapshot);
-    const pages: Uint8Array[] = [];
-    const iterator = iterateBucket(engine, buckets.blobIndex, {}, snapshot);
+    const pages: Buffer[] = [];
+    const iterator = iterateBucket(engine, buckets.blobIndex, { corruptAsEmpty: true }, snapshot);
     for await (const entries of entryBatches(iterator)) {
-      for (const [, page] of entries) pages.push(page);
+      // The blocks of a corrupt page are lost, and their records read as corrupt.
+      for (const [, page] of entries) if (page.length > 0) pages.push(asBuffer(page));
     }
     const index = new BlobIndex(pages);
     const files = new BlobFiles(fs, directory);
     try {
-      await files.load(index);
+      await files.load(index, clock);
     } catch (error) {
       await files.close();
       throw error;

@@ -46,6 +46,8 @@ export class BlockStore {
   #view: BlockView | undefined = undefined;
   /** Checkpoints since the view was taken. */
   #viewCheckpoints = 0;
+  /** The number of running `withoutView` calls. */
+  #unsharedCount = 0;
 
   private constructor(engine: Engine) {
     this.#engine = engine;
@@ -98,6 +100,17 @@ export class BlockStore {
     const view = this.#view;
     this.#view = undefined;
     await view?.retire();
+  }
+
+  /** Runs `work` while reads share no view, which would pin every file that `work` replaces. */
+  async withoutView(work: () => Promise<void>): Promise<void> {
+    this.#unsharedCount += 1;
+    try {
+      await this.retireView();
+      await work();
+    } finally {
+      this.#unsharedCount -= 1;
+    }
   }
 
   /** Returns the key of the only block that can contain `key`, if any. */
@@ -233,9 +246,11 @@ export class BlockStore {
     const previous = this.#view;
     if (previous?.has(highest) === true) return previous.read(blocks.map(blockEngineKey));
     const view = new BlockView(this.#engine, this.#lastDurable);
-    this.#view = view;
+    const isShared = this.#unsharedCount === 0;
+    this.#view = isShared ? view : undefined;
     this.#viewCheckpoints = 0;
-    const [values] = await Promise.all([view.read(blocks.map(blockEngineKey)), previous?.retire()]);
+    const read = view.read(blocks.map(blockEngineKey));
+    const [values] = await Promise.all([read, (isShared ? previous : view)?.retire()]);
     return values;
   }
 }

@@ -106,6 +106,7 @@ const TOLERABLE_BUCKETS: ReadonlySet<number> = new Set([
   buckets.keyValue,
   buckets.keyValueBlocks,
   buckets.keyMeta,
+  buckets.blobIndex,
 ]);
 
 function isRevisionMetaKey(key: Buffer): boolean {

@@ -79,7 +79,7 @@ export function acceptCorruptRecords(block: Buffer): boolean {
   return hasOnlyCorruptRecords(decodeEntries(block)) && sealBlock(block);
 }
 
-/** Like `acceptCorruptRecords`, but also accepts corrupt metadata and directory pages, which can be rebuilt. */
+/** Like `acceptCorruptRecords`, but also accepts corrupt pages that can be rebuilt or affect only their own records. */
 export function acceptCorruptPages(block: Buffer): boolean {
   return corruptBuckets(decodeEntries(block)) !== undefined && sealBlock(block);
 }

@@ -58,8 +58,8 @@ export class TableReads {
 
   /** Returns a view into `memory`, or undefined if the value was not found or the page cache is cold. */
   read(key: Uint8Array, memory: SlabArena): Uint8Array | undefined {
-    if (this.#loadedVersion !== this.#files.version && !this.#isRefreshing)
-      void this.#refreshTables();
+    const isStale = this.#loadedVersion !== this.#files.version;
+    if (isStale && !this.#isRefreshing) void this.#refreshTables();
     const location = this.#find(key);
     const file = location && this.#files.get(location.table.name);
     if (location === undefined || file === undefined) return undefined;

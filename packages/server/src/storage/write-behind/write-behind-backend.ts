@@ -195,9 +195,8 @@ export class WriteBehindBackend implements Backend {
     return this.#stored?.checkpoint ?? 0;
   }
 
-  async defragment(span?: BucketSpan): Promise<void> {
-    await this.#blocks.retireView();
-    await this.#engine.compact(span && engineRange(span));
+  defragment(span?: BucketSpan): Promise<void> {
+    return this.#blocks.withoutView(() => this.#engine.compact(span && engineRange(span)));
   }
 
   async snapshotsClosed(): Promise<void> {
@@ -205,10 +204,11 @@ export class WriteBehindBackend implements Backend {
   }
 
   expunge(): Promise<void> {
-    return this.#engine.expunge?.() ?? this.#engine.compact();
+    return this.#blocks.withoutView(() => this.#engine.expunge?.() ?? this.#engine.compact());
   }
 
   async obsoleteFiles(): Promise<string[]> {
+    await this.#blocks.retireView();
     return (await this.#engine.obsoleteFiles?.()) ?? [];
   }
 
