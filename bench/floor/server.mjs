@@ -1,0 +1,108 @@
+/**
+ * Servers that do the TLS and disk I/O of a request and nothing else: no HTTP/2, protobuf, Raft or index. This is
+ * JavaScript, so that no loader adds to its CPU time. The first IPC message selects and configures the server.
+ */
+import { once } from "node:events";
+import { constants, fsyncSync, openSync, readSync, writeSync, writev } from "node:fs";
+import { createServer as createPlainServer } from "node:net";
+import { connect, createServer } from "node:tls";
+import { crc32c } from "@node-rs/crc32";
+
+const LOG_BYTES = 64 * 1024 * 1024;
+const SEND_BYTES = 256 * 1024;
+const ACK_BYTES = 8;
+
+/** Returns a function that appends with group commit to a preallocated file, and reports the total durable bytes. */
+function openLog(path, onDurable) {
+  const fd = openSync(path, constants.O_RDWR | constants.O_CREAT | constants.O_DSYNC);
+  writeSync(fd, Buffer.alloc(2 * LOG_BYTES));
+  let queued = [];
+  let durable = 0;
+  let isWriting = false;
+  const flush = () => {
+    isWriting = queued.length > 0;
+    if (!isWriting) return;
+    writev(fd, queued, durable % LOG_BYTES, (error, count) => {
+      if (error) throw error;
+      durable += count;
+      flush();
+      onDurable(durable);
+    });
+    queued = [];
+  };
+  return (chunk) => {
+    queued.push(chunk);
+    if (!isWriting) flush();
+  };
+}
+
+function follower({ tls, path }) {
+  return createServer({ ...tls, requestCert: true, noDelay: true }, (socket) => {
+    const append = openLog(path, (durable) => {
+      const ack = Buffer.allocUnsafe(ACK_BYTES);
+      ack.writeDoubleLE(durable);
+      socket.write(ack);
+    });
+    socket.on("data", append);
+  });
+}
+
+/** Responds with one byte to every `requestBytes` received, once they are durable here and on one follower. */
+function leader({ tls, path, ports, requestBytes }) {
+  const waiting = [];
+  let [received, local, remote] = [0, 0, 0];
+  const respond = () => {
+    const counts = new Map();
+    while (waiting[0]?.end <= Math.min(local, remote)) {
+      const { socket, count } = waiting.shift();
+      counts.set(socket, (counts.get(socket) ?? 0) + count);
+    }
+    for (const [socket, count] of counts) socket.write(Buffer.alloc(count));
+  };
+  const append = openLog(path, (durable) => {
+    local = durable;
+    respond();
+  });
+  const peers = ports.map((port) =>
+    connect({ ...tls, port, host: "127.0.0.1" })
+      .setNoDelay()
+      .on("data", (acks) => {
+        remote = Math.max(remote, acks.readDoubleLE(acks.length - ACK_BYTES));
+        respond();
+      }),
+  );
+  return createServer({ ...tls, requestCert: true, noDelay: true }, (socket) => {
+    let partial = 0;
+    socket.on("data", (chunk) => {
+      for (const peer of peers) peer.write(chunk);
+      append(chunk);
+      received += chunk.length;
+      const count = Math.floor((partial + chunk.length) / requestBytes);
+      partial = (partial + chunk.length) % requestBytes;
+      if (count > 0) waiting.push({ socket, count, end: received });
+    });
+  });
+}
+
+/** Sends every record of a file to each connection, reading them one by one in scattered order and checksumming them. */
+function list({ path, records, recordBytes }) {
+  const fd = openSync(path, "w+");
+  const perSend = Math.ceil(SEND_BYTES / recordBytes);
+  const buffer = Buffer.alloc(perSend * recordBytes, 1);
+  for (let record = 0; record < records; record += perSend) writeSync(fd, buffer);
+  fsyncSync(fd);
+  const send = (socket, first) => {
+    if (first >= records) return void socket.end();
+    for (let i = 0; i < perSend; i++) {
+      const record = buffer.subarray(i * recordBytes, (i + 1) * recordBytes);
+      readSync(fd, record, 0, recordBytes, (((first + i) * 7919) % records) * recordBytes);
+      crc32c(record);
+    }
+    socket.write(buffer, () => send(socket, first + perSend));
+  };
+  return createPlainServer((socket) => send(socket, 0));
+}
+
+const [options] = await once(process, "message");
+const server = { follower, leader, list }[options.role](options);
+server.listen(0, "127.0.0.1", () => process.send(server.address().port));
