@@ -171,9 +171,15 @@ function pageKey(page: Buffer): Uint8Array {
 function seek(page: Buffer, key: Uint8Array, entryBytes = ENTRY_BYTES): number {
   let low = 0;
   let high = page.length / entryBytes;
+  // The bytes that the key shares with the first and the last entry are shared by all, and are most of a revision.
+  const last = page.length - entryBytes;
+  const limit = high === 0 ? 0 : Math.min(KEY_BYTES, key.length);
+  let shared = 0;
+  while (shared < limit && page[shared] === key[shared] && page[last + shared] === key[shared])
+    shared++;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (compareKey(page, middle * entryBytes, key) < 0) low = middle + 1;
+    if (compareKey(page, middle * entryBytes, key, shared) < 0) low = middle + 1;
     else high = middle;
   }
   return low * entryBytes;
@@ -183,9 +189,10 @@ function isEntryOf(page: Buffer, start: number, key: Uint8Array): boolean {
   return start < page.length && compareKey(page, start, key) === 0;
 }
 
-function compareKey(page: Buffer, start: number, key: Uint8Array): number {
+/** The first `from` bytes are known to match. */
+function compareKey(page: Buffer, start: number, key: Uint8Array, from = 0): number {
   const common = Math.min(KEY_BYTES, key.length);
-  for (let i = 0; i < common; i++) {
+  for (let i = from; i < common; i++) {
     const difference = page[start + i]! - key[i]!;
     if (difference !== 0) return difference;
   }
