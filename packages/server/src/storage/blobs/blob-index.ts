@@ -175,8 +175,9 @@ function seek(page: Buffer, key: Uint8Array, entryBytes = ENTRY_BYTES): number {
   const last = page.length - entryBytes;
   const limit = high === 0 ? 0 : Math.min(KEY_BYTES, key.length);
   let shared = 0;
-  while (shared < limit && page[shared] === key[shared] && page[last + shared] === key[shared])
+  while (shared < limit && page[shared] === key[shared] && page[last + shared] === key[shared]) {
     shared++;
+  }
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (compareKey(page, middle * entryBytes, key, shared) < 0) low = middle + 1;

@@ -73,6 +73,8 @@ export interface SeedResult {
 
 const FAULT_PHASE_MS = 20_000;
 const SETTLE_MS = 60_000;
+/** A check may read hundreds of times from a disk that takes a quarter of a second for each read. */
+const CHECK_MS = 4 * SETTLE_MS;
 const CLIENTS = 4;
 const CLUSTER_TOKEN = "sim";
 
@@ -347,7 +349,7 @@ class Simulation {
       settled = true;
     };
     promise.then(markSettled, markSettled);
-    await this.#time.run(this.#time.nowMs + SETTLE_MS, () => settled);
+    await this.#time.run(this.#time.nowMs + CHECK_MS, () => settled);
     if (!settled) throw new Violation("an operation never completed");
     return promise;
   }
