@@ -62,7 +62,7 @@ export class SegmentAllocator {
     await this.#task;
   }
 
-  /** Stops preallocating, because the log is waiting, and returns the file for durable writes. Rejects if any step failed. */
+  /** Stops preallocating, because the log is waiting, and returns the file. Rejects if any step failed. */
   async take(): Promise<File> {
     this.#target = 0;
     while (this.#task !== undefined) await this.#task;

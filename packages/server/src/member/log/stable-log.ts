@@ -114,8 +114,8 @@ export class StableLog implements LogStorage {
   }
 
   /**
-   * Packs entries up to the last of those just applied. Until they are applied, the original objects are needed, because
-   * they can be applied without decoding. Afterward their buffers should be garbage at the next minor collection.
+   * Packs entries up to the last of those just applied. Until then the original objects are needed, because they
+   * can be applied without decoding. Afterward their buffers should be garbage at the next minor collection.
    */
   pack(applied: readonly Entry[]): void {
     const countMax = Math.min(

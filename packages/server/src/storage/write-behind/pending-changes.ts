@@ -78,7 +78,7 @@ export class PendingChanges {
     return bucket === buckets.keyValue ? this.#blocks.find(key) : this.#buckets[bucket]!.find(key);
   }
 
-  /** Returns the new record blocks, and all other changes except `deletedRecords`. No changes may be added afterward. */
+  /** Returns the new blocks, and all other changes except `deletedRecords`. No changes may be added afterward. */
   batches(): { readonly blocks: EngineBatch; readonly others: readonly EngineBatch[] } {
     const others = this.#buckets.flatMap((bucket) => bucket.batches());
     return { blocks: this.#blocks.buildBatch(), others };
