@@ -12,7 +12,7 @@ export function toEtcdError(error: unknown): EtcdError {
     return new EtcdError(GrpcCode.Unknown, String(error), { cause: error });
   }
   const text = details ?? "";
-  if (code === GrpcCode.DeadlineExceeded && text.startsWith("Deadline exceeded after")) {
+  if (code === GrpcCode.DeadlineExceeded && text.startsWith("Deadline exceeded")) {
     return EtcdError.from(EtcdErrors.contextDeadlineExceeded, { cause: error });
   }
   if (code === GrpcCode.Canceled && text === "Cancelled on client") {
