@@ -27,7 +27,7 @@ import {
   type KeyBounds,
   ListBatch,
 } from "../engine.ts";
-import { BlobAppender } from "./blob-files.ts";
+import { BlobAppender, type BlobFile } from "./blob-files.ts";
 import { type BlobChange, type BlobHandle, isBlobKey } from "./blob-index.ts";
 import { BlobIterator } from "./blob-iterator.ts";
 import { BlobReader } from "./blob-reader.ts";
@@ -389,16 +389,22 @@ class BlobEngine implements Engine {
     throw Object.assign(new Error(reason), { code: "ENOSPC" });
   }
 
-  #removeUnused(): Promise<void> {
+  #removeUnused({ keepsOpenFiles = false } = {}): Promise<void> {
     const { directory, options } = this.#parts;
-    const mayRemove = (): boolean =>
-      this.#mayRemove && !this.#isClosed && options.isReadElsewhere?.(directory) !== true;
+    const mayRemove = ({ isSealed }: BlobFile): boolean =>
+      (isSealed || !keepsOpenFiles) &&
+      this.#mayRemove &&
+      !this.#isClosed &&
+      options.isReadElsewhere?.(directory) !== true;
     return this.#removals.run(() => this.#state.removeUnused(mayRemove));
   }
 
-  /** A file that cannot be removed stays in the engine's size, and the next call retries it. */
+  /**
+   * Keeps the files that are still being appended to, because a small store would replace them at every compaction. A
+   * file that cannot be removed stays in the engine's size, and the next call retries it.
+   */
   #removeUnusedSoon(): void {
-    this.#removeUnused().catch(() => undefined);
+    this.#removeUnused({ keepsOpenFiles: true }).catch(() => undefined);
   }
 
   #requireOpen(): void {

@@ -20,7 +20,7 @@ import { blobHeaderKey, buckets } from "../buckets.ts";
 import { sealValue, unsealValue } from "../checked-value.ts";
 import { type Engine, EngineError, type EngineSnapshot, type ListBatch } from "../engine.ts";
 import { entryBatches } from "../entry-batches.ts";
-import { BlobFiles } from "./blob-files.ts";
+import { type BlobFile, BlobFiles } from "./blob-files.ts";
 import { type BlobChange, BlobIndex } from "./blob-index.ts";
 
 /** The header record is the format (u32) and the generation (u64). */
@@ -113,10 +113,10 @@ export class BlobState {
   }
 
   /** Removes the files that neither the index nor a reader needs. `mayRemove` is checked before each. */
-  async removeUnused(mayRemove: () => boolean): Promise<void> {
+  async removeUnused(mayRemove: (file: BlobFile) => boolean): Promise<void> {
     for (const file of this.files.all) {
       if (file.liveBytes > 0 || file.releasedAt > Math.min(...this.#readers.keys())) continue;
-      if (mayRemove()) await this.files.remove(file);
+      if (mayRemove(file)) await this.files.remove(file);
     }
   }
 }
