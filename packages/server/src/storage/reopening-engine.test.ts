@@ -86,6 +86,39 @@ test("a staged store does not wait for free space, because its removal frees spa
   await store.close();
 });
 
+for (const isAwaited of [true, false]) {
+  const when = isAwaited ? "before" : "while";
+  test(`an activating store waits for free space ${when} the pointer is written`, async () => {
+    const fs = createLimitedFs();
+    const store = await openStore(fs);
+    const staged = await store.stageStore();
+    staged.backend.put(buckets.lease, key("a"), key("a"));
+    await staged.backend.checkpoint(applied(8));
+    let written: Promise<unknown> | undefined;
+    const activated = staged.activate(async (backend) => {
+      fs.rejectsWrites = true;
+      fs.freeMib = 20;
+      backend.put(buckets.lease, key("b"), key("b"));
+      written = backend.checkpoint(applied(9));
+      if (isAwaited) await written;
+    });
+    let isSettled = false;
+    const finished = Promise.all([activated, written]).finally(() => (isSettled = true));
+    const { rejectedCalls: rejected } = fs;
+    while (fs.rejectedCalls < rejected + 4 && !isSettled) await nextIteration();
+    fs.rejectsWrites = false;
+    await finished;
+    await store.close();
+    assert.equal((await fs.readdir("/data/member")).length, 2, "the other stores are removed");
+
+    const reopened = await openStore(fs);
+    const found = ["a", "b"].map((name) => reopened.backend.get(buckets.lease, key(name)));
+    assert.deepEqual(found.map(String), ["a", "b"].map(key).map(String));
+    assert.equal(reopened.backend.loadApplied()?.index, 9);
+    await reopened.close();
+  });
+}
+
 test("a store can be replaced while it waits for free space", async () => {
   const fs = createLimitedFs();
   const store = await openStore(fs);

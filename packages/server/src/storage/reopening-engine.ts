@@ -36,7 +36,7 @@ export interface ReopeningEngineOptions {
   readonly engine: Engine;
   readonly diskSpace: DiskSpaceMonitor;
   /**
-   * Only the live store waits for free space. A staged or replaced store must not wait, because that would block its
+   * Only a store in use waits for free space. A staged or replaced store must not wait, because that would block its
    * removal, which frees space.
    */
   readonly status: () => StoreStatus;

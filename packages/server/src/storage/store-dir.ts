@@ -70,10 +70,10 @@ export interface StoreDirOptions {
 export interface StagedStore {
   readonly backend: Backend;
   /**
-   * Durably makes this the live store, then closes the old store and removes its files. The contents must
-   * already be in a durable checkpoint. The staged backend becomes the live one.
+   * Calls `adopt`, which moves the users of the old backend to this one. Then durably makes this the live store, closes
+   * the old store and removes its files. The contents must already be in a durable checkpoint.
    */
-  activate(): Promise<void>;
+  activate(adopt?: (backend: Backend) => Promise<void>): Promise<void>;
   /** Closes the store and removes its files. */
   discard(): Promise<void>;
 }
@@ -172,7 +172,12 @@ export class StoreDir {
     const store = await openStore(this.#options, this.#memberDir, this.#pointer, engine, handle);
     return {
       backend: store.backend,
-      activate: () => this.#activate(store),
+      activate: async (adopt) => {
+        // From here on the member depends on this store, so a full disk must delay its writes instead of failing them.
+        handle.status = "activating";
+        await adopt?.(store.backend);
+        await this.#activate(store);
+      },
       discard: async () => {
         await store.backend.close();
         await env.fs.remove(this.#storePath(store));

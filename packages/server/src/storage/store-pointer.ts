@@ -41,8 +41,11 @@ export interface StoreHandle {
   status: StoreStatus;
 }
 
-/** A staged store is being loaded next to the live one. It will either replace the live store or be discarded. */
-export type StoreStatus = "staged" | "live" | "replaced";
+/**
+ * A staged store is being loaded next to the live one, and may still be discarded. An activating store is in use, but
+ * `STORE` does not point to it yet.
+ */
+export type StoreStatus = "staged" | "activating" | "live" | "replaced";
 
 /** Keeps `STORE` in sync with the live store, which can be replaced and relocated concurrently. */
 export class LivePointer {

@@ -168,8 +168,7 @@ export async function installSnapshot(
   const staged = snapshots.take(metadata);
   assert(staged !== undefined, `snapshot at ${metadata.index} was never received`);
   const { index, term } = metadata;
-  await state.replace(staged.backend);
-  await staged.activate();
+  await staged.activate((backend) => state.replace(backend));
   const stored = stableLog.initialState().hardState;
   const hardState =
     message.term === 0
