@@ -54,6 +54,9 @@ test("a single member serves and backs up everything except a corrupt record, ev
   );
   assert.ok(member.hasLogged("a stored record is corrupt"));
   assert.match(await ctl.out("endpoint", "status"), /damaged records: 1/);
+  const status = await ctl.run(["status"]);
+  assert.equal(status.code, 7, status.stderr);
+  assert.match(status.stdout, /m0: 1 record is corrupt on its disk/);
   const swap = 'val("lost") = "x"\n\nput before new\n\n\n';
   assert.ok(stderrOfFailure(await ctl.run(["txn"], { input: swap })).includes(CORRUPT_KEY_ERROR));
 
@@ -105,6 +108,7 @@ test("overwriting the key and compacting removes the corruption", async (t) => {
   await ctl.out("endpoint", "hashkv");
   await ctl.out("snapshot", "save", join(cluster.dir, "b.db"));
   assert.doesNotMatch(await ctl.out("endpoint", "status"), /damaged/);
+  assert.match(await ctl.out("status"), /All is well/);
 });
 
 test("a member stops rather than apply an entry differently from the others, and can rejoin", async (t) => {

@@ -118,7 +118,7 @@ export interface ClusterState {
 
 export const NOT_READY: Missing = { missing: "it serves no clients yet" };
 
-const NOT_COLLECTED: Missing = { missing: "not collected" };
+export const NOT_COLLECTED: Missing = { missing: "not collected" };
 export const NO_DEEP_OBSERVATIONS: DeepObservations = {
   settings: NOT_COLLECTED,
   hash: NOT_COLLECTED,
