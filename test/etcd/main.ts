@@ -11,6 +11,7 @@
  *
  * Test output is stored under test/etcd/bin. The last line is `N passed, N failed, N skipped`.
  */
+import { once } from "node:events";
 import { createWriteStream, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -102,7 +103,13 @@ async function run(suite: Suite, { program, cwd }: BuiltSuite): Promise<Counts> 
     if (outcome !== undefined) count[outcome as keyof Counts]++;
     if (/^\s*--- (PASS|FAIL|SKIP)|^panic:/.test(line)) console.log(line);
   });
-  await pipeline(child.stdout!, createWriteStream(log));
+  await Promise.all([pipeline(child.stdout!, createWriteStream(log)), once(child, "close")]);
+  // A panic ends the suite without a result line for the running test or for any later one.
+  if (child.exitCode !== (count.FAIL === 0 ? 0 : 1)) {
+    const status = child.signalCode ?? `exit status ${child.exitCode}`;
+    console.log(`the suite ended early with ${status}; its remaining tests did not run`);
+    count.FAIL++;
+  }
   console.log(`test output: ${log}`);
   return count;
 }

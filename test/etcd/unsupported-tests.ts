@@ -32,5 +32,12 @@ export const unsupportedTests: Readonly<Record<Suite, Readonly<Record<string, st
     TestEtcdExampleConfig: "reads a file that is not in etcd's tests module",
     "TestGrpc[Pp]roxy.*": "Kvorum has no grpc-proxy",
   },
-  robustness: {},
+  robustness: {
+    "TestRobustnessRegression/Issue14370": FAILPOINTS,
+    "TestRobustnessRegression/Issue14685": FAILPOINTS,
+    "TestRobustnessRegression/Issue17529": FAILPOINTS,
+    "TestRobustnessRegression/Issue17780": FAILPOINTS,
+    "TestRobustnessRegression/Issue18089": FAILPOINTS,
+    "TestRobustnessRegression/Issue19179": FAILPOINTS,
+  },
 };
