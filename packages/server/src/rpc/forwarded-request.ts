@@ -4,6 +4,7 @@
  */
 import { type ClientRequest, type IncomingMessage, request as httpRequest } from "node:http";
 import type { Duplex } from "node:stream";
+import type { Clock, Timer } from "../env/env.ts";
 import { OutgoingField } from "./http2/hpack/encoder.ts";
 import { Http2Code } from "./http2/error-codes.ts";
 import type { RequestHead } from "./http2/request-head.ts";
@@ -11,6 +12,11 @@ import type { Http2Stream, StreamOwner } from "./http2/stream.ts";
 
 /** Reading from the HTTP/1 server pauses while a response has more unsent bytes than this. */
 const QUEUED_BYTES_MAX = 64 * 1024;
+/**
+ * How long the end of a response waits for the end of its request. Ending first resets the stream (RFC 9113,
+ * section 8.1), and some clients, such as curl 7.88, then discard the response.
+ */
+const LINGER_MS = 1000;
 /** Connection-specific HTTP/1 headers, which HTTP/2 forbids (RFC 9113, section 8.2.2). */
 const CONNECTION_HEADERS: ReadonlySet<string> = new Set([
   "connection",
@@ -36,15 +42,27 @@ function responseFields({ statusCode, rawHeaders }: IncomingMessage): OutgoingFi
   return fields;
 }
 
+export interface ForwardOptions {
+  readonly clock: Clock;
+  /** Opens a connection to the HTTP/1 server. */
+  readonly connect: () => Duplex;
+}
+
 export class ForwardedRequest implements StreamOwner {
   readonly #stream: Http2Stream;
+  readonly #clock: Clock;
   readonly #request: ClientRequest;
   #response: IncomingMessage | undefined;
-  readonly #fail = (): void => this.#stream.host.reset(this.#stream, Http2Code.INTERNAL_ERROR);
+  /** Set once the whole response is relayed, if the client is still sending. The rest of the request is discarded. */
+  #linger: Timer | undefined;
+  readonly #fail = (): void => {
+    if (this.#linger === undefined) this.#stream.host.reset(this.#stream, Http2Code.INTERNAL_ERROR);
+  };
 
-  /** `connect` opens a connection to the HTTP/1 server. Throws `TypeError` if HTTP/1 cannot express the request. */
-  constructor(stream: Http2Stream, head: RequestHead, connect: () => Duplex) {
+  /** Throws `TypeError` if HTTP/1 cannot express the request. */
+  constructor(stream: Http2Stream, head: RequestHead, { clock, connect }: ForwardOptions) {
     this.#stream = stream;
+    this.#clock = clock;
     stream.isTracked = true;
     const { method, path } = head;
     const headers = requestHeaders(head);
@@ -57,18 +75,19 @@ export class ForwardedRequest implements StreamOwner {
   }
 
   onData(bytes: Buffer, start: number, end: number, isLast: boolean): void {
-    const { host } = this.#stream;
-    this.#request.write(Buffer.from(bytes.subarray(start, end)), () =>
-      host.consume(this.#stream, end - start),
-    );
+    const consume = (): void => this.#stream.host.consume(this.#stream, end - start);
+    if (this.#linger !== undefined) consume();
+    else this.#request.write(Buffer.from(bytes.subarray(start, end)), consume);
     if (isLast) this.onEnd();
   }
 
   onEnd(): void {
-    this.#request.end();
+    if (this.#linger === undefined) this.#request.end();
+    else this.#endResponse();
   }
 
   onCanceled(): void {
+    this.#linger?.cancel();
     this.#request.destroy();
   }
 
@@ -86,6 +105,17 @@ export class ForwardedRequest implements StreamOwner {
       host.sendBody(stream, bytes);
       if (stream.queuedBytes > QUEUED_BYTES_MAX) response.pause();
     });
-    response.once("end", () => host.sendTrailers(stream, []));
+    response.once("end", () => {
+      // The client of a streaming RPC may never end its request, and must learn at once that the stream has ended.
+      const isStreaming = response.statusCode === 200 && !("content-length" in response.headers);
+      if (isStreaming || stream.isRemoteClosed || stream.isClosed) return this.#endResponse();
+      this.#linger = this.#clock.setTimer(LINGER_MS, () => this.#endResponse());
+    });
+  }
+
+  #endResponse(): void {
+    this.#linger?.cancel();
+    this.#stream.host.sendTrailers(this.#stream, []);
+    if (this.#linger !== undefined) this.#request.destroy();
   }
 }

@@ -1,12 +1,11 @@
 /** The gRPC server, built on our own HTTP/2 implementation. Decoding, limits and responses follow grpc-go. */
 import type { RequestListener } from "node:http";
 import type { Socket } from "node:net";
-import type { Duplex } from "node:stream";
 import type { Clock } from "../env/env.ts";
 import { type CallContext, type ServerCallOptions, ServerCall } from "./call.ts";
 import { Connections } from "./connections.ts";
 import { Deadlines } from "./deadlines.ts";
-import { ForwardedRequest } from "./forwarded-request.ts";
+import { ForwardedRequest, type ForwardOptions } from "./forwarded-request.ts";
 import type { Http2Connection } from "./http2/connection.ts";
 import { OutgoingField } from "./http2/hpack/encoder.ts";
 import { FORWARDED_BYTES, STREAMS_MAX } from "./http2/limits.ts";
@@ -66,9 +65,9 @@ const NOOP_OWNER: StreamOwner = {
 
 const BAD_REQUEST: Fields = [new OutgoingField(":status", "400")];
 
-function forward(stream: Http2Stream, head: RequestHead, connect: () => Duplex): StreamOwner {
+function forward(stream: Http2Stream, head: RequestHead, options: ForwardOptions): StreamOwner {
   try {
-    return new ForwardedRequest(stream, head, connect);
+    return new ForwardedRequest(stream, head, options);
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
     stream.host.sendTrailers(stream, BAD_REQUEST);
@@ -175,7 +174,10 @@ export class RpcServer {
       const isForHttp1 = client.isSecure && !isGrpc(head) && !head.isTruncated;
       if (isForHttp1 && this.#connections.hasHttp1 && this.#stopped === undefined) {
         connection.load.addStreamBytes(stream, FORWARDED_BYTES);
-        return forward(stream, head, () => this.#connections.connectHttp1(client));
+        return forward(stream, head, {
+          clock: this.#context.clock,
+          connect: () => this.#connections.connectHttp1(client),
+        });
       }
       stream.host.sendTrailers(stream, request.rejection ?? this.#stopResponse);
       return NOOP_OWNER;

@@ -43,6 +43,7 @@ function serveHttp1(request: IncomingMessage, response: ServerResponse): void {
   if (request.url === "/long") response.end(LONG);
   else if (request.url === "/who") response.end(JSON.stringify(describeClient(request)));
   else if (request.url === "/break") response.write("half", () => response.destroy());
+  else if (request.url === "/early") response.writeHead(404, { "content-length": 2 }).end("no");
   else if (request.method === "POST") request.pipe(response);
   else response.end(`plain old ${request.url}`);
 }
@@ -182,6 +183,30 @@ test("non-gRPC requests over HTTP/2 get the same responses as over HTTP/1", () =
     const many = Object.fromEntries(Array.from({ length: 600 }, (_, index) => [`x-${index}`, "y"]));
     assert.equal((await requestHttp2(session, { ":path": "/health", ...many })).status, 431);
     assert.equal((await requestHttp2(session, { ":path": "/", ":method": "A B" })).status, 400);
+    assert.equal(await echo(session), "hi");
+    session.close();
+  }));
+
+test("a response that precedes the request body does not reset the stream", () =>
+  withServer(async (port) => {
+    const session = connectHttp2(`https://127.0.0.1:${port}`, { ca });
+    const request = session.request({ ":method": "POST", ":path": "/early" });
+    const closed = once(request, "close");
+    assert.equal(String(await once(request, "data")), "no");
+    // A reset that followed the response would arrive before this round trip ends.
+    assert.equal(await echo(session), "hi");
+    assert.equal(request.closed, false);
+    request.end(LONG);
+    await closed;
+    assert.equal(request.rstCode, 0);
+    session.close();
+  }));
+
+test("a response ends even if its request never does", () =>
+  withServer(async (port) => {
+    const session = connectHttp2(`https://127.0.0.1:${port}`, { ca });
+    const request = session.request({ ":method": "POST", ":path": "/early" });
+    assert.equal((await request.toArray()).join(""), "no");
     assert.equal(await echo(session), "hi");
     session.close();
   }));
