@@ -114,4 +114,7 @@ test("a flipped bit in a blob file fails only the reads of that value", { skip }
   const { kvs } = await waitFor(() => get("/app/001"), "an intact value");
   assert.deepEqual(Buffer.from(kvs[0]!.value), acknowledged.get("/app/001"));
   await assert.rejects(get("/app/002"), /\/app\/002/);
+  const status = await ctl.run(["status"]);
+  assert.equal(status.code, 7, status.stderr);
+  assert.match(status.stdout, /m2: 1 record is corrupt on its disk/);
 });

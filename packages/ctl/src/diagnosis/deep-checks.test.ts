@@ -2,9 +2,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ResponseHeader } from "@kvorum/proto";
-import type { ClusterState, DeepObservations, Observation, MemberState } from "./observations.ts";
+import {
+  type ClusterState,
+  type DeepObservations,
+  type MemberState,
+  NO_DEEP_OBSERVATIONS,
+  type Observation,
+} from "./observations.ts";
 import { Metrics } from "./metrics.ts";
-import { CHECKS, diagnose } from "./diagnose.ts";
+import { CHECKS, diagnose, QUICK_CHECKS } from "./diagnose.ts";
 import {
   cluster,
   deepObservations,
@@ -59,6 +65,19 @@ test("reports corrupt records that only a full read reveals", () => {
   assert.deepEqual(withDeep({ metricsAfterHash }), [
     "m3, damage: 2 records are corrupt on its disk",
   ]);
+});
+
+test("known corrupt records are reported without a full read or metrics", () => {
+  const corrupt = member(3, {
+    status: { value: memberStatus(3, { errors: ["damaged records: 2"] }) },
+    metrics: { missing: "HTTP 404" },
+    deep: NO_DEEP_OBSERVATIONS,
+  });
+  const { findings } = diagnose(cluster([member(1), member(2), corrupt]), QUICK_CHECKS);
+  assert.deepEqual(
+    findings.map(({ where, problem }) => `${where}: ${problem}`),
+    ["m3: 2 records are corrupt on its disk"],
+  );
 });
 
 test("reports a growing database, unless it is months from full", () => {

@@ -122,14 +122,15 @@ function mismatchFinding(where: string, count: number): Finding {
   };
 }
 
-const CORRUPT_RECORDS_METRIC = "kvorum_damaged_records";
+const CORRUPT_RECORDS_ERROR = /^damaged records: (\d+)$/m;
 
-function countCorruptRecords({ metrics, deep }: MemberState): Observation<number> {
+function countCorruptRecords({ status, deep }: MemberState): Observation<number> {
   if (deep.metricsAfterHash !== NOT_COLLECTED) {
-    return kvorumMetric(deep.metricsAfterHash, CORRUPT_RECORDS_METRIC);
+    return kvorumMetric(deep.metricsAfterHash, "kvorum_damaged_records");
   }
-  // Without a full read, the check covers only what a member has already found, so a missing metric is no gap.
-  return { value: valueOf(metrics)?.value(CORRUPT_RECORDS_METRIC) ?? 0 };
+  // Every responsive member has a status, whereas its metrics may be unreachable.
+  const [, count = 0] = CORRUPT_RECORDS_ERROR.exec(valueOf(status)?.errors.join("\n") ?? "") ?? [];
+  return { value: Number(count) };
 }
 
 /** Detects records that are corrupt on disk. */
