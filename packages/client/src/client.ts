@@ -1,6 +1,7 @@
 import { Auth, EtcdError, EtcdErrors, type MethodDefinition } from "@kvorum/proto";
 import { Namespace } from "./namespace.ts";
 import { ClusterClient } from "./rpc/cluster-client.ts";
+import { BackupClient } from "./rpc/backup-client.ts";
 import { MaintenanceClient } from "./rpc/maintenance-client.ts";
 import { Invoker } from "./transport/invoker.ts";
 import type { CallOptions, ClientLog, TransportOptions } from "./transport/options.ts";
@@ -28,6 +29,7 @@ export interface ClientOptions extends TransportOptions {
 export class Client extends Namespace {
   readonly cluster: ClusterClient;
   readonly maintenance: MaintenanceClient;
+  readonly backup: BackupClient;
   readonly #invoker: Invoker;
   readonly #syncTimer: NodeJS.Timeout | undefined;
   #isSyncing = false;
@@ -38,6 +40,7 @@ export class Client extends Namespace {
     this.#invoker = invoker;
     this.cluster = new ClusterClient(invoker);
     this.maintenance = new MaintenanceClient(invoker);
+    this.backup = new BackupClient(invoker);
     const { authToken, autoSyncIntervalMs = 0, log } = options;
     if (autoSyncIntervalMs > 0) {
       this.#syncTimer = setInterval(() => void this.#autoSync(log), autoSyncIntervalMs).unref();

@@ -6,6 +6,7 @@ export * from "./contexts-file.ts";
 export * from "./error-codes.ts";
 export * from "./etcd-error.ts";
 export * from "./gen/auth.ts";
+export * from "./gen/backup.ts";
 export * from "./gen/certificates.ts";
 export * from "./gen/election.ts";
 export * from "./gen/health.ts";

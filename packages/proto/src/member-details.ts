@@ -3,6 +3,7 @@
  * key `DETAILS_REQUEST` in its `Status` call. The member returns JSON under `DETAILS_RESPONSE` in the response
  * metadata. etcd ignores the key, and etcd's clients never send it.
  */
+import type { BackupStatus } from "./gen/backup.ts";
 import type { PkiDetails } from "./pki-details.ts";
 import type { RescueDetails } from "./rescue-details.ts";
 
@@ -36,6 +37,8 @@ export interface MemberDetails {
   readonly listeners?: readonly ListenerDetails[];
   /** The use of each connection limit. Absent before 0.3.0. */
   readonly connections?: readonly ConnectionCount[];
+  /** Absent if the cluster has never had continuous backup, and before 0.3.0. */
+  readonly backup?: BackupStatus;
   /** Why the member cannot serve requests, if it knows. */
   readonly unavailable?: string;
 }

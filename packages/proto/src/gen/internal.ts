@@ -3,6 +3,7 @@
 import type { MessageType } from "../wire/message-type.ts";
 import { type BinaryReader, decodeWith } from "../wire/reader.ts";
 import { type BinaryWriter, encodeWith } from "../wire/writer.ts";
+import { BackupChange, RestoreRequest } from "./backup.ts";
 import { PurgeRequest } from "./history.ts";
 import { InvitationChange } from "./invitation.ts";
 import { ClusterMemberAttrSetRequest, ClusterVersionSetRequest, DowngradeInfoSetRequest } from "./membership.ts";
@@ -173,6 +174,9 @@ export interface InternalRaftRequest {
   invitation: InvitationChange | undefined;
   /** Restricted like `invitation`. The values are validated and normalized as in SettingState. */
   settingsChange: SettingsChangeRequest | undefined;
+  /** Not in etcd, and unknown before release 0.3.0. */
+  backup: BackupChange | undefined;
+  liveRestore: RestoreRequest | undefined;
   downgradeVersionTest: DowngradeVersionTestRequest | undefined;
 }
 
@@ -218,6 +222,8 @@ export const InternalRaftRequest: MessageType<InternalRaftRequest> = {
     { name: "history_purge", localName: "historyPurge", number: 2000, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: PurgeRequest as MessageType<unknown>, enumType: undefined },
     { name: "invitation", localName: "invitation", number: 2001, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: InvitationChange as MessageType<unknown>, enumType: undefined },
     { name: "settings_change", localName: "settingsChange", number: 2002, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: SettingsChangeRequest as MessageType<unknown>, enumType: undefined },
+    { name: "backup", localName: "backup", number: 2003, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: BackupChange as MessageType<unknown>, enumType: undefined },
+    { name: "live_restore", localName: "liveRestore", number: 2004, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: RestoreRequest as MessageType<unknown>, enumType: undefined },
     { name: "downgrade_version_test", localName: "downgradeVersionTest", number: 9900, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: DowngradeVersionTestRequest as MessageType<unknown>, enumType: undefined },
   ],
 };
@@ -258,6 +264,8 @@ function emptyInternalRaftRequest(): InternalRaftRequest {
     historyPurge: undefined,
     invitation: undefined,
     settingsChange: undefined,
+    backup: undefined,
+    liveRestore: undefined,
     downgradeVersionTest: undefined,
   };
 }
@@ -301,6 +309,8 @@ function createInternalRaftRequest(init?: Partial<InternalRaftRequest>): Interna
     historyPurge: init.historyPurge,
     invitation: init.invitation,
     settingsChange: init.settingsChange,
+    backup: init.backup,
+    liveRestore: init.liveRestore,
     downgradeVersionTest: init.downgradeVersionTest,
   };
 }
@@ -508,6 +518,18 @@ function writeInternalRaftRequest(m: InternalRaftRequest, w: BinaryWriter): void
     SettingsChangeRequest.write(m.settingsChange, w);
     w.join(mark);
   }
+  if (m.backup !== undefined) {
+    w.uint32(16026);
+    const mark = w.fork(0);
+    BackupChange.write(m.backup, w);
+    w.join(mark);
+  }
+  if (m.liveRestore !== undefined) {
+    w.uint32(16034);
+    const mark = w.fork(0);
+    RestoreRequest.write(m.liveRestore, w);
+    w.join(mark);
+  }
   if (m.downgradeVersionTest !== undefined) {
     w.uint32(79202);
     const mark = w.fork(0);
@@ -654,6 +676,14 @@ function readInternalRaftRequest(r: BinaryReader, end: number, target?: Internal
         break;
       case 16018:
         m.settingsChange = SettingsChangeRequest.read(r, r.enter(), m.settingsChange);
+        r.leave();
+        break;
+      case 16026:
+        m.backup = BackupChange.read(r, r.enter(), m.backup);
+        r.leave();
+        break;
+      case 16034:
+        m.liveRestore = RestoreRequest.read(r, r.enter(), m.liveRestore);
         r.leave();
         break;
       case 79202:

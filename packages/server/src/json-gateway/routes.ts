@@ -1,5 +1,6 @@
 import {
   Auth,
+  Backup,
   Certificates,
   Cluster,
   Election,
@@ -86,6 +87,9 @@ const ROUTES: Readonly<Record<string, unknown>> = {
   "/v3/kvorum/cert/trust": Certificates.trust,
   "/v3/kvorum/settings/change": Settings.change,
   "/v3/kvorum/settings/list": Settings.list,
+  "/v3/kvorum/backup/status": Backup.status,
+  "/v3/kvorum/backup/snapshot": Backup.snapshot,
+  "/v3/kvorum/backup/restore": Backup.restore,
 };
 
 export function findMethod(path: string): AnyMethod | undefined {

@@ -1,0 +1,1706 @@
+// Written by scripts/generate-proto.ts. Do not edit: change the .proto file.
+// Continuous backup, and restoring into a running cluster.
+import type { MessageType, MethodDefinition } from "../wire/message-type.ts";
+import { type BinaryReader, decodeWith, EMPTY_BYTES } from "../wire/reader.ts";
+import { type BinaryWriter, encodeWith } from "../wire/writer.ts";
+import { ResponseHeader } from "./rpc.ts";
+
+export interface BackupStatusRequest {
+}
+
+export const BackupStatusRequest: MessageType<BackupStatusRequest> = {
+  typeName: "kvorumpb.BackupStatusRequest",
+  create: createBackupStatusRequest,
+  write: writeBackupStatusRequest,
+  read: readBackupStatusRequest,
+  encode: (message) => encodeWith(message, writeBackupStatusRequest),
+  decode: (bytes) => decodeWith(bytes, readBackupStatusRequest),
+  fields: () => [
+  ],
+};
+
+function createBackupStatusRequest(): BackupStatusRequest {
+  return {};
+}
+
+function writeBackupStatusRequest(_m: BackupStatusRequest, _w: BinaryWriter): void {
+}
+
+function readBackupStatusRequest(r: BinaryReader, end: number, target?: BackupStatusRequest): BackupStatusRequest {
+  const m = target ?? createBackupStatusRequest();
+  while (r.pos < end) {
+    r.skip(r.tag());
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+export interface BackupStatusResponse {
+  header: ResponseHeader | undefined;
+  status: BackupStatus | undefined;
+}
+
+export const BackupStatusResponse: MessageType<BackupStatusResponse> = {
+  typeName: "kvorumpb.BackupStatusResponse",
+  create: createBackupStatusResponse,
+  write: writeBackupStatusResponse,
+  read: readBackupStatusResponse,
+  encode: (message) => encodeWith(message, writeBackupStatusResponse),
+  decode: (bytes) => decodeWith(bytes, readBackupStatusResponse),
+  fields: () => [
+    { name: "header", localName: "header", number: 1, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: ResponseHeader as MessageType<unknown>, enumType: undefined },
+    { name: "status", localName: "status", number: 2, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: BackupStatus as MessageType<unknown>, enumType: undefined },
+  ],
+};
+
+function emptyBackupStatusResponse(): BackupStatusResponse {
+  return {
+    header: undefined,
+    status: undefined,
+  };
+}
+
+function createBackupStatusResponse(init?: Partial<BackupStatusResponse>): BackupStatusResponse {
+  if (init === undefined) {
+    return emptyBackupStatusResponse();
+  }
+  return {
+    header: init.header,
+    status: init.status,
+  };
+}
+
+function writeBackupStatusResponse(m: BackupStatusResponse, w: BinaryWriter): void {
+  if (m.header !== undefined) {
+    w.byte(10);
+    const mark = w.fork(0);
+    ResponseHeader.write(m.header, w);
+    w.join(mark);
+  }
+  if (m.status !== undefined) {
+    w.byte(18);
+    const mark = w.fork(0);
+    writeBackupStatus(m.status, w);
+    w.join(mark);
+  }
+}
+
+function readBackupStatusResponse(r: BinaryReader, end: number, target?: BackupStatusResponse): BackupStatusResponse {
+  const m = target ?? emptyBackupStatusResponse();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10:
+        m.header = ResponseHeader.read(r, r.enter(), m.header);
+        r.leave();
+        break;
+      case 18:
+        m.status = readBackupStatus(r, r.enter(), m.status);
+        r.leave();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+export interface BackupStatus {
+  /** True if the cluster has an archiver, or the responding member has --backup-to. */
+  enabled: boolean;
+  /** The archiver's name; empty if there is none. */
+  archiver: string;
+  timeline: string;
+  /** Shared by a cluster and all clusters restored from its backups. Empty if it has never had an archiver. */
+  lineage: string;
+  /** The time for which writes have not been restorable; 0 if all of them are. */
+  lagMs: number;
+  /** The size of the responding member's spool. */
+  spoolBytes: number;
+  /** Kept after backup is disabled. */
+  progress: BackupProgress | undefined;
+}
+
+export const BackupStatus: MessageType<BackupStatus> = {
+  typeName: "kvorumpb.BackupStatus",
+  create: createBackupStatus,
+  write: writeBackupStatus,
+  read: readBackupStatus,
+  encode: (message) => encodeWith(message, writeBackupStatus),
+  decode: (bytes) => decodeWith(bytes, readBackupStatus),
+  fields: () => [
+    { name: "enabled", localName: "enabled", number: 1, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "archiver", localName: "archiver", number: 2, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "timeline", localName: "timeline", number: 3, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "lineage", localName: "lineage", number: 4, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "lag_ms", localName: "lagMs", number: 5, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "spool_bytes", localName: "spoolBytes", number: 6, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "progress", localName: "progress", number: 7, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: BackupProgress as MessageType<unknown>, enumType: undefined },
+  ],
+};
+
+function emptyBackupStatus(): BackupStatus {
+  return {
+    enabled: false,
+    archiver: "",
+    timeline: "",
+    lineage: "",
+    lagMs: 0,
+    spoolBytes: 0,
+    progress: undefined,
+  };
+}
+
+function createBackupStatus(init?: Partial<BackupStatus>): BackupStatus {
+  if (init === undefined) {
+    return emptyBackupStatus();
+  }
+  return {
+    enabled: init.enabled ?? false,
+    archiver: init.archiver ?? "",
+    timeline: init.timeline ?? "",
+    lineage: init.lineage ?? "",
+    lagMs: init.lagMs ?? 0,
+    spoolBytes: init.spoolBytes ?? 0,
+    progress: init.progress,
+  };
+}
+
+function writeBackupStatus(m: BackupStatus, w: BinaryWriter): void {
+  if (m.enabled) {
+    w.byte(8);
+    w.bool(m.enabled);
+  }
+  if (m.archiver.length !== 0) {
+    w.byte(18);
+    w.string(m.archiver);
+  }
+  if (m.timeline.length !== 0) {
+    w.byte(26);
+    w.string(m.timeline);
+  }
+  if (m.lineage.length !== 0) {
+    w.byte(34);
+    w.string(m.lineage);
+  }
+  if (m.lagMs !== 0) {
+    w.byte(40);
+    w.uint64Number(m.lagMs);
+  }
+  if (m.spoolBytes !== 0) {
+    w.byte(48);
+    w.uint64Number(m.spoolBytes);
+  }
+  if (m.progress !== undefined) {
+    w.byte(58);
+    const mark = w.fork(0);
+    writeBackupProgress(m.progress, w);
+    w.join(mark);
+  }
+}
+
+function readBackupStatus(r: BinaryReader, end: number, target?: BackupStatus): BackupStatus {
+  const m = target ?? emptyBackupStatus();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8:
+        m.enabled = r.bool();
+        break;
+      case 18:
+        m.archiver = r.string();
+        break;
+      case 26:
+        m.timeline = r.string();
+        break;
+      case 34:
+        m.lineage = r.string();
+        break;
+      case 40:
+        m.lagMs = r.uint64Number();
+        break;
+      case 48:
+        m.spoolBytes = r.uint64Number();
+        break;
+      case 58:
+        m.progress = readBackupProgress(r, r.enter(), m.progress);
+        r.leave();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+/** The archiver's replicated report. */
+export interface BackupProgress {
+  url: string;
+  encrypted: boolean;
+  /** Members retain the log after this index. */
+  archivedIndex: number;
+  /** The newest restorable point. */
+  restorableRevision: number;
+  restorableTime: number;
+  /** The newest full snapshot. */
+  snapshotIndex: number;
+  snapshotRevision: number;
+  snapshotTime: number;
+  /** After a gap, later entries are not restorable until there is a snapshot at or after this index. */
+  requiredSnapshotIndex: number;
+  /** The last successful verification, by the archiver (checksums) or by "kvorumctl backup verify" (replay). */
+  verifiedTime: number;
+  /** The last successful verification by replay. */
+  replayedTime: number;
+  /** The last failed "kvorumctl backup verify"; 0 if a later one succeeded. */
+  verifyFailedTime: number;
+  gapsTotal: number;
+  lastGap: BackupGap | undefined;
+  /** Why archiving fails, with a remedy; empty if it works. */
+  error: string;
+  errorSince: number;
+  /** True if the archiver's spool has overflowed, which becomes a gap once the archive is reachable. */
+  spoolOverflowed: boolean;
+}
+
+export const BackupProgress: MessageType<BackupProgress> = {
+  typeName: "kvorumpb.BackupProgress",
+  create: createBackupProgress,
+  write: writeBackupProgress,
+  read: readBackupProgress,
+  encode: (message) => encodeWith(message, writeBackupProgress),
+  decode: (bytes) => decodeWith(bytes, readBackupProgress),
+  fields: () => [
+    { name: "url", localName: "url", number: 1, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "encrypted", localName: "encrypted", number: 2, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "archived_index", localName: "archivedIndex", number: 3, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "restorable_revision", localName: "restorableRevision", number: 4, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "restorable_time", localName: "restorableTime", number: 5, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "snapshot_index", localName: "snapshotIndex", number: 6, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "snapshot_revision", localName: "snapshotRevision", number: 7, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "snapshot_time", localName: "snapshotTime", number: 8, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "required_snapshot_index", localName: "requiredSnapshotIndex", number: 9, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "verified_time", localName: "verifiedTime", number: 10, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "replayed_time", localName: "replayedTime", number: 11, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "verify_failed_time", localName: "verifyFailedTime", number: 12, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "gaps_total", localName: "gapsTotal", number: 13, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "last_gap", localName: "lastGap", number: 14, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: BackupGap as MessageType<unknown>, enumType: undefined },
+    { name: "error", localName: "error", number: 15, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "error_since", localName: "errorSince", number: 16, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "spool_overflowed", localName: "spoolOverflowed", number: 17, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyBackupProgress(): BackupProgress {
+  return {
+    url: "",
+    encrypted: false,
+    archivedIndex: 0,
+    restorableRevision: 0,
+    restorableTime: 0,
+    snapshotIndex: 0,
+    snapshotRevision: 0,
+    snapshotTime: 0,
+    requiredSnapshotIndex: 0,
+    verifiedTime: 0,
+    replayedTime: 0,
+    verifyFailedTime: 0,
+    gapsTotal: 0,
+    lastGap: undefined,
+    error: "",
+    errorSince: 0,
+    spoolOverflowed: false,
+  };
+}
+
+function createBackupProgress(init?: Partial<BackupProgress>): BackupProgress {
+  if (init === undefined) {
+    return emptyBackupProgress();
+  }
+  return {
+    url: init.url ?? "",
+    encrypted: init.encrypted ?? false,
+    archivedIndex: init.archivedIndex ?? 0,
+    restorableRevision: init.restorableRevision ?? 0,
+    restorableTime: init.restorableTime ?? 0,
+    snapshotIndex: init.snapshotIndex ?? 0,
+    snapshotRevision: init.snapshotRevision ?? 0,
+    snapshotTime: init.snapshotTime ?? 0,
+    requiredSnapshotIndex: init.requiredSnapshotIndex ?? 0,
+    verifiedTime: init.verifiedTime ?? 0,
+    replayedTime: init.replayedTime ?? 0,
+    verifyFailedTime: init.verifyFailedTime ?? 0,
+    gapsTotal: init.gapsTotal ?? 0,
+    lastGap: init.lastGap,
+    error: init.error ?? "",
+    errorSince: init.errorSince ?? 0,
+    spoolOverflowed: init.spoolOverflowed ?? false,
+  };
+}
+
+function writeBackupProgress(m: BackupProgress, w: BinaryWriter): void {
+  if (m.url.length !== 0) {
+    w.byte(10);
+    w.string(m.url);
+  }
+  if (m.encrypted) {
+    w.byte(16);
+    w.bool(m.encrypted);
+  }
+  if (m.archivedIndex !== 0) {
+    w.byte(24);
+    w.uint64Number(m.archivedIndex);
+  }
+  if (m.restorableRevision !== 0) {
+    w.byte(32);
+    w.uint64Number(m.restorableRevision);
+  }
+  if (m.restorableTime !== 0) {
+    w.byte(40);
+    w.uint64Number(m.restorableTime);
+  }
+  if (m.snapshotIndex !== 0) {
+    w.byte(48);
+    w.uint64Number(m.snapshotIndex);
+  }
+  if (m.snapshotRevision !== 0) {
+    w.byte(56);
+    w.uint64Number(m.snapshotRevision);
+  }
+  if (m.snapshotTime !== 0) {
+    w.byte(64);
+    w.uint64Number(m.snapshotTime);
+  }
+  if (m.requiredSnapshotIndex !== 0) {
+    w.byte(72);
+    w.uint64Number(m.requiredSnapshotIndex);
+  }
+  if (m.verifiedTime !== 0) {
+    w.byte(80);
+    w.uint64Number(m.verifiedTime);
+  }
+  if (m.replayedTime !== 0) {
+    w.byte(88);
+    w.uint64Number(m.replayedTime);
+  }
+  if (m.verifyFailedTime !== 0) {
+    w.byte(96);
+    w.uint64Number(m.verifyFailedTime);
+  }
+  if (m.gapsTotal !== 0) {
+    w.byte(104);
+    w.uint64Number(m.gapsTotal);
+  }
+  if (m.lastGap !== undefined) {
+    w.byte(114);
+    const mark = w.fork(0);
+    writeBackupGap(m.lastGap, w);
+    w.join(mark);
+  }
+  if (m.error.length !== 0) {
+    w.byte(122);
+    w.string(m.error);
+  }
+  if (m.errorSince !== 0) {
+    w.uint32(128);
+    w.uint64Number(m.errorSince);
+  }
+  if (m.spoolOverflowed) {
+    w.uint32(136);
+    w.bool(m.spoolOverflowed);
+  }
+}
+
+function readBackupProgress(r: BinaryReader, end: number, target?: BackupProgress): BackupProgress {
+  const m = target ?? emptyBackupProgress();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10:
+        m.url = r.string();
+        break;
+      case 16:
+        m.encrypted = r.bool();
+        break;
+      case 24:
+        m.archivedIndex = r.uint64Number();
+        break;
+      case 32:
+        m.restorableRevision = r.uint64Number();
+        break;
+      case 40:
+        m.restorableTime = r.uint64Number();
+        break;
+      case 48:
+        m.snapshotIndex = r.uint64Number();
+        break;
+      case 56:
+        m.snapshotRevision = r.uint64Number();
+        break;
+      case 64:
+        m.snapshotTime = r.uint64Number();
+        break;
+      case 72:
+        m.requiredSnapshotIndex = r.uint64Number();
+        break;
+      case 80:
+        m.verifiedTime = r.uint64Number();
+        break;
+      case 88:
+        m.replayedTime = r.uint64Number();
+        break;
+      case 96:
+        m.verifyFailedTime = r.uint64Number();
+        break;
+      case 104:
+        m.gapsTotal = r.uint64Number();
+        break;
+      case 114:
+        m.lastGap = readBackupGap(r, r.enter(), m.lastGap);
+        r.leave();
+        break;
+      case 122:
+        m.error = r.string();
+        break;
+      case 128:
+        m.errorSince = r.uint64Number();
+        break;
+      case 136:
+        m.spoolOverflowed = r.bool();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+/** A period that cannot be restored. */
+export interface BackupGap {
+  /** The last restorable point before the gap. */
+  afterRevision: number;
+  afterTime: number;
+  detectedTime: number;
+  reason: string;
+}
+
+export const BackupGap: MessageType<BackupGap> = {
+  typeName: "kvorumpb.BackupGap",
+  create: createBackupGap,
+  write: writeBackupGap,
+  read: readBackupGap,
+  encode: (message) => encodeWith(message, writeBackupGap),
+  decode: (bytes) => decodeWith(bytes, readBackupGap),
+  fields: () => [
+    { name: "after_revision", localName: "afterRevision", number: 1, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "after_time", localName: "afterTime", number: 2, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "detected_time", localName: "detectedTime", number: 3, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "reason", localName: "reason", number: 4, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyBackupGap(): BackupGap {
+  return {
+    afterRevision: 0,
+    afterTime: 0,
+    detectedTime: 0,
+    reason: "",
+  };
+}
+
+function createBackupGap(init?: Partial<BackupGap>): BackupGap {
+  if (init === undefined) {
+    return emptyBackupGap();
+  }
+  return {
+    afterRevision: init.afterRevision ?? 0,
+    afterTime: init.afterTime ?? 0,
+    detectedTime: init.detectedTime ?? 0,
+    reason: init.reason ?? "",
+  };
+}
+
+function writeBackupGap(m: BackupGap, w: BinaryWriter): void {
+  if (m.afterRevision !== 0) {
+    w.byte(8);
+    w.uint64Number(m.afterRevision);
+  }
+  if (m.afterTime !== 0) {
+    w.byte(16);
+    w.uint64Number(m.afterTime);
+  }
+  if (m.detectedTime !== 0) {
+    w.byte(24);
+    w.uint64Number(m.detectedTime);
+  }
+  if (m.reason.length !== 0) {
+    w.byte(34);
+    w.string(m.reason);
+  }
+}
+
+function readBackupGap(r: BinaryReader, end: number, target?: BackupGap): BackupGap {
+  const m = target ?? emptyBackupGap();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8:
+        m.afterRevision = r.uint64Number();
+        break;
+      case 16:
+        m.afterTime = r.uint64Number();
+        break;
+      case 24:
+        m.detectedTime = r.uint64Number();
+        break;
+      case 34:
+        m.reason = r.string();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+export interface BackupSnapshotRequest {
+}
+
+export const BackupSnapshotRequest: MessageType<BackupSnapshotRequest> = {
+  typeName: "kvorumpb.BackupSnapshotRequest",
+  create: createBackupSnapshotRequest,
+  write: writeBackupSnapshotRequest,
+  read: readBackupSnapshotRequest,
+  encode: (message) => encodeWith(message, writeBackupSnapshotRequest),
+  decode: (bytes) => decodeWith(bytes, readBackupSnapshotRequest),
+  fields: () => [
+  ],
+};
+
+function createBackupSnapshotRequest(): BackupSnapshotRequest {
+  return {};
+}
+
+function writeBackupSnapshotRequest(_m: BackupSnapshotRequest, _w: BinaryWriter): void {
+}
+
+function readBackupSnapshotRequest(r: BinaryReader, end: number, target?: BackupSnapshotRequest): BackupSnapshotRequest {
+  const m = target ?? createBackupSnapshotRequest();
+  while (r.pos < end) {
+    r.skip(r.tag());
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+export interface BackupSnapshotResponse {
+  header: ResponseHeader | undefined;
+  /** The snapshot is archived once BackupProgress.snapshot_index reaches this. */
+  index: number;
+}
+
+export const BackupSnapshotResponse: MessageType<BackupSnapshotResponse> = {
+  typeName: "kvorumpb.BackupSnapshotResponse",
+  create: createBackupSnapshotResponse,
+  write: writeBackupSnapshotResponse,
+  read: readBackupSnapshotResponse,
+  encode: (message) => encodeWith(message, writeBackupSnapshotResponse),
+  decode: (bytes) => decodeWith(bytes, readBackupSnapshotResponse),
+  fields: () => [
+    { name: "header", localName: "header", number: 1, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: ResponseHeader as MessageType<unknown>, enumType: undefined },
+    { name: "index", localName: "index", number: 2, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyBackupSnapshotResponse(): BackupSnapshotResponse {
+  return {
+    header: undefined,
+    index: 0,
+  };
+}
+
+function createBackupSnapshotResponse(init?: Partial<BackupSnapshotResponse>): BackupSnapshotResponse {
+  if (init === undefined) {
+    return emptyBackupSnapshotResponse();
+  }
+  return {
+    header: init.header,
+    index: init.index ?? 0,
+  };
+}
+
+function writeBackupSnapshotResponse(m: BackupSnapshotResponse, w: BinaryWriter): void {
+  if (m.header !== undefined) {
+    w.byte(10);
+    const mark = w.fork(0);
+    ResponseHeader.write(m.header, w);
+    w.join(mark);
+  }
+  if (m.index !== 0) {
+    w.byte(16);
+    w.uint64Number(m.index);
+  }
+}
+
+function readBackupSnapshotResponse(r: BinaryReader, end: number, target?: BackupSnapshotResponse): BackupSnapshotResponse {
+  const m = target ?? emptyBackupSnapshotResponse();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10:
+        m.header = ResponseHeader.read(r, r.enter(), m.header);
+        r.leave();
+        break;
+      case 16:
+        m.index = r.uint64Number();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+/**
+ * The steps are begin, one chunk for each part of the file in any order, prepare, and commit. A request without a step
+ * returns the state. The file is replicated through the log, and only commit changes the cluster's contents.
+ */
+export interface RestoreRequest {
+  /** Chosen at random by the client: 16 hexadecimal digits. */
+  id: string;
+  begin: RestoreBegin | undefined;
+  chunk: RestoreChunk | undefined;
+  /** Makes each member build a store from the file. */
+  prepare: boolean;
+  commit: RestoreCommit | undefined;
+  abort: boolean;
+  /** Only members send this. */
+  prepared: RestorePrepared | undefined;
+}
+
+export const RestoreRequest: MessageType<RestoreRequest> = {
+  typeName: "kvorumpb.RestoreRequest",
+  create: createRestoreRequest,
+  write: writeRestoreRequest,
+  read: readRestoreRequest,
+  encode: (message) => encodeWith(message, writeRestoreRequest),
+  decode: (bytes) => decodeWith(bytes, readRestoreRequest),
+  fields: () => [
+    { name: "id", localName: "id", number: 1, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "begin", localName: "begin", number: 2, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: RestoreBegin as MessageType<unknown>, enumType: undefined },
+    { name: "chunk", localName: "chunk", number: 3, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: RestoreChunk as MessageType<unknown>, enumType: undefined },
+    { name: "prepare", localName: "prepare", number: 4, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "commit", localName: "commit", number: 5, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: RestoreCommit as MessageType<unknown>, enumType: undefined },
+    { name: "abort", localName: "abort", number: 6, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "prepared", localName: "prepared", number: 7, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: RestorePrepared as MessageType<unknown>, enumType: undefined },
+  ],
+};
+
+function emptyRestoreRequest(): RestoreRequest {
+  return {
+    id: "",
+    begin: undefined,
+    chunk: undefined,
+    prepare: false,
+    commit: undefined,
+    abort: false,
+    prepared: undefined,
+  };
+}
+
+function createRestoreRequest(init?: Partial<RestoreRequest>): RestoreRequest {
+  if (init === undefined) {
+    return emptyRestoreRequest();
+  }
+  return {
+    id: init.id ?? "",
+    begin: init.begin,
+    chunk: init.chunk,
+    prepare: init.prepare ?? false,
+    commit: init.commit,
+    abort: init.abort ?? false,
+    prepared: init.prepared,
+  };
+}
+
+function writeRestoreRequest(m: RestoreRequest, w: BinaryWriter): void {
+  if (m.id.length !== 0) {
+    w.byte(10);
+    w.string(m.id);
+  }
+  if (m.begin !== undefined) {
+    w.byte(18);
+    const mark = w.fork(0);
+    writeRestoreBegin(m.begin, w);
+    w.join(mark);
+  }
+  if (m.chunk !== undefined) {
+    w.byte(26);
+    const mark = w.fork(m.chunk.data.length + 24);
+    writeRestoreChunk(m.chunk, w);
+    w.join(mark);
+  }
+  if (m.prepare) {
+    w.byte(32);
+    w.bool(m.prepare);
+  }
+  if (m.commit !== undefined) {
+    w.byte(42);
+    const mark = w.fork(0);
+    writeRestoreCommit(m.commit, w);
+    w.join(mark);
+  }
+  if (m.abort) {
+    w.byte(48);
+    w.bool(m.abort);
+  }
+  if (m.prepared !== undefined) {
+    w.byte(58);
+    const mark = w.fork(0);
+    writeRestorePrepared(m.prepared, w);
+    w.join(mark);
+  }
+}
+
+function readRestoreRequest(r: BinaryReader, end: number, target?: RestoreRequest): RestoreRequest {
+  const m = target ?? emptyRestoreRequest();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10:
+        m.id = r.string();
+        break;
+      case 18:
+        m.begin = readRestoreBegin(r, r.enter(), m.begin);
+        r.leave();
+        break;
+      case 26:
+        m.chunk = readRestoreChunk(r, r.enter(), m.chunk);
+        r.leave();
+        break;
+      case 32:
+        m.prepare = r.bool();
+        break;
+      case 42:
+        m.commit = readRestoreCommit(r, r.enter(), m.commit);
+        r.leave();
+        break;
+      case 48:
+        m.abort = r.bool();
+        break;
+      case 58:
+        m.prepared = readRestorePrepared(r, r.enter(), m.prepared);
+        r.leave();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+/** Aborts any other restore that is in progress. */
+export interface RestoreBegin {
+  /** The size of a snapshot file, which must end with its digest. */
+  totalBytes: number;
+  /** Set by the member. */
+  chunkBytes: number;
+}
+
+export const RestoreBegin: MessageType<RestoreBegin> = {
+  typeName: "kvorumpb.RestoreBegin",
+  create: createRestoreBegin,
+  write: writeRestoreBegin,
+  read: readRestoreBegin,
+  encode: (message) => encodeWith(message, writeRestoreBegin),
+  decode: (bytes) => decodeWith(bytes, readRestoreBegin),
+  fields: () => [
+    { name: "total_bytes", localName: "totalBytes", number: 1, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "chunk_bytes", localName: "chunkBytes", number: 2, kind: "uint32", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyRestoreBegin(): RestoreBegin {
+  return {
+    totalBytes: 0,
+    chunkBytes: 0,
+  };
+}
+
+function createRestoreBegin(init?: Partial<RestoreBegin>): RestoreBegin {
+  if (init === undefined) {
+    return emptyRestoreBegin();
+  }
+  return {
+    totalBytes: init.totalBytes ?? 0,
+    chunkBytes: init.chunkBytes ?? 0,
+  };
+}
+
+function writeRestoreBegin(m: RestoreBegin, w: BinaryWriter): void {
+  if (m.totalBytes !== 0) {
+    w.byte(8);
+    w.uint64Number(m.totalBytes);
+  }
+  if (m.chunkBytes !== 0) {
+    w.byte(16);
+    w.uint32(m.chunkBytes);
+  }
+}
+
+function readRestoreBegin(r: BinaryReader, end: number, target?: RestoreBegin): RestoreBegin {
+  const m = target ?? emptyRestoreBegin();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8:
+        m.totalBytes = r.uint64Number();
+        break;
+      case 16:
+        m.chunkBytes = r.uint32();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+export interface RestoreChunk {
+  /** The offset in the file, divided by RestoreResponse.chunk_bytes. */
+  number: number;
+  data: Uint8Array;
+}
+
+export const RestoreChunk: MessageType<RestoreChunk> = {
+  typeName: "kvorumpb.RestoreChunk",
+  create: createRestoreChunk,
+  write: writeRestoreChunk,
+  read: readRestoreChunk,
+  encode: (message) => encodeWith(message, writeRestoreChunk),
+  decode: (bytes) => decodeWith(bytes, readRestoreChunk),
+  fields: () => [
+    { name: "number", localName: "number", number: 1, kind: "uint32", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "data", localName: "data", number: 2, kind: "bytes", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyRestoreChunk(): RestoreChunk {
+  return {
+    number: 0,
+    data: EMPTY_BYTES,
+  };
+}
+
+function createRestoreChunk(init?: Partial<RestoreChunk>): RestoreChunk {
+  if (init === undefined) {
+    return emptyRestoreChunk();
+  }
+  return {
+    number: init.number ?? 0,
+    data: init.data ?? EMPTY_BYTES,
+  };
+}
+
+function writeRestoreChunk(m: RestoreChunk, w: BinaryWriter): void {
+  if (m.number !== 0) {
+    w.byte(8);
+    w.uint32(m.number);
+  }
+  if (m.data.length !== 0) {
+    w.byte(18);
+    w.bytes(m.data);
+  }
+}
+
+function readRestoreChunk(r: BinaryReader, end: number, target?: RestoreChunk): RestoreChunk {
+  const m = target ?? emptyRestoreChunk();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8:
+        m.number = r.uint32();
+        break;
+      case 18:
+        m.data = r.bytes();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+export interface RestorePrepared {
+  memberId: bigint;
+  /** Empty on success. */
+  error: string;
+}
+
+export const RestorePrepared: MessageType<RestorePrepared> = {
+  typeName: "kvorumpb.RestorePrepared",
+  create: createRestorePrepared,
+  write: writeRestorePrepared,
+  read: readRestorePrepared,
+  encode: (message) => encodeWith(message, writeRestorePrepared),
+  decode: (bytes) => decodeWith(bytes, readRestorePrepared),
+  fields: () => [
+    { name: "member_id", localName: "memberId", number: 1, kind: "uint64", repeated: false, bigint: true, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "error", localName: "error", number: 2, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyRestorePrepared(): RestorePrepared {
+  return {
+    memberId: 0n,
+    error: "",
+  };
+}
+
+function createRestorePrepared(init?: Partial<RestorePrepared>): RestorePrepared {
+  if (init === undefined) {
+    return emptyRestorePrepared();
+  }
+  return {
+    memberId: init.memberId ?? 0n,
+    error: init.error ?? "",
+  };
+}
+
+function writeRestorePrepared(m: RestorePrepared, w: BinaryWriter): void {
+  if (m.memberId !== 0n) {
+    w.byte(8);
+    w.bigint(m.memberId);
+  }
+  if (m.error.length !== 0) {
+    w.byte(18);
+    w.string(m.error);
+  }
+}
+
+function readRestorePrepared(r: BinaryReader, end: number, target?: RestorePrepared): RestorePrepared {
+  const m = target ?? emptyRestorePrepared();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8:
+        m.memberId = r.uint64();
+        break;
+      case 18:
+        m.error = r.string();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+export interface RestoreCommit {
+  /**
+   * The new revision is `bump` above the highest of this, the cluster's revision and the file's revision. It is marked
+   * compacted.
+   */
+  revisionMin: number;
+  /** At least 2. */
+  bump: number;
+  /** Keeps all users and roles of the running cluster. By default only root and the caller are kept. */
+  keepUsers: boolean;
+}
+
+export const RestoreCommit: MessageType<RestoreCommit> = {
+  typeName: "kvorumpb.RestoreCommit",
+  create: createRestoreCommit,
+  write: writeRestoreCommit,
+  read: readRestoreCommit,
+  encode: (message) => encodeWith(message, writeRestoreCommit),
+  decode: (bytes) => decodeWith(bytes, readRestoreCommit),
+  fields: () => [
+    { name: "revision_min", localName: "revisionMin", number: 1, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "bump", localName: "bump", number: 2, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "keep_users", localName: "keepUsers", number: 3, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyRestoreCommit(): RestoreCommit {
+  return {
+    revisionMin: 0,
+    bump: 0,
+    keepUsers: false,
+  };
+}
+
+function createRestoreCommit(init?: Partial<RestoreCommit>): RestoreCommit {
+  if (init === undefined) {
+    return emptyRestoreCommit();
+  }
+  return {
+    revisionMin: init.revisionMin ?? 0,
+    bump: init.bump ?? 0,
+    keepUsers: init.keepUsers ?? false,
+  };
+}
+
+function writeRestoreCommit(m: RestoreCommit, w: BinaryWriter): void {
+  if (m.revisionMin !== 0) {
+    w.byte(8);
+    w.uint64Number(m.revisionMin);
+  }
+  if (m.bump !== 0) {
+    w.byte(16);
+    w.uint64Number(m.bump);
+  }
+  if (m.keepUsers) {
+    w.byte(24);
+    w.bool(m.keepUsers);
+  }
+}
+
+function readRestoreCommit(r: BinaryReader, end: number, target?: RestoreCommit): RestoreCommit {
+  const m = target ?? emptyRestoreCommit();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8:
+        m.revisionMin = r.uint64Number();
+        break;
+      case 16:
+        m.bump = r.uint64Number();
+        break;
+      case 24:
+        m.keepUsers = r.bool();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+export interface RestoreResponse {
+  header: ResponseHeader | undefined;
+  phase: RestoreResponse_Phase;
+  chunkBytes: number;
+  /** The members that have finished preparing, or have failed to. */
+  prepared: RestorePrepared[];
+  /** The running members that have not reported yet. */
+  pendingMemberIds: bigint[];
+  /** The revisions immediately before and after the commit. */
+  previousRevision: number;
+  revision: number;
+}
+
+export const RestoreResponse: MessageType<RestoreResponse> = {
+  typeName: "kvorumpb.RestoreResponse",
+  create: createRestoreResponse,
+  write: writeRestoreResponse,
+  read: readRestoreResponse,
+  encode: (message) => encodeWith(message, writeRestoreResponse),
+  decode: (bytes) => decodeWith(bytes, readRestoreResponse),
+  fields: () => [
+    { name: "header", localName: "header", number: 1, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: ResponseHeader as MessageType<unknown>, enumType: undefined },
+    { name: "phase", localName: "phase", number: 2, kind: "enum", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: RestoreResponse_Phase },
+    { name: "chunk_bytes", localName: "chunkBytes", number: 3, kind: "uint32", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "prepared", localName: "prepared", number: 4, kind: "message", repeated: true, bigint: false, oneof: undefined, messageType: RestorePrepared as MessageType<unknown>, enumType: undefined },
+    { name: "pending_member_ids", localName: "pendingMemberIds", number: 5, kind: "uint64", repeated: true, bigint: true, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "previous_revision", localName: "previousRevision", number: 6, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "revision", localName: "revision", number: 7, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyRestoreResponse(): RestoreResponse {
+  return {
+    header: undefined,
+    phase: 0,
+    chunkBytes: 0,
+    prepared: [],
+    pendingMemberIds: [],
+    previousRevision: 0,
+    revision: 0,
+  };
+}
+
+function createRestoreResponse(init?: Partial<RestoreResponse>): RestoreResponse {
+  if (init === undefined) {
+    return emptyRestoreResponse();
+  }
+  return {
+    header: init.header,
+    phase: init.phase ?? 0,
+    chunkBytes: init.chunkBytes ?? 0,
+    prepared: init.prepared ?? [],
+    pendingMemberIds: init.pendingMemberIds ?? [],
+    previousRevision: init.previousRevision ?? 0,
+    revision: init.revision ?? 0,
+  };
+}
+
+function writeRestoreResponse(m: RestoreResponse, w: BinaryWriter): void {
+  if (m.header !== undefined) {
+    w.byte(10);
+    const mark = w.fork(0);
+    ResponseHeader.write(m.header, w);
+    w.join(mark);
+  }
+  if (m.phase !== 0) {
+    w.byte(16);
+    w.int32(m.phase);
+  }
+  if (m.chunkBytes !== 0) {
+    w.byte(24);
+    w.uint32(m.chunkBytes);
+  }
+  for (let i = 0; i < m.prepared.length; i++) {
+    const value = m.prepared[i] as RestorePrepared;
+    w.byte(34);
+    const mark = w.fork(0);
+    writeRestorePrepared(value, w);
+    w.join(mark);
+  }
+  if (m.pendingMemberIds.length !== 0) {
+    w.byte(42);
+    const mark = w.fork(m.pendingMemberIds.length);
+    for (const value of m.pendingMemberIds) {
+      w.bigint(value);
+    }
+    w.join(mark);
+  }
+  if (m.previousRevision !== 0) {
+    w.byte(48);
+    w.uint64Number(m.previousRevision);
+  }
+  if (m.revision !== 0) {
+    w.byte(56);
+    w.uint64Number(m.revision);
+  }
+}
+
+function readRestoreResponse(r: BinaryReader, end: number, target?: RestoreResponse): RestoreResponse {
+  const m = target ?? emptyRestoreResponse();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10:
+        m.header = ResponseHeader.read(r, r.enter(), m.header);
+        r.leave();
+        break;
+      case 16:
+        m.phase = r.int32();
+        break;
+      case 24:
+        m.chunkBytes = r.uint32();
+        break;
+      case 34:
+        m.prepared.push(readRestorePrepared(r, r.enter()));
+        r.leave();
+        break;
+      case 40:
+        m.pendingMemberIds.push(r.uint64());
+        break;
+      case 42: {
+        const last = r.packedEnd();
+        while (r.pos < last) {
+          m.pendingMemberIds.push(r.uint64());
+        }
+        r.expectEnd(last);
+        break;
+      }
+      case 48:
+        m.previousRevision = r.uint64Number();
+        break;
+      case 56:
+        m.revision = r.uint64Number();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+export type RestoreResponse_Phase = number;
+export const RestoreResponse_Phase = {
+  /** The restore is unknown: it was aborted, replaced by another one, or abandoned. */
+  NONE: 0,
+  STAGING: 1,
+  PREPARING: 2,
+  COMMITTED: 3,
+} as const;
+
+/** Applied only if `sequence` is current, so that one member at a time is the archiver. */
+export interface BackupChange {
+  sequence: number;
+  /** 0 if the archiver resigns. */
+  archiverId: bigint;
+  progress: BackupProgress | undefined;
+  /** The ID of a timeline that replaces all others, starting at this entry. */
+  newTimeline: string;
+  /** For verification by replay. */
+  hash: BackupHash | undefined;
+  /** Requests a full snapshot. All other fields are then ignored. */
+  requestSnapshot: boolean;
+}
+
+export const BackupChange: MessageType<BackupChange> = {
+  typeName: "kvorumpb.BackupChange",
+  create: createBackupChange,
+  write: writeBackupChange,
+  read: readBackupChange,
+  encode: (message) => encodeWith(message, writeBackupChange),
+  decode: (bytes) => decodeWith(bytes, readBackupChange),
+  fields: () => [
+    { name: "sequence", localName: "sequence", number: 1, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "archiver_id", localName: "archiverId", number: 2, kind: "uint64", repeated: false, bigint: true, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "progress", localName: "progress", number: 3, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: BackupProgress as MessageType<unknown>, enumType: undefined },
+    { name: "new_timeline", localName: "newTimeline", number: 4, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "hash", localName: "hash", number: 5, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: BackupHash as MessageType<unknown>, enumType: undefined },
+    { name: "request_snapshot", localName: "requestSnapshot", number: 6, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyBackupChange(): BackupChange {
+  return {
+    sequence: 0,
+    archiverId: 0n,
+    progress: undefined,
+    newTimeline: "",
+    hash: undefined,
+    requestSnapshot: false,
+  };
+}
+
+function createBackupChange(init?: Partial<BackupChange>): BackupChange {
+  if (init === undefined) {
+    return emptyBackupChange();
+  }
+  return {
+    sequence: init.sequence ?? 0,
+    archiverId: init.archiverId ?? 0n,
+    progress: init.progress,
+    newTimeline: init.newTimeline ?? "",
+    hash: init.hash,
+    requestSnapshot: init.requestSnapshot ?? false,
+  };
+}
+
+function writeBackupChange(m: BackupChange, w: BinaryWriter): void {
+  if (m.sequence !== 0) {
+    w.byte(8);
+    w.uint64Number(m.sequence);
+  }
+  if (m.archiverId !== 0n) {
+    w.byte(16);
+    w.bigint(m.archiverId);
+  }
+  if (m.progress !== undefined) {
+    w.byte(26);
+    const mark = w.fork(0);
+    writeBackupProgress(m.progress, w);
+    w.join(mark);
+  }
+  if (m.newTimeline.length !== 0) {
+    w.byte(34);
+    w.string(m.newTimeline);
+  }
+  if (m.hash !== undefined) {
+    w.byte(42);
+    const mark = w.fork(0);
+    writeBackupHash(m.hash, w);
+    w.join(mark);
+  }
+  if (m.requestSnapshot) {
+    w.byte(48);
+    w.bool(m.requestSnapshot);
+  }
+}
+
+function readBackupChange(r: BinaryReader, end: number, target?: BackupChange): BackupChange {
+  const m = target ?? emptyBackupChange();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8:
+        m.sequence = r.uint64Number();
+        break;
+      case 16:
+        m.archiverId = r.uint64();
+        break;
+      case 26:
+        m.progress = readBackupProgress(r, r.enter(), m.progress);
+        r.leave();
+        break;
+      case 34:
+        m.newTimeline = r.string();
+        break;
+      case 42:
+        m.hash = readBackupHash(r, r.enter(), m.hash);
+        r.leave();
+        break;
+      case 48:
+        m.requestSnapshot = r.bool();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+/** A HashKV result of the running cluster. */
+export interface BackupHash {
+  revision: number;
+  compactRevision: number;
+  hash: number;
+}
+
+export const BackupHash: MessageType<BackupHash> = {
+  typeName: "kvorumpb.BackupHash",
+  create: createBackupHash,
+  write: writeBackupHash,
+  read: readBackupHash,
+  encode: (message) => encodeWith(message, writeBackupHash),
+  decode: (bytes) => decodeWith(bytes, readBackupHash),
+  fields: () => [
+    { name: "revision", localName: "revision", number: 1, kind: "int64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "compact_revision", localName: "compactRevision", number: 2, kind: "int64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "hash", localName: "hash", number: 3, kind: "uint32", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyBackupHash(): BackupHash {
+  return {
+    revision: 0,
+    compactRevision: 0,
+    hash: 0,
+  };
+}
+
+function createBackupHash(init?: Partial<BackupHash>): BackupHash {
+  if (init === undefined) {
+    return emptyBackupHash();
+  }
+  return {
+    revision: init.revision ?? 0,
+    compactRevision: init.compactRevision ?? 0,
+    hash: init.hash ?? 0,
+  };
+}
+
+function writeBackupHash(m: BackupHash, w: BinaryWriter): void {
+  if (m.revision !== 0) {
+    w.byte(8);
+    w.int64Number(m.revision);
+  }
+  if (m.compactRevision !== 0) {
+    w.byte(16);
+    w.int64Number(m.compactRevision);
+  }
+  if (m.hash !== 0) {
+    w.byte(24);
+    w.uint32(m.hash);
+  }
+}
+
+function readBackupHash(r: BinaryReader, end: number, target?: BackupHash): BackupHash {
+  const m = target ?? emptyBackupHash();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8:
+        m.revision = r.int64Number();
+        break;
+      case 16:
+        m.compactRevision = r.int64Number();
+        break;
+      case 24:
+        m.hash = r.uint32();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+export interface BackupRecord {
+  sequence: number;
+  archiverId: bigint;
+  /** The current timeline is last. Earlier ones were ended by live restores, and have entries left to archive. */
+  timelines: BackupTimeline[];
+  requestedSnapshotIndex: number;
+  progress: BackupProgress | undefined;
+}
+
+export const BackupRecord: MessageType<BackupRecord> = {
+  typeName: "kvorumpb.BackupRecord",
+  create: createBackupRecord,
+  write: writeBackupRecord,
+  read: readBackupRecord,
+  encode: (message) => encodeWith(message, writeBackupRecord),
+  decode: (bytes) => decodeWith(bytes, readBackupRecord),
+  fields: () => [
+    { name: "sequence", localName: "sequence", number: 1, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "archiver_id", localName: "archiverId", number: 2, kind: "uint64", repeated: false, bigint: true, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "timelines", localName: "timelines", number: 3, kind: "message", repeated: true, bigint: false, oneof: undefined, messageType: BackupTimeline as MessageType<unknown>, enumType: undefined },
+    { name: "requested_snapshot_index", localName: "requestedSnapshotIndex", number: 4, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "progress", localName: "progress", number: 5, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: BackupProgress as MessageType<unknown>, enumType: undefined },
+  ],
+};
+
+function emptyBackupRecord(): BackupRecord {
+  return {
+    sequence: 0,
+    archiverId: 0n,
+    timelines: [],
+    requestedSnapshotIndex: 0,
+    progress: undefined,
+  };
+}
+
+function createBackupRecord(init?: Partial<BackupRecord>): BackupRecord {
+  if (init === undefined) {
+    return emptyBackupRecord();
+  }
+  return {
+    sequence: init.sequence ?? 0,
+    archiverId: init.archiverId ?? 0n,
+    timelines: init.timelines ?? [],
+    requestedSnapshotIndex: init.requestedSnapshotIndex ?? 0,
+    progress: init.progress,
+  };
+}
+
+function writeBackupRecord(m: BackupRecord, w: BinaryWriter): void {
+  if (m.sequence !== 0) {
+    w.byte(8);
+    w.uint64Number(m.sequence);
+  }
+  if (m.archiverId !== 0n) {
+    w.byte(16);
+    w.bigint(m.archiverId);
+  }
+  for (let i = 0; i < m.timelines.length; i++) {
+    const value = m.timelines[i] as BackupTimeline;
+    w.byte(26);
+    const mark = w.fork(0);
+    writeBackupTimeline(value, w);
+    w.join(mark);
+  }
+  if (m.requestedSnapshotIndex !== 0) {
+    w.byte(32);
+    w.uint64Number(m.requestedSnapshotIndex);
+  }
+  if (m.progress !== undefined) {
+    w.byte(42);
+    const mark = w.fork(0);
+    writeBackupProgress(m.progress, w);
+    w.join(mark);
+  }
+}
+
+function readBackupRecord(r: BinaryReader, end: number, target?: BackupRecord): BackupRecord {
+  const m = target ?? emptyBackupRecord();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8:
+        m.sequence = r.uint64Number();
+        break;
+      case 16:
+        m.archiverId = r.uint64();
+        break;
+      case 26:
+        m.timelines.push(readBackupTimeline(r, r.enter()));
+        r.leave();
+        break;
+      case 32:
+        m.requestedSnapshotIndex = r.uint64Number();
+        break;
+      case 42:
+        m.progress = readBackupProgress(r, r.enter(), m.progress);
+        r.leave();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+export interface BackupTimeline {
+  id: string;
+  lineage: string;
+  /** The timeline that the data came from; empty if unknown. */
+  parent: string;
+  /** The timeline's log starts after this entry. */
+  startIndex: number;
+  startTime: number;
+  /** The timeline that a live restore ended, and its last revision. */
+  replaces: string;
+  replacedRevision: number;
+}
+
+export const BackupTimeline: MessageType<BackupTimeline> = {
+  typeName: "kvorumpb.BackupTimeline",
+  create: createBackupTimeline,
+  write: writeBackupTimeline,
+  read: readBackupTimeline,
+  encode: (message) => encodeWith(message, writeBackupTimeline),
+  decode: (bytes) => decodeWith(bytes, readBackupTimeline),
+  fields: () => [
+    { name: "id", localName: "id", number: 1, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "lineage", localName: "lineage", number: 2, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "parent", localName: "parent", number: 3, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "start_index", localName: "startIndex", number: 4, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "start_time", localName: "startTime", number: 5, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "replaces", localName: "replaces", number: 6, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "replaced_revision", localName: "replacedRevision", number: 7, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyBackupTimeline(): BackupTimeline {
+  return {
+    id: "",
+    lineage: "",
+    parent: "",
+    startIndex: 0,
+    startTime: 0,
+    replaces: "",
+    replacedRevision: 0,
+  };
+}
+
+function createBackupTimeline(init?: Partial<BackupTimeline>): BackupTimeline {
+  if (init === undefined) {
+    return emptyBackupTimeline();
+  }
+  return {
+    id: init.id ?? "",
+    lineage: init.lineage ?? "",
+    parent: init.parent ?? "",
+    startIndex: init.startIndex ?? 0,
+    startTime: init.startTime ?? 0,
+    replaces: init.replaces ?? "",
+    replacedRevision: init.replacedRevision ?? 0,
+  };
+}
+
+function writeBackupTimeline(m: BackupTimeline, w: BinaryWriter): void {
+  if (m.id.length !== 0) {
+    w.byte(10);
+    w.string(m.id);
+  }
+  if (m.lineage.length !== 0) {
+    w.byte(18);
+    w.string(m.lineage);
+  }
+  if (m.parent.length !== 0) {
+    w.byte(26);
+    w.string(m.parent);
+  }
+  if (m.startIndex !== 0) {
+    w.byte(32);
+    w.uint64Number(m.startIndex);
+  }
+  if (m.startTime !== 0) {
+    w.byte(40);
+    w.uint64Number(m.startTime);
+  }
+  if (m.replaces.length !== 0) {
+    w.byte(50);
+    w.string(m.replaces);
+  }
+  if (m.replacedRevision !== 0) {
+    w.byte(56);
+    w.uint64Number(m.replacedRevision);
+  }
+}
+
+function readBackupTimeline(r: BinaryReader, end: number, target?: BackupTimeline): BackupTimeline {
+  const m = target ?? emptyBackupTimeline();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10:
+        m.id = r.string();
+        break;
+      case 18:
+        m.lineage = r.string();
+        break;
+      case 26:
+        m.parent = r.string();
+        break;
+      case 32:
+        m.startIndex = r.uint64Number();
+        break;
+      case 40:
+        m.startTime = r.uint64Number();
+        break;
+      case 50:
+        m.replaces = r.string();
+        break;
+      case 56:
+        m.replacedRevision = r.uint64Number();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+/** Every method requires the root role. */
+export const Backup: {
+  /** Works without a quorum. JSON: /v3/kvorum/backup/status. */
+  readonly status: MethodDefinition<BackupStatusRequest, BackupStatusResponse>;
+  /** Asks the archiver for a full snapshot, and returns without waiting for it. JSON: /v3/kvorum/backup/snapshot. */
+  readonly snapshot: MethodDefinition<BackupSnapshotRequest, BackupSnapshotResponse>;
+  /**
+   * Performs one step of a live restore. Steps are idempotent, and any member accepts them.
+   * JSON: /v3/kvorum/backup/restore.
+   */
+  readonly restore: MethodDefinition<RestoreRequest, RestoreResponse>;
+} = {
+  status: {
+    path: "/kvorumpb.Backup/Status",
+    service: "kvorumpb.Backup",
+    name: "Status",
+    requestType: BackupStatusRequest,
+    responseType: BackupStatusResponse,
+    requestStream: false,
+    responseStream: false,
+  },
+  snapshot: {
+    path: "/kvorumpb.Backup/Snapshot",
+    service: "kvorumpb.Backup",
+    name: "Snapshot",
+    requestType: BackupSnapshotRequest,
+    responseType: BackupSnapshotResponse,
+    requestStream: false,
+    responseStream: false,
+  },
+  restore: {
+    path: "/kvorumpb.Backup/Restore",
+    service: "kvorumpb.Backup",
+    name: "Restore",
+    requestType: RestoreRequest,
+    responseType: RestoreResponse,
+    requestStream: false,
+    responseStream: false,
+  },
+};

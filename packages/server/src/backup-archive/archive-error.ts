@@ -1,0 +1,23 @@
+/** A problem with an archive's contents. The message is one line for the operator. */
+export class ArchiveError extends Error {
+  override readonly name: string = "ArchiveError";
+}
+
+/** An object is missing or corrupt. Other objects may still cover the same point. */
+export class BadObjectError extends ArchiveError {
+  override readonly name = "BadObjectError";
+  readonly objectName: string;
+
+  constructor(objectName: string, problem: string, options?: ErrorOptions) {
+    super(`${objectName} ${problem}`, options);
+    this.objectName = objectName;
+  }
+}
+
+export function missingIdentityError(recipients: readonly string[], hasAny: boolean): ArchiveError {
+  const to = recipients.length === 0 ? "" : ` to ${recipients.join(", ")}`;
+  const remedy = hasAny
+    ? "and no identity in the --identity file matches"
+    : "so it needs --identity with the matching age key file";
+  return new ArchiveError(`the backup is encrypted${to}, ${remedy}`);
+}

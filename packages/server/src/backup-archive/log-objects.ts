@@ -1,0 +1,89 @@
+/** Writes, reads and merges the log objects in one directory of a store. */
+import type { Clock } from "../env/env.ts";
+import { isNotFound, type ObjectStore, readObject } from "../object-store/object-store.ts";
+import { BadObjectError } from "./archive-error.ts";
+import { type LogObject, logDigest, logFileName, parseLogName, type Position } from "./layout.ts";
+
+/** Objects below this size are merged, into objects of at most `MERGED_BYTES_MAX`. */
+const SMALL_BYTES = 2 * 1024 * 1024;
+const MERGED_BYTES_MAX = 8 * 1024 * 1024;
+/** Bounds the duration of one merge. */
+const MERGED_OBJECTS_MAX = 512;
+const MISSING = "is missing";
+
+export function isMissingObject(error: unknown): error is BadObjectError {
+  return error instanceof BadObjectError && isNotFound(error.cause);
+}
+
+/** Converts the store's error for a missing object, and returns any other error unchanged. */
+export function toBadObject(name: string, error: unknown): unknown {
+  return isNotFound(error) ? new BadObjectError(name, MISSING, { cause: error }) : error;
+}
+
+export class LogObjects {
+  readonly #store: ObjectStore;
+  readonly #directory: string;
+  readonly #clock: Pick<Clock, "defer">;
+
+  constructor(store: ObjectStore, directory: string, clock: Pick<Clock, "defer">) {
+    this.#store = store;
+    this.#directory = directory;
+    this.#clock = clock;
+  }
+
+  /** Sorted by their first entry. */
+  async list(): Promise<LogObject[]> {
+    const objects = await this.#store.list(this.#directory);
+    return objects.flatMap(({ name, bytes }) => parseLogName(name, bytes) ?? []);
+  }
+
+  async write(first: number, end: Position, frames: Uint8Array): Promise<LogObject> {
+    const name = this.#directory + logFileName(first, end, await logDigest(frames, this.#clock));
+    await this.#store.put(name, frames);
+    return parseLogName(name, frames.length)!;
+  }
+
+  /** Rejects with `BadObjectError` if the object is missing or does not match the digest in its name. */
+  async read({ name, digest }: LogObject): Promise<Buffer> {
+    const frames = await readObject(this.#store, name).catch((error: unknown) => {
+      throw toBadObject(name, error);
+    });
+    if ((await logDigest(frames, this.#clock)) === digest) return frames;
+    throw new BadObjectError(name, "is corrupt (checksum mismatch)");
+  }
+
+  /** Replaces adjacent objects with their concatenation. An interruption leaves an overlap, which readers accept. */
+  async merge(group: readonly LogObject[]): Promise<void> {
+    const parts: Buffer[] = [];
+    for (const object of group) parts.push(await this.read(object));
+    const merged = await this.write(group[0]!.first, group.at(-1)!, Buffer.concat(parts));
+    // The originals are the only other copy.
+    await this.read(merged);
+    await this.#store.delete(group.map(({ name }) => name));
+  }
+}
+
+/** Groups small adjacent objects for merging. `logs` is sorted by first entry. */
+export function planMerges(logs: readonly LogObject[]): LogObject[][] {
+  const runs: { objects: LogObject[]; bytes: number }[] = [];
+  for (const object of logs.filter(({ bytes }) => bytes < SMALL_BYTES)) {
+    const run = runs.at(-1);
+    const fits =
+      run?.objects.at(-1)!.index === object.first - 1 &&
+      run.bytes + object.bytes <= MERGED_BYTES_MAX &&
+      run.objects.length < MERGED_OBJECTS_MAX;
+    if (fits) {
+      run.objects.push(object);
+      run.bytes += object.bytes;
+    } else {
+      runs.push({ objects: [object], bytes: object.bytes });
+    }
+  }
+  for (const run of runs) {
+    // An object is rewritten only when it at least doubles, so each byte is uploaded a logarithmic number of times.
+    while (run.objects.length > 2 && 2 * run.objects[0]!.bytes > run.bytes) {
+      run.bytes -= run.objects.shift()!.bytes;
+    }
+  }
+  return runs.map(({ objects }) => objects).filter((objects) => objects.length > 2);
+}

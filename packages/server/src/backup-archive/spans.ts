@@ -1,0 +1,71 @@
+/** Finds the restorable parts of a timeline. A span is a snapshot plus the unbroken log that follows it. */
+import type { GapCause, GapObject, LogObject, Position, SnapshotObject } from "./layout.ts";
+
+/** All lists are sorted by their first index. */
+export interface TimelineObjects {
+  readonly snapshots: readonly SnapshotObject[];
+  readonly logs: readonly LogObject[];
+  readonly gaps: readonly GapObject[];
+}
+
+export interface Span {
+  /** At least one. */
+  readonly snapshots: readonly SnapshotObject[];
+  readonly start: Position;
+  readonly end: Position;
+}
+
+export interface Hole {
+  /** The last restorable point before the hole. */
+  readonly after: Position;
+  /** The first restorable point after it, if there is one yet. */
+  readonly before: Position | undefined;
+  /** `missing` means that no record explains it, so objects were lost. */
+  readonly cause: GapCause | "missing";
+}
+
+/** Returns the objects that continue the log after `index` without a hole. They may overlap. */
+export function contiguousLogs(logs: readonly LogObject[], index: number): LogObject[] {
+  const chain: LogObject[] = [];
+  let reached = index;
+  for (const object of logs) {
+    if (object.first > reached + 1) break;
+    if (object.index > index) chain.push(object);
+    reached = Math.max(reached, object.index);
+  }
+  return chain;
+}
+
+/** Returns the position with the highest index, or among those the latest. */
+export function latest(first: Position, others: Iterable<Position>): Position {
+  let { index, revision, timeMs } = first;
+  for (const other of others) {
+    const isLater = other.index > index || (other.index === index && other.timeMs > timeMs);
+    if (isLater) ({ index, revision, timeMs } = other);
+  }
+  return { index, revision, timeMs };
+}
+
+export function findSpans({ snapshots, logs }: TimelineObjects): Span[] {
+  const spans: Span[] = [];
+  for (let position = 0; position < snapshots.length; ) {
+    const first = snapshots[position]!;
+    const logEnd = latest(first, contiguousLogs(logs, first.index));
+    const covered = snapshots.slice(position).filter(({ index }) => index <= logEnd.index);
+    spans.push({ snapshots: covered, start: latest(first, []), end: latest(logEnd, covered) });
+    position += covered.length;
+  }
+  return spans;
+}
+
+export function findHoles(timeline: TimelineObjects): Hole[] {
+  const { logs, gaps } = timeline;
+  const spans = findSpans(timeline);
+  return spans.flatMap(({ end }, position) => {
+    const before = spans[position + 1]?.start;
+    const recorded = gaps.find(({ first }) => first === end.index + 1);
+    const continues = before !== undefined || logs.some(({ index }) => index > end.index);
+    if (!continues && recorded === undefined) return [];
+    return [{ after: end, before, cause: recorded?.cause ?? "missing" }];
+  });
+}
