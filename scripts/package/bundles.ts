@@ -44,6 +44,7 @@ export async function buildModules(root: string, target: string): Promise<string
     banner: { js: REQUIRE },
     entryPoints: {
       "backup-thread": "packages/server/src/daemon/backup-thread.ts",
+      "age-thread": "packages/server/src/backup-archive/age-thread.ts",
       index: "packages/server/src/embed/index.ts",
       client: "packages/client/src/index.ts",
       offline: "packages/server/src/offline/index.ts",

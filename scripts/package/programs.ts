@@ -24,6 +24,9 @@ const LAZY_LIBRARIES: Readonly<Record<string, readonly string[]>> = {
     "jose",
     "yaml",
   ],
+  "age-library.cjs": ["age-encryption"],
+  "aws-signer.cjs": ["aws4fetch"],
+  "aws-credentials.cjs": ["@aws-sdk/credential-provider-node"],
   "x509-libraries.cjs": [
     "@peculiar/asn1-rsa",
     "@peculiar/asn1-schema",
