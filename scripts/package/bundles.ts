@@ -6,6 +6,11 @@ import { writeLineTable } from "./line-tables.ts";
 /** Native libraries are installed rather than bundled. ink imports its devtools only in development mode. */
 const EXTERNAL = ["@node-rs/crc32", "classic-level", "bcrypt", "koffi", "react-devtools-core"];
 
+/** The SDK warns that its future releases drop older Node.js releases, which does not concern a bundled copy. */
+export const QUIET_AWS_SDK = {
+  "process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED": '"true"',
+};
+
 export function commonOptions(root: string): BuildOptions & { metafile: true } {
   return {
     absWorkingDir: root,
@@ -15,7 +20,7 @@ export function commonOptions(root: string): BuildOptions & { metafile: true } {
     target: "node20.19",
     conditions: ["source"],
     external: EXTERNAL,
-    define: { "process.env.NODE_ENV": '"production"' },
+    define: { "process.env.NODE_ENV": '"production"', ...QUIET_AWS_SDK },
     minify: true,
     keepNames: true,
     legalComments: "none",

@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { basename, extname, join } from "node:path";
 import { build as bundle, type BuildOptions, type Plugin } from "esbuild";
-import { commonOptions, listInputs, WITH_SOURCE_MAP } from "./bundles.ts";
+import { commonOptions, listInputs, QUIET_AWS_SDK, WITH_SOURCE_MAP } from "./bundles.ts";
 import { type Layout, writeLineTable } from "./line-tables.ts";
 
 /**
@@ -44,7 +44,7 @@ export async function buildDaemon(root: string, target: string): Promise<string[
     format: "cjs",
     // Cached code cannot use dynamic import.
     supported: { "dynamic-import": false },
-    define: { "import.meta.url": "moduleUrl" },
+    define: { ...QUIET_AWS_SDK, "import.meta.url": "moduleUrl" },
     write: false,
   } satisfies BuildOptions;
   const daemon = await bundle({

@@ -1,22 +1,23 @@
 /**
- * Resolves a snapshot argument to a regular file. Stdin, pipes and gzip input are copied to a temporary file.
- * Input that cannot be a snapshot is rejected with a description of what it is.
+ * Resolves a snapshot argument to a regular file. Stdin, pipes, S3 objects and gzip input are copied to a temporary
+ * file. Input that cannot be a snapshot is rejected with a description of what it is.
  */
 import { createReadStream, existsSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
-import { pipeline, type Readable } from "node:stream";
+import { pipeline, Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { isSameFile } from "../io/file-identity.ts";
 import type { Io } from "../io/io.ts";
 import { formatOsError } from "../io/os-error.ts";
+import { isObjectUrl, openObjectUrl } from "./object-url.ts";
 import { createSpoolFile } from "./spool-file.ts";
 
 export interface SnapshotArgument {
   readonly io: Io;
-  /** "-" means stdin. */
+  /** A file, an `s3://` URL, or "-" for stdin. */
   readonly path: string;
   /** The verb that etcdutl prints when the file cannot be read. */
   readonly operation: "open" | "stat";
@@ -27,6 +28,7 @@ export interface SnapshotArgument {
 const STDIN = 0;
 const CHUNK_BYTES = 1024 * 1024;
 const REMEDY = 'specify a file written by "snapshot save"';
+const AGE_MAGIC = "age-encryption.org/";
 
 interface Compression {
   readonly name: string;
@@ -69,6 +71,7 @@ interface Source {
   readonly stream: Readable;
   /** Undefined unless the source is a regular file. */
   readonly file: string | undefined;
+  readonly close?: () => void;
 }
 
 function describeInvalidInput(head: Buffer, { file }: Source): string | undefined {
@@ -81,10 +84,27 @@ function describeInvalidInput(head: Buffer, { file }: Source): string | undefine
   if (compression !== undefined) {
     return `is compressed with ${compression.name}; decompress it first: ${compression.command} ${file ?? "-c"}`;
   }
+  if (head.toString("latin1", 0, AGE_MAGIC.length) === AGE_MAGIC) {
+    return "is encrypted with age; decrypt it first: age -d -i KEYFILE";
+  }
   return hasMagic(head) ? undefined : `is not a snapshot; ${REMEDY}`;
 }
 
+async function openObjectSource(io: Io, url: string): Promise<Source> {
+  const { store, name } = await openObjectUrl(url, io.env);
+  async function* download(): AsyncGenerator<Uint8Array> {
+    try {
+      yield* store.get(name);
+    } catch (error) {
+      throw new CtlError(ExitCode.error, (error as Error).message, { cause: error });
+    }
+  }
+  const stream = Readable.from(download(), { objectMode: false, highWaterMark: CHUNK_BYTES });
+  return { name: url, stream, file: undefined, close: () => store.close() };
+}
+
 async function openSource({ io, path, operation }: SnapshotArgument): Promise<Source> {
+  if (isObjectUrl(path)) return openObjectSource(io, path);
   if (path !== "-") {
     const stats = await stat(path, { bigint: true }).catch((error: unknown) => {
       throw new CtlError(ExitCode.error, formatOsError(operation, error, path), { cause: error });
@@ -176,5 +196,6 @@ export async function withSnapshotFile<T>(
     }
   } finally {
     stream.destroy();
+    source.close?.();
   }
 }

@@ -106,20 +106,21 @@ test("streams apply backpressure, close their input and pass its errors on", asy
   }
 });
 
-const skip = spawnSync("age", ["--version"]).status !== 0 && "age is not installed";
+const program = (name: string): string => join(process.env["KVORUM_S3_PROGRAMS"] ?? "", name);
+const skip = spawnSync(program("age"), ["--version"]).status !== 0 && "age is not installed";
 
 test("files are exchanged with the age program", { skip }, async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "kvorum-age-"));
   t.after(() => rmSync(directory, { recursive: true }));
-  const keyText = execFileSync("age-keygen", { encoding: "utf8", stdio: "pipe" });
+  const keyText = execFileSync(program("age-keygen"), { encoding: "utf8", stdio: "pipe" });
   const keyFile = join(directory, "key.txt");
   writeFileSync(keyFile, keyText);
   const decryptor = await createDecryptor(keyText);
   const encryptor = await createEncryptor([...decryptor.recipients, recipient]);
   for (const data of [Buffer.alloc(0), randomBytes(2 * 65_536)]) {
     const ours = await buffer(encryptor.encryptStream(reusing(data)));
-    assert.ok(data.equals(execFileSync("age", ["-d", "-i", keyFile], { input: ours })));
-    const theirs = execFileSync("age", ["-r", decryptor.recipients[0]!], { input: data });
+    assert.ok(data.equals(execFileSync(program("age"), ["-d", "-i", keyFile], { input: ours })));
+    const theirs = execFileSync(program("age"), ["-r", decryptor.recipients[0]!], { input: data });
     assert.ok(data.equals(await buffer(decryptor.decryptStream(reusing(theirs)))));
   }
 });

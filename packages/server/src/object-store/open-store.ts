@@ -14,6 +14,6 @@ export async function openObjectStore(
     const { random, clock } = env;
     return new DirectoryStore({ fs: sharedFileSystem(env.fs), random, clock }, url.path, url.text);
   }
-  void environment;
-  throw new Error("S3 is not available in this build");
+  const { S3Store } = await import("./s3/s3-store.ts");
+  return new S3Store(url, env, environment);
 }

@@ -16,6 +16,7 @@ import type { RestoreOptions } from "./restore.ts";
 import type { SnapshotStatus } from "./status.ts";
 
 export { dumpWal, type WalDumpItem } from "../wal/dump-wal.ts";
+export { openObject, type OpenedObject } from "./objects.ts";
 export type { FileDifference } from "./compare-files.ts";
 export type { DefragmentResult } from "./defragment.ts";
 export type { FileHash } from "./hash-kv.ts";

@@ -1,16 +1,19 @@
 import { EtcdError, GrpcCode } from "@kvorum/proto";
+import type { OpenedObject } from "@kvorum/server/offline";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { formatError } from "../../format-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { MILLISECOND } from "../../go/duration.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
+import { isObjectUrl, openObjectUrl } from "../../input/object-url.ts";
 import { LINE_BREAK } from "../../io/escape.ts";
 import type { Io } from "../../io/io.ts";
-import { type Destination, openOutputStream, type OutputStream } from "../../io/output-stream.ts";
+import { openOutputStream, type OutputStream } from "../../io/output-stream.ts";
 import { openProgress, type Progress } from "../../io/progress.ts";
 import { AtomicFile } from "../../io/atomic-file.ts";
 import { DigestVerifier } from "./digest.ts";
+import { ObjectUpload } from "./object-upload.ts";
 import { openSession, type Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { elapsedSince, printResult } from "../shared/print-result.ts";
@@ -32,7 +35,7 @@ interface SnapshotInfo {
 /** Copies the server's snapshot to the destination, verifies it and commits it. */
 async function receive(
   { session, endpoint, path, progress }: Download,
-  destination: Destination,
+  destination: Pick<ObjectUpload, "append" | "commit">,
 ): Promise<SnapshotInfo> {
   const { client, flags } = session;
   // A large database takes longer than the default timeout, so only an explicit --command-timeout applies.
@@ -51,8 +54,9 @@ async function receive(
       progress.log("fetching snapshot", { endpoint });
     }
     digest.add(part.blob);
-    await destination.append(part.blob);
-    progress.advance(digest.size, digest.size + part.remainingBytes);
+    const totalBytes = digest.size + part.remainingBytes;
+    await destination.append(part.blob, totalBytes);
+    progress.advance(digest.size, totalBytes);
   }
   progress.log("completed snapshot read; closing", {});
   digest.verify();
@@ -80,7 +84,21 @@ async function receiveFile(download: Download): Promise<SnapshotInfo> {
   }
 }
 
-async function save(context: CommandContext, path: string, stream?: OutputStream): Promise<void> {
+async function receiveObject(download: Download, object: OpenedObject): Promise<SnapshotInfo> {
+  const upload = new ObjectUpload(object);
+  try {
+    return await receive(download, upload);
+  } finally {
+    await upload.close();
+  }
+}
+
+async function save(
+  context: CommandContext,
+  path: string,
+  receiveSnapshot: (download: Download) => Promise<SnapshotInfo>,
+  isStdout = false,
+): Promise<void> {
   const { io, session } = context;
   const openedSession = await session();
   const [endpoint, ...others] = openedSession.endpoints;
@@ -94,8 +112,7 @@ async function save(context: CommandContext, path: string, stream?: OutputStream
   const progress = await openProgress(io, `saving snapshot of ${endpoint}`);
   let received: SnapshotInfo;
   try {
-    const download = { session: openedSession, endpoint, path, progress };
-    received = await (stream === undefined ? receiveFile(download) : receive(download, stream));
+    received = await receiveSnapshot({ session: openedSession, endpoint, path, progress });
   } catch (error) {
     const isCorrupt = error instanceof EtcdError && error.code === GrpcCode.DataLoss;
     const hint = isCorrupt
@@ -107,7 +124,7 @@ async function save(context: CommandContext, path: string, stream?: OutputStream
   }
   const { version, skipped } = received;
   const versionLine = version === "" ? "" : `${LINE_BREAK}Server version ${version}`;
-  if (stream?.isStdout !== true) {
+  if (!isStdout) {
     await printResult(context, `Snapshot saved at ${path}${versionLine}`, { file: path, version });
   }
   if (skipped !== "") io.err(`Skipped corrupt records: ${skipped}\n`);
@@ -135,9 +152,19 @@ async function saveToStream(
   const io = divertOutput(context.io, stream);
   const session = await openSession(context.path, context.flags, io);
   try {
-    await save({ ...context, io, session: () => Promise.resolve(session) }, path, stream);
+    const diverted = { ...context, io, session: () => Promise.resolve(session) };
+    await save(diverted, path, (download) => receive(download, stream), stream.isStdout);
   } finally {
     session.close();
+  }
+}
+
+async function saveToObject(context: CommandContext, url: string): Promise<void> {
+  const object = await openObjectUrl(url, context.io.env);
+  try {
+    await save(context, url, (download) => receiveObject(download, object));
+  } finally {
+    object.store.close();
   }
 }
 
@@ -146,10 +173,16 @@ export const snapshotSave: Command = async (context) => {
   if (path === undefined || context.args.length !== 1) {
     throw badArguments("snapshot save expects one argument <filename>");
   }
+  if (isObjectUrl(path)) {
+    await saveToObject(context, path);
+    return undefined;
+  }
   // Open a FIFO before connecting, so that its reader sees EOF after any failure.
   const stream = await openOutputStream(path);
   try {
-    await (stream === undefined ? save(context, path) : saveToStream(context, path, stream));
+    await (stream === undefined
+      ? save(context, path, receiveFile)
+      : saveToStream(context, path, stream));
   } finally {
     await stream?.close();
   }
