@@ -1442,6 +1442,8 @@ export interface BackupRecord {
   timelines: BackupTimeline[];
   requestedSnapshotIndex: number;
   progress: BackupProgress | undefined;
+  /** The entry at which the archiver was chosen. */
+  claimIndex: number;
 }
 
 export const BackupRecord: MessageType<BackupRecord> = {
@@ -1457,6 +1459,7 @@ export const BackupRecord: MessageType<BackupRecord> = {
     { name: "timelines", localName: "timelines", number: 3, kind: "message", repeated: true, bigint: false, oneof: undefined, messageType: BackupTimeline as MessageType<unknown>, enumType: undefined },
     { name: "requested_snapshot_index", localName: "requestedSnapshotIndex", number: 4, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "progress", localName: "progress", number: 5, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: BackupProgress as MessageType<unknown>, enumType: undefined },
+    { name: "claim_index", localName: "claimIndex", number: 6, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -1467,6 +1470,7 @@ function emptyBackupRecord(): BackupRecord {
     timelines: [],
     requestedSnapshotIndex: 0,
     progress: undefined,
+    claimIndex: 0,
   };
 }
 
@@ -1480,6 +1484,7 @@ function createBackupRecord(init?: Partial<BackupRecord>): BackupRecord {
     timelines: init.timelines ?? [],
     requestedSnapshotIndex: init.requestedSnapshotIndex ?? 0,
     progress: init.progress,
+    claimIndex: init.claimIndex ?? 0,
   };
 }
 
@@ -1509,6 +1514,10 @@ function writeBackupRecord(m: BackupRecord, w: BinaryWriter): void {
     writeBackupProgress(m.progress, w);
     w.join(mark);
   }
+  if (m.claimIndex !== 0) {
+    w.byte(48);
+    w.uint64Number(m.claimIndex);
+  }
 }
 
 function readBackupRecord(r: BinaryReader, end: number, target?: BackupRecord): BackupRecord {
@@ -1532,6 +1541,158 @@ function readBackupRecord(r: BinaryReader, end: number, target?: BackupRecord): 
       case 42:
         m.progress = readBackupProgress(r, r.enter(), m.progress);
         r.leave();
+        break;
+      case 48:
+        m.claimIndex = r.uint64Number();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+export interface RestoreRecord {
+  /** The restore in progress; empty if there is none. */
+  id: string;
+  totalBytes: number;
+  chunkBytes: number;
+  /** One more than the highest chunk number that is stored. */
+  chunksEnd: number;
+  isPreparing: boolean;
+  prepared: RestorePrepared[];
+  /** The last restore that was committed, and its revisions. */
+  committedId: string;
+  previousRevision: number;
+  revision: number;
+}
+
+export const RestoreRecord: MessageType<RestoreRecord> = {
+  typeName: "kvorumpb.RestoreRecord",
+  create: createRestoreRecord,
+  write: writeRestoreRecord,
+  read: readRestoreRecord,
+  encode: (message) => encodeWith(message, writeRestoreRecord),
+  decode: (bytes) => decodeWith(bytes, readRestoreRecord),
+  fields: () => [
+    { name: "id", localName: "id", number: 1, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "total_bytes", localName: "totalBytes", number: 2, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "chunk_bytes", localName: "chunkBytes", number: 3, kind: "uint32", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "chunks_end", localName: "chunksEnd", number: 4, kind: "uint32", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "is_preparing", localName: "isPreparing", number: 5, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "prepared", localName: "prepared", number: 6, kind: "message", repeated: true, bigint: false, oneof: undefined, messageType: RestorePrepared as MessageType<unknown>, enumType: undefined },
+    { name: "committed_id", localName: "committedId", number: 7, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "previous_revision", localName: "previousRevision", number: 8, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "revision", localName: "revision", number: 9, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyRestoreRecord(): RestoreRecord {
+  return {
+    id: "",
+    totalBytes: 0,
+    chunkBytes: 0,
+    chunksEnd: 0,
+    isPreparing: false,
+    prepared: [],
+    committedId: "",
+    previousRevision: 0,
+    revision: 0,
+  };
+}
+
+function createRestoreRecord(init?: Partial<RestoreRecord>): RestoreRecord {
+  if (init === undefined) {
+    return emptyRestoreRecord();
+  }
+  return {
+    id: init.id ?? "",
+    totalBytes: init.totalBytes ?? 0,
+    chunkBytes: init.chunkBytes ?? 0,
+    chunksEnd: init.chunksEnd ?? 0,
+    isPreparing: init.isPreparing ?? false,
+    prepared: init.prepared ?? [],
+    committedId: init.committedId ?? "",
+    previousRevision: init.previousRevision ?? 0,
+    revision: init.revision ?? 0,
+  };
+}
+
+function writeRestoreRecord(m: RestoreRecord, w: BinaryWriter): void {
+  if (m.id.length !== 0) {
+    w.byte(10);
+    w.string(m.id);
+  }
+  if (m.totalBytes !== 0) {
+    w.byte(16);
+    w.uint64Number(m.totalBytes);
+  }
+  if (m.chunkBytes !== 0) {
+    w.byte(24);
+    w.uint32(m.chunkBytes);
+  }
+  if (m.chunksEnd !== 0) {
+    w.byte(32);
+    w.uint32(m.chunksEnd);
+  }
+  if (m.isPreparing) {
+    w.byte(40);
+    w.bool(m.isPreparing);
+  }
+  for (let i = 0; i < m.prepared.length; i++) {
+    const value = m.prepared[i] as RestorePrepared;
+    w.byte(50);
+    const mark = w.fork(0);
+    writeRestorePrepared(value, w);
+    w.join(mark);
+  }
+  if (m.committedId.length !== 0) {
+    w.byte(58);
+    w.string(m.committedId);
+  }
+  if (m.previousRevision !== 0) {
+    w.byte(64);
+    w.uint64Number(m.previousRevision);
+  }
+  if (m.revision !== 0) {
+    w.byte(72);
+    w.uint64Number(m.revision);
+  }
+}
+
+function readRestoreRecord(r: BinaryReader, end: number, target?: RestoreRecord): RestoreRecord {
+  const m = target ?? emptyRestoreRecord();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10:
+        m.id = r.string();
+        break;
+      case 16:
+        m.totalBytes = r.uint64Number();
+        break;
+      case 24:
+        m.chunkBytes = r.uint32();
+        break;
+      case 32:
+        m.chunksEnd = r.uint32();
+        break;
+      case 40:
+        m.isPreparing = r.bool();
+        break;
+      case 50:
+        m.prepared.push(readRestorePrepared(r, r.enter()));
+        r.leave();
+        break;
+      case 58:
+        m.committedId = r.string();
+        break;
+      case 64:
+        m.previousRevision = r.uint64Number();
+        break;
+      case 72:
+        m.revision = r.uint64Number();
         break;
       default:
         r.skip(tag);

@@ -6,6 +6,7 @@ import type { MemberInterface } from "../member/interfaces.ts";
 import type { Interceptor, MethodRegistration } from "../rpc/service.ts";
 import { RpcError } from "../rpc/status.ts";
 import { authMethods } from "./auth.ts";
+import { backupMethods } from "./backup.ts";
 import { certificateMethods, type CertificateOperations } from "./certificates.ts";
 import { clusterMethods } from "./cluster.ts";
 import { electionMethods } from "./concurrency/election.ts";
@@ -65,6 +66,7 @@ export function createApi(options: ApiOptions): Api {
       ...historyMethods(member),
       ...invitationMethods(member, { joinConfig, clock: options.clock }),
       ...settingsMethods(member),
+      ...backupMethods(member),
       ...certificateMethods(member, options.certificates),
     ],
     joinerMethods: joinerMethods(member, { joinConfig, clock: options.clock }),

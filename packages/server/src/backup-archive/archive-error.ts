@@ -14,10 +14,18 @@ export class BadObjectError extends ArchiveError {
   }
 }
 
-export function missingIdentityError(recipients: readonly string[], hasAny: boolean): ArchiveError {
+/** The reader lacks the key. This says nothing about the archive's integrity. */
+export class IdentityError extends Error {
+  override readonly name = "IdentityError";
+}
+
+export function missingIdentityError(
+  recipients: readonly string[],
+  hasAny: boolean,
+): IdentityError {
   const to = recipients.length === 0 ? "" : ` to ${recipients.join(", ")}`;
   const remedy = hasAny
     ? "and no identity in the --identity file matches"
     : "so it needs --identity with the matching age key file";
-  return new ArchiveError(`the backup is encrypted${to}, ${remedy}`);
+  return new IdentityError(`the backup is encrypted${to}, ${remedy}`);
 }

@@ -90,6 +90,11 @@ function joinNumbers(...numbers: number[]): string {
   return numbers.map((number) => String(number).padStart(DIGITS, "0")).join("-");
 }
 
+/** Returns a timeline ID that all members agree on, and that differs even if a client reuses its random `seed`. */
+export function deriveTimelineId(seed: string, index: number): string {
+  return createHash("sha256").update(`${seed} ${index}`).digest("hex").slice(0, 16);
+}
+
 export function timelineDirectory(timeline: string): string {
   return `${TIMELINES}${timeline}/`;
 }

@@ -9,15 +9,14 @@ const SMALL_BYTES = 2 * 1024 * 1024;
 const MERGED_BYTES_MAX = 8 * 1024 * 1024;
 /** Bounds the duration of one merge. */
 const MERGED_OBJECTS_MAX = 512;
-const MISSING = "is missing";
 
-export function isMissingObject(error: unknown): error is BadObjectError {
-  return error instanceof BadObjectError && isNotFound(error.cause);
+export function isMissingObject(error: BadObjectError): boolean {
+  return isNotFound(error.cause);
 }
 
 /** Converts the store's error for a missing object, and returns any other error unchanged. */
 export function toBadObject(name: string, error: unknown): unknown {
-  return isNotFound(error) ? new BadObjectError(name, MISSING, { cause: error }) : error;
+  return isNotFound(error) ? new BadObjectError(name, "is missing", { cause: error }) : error;
 }
 
 export class LogObjects {

@@ -39,7 +39,7 @@ export async function* readLog(range: LogRange): AsyncGenerator<DecodedFrame> {
       }
       return;
     } catch (error) {
-      if (!isMissingObject(error)) throw error;
+      if (!(error instanceof BadObjectError && isMissingObject(error))) throw error;
       const listed = (await objects.list()).filter(({ name }) => !excluded.has(name));
       logs = contiguousLogs(listed, afterIndex).filter(({ first }) => first <= lastIndex);
       const isCovered = afterIndex >= lastIndex || logs.some(({ index }) => index >= lastIndex);

@@ -1,6 +1,7 @@
 /** The daemon's configuration, validated and converted to internal units. */
 import { HOST_SPECIFIC_FLAGS, SHARED_FLAGS } from "../lib/flag-scopes.ts";
 import { type AuthTokenSettings, authTokenSettings } from "./auth-token.ts";
+import { type BackupSettings, backupSettings } from "./backup-settings.ts";
 import { getDataDir } from "./data-dir.ts";
 import { type DiscoverySettings, discoverySettings } from "./discovery-settings.ts";
 import type { FeatureGates } from "./feature-gates.ts";
@@ -116,6 +117,8 @@ export interface Config {
   /** How long compacted versions are retained in the history. 0 disables it. */
   readonly historyRetentionMs: number;
   readonly historyMaxBytes: number;
+  /** Undefined without continuous backup. */
+  readonly backup: BackupSettings | undefined;
 
   readonly logger: string;
   readonly logLevel: string;
@@ -293,6 +296,7 @@ function operationPart(flags: FlagSet): OperationPart {
       progressMs === 0 ? PROGRESS_NOTIFY_MS_DEFAULT : Math.max(progressMs, PROGRESS_NOTIFY_MS_MIN),
     historyRetentionMs: flags.get("history-retention", "duration"),
     historyMaxBytes: flags.get("history-max-bytes", "uint"),
+    backup: backupSettings(flags),
     logger: flags.get("logger", "string"),
     logLevel: LOG_LEVEL_ALIASES[level] ?? level,
     logFormat: flags.get("log-format", "string") || "json",

@@ -11,6 +11,7 @@ import { openSnapshotStream, type SnapshotStream } from "../backup/snapshot-stre
 import { nodeClock } from "../env/node-env.ts";
 import { NodeFileSystem } from "../env/node-file-system.ts";
 import { assert } from "../lib/assert.ts";
+import { readCheckpointPosition } from "../member/apply/checkpoint-position.ts";
 import { etcdBuckets } from "../member/snapshots/etcd-buckets.ts";
 import { CorruptRecordError, type VersionId } from "../mvcc/records/corrupt-records.ts";
 import { EngineView } from "../storage/engine-view.ts";
@@ -88,14 +89,16 @@ async function createFile({ directory, requestCounter, isPartial }: BackupReques
 
 async function send(engine: Engine, requestCounter: Int32Array, isPartial: boolean): Promise<void> {
   const omitted: VersionId[] = [];
-  const buckets = await etcdBuckets(new EngineView(engine), isPartial ? omitted : undefined);
+  const view = new EngineView(engine);
+  const buckets = await etcdBuckets(view, isPartial ? omitted : undefined);
   const throttled = buckets.map((bucket) =>
     throttledSource(bucket, requestCounter, shutdown.signal),
   );
   const stream = await openSnapshotStream(throttled, CHUNK_BYTES);
   chunksInFlight = 0;
   release = (chunk) => stream.release(chunk);
-  port!.postMessage({ totalBytes: stream.totalBytes, leftOut: omitted } satisfies BackupHeader);
+  const header = { totalBytes: stream.totalBytes, position: readCheckpointPosition(view) };
+  port!.postMessage({ ...header, leftOut: omitted } satisfies BackupHeader);
   for await (const chunk of stream.chunks) {
     // Wait before sending, not after, because the last chunks of a fully read file are never returned.
     while (chunksInFlight >= CHUNKS_IN_FLIGHT_MAX) {

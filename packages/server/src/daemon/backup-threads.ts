@@ -1,6 +1,7 @@
 /** Creates snapshot files off the event loop, in worker threads (see `backup-thread.ts`). */
 import { on } from "node:events";
 import { Worker } from "node:worker_threads";
+import type { Position } from "../backup-archive/layout.ts";
 import { onProcessExit } from "../env/process-exit.ts";
 import { assert } from "../lib/assert.ts";
 import { errorCode } from "../lib/error-code.ts";
@@ -35,6 +36,7 @@ export interface BackupRequest {
 /** The thread's first response to a request: the file size and the records that were skipped. */
 export interface BackupHeader {
   readonly totalBytes: number;
+  readonly position: Position | undefined;
   readonly leftOut: readonly VersionId[];
 }
 
@@ -167,6 +169,7 @@ async function requestFile(
 class ThreadSnapshotFile implements SnapshotFile {
   readonly totalBytes: number;
   readonly omitted: readonly VersionId[];
+  readonly position: Position | undefined;
   readonly chunks: AsyncGenerator<Buffer>;
   readonly #thread: Thread;
   readonly #messages: AsyncIterator<unknown>;
@@ -178,6 +181,7 @@ class ThreadSnapshotFile implements SnapshotFile {
     this.#messages = messages;
     this.totalBytes = header.totalBytes;
     this.omitted = header.leftOut;
+    this.position = header.position;
     this.#remainingBytes = header.totalBytes;
     this.chunks = this.#read();
   }

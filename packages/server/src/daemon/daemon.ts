@@ -28,6 +28,7 @@ import type { PkiCluster } from "../pki/peer-protocol.ts";
 import { createLevelEngines } from "../storage/level/clone.ts";
 import { openStoreDir } from "../storage/store-dir.ts";
 import { getMemberDetails } from "./member-details.ts";
+import { openBackupTarget } from "./backup-target.ts";
 import { BackupThreads } from "./backup-threads.ts";
 import { Bcrypt } from "./bcrypt.ts";
 import { ClientServers } from "./client-servers.ts";
@@ -172,6 +173,7 @@ export class Daemon {
     const closed = this.#clients.close();
     await this.#member?.transferLeadership();
     await Promise.all([closed, this.#clients.stop(STOP_GRACE_MS)]);
+    await this.#member?.backup.flush();
     await Promise.all([this.#metricsPorts.close(), this.#tracing?.close()]);
     await this.#tls?.pki?.close();
     await this.#member?.stop();
@@ -207,6 +209,7 @@ export class Daemon {
       ),
       connect: (identity, host) => this.#connect(identity, host, requestTimeoutMs(settings)),
       exchangeRescueReports: (...call) => exchangeRescueReports(rescueDialer, ...call),
+      backup: config.backup && (await openBackupTarget(config.backup, env)),
       openSnapshotFile: (...snapshot) => backups.open(...snapshot),
       onStopped,
     };

@@ -8,14 +8,15 @@ import type { TlsConfigs } from "./tls-configs.ts";
 
 type DescribedMember = Pick<
   Member,
-  "dataDirectory" | "lastEntry" | "lastWriteMs" | "releases" | "rescues"
+  "dataDirectory" | "lastEntry" | "lastWriteMs" | "releases" | "rescues" | "backup"
 >;
 
 export function getMemberDetails(
-  { dataDirectory: dataDir, lastEntry, lastWriteMs, releases, rescues }: DescribedMember,
+  { dataDirectory: dataDir, lastEntry, lastWriteMs, releases, rescues, backup }: DescribedMember,
   { clients, peers, pki }: TlsConfigs,
   refused: readonly RejectedMember[],
 ): MemberDetails {
+  const backupStatus = backup.status();
   return {
     version: KVORUM_VERSION,
     clusterVersion: releases.lowestRelease,
@@ -27,6 +28,7 @@ export function getMemberDetails(
     rescue: rescues.details,
     ...(refused.length > 0 && { refused }),
     ...(pki !== undefined && { pki: pki.details }),
+    ...((backupStatus.enabled || backupStatus.timeline !== "") && { backup: backupStatus }),
   };
 }
 

@@ -122,3 +122,7 @@ export function openFilesMax(fallback: number = DEFAULT_LIMIT): number {
     return fallback;
   }
 }
+
+export function processVariables(): Readonly<Record<string, string | undefined>> {
+  return process.env;
+}

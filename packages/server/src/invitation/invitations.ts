@@ -7,7 +7,7 @@ import { EtcdError, GrpcCode, type InvitationChange } from "@kvorum/proto";
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 
-const KEY = Buffer.from("invitations");
+export const invitationsKey: Buffer = Buffer.from("invitations");
 /** How long an expired invitation is retained, so that a late join fails with an expiry error. */
 const RETENTION_MS = 24 * 60 * 60 * 1000;
 /** The list is bounded because every change rewrites all of it. */
@@ -28,7 +28,7 @@ export class Invitations {
 
   constructor(backend: Backend) {
     this.#backend = backend;
-    const stored = backend.get(buckets.meta, KEY);
+    const stored = backend.get(buckets.meta, invitationsKey);
     this.#all = stored === undefined ? [] : decode(stored);
   }
 
@@ -58,7 +58,7 @@ export class Invitations {
     if (memberId === 0n && others.length >= COUNT_MAX) throw tooManyError();
     const invitation = existing ?? { id, name, expiresMs, secretHash };
     this.#all = [...others, { ...invitation, memberId: memberId === 0n ? undefined : memberId }];
-    this.#backend.put(buckets.meta, KEY, encode(this.#all));
+    this.#backend.put(buckets.meta, invitationsKey, encode(this.#all));
   }
 }
 

@@ -16,7 +16,11 @@ export const SHARED_SINCE_0_2: readonly string[] = words(`
   snapshot-count strict-reconfig-check tls-max-version tls-min-version watch-progress-notify-interval
 `);
 
-const SHARED_NEWER = words("member-cert-ttl share-ca-key");
+const SHARED_NEWER = words(`
+  member-cert-ttl share-ca-key
+  backup-to backup-recipients backup-retention backup-retention-count backup-snapshot-interval
+  backup-spool-bytes
+`);
 
 /** A joining member receives these from the cluster. */
 export const SHARED_FLAGS: readonly string[] = [...SHARED_SINCE_0_2, ...SHARED_NEWER];

@@ -16,6 +16,8 @@ import type {
   AuthRoleGetResponse,
   AuthRoleListResponse,
   AuthStatusResponse,
+  BackupSnapshotResponse,
+  BackupStatusResponse,
   ChangesRequest,
   ChangesResponse,
   AuthUserGetResponse,
@@ -50,6 +52,8 @@ import type {
   RangeAtResponse,
   RangeRequest,
   RangeResponse,
+  RestoreRequest,
+  RestoreResponse,
   RevisionAtRequest,
   RevisionAtResponse,
   SettingFile,
@@ -61,6 +65,7 @@ import type {
   TxnResponse,
   WatchCreateRequest,
 } from "@kvorum/proto";
+import type { Position } from "../backup-archive/layout.ts";
 import type { OfferedSegment } from "../history/archive/backfill.ts";
 import type { JoinToken } from "../lib/join-token.ts";
 import type { LongMessage } from "../lib/long-message.ts";
@@ -138,6 +143,8 @@ export interface BackupStream {
   readonly version: string;
   /** Lists the corrupt records omitted from the backup. Empty if there are none. */
   readonly omitted: string;
+  /** The state that the file holds. Known only in a cluster with continuous backup. */
+  readonly position?: Position | undefined;
   /** Chunks of any size. Calling `return()` on the iterator releases the store snapshot. */
   readonly chunks: AsyncIterable<Buffer>;
   /** Releases a chunk so that its memory can be reused. The next chunk may be withheld until then. */
@@ -232,6 +239,13 @@ export interface SettingsInterface {
   list(): Promise<SettingsListResponse>;
 }
 
+/** The `kvorumpb.Backup` service. */
+export interface ContinuousBackupInterface {
+  status(): Promise<BackupStatusResponse>;
+  snapshot(): Promise<BackupSnapshotResponse>;
+  restore(request: RestoreRequest): Promise<RestoreResponse>;
+}
+
 /** The release of another member that holds cluster data. */
 export interface MemberRelease {
   readonly id: bigint;
@@ -265,6 +279,7 @@ export interface MemberInterface
   readonly history: HistoryInterface;
   readonly invitations: InvitationInterface;
   readonly settings: SettingsInterface;
+  readonly continuousBackup: ContinuousBackupInterface;
   /** Returns the other members' releases, after catching up with what they have published. */
   releases(): Promise<readonly MemberRelease[]>;
   /** Returns the member scoped to these credentials. Requests are rejected if they are invalid or expired. */

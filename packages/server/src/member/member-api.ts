@@ -44,6 +44,7 @@ import type {
   AddedMember,
   BackupStream,
   ClientConnection,
+  ContinuousBackupInterface,
   Credentials,
   HeaderFields,
   HistoryInterface,
@@ -160,6 +161,16 @@ export class MemberApi implements MemberInterface {
         this.#checkUser();
         return service.list();
       },
+    };
+  }
+
+  get continuousBackup(): ContinuousBackupInterface {
+    const { backup, restores } = this.#member;
+    this.checkRoot();
+    return {
+      status: () => backup.refreshedStatus(),
+      snapshot: () => backup.requestSnapshot(this.#getCaller),
+      restore: (request) => restores.step(request, this.#getCaller),
     };
   }
 

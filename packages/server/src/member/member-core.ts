@@ -10,6 +10,7 @@ import type { RawNode } from "../raft/raw-node.ts";
 import { ApplyQueue, type LongApply, afterFinish } from "./apply/apply-queue.ts";
 import { EntryApplier } from "./apply/entry-applier.ts";
 import { campaignTermMin } from "./bootstrap/repeated-restore.ts";
+import { LiveRestorer } from "./live-restore/live-restorer.ts";
 import { LinearizableReads } from "./log/linearizable-reads.ts";
 import { LostProposals } from "./log/lost-proposals.ts";
 import { Proposals } from "./log/proposals.ts";
@@ -45,6 +46,8 @@ export interface MemberContext {
   readonly onRemoved: () => void;
   /** Applying pauses while this returns true. It must return false by the next checkpoint, which resumes applying. */
   readonly isApplyThrottled: () => boolean;
+  /** The log after this index is retained for continuous backup. */
+  readonly retainedAfter: () => number;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -58,6 +61,7 @@ export class MemberCore {
   readonly applyQueue: ApplyQueue;
   readonly checkpointer: Checkpointer;
   readonly snapshots: SnapshotTransfer;
+  readonly restorer: LiveRestorer;
   readonly #context: MemberContext;
   readonly #applier: EntryApplier;
   readonly #lostProposals: LostProposals;
@@ -95,6 +99,7 @@ export class MemberCore {
       delegateSnapshots: context.delegateSnapshots,
       log,
     });
+    this.restorer = this.#createRestorer();
     this.#applier = new EntryApplier({
       memberId: id,
       state,
@@ -104,6 +109,7 @@ export class MemberCore {
       log,
       applyConfChange: (change) => this.node.applyConfChange(change),
       onRemoved: context.onRemoved,
+      switchStore: (...commit) => this.restorer.switchStore(...commit),
     });
     this.applyQueue = this.#createApplyQueue();
     this.checkpointer = this.#createCheckpointer();
@@ -125,6 +131,18 @@ export class MemberCore {
       requestBytesMax: settings.requestBytesMax,
       onQueued: () => this.driver.wake(),
       timeoutError: (startMs) => this.#timeoutError(startMs),
+    });
+  }
+
+  #createRestorer(): LiveRestorer {
+    const { deps, opened } = this.#context;
+    return new LiveRestorer({
+      memberId: opened.identity.memberId,
+      state: opened.state,
+      proposals: this.proposals,
+      stageStore: () => opened.store.stageStore(),
+      isLeader: () => this.driver.isLeader,
+      log: deps.env.log,
     });
   }
 
@@ -159,7 +177,13 @@ export class MemberCore {
       backend: () => state.backend,
       stableLog,
       wal,
-      checkpoint: () => timed(clock, measurements.checkpoint, () => state.checkpoint()),
+      checkpoint: async () => {
+        const written = await timed(clock, measurements.checkpoint, () => state.checkpoint());
+        // The log must not be released while a crash would still lead back to the store before a live restore.
+        await this.restorer.activated;
+        return written;
+      },
+      retainedAfter: this.#context.retainedAfter,
       snapshotCount: settings.snapshotCount,
       catchupEntries: settings.catchupEntries,
       logBytesMax: settings.logBytesMax,

@@ -1,10 +1,14 @@
 import type { PasswordHasher } from "../auth/passwords.ts";
 import type { TokenSigner } from "../auth/signed-token-provider.ts";
 import type { SnapshotStream } from "../backup/snapshot-stream.ts";
+import type { Encryptor } from "../backup-archive/cipher.ts";
+import type { Position } from "../backup-archive/layout.ts";
+import type { RetentionPolicy } from "../backup-archive/retention.ts";
 import type { DiskSpaceMonitor } from "../env/disk-space-monitor.ts";
 import type { Env } from "../env/env.ts";
 import type { RescueReply, RescueReport } from "../membership/rescue.ts";
 import type { VersionId } from "../mvcc/records/corrupt-records.ts";
+import type { ObjectStore } from "../object-store/object-store.ts";
 import type { Entry } from "../raft/messages.ts";
 import type { Backend } from "../storage/backend.ts";
 import type { StagedStore } from "../storage/store-dir.ts";
@@ -103,6 +107,7 @@ export interface Identity {
 export interface SnapshotFile extends Omit<SnapshotStream, "imageBytes"> {
   /** Corrupt records omitted from the backup. Empty unless a partial backup was requested. */
   readonly omitted: readonly VersionId[];
+  readonly position: Position | undefined;
   /** Must be called when done with the backup, whether or not it completed. */
   close(): Promise<void>;
 }
@@ -111,6 +116,16 @@ export interface SnapshotFile extends Omit<SnapshotStream, "imageBytes"> {
 export interface MemberDisks {
   readonly data: DiskSpaceMonitor;
   readonly log: DiskSpaceMonitor;
+}
+
+/** Where and how this member archives, if it is chosen. */
+export interface BackupTarget {
+  /** The member closes it when it stops. */
+  readonly store: ObjectStore;
+  readonly encryptor: Encryptor | undefined;
+  readonly retention: RetentionPolicy;
+  readonly snapshotIntervalMs: number;
+  readonly spoolBytesMax: number;
 }
 
 export interface MemberDeps {
@@ -141,6 +156,8 @@ export interface MemberDeps {
     responseCount: Int32Array,
     isPartial: boolean,
   ) => Promise<SnapshotFile> | undefined;
+  /** Set by `--backup-to`. */
+  readonly backup?: BackupTarget | undefined;
   readonly observer?: MemberObserver;
   /**
    * Called when the member stops on its own, either because it was removed from the cluster (`failure` is

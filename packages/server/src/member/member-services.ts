@@ -1,6 +1,8 @@
 import { Passwords } from "../auth/passwords.ts";
 import { SignedTokenProvider } from "../auth/signed-token-provider.ts";
 import type { StateMachine } from "./apply/state-machine.ts";
+import type { BackupService } from "./backup/backup-service.ts";
+import { LeaderTransfer } from "./leader-transfer/leader-transfer.ts";
 import type { LinearizableReads } from "./log/linearizable-reads.ts";
 import type { Proposals } from "./log/proposals.ts";
 import type { MemberCore } from "./member-core.ts";
@@ -15,6 +17,7 @@ import { LeaseService } from "./services/lease-service.ts";
 import { MaintenanceService } from "./services/maintenance-service.ts";
 import { MembershipService } from "./services/membership-service.ts";
 import { ReconfigurationGuard } from "./services/reconfiguration-guard.ts";
+import { RestoreService } from "./services/restore-service.ts";
 import { SettingsService } from "./services/settings-service.ts";
 import { SimpleTokenProvider } from "./services/simple-token-provider.ts";
 import { getFlagValues } from "./settings/local-flags.ts";
@@ -75,10 +78,11 @@ export function createHistory(parts: MemberComponents): HistoryService {
 export function createErasure(
   { deps, opened, core }: MemberComponents,
   maintenance: MaintenanceService,
+  backup: BackupService,
 ): ErasureService {
   const { proposals, reads, transport } = core;
   const { state, identity } = opened;
-  const eraser = new Eraser({ opened, core, maintenance });
+  const eraser = new Eraser({ opened, core, maintenance, backup });
   const parts = { state, proposals, reads, transport, eraser };
   return new ErasureService({ ...parts, memberId: identity.memberId, log: deps.env.log });
 }
@@ -106,6 +110,32 @@ export function createInvitations(
 
 export function createSettings(parts: MemberComponents): SettingsService {
   return new SettingsService({ ...serviceOptions(parts), flags: getFlagValues(parts.settings) });
+}
+
+export function createRestores(parts: MemberComponents): RestoreService {
+  const { settings, opened, core, disk } = parts;
+  const options = { transport: core.transport, disk, requestBytesMax: settings.requestBytesMax };
+  return new RestoreService({ ...serviceOptions(parts), ...opened.identity, ...options });
+}
+
+export function createLeaderTransfer(
+  { settings, deps, opened, core }: MemberComponents,
+  maintenance: MaintenanceService,
+): LeaderTransfer {
+  const { state, wal, identity } = opened;
+  const { electionTicks, tickMs, leaderPriority = 0 } = settings;
+  return new LeaderTransfer({
+    memberId: identity.memberId,
+    voters: () => state.cluster.voters(),
+    driver: core.driver,
+    transport: core.transport,
+    wal,
+    maintenance,
+    electionTicks,
+    tickMs,
+    priority: leaderPriority,
+    log: deps.env.log,
+  });
 }
 
 export function createMaintenance(parts: MemberComponents): MaintenanceService {

@@ -10,6 +10,7 @@ import type { MetricFamily } from "../metrics/metric-family.ts";
 import { WatchableStore } from "../mvcc/watch/watchable-store.ts";
 import { LostEntriesError } from "../raft/errors.ts";
 import { NONE } from "../raft/messages.ts";
+import { BackupService } from "./backup/backup-service.ts";
 import { StartError } from "./bootstrap/bootstrap.ts";
 import { describeLostEntries } from "./bootstrap/recovery-hints.ts";
 import { FENCED } from "./bootstrap/rescue-fence.ts";
@@ -28,22 +29,25 @@ import {
   createHistory,
   createInvitations,
   createKv,
+  createLeaderTransfer,
   createLeases,
   createMaintenance,
   createMembership,
+  createRestores,
   createSettings,
 } from "./member-services.ts";
 import { type OpenedMember, openMember } from "./open-member.ts";
 import type { HeaderFields } from "./interfaces.ts";
 import { createRescueMonitor } from "./rescue/create-rescue-monitor.ts";
 import type { RescueMonitor } from "./rescue/rescue-monitor.ts";
-import { AutoCompactor } from "./routines/auto-compactor.ts";
+import type { AutoCompactor } from "./routines/auto-compactor.ts";
 import type { CorruptionCheck } from "./routines/corruption-check.ts";
 import { maybeDefragment } from "./routines/maybe-defragment.ts";
 import { HistoryBackfill } from "./routines/history-backfill.ts";
 import { LeaderLossMonitor } from "./routines/leader-loss-monitor.ts";
 import type { LeaderRoutine } from "./routines/leader-routine.ts";
 import {
+  createAutoCompactor,
   createCorruptionCheck,
   createLeaderRoutines,
   createLeaseExpiry,
@@ -60,12 +64,13 @@ import type { LeaseService } from "./services/lease-service.ts";
 import type { MaintenanceService } from "./services/maintenance-service.ts";
 import type { MembershipService } from "./services/membership-service.ts";
 import { PeerService } from "./services/peer-service.ts";
+import type { RestoreService } from "./services/restore-service.ts";
 import type { SettingsService } from "./services/settings-service.ts";
 import { getFlagValues, logOverriddenFlags } from "./settings/local-flags.ts";
 import { SpaceReclaimer } from "./space/space-reclaimer.ts";
 import { LowDiskMonitor } from "./space/low-disk-monitor.ts";
 import { SpaceGuard } from "./space/space-guard.ts";
-import { LeaderTransfer } from "./leader-transfer/leader-transfer.ts";
+import type { LeaderTransfer } from "./leader-transfer/leader-transfer.ts";
 
 export class Member {
   readonly identity: Identity;
@@ -80,6 +85,8 @@ export class Member {
   readonly invitations: InvitationService;
   readonly settings: SettingsService;
   readonly maintenance: MaintenanceService;
+  readonly backup: BackupService;
+  readonly restores: RestoreService;
   readonly watches: WatchableStore;
   readonly leaderLoss: LeaderLossMonitor;
   readonly leaderTransfer: LeaderTransfer;
@@ -147,6 +154,7 @@ export class Member {
       host: this.#createPeerService(),
       onTick: (nowMs) => this.#tick(nowMs),
       isApplyThrottled: () => this.#space.isApplyThrottled,
+      retainedAfter: () => this.backup.retainedAfter,
       onSnapshotApplied: () => this.#publisher.onSnapshotApplied(),
       delegateSnapshots: () => !this.#hasFailed && this.leaderTransfer.delegateSnapshots(),
       onRemoved: () => this.#onRemoved(),
@@ -164,7 +172,9 @@ export class Member {
     this.invitations = createInvitations(parts, this.membership);
     this.settings = createSettings(parts);
     this.maintenance = createMaintenance(parts);
-    this.erasure = createErasure(parts, this.maintenance);
+    this.backup = new BackupService({ ...parts, member: this });
+    this.restores = createRestores(parts);
+    this.erasure = createErasure(parts, this.maintenance, this.backup);
     const { transport } = this.core;
     this.backfill = new HistoryBackfill({ state, transport, log: deps.env.log });
     this.#reclaimer = new SpaceReclaimer({
@@ -180,17 +190,11 @@ export class Member {
       hasLeader: () => this.leaderId !== NONE,
     });
     this.#leaseExpiry = createLeaseExpiry(parts);
-    this.leaderTransfer = this.#createLeaderTransfer();
+    this.leaderTransfer = createLeaderTransfer(parts, this.maintenance);
     this.#publisher = this.#createPublisher();
     this.releases = this.#createReleases();
     this.rescues = createRescueMonitor(parts, this, () => this.#stopWith(undefined));
-    this.#compactor = new AutoCompactor({
-      compaction: () => state.settings.values.autoCompaction ?? settings.autoCompaction,
-      isLeader: () => this.isLeader,
-      currentRevision: () => state.store.currentRevision,
-      proposals: this.core.proposals,
-      log: deps.env.log,
-    });
+    this.#compactor = createAutoCompactor(parts);
     this.#corruptionCheck = createCorruptionCheck(parts, this.maintenance);
     this.#routines = createLeaderRoutines(parts, this.#corruptionCheck, this.membership);
   }
@@ -268,6 +272,7 @@ export class Member {
       leaderTransfer: this.leaderTransfer,
       membership: this.membership,
       maintenance: this.maintenance,
+      backup: this.backup,
     });
   }
 
@@ -300,15 +305,17 @@ export class Member {
     this.disk.stopWaiting();
     this.#publisher.stop();
     this.backfill.stop();
+    const backupStopped = this.backup.stop();
     driver.stop();
     applyQueue.stop();
     proposals.stop();
     reads.stop();
-    await Promise.all([transport.close(), this.rescues.stop()]);
+    await Promise.all([transport.close(), this.rescues.stop(), this.core.restorer.stop()]);
     await driver.waitForInstall();
     await checkpointer.stop();
     await snapshots.close();
     this.#opened.state.store.close();
+    await backupStopped;
     if (!this.#hasFailed) await ignoreNoSpace(this.#persistState());
     await ignoreNoSpace(this.#opened.wal.close());
     await this.#opened.store.close();
@@ -336,6 +343,8 @@ export class Member {
     this.watches.tick();
     void this.#opened.state.archive?.tick(this.#opened.state.foreground);
     this.backfill.tick(nowMs);
+    this.backup.tick(nowMs);
+    this.core.restorer.tick(nowMs, this.#space.quotaBytes);
     this.#opened.state.tokens.tick(nowMs);
   }
 
@@ -422,24 +431,6 @@ export class Member {
       transport: this.core.transport,
       transferLeadership: (transferees) => this.leaderTransfer.transferLeadership(transferees),
       log: env.log,
-    });
-  }
-
-  #createLeaderTransfer(): LeaderTransfer {
-    const { driver, transport } = this.core;
-    const { state, wal } = this.#opened;
-    const { electionTicks, tickMs, leaderPriority = 0 } = this.#settings;
-    return new LeaderTransfer({
-      memberId: this.identity.memberId,
-      voters: () => state.cluster.voters(),
-      driver,
-      transport,
-      wal,
-      maintenance: this.maintenance,
-      electionTicks,
-      tickMs,
-      priority: leaderPriority,
-      log: this.#deps.env.log,
     });
   }
 

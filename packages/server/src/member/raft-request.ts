@@ -16,6 +16,7 @@ import {
   type AuthUserDeleteRequest,
   type AuthUserGrantRoleRequest,
   type AuthUserRevokeRoleRequest,
+  type BackupChange,
   BinaryReader,
   BinaryWriter,
   type ClusterMemberAttrSetRequest,
@@ -37,6 +38,8 @@ import {
   type PutResponse,
   RequestHeader,
   type ResponseHeader,
+  type RestoreRequest,
+  type RestoreResponse,
   type SettingsChangeRequest,
   type TxnRequest,
   type TxnResponse,
@@ -44,6 +47,7 @@ import {
 import { ANONYMOUS, type Caller } from "../auth/caller.ts";
 import type { Purge } from "../history/archive/purges.ts";
 import { assert } from "../lib/assert.ts";
+import type { BackupChangeResult } from "./apply/backup-store.ts";
 
 export interface EmptyResponse {
   readonly header: ResponseHeader;
@@ -99,6 +103,8 @@ export interface RaftRequestKinds extends AuthChanges {
   historyPurge: { message: PurgeRequest; response: PurgeResult };
   invitation: { message: InvitationChange; response: EmptyResponse };
   settingsChange: { message: SettingsChangeRequest; response: EmptyResponse };
+  backup: { message: BackupChange; response: BackupChangeResult };
+  liveRestore: { message: RestoreRequest; response: RestoreResponse };
 }
 
 export type RaftRequestKind = keyof RaftRequestKinds;
@@ -143,6 +149,8 @@ const KINDS: ReadonlySet<string> = new Set<RaftRequestKind>([
   "historyPurge",
   "invitation",
   "settingsChange",
+  "backup",
+  "liveRestore",
   "authEnable",
   "authDisable",
   "authUserAdd",
@@ -234,6 +242,18 @@ export function decodeRaftRequest(data: Uint8Array): LoggedRequest {
   if (kind === undefined) return { id, request: undefined };
   const request = { kind, message, caller: toCaller(header), timeMs: header?.time ?? 0 };
   return { id, request: request as RaftRequest };
+}
+
+/** Returns the kind without decoding the request, or undefined if this release does not support it. */
+export function peekRequestKind(data: Uint8Array): RaftRequestKind | undefined {
+  const reader = new BinaryReader(data);
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    const field = fieldByTag.get(tag);
+    if (field !== undefined) return field.kind;
+    reader.skip(tag);
+  }
+  return undefined;
 }
 
 function toCaller(header: RequestHeader | undefined): Caller {

@@ -3,7 +3,7 @@ import type { RaftRequestKind } from "./raft-request.ts";
 /** The request kinds added after Kvorum's first release. */
 export type NewRequestKind = Extract<
   RaftRequestKind,
-  "historyPurge" | "invitation" | "settingsChange"
+  "historyPurge" | "invitation" | "settingsChange" | "backup" | "liveRestore"
 >;
 
 /**
@@ -14,6 +14,8 @@ export const SUPPORTED_SINCE: Readonly<Record<NewRequestKind, string>> = {
   historyPurge: "0.2.0",
   invitation: "0.2.0",
   settingsChange: "0.2.0",
+  backup: "0.3.0",
+  liveRestore: "0.3.0",
 };
 
 /** The first release that can open a store with blob files. */

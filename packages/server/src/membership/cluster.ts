@@ -31,6 +31,8 @@ const VERSION_KEY = Buffer.from("clusterVersion");
 const DOWNGRADE_KEY = Buffer.from("downgrade");
 const ORIGIN_KEY = Buffer.from("clusterOrigin");
 const NEEDED_RELEASE_KEY = Buffer.from("neededRelease");
+/** The records of the cluster in the `meta` bucket. */
+export const CLUSTER_META_KEYS: readonly Buffer[] = [ORIGIN_KEY, NEEDED_RELEASE_KEY];
 const REMOVED = Buffer.from("removed");
 
 export class Cluster {

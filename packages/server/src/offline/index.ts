@@ -6,16 +6,21 @@ import type { LogLevel } from "../env/env.ts";
 import { createNodeEnv } from "../env/node-env.ts";
 import { RootFileSystem } from "../env/root-file-system.ts";
 import type { IssuedClientCertificate } from "../pki/issuer.ts";
+import type { ArchiveOptions, BackupArchive, RestoredState } from "./archive/api.ts";
 import type { FileDifference } from "./compare-files.ts";
 import type { DefragmentResult } from "./defragment.ts";
 import type { FileHash } from "./hash-kv.ts";
 import type { IssueOptions } from "./issue-certificate.ts";
 import type { RecoverableData } from "./rescue/find-survivors.ts";
 import type { DataLocation, RescueDeps } from "./rescue/opened-directory.ts";
-import type { RestoreOptions } from "./restore.ts";
+import type { RestoreDeps, RestoreOptions } from "./restore.ts";
 import type { SnapshotStatus } from "./status.ts";
 
 export { dumpWal, type WalDumpItem } from "../wal/dump-wal.ts";
+export type { RestoreTarget } from "../backup-archive/restore-plan.ts";
+export type { RetentionPolicy } from "../backup-archive/retention.ts";
+export type { TimelineSummary } from "../backup-archive/summary.ts";
+export type * from "./archive/api.ts";
 export type { FileDifference } from "./compare-files.ts";
 export type { DefragmentResult } from "./defragment.ts";
 export type { FileHash } from "./hash-kv.ts";
@@ -33,6 +38,14 @@ async function createDeps(logLevel: LogLevel): Promise<RescueDeps> {
   const nodeEnv = createNodeEnv({ logLevel });
   const env = nodeEnv.fs.uid === ROOT ? { ...nodeEnv, fs: new RootFileSystem() } : nodeEnv;
   return { env, engines: createLevelEngines(env) };
+}
+
+async function createRestoreDeps(): Promise<RestoreDeps> {
+  const { LevelBulkLoader } = await import("../storage/level/bulk-loader.ts");
+  const { tryLock } = await import("../storage/level/lock.ts");
+  const { env, engines } = await createDeps("warn");
+  const createLoader = (directory: string) => new LevelBulkLoader(env.fs, directory);
+  return { env, engines, tryLock, createLoader };
 }
 
 /** Throws if the file is missing or is not a valid bbolt database. */
@@ -61,13 +74,29 @@ export async function compareSnapshots(before: string, after: string): Promise<F
  */
 export async function restoreSnapshot(options: RestoreOptions): Promise<void> {
   const { restoreInto } = await import("./restore.ts");
-  const { StoreImport } = await import("./store-import.ts");
-  const { LevelBulkLoader } = await import("../storage/level/bulk-loader.ts");
-  const { tryLock } = await import("../storage/level/lock.ts");
-  const { env, engines } = await createDeps("warn");
-  const startImport = (directory: string) =>
-    new StoreImport(new LevelBulkLoader(env.fs, directory));
-  return restoreInto({ env, engines, tryLock, startImport }, options);
+  return restoreInto(await createRestoreDeps(), options);
+}
+
+/** Opens a backup archive at a `file://` or `s3://` URL. Rejects if the URL or the identities are malformed. */
+export async function openArchive(url: string, options: ArchiveOptions): Promise<BackupArchive> {
+  const { parseStoreUrl } = await import("../object-store/store-url.ts");
+  const { openObjectStore } = await import("../object-store/open-store.ts");
+  const { ArchiveReader } = await import("./archive/archive-reader.ts");
+  const { identities, environment } = options;
+  const age = identities === undefined ? undefined : await import("../backup-archive/age.ts");
+  const decryptor = await age?.createDecryptor(identities!);
+  const deps = await createRestoreDeps();
+  const store = await openObjectStore(parseStoreUrl(url), deps.env, environment);
+  return new ArchiveReader({ deps, store, decryptor });
+}
+
+/** Loads a snapshot file into temporary files in an existing directory. Throws like `restoreSnapshot`. */
+export async function loadSnapshot(
+  path: string,
+  options: { readonly workDirectory: string; readonly skipHashCheck?: boolean },
+): Promise<RestoredState> {
+  const { loadSnapshotFile } = await import("./archive/restored-state.ts");
+  return loadSnapshotFile(await createRestoreDeps(), path, options);
 }
 
 /**

@@ -7,10 +7,7 @@
  * The cluster id depends on the restored data, so a member with different data, or none, is rejected as
  * belonging to another cluster.
  */
-import { ImageReader } from "../backup/bolt/image-reader.ts";
-import { PageUsage } from "../backup/bolt/page-usage.ts";
-import { DigestSource } from "../backup/digest.ts";
-import { FileSource, type RandomAccessSource } from "../backup/random-access-source.ts";
+import { FileSource } from "../backup/random-access-source.ts";
 import type { Env } from "../env/env.ts";
 import { createPrivateDirectory } from "../env/private-directory.ts";
 import { parseInitialCluster } from "../lib/initial-cluster.ts";
@@ -18,23 +15,25 @@ import { parseUrlList } from "../lib/member-url.ts";
 import { quote } from "../lib/value-error.ts";
 import { encodeApplied } from "../member/apply/applied.ts";
 import { bootstrap, type BootstrapState } from "../member/bootstrap/bootstrap.ts";
+import {
+  type ImportResult,
+  importSnapshot,
+  importVerifiedSnapshot,
+  StoreImport,
+} from "../member/snapshots/store-import.ts";
 import { Cluster } from "../membership/cluster.ts";
 import { decodeMemberChange, type MemberChange } from "../membership/member-change.ts";
 import { computeRestoredClusterId, formatId } from "../membership/member.ts";
-import {
-  scheduledCompactKey,
-  bumpedRevisionKey,
-  writeCompactRevision,
-} from "../mvcc/compaction/compact-marks.ts";
+import { bumpRevision } from "../mvcc/compaction/compact-marks.ts";
 import { decodeConfChangeV1 } from "../raft/codec.ts";
 import { createConfState, type SnapshotMetadata } from "../raft/messages.ts";
 import type { Backend } from "../storage/backend.ts";
-import type { Engines } from "../storage/engine.ts";
+import type { EngineBulkLoader, Engines } from "../storage/engine.ts";
 import { openBackend } from "../storage/open-backend.ts";
+import { StoreBulkLoader } from "../storage/store-bulk-loader.ts";
 import { storeName, writePointer } from "../storage/store-pointer.ts";
 import { createWal } from "../wal/open-wal.ts";
 import { RestoreTargets, type TryLock } from "./restore-targets.ts";
-import type { BucketImport, ImportResult } from "./store-import.ts";
 
 export interface RestoreOptions {
   readonly snapshotPath: string;
@@ -56,40 +55,76 @@ export interface RestoreOptions {
   readonly log: (message: string, fields: Readonly<Record<string, string>>) => void;
 }
 
+/** The options that describe the new member. */
+export type MemberOptions = Omit<
+  RestoreOptions,
+  "snapshotPath" | "skipHashCheck" | "bumpRevision" | "markCompacted"
+>;
+
 export interface RestoreDeps {
   readonly env: Env;
   readonly engines: Engines;
   readonly tryLock: TryLock;
   /** Creates the storage engine's files in an existing, empty directory. */
-  readonly startImport: (directory: string) => BucketImport;
+  readonly createLoader: (directory: string) => EngineBulkLoader;
 }
 
-export async function restoreInto(deps: RestoreDeps, options: RestoreOptions): Promise<void> {
+/** What was written to a new store. */
+export interface StoreContents {
+  /** Equal on members that restored the same data. */
+  readonly digest: Uint8Array;
+  readonly revision: number;
+  /** Added to the revision, which is then marked compacted, unless this is 0. */
+  readonly bump: bigint;
+}
+
+export function restoreInto(deps: RestoreDeps, options: RestoreOptions): Promise<void> {
+  const { snapshotPath, skipHashCheck, markCompacted, bumpRevision: bump } = options;
+  return createDataDir(deps, options, snapshotPath, async (directory) => {
+    const imported = await importFile(deps, snapshotPath, directory, skipHashCheck);
+    return { ...imported, bump: markCompacted ? bump : 0n };
+  });
+}
+
+/** `fill` writes the engine's files to an empty directory. `path` names their source in the log. */
+export async function createDataDir(
+  deps: RestoreDeps,
+  options: MemberOptions,
+  path: string,
+  fill: (directory: string) => Promise<StoreContents>,
+): Promise<void> {
   const bootstrap = await planBootstrap(options);
   const { fs } = deps.env;
-  const { dataDir, snapshotPath } = options;
+  const { dataDir } = options;
   const walDir = options.walDir || `${dataDir}/member/wal`;
-  const fields = { path: snapshotPath, "wal-dir": walDir, "data-dir": dataDir };
+  const fields = { path, "wal-dir": walDir, "data-dir": dataDir };
   await new RestoreTargets(fs, deps.tryLock, { dataDir, walDir }).populate(async (staged) => {
     options.log("restoring snapshot", fields);
-    const source = await FileSource.open(fs, snapshotPath);
-    try {
-      const restored = await writeVerifiedStore(
-        deps,
-        { ...options, ...staged },
-        { source, bootstrap },
-      );
-      await writeWal(deps, staged.walDir, restored);
-      await fs.matchOwner?.(staged.walDir, dataDir);
-    } finally {
-      await source.close();
-    }
+    const restored = await writeStore(deps, { ...options, ...staged }, bootstrap, fill);
+    await writeWal(deps, staged.walDir, restored);
+    await fs.matchOwner?.(staged.walDir, dataDir);
   });
   options.log("restored snapshot", fields);
 }
 
+/** Writes the engine's files for a snapshot file to an empty directory. */
+export async function importFile(
+  { env, createLoader }: RestoreDeps,
+  path: string,
+  directory: string,
+  skipHashCheck = false,
+): Promise<ImportResult> {
+  const source = await FileSource.open(env.fs, path);
+  try {
+    const target = new StoreImport(new StoreBulkLoader(createLoader(directory)));
+    return await (skipHashCheck ? importSnapshot : importVerifiedSnapshot)(source, target);
+  } finally {
+    await source.close();
+  }
+}
+
 /** Rejects with `StartError` or `ValueError` when the options do not describe a cluster. */
-function planBootstrap(options: RestoreOptions): Promise<BootstrapState> {
+function planBootstrap(options: MemberOptions): Promise<BootstrapState> {
   const advertised = parseUrlList(options.initialAdvertisePeerUrls.join(","));
   return bootstrap({
     name: options.name,
@@ -101,45 +136,22 @@ function planBootstrap(options: RestoreOptions): Promise<BootstrapState> {
   });
 }
 
-/**
- * Computes the digest while the import reads the file. A digest mismatch takes precedence over any error from
- * the import.
- */
-async function writeVerifiedStore(
-  deps: RestoreDeps,
-  options: RestoreOptions,
-  { source, bootstrap }: StoreContent,
-): Promise<BootstrapState> {
-  if (options.skipHashCheck) return writeStore(deps, options, { source, bootstrap });
-  const digest = new DigestSource(source);
-  const writing = writeStore(deps, options, { source: digest, bootstrap });
-  await writing.catch(() => undefined);
-  await digest.verify();
-  return writing;
-}
-
-interface StoreContent {
-  readonly source: RandomAccessSource;
-  readonly bootstrap: BootstrapState;
-}
-
 /** Resolves to `bootstrap` with the id of the restored cluster. */
 async function writeStore(
-  deps: RestoreDeps,
-  options: RestoreOptions,
-  { source, bootstrap }: StoreContent,
+  { env, engines }: RestoreDeps,
+  options: MemberOptions,
+  bootstrap: BootstrapState,
+  fill: (directory: string) => Promise<StoreContents>,
 ): Promise<BootstrapState> {
-  const { env, engines } = deps;
   const memberDir = `${options.dataDir}/member`;
   const directory = `${memberDir}/${storeName(1)}`;
   await createPrivateDirectory(env.fs, directory);
-  const { revision, digest } = await importFile(source, deps.startImport(directory));
-  const bump = options.markCompacted ? options.bumpRevision : 0n;
-  const clusterId = computeRestoredClusterId(bootstrap.clusterId, digest, bump);
+  const contents = await fill(directory);
+  const clusterId = computeRestoredClusterId(bootstrap.clusterId, contents.digest, contents.bump);
   const restored = { ...bootstrap, clusterId };
   const backend = await openBackend(await engines.open(directory));
   try {
-    await writeBootstrapState(backend, options, { bootstrap: restored, revision });
+    await writeBootstrapState(backend, options, restored, contents);
   } finally {
     await backend.close();
     await env.fs.matchOwner?.(directory);
@@ -148,30 +160,19 @@ async function writeStore(
   return restored;
 }
 
-async function importFile(
-  source: RandomAccessSource,
-  bucketImport: BucketImport,
-): Promise<ImportResult> {
-  try {
-    await importBuckets(source, bucketImport);
-    return await bucketImport.finish();
-  } finally {
-    await bucketImport.close();
-  }
-}
-
 /** Writes the membership and the revision bump, and checkpoints them at the bootstrap log position. */
 async function writeBootstrapState(
   backend: Backend,
-  options: RestoreOptions,
-  { bootstrap, revision }: { readonly bootstrap: BootstrapState; readonly revision: number },
+  options: MemberOptions,
+  bootstrap: BootstrapState,
+  contents: StoreContents,
 ): Promise<void> {
   const changes = bootstrap.entries.map((entry) =>
     decodeMemberChange(decodeConfChangeV1(entry.data).context),
   );
   // Leave the cluster version unset. The first leader sets it, and that request also assigns the cluster's origin id.
   const cluster = await Cluster.load(backend);
-  bumpRevision(backend, options, revision);
+  applyBump(backend, options, contents);
   for (const change of changes) {
     cluster.apply("add", change);
     logAddedMember(options, bootstrap, change);
@@ -190,25 +191,24 @@ function toAppliedState(
   return { index: hardState.commit, term: hardState.term, confState };
 }
 
-/** The store derives its revision from the latest record or the compaction mark, whichever is higher. */
-function bumpRevision(backend: Backend, options: RestoreOptions, latest: number): void {
-  if (options.bumpRevision === 0n || !options.markCompacted) return;
-  const bumped = BigInt(latest) + options.bumpRevision;
+function applyBump(backend: Backend, options: MemberOptions, contents: StoreContents): void {
+  const { revision: latest, bump } = contents;
+  if (bump === 0n) return;
+  const bumped = BigInt(latest) + bump;
   if (bumped > BigInt(Number.MAX_SAFE_INTEGER)) {
-    throw new RangeError(`revision ${latest} cannot be bumped by ${options.bumpRevision}`);
+    throw new RangeError(`revision ${latest} cannot be bumped by ${bump}`);
   }
   options.log("bumping latest revision", {
     "latest-revision": String(latest),
-    "bump-amount": String(options.bumpRevision),
+    "bump-amount": String(bump),
     "new-latest-revision": String(bumped),
   });
   options.log("marking revision compacted", { revision: String(bumped) });
-  writeCompactRevision(backend, scheduledCompactKey, Number(bumped));
-  writeCompactRevision(backend, bumpedRevisionKey, Number(bumped));
+  bumpRevision(backend, Number(bumped));
 }
 
 function logAddedMember(
-  options: RestoreOptions,
+  options: MemberOptions,
   bootstrap: BootstrapState,
   { member }: MemberChange,
 ): void {
@@ -229,22 +229,4 @@ async function writeWal(
   const start = { position, hardState };
   const wal = await createWal(env, walDir, { nodeId: memberId, clusterId }, { start });
   await wal.close();
-}
-
-/**
- * Passes every entry of a snapshot file to the import, in one pass that also validates the file's structure.
- * Throws `CorruptionError` and the import's errors.
- */
-async function importBuckets(
-  source: RandomAccessSource,
-  bucketImport: BucketImport,
-): Promise<void> {
-  const image = await ImageReader.open(source);
-  const usage = new PageUsage(image.meta.highWater);
-  for await (const bucket of image.buckets(usage)) {
-    for await (const entries of image.entries(bucket, usage)) {
-      await bucketImport.write(bucket.name, entries);
-    }
-  }
-  await usage.finish(image.pages);
 }

@@ -2,7 +2,8 @@
 import type { RandomAccessSource } from "../backup/random-access-source.ts";
 import { readSnapshotStatus, type SnapshotStatus } from "../backup/snapshot-status.ts";
 import type { FileSystem } from "../env/file-system.ts";
-import { StoreImport } from "./store-import.ts";
+import { StoreImport } from "../member/snapshots/store-import.ts";
+import { StoreBulkLoader } from "../storage/store-bulk-loader.ts";
 import { readVerified } from "./read-snapshot.ts";
 
 export type { SnapshotStatus } from "../backup/snapshot-status.ts";
@@ -15,6 +16,8 @@ const discard = (): Promise<void> => Promise.resolve();
 
 /** Runs the restore's import without an engine, so that status and restore reject the same records. */
 function dryRun(source: RandomAccessSource): Promise<SnapshotStatus> {
-  const store = new StoreImport({ write: discard, finish: discard, close: discard });
+  const store = new StoreImport(
+    new StoreBulkLoader({ write: discard, finish: discard, close: discard }),
+  );
   return readSnapshotStatus(source, (bucket, entries) => store.write(bucket, entries));
 }

@@ -24,6 +24,8 @@ export const buckets = {
   keyValueBlocks: 14,
   /** The locations of the `keyValue` blocks that are stored in blob files (see `blob-index.ts`). */
   blobIndex: 15,
+  /** Chunk number → a part of the snapshot file that a live restore has uploaded. */
+  stagedRestore: 16,
 } as const;
 
 export type BucketName = keyof typeof buckets;
@@ -51,7 +53,7 @@ export function isInternalBucket(bucket: number): boolean {
   );
 }
 
-export const bucketsEnd = 16;
+export const bucketsEnd = 17;
 
 const names: readonly (BucketName | undefined)[] = namesByNumber();
 

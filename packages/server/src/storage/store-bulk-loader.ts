@@ -55,6 +55,15 @@ export class StoreBulkLoader {
     meta.release();
     this.#pending = new PendingEntries(this.#slabs);
   }
+
+  /** Resolves when everything that was flushed is durable. */
+  finish(): Promise<void> {
+    return this.#engine.finish();
+  }
+
+  close(): Promise<void> {
+    return this.#engine.close();
+  }
 }
 
 class PendingEntries {

@@ -109,6 +109,7 @@ export function createScriptedMember(script: Partial<ScriptedMember> = {}): Scri
       withdraw: notScripted,
     },
     settings: { change: notScripted, list: notScripted },
+    continuousBackup: { status: notScripted, snapshot: notScripted, restore: notScripted },
     releases: notScripted,
     verifyCredentials: () => undefined,
     checkRoot: () => undefined,

@@ -173,6 +173,54 @@ const HISTORY: FlagSection = {
   ],
 };
 
+const BACKUP: FlagSection = {
+  title: "Continuous backup (not in etcd)",
+  flags: [
+    supported(
+      "backup-to",
+      "string",
+      "",
+      "Archive snapshots and the log to file:///path or s3://bucket/prefix, for 'kvorumctl backup restore'. Use the same location on all members.",
+      { extension: true },
+    ),
+    supported(
+      "backup-recipients",
+      "strings",
+      "",
+      "Encrypt backups to these age public keys (age1...), comma-separated.",
+      { extension: true },
+    ),
+    supported(
+      "backup-retention",
+      "duration",
+      "168h",
+      "How far back every point stays restorable. 0 sets no limit.",
+      { extension: true },
+    ),
+    supported(
+      "backup-retention-count",
+      "uint",
+      "0",
+      "Maximum number of full snapshots to keep, each with the log after it. 0 sets no limit.",
+      { extension: true },
+    ),
+    supported(
+      "backup-snapshot-interval",
+      "duration",
+      "24h",
+      "Maximum time between full snapshots. One is also taken when the log outgrows the last one.",
+      { extension: true },
+    ),
+    supported(
+      "backup-spool-bytes",
+      "uint",
+      "1GiB",
+      "Disk space for the log while the archive is unreachable. Writes beyond it become a gap in the backup.",
+      { extension: true, normalize: toBytes },
+    ),
+  ],
+};
+
 const UNSAFE: FlagSection = {
   title: "Unsafe (these weaken guarantees)",
   flags: [
@@ -204,6 +252,7 @@ export const OPERATION_FLAGS: readonly FlagSection[] = [
   MONITORING,
   TUNING,
   HISTORY,
+  BACKUP,
   UNSAFE,
   PROGRAM,
 ];

@@ -31,6 +31,7 @@ import type { ApplyResponse, CompactionResult, PurgeResult, RaftRequest } from "
 import { applyAuthChange } from "./apply-auth.ts";
 import { authorize } from "./authorize.ts";
 import { hasPut } from "./quota.ts";
+import type { AcceptedCommit } from "./restore-store.ts";
 import type { StateMachine } from "./state-machine.ts";
 
 const NO_RANGE_END = new Uint8Array(0);
@@ -38,13 +39,13 @@ const NO_RANGE_END = new Uint8Array(0);
 /**
  * Applies one request. Throws an EtcdError, leaving the state unchanged, if the request is rejected. `isLocal` means
  * that a client of this member is waiting for the response. If an `IncrementalDelete` is returned, the caller must run
- * and finish it before applying anything else.
+ * and finish it before applying anything else. The same holds for the store switch of an `AcceptedCommit`.
  */
 export function applyRequest(
   state: StateMachine,
   request: RaftRequest,
   isLocal: boolean,
-): ApplyResponse | IncrementalDelete {
+): ApplyResponse | IncrementalDelete | AcceptedCommit {
   if (state.auth.isEnabled) authorize(state, request);
   switch (request.kind) {
     case "put":
@@ -70,6 +71,10 @@ export function applyRequest(
     case "settingsChange":
       state.settings.change(request.message);
       return { header: header(state) };
+    case "backup":
+      return state.backup.change(request.message, state.applied.index + 1, request.timeMs ?? 0);
+    case "liveRestore":
+      return state.restores.step(request.message);
     case "alarm":
       return handleAlarm(state, request.message);
     case "clusterVersionSet":

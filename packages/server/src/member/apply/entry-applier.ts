@@ -12,7 +12,7 @@ import {
 } from "../../mvcc/records/corrupt-records.ts";
 import { IncrementalDelete } from "../../mvcc/txn/incremental-delete.ts";
 import { decodeConfChangeV1 } from "../../raft/codec.ts";
-import type { ConfChange, ConfState, Entry } from "../../raft/messages.ts";
+import type { ConfChange, ConfState, Entry, SnapshotMetadata } from "../../raft/messages.ts";
 import type { PendingProposal, Proposals } from "../log/proposals.ts";
 import type { Transport } from "../interfaces.ts";
 import { type ApplyResponse, decodeRaftRequest, type RaftRequest } from "../raft-request.ts";
@@ -20,6 +20,7 @@ import { getMinRelease } from "../supported-since.ts";
 import { type LongApply, afterFinish } from "./apply-queue.ts";
 import { applyRequest } from "./apply.ts";
 import { CannotApplyError } from "./cannot-apply-error.ts";
+import { AcceptedCommit } from "./restore-store.ts";
 import type { StateMachine } from "./state-machine.ts";
 
 export interface EntryApplierOptions {
@@ -32,6 +33,12 @@ export interface EntryApplierOptions {
   /** Applies a membership change to Raft and returns the resulting configuration. */
   readonly applyConfChange: (change: ConfChange) => ConfState;
   readonly onRemoved: () => void;
+  /** Replaces the store with that of a live restore, which is at the position `applied`. */
+  readonly switchStore: (
+    accepted: AcceptedCommit,
+    request: RaftRequest,
+    applied: SnapshotMetadata,
+  ) => Promise<void>;
 }
 
 export class EntryApplier {
@@ -59,16 +66,16 @@ export class EntryApplier {
     return afterFinish(longApply, () => state.setApplied(applied));
   }
 
-  #applyNormal({ data }: Entry): LongApply | undefined {
+  #applyNormal({ data, term }: Entry): LongApply | undefined {
     const { proposals } = this.#options;
     // Skip decoding if the entry was proposed locally and still has the same data buffer.
     const pending = proposals.findByData(data);
     if (pending?.request !== undefined) {
-      return this.#applyRequest(pending.id, pending.request, pending);
+      return this.#applyRequest(pending.id, pending.request, pending, term);
     }
     const { id, request } = decodeRaftRequest(data);
     if (request === undefined) return undefined;
-    return this.#applyRequest(id, request, proposals.findById(id, data));
+    return this.#applyRequest(id, request, proposals.findById(id, data), term);
   }
 
   /** `pending` is the local proposal waiting for the response, if any. */
@@ -76,13 +83,14 @@ export class EntryApplier {
     id: bigint,
     request: RaftRequest,
     pending: PendingProposal | undefined,
+    term: number,
   ): LongApply | undefined {
     const { state, proposals } = this.#options;
     if (request.kind === "clusterVersionSet") state.cluster.initOriginId(id);
     const minRelease = getMinRelease(request.kind);
     if (minRelease !== undefined) state.cluster.requireRelease(minRelease);
     const revisionBefore = state.store.currentRevision;
-    let response: ApplyResponse | IncrementalDelete;
+    let response: ApplyResponse | IncrementalDelete | AcceptedCommit;
     try {
       response = applyRequest(state, request, pending !== undefined);
     } catch (error) {
@@ -95,8 +103,26 @@ export class EntryApplier {
       recordAuthor(state, request, revisionBefore);
     }
     if (response instanceof IncrementalDelete) return this.#applyLong(response, request, pending);
+    if (response instanceof AcceptedCommit) return this.#commit(response, request, pending, term);
     if (pending !== undefined) proposals.settle(pending, response, undefined);
     return undefined;
+  }
+
+  #commit(
+    accepted: AcceptedCommit,
+    request: RaftRequest,
+    pending: PendingProposal | undefined,
+    term: number,
+  ): LongApply {
+    const { state, proposals, switchStore } = this.#options;
+    const applied = { ...state.applied, index: state.applied.index + 1, term };
+    return {
+      run: () => switchStore(accepted, request, applied),
+      finish: () => {
+        if (pending === undefined) return;
+        proposals.settle(pending, state.restores.describe(accepted.id), undefined);
+      },
+    };
   }
 
   /**
@@ -152,6 +178,8 @@ export class EntryApplier {
       return applyConfChange({ ...confChange, nodeId: 0n });
     }
     state.cluster.apply(kind, change);
+    // Only a rescue removes a member without a request.
+    if (kind === "remove" && change.requestId === 0n) state.backup.abandonTimelines();
     const confState = applyConfChange(confChange);
     this.#afterMemberChange(kind, change.member);
     proposals.complete(change.requestId, undefined);

@@ -5,6 +5,7 @@
 import { AuthStore } from "../../auth/auth-store.ts";
 import { RequestPermissions } from "../../auth/request-permissions.ts";
 import { SimpleTokens } from "../../auth/simple-tokens.ts";
+import type { Position } from "../../backup-archive/layout.ts";
 import type { Clock, Log } from "../../env/env.ts";
 import {
   Archive,
@@ -35,6 +36,9 @@ import { BLOB_FILES_SINCE, SUPPORTED_SINCE } from "../supported-since.ts";
 import { ClusterSettings } from "../settings/cluster-settings.ts";
 import { AlarmStore } from "./alarm-store.ts";
 import { decodeApplied, encodeApplied } from "./applied.ts";
+import { BackupStore } from "./backup-store.ts";
+import { writeCheckpointPosition } from "./checkpoint-position.ts";
+import { RestoreStore } from "./restore-store.ts";
 import { YieldingView } from "./yielding-view.ts";
 
 export interface StateMachineOptions {
@@ -90,6 +94,8 @@ export class StateMachine {
   #purges!: Purges;
   #invitations!: Invitations;
   #settings!: ClusterSettings;
+  #backup!: BackupStore;
+  #restores!: RestoreStore;
 
   private constructor(options: StateMachineOptions, lessor: Lessor, leaseClock: LeaseClock) {
     this.#options = options;
@@ -127,9 +133,7 @@ export class StateMachine {
     state.#setAuth(await AuthStore.load(backend));
     checkRecordCounts(backend, state);
     state.#revisionMeta = await RevisionMetaStore.load(backend);
-    state.#purges = new Purges(backend);
-    state.#invitations = new Invitations(backend);
-    state.#settings = new ClusterSettings(backend);
+    state.#loadRecords(backend);
     // Open the store last: it may immediately resume a compaction, and nothing can be loaded after that.
     state.#store = await Store.open({
       backend,
@@ -197,6 +201,20 @@ export class StateMachine {
     return this.#settings;
   }
 
+  get backup(): BackupStore {
+    return this.#backup;
+  }
+
+  get restores(): RestoreStore {
+    return this.#restores;
+  }
+
+  /** The applied index with its revision, and the current time. */
+  get position(): Position {
+    const timeMs = Math.floor(this.clock.wallMs());
+    return { index: this.applied.index, revision: this.#store.currentRevision, timeMs };
+  }
+
   get applied(): SnapshotMetadata {
     return this.#live.applied;
   }
@@ -237,6 +255,9 @@ export class StateMachine {
     const isCurrent = live === this.#live && !this.#isReplacing;
     saveRecordCounts(live.backend, isCurrent ? this : undefined);
     if (isCurrent) this.#revisionMeta.save();
+    if (isCurrent && this.#backup.timeline !== undefined) {
+      writeCheckpointPosition(live.backend, this.position);
+    }
     // A member can be rolled back for as long as another one runs an older release.
     live.backend.mayUseBlobFiles = isCurrent && this.#cluster.allRun(BLOB_FILES_SINCE);
     return encodeApplied(live.applied);
@@ -268,9 +289,7 @@ export class StateMachine {
     this.#alarms = alarms;
     this.#setAuth(auth);
     this.#revisionMeta = revisionMeta;
-    this.#purges = new Purges(backend);
-    this.#invitations = new Invitations(backend);
-    this.#settings = new ClusterSettings(backend);
+    this.#loadRecords(backend);
     this.#inferMinRelease();
     checkRecordCounts(backend, this);
     // The entries covered by the snapshot may have deleted users or changed passwords.
@@ -288,6 +307,14 @@ export class StateMachine {
       this.#cluster.requireRelease(SUPPORTED_SINCE.settingsChange);
     }
     if (this.#invitations.all.length > 0) this.#cluster.requireRelease(SUPPORTED_SINCE.invitation);
+  }
+
+  #loadRecords(backend: Backend): void {
+    this.#purges = new Purges(backend);
+    this.#invitations = new Invitations(backend);
+    this.#settings = new ClusterSettings(backend);
+    this.#backup = new BackupStore(backend);
+    this.#restores = new RestoreStore(backend);
   }
 
   #setAuth(auth: AuthStore): void {
@@ -346,7 +373,7 @@ function formatCounts({ lessor, cluster, alarms, auth }: RecordCountSource): str
  *
  * Call synchronously when a checkpoint starts. `source` is undefined if the counts are unknown.
  */
-function saveRecordCounts(
+export function saveRecordCounts(
   backend: Pick<Backend, "put" | "delete">,
   source: RecordCountSource | undefined,
 ): void {

@@ -152,7 +152,7 @@ export class StableLog implements LogStorage {
     assert(index <= this.#checkpoint.index, `compact ${index} beyond ${this.#checkpoint.index}`);
     const term = this.term(index);
     const end = index + 1;
-    this.#bytes -= this.#bytesIn(this.firstIndex(), end);
+    this.#bytes -= this.bytesIn(this.firstIndex(), end);
     const recent = this.#recent.slice(Math.max(0, end - this.#firstRecent));
     this.#packed.dropBefore(Math.min(end, this.#firstRecent));
     this.#recent = recent;
@@ -165,7 +165,7 @@ export class StableLog implements LogStorage {
     let [low, high] = [this.firstIndex(), end];
     while (low < high) {
       const middle = Math.floor((low + high) / 2);
-      if (this.#bytesIn(middle, end) > bytes) low = middle + 1;
+      if (this.bytesIn(middle, end) > bytes) low = middle + 1;
       else high = middle;
     }
     return low - 1;
@@ -190,7 +190,7 @@ export class StableLog implements LogStorage {
   }
 
   /** Bytes of the payloads in [start, end). */
-  #bytesIn(start: number, end: number): number {
+  bytesIn(start: number, end: number): number {
     const firstRecent = this.#firstRecent;
     let bytes = this.#packed.bytesIn(start, Math.min(end, firstRecent));
     for (let index = Math.max(start, firstRecent); index < end; index++) {
@@ -201,7 +201,7 @@ export class StableLog implements LogStorage {
 
   /** Discards the entry at `index` and all later ones. `index` is at most one past the last entry. */
   #truncate(index: number): void {
-    this.#bytes -= this.#bytesIn(index, this.lastIndex() + 1);
+    this.#bytes -= this.bytesIn(index, this.lastIndex() + 1);
     this.#recent.length = Math.max(0, Math.min(this.#recent.length, index - this.#firstRecent));
     this.#packed.truncate(index);
   }

@@ -6,6 +6,7 @@ import type { Proposals } from "../log/proposals.ts";
 import type { MemberComponents } from "../member-services.ts";
 import type { MaintenanceService } from "../services/maintenance-service.ts";
 import type { MembershipService } from "../services/membership-service.ts";
+import { AutoCompactor } from "./auto-compactor.ts";
 import { CorruptionCheck } from "./corruption-check.ts";
 import { InvitedLearners } from "./invited-learners.ts";
 import { LeaderRoutine } from "./leader-routine.ts";
@@ -17,6 +18,18 @@ const ALARM_CHECK_INTERVAL_MS = 5_000;
 
 /** Maximum lease checkpoints per log entry. */
 const LEASES_PER_ENTRY = 1000;
+
+export function createAutoCompactor(parts: MemberComponents): AutoCompactor {
+  const { settings, deps, opened, core } = parts;
+  const { state } = opened;
+  return new AutoCompactor({
+    compaction: () => state.settings.values.autoCompaction ?? settings.autoCompaction,
+    isLeader: () => core.driver.isLeader,
+    currentRevision: () => state.store.currentRevision,
+    proposals: core.proposals,
+    log: deps.env.log,
+  });
+}
 
 export function createCorruptionCheck(
   { deps, opened, core }: MemberComponents,

@@ -26,6 +26,7 @@ import {
   type VersionId,
 } from "../../mvcc/records/corrupt-records.ts";
 import { NONE } from "../../raft/messages.ts";
+import { readCheckpointPosition } from "../apply/checkpoint-position.ts";
 import type { ServiceOptions } from "../member-services.ts";
 import type { RaftDriver } from "../log/raft-driver.ts";
 import { type Measurements, timed } from "../measurements.ts";
@@ -219,9 +220,9 @@ export class MaintenanceService {
       measurements.backup.observe((clock.monotonicMs() - startMs) / 1000);
     });
     const release = (chunk: Buffer): void => file.release(chunk);
-    const { totalBytes } = file;
+    const { totalBytes, position } = file;
     const omitted = formatVersions(file.omitted);
-    return { totalBytes, version: STORAGE_VERSION, omitted, chunks, release };
+    return { totalBytes, version: STORAGE_VERSION, omitted, position, chunks, release };
   }
 
   async #openFile(isPartial: boolean): Promise<SnapshotFile> {
@@ -237,7 +238,8 @@ export class MaintenanceService {
     try {
       const buckets = await etcdBuckets(view, isPartial ? omitted : undefined);
       const stream = await openSnapshotStream(buckets);
-      return { ...stream, omitted, close: () => view.close() };
+      const position = readCheckpointPosition(view);
+      return { ...stream, omitted, position, close: () => view.close() };
     } catch (error) {
       await view.close();
       throw error;

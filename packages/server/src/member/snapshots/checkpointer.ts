@@ -24,6 +24,8 @@ export interface CheckpointerOptions {
   readonly catchupEntries: number;
   /** Maximum size of the in-memory log. Default `LOG_BYTES_MAX`. */
   readonly logBytesMax?: number | undefined;
+  /** Entries after this index are retained, unless the log exceeds its size limit. Default: none. */
+  readonly retainedAfter?: () => number;
   /** Called when applying can resume. */
   readonly onCaughtUp: () => void;
   readonly onFatal: (error: unknown) => void;
@@ -157,7 +159,8 @@ export class Checkpointer {
     const bySize = isLarge
       ? Math.min(index, stableLog.indexRetaining(logBytesMax * RETAINED_FRACTION))
       : 0;
-    const compactTo = Math.max(bySize, index - catchupEntries);
+    const retainedAfter = this.#options.retainedAfter?.() ?? Infinity;
+    const compactTo = Math.max(bySize, Math.min(index - catchupEntries, retainedAfter));
     if (compactTo < stableLog.firstIndex()) return;
     stableLog.compact(compactTo);
     wal

@@ -12,6 +12,7 @@ import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 import { sleep } from "../../env/sleep.ts";
 import { Mutex } from "../../lib/mutex.ts";
 import type { Backend } from "../../storage/backend.ts";
+import type { BackupService } from "../backup/backup-service.ts";
 import type { MemberCore } from "../member-core.ts";
 import type { OpenedMember } from "../open-member.ts";
 import type { EraseStep } from "../interfaces.ts";
@@ -19,8 +20,9 @@ import type { MaintenanceService } from "../services/maintenance-service.ts";
 
 export interface EraserOptions {
   readonly opened: Pick<OpenedMember, "state" | "store" | "wal">;
-  readonly core: Pick<MemberCore, "checkpointer" | "driver" | "snapshots">;
+  readonly core: Pick<MemberCore, "checkpointer" | "driver" | "snapshots" | "restorer">;
   readonly maintenance: Pick<MaintenanceService, "isBackingUp">;
+  readonly backup: Pick<BackupService, "isArchived">;
 }
 
 /** Timeouts for the member's own progress, and for readers that pin its files. */
@@ -90,6 +92,8 @@ export class Eraser {
     // The old segments may end with uncommitted or unapplied entries that exist nowhere else.
     const isCovered = (): boolean => checkpointer.durableIndex >= Math.max(index, last);
     await this.#waitUntil(isCovered, PROGRESS_TIMEOUT_MS, "its log has uncommitted entries");
+    const isArchived = (): boolean => this.#options.backup.isArchived(Math.max(index, last));
+    await this.#waitUntil(isArchived, PINNED_TIMEOUT_MS, "continuous backup still needs its log");
     await checkpointer.releaseLog(index, last);
     await wal.removeBroken();
   }
@@ -117,8 +121,9 @@ export class Eraser {
 
   async #eraseOtherStores(): Promise<void> {
     const { store, state } = this.#options.opened;
-    const { driver, snapshots } = this.#options.core;
-    const isStaging = (): boolean => snapshots.isReceiving || driver.isInstalling;
+    const { driver, snapshots, restorer } = this.#options.core;
+    const isStaging = (): boolean =>
+      snapshots.isReceiving || driver.isInstalling || restorer.isStaging;
     // A reopened engine retains its previous directory for existing readers.
     await this.#withTimeout(state.backend.snapshotsClosed(), PINNED_TIMEOUT_MS, PINNED_REASON);
     const areRemoved = async (): Promise<boolean> => {
@@ -128,7 +133,8 @@ export class Eraser {
       await snapshots.discardRejected();
       return (await store.removeOlderStores(isStaging)).length === 0;
     };
-    const reason = "it is receiving a snapshot, or has a leftover store that a restart removes";
+    const reason =
+      "it is receiving or restoring a snapshot, or has a leftover store that a restart removes";
     await this.#waitUntil(areRemoved, PINNED_TIMEOUT_MS, reason);
   }
 

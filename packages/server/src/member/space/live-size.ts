@@ -4,6 +4,7 @@
 import type { Log } from "../../env/env.ts";
 import { type LiveExtent, measureLiveExtents } from "../../mvcc/compaction/live-extents.ts";
 import type { Backend } from "../../storage/backend.ts";
+import { buckets } from "../../storage/buckets.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 
 export interface LiveScan {
@@ -101,7 +102,9 @@ export class LiveSize {
     try {
       const counters = { appendedBytes: backend.appendedBytes, otherBytes: getOtherBytes(backend) };
       const extents = await measureLiveExtents(view, currentRevision);
-      const liveBytes = extents.reduce((sum, extent) => sum + extent.liveBytes, 0);
+      // The upload of a live restore must not use up the quota of the data that it replaces.
+      const counted = extents.filter(({ bucket }) => bucket !== buckets.stagedRestore);
+      const liveBytes = counted.reduce((sum, extent) => sum + extent.liveBytes, 0);
       this.#scan = { backend, extents, liveBytes, removedTotal, ...counters };
       this.#hasFailed = false;
     } finally {

@@ -31,3 +31,10 @@ export function writeCompactRevision(
 ): void {
   backend.put(buckets.meta, key, encodeRevision(revision, 0));
 }
+
+/** Raises the revision of a store that is not open, and marks all earlier revisions compacted. */
+export function bumpRevision(backend: Pick<Backend, "put">, revision: number): void {
+  // The store derives its revision from the latest record or the compaction mark, whichever is higher.
+  writeCompactRevision(backend, scheduledCompactKey, revision);
+  writeCompactRevision(backend, bumpedRevisionKey, revision);
+}

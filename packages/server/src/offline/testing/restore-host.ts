@@ -19,7 +19,6 @@ import { WriteThroughLoader } from "../../storage/testing/write-through-loader.t
 import { openWal } from "../../wal/open-wal.ts";
 import type { WalContent } from "../../wal/wal-reader.ts";
 import { type RestoreOptions, restoreInto, type RestoreDeps } from "../restore.ts";
-import { StoreImport } from "../store-import.ts";
 
 /** A simulated host that holds one snapshot file. */
 export class RestoreHost {
@@ -82,8 +81,7 @@ export class RestoreHost {
 }
 
 export function createRestoreDeps(env: Env, engines: MemoryEngines): RestoreDeps {
-  const startImport = (directory: string) =>
-    new StoreImport(new WriteThroughLoader(engines.open, directory));
+  const createLoader = (directory: string) => new WriteThroughLoader(engines.open, directory);
   const held = new Set<string>();
   const tryLock: RestoreDeps["tryLock"] = async (path) => {
     if (held.has(path)) return undefined;
@@ -94,7 +92,7 @@ export function createRestoreDeps(env: Env, engines: MemoryEngines): RestoreDeps
       held.delete(path);
     };
   };
-  return { env, engines, tryLock, startImport };
+  return { env, engines, tryLock, createLoader };
 }
 
 /** The state that a member would load from the restored directory. */

@@ -1,24 +1,26 @@
 /**
- * Creates the storage engine's files from a snapshot file. Records keep etcd's format, except that the `key` bucket is
+ * Fills a new store from a snapshot file. Records keep etcd's format, except that the `key` bucket is
  * split into metadata and records.
  *
  * The file's members, cluster version, planned downgrade and Raft log position belong to the source cluster and are
- * omitted. Cluster-wide settings carry over to the new cluster.
+ * omitted. Cluster-wide settings and the backup lineage carry over to the new cluster.
  */
-import { BUCKET_NAME } from "../backup/buckets/names.ts";
-import { ContentDigest } from "../backup/digest.ts";
-import type { EntrySlice } from "../lib/entry-slice.ts";
-import { clusterSettingsKey } from "../member/settings/cluster-settings.ts";
+import { ImageReader } from "../../backup/bolt/image-reader.ts";
+import { PageUsage } from "../../backup/bolt/page-usage.ts";
+import { BUCKET_NAME } from "../../backup/buckets/names.ts";
+import { ContentDigest, DigestSource } from "../../backup/digest.ts";
+import type { RandomAccessSource } from "../../backup/random-access-source.ts";
+import type { EntrySlice } from "../../lib/entry-slice.ts";
 import {
   finishedCompactKey,
   scheduledCompactKey,
   bumpedRevisionKey,
-} from "../mvcc/compaction/compact-marks.ts";
-import { importEtcdRecord } from "../mvcc/records/etcd-records.ts";
-import { checkRevisionKey, revisionMain } from "../mvcc/revision.ts";
-import { type Bucket, buckets } from "../storage/buckets.ts";
-import type { EngineBulkLoader } from "../storage/engine.ts";
-import { StoreBulkLoader } from "../storage/store-bulk-loader.ts";
+} from "../../mvcc/compaction/compact-marks.ts";
+import { type HistoryTarget, importEtcdRecord } from "../../mvcc/records/etcd-records.ts";
+import { checkRevisionKey, revisionMain } from "../../mvcc/revision.ts";
+import { type Bucket, buckets } from "../../storage/buckets.ts";
+import { backupOriginKey } from "../apply/backup-store.ts";
+import { clusterSettingsKey } from "../settings/cluster-settings.ts";
 
 /** The bytes buffered before each write to the engine, sized to fit in the CPU cache. */
 const BATCH_BYTES = 1024 * 1024;
@@ -35,6 +37,18 @@ const COPIED_BUCKETS: Readonly<Record<string, Bucket>> = {
 const COMPACT_MARKS: ReadonlySet<string> = new Set(
   [finishedCompactKey, scheduledCompactKey].map((key) => Buffer.from(key).toString()),
 );
+
+const CLUSTER_KEYS = [clusterSettingsKey, backupOriginKey];
+
+/** The store that an import fills. The bytes passed to it are valid only during the call. */
+export interface ImportTarget extends HistoryTarget {
+  put(bucket: Bucket, key: Uint8Array, value: Uint8Array): void;
+  /** Writes the buffered entries. */
+  flush(): Promise<void>;
+  /** Resolves when everything that was flushed is durable. */
+  finish(): Promise<void>;
+  close(): Promise<void>;
+}
 
 export interface ImportResult {
   /** The main revision of the last write, or 0 if there was none. */
@@ -56,17 +70,15 @@ export interface BucketImport {
 }
 
 export class StoreImport implements BucketImport {
-  readonly #engine: EngineBulkLoader;
-  readonly #store: StoreBulkLoader;
+  readonly #store: ImportTarget;
   readonly #digest = new ContentDigest();
   /** The size of the buffered entries that have not been written to the engine. */
   #bufferedBytes = 0;
   #revision = 0;
   #bumpedRevision: Uint8Array | undefined;
 
-  constructor(engine: EngineBulkLoader) {
-    this.#engine = engine;
-    this.#store = new StoreBulkLoader(engine);
+  constructor(store: ImportTarget) {
+    this.#store = store;
   }
 
   async write(bucket: string, entries: readonly EntrySlice[]): Promise<void> {
@@ -84,12 +96,12 @@ export class StoreImport implements BucketImport {
       this.#store.put(buckets.meta, bumpedRevisionKey, bumpedRevision);
     }
     await this.#flush();
-    await this.#engine.finish();
+    await this.#store.finish();
     return { revision: this.#revision, digest: this.#digest.finish() };
   }
 
   close(): Promise<void> {
-    return this.#engine.close();
+    return this.#store.close();
   }
 
   async #flush(): Promise<void> {
@@ -129,9 +141,46 @@ export class StoreImport implements BucketImport {
 
 /** Returns the store bucket for an entry of the file's bucket `name`, or undefined if the entry is omitted. */
 function findTargetBucket(name: string, key: Uint8Array): Bucket | undefined {
-  if (name === BUCKET_NAME.cluster && clusterSettingsKey.equals(key)) return buckets.cluster;
+  if (name === BUCKET_NAME.cluster && CLUSTER_KEYS.some((kept) => kept.equals(key))) {
+    return buckets.cluster;
+  }
   if (name === BUCKET_NAME.meta && COMPACT_MARKS.has(Buffer.from(key).toString())) {
     return buckets.meta;
   }
   return COPIED_BUCKETS[name];
+}
+
+/**
+ * Passes every entry of a snapshot file to the import and closes it, in one pass that also validates the file's
+ * structure. Throws `CorruptionError` and the import's errors.
+ */
+export async function importSnapshot(
+  source: RandomAccessSource,
+  bucketImport: BucketImport,
+): Promise<ImportResult> {
+  try {
+    const image = await ImageReader.open(source);
+    const usage = new PageUsage(image.meta.highWater);
+    for await (const bucket of image.buckets(usage)) {
+      for await (const entries of image.entries(bucket, usage)) {
+        await bucketImport.write(bucket.name, entries);
+      }
+    }
+    await usage.finish(image.pages);
+    return await bucketImport.finish();
+  } finally {
+    await bucketImport.close();
+  }
+}
+
+/** Also verifies the file's digest, in the same pass. A mismatch takes precedence over any error from the import. */
+export async function importVerifiedSnapshot(
+  source: RandomAccessSource,
+  bucketImport: BucketImport,
+): Promise<ImportResult> {
+  const digest = new DigestSource(source);
+  const importing = importSnapshot(digest, bucketImport);
+  await importing.catch(() => undefined);
+  await digest.verify();
+  return importing;
 }

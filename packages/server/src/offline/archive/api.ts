@@ -3,10 +3,10 @@
  * with the nearest restorable point where one exists. Times are milliseconds since the Unix epoch.
  */
 import type { KeyValue } from "@kvorum/proto";
-import type { RestoreTarget } from "../backup-archive/restore-plan.ts";
-import type { RetentionPolicy } from "../backup-archive/retention.ts";
-import type { TimelineSummary } from "../backup-archive/summary.ts";
-import type { RestoreOptions } from "./restore.ts";
+import type { RestoreTarget } from "../../backup-archive/restore-plan.ts";
+import type { RetentionPolicy } from "../../backup-archive/retention.ts";
+import type { TimelineSummary } from "../../backup-archive/summary.ts";
+import type { MemberOptions } from "../restore.ts";
 
 export interface ArchiveOptions {
   /** The text of an age identity file. Only `plan`, `verify` and the restores need it. */
@@ -69,9 +69,7 @@ export interface RestoredState {
   close(): Promise<void>;
 }
 
-export interface DataDirOptions
-  extends ReplayOptions,
-    Omit<RestoreOptions, "snapshotPath" | "skipHashCheck" | "bumpRevision" | "markCompacted"> {
+export interface DataDirOptions extends ReplayOptions, MemberOptions {
   /** As for `RestoredState.snapshot`. */
   readonly newRevision: number;
 }

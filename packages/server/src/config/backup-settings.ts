@@ -1,0 +1,54 @@
+import { parseRecipients } from "../backup-archive/recipients.ts";
+import { formatGoDuration } from "../lib/go-duration.ts";
+import { ValueError } from "../lib/value-error.ts";
+import { parseStoreUrl, type StoreUrl } from "../object-store/store-url.ts";
+import type { FlagSet } from "./flags/flag-set.ts";
+
+export interface BackupSettings {
+  readonly url: StoreUrl;
+  /** Empty if backups are not encrypted. */
+  readonly recipients: readonly string[];
+  /** 0 disables either limit. */
+  readonly retentionMs: number;
+  readonly retentionCount: number;
+  readonly snapshotIntervalMs: number;
+  readonly spoolBytes: number;
+}
+
+const SNAPSHOT_INTERVAL_MS_MIN = 1_000;
+
+/** Returns undefined without `--backup-to`. Throws `ValueError`. */
+export function backupSettings(flags: FlagSet): BackupSettings | undefined {
+  const url = flags.get("backup-to", "string");
+  const recipients = forFlag("backup-recipients", () =>
+    parseRecipients(flags.get("backup-recipients", "strings")),
+  );
+  const retentionMs = flags.get("backup-retention", "duration");
+  const snapshotIntervalMs = flags.get("backup-snapshot-interval", "duration");
+  if (retentionMs < 0) {
+    throw new ValueError(
+      `--backup-retention must be >=0 (set to ${formatGoDuration(retentionMs)})`,
+    );
+  }
+  if (snapshotIntervalMs < SNAPSHOT_INTERVAL_MS_MIN) {
+    const value = formatGoDuration(snapshotIntervalMs);
+    throw new ValueError(`--backup-snapshot-interval must be at least 1s (set to ${value})`);
+  }
+  if (url === "") return undefined;
+  return {
+    url: forFlag("backup-to", () => parseStoreUrl(url)),
+    recipients,
+    retentionMs,
+    retentionCount: flags.get("backup-retention-count", "uint"),
+    snapshotIntervalMs,
+    spoolBytes: flags.get("backup-spool-bytes", "uint"),
+  };
+}
+
+function forFlag<T>(name: string, parse: () => T): T {
+  try {
+    return parse();
+  } catch (error) {
+    throw error instanceof ValueError ? new ValueError(`--${name}: ${error.message}`) : error;
+  }
+}

@@ -1,0 +1,18 @@
+import type { BackupSettings } from "../config/backup-settings.ts";
+import type { Env } from "../env/env.ts";
+import { processVariables } from "../env/process-usage.ts";
+import type { BackupTarget } from "../member/member-options.ts";
+
+/** Does not contact the archive: a member must start even while it is unreachable. */
+export async function openBackupTarget(settings: BackupSettings, env: Env): Promise<BackupTarget> {
+  const { url, recipients, retentionMs: ageMs, retentionCount: count } = settings;
+  const { openObjectStore } = await import("../object-store/open-store.ts");
+  const age = recipients.length === 0 ? undefined : await import("../backup-archive/age.ts");
+  return {
+    store: await openObjectStore(url, env, processVariables()),
+    encryptor: await age?.createEncryptor(recipients),
+    retention: { ageMs, count },
+    snapshotIntervalMs: settings.snapshotIntervalMs,
+    spoolBytesMax: settings.spoolBytes,
+  };
+}

@@ -1,0 +1,150 @@
+/** The replicated state of continuous backup: which member archives, how far it has come, and on which timeline. */
+import {
+  type BackupChange,
+  BackupProgress,
+  BackupRecord,
+  BackupTimeline,
+  ResponseHeader,
+} from "@kvorum/proto";
+import type { Backend } from "../../storage/backend.ts";
+import { buckets } from "../../storage/buckets.ts";
+
+/** Snapshot files omit this record, so a restored cluster cannot continue the original's timeline. */
+export const backupRecordKey: Buffer = Buffer.from("backup");
+/** Snapshot files include this one, in the `cluster` bucket. It makes a restored cluster's timeline a descendant. */
+export const backupOriginKey: Buffer = Buffer.from("kvorumBackupOrigin");
+
+export interface BackupOrigin {
+  readonly lineage: string;
+  readonly timeline: string;
+}
+
+export interface BackupChangeResult {
+  readonly header: ResponseHeader;
+  readonly index: number;
+  /** False if another change came first. */
+  readonly isAccepted: boolean;
+}
+
+export interface LiveRestoreFork {
+  readonly id: string;
+  readonly index: number;
+  readonly timeMs: number;
+  readonly replacedRevision: number;
+  /** Undefined if the restored file comes from a cluster without continuous backup. */
+  readonly source: BackupOrigin | undefined;
+}
+
+export function readBackupOrigin(backend: Pick<Backend, "get">): BackupOrigin | undefined {
+  const stored = backend.get(buckets.cluster, backupOriginKey);
+  return stored && (JSON.parse(Buffer.from(stored).toString()) as BackupOrigin);
+}
+
+export class BackupStore {
+  readonly #backend: Backend;
+  #record: BackupRecord;
+  #origin: BackupOrigin | undefined;
+  /** The latest run of consecutive backup entries. */
+  #run = { first: 0, last: -1 };
+
+  constructor(backend: Backend) {
+    const stored = backend.get(buckets.meta, backupRecordKey);
+    this.#backend = backend;
+    this.#record = stored === undefined ? BackupRecord.create() : BackupRecord.decode(stored);
+    this.#origin = readBackupOrigin(backend);
+  }
+
+  /** Never mutated. */
+  get record(): BackupRecord {
+    return this.#record;
+  }
+
+  get progress(): BackupProgress {
+    return this.#record.progress ?? BackupProgress.create();
+  }
+
+  /** Undefined until the first archiver is chosen, and after a rescue. */
+  get timeline(): BackupTimeline | undefined {
+    return this.#record.timelines.at(-1);
+  }
+
+  /** Empty if the cluster was not restored from a backup and has archived nothing, so that it can adopt any lineage. */
+  get lineage(): string {
+    const { lineage = "", timeline } = this.#origin ?? {};
+    return lineage === timeline && this.#record.progress?.snapshotTime === 0 ? "" : lineage;
+  }
+
+  /**
+   * Returns the last entry that is not the archiver's own report. Archiving a report causes another one, so reports
+   * alone do not count as work.
+   */
+  lastWriteIndex(appliedIndex: number): number {
+    return appliedIndex === this.#run.last ? this.#run.first - 1 : appliedIndex;
+  }
+
+  /** Applies the entry at `index`. */
+  change(change: BackupChange, index: number, timeMs: number): BackupChangeResult {
+    this.#run = { first: index === this.#run.last + 1 ? this.#run.first : index, last: index };
+    const isAccepted = change.requestSnapshot || change.sequence === this.#record.sequence;
+    if (change.requestSnapshot) this.#save({ requestedSnapshotIndex: index });
+    else if (isAccepted) this.#applyReport(change, index, timeMs);
+    return { header: ResponseHeader.create(), index, isAccepted };
+  }
+
+  #applyReport(change: BackupChange, index: number, timeMs: number): void {
+    const { archiverId, progress = this.progress, newTimeline: id } = change;
+    const previous = this.#record;
+    const claimIndex = archiverId === previous.archiverId ? previous.claimIndex : index;
+    const timelines = previous.timelines.filter(
+      (_timeline, position, all) =>
+        (all[position + 1]?.startIndex ?? Infinity) > progress.archivedIndex,
+    );
+    this.#save({ sequence: previous.sequence + 1, archiverId, claimIndex, progress, timelines });
+    if (id === "") return;
+    const { lineage = id, timeline: parent = "" } = this.#origin ?? {};
+    this.#restart({ id, lineage, parent, startIndex: index, startTime: timeMs });
+  }
+
+  /**
+   * Call when a rescue removes the other members. Their log may differ from the survivor's, and the rescue may be a
+   * rehearsal on a copy, so the survivor must not write to their timeline.
+   */
+  abandonTimelines(): void {
+    if (this.timeline === undefined) return;
+    this.#save({ sequence: this.#record.sequence + 1, timelines: [] });
+  }
+
+  /** Call on the store that a live restore has built, after copying this state from the running cluster. */
+  fork({ id, index, timeMs, replacedRevision, source }: LiveRestoreFork): void {
+    const { timeline: current, lineage: own } = this;
+    if (current === undefined) return source && this.#setOrigin(source);
+    const lineage = own || (source?.lineage ?? id);
+    const start = { id, lineage, parent: source?.timeline ?? "", startIndex: index };
+    this.#save({ sequence: this.#record.sequence + 1 });
+    if (own === "") return this.#restart({ ...start, startTime: timeMs });
+    const ended = { replaces: current.id, replacedRevision };
+    const next = BackupTimeline.create({ ...start, ...ended, startTime: timeMs });
+    this.#save({ timelines: [...this.#record.timelines, next] });
+    this.#setOrigin({ lineage, timeline: id });
+  }
+
+  /** Starts a timeline, and gives up whatever the earlier ones have not archived. */
+  #restart(start: Partial<BackupTimeline>): void {
+    const timeline = BackupTimeline.create(start);
+    const { url, encrypted, snapshotTime, gapsTotal, lastGap } = this.progress;
+    const kept = { url, encrypted, snapshotTime, gapsTotal, lastGap };
+    const progress = BackupProgress.create({ ...kept, archivedIndex: timeline.startIndex });
+    this.#save({ timelines: [timeline], progress });
+    this.#setOrigin({ lineage: timeline.lineage, timeline: timeline.id });
+  }
+
+  #setOrigin(origin: BackupOrigin): void {
+    this.#origin = origin;
+    this.#backend.put(buckets.cluster, backupOriginKey, Buffer.from(JSON.stringify(origin)));
+  }
+
+  #save(fields: Partial<BackupRecord>): void {
+    this.#record = { ...this.#record, ...fields };
+    this.#backend.put(buckets.meta, backupRecordKey, BackupRecord.encode(this.#record));
+  }
+}

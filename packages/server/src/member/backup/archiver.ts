@@ -1,0 +1,286 @@
+/**
+ * Uploads the log and full snapshots while this member is the archiver of one timeline. It writes only committed
+ * entries, so an archiver that has not heard of its replacement yet does no harm.
+ */
+import { BackupGap, BackupHash, BackupProgress, type BackupTimeline } from "@kvorum/proto";
+import { encodeDocument, gapName, logDirectory } from "../../backup-archive/layout.ts";
+import { FrameEncoder } from "../../backup-archive/log-frame.ts";
+import { LogObjects } from "../../backup-archive/log-objects.ts";
+import { publishSnapshot, uploadSnapshot } from "../../backup-archive/snapshot-objects.ts";
+import type { Env } from "../../env/env.ts";
+import { sleep } from "../../env/sleep.ts";
+import { formatId } from "../../membership/member.ts";
+import type { StateMachine } from "../apply/state-machine.ts";
+import type { BackupStream } from "../interfaces.ts";
+import type { BackupTarget } from "../member-options.ts";
+import { ArchiveMaintenance } from "./archive-maintenance.ts";
+import { RetryingTask } from "./retrying-task.ts";
+import { BATCH_BYTES, type UnarchivedLog } from "./unarchived-log.ts";
+
+export interface ArchiverOptions {
+  readonly env: Env;
+  readonly clusterId: bigint;
+  readonly state: StateMachine;
+  readonly target: BackupTarget;
+  readonly unarchived: UnarchivedLog;
+  readonly openSnapshot: () => Promise<BackupStream>;
+  /** Resolves when everything that was committed before the call has been applied. */
+  readonly catchUp: () => Promise<unknown>;
+}
+
+const UPLOAD_INTERVAL_MS = 500;
+/** A snapshot is due once the log since the last one exceeds both its size and this, which bounds the replay time. */
+const SNAPSHOT_LOG_BYTES_MIN = 256 * 1024 * 1024;
+const SNAPSHOT_BACKOFF_MS_MAX = 60_000;
+const POLL_MS = 50;
+/** Hashing reads the whole store, so it is limited to this fraction of the time. */
+const HASH_TIME_FRACTION = 1 / 200;
+/** A hash is due when writes have paused for the first duration, or have continued for the second. */
+const HASH_IDLE_MS = 2_000;
+const HASH_BUSY_MS = 60_000;
+
+export class Archiver {
+  /** Ahead of the replicated copy. `error` and `spoolOverflowed` are left to the report. */
+  readonly progress: BackupProgress;
+  /** A hash that has not been reported yet. */
+  hash: BackupHash | undefined;
+  readonly maintenance: ArchiveMaintenance;
+  readonly #options: ArchiverOptions;
+  readonly #timeline: BackupTimeline;
+  readonly #encoder: FrameEncoder;
+  readonly #logTask: RetryingTask;
+  readonly #snapshotTask: RetryingTask;
+  readonly #hashTask: RetryingTask;
+  /** The log up to here is uploaded even if it holds only reports. */
+  #flushIndex = 0;
+  #nextUploadMs = 0;
+  #hashing = { revision: 0, lastMs: 0, notBeforeMs: 0, seenRevision: 0, seenMs: 0 };
+  #isStopped = false;
+
+  constructor(options: ArchiverOptions) {
+    const { env, state, target } = options;
+    const { clock, log } = env;
+    const previous = state.backup.progress;
+    this.#options = options;
+    this.#timeline = state.backup.timeline!;
+    this.progress = BackupProgress.create({ ...previous, ...describeTarget(target, previous) });
+    if (previous.url !== target.store.url) this.progress.snapshotIndex = 0;
+    this.#encoder = new FrameEncoder(env.random, target.encryptor);
+    this.#logTask = new RetryingTask({ name: "archive the log", clock, log });
+    const backoffMsMax = SNAPSHOT_BACKOFF_MS_MAX;
+    this.#snapshotTask = new RetryingTask({ name: "archive a snapshot", clock, log, backoffMsMax });
+    this.#hashTask = new RetryingTask({ name: "hash the store", clock, log, backoffMsMax });
+    this.#hashing.lastMs = clock.monotonicMs();
+    this.maintenance = new ArchiveMaintenance({
+      ...options,
+      timeline: this.#timeline,
+      progress: this.progress,
+      isChainWhole: () => this.#isChainWhole,
+      onChainBroken: (reason) => this.#onGap(reason),
+    });
+  }
+
+  get error(): string | undefined {
+    return this.maintenance.error ?? this.#logTask.error ?? this.#snapshotTask.error;
+  }
+
+  /** `mayGiveUp` permits a gap if this member lacks the next entries. */
+  tick(nowMs: number, mayGiveUp: boolean): void {
+    const { state, unarchived } = this.#options;
+    const { progress, maintenance } = this;
+    maintenance.tick(nowMs);
+    if (!maintenance.isConnected) {
+      // Entries before the first snapshot can never be restored.
+      if (progress.snapshotIndex === 0) progress.archivedIndex = state.applied.index;
+      return;
+    }
+    if (!unarchived.has(progress.archivedIndex)) {
+      if (mayGiveUp) this.#logTask.run(() => this.#skipLostEntries());
+    } else if (this.#isUploadDue(nowMs)) {
+      this.#logTask.run(() => this.#uploadLog());
+    }
+    if (this.#isSnapshotDue) this.#snapshotTask.run(() => this.#uploadSnapshot());
+    if (this.#isHashDue(nowMs)) this.#hashTask.run(() => this.#computeHash());
+  }
+
+  /** Uploads the log up to `index` without the usual delay. */
+  flush(index: number): void {
+    this.#flushIndex = Math.max(this.#flushIndex, index);
+  }
+
+  /** Resolves when the running uploads have ended, which closing the store speeds up. Never rejects. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    const tasks = [this.maintenance, this.#logTask, this.#snapshotTask, this.#hashTask];
+    await Promise.all(tasks.map((task) => task.stop()));
+  }
+
+  /** True if the newest snapshot and the archived log after it can be restored. */
+  get #isChainWhole(): boolean {
+    const { snapshotIndex, requiredSnapshotIndex, archivedIndex } = this.progress;
+    const { startIndex } = this.#timelineAfter(archivedIndex - 1);
+    return snapshotIndex >= Math.max(startIndex, requiredSnapshotIndex);
+  }
+
+  /** Returns the timeline of the entry after `index`. */
+  #timelineAfter(index: number): BackupTimeline {
+    const { timelines } = this.#options.state.backup.record;
+    return timelines.findLast(({ startIndex }) => startIndex <= index) ?? this.#timeline;
+  }
+
+  #isUploadDue(nowMs: number): boolean {
+    const { state, unarchived } = this.#options;
+    const { archivedIndex } = this.progress;
+    if (this.#flushIndex > archivedIndex) return true;
+    if (state.backup.lastWriteIndex(state.applied.index) <= archivedIndex) return false;
+    return nowMs >= this.#nextUploadMs || unarchived.bytesAfter(archivedIndex) >= BATCH_BYTES;
+  }
+
+  async #uploadLog(): Promise<void> {
+    const { env, target, unarchived } = this.#options;
+    const { progress } = this;
+    do {
+      this.#nextUploadMs = env.clock.monotonicMs() + UPLOAD_INTERVAL_MS;
+      const batch = await unarchived.read(progress.archivedIndex);
+      if (batch === undefined || !this.#isCurrent) return;
+      const { id, startIndex } = this.#timelineAfter(batch.first - 1);
+      const frame = await this.#encoder.encode(id, batch);
+      const objects = new LogObjects(target.store, logDirectory(id), env.clock);
+      await objects.write(batch.first, batch, frame);
+      this.maintenance.logBytes += frame.length;
+      progress.archivedIndex = batch.index;
+      if (progress.snapshotIndex >= Math.max(startIndex, progress.requiredSnapshotIndex)) {
+        progress.restorableRevision = batch.revision;
+        progress.restorableTime = batch.timeMs;
+      }
+    } while (this.#isUploadDue(env.clock.monotonicMs()));
+  }
+
+  /** False once a restore or a rescue has started another timeline, even before `stop` is called. */
+  get #isCurrent(): boolean {
+    return !this.#isStopped && this.#options.state.backup.timeline?.id === this.#timeline.id;
+  }
+
+  async #skipLostEntries(): Promise<void> {
+    const { state, target } = this.#options;
+    const { progress } = this;
+    const first = progress.archivedIndex + 1;
+    if (progress.snapshotIndex > 0) {
+      const cause = "unavailable";
+      const name = gapName(this.#timelineAfter(first - 1).id, first, cause);
+      await target.store.put(name, encodeDocument({ first, cause }));
+      this.#onGap(
+        "the log was released before it could be archived; the archive was unreachable " +
+          "for longer than --backup-spool-bytes covers, or no member had --backup-to",
+      );
+    }
+    progress.archivedIndex = progress.requiredSnapshotIndex = state.applied.index;
+  }
+
+  /** A gap that is still open is not counted again. */
+  #onGap(reason: string): void {
+    const { state, env } = this.#options;
+    const { progress } = this;
+    if (progress.snapshotIndex >= progress.requiredSnapshotIndex) {
+      const { restorableRevision: afterRevision, restorableTime: afterTime } = progress;
+      const detectedTime = state.position.timeMs;
+      progress.gapsTotal++;
+      progress.lastGap = BackupGap.create({ afterRevision, afterTime, detectedTime, reason });
+      env.log.error("the backup has a gap; taking a full snapshot", { reason });
+    }
+    progress.requiredSnapshotIndex = Math.max(state.applied.index, progress.snapshotIndex + 1);
+  }
+
+  get #isSnapshotDue(): boolean {
+    const { state, target, env } = this.#options;
+    const { snapshotIndex, snapshotTime, requiredSnapshotIndex } = this.progress;
+    const { logBytes, snapshotBytes, wantedSnapshotIndex } = this.maintenance;
+    const { requestedSnapshotIndex } = state.backup.record;
+    const needed = [requiredSnapshotIndex, requestedSnapshotIndex, wantedSnapshotIndex];
+    const neededIndex = Math.max(this.#timeline.startIndex, ...needed);
+    // A snapshot must differ from the last one, which the next report ensures.
+    if (state.applied.index <= snapshotIndex) return false;
+    return (
+      snapshotIndex < neededIndex ||
+      logBytes > Math.max(snapshotBytes, SNAPSHOT_LOG_BYTES_MIN) ||
+      Math.abs(env.clock.wallMs() - snapshotTime) > target.snapshotIntervalMs
+    );
+  }
+
+  async #uploadSnapshot(): Promise<void> {
+    const { env, target, openSnapshot } = this.#options;
+    const { progress, maintenance } = this;
+    const { logBytes } = maintenance;
+    const stream = await openSnapshot();
+    const iterator = stream.chunks[Symbol.asyncIterator]();
+    const { position, totalBytes } = stream;
+    try {
+      if (position === undefined || !this.#isCurrent) return;
+      const snapshot = await uploadSnapshot(target.store, {
+        timeline: this.#timeline.id,
+        position,
+        nonce: formatId(env.random.nextUint64()),
+        totalBytes,
+        chunks: this.#releasing(stream, iterator),
+        encryptor: target.encryptor,
+      });
+      // If the log ended before the snapshot, a reader would take the entries in between for lost.
+      this.flush(position.index);
+      while (progress.archivedIndex < position.index && this.#isCurrent) {
+        await sleep(env.clock, POLL_MS);
+      }
+      if (!this.#isCurrent) return;
+      await publishSnapshot(target.store, snapshot);
+      const { index: snapshotIndex, revision, timeMs } = position;
+      Object.assign(progress, { snapshotIndex, snapshotRevision: revision, snapshotTime: timeMs });
+      progress.restorableRevision = Math.max(progress.restorableRevision, revision);
+      progress.restorableTime = Math.max(progress.restorableTime, timeMs);
+      // The next upload then reports the end of the chain that this snapshot has made restorable.
+      this.flush(progress.archivedIndex + 1);
+      maintenance.onSnapshot(snapshot.bytes, logBytes);
+      env.log.info("archived a full snapshot", { revision, bytes: snapshot.bytes });
+    } finally {
+      await iterator.return?.();
+    }
+  }
+
+  async *#releasing(stream: BackupStream, iterator: AsyncIterator<Buffer>): AsyncGenerator<Buffer> {
+    for (let next = await iterator.next(); next.done !== true; next = await iterator.next()) {
+      if (this.#isStopped) throw new Error("the member is no longer the archiver");
+      yield next.value;
+      stream.release(next.value);
+    }
+  }
+
+  #isHashDue(nowMs: number): boolean {
+    const { currentRevision } = this.#options.state.store;
+    const hashing = this.#hashing;
+    if (currentRevision !== hashing.seenRevision) {
+      [hashing.seenRevision, hashing.seenMs] = [currentRevision, nowMs];
+    }
+    if (currentRevision === hashing.revision || nowMs < hashing.notBeforeMs) return false;
+    return nowMs > hashing.seenMs + HASH_IDLE_MS || nowMs > hashing.lastMs + HASH_BUSY_MS;
+  }
+
+  /** The hash reaches the archive inside a report, and lets a replay be compared with the running cluster. */
+  async #computeHash(): Promise<void> {
+    const { state, env } = this.#options;
+    const startMs = env.clock.monotonicMs();
+    const { revision, compactRevision, hash } = await state.store.hashByRevision(0);
+    const lastMs = env.clock.monotonicMs();
+    const notBeforeMs = lastMs + (lastMs - startMs) / HASH_TIME_FRACTION;
+    Object.assign(this.#hashing, { revision, lastMs, notBeforeMs });
+    // At the compacted revision, the hash depends on whether the member ran that compaction itself.
+    if (revision > compactRevision)
+      this.hash = BackupHash.create({ revision, compactRevision, hash });
+  }
+}
+
+/** An archive stays marked as encrypted, so that a member without recipients cannot add plaintext to it. */
+export function describeTarget(
+  { store, encryptor }: BackupTarget,
+  previous: BackupProgress,
+): Pick<BackupProgress, "url" | "encrypted"> {
+  const wasEncrypted = previous.encrypted && previous.url === store.url;
+  return { url: store.url, encrypted: encryptor !== undefined || wasEncrypted };
+}

@@ -1,0 +1,35 @@
+import { ArchiveError } from "../../backup-archive/archive-error.ts";
+import { Catalog } from "../../backup-archive/catalog.ts";
+import { snapshotDirectory } from "../../backup-archive/layout.ts";
+import type { BackupStore } from "../apply/backup-store.ts";
+import type { BackupTarget } from "../member-options.ts";
+
+/** Rejects if the archive is unreachable, belongs to another cluster, or would get plaintext beside encrypted data. */
+export async function checkArchive(target: BackupTarget, backup: BackupStore): Promise<void> {
+  const { store, encryptor } = target;
+  const catalog = new Catalog(store);
+  const ids = await catalog.timelineIds();
+  const owners: string[] = [];
+  let isRelated = backup.record.timelines.some(({ id }) => ids.includes(id));
+  let isEncrypted = backup.progress.encrypted && backup.progress.url === store.url;
+  for (const id of ids) {
+    const manifest = await catalog.manifest(id);
+    if (manifest !== undefined) owners.push(manifest.clusterId);
+    isRelated ||= manifest !== undefined && manifest.lineage === backup.timeline?.lineage;
+    if (encryptor !== undefined || isEncrypted) continue;
+    const snapshots = await store.list(snapshotDirectory(id));
+    isEncrypted = snapshots.some(({ name }) => name.endsWith(".age"));
+  }
+  if (!isRelated && owners.length > 0) {
+    throw new ArchiveError(
+      `${store.url} holds the backups of another cluster (${owners[0]}); ` +
+        "set --backup-to to an empty location, or restore this cluster from those backups",
+    );
+  }
+  if (isEncrypted && encryptor === undefined) {
+    throw new ArchiveError(
+      `${store.url} is encrypted, but this member has no --backup-recipients; ` +
+        "set them, or set --backup-to to an empty location",
+    );
+  }
+}

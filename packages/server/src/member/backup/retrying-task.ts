@@ -1,0 +1,81 @@
+/** Runs one kind of background work at a time, with exponential backoff after a failure. */
+import type { Clock, Log } from "../../env/env.ts";
+import { toError } from "../../lib/error-code.ts";
+
+export interface RetryingTaskOptions {
+  /** Names the task in the "failed to …" log message. */
+  readonly name: string;
+  readonly clock: Clock;
+  readonly log: Log;
+  /** Default 4 seconds. */
+  readonly backoffMsMax?: number;
+}
+
+const BACKOFF_MS_MIN = 250;
+const BACKOFF_MS_MAX = 4_000;
+/** An outage can last hours, so its failures are logged this far apart. */
+const LOG_INTERVAL_MS = 60_000;
+
+export class RetryingTask {
+  readonly #options: RetryingTaskOptions;
+  #running: Promise<void> | undefined;
+  #error: string | undefined;
+  #backoffMs = BACKOFF_MS_MIN;
+  #notBeforeMs = 0;
+  #loggedMs = -Infinity;
+  #isStopped = false;
+
+  constructor(options: RetryingTaskOptions) {
+    this.#options = options;
+  }
+
+  /** The last run's error; undefined if it succeeded. */
+  get error(): string | undefined {
+    return this.#error;
+  }
+
+  /** Resolves when the current run, if any, has ended. Never rejects. */
+  get idle(): Promise<void> {
+    return this.#running ?? Promise.resolve();
+  }
+
+  /** Does nothing while the task is running, backing off or stopped. */
+  run(work: () => Promise<void>): void {
+    const isWaiting = this.#options.clock.monotonicMs() < this.#notBeforeMs;
+    if (isWaiting || this.#running !== undefined || this.#isStopped) return;
+    this.#running = work()
+      .then(
+        () => this.#onSuccess(),
+        (error: unknown) => this.#onFailure(error),
+      )
+      .finally(() => {
+        this.#running = undefined;
+      });
+  }
+
+  /** Errors from a run that is still in progress are ignored. */
+  stop(): Promise<void> {
+    this.#isStopped = true;
+    return this.idle;
+  }
+
+  #onSuccess(): void {
+    const { name, log } = this.#options;
+    if (this.#error !== undefined) log.info(`able to ${name} again`);
+    this.#error = undefined;
+    this.#backoffMs = BACKOFF_MS_MIN;
+  }
+
+  #onFailure(error: unknown): void {
+    const { name, clock, log, backoffMsMax = BACKOFF_MS_MAX } = this.#options;
+    if (this.#isStopped) return;
+    const nowMs = clock.monotonicMs();
+    if (this.#error === undefined || nowMs >= this.#loggedMs + LOG_INTERVAL_MS) {
+      this.#loggedMs = nowMs;
+      log.warn(`failed to ${name}, will retry`, { error });
+    }
+    this.#error = toError(error).message;
+    this.#notBeforeMs = nowMs + this.#backoffMs;
+    this.#backoffMs = Math.min(2 * this.#backoffMs, backoffMsMax);
+  }
+}

@@ -1,0 +1,249 @@
+/**
+ * Performs this member's part of a live restore. Once the file is staged, it builds a second store in the background
+ * and reports the result through the log. Applying the commit switches to that store. A crash before the switch is
+ * durable leaves the old store, from which the commit is applied again.
+ */
+import { EtcdError, EtcdErrors, RestoreRequest } from "@kvorum/proto";
+import { MEMBER } from "../../auth/caller.ts";
+import type { Log } from "../../env/env.ts";
+import { isOutOfSpace } from "../../env/out-of-space.ts";
+import { sleep } from "../../env/sleep.ts";
+import { toError } from "../../lib/error-code.ts";
+import type { SnapshotMetadata } from "../../raft/messages.ts";
+import type { Backend } from "../../storage/backend.ts";
+import type { StagedStore } from "../../storage/store-dir.ts";
+import { encodeApplied } from "../apply/applied.ts";
+import type { AcceptedCommit } from "../apply/restore-store.ts";
+import type { StateMachine } from "../apply/state-machine.ts";
+import type { Proposals } from "../log/proposals.ts";
+import type { RaftRequest } from "../raft-request.ts";
+import { adoptCluster, importContents } from "./restored-store.ts";
+
+export interface LiveRestorerOptions {
+  readonly memberId: bigint;
+  readonly state: StateMachine;
+  readonly proposals: Pick<Proposals, "submit">;
+  readonly stageStore: () => Promise<StagedStore>;
+  readonly isLeader: () => boolean;
+  readonly log: Log;
+}
+
+interface BuiltStore {
+  readonly staged: StagedStore;
+  readonly revision: number;
+  readonly sizeBytes: number;
+}
+
+interface Build {
+  readonly id: string;
+  /** The store that holds the staged file. */
+  readonly backend: Backend;
+  readonly canceled: AbortController;
+  readonly result: Promise<BuiltStore>;
+}
+
+/** The leader aborts a restore without a step for this long. Saving the previous state happens within this time. */
+const IDLE_MS_MAX = 60 * 60_000;
+const STAGING_IDLE_MS_MAX = 5 * 60_000;
+const RETRY_MS = 1_000;
+
+export class LiveRestorer {
+  readonly #options: LiveRestorerOptions;
+  #build: Build | undefined;
+  /** Settles when the discarded stores are gone and no switch is running. */
+  #settled: Promise<unknown> = Promise.resolve();
+  #activation: Promise<void> = Promise.resolve();
+  #isSwitching = false;
+  #isReporting = false;
+  #isStopped = false;
+  #lastStep = { steps: 0, atMs: 0 };
+
+  constructor(options: LiveRestorerOptions) {
+    this.#options = options;
+  }
+
+  /** True while a second store exists. */
+  get isStaging(): boolean {
+    return this.#build !== undefined || this.#isSwitching;
+  }
+
+  /** Resolves when the store in use is also the one that a restart would open. Rejects if the switch failed. */
+  get activated(): Promise<void> {
+    return this.#activation;
+  }
+
+  /** Call on every tick. A quota of 0 means none. */
+  tick(nowMs: number, quotaBytes: number): void {
+    if (this.#isSwitching || this.#isStopped) return;
+    const { state, memberId } = this.#options;
+    const { id, isPreparing, prepared } = state.restores.record;
+    this.#discardStale(id);
+    this.#abortIfIdle(nowMs);
+    if (!isPreparing) return;
+    this.#build ??= this.#startBuild(id);
+    if (this.#isReporting || prepared.some((report) => report.memberId === memberId)) return;
+    this.#isReporting = true;
+    void this.#report(this.#build, quotaBytes).finally(() => {
+      this.#isReporting = false;
+    });
+  }
+
+  /** Applies a commit. A rejection is fatal, because the other members have switched. */
+  switchStore(
+    accepted: AcceptedCommit,
+    request: RaftRequest,
+    applied: SnapshotMetadata,
+  ): Promise<void> {
+    this.#isSwitching = true;
+    const switching = this.#switchWhenSpaceAllows(accepted, request, applied).finally(() => {
+      this.#isSwitching = false;
+    });
+    this.#settled = Promise.allSettled([this.#settled, switching]);
+    return switching;
+  }
+
+  /** Cancels a build, or waits for a switch that can no longer be canceled. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#discardStale("");
+    await this.#settled;
+  }
+
+  async #switchWhenSpaceAllows(
+    accepted: AcceptedCommit,
+    request: RaftRequest,
+    applied: SnapshotMetadata,
+  ): Promise<void> {
+    const { state, log } = this.#options;
+    const previousRevision = state.store.currentRevision;
+    for (;;) {
+      try {
+        const staged = await this.#complete(accepted, request, applied);
+        this.#activation = staged.activate((backend) => state.replace(backend));
+        break;
+      } catch (error) {
+        if (!isOutOfSpace(error) || this.#isStopped) throw error;
+        log.warn("a live restore is waiting for free disk space", { error });
+        await sleep(state.clock, RETRY_MS);
+      }
+    }
+    await this.#activation;
+    log.warn("replaced the cluster's contents with a restored snapshot", {
+      user: request.caller.user,
+      "previous-revision": previousRevision,
+      revision: state.store.currentRevision,
+    });
+  }
+
+  async #complete(
+    { id, commit }: AcceptedCommit,
+    { caller, timeMs = 0 }: RaftRequest,
+    applied: SnapshotMetadata,
+  ): Promise<StagedStore> {
+    const { state } = this.#options;
+    this.#discardStale(id);
+    const earlier = this.#build;
+    this.#build = undefined;
+    // An earlier failure may have been transient.
+    const built = await earlier?.result.catch(() => undefined);
+    const { staged, revision } = built ?? (await this.#startBuild(id).result);
+    try {
+      const running = await state.freeze();
+      const revisions = {
+        runningRevision: state.store.currentRevision,
+        importedRevision: revision,
+      };
+      const entry = { applied: encodeApplied(applied), timeMs, user: caller.user };
+      await adoptCluster(staged.backend, { id, commit, running, ...revisions, ...entry }).finally(
+        () => running.close(),
+      );
+      return staged;
+    } catch (error) {
+      await staged.discard().catch(() => undefined);
+      throw error;
+    }
+  }
+
+  #startBuild(id: string): Build {
+    const canceled = new AbortController();
+    const result = this.#buildStore(canceled.signal);
+    // The report or the switch handles the error, if either still wants this build.
+    result.catch(() => undefined);
+    return { id, backend: this.#options.state.backend, canceled, result };
+  }
+
+  async #buildStore(signal: AbortSignal): Promise<BuiltStore> {
+    const { state, stageStore } = this.#options;
+    const source = state.restores.openFile(() => {
+      signal.throwIfAborted();
+      if (this.#isStopped) throw EtcdError.from(EtcdErrors.stopped);
+    });
+    const applied = encodeApplied(state.applied);
+    const staged = await stageStore();
+    try {
+      staged.backend.mayUseBlobFiles = state.backend.mayUseBlobFiles;
+      const revision = await importContents(staged.backend, source, applied);
+      return { staged, revision, sizeBytes: staged.backend.appendedBytes };
+    } catch (error) {
+      await staged.discard().catch(() => undefined);
+      throw error;
+    }
+  }
+
+  /** Discards the build unless it belongs to the restore `id` and reads from the live store. */
+  #discardStale(id: string): void {
+    const { state, log } = this.#options;
+    const build = this.#build;
+    if (build === undefined || (build.id === id && build.backend === state.backend)) return;
+    this.#build = undefined;
+    build.canceled.abort();
+    const discarding = build.result
+      .then(
+        ({ staged }) => staged.discard(),
+        () => undefined,
+      )
+      .catch((error: unknown) => log.warn("failed to remove a staged store", { error }));
+    this.#settled = Promise.all([this.#settled, discarding]);
+  }
+
+  /** Never rejects. A lost report is repeated on a later tick. */
+  async #report(build: Build, quotaBytes: number): Promise<void> {
+    const { state, memberId } = this.#options;
+    const error = await build.result.then(
+      ({ sizeBytes }) => describeOverQuota(sizeBytes, quotaBytes),
+      (reason: unknown) => toError(reason).message,
+    );
+    if (build !== this.#build || build.backend !== state.backend) return;
+    await this.#propose({ id: build.id, prepared: { memberId, error } });
+  }
+
+  #abortIfIdle(nowMs: number): void {
+    const { state, isLeader, log } = this.#options;
+    const { steps, record } = state.restores;
+    if (record.id === "" || steps !== this.#lastStep.steps || !isLeader()) {
+      this.#lastStep = { steps, atMs: nowMs };
+    }
+    if (nowMs < this.#lastStep.atMs + (record.isPreparing ? IDLE_MS_MAX : STAGING_IDLE_MS_MAX))
+      return;
+    this.#lastStep = { steps, atMs: nowMs };
+    log.warn("aborting an abandoned live restore");
+    void this.#propose({ id: record.id, abort: true });
+  }
+
+  async #propose(step: Partial<RestoreRequest>): Promise<void> {
+    const { state, proposals } = this.#options;
+    try {
+      await proposals.submit("liveRestore", RestoreRequest.create(step), MEMBER);
+    } catch {
+      await sleep(state.clock, RETRY_MS);
+    }
+  }
+}
+
+function describeOverQuota(sizeBytes: number, quotaBytes: number): string {
+  if (quotaBytes === 0 || sizeBytes < quotaBytes) return "";
+  return (
+    `the snapshot holds ${sizeBytes} bytes, which exceeds the quota of ${quotaBytes}; ` +
+    "raise quota-backend-bytes with kvorumctl config set"
+  );
+}

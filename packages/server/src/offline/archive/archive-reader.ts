@@ -1,0 +1,319 @@
+/** Implements the CLI's operations on an archive. */
+import { createHash } from "node:crypto";
+import { ArchiveError, BadObjectError } from "../../backup-archive/archive-error.ts";
+import {
+  Catalog,
+  findTimeline,
+  type Timeline,
+  withoutObjects,
+} from "../../backup-archive/catalog.ts";
+import {
+  encodeDocument,
+  timelineDirectory,
+  verificationName,
+} from "../../backup-archive/layout.ts";
+import {
+  planRestore,
+  type RestorePlan,
+  type RestoreTarget,
+} from "../../backup-archive/restore-plan.ts";
+import {
+  executePruning,
+  findVerifiedSnapshot,
+  planDrop,
+  planRetention,
+  type Pruning,
+  UPLOAD_AGE_MS_MAX,
+} from "../../backup-archive/retention.ts";
+import { checkIdentity } from "../../backup-archive/snapshot-objects.ts";
+import { isCurrent, summarize, type TimelineSummary } from "../../backup-archive/summary.ts";
+import { stayAlive } from "../../env/stay-alive.ts";
+import { createDeferred } from "../../lib/deferred.ts";
+import { toError } from "../../lib/error-code.ts";
+import { formatGoDuration } from "../../lib/go-duration.ts";
+import { createDataDir } from "../restore.ts";
+import type {
+  ArchiveProgress,
+  BackupArchive,
+  DataDirOptions,
+  PlannedPrune,
+  PlannedRestore,
+  PruneOptions,
+  ReplayOptions,
+  RestoredPoint,
+  RestoredState,
+  TimelineVerification,
+  VerifyOptions,
+} from "./api.ts";
+import { type ArchiveSource, openArchivedSnapshot, replayLog } from "./replay.ts";
+import type { ReplayedStore } from "./replayed-store.ts";
+import { createStoreDirectory, toRestoredState } from "./restored-state.ts";
+import { type Chain, findChains, verifyTimeline } from "./verify-timeline.ts";
+
+interface Replayed {
+  readonly store: ReplayedStore;
+  readonly point: RestoredPoint;
+  /** The last entry that was applied. */
+  readonly index: number;
+}
+
+function totalBytes(objects: readonly { readonly bytes: number }[]): number {
+  return objects.reduce((sum, { bytes }) => sum + bytes, 0);
+}
+
+function countProgress({ advance }: ArchiveProgress, total: number): (bytes: number) => void {
+  let done = 0;
+  return (bytes) => advance(Math.min((done += bytes), total), total);
+}
+
+export class ArchiveReader implements BackupArchive {
+  readonly url: string;
+  readonly #source: ArchiveSource;
+  readonly #catalog: Catalog;
+  readonly #closed = createDeferred<void>();
+
+  constructor(source: ArchiveSource) {
+    this.url = source.store.url;
+    this.#source = source;
+    this.#catalog = new Catalog(source.store);
+    // A backoff between retries is a timer, which would not keep the process alive.
+    void stayAlive(this.#closed.promise);
+  }
+
+  async timelines(): Promise<TimelineSummary[]> {
+    return summarize(await this.#list());
+  }
+
+  async plan(requested: RestoreTarget): Promise<PlannedRestore> {
+    const timelines = await this.#list();
+    const { timeline, target, snapshot, logs, before, after } = planRestore(timelines, requested);
+    checkIdentity(snapshot, this.#source.decryptor);
+    const lineage = timeline.manifest?.lineage ?? "";
+    const highestRevision = timelines
+      .filter((other) => other === timeline || other.manifest?.lineage === lineage)
+      .flatMap((related) => [...related.snapshots, ...related.logs])
+      .reduce((highest, { revision }) => Math.max(highest, revision), 0);
+    return {
+      target,
+      timeline: timeline.id,
+      lineage,
+      snapshot: { revision: snapshot.revision, timeMs: snapshot.timeMs, bytes: snapshot.bytes },
+      logObjects: logs.length,
+      logBytes: totalBytes(logs),
+      revisionMin: target.revision ?? before.revision,
+      revisionMax: target.revision ?? after.revision,
+      highestRevision,
+    };
+  }
+
+  restoreDataDir({ target }: PlannedRestore, options: DataDirOptions): Promise<RestoredPoint> {
+    return this.#withFallback(target, options, async (plan, excluded) => {
+      let restored!: RestoredPoint;
+      await createDataDir(this.#source.deps, options, this.url, async (directory) => {
+        const { store, point, index } = await this.#replay(plan, excluded, directory, options);
+        await store.finish().finally(() => store.close());
+        restored = point;
+        const digest = createHash("sha256").update(`${point.timeline} ${index}`).digest();
+        const bump = BigInt(Math.max(0, options.newRevision - point.revision));
+        return { digest, revision: point.revision, bump };
+      });
+      return restored;
+    });
+  }
+
+  load({ target }: PlannedRestore, options: ReplayOptions): Promise<RestoredState> {
+    const { deps } = this.#source;
+    return this.#withFallback(target, options, async (plan, excluded) => {
+      const directory = await createStoreDirectory(deps, options.workDirectory);
+      try {
+        const { store, point } = await this.#replay(plan, excluded, directory, options);
+        return toRestoredState(store, point);
+      } catch (error) {
+        await deps.env.fs.remove(directory);
+        throw error;
+      }
+    });
+  }
+
+  async verify(options: VerifyOptions): Promise<TimelineVerification[]> {
+    const { timeline: id, isLatestOnly, workDirectory } = options;
+    const all = await this.#list();
+    const selected =
+      id === undefined
+        ? all.filter((timeline) => !isLatestOnly || isCurrent(timeline, all))
+        : [findTimeline(all, id)];
+    const selectChains = (timeline: Timeline): Chain[] =>
+      findChains(timeline).slice(isLatestOnly ? -1 : 0);
+    const objects = selected
+      .flatMap(selectChains)
+      .flatMap(({ snapshot, logs }) => [snapshot, ...logs]);
+    const onRead = countProgress(options, totalBytes(objects));
+    const results: TimelineVerification[] = [];
+    for (const listed of selected) {
+      const check = async (
+        timeline: Timeline,
+      ): Promise<[TimelineVerification, Chain | undefined]> => {
+        const chains = selectChains(timeline);
+        const parts = { timeline, chains, isLatestOnly, workDirectory, onRead };
+        return [await verifyTimeline(this.#source, parts), chains.at(-1)];
+      };
+      let [result, last] = await check(listed);
+      if (result.problems.length > 0) {
+        // The archiver may have pruned the oldest snapshot during the check.
+        const relisted = await this.#catalog.timeline(listed.id);
+        const isPruned = relisted.snapshots[0]?.name !== listed.snapshots[0]?.name;
+        if (isPruned) [result, last] = await check(relisted);
+      }
+      if (last === undefined && (id !== undefined || isCurrent(listed, all))) {
+        result = { ...result, problems: [...result.problems, "there is no full snapshot"] };
+      }
+      if (last !== undefined) await this.#record(result, last, options);
+      results.push(result);
+    }
+    return results;
+  }
+
+  async planPrune({ policy, dropTimeline }: PruneOptions): Promise<PlannedPrune> {
+    const { store, deps } = this.#source;
+    const all = await this.#list();
+    const nowMs = deps.env.clock.wallMs();
+    const dropped = dropTimeline === undefined ? undefined : findDroppable(all, dropTimeline);
+    const prunings = all.map((timeline): Pruning => {
+      if (dropped === undefined) return planRetention(timeline, all, policy, nowMs);
+      return timeline === dropped
+        ? planDrop(timeline)
+        : { stages: [], gaps: [], remaining: timeline };
+    });
+    return {
+      timelines: all
+        .map((timeline, position) => describePruning(timeline, prunings[position]!))
+        .filter(({ objects }) => objects > 0),
+      remaining: summarize(prunings.flatMap(({ remaining }) => remaining ?? [])),
+      execute: async () => {
+        for (const pruning of prunings) await executePruning(store, pruning);
+        for (const { id } of all) {
+          const beforeMs = id === dropped?.id ? nowMs : nowMs - UPLOAD_AGE_MS_MAX;
+          await store.removeAbandonedUploads(timelineDirectory(id), beforeMs);
+        }
+      },
+    };
+  }
+
+  close(): void {
+    this.#source.store.close();
+    this.#closed.resolve();
+  }
+
+  async #list(): Promise<Timeline[]> {
+    const timelines = await this.#catalog.timelines();
+    if (timelines.length > 0) return timelines;
+    throw new ArchiveError(
+      `${this.url} holds no backups; use the URL from the members' --backup-to`,
+    );
+  }
+
+  /** After a missing or corrupt object, tries again without it. An older snapshot may lead to the same point. */
+  async #withFallback<T>(
+    target: RestoreTarget,
+    { warn }: ArchiveProgress,
+    restore: (plan: RestorePlan, excluded: ReadonlySet<string>) => Promise<T>,
+  ): Promise<T> {
+    const excluded = new Set<string>();
+    const causes: string[] = [];
+    for (;;) {
+      const timelines = (await this.#list()).map((timeline) => withoutObjects(timeline, excluded));
+      const plan = planRestore(timelines, target, causes[0]);
+      try {
+        const result = await restore(plan, excluded);
+        for (const cause of causes) warn(`${cause}; restored from other objects`);
+        return result;
+      } catch (error) {
+        if (!(error instanceof BadObjectError) || excluded.has(error.objectName)) throw error;
+        excluded.add(error.objectName);
+        causes.push(error.message);
+      }
+    }
+  }
+
+  async #replay(
+    { timeline, target, snapshot, logs, after }: RestorePlan,
+    excluded: ReadonlySet<string>,
+    directory: string,
+    options: ReplayOptions,
+  ): Promise<Replayed> {
+    const onRead = countProgress(options, totalBytes([snapshot, ...logs]));
+    const placement = { directory, workDirectory: options.workDirectory, onRead };
+    const store = await openArchivedSnapshot(this.#source, snapshot, placement);
+    try {
+      const range = { logs, afterIndex: snapshot.index, lastIndex: after.index, excluded, onRead };
+      const result = await replayLog(this.#source, store, {
+        ...target,
+        ...range,
+        timeline: timeline.id,
+      });
+      if (result.skewMs > 0) {
+        options.warn(
+          `the members' clocks differed by ${formatGoDuration(result.skewMs)} at that time; ` +
+            "check the result, or restore to a revision",
+        );
+      }
+      const { revision, keys } = store;
+      const timeMs = result.timeMs || snapshot.timeMs;
+      const point = {
+        timeline: timeline.id,
+        revision,
+        timeMs,
+        keys,
+        replayedEntries: result.entries,
+      };
+      return { store, point, index: result.index };
+    } catch (error) {
+      await store.close();
+      throw error;
+    }
+  }
+
+  async #record(
+    { timeline, problems }: TimelineVerification,
+    { snapshot, lastIndex }: Chain,
+    { warn }: ArchiveProgress,
+  ): Promise<void> {
+    const { store, deps } = this.#source;
+    const timeMs = Math.floor(deps.env.clock.wallMs());
+    const outcome = { timeMs, method: "replay", hasPassed: problems.length === 0 } as const;
+    const verification = { ...outcome, snapshotIndex: snapshot.index, lastIndex };
+    await store
+      .put(verificationName(timeline, verification), encodeDocument({ ...verification, problems }))
+      .catch((error: unknown) => warn(`the result was not recorded: ${toError(error).message}`));
+  }
+}
+
+function findDroppable(all: readonly Timeline[], prefix: string): Timeline {
+  const timeline = findTimeline(all, prefix);
+  const isVerified = (other: Timeline): boolean => findVerifiedSnapshot(other) !== undefined;
+  if (
+    timeline.snapshots.length === 0 ||
+    all.some((other) => other !== timeline && isVerified(other))
+  ) {
+    return timeline;
+  }
+  throw new ArchiveError(
+    `no timeline besides ${timeline.id} has a verified backup, so it was not dropped; ` +
+      'run "kvorumctl backup verify" on another one first',
+  );
+}
+
+function describePruning(
+  { id, objects, snapshots }: Timeline,
+  { stages, remaining }: Pruning,
+): PlannedPrune["timelines"][number] {
+  const names = new Set(stages.flat());
+  const deleted = objects.filter(({ name }) => names.has(name));
+  return {
+    id,
+    isDropped: remaining === undefined,
+    snapshots: snapshots.length - (remaining?.snapshots.length ?? 0),
+    objects: deleted.length,
+    bytes: totalBytes(deleted),
+  };
+}
