@@ -1,3 +1,4 @@
+import { backupBenchmarks } from "./rows/backup.ts";
 import { bulkCommandsBenchmark } from "./rows/bulk-commands.ts";
 import { disturbancesBenchmark } from "./rows/disturbances.ts";
 import { storeSizeBenchmark } from "./rows/growth.ts";
@@ -30,4 +31,5 @@ export const benchmarks: readonly Benchmark[] = [
   manyKeysBenchmark,
   bulkCommandsBenchmark,
   disturbancesBenchmark,
+  ...backupBenchmarks,
 ];

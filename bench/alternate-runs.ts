@@ -2,7 +2,7 @@
  * Warms up both servers, then alternates their runs so that other activity on the host affects them equally. The idle
  * server's overhead is negligible.
  */
-import { emptySamples, type RunConfig, type Samples } from "./benchmark.ts";
+import { emptySamples, type RunConfig, type Sample, type Samples } from "./benchmark.ts";
 import { finish, measure, type Workload } from "./measure.ts";
 
 /** Long enough for a JIT compiler to optimize the request path. */
@@ -45,21 +45,34 @@ async function warmUp(workload: Workload, operations: Operations): Promise<numbe
   }
 }
 
-export async function alternateRuns(
+/** Resolves to the samples of each workload. */
+export async function alternateWorkloads(
   workloads: readonly Workload[],
   config: RunConfig,
   operations: Operations,
-): Promise<Samples> {
+): Promise<Sample[][]> {
   const totals = new Map<Workload, number>();
   for (const workload of workloads) {
     totals.set(workload, operationsPerRun(await warmUp(workload, operations), config, operations));
     await finish(workload);
   }
-  const samples = emptySamples();
+  const samples = workloads.map((): Sample[] => []);
   for (let round = 0; round < config.runs; round++) {
-    for (const [workload, total] of totals) {
-      samples[workload.cluster.kind].push(await measure(workload, total));
+    for (const [position, workload] of workloads.entries()) {
+      samples[position]!.push(await measure(workload, totals.get(workload)!));
     }
   }
+  return samples;
+}
+
+export async function alternateRuns(
+  workloads: readonly Workload[],
+  config: RunConfig,
+  operations: Operations,
+): Promise<Samples> {
+  const runs = await alternateWorkloads(workloads, config, operations);
+  const samples = emptySamples();
+  for (const [position, { cluster }] of workloads.entries())
+    samples[cluster.kind] = runs[position]!;
   return samples;
 }

@@ -28,9 +28,12 @@ export async function startPlain(kind: ServerKind, size = 1): Promise<Target> {
 }
 
 /** Starts three members with mTLS and auth. Loads run as a user without the root role. */
-export async function startSecure(kind: ServerKind): Promise<SecureTarget> {
+export async function startSecure(
+  kind: ServerKind,
+  flags: Readonly<Record<string, string>> = {},
+): Promise<SecureTarget> {
   // The keys of etcd's benchmark tool have no common prefix.
-  const deployment = await deploy(FLAGS, { kind, appPrefix: "" });
+  const deployment = await deploy({ ...FLAGS, ...flags }, { kind, appPrefix: "" });
   const { cluster, caFile, appFiles, root, app } = deployment;
   for (const client of [root, app]) client.close();
   const tlsFlags = [
@@ -73,9 +76,11 @@ export async function withTargets<T extends Target, R>(
     for (const kind of SERVER_KINDS) targets.push(await start(kind));
     return await use(targets);
   } finally {
-    for (const { cluster } of targets) {
-      await cluster.dispose();
-      for (const member of cluster.members) member.wipe();
-    }
+    for (const target of targets) await disposeTarget(target);
   }
+}
+
+export async function disposeTarget({ cluster }: Target): Promise<void> {
+  await cluster.dispose();
+  for (const member of cluster.members) member.wipe();
 }

@@ -4,12 +4,12 @@
  * shows kvorumctl run against etcd, for the commands that etcd supports.
  */
 import { rmSync } from "node:fs";
-import { open, readFile } from "node:fs/promises";
+import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { createClient } from "@kvorum/client";
 import { Cluster } from "../../test/harness/cluster.ts";
-import { runCommand } from "../../test/harness/run-command.ts";
-import { launcher, type ServerKind } from "../../test/harness/server-kind.ts";
+import type { ServerKind } from "../../test/harness/server-kind.ts";
+import { measureCtl } from "../measure-ctl.ts";
 import { cpuSeconds, exitedChildrenCpuSeconds } from "../process-usage.ts";
 import {
   type Metric,
@@ -26,9 +26,6 @@ const MEMORY_MIB_MAX = 250e6 / 2 ** 20;
 const TIMEOUT_MS = 900_000;
 /** Coprime to both key counts, so that keys are written in scattered order. */
 const STRIDE = 7919;
-
-/** Makes the command write its peak RSS in KiB to a file on exit. */
-const PEAK_REPORTER = `data:text/javascript,import{writeFileSync}from"node:fs";process.on("exit",()=>writeFileSync(process.env.PEAK_FILE,String(process.resourceUsage().maxRSS)))`;
 
 async function writeInput(path: string, keys: number): Promise<void> {
   const file = await open(path, "w");
@@ -48,28 +45,15 @@ async function measure(kind: ServerKind, keys: number): Promise<Map<string, Samp
   const flags = { "quota-backend-bytes": String(8 * 1024 ** 3) };
   const cluster = await Cluster.start({ size: 1, kind, flags });
   const client = createClient({ endpoints: [cluster.endpoints] });
-  const [input = "", yaml = "", peak = ""] = ["in.jsonl", "out.yaml", "peak"].map((name) =>
-    join(cluster.dir, name),
-  );
-  const [node = "", ...program] = launcher("kvorumctl");
+  const [input = "", yaml = ""] = ["in.jsonl", "out.yaml"].map((name) => join(cluster.dir, name));
   const samples = new Map<string, Sample>();
   const memberCpu = (): number => cpuSeconds([cluster.member(0).pid]);
   const cpu = (): number => memberCpu() + exitedChildrenCpuSeconds();
   const ctl = async (title: string, ...args: string[]): Promise<void> => {
     const [before, memberBefore] = [cpu(), memberCpu()];
     const global = [`--endpoints=${cluster.endpoints}`, "--command-timeout=120s"];
-    const argv = [node, "--import", PEAK_REPORTER, ...program, ...global, ...args];
-    const options = { env: { PEAK_FILE: peak }, timeoutMs: TIMEOUT_MS };
-    const { code, stderr } = await runCommand(
-      "/bin/sh",
-      ["-c", 'exec "$@" >/dev/null', "-", ...argv],
-      options,
-    );
-    if (code !== 0) throw new Error(`${title}: ${stderr}`);
-    samples.set(title, {
-      value: cpu() - before,
-      peakMiB: Number(await readFile(peak, "utf8")) / 1024,
-    });
+    const { peakMiB } = await measureCtl(cluster.dir, [...global, ...args]);
+    samples.set(title, { value: cpu() - before, peakMiB });
     if (args[0] !== "history") return;
     samples.set(`${title}, server only`, { value: memberCpu() - memberBefore });
   };
