@@ -1,5 +1,4 @@
 /** One HTTP request and its response. It fails if the server makes no progress while the caller waits for it. */
-import { once } from "node:events";
 import {
   type ClientRequest,
   type IncomingHttpHeaders,
@@ -53,9 +52,7 @@ export class HttpExchange {
       this.#request.setHeader("expect", "100-continue").flushHeaders();
       await write((done) => {
         const timer = this.#clock.setTimer(CONTINUE_WAIT_MS, done);
-        void once(this.#request, "continue")
-          .then(done, done)
-          .finally(() => timer.cancel());
+        this.#request.once("continue", done).once("close", () => timer.cancel());
       });
     }
     let offset = 0;

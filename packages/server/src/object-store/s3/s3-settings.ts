@@ -90,7 +90,7 @@ export async function resolveSettings(
     const credentialSource = keys === given.keys ? "the environment" : source;
     return { endpoint, region, ca, credentialSource, credentials: () => Promise.resolve(keys) };
   }
-  const { defaultProvider } = await import("@aws-sdk/credential-provider-node");
+  const { defaultProvider } = await import("./provider-library.ts");
   const requestHandler = {
     socketTimeout: ROLE_TIMEOUT_MS,
     ...(ca === undefined ? {} : { httpsAgent: { ca } }),
