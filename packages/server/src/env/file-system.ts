@@ -88,6 +88,8 @@ export interface FileSystem {
   unlink(path: string): Promise<void>;
   /** Removes a file or a whole tree; nothing happens if `path` does not exist. */
   remove(path: string): Promise<void>;
+  /** Fails unless the directory is empty, so it cannot delete a file that another process has just created. */
+  removeEmptyDirectory?(path: string): Promise<void>;
   /** Returns the total and free space of the disk that holds `path`. Undefined if the file system cannot report it. */
   space?(path: string): Promise<DiskSpace>;
   /**

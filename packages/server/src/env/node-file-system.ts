@@ -220,6 +220,10 @@ export class NodeFileSystem implements FileSystem {
     return callVoid((done) => fs.rm(path, { recursive: true, force: true }, done));
   }
 
+  removeEmptyDirectory(path: string): Promise<void> {
+    return callVoid((done) => fs.rmdir(path, done));
+  }
+
   async space(path: string): Promise<DiskSpace> {
     const stats = await call<fs.StatsFs>((done) => fs.statfs(path, done));
     const unit = await fragmentSize(path, stats);

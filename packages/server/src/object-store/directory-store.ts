@@ -19,11 +19,6 @@ const TEMPORARY_NAME = /^\.upload-(\d+)-[0-9a-f]+\.tmp$/;
 /** NFS renames a file to such a name if it is deleted while open. */
 const NFS_NAME = /^\.nfs[0-9a-f]+$/;
 
-interface StoreFileSystem extends FileSystem {
-  /** Fails unless the directory is empty. `remove` is no substitute: it could delete another writer's new object. */
-  removeEmptyDirectory?(path: string): Promise<void>;
-}
-
 interface Entry extends ObjectInfo {
   /** Undefined for a complete object. */
   readonly uploadStartMs: number | undefined;
@@ -32,7 +27,7 @@ interface Entry extends ObjectInfo {
 export class DirectoryStore implements ObjectStore {
   readonly url: string;
   readonly #env: Pick<Env, "random" | "clock">;
-  readonly #fs: StoreFileSystem;
+  readonly #fs: FileSystem;
   readonly #path: string;
   readonly #calls: DiskCalls;
   /** An existing directory may not be durable yet, if its creator is still running or has crashed. */
