@@ -147,3 +147,57 @@ groups:
         annotations:
           summary: "Members are running {{ $value }} different Kvorum releases"
           description: A rolling upgrade is incomplete. Run `kvorumctl endpoint status --cluster -w fields` to find the outdated member.
+
+      # Members export the backup metrics only while continuous backup is enabled. They describe the whole cluster.
+      - alert: KvorumBackupFailing
+        expr: max by (job) (kvorum_backup_failing{job="kvorum"}) == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "Continuous backup is failing"
+          description: New writes are not backed up. Run `kvorumctl backup status` for the cause.
+
+      - alert: KvorumBackupNoArchiver
+        expr: max by (job) (kvorum_backup_is_archiver{job="kvorum"}) == 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "Continuous backup has no archiver"
+          description: New writes are not backed up. Start a member that has --backup-to.
+
+      - alert: KvorumBackupLagging
+        expr: max by (job) (kvorum_backup_lag_seconds{job="kvorum"}) > 60
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The writes of the last {{ $value | humanizeDuration }} cannot be restored yet"
+          description: Check the archiver's bandwidth to the archive.
+
+      - alert: KvorumBackupSpoolOverflowed
+        expr: max by (job) (kvorum_backup_spool_overflowed{job="kvorum"}) == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "The backup spool has overflowed"
+          description: The archive will have a gap. Make it reachable, and consider raising --backup-spool-bytes.
+
+      - alert: KvorumBackupGap
+        expr: time() - max by (job) (kvorum_backup_last_gap_time_seconds{job="kvorum"}) < 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "The backup has a recent gap"
+          description: A period cannot be restored. Run `kvorumctl backup list` to see it.
+
+      - alert: KvorumBackupVerifyFailed
+        expr: max by (job) (kvorum_backup_verify_failed{job="kvorum"}) == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "The last verification of the backup failed"
+          description: Run `kvorumctl backup verify` for the problems, and `kvorumctl backup now` to start a new chain.
+
+      - alert: KvorumBackupUnverified
+        expr: time() - max by (job) (kvorum_backup_last_verified_time_seconds{job="kvorum"}) > 172800
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "The backup has not been verified for over two days"
+          description: Run `kvorumctl backup verify`, and check the archiver's log.

@@ -3,9 +3,13 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { Cluster } from "../harness/cluster.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { alertRules, dashboardQueries, CONDITIONAL_METRICS } from "./monitoring.ts";
+import {
+  alertRules,
+  dashboardQueries,
+  CONDITIONAL_METRICS,
+  startMonitoredCluster,
+} from "./monitoring.ts";
 
 const withoutSelectors = (expr: string): string => expr.replaceAll(/\{[^}]*\}/g, "");
 
@@ -14,7 +18,7 @@ test("members export every metric that the alerts and dashboard use", async () =
   const queried = new Set(exprs.flatMap((expr) => expr.match(/\b[a-z]+(?:_[a-z]+){2,}\b/g) ?? []));
   for (const metric of CONDITIONAL_METRICS) queried.delete(metric);
   assert.ok(queried.size > 30, `only ${queried.size} metrics found`);
-  const cluster = await Cluster.start({ size: 3 });
+  const cluster = await startMonitoredCluster();
   try {
     await waitFor(async () => {
       const text = await (await fetch(`${cluster.member(0).clientUrl}/metrics`)).text();

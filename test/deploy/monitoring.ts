@@ -3,9 +3,11 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import { pathToFileURL } from "node:url";
 import { parse } from "yaml";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
+import { kvorumctl } from "../harness/ctl.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { runCommand, startCommand } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
@@ -58,13 +60,22 @@ export const CONDITIONAL_METRICS = [
 const SCRAPE_SECONDS = 1;
 const RATE_INTERVAL = "10s";
 
+/** Starts three members with continuous backup, so that they export its metrics. */
+export function startMonitoredCluster(): Promise<Cluster> {
+  const flags = { "backup-to": pathToFileURL(makeTempDir("archive")).href };
+  return Cluster.start({ size: 3, flags });
+}
+
 /** Checks that every dashboard query and every alert's metrics return data. */
 export async function checkDashboard(): Promise<void> {
-  const cluster = await Cluster.start({ size: 3 });
+  const cluster = await startMonitoredCluster();
   const abortController = new AbortController();
   const load = putAndGet(cluster, abortController.signal);
   try {
     const url = await startPrometheus(cluster);
+    // One panel shows the time since the last replay.
+    for (const command of ["now", "verify"])
+      await kvorumctl(cluster.endpoints).out("backup", command);
     const rules = alertRules().filter(({ expr }) =>
       CONDITIONAL_METRICS.every((metric) => !expr.startsWith(metric)),
     );

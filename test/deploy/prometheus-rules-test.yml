@@ -181,3 +181,44 @@ tests:
             exp_annotations:
               summary: Members are running 2 different Kvorum releases
               description: A rolling upgrade is incomplete. Run `kvorumctl endpoint status --cluster -w fields` to find the outdated member.
+
+  - name: continuous backup works for two days, and then fails in every way
+    interval: 1m
+    input_series:
+      - series: 'kvorum_backup_failing{job="kvorum",instance="m1"}'
+        values: "0x3000 1x100"
+      - series: 'kvorum_backup_spool_overflowed{job="kvorum",instance="m1"}'
+        values: "0x3000 1x100"
+      - series: 'kvorum_backup_verify_failed{job="kvorum",instance="m1"}'
+        values: "0x3000 1x100"
+      - series: 'kvorum_backup_is_archiver{job="kvorum",instance="m1"}'
+        values: "1x3000 0x100"
+      - series: 'kvorum_backup_is_archiver{job="kvorum",instance="m2"}'
+        values: "0x3100"
+      - series: 'kvorum_backup_lag_seconds{job="kvorum",instance="m1"}'
+        values: "1x3000 600x100"
+      - series: 'kvorum_backup_last_gap_time_seconds{job="kvorum",instance="m1"}'
+        values: "0x3000 180000x100"
+      - series: 'kvorum_backup_last_verified_time_seconds{job="kvorum",instance="m1"}'
+        values: "7200x3100"
+    promql_expr_test:
+      - eval_time: 2990m
+        expr: ALERTS
+        exp_samples: []
+      - eval_time: 3090m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - labels: '{alertname="KvorumBackupFailing"}'
+            value: 1
+          - labels: '{alertname="KvorumBackupNoArchiver"}'
+            value: 1
+          - labels: '{alertname="KvorumBackupLagging"}'
+            value: 1
+          - labels: '{alertname="KvorumBackupSpoolOverflowed"}'
+            value: 1
+          - labels: '{alertname="KvorumBackupGap"}'
+            value: 1
+          - labels: '{alertname="KvorumBackupVerifyFailed"}'
+            value: 1
+          - labels: '{alertname="KvorumBackupUnverified"}'
+            value: 1

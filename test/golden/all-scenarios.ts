@@ -1,5 +1,6 @@
 import type { Scenario } from "./scenario.ts";
 import { auth } from "./scenarios/auth.ts";
+import { backup } from "./scenarios/backup.ts";
 import { cluster, replacement, threeMembers } from "./scenarios/cluster.ts";
 import { concurrency } from "./scenarios/concurrency.ts";
 import { config } from "./scenarios/config.ts";
@@ -48,6 +49,7 @@ export const SCENARIOS: readonly Scenario[] = [
   output,
   contexts,
   config,
+  backup,
   state,
   queueBarrierRwlock,
   semaphoreGroupLead,

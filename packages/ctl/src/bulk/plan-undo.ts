@@ -4,7 +4,7 @@ import type { ProgressBar } from "../io/progress.ts";
 import type { KeyRange } from "../input/key-range.ts";
 import { readPages, type Store } from "../keyspace/pages.ts";
 import { diffRanges, hasSameValue } from "../history/diff-ranges.ts";
-import type { History } from "../history/history.ts";
+import type { History, HistoryPage } from "../history/history.ts";
 import { IncompleteRanges } from "../history/incomplete-ranges.ts";
 import { ConcurrentModificationError } from "./guarded-writer.ts";
 import { type Plan, putEdit } from "./plan.ts";
@@ -49,6 +49,10 @@ export interface SkippedKeys {
   readonly incomplete: IncompleteRanges;
 }
 
+export function formatExpiredLeases({ leaseExpired }: SkippedKeys): string {
+  return `${leaseExpired.text} had a lease that no longer exists, so nothing is restored there; use --without-lease to restore the values without a lease`;
+}
+
 class LeaseCache {
   readonly #store: Store;
   readonly #alive = new Map<bigint, boolean>([[0n, true]]);
@@ -70,17 +74,36 @@ class LeaseCache {
 const hasSameValueAndLease = (a: KeyValue, b: KeyValue): boolean =>
   hasSameValue(a, b) && a.lease === b.lease;
 
-export async function planUndo(
+export function planUndo(
   plan: Plan,
   store: Store,
-  { history, range, revision, modRevision, withoutLease, onlyDeleted }: UndoRequest,
+  { history, revision, ...request }: UndoRequest,
   bar?: ProgressBar,
 ): Promise<SkippedKeys> {
-  const leases = new LeaseCache(store);
   const incomplete = new IncompleteRanges(revision);
+  const pages = history.pages(request.range, { revision });
+  return planWriteBack(plan, store, { ...request, pages, incomplete }, bar);
+}
+
+export interface WriteBackRequest extends Omit<UndoRequest, "history" | "revision"> {
+  /** The state to restore, in key order. */
+  readonly pages: AsyncIterable<HistoryPage>;
+  /** By default the state is complete, so every key that it lacks is deleted. */
+  readonly incomplete?: IncompleteRanges;
+}
+
+export async function planWriteBack(
+  plan: Plan,
+  store: Store,
+  request: WriteBackRequest,
+  bar?: ProgressBar,
+): Promise<SkippedKeys> {
+  const { pages, range, modRevision, withoutLease, onlyDeleted } = request;
+  const { incomplete = new IncompleteRanges(0) } = request;
+  const leases = new LeaseCache(store);
   const skipped = { leaseExpired: new KeySample(), noHistory: new KeySample(), incomplete };
   const currentPages = readPages(store, range);
-  const historicalPages = incomplete.track(history.pages(range, { revision }));
+  const historicalPages = incomplete.track(pages);
   for await (const difference of diffRanges(currentPages, historicalPages, hasSameValueAndLease)) {
     const { key, before: current, after: target } = difference;
     if (modRevision !== undefined && modRevision !== (current?.modRevision ?? 0)) {

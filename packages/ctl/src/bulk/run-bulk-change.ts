@@ -140,7 +140,7 @@ function partialWriteError(
 const BACKOFF_MS = [250, 1000, 2000];
 
 /** Reports whether a retry may succeed. The failed request may still have been applied. */
-function isTransient(error: unknown): boolean {
+export function isTransient(error: unknown): boolean {
   if (!(error instanceof EtcdError)) return false;
   const { code } = error;
   const isUnavailable = code === GrpcCode.Unavailable || code === GrpcCode.DeadlineExceeded;

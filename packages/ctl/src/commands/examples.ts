@@ -106,7 +106,13 @@ export const EXAMPLES: Readonly<Record<string, string>> = {
   kvorumctl snapshot restore backup.db --name=m1 --initial-advertise-peer-urls=https://m1:2380 --initial-cluster=m1=https://m1:2380,m2=https://m2:2380,m3=https://m3:2380
 
   # Read from stdin, optionally gzip-compressed
-  kvorumctl snapshot restore - --data-dir=/var/lib/kvorum < backup.db.gz`,
+  kvorumctl snapshot restore - --data-dir=/var/lib/kvorum < backup.db.gz
+
+  # Replace the contents of the running cluster with a snapshot in S3
+  kvorumctl snapshot restore s3://backups/monday.db --live
+
+  # Preview writing back one prefix
+  kvorumctl snapshot restore backup.db --live --prefix /app/ --dry-run`,
   hashkv: `  kvorumctl hashkv backup.db`,
   downgrade: `  kvorumctl downgrade validate 3.6`,
   "downgrade validate": `  kvorumctl downgrade validate 3.6`,

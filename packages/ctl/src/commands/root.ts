@@ -13,6 +13,7 @@ import * as kv from "./kv/specs.ts";
 import { lease } from "./lease/specs.ts";
 import * as maintenance from "./maintenance/specs.ts";
 import { makeMirror } from "./mirror/specs.ts";
+import { backup } from "./snapshot/backup-specs.ts";
 import * as snapshot from "./snapshot/specs.ts";
 import { ui } from "./ui/specs.ts";
 import * as utility from "./utility/specs.ts";
@@ -75,6 +76,7 @@ export const ROOT: CommandSpec = {
     ui,
     context,
     cert,
+    backup,
     utility.options,
     utility.help,
   ],

@@ -2,7 +2,8 @@ import type { ClusterState } from "./observations.ts";
 import type { Check, Finding, Gap } from "./finding.ts";
 import { certificates } from "./checks/certificates.ts";
 import { access } from "./checks/security.ts";
-import { alarms, backups, corruption, hashes } from "./checks/integrity.ts";
+import { archive, backups } from "./checks/backups.ts";
+import { alarms, corruption, hashes } from "./checks/integrity.ts";
 import {
   applyLag,
   endpoints,
@@ -39,6 +40,7 @@ export const CHECKS: readonly Check[] = [
   compaction,
   fragmentation,
   certificates,
+  archive,
   backups,
   fileLimit,
   memory,

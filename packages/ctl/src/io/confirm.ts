@@ -1,4 +1,4 @@
-/** Prompts for confirmation before deleting many keys. Non-interactive runs are never prompted. */
+/** Prompts for confirmation before destructive changes. Non-interactive runs are never prompted. */
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { Io } from "./io.ts";
@@ -8,6 +8,13 @@ export const CONFIRM_THRESHOLD = 100;
 
 export function isInteractive(io: Io): boolean {
   return io.stdinIsTerminal && io.stdoutIsTerminal && io.stderrIsTTY;
+}
+
+/** Throws unless the user can be prompted, for changes that a script must confirm with `--yes`. */
+export function requireInteractive(io: Io): void {
+  if (isInteractive(io)) return;
+  const text = "nothing was changed: pass --yes to continue without a prompt";
+  throw new CtlError(ExitCode.badArgs, text);
 }
 
 /** Prompts the user and returns true on confirmation. Always true in a non-interactive run. */

@@ -1,13 +1,15 @@
-/** Removes a temporary file if a signal or `process.exit` terminates the process before normal cleanup. */
-import { unlinkSync } from "node:fs";
+/** Removes a temporary file or directory if a signal or `process.exit` terminates the process before normal cleanup. */
+import { rmSync, unlinkSync } from "node:fs";
 
 const SIGNALS = ["SIGHUP", "SIGINT", "SIGTERM"] as const;
 
 /** Returns a function that cancels the removal. */
-export function removeOnExit(path: string): () => void {
+export function removeOnExit(path: string, { isDirectory = false } = {}): () => void {
   const remove = (): void => {
     try {
-      unlinkSync(path);
+      // Other threads may still be creating files in a directory.
+      if (isDirectory) rmSync(path, { recursive: true, maxRetries: 3, retryDelay: 10 });
+      else unlinkSync(path);
     } catch {
       // Ignore the error, so that the exit status reflects why the process is exiting.
     }

@@ -9,23 +9,23 @@ export interface SignalTrap {
   readonly signal: AbortSignal;
   /** Resolves when `signal` aborts. */
   readonly interrupted: Promise<void>;
-  /** Restores the default handling of both signals. */
+  /** Restores the default handling of the signals. */
   release(): void;
 }
 
-export function trapSignals(): SignalTrap {
+export function trapSignals(signals: readonly NodeJS.Signals[] = SIGNALS): SignalTrap {
   const controller = new AbortController();
   const { signal } = controller;
   const interrupted = new Promise<void>((resolve) => {
     signal.addEventListener("abort", () => resolve(), { once: true });
   });
   const abort = (name: NodeJS.Signals): void => controller.abort(name);
-  for (const name of SIGNALS) process.on(name, abort);
+  for (const name of signals) process.on(name, abort);
   return {
     signal,
     interrupted,
     release: () => {
-      for (const name of SIGNALS) process.off(name, abort);
+      for (const name of signals) process.off(name, abort);
     },
   };
 }

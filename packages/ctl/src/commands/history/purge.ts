@@ -13,6 +13,7 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { promptYesNo } from "../../io/confirm.ts";
 import { inferScope, knownKeyScope, prefixScope, type PurgeScope } from "./purge-scope.ts";
+import type { Store } from "../../keyspace/pages.ts";
 import type { Listing } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
@@ -30,6 +31,7 @@ interface Outcome {
   /** Undefined if no erasure was attempted because the etcd API still serves the values. */
   readonly erasure: Erasure | undefined;
   readonly mustErase: boolean;
+  readonly archive: string | undefined;
 }
 
 export const historyPurge: Command = async (context) => {
@@ -38,7 +40,8 @@ export const historyPurge: Command = async (context) => {
   const { client, call, checkWritable } = await session();
   const mustErase = flags.bool("erase");
   if (flags.bool("dry-run")) {
-    return withUnsupportedMessage(previewPurge(client, scope, mustErase), UNSUPPORTED_MESSAGE);
+    const preview = previewPurge(await session(), scope, mustErase);
+    return withUnsupportedMessage(preview, UNSUPPORTED_MESSAGE);
   }
   await checkWritable();
   if (!flags.bool("yes") && !(await promptYesNo(io, confirmationPrompt(scope, mustErase)))) {
@@ -54,7 +57,8 @@ export const historyPurge: Command = async (context) => {
     force: mustErase,
   };
   const erasure = mustErase || !isStillReadable ? await eraseFiles(client, request) : undefined;
-  const report = purgeReport({ scope, response, erasure, mustErase });
+  const archive = await findArchive({ client, call });
+  const report = purgeReport({ scope, response, erasure, mustErase, archive });
   if (!mustErase || isComplete(erasure!)) return report;
   await print(report);
   // Members of older releases do not record that a purged name was an exact key, so a rerun without --exact could treat
@@ -85,10 +89,28 @@ function confirmationPrompt({ text, isExact }: PurgeScope, mustErase: boolean): 
   return `This permanently removes the history of ${text}. ${currentValueNote}${compaction} Continue?`;
 }
 
+/** Returns the URL of the cluster's backup archive, if it has one and the caller may know it. */
+async function findArchive({ client, call }: Store): Promise<string | undefined> {
+  try {
+    const { status } = await call((options) => client.backup.status(options));
+    return status?.progress?.url || undefined;
+  } catch (error) {
+    if (error instanceof EtcdError) return undefined;
+    throw error;
+  }
+}
+
+function archiveLines(archive: string | undefined): string[] {
+  if (archive === undefined) return [];
+  return [
+    `a purge does not reach the backup archive: ${archive} holds the old values until its retention removes them`,
+  ];
+}
+
 const getRevision = ({ header }: PurgeResponse): number => header?.revision ?? 0;
 
 function purgeReport(outcome: Outcome): Listing {
-  const { scope, response, erasure } = outcome;
+  const { scope, response, erasure, archive } = outcome;
   const { removed, hidden, compactRevision, uncompacted } = response;
   return {
     kind: "listing",
@@ -97,6 +119,7 @@ function purgeReport(outcome: Outcome): Listing {
       `scope: ${scope.text}`,
       ...erasureLines(outcome),
       RESIDUAL_DATA_NOTE,
+      ...archiveLines(archive),
     ],
     json: () => ({
       removed,
@@ -107,6 +130,7 @@ function purgeReport(outcome: Outcome): Listing {
       uncompacted,
       erased: erasure !== undefined && isComplete(erasure),
       members: erasure?.members ?? [],
+      backupArchive: archive,
     }),
   };
 }
@@ -152,8 +176,9 @@ const ERASE_NOTE =
   "--erase would compact the store for all keys, unless no purged value is left in it, and rewrite every member's files";
 
 /** `history purge --dry-run`: lists the keys that have historical versions. */
-async function previewPurge(client: Client, scope: PurgeScope, erase: boolean): Promise<Listing> {
-  const keys = await countOldVersions(client, scope);
+async function previewPurge(store: Store, scope: PurgeScope, erase: boolean): Promise<Listing> {
+  const keys = await countOldVersions(store.client, scope);
+  const archive = await findArchive(store);
   const versions = keys.reduce((sum, key) => sum + key.versions, 0);
   const total = `${pluralize(versions, "old version")} of ${pluralize(keys.length, "key")}`;
   return {
@@ -164,12 +189,14 @@ async function previewPurge(client: Client, scope: PurgeScope, erase: boolean): 
       ),
       `${total} would be removed; nothing was changed`,
       ...(erase ? [ERASE_NOTE] : []),
+      ...archiveLines(archive),
     ],
     json: () => ({
       dryRun: true,
       exact: scope.isExact,
       erase,
       versions,
+      backupArchive: archive,
       keys: keys.map((entry) => ({ ...textField("key", entry.key), versions: entry.versions })),
     }),
   };

@@ -1,5 +1,5 @@
 import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
-import { NOOP_PREFIX_FLAG, BULK_CHANGE_FLAGS } from "../shared/flags.ts";
+import { NOOP_PREFIX_FLAG, BULK_CHANGE_FLAGS, WITHOUT_LEASE_FLAG } from "../shared/flags.ts";
 
 const group = "Key-value commands";
 const TIME_SYNTAX_HELP = `Times can be written as '10 min ago', 2h, 'yesterday 14:00' or ISO 8601 (2026-12-31T14:00). A plain number
@@ -20,8 +20,8 @@ that key exists in the store or the history, and a prefix if it does not.
 
 Until the next compaction, purged values remain readable through the etcd API and remain on disk. --erase
 compacts the store if necessary, makes each member rewrite its whole store, and succeeds only when no
-member's files contain the values. It requires the root role and is safe to rerun. Backups and exports are
-never modified.`,
+member's files contain the values. It requires the root role and is safe to rerun. Snapshots, exports and the
+archive of continuous backup are never modified.`,
   example: `  # Erase the old values of a key that held a leaked password
   kvorumctl history purge --exact /app/db/password --erase
 
@@ -145,11 +145,7 @@ ${TIME_SYNTAX_HELP}`,
     PREFIX,
     { name: "to", kind: "string", usage: "time or revision to restore" },
     ...BULK_CHANGE_FLAGS,
-    {
-      name: "without-lease",
-      kind: "bool",
-      usage: "if a key's lease has expired or been revoked, restore the key with no lease",
-    },
+    WITHOUT_LEASE_FLAG,
   ],
   load: async () => (await import("./undo.ts")).undo,
 };

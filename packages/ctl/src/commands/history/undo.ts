@@ -1,5 +1,10 @@
 /** `undo`: reverts a key, or all keys under a prefix, to an earlier state. */
-import { planUndo, type SkippedKeys, type UndoRequest } from "../../bulk/plan-undo.ts";
+import {
+  formatExpiredLeases,
+  planUndo,
+  type SkippedKeys,
+  type UndoRequest,
+} from "../../bulk/plan-undo.ts";
 import { checkPreviewFlags, runBulkChange } from "../../bulk/run-bulk-change.ts";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
@@ -46,16 +51,10 @@ async function resolveTarget(
   return { revision };
 }
 
-function skipNotes(
-  { leaseExpired, noHistory, incomplete }: SkippedKeys,
-  isOneKey: boolean,
-): string[] {
+function skipNotes(skipped: SkippedKeys, isOneKey: boolean): string[] {
+  const { leaseExpired, noHistory, incomplete } = skipped;
   const notes: string[] = [];
-  if (leaseExpired.count > 0) {
-    notes.push(
-      `${leaseExpired.text} had a lease that no longer exists, so nothing is restored there; use --without-lease to restore the values without a lease`,
-    );
-  }
+  if (leaseExpired.count > 0) notes.push(formatExpiredLeases(skipped));
   if (noHistory.count > 0) {
     notes.push(
       `${noHistory.text} had a value that is no longer in the history, so nothing is changed there`,

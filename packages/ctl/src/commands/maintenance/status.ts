@@ -1,6 +1,8 @@
 /** `status`: shows all members and any problems. */
 import type { Command, CommandContext } from "../../command.ts";
 import { SilentExit } from "../../ctl-error.ts";
+import { backupJson, backupLine } from "../../diagnosis/backup-summary.ts";
+import { findBackupStatus } from "../../diagnosis/checks/backups.ts";
 import { type Collector, openCollector } from "../../diagnosis/collect.ts";
 import type { ClusterState } from "../../diagnosis/observations.ts";
 import { diagnosisJson, diagnosisLines } from "../../diagnosis/format-findings.ts";
@@ -18,6 +20,7 @@ import { badArguments } from "../shared/arguments.ts";
 
 function statusReport(state: ClusterState, diagnosis: Diagnosis): Listing {
   const rows = memberRows(state, diagnosis);
+  const backup = findBackupStatus(state);
   const otherFindings = diagnosis.findings.filter(({ where }) =>
     state.members.every(({ name }) => name !== where),
   );
@@ -26,6 +29,7 @@ function statusReport(state: ClusterState, diagnosis: Diagnosis): Listing {
     lines: (style) => [
       ...memberLines(rows, state.now, style),
       "",
+      ...(backup === undefined ? [] : [backupLine(backup, state.now)]),
       ...diagnosisLines(diagnosis, style),
     ],
     table: () => ({
@@ -47,7 +51,11 @@ function statusReport(state: ClusterState, diagnosis: Diagnosis): Listing {
         ]),
       ],
     }),
-    json: () => ({ ...diagnosisJson(diagnosis), members: rows.map(memberJson) }),
+    json: () => ({
+      ...diagnosisJson(diagnosis),
+      members: rows.map(memberJson),
+      backup: backup && backupJson(backup),
+    }),
   };
 }
 

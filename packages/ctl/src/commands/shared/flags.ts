@@ -19,6 +19,12 @@ export const BULK_CHANGE_FLAGS: readonly FlagSpec[] = [
   { name: "yes", shorthand: "y", kind: "bool", usage: "skip the confirmation prompt" },
 ];
 
+export const WITHOUT_LEASE_FLAG: FlagSpec = {
+  name: "without-lease",
+  kind: "bool",
+  usage: "if a key's lease has expired or been revoked, restore the key with no lease",
+};
+
 export const CONSISTENCY_FLAG: FlagSpec = {
   name: "consistency",
   kind: "string",

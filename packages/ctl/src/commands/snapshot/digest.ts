@@ -1,7 +1,7 @@
 /** The length of the SHA-256 digest that ends a snapshot. */
 import { createHash } from "node:crypto";
 
-const DIGEST_BYTES = 32;
+export const DIGEST_BYTES = 32;
 /** The database size is a multiple of this, so any remainder is the digest. */
 const SECTOR_BYTES = 512;
 

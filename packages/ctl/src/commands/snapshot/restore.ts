@@ -8,6 +8,7 @@ import { hasDigest } from "./digest.ts";
 import { withSnapshotFile } from "../../input/snapshot-input.ts";
 import { withOffline } from "../../offline.ts";
 import { badArguments } from "../shared/arguments.ts";
+import { checkLiveFlags, readDataDirFlags } from "./restore-options.ts";
 
 /**
  * Returns a warning if the database file is inside a data directory. Such a file may lack recent writes, because etcd
@@ -26,25 +27,24 @@ async function dataDirectoryWarning(path: string): Promise<string | undefined> {
   return `recent writes may be missing: etcd's WAL (${hasWal ? walDir : "its --wal-dir"}) is not replayed; to include them, start etcd on that data directory and use "snapshot save"`;
 }
 
-export const snapshotRestore: Command = async ({ args, flags, io }) => {
+export const snapshotRestore: Command = async (context) => {
+  const { args, flags, io } = context;
   const [path] = args;
   if (path === undefined || args.length !== 1) {
     throw badArguments("snapshot restore requires exactly one argument");
   }
+  checkLiveFlags(flags, ["dry-run"]);
+  if (flags.bool("live"))
+    return (await import("./live/restore-file.ts")).restoreFile(context, path);
   const bumpRevision = flags.bigint("bump-revision");
   const markCompacted = flags.bool("mark-compacted");
   if (bumpRevision > 0n !== markCompacted) {
     throw badArguments("--mark-compacted required if --revision-bump > 0");
   }
-  const name = flags.string("name");
-  const dataDir = flags.string("data-dir") || `${name}.etcd`;
+  const target = readDataDirFlags(flags);
+  const { dataDir } = target;
   const options: Omit<RestoreOptions, "snapshotPath"> = {
-    name,
-    dataDir,
-    walDir: flags.string("wal-dir"),
-    initialCluster: flags.string("initial-cluster"),
-    initialClusterToken: flags.string("initial-cluster-token"),
-    initialAdvertisePeerUrls: flags.string("initial-advertise-peer-urls").split(","),
+    ...target,
     skipHashCheck: flags.bool("skip-hash-check"),
     bumpRevision,
     markCompacted,

@@ -1,44 +1,20 @@
 /** The snapshot commands. `save` comes from etcdctl. `status` and `restore` come from etcdutl and need no server. */
 import type { CommandSpec } from "../../grammar/command-spec.ts";
+import { DATA_DIR_FLAGS, LIVE_FLAGS, LIVE_HELP } from "./restore-flags.ts";
 
-const DEFAULT_MMAP_BYTES = 10_737_418_240n;
+const SOURCE_HELP = `The snapshot is a file, an s3://BUCKET/KEY URL, or - for stdin, and may be compressed with gzip.`;
 
 const restore: CommandSpec = {
   name: "restore",
   use: "restore <filename> --data-dir {output dir} [options]",
-  short: "Create a member's data directory from a snapshot",
+  short: "Restore a snapshot into a data directory or a running cluster",
+  long: `Create a member's data directory from a snapshot or, with --live, restore it into a running cluster.
+${SOURCE_HELP}
+
+${LIVE_HELP}`,
   extension: true,
   flags: [
-    { name: "data-dir", kind: "string", usage: "data directory to create" },
-    {
-      name: "wal-dir",
-      kind: "string",
-      usage: "separate directory for the WAL (default: inside --data-dir)",
-    },
-    {
-      name: "initial-cluster",
-      kind: "string",
-      default: "default=http://localhost:2380",
-      usage: "members of the restored cluster, as comma-separated name=peer-URL pairs",
-    },
-    {
-      name: "initial-cluster-token",
-      kind: "string",
-      default: "etcd-cluster",
-      usage: "token that distinguishes the restored cluster from others",
-    },
-    {
-      name: "initial-advertise-peer-urls",
-      kind: "string",
-      default: "http://localhost:2380",
-      usage: "URLs at which peers reach this member, comma-separated",
-    },
-    {
-      name: "name",
-      kind: "string",
-      default: "default",
-      usage: "name of this member in --initial-cluster",
-    },
+    ...DATA_DIR_FLAGS,
     {
       name: "skip-hash-check",
       kind: "bool",
@@ -46,22 +22,17 @@ const restore: CommandSpec = {
         "skip checksum verification; needed for a database file copied from an etcd data directory",
     },
     {
-      name: "initial-memory-map-size",
-      kind: "uint",
-      unit: "bytes",
-      default: DEFAULT_MMAP_BYTES,
-      usage: "no effect: accepted for compatibility with etcdutl",
-    },
-    {
       name: "bump-revision",
       kind: "uint",
-      usage: "add this amount to the restored revision (requires --mark-compacted)",
+      usage:
+        "add this amount to the restored revision (requires --mark-compacted; with --live, default: 1000000000)",
     },
     {
       name: "mark-compacted",
       kind: "bool",
       usage: "mark the bumped revision as compacted (requires --bump-revision)",
     },
+    ...LIVE_FLAGS,
   ],
   load: async () => (await import("./restore.ts")).snapshotRestore,
 };
@@ -91,6 +62,7 @@ export const snapshot: CommandSpec = {
       name: "save",
       use: "save <filename>",
       short: "Download a snapshot from a member to a file",
+      long: "Download a snapshot from a member to a file, to an s3://BUCKET/KEY URL, or to stdout (-).",
       flags: [
         {
           name: "skip-corrupt",
@@ -107,6 +79,7 @@ export const snapshot: CommandSpec = {
       use: "status <filename>",
       short: "Show the hash, revision, key count and size of a snapshot",
       long: `Show the hash, revision, key count and size of a snapshot.
+${SOURCE_HELP}
 
 The default output is one comma-separated line. Use -w table to see the column names.`,
       extension: true,

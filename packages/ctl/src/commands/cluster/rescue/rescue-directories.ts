@@ -6,7 +6,7 @@ import type { CommandContext } from "../../../command.ts";
 import { CtlError } from "../../../ctl-error.ts";
 import { sanitize } from "../../../diagnosis/format-findings.ts";
 import { ExitCode } from "../../../exit-codes.ts";
-import { isInteractive, promptYesNo } from "../../../io/confirm.ts";
+import { promptYesNo, requireInteractive } from "../../../io/confirm.ts";
 import { withOffline } from "../../../offline.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import { choosePrinter } from "../../../session/choose-printer.ts";
@@ -86,12 +86,7 @@ async function confirmRecovery(
   recoverable: RecoverableData,
 ): Promise<void> {
   if (flags.bool("yes")) return;
-  if (!isInteractive(io)) {
-    throw new CtlError(
-      ExitCode.badArgs,
-      "nothing was changed: pass --yes to continue without a prompt",
-    );
-  }
+  requireInteractive(io);
   const name = sanitize(displayName(recoverable.survivors[0].self));
   if (await promptYesNo(io, `Continue with ${name} as the only member? All others must rejoin.`)) {
     return;

@@ -1,0 +1,89 @@
+/** `backup restore --live`: restores all keys, or one prefix, from an archive into the running cluster. */
+import { EtcdError, GrpcCode } from "@kvorum/proto";
+import { isPermissionDenied, isRangeEmpty } from "../../../bulk/read-keys.ts";
+import type { CommandContext } from "../../../command.ts";
+import { CtlError } from "../../../ctl-error.ts";
+import { ExitCode } from "../../../exit-codes.ts";
+import { prefixRange } from "../../../input/key-range.ts";
+import type { Store } from "../../../keyspace/pages.ts";
+import type { Listing } from "../../../report.ts";
+import { type LiveRestore, liveReport, replaceContents } from "../live/replace-contents.ts";
+import { writeBackPrefix } from "../live/write-back-prefix.ts";
+import {
+  formatPlanned,
+  formatRestored,
+  type PlannedSource,
+  sourceFields,
+  withRestoredState,
+} from "./planned-source.ts";
+
+/** A cluster that has neither keys nor a lineage was set up to receive a backup. */
+async function checkLineage(
+  { flags, session }: CommandContext,
+  { archive, plan }: PlannedSource,
+  lineage: string,
+): Promise<void> {
+  if (flags.bool("allow-other-cluster") || (lineage !== "" && lineage === plan.lineage)) return;
+  if (lineage === "" && (await isRangeEmpty(await session(), prefixRange("")))) return;
+  const reason =
+    lineage === "" ? "has keys and has never been backed up" : `has lineage ${lineage}`;
+  throw new CtlError(
+    ExitCode.error,
+    `${archive.url} is the backup of another cluster: timeline ${plan.timeline} has lineage ${plan.lineage || "unknown"}, ` +
+      `and this cluster ${reason}; nothing was changed; check --from and the endpoints, or pass --allow-other-cluster`,
+  );
+}
+
+export async function restoreToCluster(
+  context: CommandContext,
+  source: PlannedSource,
+  live: LiveRestore,
+): Promise<Listing> {
+  await checkLineage(context, source, live.lineage);
+  if (context.flags.bool("dry-run")) {
+    return liveReport(live, formatPlanned(source), sourceFields(source));
+  }
+  return withRestoredState(context.io, source, async (state) => {
+    const description = formatRestored(state.point);
+    const outcome = await replaceContents(context, live, {
+      description,
+      revisionMin: source.plan.highestRevision,
+      open: () => state.snapshot(0),
+    });
+    return liveReport(live, description, sourceFields(source, state.point), outcome);
+  });
+}
+
+/** Returns undefined if the caller lacks the root role, which writing back a prefix does not require. */
+async function tryReadLineage({ client, call }: Store): Promise<string | undefined> {
+  try {
+    return (await call((options) => client.backup.status(options))).status?.lineage ?? "";
+  } catch (error) {
+    if (error instanceof EtcdError && error.code === GrpcCode.Unimplemented) return "";
+    if (isPermissionDenied(error)) return undefined;
+    throw error;
+  }
+}
+
+export async function restorePrefix(
+  context: CommandContext,
+  source: PlannedSource,
+): Promise<undefined> {
+  const { flags, io } = context;
+  const session = await context.session();
+  if (!flags.bool("dry-run")) await session.checkWritable();
+  const lineage = await tryReadLineage(session);
+  if (lineage !== undefined) await checkLineage(context, source, lineage);
+  else if (!flags.bool("allow-other-cluster")) {
+    io.err(
+      "Warning: without the root role, it cannot be checked that the archive belongs to this cluster\n",
+    );
+  }
+  await withRestoredState(io, source, (state) => {
+    const { timeline, revision } = state.point;
+    io.err(`Read ${formatRestored(state.point)}\n`);
+    const resumeHint = `run the command again with --timeline ${timeline} --to ${revision}`;
+    return writeBackPrefix(context, state, resumeHint);
+  });
+  return undefined;
+}

@@ -1,0 +1,68 @@
+/** `backup restore`: validates the flags, plans the restore and passes it to its destination. */
+import { checkPreviewFlags } from "../../../bulk/run-bulk-change.ts";
+import type { Command } from "../../../command.ts";
+import type { FlagValues } from "../../../grammar/flag-values.ts";
+import { badArguments } from "../../shared/arguments.ts";
+import { optionalTimeFlag } from "../../shared/time-flag.ts";
+import {
+  checkLiveFlags,
+  DATA_DIR_FLAG_NAMES,
+  readBump,
+  readDataDirFlags,
+  rejectEmptyFlags,
+  rejectFlags,
+} from "../restore-options.ts";
+import type { PlannedSource } from "./planned-source.ts";
+import { restoreToCluster, restorePrefix } from "./restore-live.ts";
+import { restoreToDataDir, restoreToFile, withOutput } from "./restore-offline.ts";
+import { withArchive } from "./with-archive.ts";
+import { checkLiveRestore } from "../live/replace-contents.ts";
+
+const FORMAT_NAME = /^(?:json|yaml|table|raw|(?:go-)?template(?:=.*)?)$/s;
+
+function checkFlags(flags: FlagValues): void {
+  rejectEmptyFlags(flags, ["data-dir", "output", "timeline"]);
+  const output = flags.string("output");
+  if (FORMAT_NAME.test(output)) {
+    throw badArguments(
+      `for backup restore, -o is the output file: use -w json or -w table, or -o ./${output} for a file with that name`,
+    );
+  }
+  const isLive = flags.bool("live");
+  if ([flags.changed("data-dir"), output !== "", isLive].filter(Boolean).length !== 1) {
+    throw badArguments("backup restore requires exactly one of --data-dir, --output and --live");
+  }
+  checkLiveFlags(flags, ["allow-other-cluster"]);
+  if (output !== "") rejectFlags(flags, DATA_DIR_FLAG_NAMES, "requires --data-dir");
+  if (!isLive && !flags.changed("from")) {
+    throw badArguments("--data-dir and --output require --from, the archive to restore from");
+  }
+  readBump(flags);
+}
+
+export const backupRestore: Command = async (context) => {
+  const { args, flags } = context;
+  if (args.length > 0) {
+    throw badArguments("backup restore takes no arguments; name the archive with --from");
+  }
+  checkFlags(flags);
+  checkPreviewFlags(context);
+  const to = optionalTimeFlag(flags, "to");
+  const timeline = flags.string("timeline") || undefined;
+  const withSource = <T>(work: (source: PlannedSource) => Promise<T>): Promise<T> =>
+    withArchive(context, async (archive) => {
+      const plan = await archive.plan({ timeline, revision: to?.revision, timeMs: to?.time });
+      return work({ archive, plan });
+    });
+  if (flags.changed("data-dir")) {
+    return withSource((source) => restoreToDataDir(context, source, readDataDirFlags(flags)));
+  }
+  if (flags.changed("output")) {
+    return withOutput(context, (stream) =>
+      withSource((source) => restoreToFile(context, source, stream)),
+    );
+  }
+  if (flags.changed("prefix")) return withSource((source) => restorePrefix(context, source));
+  const live = await checkLiveRestore(context);
+  return withSource((source) => restoreToCluster(context, source, live));
+};

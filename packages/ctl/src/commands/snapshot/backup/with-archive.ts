@@ -1,0 +1,97 @@
+/** Opens the archive that `--from` names, or else the cluster's, and reports the progress of reading it. */
+import { resolve } from "node:path";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import type { BackupArchive, ReplayOptions } from "@kvorum/server/offline";
+import type { CommandContext } from "../../../command.ts";
+import { CtlError } from "../../../ctl-error.ts";
+import { ExitCode } from "../../../exit-codes.ts";
+import { tryStat } from "../../../io/file-identity.ts";
+import type { Io } from "../../../io/io.ts";
+import { openProgress, type Progress } from "../../../io/progress.ts";
+import { readInputBytes } from "../../../keyspace/files/source.ts";
+import { withOffline } from "../../../offline.ts";
+import { badArguments } from "../../shared/arguments.ts";
+import { readBackupStatus } from "../read-backup-status.ts";
+import { rejectEmptyFlags } from "../restore-options.ts";
+import { checkFormat } from "../result-listing.ts";
+
+const HAS_SCHEME = /^[a-z][a-z0-9+.-]+:\/\//i;
+const IDENTITY_BYTES_MAX = 1024 * 1024;
+
+async function readIdentities({ flags, io }: CommandContext): Promise<string | undefined> {
+  if (!flags.has("identity")) return undefined;
+  rejectEmptyFlags(flags, ["identity"]);
+  const path =
+    flags.string("identity") || io.env["KVORUMCTL_IDENTITY"] || io.env["ETCDCTL_IDENTITY"];
+  if (!path) return undefined;
+  // The error for a missing file would print the key.
+  if (/AGE-SECRET-KEY-/i.test(path)) {
+    throw badArguments("--identity takes a file name, not a key; to pipe the key in, pass -");
+  }
+  let text = "";
+  for await (const chunk of readInputBytes(path, io)) {
+    text += chunk.toString("latin1");
+    if (text.length > IDENTITY_BYTES_MAX) {
+      throw badArguments(`--identity: ${path} is too large for a key file from age-keygen`);
+    }
+  }
+  return text;
+}
+
+async function findClusterArchive(context: CommandContext): Promise<string> {
+  const session = await context.session();
+  await checkFormat(context, session.printer);
+  const remedy = "name the archive with --from";
+  const { archiver, progress } = await readBackupStatus(session, "looking up the archive", remedy);
+  const url = progress?.url;
+  if (!url) throw new CtlError(ExitCode.error, `the cluster has no backup archive; ${remedy}`);
+  if (url.startsWith("file:") && (await tryStat(fileURLToPath(url))) === undefined) {
+    const host = archiver === "" ? "a member" : archiver;
+    const text = `the cluster's archive, ${url}, is not accessible from here; run this command on the host of ${host}, or ${remedy}`;
+    throw new CtlError(ExitCode.error, text);
+  }
+  return url;
+}
+
+export async function withArchive<T>(
+  context: CommandContext,
+  work: (archive: BackupArchive) => Promise<T>,
+): Promise<T> {
+  const { flags, io } = context;
+  rejectEmptyFlags(flags, ["from"]);
+  await checkFormat(context);
+  const identities = await readIdentities(context);
+  const location = flags.string("from") || (await findClusterArchive(context));
+  const url = HAS_SCHEME.test(location) ? location : pathToFileURL(resolve(location)).href;
+  const archive = await withOffline((offline) =>
+    offline.openArchive(url, { identities, environment: io.env }),
+  );
+  try {
+    return await work(archive);
+  } finally {
+    archive.close();
+  }
+}
+
+type ReplayProgress = Omit<ReplayOptions, "workDirectory"> & Pick<Progress, "log">;
+
+/** Warnings are printed at the end, because the spinner would overwrite them. */
+export async function withReplayProgress<T>(
+  io: Io,
+  title: string,
+  work: (progress: ReplayProgress) => Promise<T>,
+): Promise<T> {
+  const progress = await openProgress(io, title);
+  const warnings = new Set<string>();
+  progress.log(title, {});
+  try {
+    return await work({
+      advance: (bytes, total) => progress.advance(bytes, total),
+      log: (message, fields) => progress.log(message, fields),
+      warn: (message) => void warnings.add(message),
+    });
+  } finally {
+    progress.end();
+    for (const warning of warnings) io.err(`Warning: ${warning}\n`);
+  }
+}

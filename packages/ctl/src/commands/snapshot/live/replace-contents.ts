@@ -1,0 +1,229 @@
+/** The flow of a live restore: check, confirm, stage on the members, save the previous state, commit. */
+import type { CommandContext } from "../../../command.ts";
+import { CtlError } from "../../../ctl-error.ts";
+import { ExitCode } from "../../../exit-codes.ts";
+import { formatError } from "../../../format-error.ts";
+import { humanizeBytes } from "../../../go/humanize.ts";
+import { promptYesNo, requireInteractive } from "../../../io/confirm.ts";
+import type { Io } from "../../../io/io.ts";
+import { logLine } from "../../../io/log.ts";
+import { openSpinner } from "../../../io/progress.ts";
+import { shellQuote } from "../../../io/shell-quote.ts";
+import { trapSignals } from "../../../io/signals.ts";
+import { pluralize } from "../../../printers/format-key.ts";
+import type { Listing } from "../../../report.ts";
+import type { Session } from "../../../session/session.ts";
+import { readBackupStatus } from "../read-backup-status.ts";
+import { DEFAULT_BUMP, readBump } from "../restore-options.ts";
+import { checkFormat, type ResultFields, resultListing } from "../result-listing.ts";
+import { RestoreSteps, UnknownOutcomeError, type Upload } from "./restore-steps.ts";
+import { choosePreviousFile, savePrevious } from "./save-previous.ts";
+
+/** A cluster that has passed the checks, and the options for restoring into it. */
+export interface LiveRestore {
+  readonly session: Session;
+  readonly lineage: string;
+  readonly memberNames: ReadonlyMap<bigint, string>;
+  readonly previousFile: string | undefined;
+  readonly keepUsers: boolean;
+  readonly bump: number;
+}
+
+export interface LiveSource {
+  /** What is restored, such as "revision 7 of backup.db, 3 keys". */
+  readonly description: string;
+  /** The highest revision that clients of the backed-up cluster may have seen. */
+  readonly revisionMin: number;
+  readonly open: () => Promise<Upload>;
+}
+
+export interface LiveOutcome {
+  readonly previousRevision: number;
+  readonly revision: number;
+  /** Undefined if the previous state was not saved. */
+  readonly savedRevision: number | undefined;
+}
+
+/** Makes the checks that need no backup data, so that they fail before a long download. */
+export async function checkLiveRestore(context: CommandContext): Promise<LiveRestore> {
+  const { flags, io } = context;
+  const isDryRun = flags.bool("dry-run");
+  const session = await context.session();
+  await checkFormat(context, session.printer);
+  if (!isDryRun) await session.checkWritable();
+  const alternative = "--prefix writes keys back without it";
+  const { lineage } = await readBackupStatus(session, "--live", alternative);
+  if (!isDryRun && !flags.bool("yes")) requireInteractive(io);
+  const { members } = await session.call((options) => session.client.cluster.memberList(options));
+  return {
+    session,
+    lineage,
+    memberNames: new Map(members.map(({ ID, name }) => [ID, name || ID.toString(16)])),
+    previousFile: await choosePreviousFile(flags),
+    keepUsers: flags.bool("keep-users"),
+    bump: readBump(flags) ?? DEFAULT_BUMP,
+  };
+}
+
+function describeEffects(live: LiveRestore, description: string): string[] {
+  const { memberNames, keepUsers, previousFile } = live;
+  return [
+    `all keys and leases of the cluster (${[...memberNames.values()].join(", ")}) with ${description}.`,
+    keepUsers
+      ? "Members, settings, users and roles are kept."
+      : "Members, settings and the credentials of root and the caller are kept. Other users and roles come from the backup.",
+    "The key history is cleared, all tokens are invalidated, and watches end as compacted.",
+    previousFile === undefined
+      ? "The current state is NOT saved."
+      : `The current state is first saved to ${previousFile}.`,
+  ];
+}
+
+async function confirm(io: Io, live: LiveRestore, description: string): Promise<void> {
+  const [first, ...rest] = describeEffects(live, description);
+  for (const line of [`This replaces ${first}`, ...rest]) io.err(`${line}\n`);
+  if (!(await promptYesNo(io, "Continue?")))
+    throw new CtlError(ExitCode.interrupted, "nothing was changed");
+}
+
+interface Run {
+  readonly steps: RestoreSteps;
+  readonly signal: AbortSignal;
+  /** Names the current stage. Only a terminal shows `detail`. */
+  readonly show: (stage: string, detail: string) => void;
+}
+
+const formatTransfer = (bytes: number, total: number): string =>
+  `${humanizeBytes(bytes)} of ${humanizeBytes(total)}`;
+
+/** Does everything before the commit, and resolves to the revision of the saved state. */
+async function stage(live: LiveRestore, source: LiveSource, run: Run): Promise<number | undefined> {
+  const { session, memberNames, previousFile: path } = live;
+  const { steps, signal, show } = run;
+  const upload = await source.open();
+  await steps.upload(upload, (bytes) =>
+    show("uploading", formatTransfer(bytes, upload.totalBytes)),
+  );
+  await steps.prepare(
+    (id) => memberNames.get(id) ?? id.toString(16),
+    (names) => show("preparing the members", `waiting for ${names.join(", ")}`),
+  );
+  if (path === undefined) return undefined;
+  const onProgress = (bytes: number, total: number): void =>
+    show("saving the previous state", formatTransfer(bytes, total));
+  return savePrevious(session, { path, signal, onProgress });
+}
+
+async function stageAndCommit(
+  live: LiveRestore,
+  source: LiveSource,
+  run: Run,
+): Promise<LiveOutcome> {
+  const { steps, signal, show } = run;
+  let savedRevision: number | undefined;
+  try {
+    savedRevision = await stage(live, source, run);
+    signal.throwIfAborted();
+  } catch (error) {
+    // Nothing can commit the restore now, so a failed abort only delays freeing its space.
+    await steps.abort().catch(() => undefined);
+    throw error;
+  }
+  show("committing", "waiting for the cluster");
+  const { bump, keepUsers } = live;
+  const { previousRevision, revision } = await steps.commit({
+    revisionMin: source.revisionMin,
+    bump,
+    keepUsers,
+  });
+  return { previousRevision, revision, savedRevision };
+}
+
+function explainFailure(
+  error: unknown,
+  { previousFile, bump }: LiveRestore,
+  signal: AbortSignal,
+): CtlError {
+  if (error instanceof UnknownOutcomeError) {
+    const saved = previousFile === undefined ? "" : `; the previous state is in ${previousFile}`;
+    const check = `if it was, "endpoint status -w json" shows a revision that has risen by at least ${bump}`;
+    return new CtlError(error.exitCode, `${error.message}; ${check}${saved}`, {
+      cause: error.cause,
+    });
+  }
+  if (signal.aborted) return new CtlError(ExitCode.interrupted, "interrupted; nothing was changed");
+  const code = error instanceof CtlError ? error.exitCode : ExitCode.error;
+  return new CtlError(code, `${formatError(error)}; nothing was changed`, { cause: error });
+}
+
+export async function replaceContents(
+  { flags, io }: CommandContext,
+  live: LiveRestore,
+  source: LiveSource,
+): Promise<LiveOutcome> {
+  if (!flags.bool("yes")) await confirm(io, live, source.description);
+  // A closed pipe or terminal must not end the process between the steps.
+  io.ignoreClosedPipes?.();
+  const spinner = await openSpinner(io, "restoring");
+  const trap = trapSignals(["SIGHUP", "SIGINT", "SIGTERM"]);
+  const { signal } = trap;
+  const { client, call } = live.session;
+  const steps = new RestoreSteps(
+    (request, options) =>
+      call((timeout) => client.backup.restore(request, { ...timeout, ...options })),
+    signal,
+  );
+  let lastStage = "";
+  const show = (name: string, detail: string): void => {
+    spinner.show(`${name}, ${detail}`);
+    if (!io.stderrIsTTY && name !== lastStage) logLine(io, "info", name);
+    lastStage = name;
+  };
+  try {
+    return await stageAndCommit(live, source, { steps, signal, show });
+  } catch (error) {
+    throw explainFailure(error, live, signal);
+  } finally {
+    trap.release();
+    spinner.end();
+  }
+}
+
+/** A dry run has no `outcome`. */
+export function liveReport(
+  live: LiveRestore,
+  description: string,
+  sourceFields: ResultFields,
+  outcome?: LiveOutcome,
+): Listing {
+  const { previousFile } = live;
+  const savedRevision = outcome?.savedRevision;
+  const unsaved =
+    savedRevision === undefined ? null : Math.max(0, outcome!.previousRevision - savedRevision);
+  const fields = {
+    ...sourceFields,
+    newRevision: outcome?.revision ?? null,
+    previousRevision: outcome?.previousRevision ?? null,
+    previousFile: previousFile ?? null,
+    unsavedRevisions: unsaved,
+  };
+  if (outcome === undefined) {
+    const [first, ...rest] = describeEffects(live, description);
+    return resultListing([`Would replace ${first}`, ...rest], fields);
+  }
+  const lines = [
+    `Restored ${description}, into the running cluster`,
+    `Its revision went from ${outcome.previousRevision} to ${outcome.revision}, marked compacted so that watchers list again.`,
+  ];
+  if (previousFile !== undefined) {
+    lines.push(
+      `To return to the previous state: kvorumctl snapshot restore ${shellQuote(previousFile)} --live`,
+    );
+  }
+  if (unsaved) {
+    lines.push(
+      `That file lacks the last ${pluralize(unsaved, "revision")}, written after it was saved.`,
+    );
+  }
+  return resultListing(lines, fields);
+}

@@ -1,0 +1,80 @@
+import assert from "node:assert/strict";
+import { Readable } from "node:stream";
+import { test } from "node:test";
+import {
+  EtcdError,
+  GrpcCode,
+  type RestoreRequest,
+  RestoreResponse,
+  RestoreResponse_Phase as Phase,
+} from "@kvorum/proto";
+import { RestoreSteps, UnknownOutcomeError } from "./restore-steps.ts";
+
+const COMMIT = { revisionMin: 0, bump: 2, keepUsers: false };
+const unavailable = new EtcdError(GrpcCode.Unavailable, "no leader");
+const denied = new EtcdError(GrpcCode.PermissionDenied, "denied");
+
+type Reply = Partial<RestoreResponse> | Error;
+
+function scripted(
+  reply: (request: Partial<RestoreRequest>) => Reply,
+  signal = new AbortController().signal,
+): RestoreSteps {
+  return new RestoreSteps((request) => {
+    const response = reply(request);
+    return response instanceof Error
+      ? Promise.reject(response)
+      : Promise.resolve(RestoreResponse.create(response));
+  }, signal);
+}
+
+const inOrder = (...replies: Reply[]): RestoreSteps => scripted(() => replies.shift()!);
+
+test("the upload has the cluster's chunk size, and repeats a chunk that fails", async () => {
+  const received: string[] = [];
+  let hasFailed = false;
+  const steps = scripted(({ chunk }) => {
+    if (chunk?.number === 1 && !hasFailed) {
+      hasFailed = true;
+      return unavailable;
+    }
+    if (chunk !== undefined) received[chunk.number] = Buffer.from(chunk.data).toString();
+    return { phase: Phase.STAGING, chunkBytes: 3 };
+  });
+  const chunks = Readable.from(["a", "bcdefgh", "ijklmnop"].map((text) => Buffer.from(text)));
+  await steps.upload({ totalBytes: 16, chunks }, () => undefined);
+  assert.deepEqual(received, ["abc", "def", "ghi", "jkl", "mno", "p"]);
+});
+
+test("preparing waits for pending members, and fails if one of them does", async () => {
+  const steps = inOrder(
+    { phase: Phase.PREPARING, prepared: [{ memberId: 1n, error: "" }], pendingMemberIds: [2n] },
+    { phase: Phase.PREPARING, prepared: [{ memberId: 2n, error: "disk full" }] },
+  );
+  await assert.rejects(
+    steps.prepare(
+      (id) => `m${id}`,
+      () => undefined,
+    ),
+    /member m2 .*: disk full/,
+  );
+});
+
+test("a commit whose response is lost is repeated", async () => {
+  const steps = inOrder(unavailable, { phase: Phase.COMMITTED, revision: 9 });
+  assert.equal((await steps.commit(COMMIT)).revision, 9);
+});
+
+test("after an interrupted commit, the abort tells the outcome", async () => {
+  const interrupted = (abortReply: Reply): Promise<RestoreResponse> => {
+    const controller = new AbortController();
+    const steps = scripted(({ abort }) => {
+      controller.abort("SIGINT");
+      return abort === true ? abortReply : unavailable;
+    }, controller.signal);
+    return steps.commit(COMMIT);
+  };
+  assert.equal((await interrupted({ phase: Phase.COMMITTED, revision: 9 })).revision, 9);
+  await assert.rejects(interrupted({ phase: Phase.NONE }), { name: "AbortError" });
+  await assert.rejects(interrupted(denied), UnknownOutcomeError);
+});

@@ -1,0 +1,140 @@
+/** The client's side of the live restore protocol. Every step is idempotent, and only `commit` changes the cluster. */
+import { randomBytes } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { CallOptions } from "@kvorum/client";
+import {
+  type RestoreCommit,
+  type RestoreRequest,
+  type RestoreResponse,
+  RestoreResponse_Phase as Phase,
+} from "@kvorum/proto";
+import { CtlError } from "../../../ctl-error.ts";
+import { ExitCode } from "../../../exit-codes.ts";
+import { formatError } from "../../../format-error.ts";
+import { type Patience, retryTransient } from "./retry-transient.ts";
+
+export interface Upload {
+  readonly totalBytes: number;
+  /** A snapshot file that ends with its digest. */
+  readonly chunks: AsyncIterable<Buffer>;
+}
+
+export type SendStep = (
+  request: Partial<RestoreRequest>,
+  options: CallOptions,
+) => Promise<RestoreResponse>;
+
+export const STEP_LIMIT_MS = 300_000;
+/** The user is waiting for the command to exit, and the members discard an abandoned restore anyway. */
+const ABORT_LIMIT_MS = 10_000;
+const CHUNKS_IN_FLIGHT = 4;
+const POLL_MS = 100;
+
+/** The commit may or may not have been applied. */
+export class UnknownOutcomeError extends CtlError {
+  override readonly name = "UnknownOutcomeError";
+}
+
+/** Yields buffers of exactly `size` bytes, except for the last. */
+async function* rechunk(chunks: AsyncIterable<Buffer>, size: number): AsyncGenerator<Buffer> {
+  let [buffer, filled] = [Buffer.allocUnsafe(size), 0];
+  for await (const chunk of chunks) {
+    for (let offset = 0; offset < chunk.length; ) {
+      const copied = chunk.copy(buffer, filled, offset);
+      offset += copied;
+      filled += copied;
+      if (filled < size) continue;
+      yield buffer;
+      [buffer, filled] = [Buffer.allocUnsafe(size), 0];
+    }
+  }
+  if (filled > 0) yield buffer.subarray(0, filled);
+}
+
+export class RestoreSteps {
+  readonly #id = randomBytes(8).toString("hex");
+  readonly #send: SendStep;
+  readonly #signal: AbortSignal;
+
+  /** `signal` interrupts every step except `abort`. */
+  constructor(send: SendStep, signal: AbortSignal) {
+    this.#send = send;
+    this.#signal = signal;
+  }
+
+  async upload({ totalBytes, chunks }: Upload, onProgress: (bytes: number) => void): Promise<void> {
+    const { chunkBytes } = await this.#step({ begin: { totalBytes, chunkBytes: 0 } });
+    const inFlight: Promise<void>[] = [];
+    let [number, sentBytes] = [0, 0];
+    for await (const data of rechunk(chunks, chunkBytes)) {
+      const sending = this.#step({ chunk: { number: number++, data } }).then(() =>
+        onProgress((sentBytes += data.length)),
+      );
+      // A failure is thrown when its chunk is the oldest, unless an earlier one has ended the upload.
+      sending.catch(() => undefined);
+      inFlight.push(sending);
+      if (inFlight.length >= CHUNKS_IN_FLIGHT) await inFlight.shift();
+    }
+    await Promise.all(inFlight);
+  }
+
+  /** Resolves once every running member has built its store. */
+  async prepare(
+    nameOf: (id: bigint) => string,
+    onPending: (names: string[]) => void,
+  ): Promise<void> {
+    for (let state = await this.#step({ prepare: true }); ; state = await this.#step({})) {
+      const { prepared, pendingMemberIds } = state;
+      const failed = prepared.find(({ error }) => error !== "");
+      if (failed !== undefined) {
+        const text = `member ${nameOf(failed.memberId)} cannot prepare the restore: ${failed.error}`;
+        throw new CtlError(ExitCode.error, text);
+      }
+      if (pendingMemberIds.length === 0 && prepared.length > 0) return;
+      onPending(pendingMemberIds.map(nameOf));
+      await sleep(POLL_MS, undefined, { signal: this.#signal });
+    }
+  }
+
+  /**
+   * Resolves if the restore is committed. Rejects with `UnknownOutcomeError` if that cannot be determined, and with any
+   * other error only if it is certain never to be committed.
+   */
+  async commit(commit: RestoreCommit): Promise<RestoreResponse> {
+    let failure: unknown;
+    try {
+      const state = await this.#step({ commit }, Infinity);
+      if (state.phase === Phase.COMMITTED) return state;
+      failure = new CtlError(ExitCode.error, "the cluster did not commit the restore");
+    } catch (error) {
+      failure = error;
+    }
+    // An earlier attempt may still be in the log. An abort is ordered with it, so its response is final.
+    const state = await this.abort().catch((error: unknown) => {
+      const reason = this.#signal.aborted ? "interrupted" : formatError(error);
+      const text = `${reason}; it is unknown whether the restore was committed`;
+      const code = this.#signal.aborted ? ExitCode.interrupted : ExitCode.error;
+      throw new UnknownOutcomeError(code, text, { cause: error });
+    });
+    if (state.phase === Phase.COMMITTED) return state;
+    throw failure;
+  }
+
+  /** Has no effect on a committed restore. */
+  abort(): Promise<RestoreResponse> {
+    return this.#request({ abort: true }, { limitMs: ABORT_LIMIT_MS });
+  }
+
+  async #step(step: Partial<RestoreRequest>, limitMs = STEP_LIMIT_MS): Promise<RestoreResponse> {
+    const state = await this.#request(step, { limitMs, signal: this.#signal });
+    if (state.phase !== Phase.NONE) return state;
+    const text =
+      "the cluster discarded the restore, because another one began or this one was idle for too long";
+    throw new CtlError(ExitCode.error, text);
+  }
+
+  #request(step: Partial<RestoreRequest>, patience: Patience): Promise<RestoreResponse> {
+    const { signal } = patience;
+    return retryTransient(patience, () => this.#send({ id: this.#id, ...step }, { signal }));
+  }
+}

@@ -1,0 +1,27 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { isTransient } from "../../../bulk/run-bulk-change.ts";
+
+const BACKOFF_MS = 250;
+
+export interface Patience {
+  /** No attempt starts later than this after the first. */
+  readonly limitMs: number;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Repeats an idempotent operation through member failures and elections. */
+export async function retryTransient<T>(
+  { limitMs, signal }: Patience,
+  operation: (attempt: number) => Promise<T>,
+): Promise<T> {
+  const deadline = performance.now() + limitMs;
+  for (let attempt = 0; ; attempt++) {
+    signal?.throwIfAborted();
+    try {
+      return await operation(attempt);
+    } catch (error) {
+      if (!isTransient(error) || performance.now() > deadline) throw error;
+    }
+    await sleep(BACKOFF_MS, undefined, { signal });
+  }
+}

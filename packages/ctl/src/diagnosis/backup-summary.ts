@@ -1,0 +1,63 @@
+/** Formats the state of continuous backup for `status` and `backup status`. */
+import { BackupProgress, type BackupStatus } from "@kvorum/proto";
+import { formatAge } from "../printers/format-age.ts";
+import { sanitize } from "./format-findings.ts";
+
+/** Returns null for 0, which means never. */
+export const isoTime = (timeMs: number): string | null =>
+  timeMs === 0 ? null : new Date(timeMs).toISOString();
+
+export function formatAgo(timeMs: number, now: number): string {
+  const age = formatAge(timeMs, now);
+  return age === "now" ? "just now" : `${age} ago`;
+}
+
+export function formatLag(lagMs: number): string {
+  if (lagMs === 0) return "none";
+  return lagMs < 1000 ? `${lagMs}ms` : formatAge(0, lagMs);
+}
+
+export function backupLine({ lagMs, progress }: BackupStatus, now: number): string {
+  const { url, restorableRevision, verifiedTime } = progress ?? BackupProgress.create({});
+  const parts = [
+    restorableRevision === 0 ? "nothing restorable yet" : `revision ${restorableRevision}`,
+    `lag ${formatLag(lagMs)}`,
+    verifiedTime === 0 ? "not verified yet" : `verified ${formatAgo(verifiedTime, now)}`,
+  ];
+  return `Backup${url === "" ? "" : ` to ${sanitize(url)}`}: ${parts.join(", ")}`;
+}
+
+/** Every field is always present, and is null if it has no value. */
+export function backupJson(status: BackupStatus): Readonly<Record<string, unknown>> {
+  const progress = status.progress ?? BackupProgress.create({});
+  const { lastGap } = progress;
+  const point = (revision: number, timeMs: number) =>
+    revision === 0 ? null : { revision, time: isoTime(timeMs) };
+  return {
+    enabled: status.enabled,
+    archiver: status.archiver || null,
+    url: progress.url || null,
+    encrypted: progress.encrypted,
+    timeline: status.timeline || null,
+    lineage: status.lineage || null,
+    restorable: point(progress.restorableRevision, progress.restorableTime),
+    lagSeconds: status.lagMs / 1000,
+    lastSnapshot: point(progress.snapshotRevision, progress.snapshotTime),
+    lastVerified: isoTime(progress.verifiedTime),
+    lastReplayed: isoTime(progress.replayedTime),
+    verifyFailed: isoTime(progress.verifyFailedTime),
+    gaps: progress.gapsTotal,
+    lastGap:
+      lastGap === undefined
+        ? null
+        : {
+            after: point(lastGap.afterRevision, lastGap.afterTime),
+            detected: isoTime(lastGap.detectedTime),
+            reason: lastGap.reason,
+          },
+    spoolBytes: status.spoolBytes,
+    spoolOverflowed: progress.spoolOverflowed,
+    error: progress.error || null,
+    errorSince: isoTime(progress.errorSince),
+  };
+}

@@ -1,0 +1,165 @@
+/** Checks that the cluster is backed up, continuously or by saved snapshots. */
+import { BackupProgress, type BackupStatus } from "@kvorum/proto";
+import { formatAge } from "../../printers/format-age.ts";
+import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
+import { processStartTime } from "../metrics.ts";
+import {
+  type ClusterState,
+  type MemberState,
+  responsiveMembers,
+  valueOf,
+} from "../observations.ts";
+
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+const LAG_MS_MAX = 60_000;
+const VERIFICATION_AGE_MS_MAX = 2 * DAY_MS;
+
+export const ENABLE_STEP =
+  "enable continuous backup: restart the members one at a time with --backup-to s3://BUCKET/PATH or file:///PATH";
+const LOG_STEP = "look for backup errors in the archiver's log";
+
+/** Returns the view of the most up-to-date member, or undefined if continuous backup is disabled. */
+export function findBackupStatus(state: ClusterState): BackupStatus | undefined {
+  return responsiveMembers(state)
+    .toSorted(([, a], [, b]) => b.raftAppliedIndex - a.raftAppliedIndex)
+    .map(([{ about }]) => about?.backup)
+    .find((status) => status?.enabled === true);
+}
+
+/** Detects continuous backup that is failing, lagging, incomplete or unverified. */
+export const archive: Check = {
+  name: "archive",
+  isQuick: true,
+  examine: (state) => {
+    const status = findBackupStatus(state);
+    return status === undefined ? [] : examineArchive(status, state.now);
+  },
+};
+
+export function examineArchive(status: BackupStatus, now: number): readonly Finding[] {
+  const progress = status.progress ?? BackupProgress.create({});
+  return [
+    ...examineArchiver(status, progress, now),
+    ...examineGaps(progress, now),
+    ...examineVerification(progress, now),
+  ].map((finding) => ({ where: CLUSTER, ...finding }));
+}
+
+type Problem = Omit<Finding, "where">;
+
+/** Each of these causes explains the ones after it, so only the first is reported. */
+function examineArchiver(
+  { archiver, lagMs }: BackupStatus,
+  { error, errorSince }: BackupProgress,
+  now: number,
+): Problem[] {
+  if (archiver === "") {
+    const problem = "continuous backup has no archiver, so new writes are not backed up";
+    const next = [
+      "check that the cluster has a leader and that a member with --backup-to is running",
+    ];
+    return [{ severity: "critical", problem, next }];
+  }
+  if (error !== "") {
+    const problem = `continuous backup is failing on ${archiver}: ${error}`;
+    const next = ["archiving resumes by itself once the cause is fixed"];
+    return [{ severity: "critical", problem, since: errorSince || undefined, next }];
+  }
+  if (lagMs <= LAG_MS_MAX) return [];
+  const problem = `continuous backup lags: the writes of the last ${formatAge(0, lagMs)} cannot be restored yet`;
+  const next = [`check that ${archiver} is running, and its bandwidth to the archive`];
+  return [{ severity: "warning", problem, since: now - lagMs, next }];
+}
+
+function examineGaps({ spoolOverflowed, lastGap }: BackupProgress, now: number): Problem[] {
+  const problems: Problem[] = [];
+  if (spoolOverflowed) {
+    problems.push({
+      severity: "critical",
+      problem: "the backup spool has overflowed, so the archive will have a gap",
+      next: ["make the archive reachable; to outlast longer outages, raise --backup-spool-bytes"],
+    });
+  }
+  if (lastGap !== undefined && now - lastGap.detectedTime < DAY_MS) {
+    problems.push({
+      severity: "warning",
+      problem: `the backup has a gap after revision ${lastGap.afterRevision}: ${lastGap.reason}`,
+      since: lastGap.detectedTime,
+      next: ["see what can be restored: kvorumctl backup list"],
+    });
+  }
+  return problems;
+}
+
+function examineVerification(
+  { verifyFailedTime, verifiedTime, snapshotTime }: BackupProgress,
+  now: number,
+): Problem[] {
+  const verify = "kvorumctl backup verify";
+  if (verifyFailedTime > 0) {
+    const problem = "the last verification of the backup failed";
+    const next = [`name the problems: ${verify}`, "start a new chain: kvorumctl backup now"];
+    return [{ severity: "critical", problem, since: verifyFailedTime, next }];
+  }
+  // The archiver verifies its first snapshot right after uploading it.
+  const isOverdue =
+    verifiedTime > 0
+      ? now - verifiedTime > VERIFICATION_AGE_MS_MAX
+      : snapshotTime > 0 && now - snapshotTime > HOUR_MS;
+  if (!isOverdue) return [];
+  const problem =
+    verifiedTime > 0
+      ? `the backup has not been verified for ${formatAge(verifiedTime, now)}`
+      : "the backup has never been verified";
+  return [{ severity: "warning", problem, next: [verify, LOG_STEP] }];
+}
+
+const BACKUP_DAYS_MAX = 7;
+const LAST_BACKUP_METRIC = "kvorum_last_backup_time_seconds";
+const SNAPSHOT_COUNT_METRIC = "etcd_disk_backend_snapshot_duration_seconds_count";
+
+/** Detects clusters without a recent backup. Members track saved snapshots only since their last restart. */
+export const backups: Check = { name: "backups", examine: examineBackups };
+
+function examineBackups(state: ClusterState): readonly (Finding | Gap)[] {
+  // The archive check reports whether continuous backup works.
+  if (findBackupStatus(state) !== undefined) return [];
+  const responsive = responsiveMembers(state).map(([member]) => member);
+  if (responsive.length < state.members.length) {
+    return [gap("a member that is down may have served a backup")];
+  }
+  const starts = responsive.map(({ metrics }) => processStartTime(valueOf(metrics)));
+  if (starts.includes(undefined)) return [gap("not all members report their start time")];
+  // A member may have served a backup just before its last restart, so treat its start time as a possible backup time.
+  const latestPossible = Math.max(...starts.map(Number), ...responsive.map(lastBackupTime));
+  if (responsive.length === 0 || state.now - latestPossible < BACKUP_DAYS_MAX * DAY_MS) return [];
+  if (responsive.some(hasUndatedBackup)) {
+    return [gap("etcd does not report the time of its last snapshot")];
+  }
+  const problem = "no snapshot has been saved";
+  const next = [
+    ...(responsive.every(supportsContinuousBackup)
+      ? [ENABLE_STEP, "or save a snapshot daily, and store it on another host:"]
+      : ["save one daily, and store it on another host:"]),
+    "kvorumctl snapshot save backup.db",
+    "if you use another backup method: kvorumctl doctor --skip backups",
+  ];
+  return [{ where: CLUSTER, severity: "warning", problem, since: latestPossible, next }];
+}
+
+function supportsContinuousBackup({ about }: MemberState): boolean {
+  return about !== undefined && !/^0\.[12]\./.test(about.version);
+}
+
+const gap = (reason: string): Gap => ({ where: CLUSTER, reason });
+
+function lastBackupTime({ metrics }: MemberState): number {
+  return (valueOf(metrics)?.value(LAST_BACKUP_METRIC) ?? 0) * 1000;
+}
+
+function hasUndatedBackup(member: MemberState): boolean {
+  return (
+    lastBackupTime(member) === 0 && (valueOf(member.metrics)?.value(SNAPSHOT_COUNT_METRIC) ?? 0) > 0
+  );
+}

@@ -1,0 +1,46 @@
+/** The `backup` and `snapshot restore --live` invocations that are rejected before they reach a cluster or an archive. */
+import type { Scenario } from "../scenario.ts";
+
+const RESTORE = "backup restore --from {dir}/archive";
+
+export const backup: Scenario = {
+  name: "backup",
+  members: 0,
+  kvorumctlOnly: true,
+  steps: [
+    "backup",
+    "backup nosuch",
+    "backup restore --help",
+    "backup status extra",
+    "backup list {dir}/archive",
+    "backup list --from=",
+    "backup list --from {dir}/archive -w fields",
+    "backup verify --from {dir}/archive --identity {dir}/nokey",
+    "backup verify --from {dir}/archive --identity AGE-SECRET-KEY-1EXAMPLE",
+    "backup prune --from {dir}/archive",
+    "backup prune --from {dir}/archive --retention 0",
+    "backup prune --from {dir}/archive --retention-count=-1",
+    "backup prune --from {dir}/archive --retention 1d --drop-timeline abc",
+    RESTORE,
+    `${RESTORE} --live --output a.db`,
+    `${RESTORE} --live --name m1`,
+    `${RESTORE} --live -o json`,
+    `${RESTORE} --live --to soon`,
+    `${RESTORE} --live --bump-revision 0`,
+    `${RESTORE} --live --without-lease`,
+    `${RESTORE} --live --save-previous a.db --no-save-previous`,
+    `${RESTORE} --live --prefix /a/ --keep-users`,
+    `${RESTORE} --live --prefix /a/ --diff`,
+    `${RESTORE} --data-dir=`,
+    `${RESTORE} --data-dir {dir}/data --prefix /a/`,
+    `${RESTORE} --data-dir {dir}/data --bump-revision 0 --mark-compacted`,
+    `${RESTORE} --output {dir}/a.db --wal-dir {dir}/wal`,
+    `${RESTORE} --output {dir}`,
+    `${RESTORE} --output {dir}/nowhere/a.db`,
+    `${RESTORE} --output s3://bucket/a.db`,
+    "backup restore --data-dir {dir}/data",
+    "snapshot restore a.db --dry-run",
+    "snapshot restore a.db --prefix /a/",
+    "snapshot restore a.db --live --data-dir {dir}/data",
+  ],
+};
