@@ -86,7 +86,11 @@ test("now archives a snapshot, which status, list and verify then show", async (
 test("every output format works", async () => {
   for (const command of ["status", "list", "prune --retention 1d --dry-run"]) {
     for (const format of ["-w table", "-o table", "-o yaml", "-o json"]) {
-      assert.match(await out(`backup ${command} ${format}`), /timeline/i, `${command} ${format}`);
+      assert.match(
+        await out(`backup ${command} ${format}`),
+        /[0-9a-f]{16}/,
+        `${command} ${format}`,
+      );
     }
   }
 });
@@ -208,7 +212,7 @@ test("--live --prefix writes back one prefix, and skips keys whose lease is gone
   await put("/leased", "1", ID);
   const file = join(directory, "leased.db");
   await out(`snapshot save ${file}`);
-  await client.lease.revoke({ ID });
+  await client.lease.revoke(ID);
   const fromFile = `snapshot restore ${file} --live --prefix /leased`;
   assert.match((await runner.run(fromFile, ENV)).stderr, /lease that no longer exists/);
   assert.match(await out(`${fromFile} --without-lease`), /1 created/);

@@ -4,7 +4,10 @@ import { rmSync, unlinkSync } from "node:fs";
 const SIGNALS = ["SIGHUP", "SIGINT", "SIGTERM"] as const;
 
 /** Returns a function that cancels the removal. */
-export function removeOnExit(path: string, { isDirectory = false } = {}): () => void {
+export function removeOnExit(
+  path: string,
+  { isDirectory = false }: { readonly isDirectory?: boolean } = {},
+): () => void {
   const remove = (): void => {
     try {
       // Other threads may still be creating files in a directory.

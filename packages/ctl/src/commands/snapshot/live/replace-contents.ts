@@ -13,6 +13,7 @@ import { trapSignals } from "../../../io/signals.ts";
 import { pluralize } from "../../../printers/format-key.ts";
 import type { Listing } from "../../../report.ts";
 import type { Session } from "../../../session/session.ts";
+import { withUnsupportedMessage } from "../../shared/with-unsupported-message.ts";
 import { readBackupStatus } from "../read-backup-status.ts";
 import { DEFAULT_BUMP, readBump } from "../restore-options.ts";
 import { checkFormat, type ResultFields, resultListing } from "../result-listing.ts";
@@ -54,6 +55,14 @@ export async function checkLiveRestore(context: CommandContext): Promise<LiveRes
   const alternative = "--prefix writes keys back without it";
   const { lineage } = await readBackupStatus(session, "--live", alternative);
   if (!isDryRun && !flags.bool("yes")) requireInteractive(io);
+  // Asking for the state of an unknown restore changes nothing, but fails if a member's release is too old.
+  const probe = { id: "0".repeat(16) };
+  if (!isDryRun) {
+    await withUnsupportedMessage(
+      session.call((options) => session.client.backup.restore(probe, options)),
+      "--live requires Kvorum 0.3.0 or later on all members",
+    );
+  }
   const { members } = await session.call((options) => session.client.cluster.memberList(options));
   return {
     session,
@@ -141,13 +150,12 @@ async function stageAndCommit(
 
 function explainFailure(
   error: unknown,
-  { previousFile, bump }: LiveRestore,
+  { previousFile }: LiveRestore,
   signal: AbortSignal,
 ): CtlError {
   if (error instanceof UnknownOutcomeError) {
     const saved = previousFile === undefined ? "" : `; the previous state is in ${previousFile}`;
-    const check = `if it was, "endpoint status -w json" shows a revision that has risen by at least ${bump}`;
-    return new CtlError(error.exitCode, `${error.message}; ${check}${saved}`, {
+    return new CtlError(error.exitCode, `${error.message}${saved}`, {
       cause: error.cause,
     });
   }

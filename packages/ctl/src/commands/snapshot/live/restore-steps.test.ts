@@ -4,6 +4,7 @@ import { test } from "node:test";
 import {
   EtcdError,
   GrpcCode,
+  ResponseHeader,
   type RestoreRequest,
   RestoreResponse,
   RestoreResponse_Phase as Phase,
@@ -77,4 +78,13 @@ test("after an interrupted commit, the abort tells the outcome", async () => {
   assert.equal((await interrupted({ phase: Phase.COMMITTED, revision: 9 })).revision, 9);
   await assert.rejects(interrupted({ phase: Phase.NONE }), { name: "AbortError" });
   await assert.rejects(interrupted(denied), UnknownOutcomeError);
+});
+
+test("a restore that the cluster has forgotten is uncommitted only if the revision proves it", async () => {
+  const forgotten = (revision: number): Promise<RestoreResponse> =>
+    scripted(() => ({ phase: Phase.NONE, header: ResponseHeader.create({ revision }) })).commit(
+      COMMIT,
+    );
+  await assert.rejects(forgotten(1), /discarded the restore/);
+  await assert.rejects(forgotten(2), UnknownOutcomeError);
 });

@@ -55,6 +55,8 @@ export class RestoreSteps {
   readonly #id = randomBytes(8).toString("hex");
   readonly #send: SendStep;
   readonly #signal: AbortSignal;
+  /** The cluster's revision in the last response to a step that is in progress. */
+  #revision = 0;
 
   /** `signal` interrupts every step except `abort`. */
   constructor(send: SendStep, signal: AbortSignal) {
@@ -101,6 +103,7 @@ export class RestoreSteps {
    * other error only if it is certain never to be committed.
    */
   async commit(commit: RestoreCommit): Promise<RestoreResponse> {
+    const bumped = Math.max(this.#revision, commit.revisionMin) + commit.bump;
     let failure: unknown;
     try {
       const state = await this.#step({ commit }, Infinity);
@@ -112,11 +115,18 @@ export class RestoreSteps {
     // An earlier attempt may still be in the log. An abort is ordered with it, so its response is final.
     const state = await this.abort().catch((error: unknown) => {
       const reason = this.#signal.aborted ? "interrupted" : formatError(error);
-      const text = `${reason}; it is unknown whether the restore was committed`;
+      const check = `if it was, "endpoint status -w json" shows a revision of at least ${bumped}`;
+      const text = `${reason}; it is unknown whether the restore was committed; ${check}`;
       const code = this.#signal.aborted ? ExitCode.interrupted : ExitCode.error;
       throw new UnknownOutcomeError(code, text, { cause: error });
     });
     if (state.phase === Phase.COMMITTED) return state;
+    // The cluster remembers only the last commit, so a later restore can hide this one.
+    if ((state.header?.revision ?? 0) >= bumped) {
+      const text =
+        "the cluster has changed and no longer knows this restore, so it is unknown whether it was committed";
+      throw new UnknownOutcomeError(ExitCode.error, text);
+    }
     throw failure;
   }
 
@@ -127,7 +137,10 @@ export class RestoreSteps {
 
   async #step(step: Partial<RestoreRequest>, limitMs = STEP_LIMIT_MS): Promise<RestoreResponse> {
     const state = await this.#request(step, { limitMs, signal: this.#signal });
-    if (state.phase !== Phase.NONE) return state;
+    if (state.phase !== Phase.NONE) {
+      this.#revision = state.header?.revision ?? 0;
+      return state;
+    }
     const text =
       "the cluster discarded the restore, because another one began or this one was idle for too long";
     throw new CtlError(ExitCode.error, text);

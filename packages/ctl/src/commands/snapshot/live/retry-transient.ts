@@ -12,13 +12,13 @@ export interface Patience {
 /** Repeats an idempotent operation through member failures and elections. */
 export async function retryTransient<T>(
   { limitMs, signal }: Patience,
-  operation: (attempt: number) => Promise<T>,
+  operation: () => Promise<T>,
 ): Promise<T> {
   const deadline = performance.now() + limitMs;
-  for (let attempt = 0; ; attempt++) {
+  for (;;) {
     signal?.throwIfAborted();
     try {
-      return await operation(attempt);
+      return await operation();
     } catch (error) {
       if (!isTransient(error) || performance.now() > deadline) throw error;
     }

@@ -1,5 +1,6 @@
 /** Saves the state that a live restore is about to replace, as a verified snapshot file. */
 import { lstat } from "node:fs/promises";
+import { isTransient } from "../../../bulk/run-bulk-change.ts";
 import { CtlError } from "../../../ctl-error.ts";
 import { ExitCode } from "../../../exit-codes.ts";
 import { formatError } from "../../../format-error.ts";
@@ -58,15 +59,29 @@ interface Download {
   readonly onProgress: (bytes: number, total: number) => void;
 }
 
-async function download(
-  { client, call }: Session,
-  endpoint: string,
-  { path, signal, onProgress }: Download,
-): Promise<number> {
-  // A linearizable read makes a lagging member catch up first.
-  const { header } = await call((options) =>
-    client.kv.range({ key: Buffer.of(0), countOnly: true }, { ...options, endpoint, signal }),
-  );
+/** Returns the first endpoint that serves a linearizable read, which also makes a lagging member catch up. */
+async function findCurrentEndpoint(
+  { client, call, endpoints }: Session,
+  signal: AbortSignal,
+): Promise<{ readonly endpoint: string; readonly revision: number }> {
+  const request = { key: Buffer.of(0), countOnly: true };
+  const reads = endpoints.map(async (endpoint) => {
+    const { header } = await call((options) =>
+      client.kv.range(request, { ...options, endpoint, signal }),
+    );
+    return { endpoint, revision: header?.revision ?? 0 };
+  });
+  try {
+    return await Promise.any(reads);
+  } catch (error) {
+    const errors = (error as AggregateError).errors as unknown[];
+    throw errors.find(isTransient) ?? errors[0];
+  }
+}
+
+async function download(session: Session, { path, signal, onProgress }: Download): Promise<number> {
+  const { client } = session;
+  const { endpoint, revision: storeRevision } = await findCurrentEndpoint(session, signal);
   return AtomicFile.write(path, async (file) => {
     const digest = new DigestVerifier();
     for await (const part of client.maintenance.snapshot(endpoint, { timeoutMs: 0, signal })) {
@@ -78,16 +93,15 @@ async function download(
     const { revision } = await withOffline((offline) => offline.snapshotStatus(file.partPath));
     await requireNew(path);
     // The file's revision is that of its newest key, which is lower than the store's after a bump.
-    return Math.max(revision, header?.revision ?? 0);
+    return Math.max(revision, storeRevision);
   });
 }
 
-/** Resolves to the saved revision. Each attempt uses the next endpoint. */
+/** Resolves to the saved revision. */
 export async function savePrevious(session: Session, target: Download): Promise<number> {
-  const { endpoints } = session;
   try {
-    return await retryTransient({ limitMs: STEP_LIMIT_MS, signal: target.signal }, (attempt) =>
-      download(session, endpoints[attempt % endpoints.length]!, target),
+    return await retryTransient({ limitMs: STEP_LIMIT_MS, signal: target.signal }, () =>
+      download(session, target),
     );
   } catch (error) {
     throw saveError(error);
