@@ -101,8 +101,9 @@ test("verify names a corrupt object, and a restore from it writes nothing", asyn
   const logs = readdirSync(copy, { recursive: true, encoding: "utf8" }).filter((name) =>
     name.includes("/log/"),
   );
-  for (const name of logs)
+  for (const name of logs) {
     writeFileSync(join(copy, name), readFileSync(join(copy, name)).reverse());
+  }
   const ctl = kvorumctl(cluster.endpoints);
   const env = { TMPDIR: makeTempDir("work") };
   const verified = await ctl.run(["backup", "verify", "--from", copy], { env });

@@ -74,8 +74,9 @@ export async function checkDashboard(): Promise<void> {
   try {
     const url = await startPrometheus(cluster);
     // One panel shows the time since the last replay.
-    for (const command of ["now", "verify"])
+    for (const command of ["now", "verify"]) {
       await kvorumctl(cluster.endpoints).out("backup", command);
+    }
     const rules = alertRules().filter(({ expr }) =>
       CONDITIONAL_METRICS.every((metric) => !expr.startsWith(metric)),
     );

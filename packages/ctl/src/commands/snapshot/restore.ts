@@ -34,8 +34,9 @@ export const snapshotRestore: Command = async (context) => {
     throw badArguments("snapshot restore requires exactly one argument");
   }
   checkLiveFlags(flags, ["dry-run"]);
-  if (flags.bool("live"))
+  if (flags.bool("live")) {
     return (await import("./live/restore-file.ts")).restoreFile(context, path);
+  }
   const bumpRevision = flags.bigint("bump-revision");
   const markCompacted = flags.bool("mark-compacted");
   if (bumpRevision > 0n !== markCompacted) {

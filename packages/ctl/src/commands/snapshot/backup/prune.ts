@@ -27,8 +27,9 @@ function readOptions(flags: FlagValues): PruneOptions {
     throw badArguments("backup prune requires --retention, --retention-count or --drop-timeline");
   }
   const invalid = LIMITS.find((name) => flags.changed(name) && flags.number(name) <= 0);
-  if (invalid !== undefined)
+  if (invalid !== undefined) {
     throw badArguments(`--${invalid} must be positive; omit it for no limit`);
+  }
   const ageMs = Math.ceil(flags.number("retention") / MILLISECOND);
   return { policy: { ageMs, count: flags.number("retention-count") }, dropTimeline };
 }

@@ -91,8 +91,9 @@ function describeEffects(live: LiveRestore, description: string): string[] {
 async function confirm(io: Io, live: LiveRestore, description: string): Promise<void> {
   const [first, ...rest] = describeEffects(live, description);
   for (const line of [`This replaces ${first}`, ...rest]) io.err(`${line}\n`);
-  if (!(await promptYesNo(io, "Continue?")))
+  if (!(await promptYesNo(io, "Continue?"))) {
     throw new CtlError(ExitCode.interrupted, "nothing was changed");
+  }
 }
 
 interface Run {

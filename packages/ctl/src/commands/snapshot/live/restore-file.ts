@@ -83,7 +83,10 @@ export async function restoreFile(
   const name = path === "-" ? "stdin" : path;
   return withSnapshotFile({ io, path, operation: "open", spoolFallbacks: ["."] }, async (file) => {
     if (!skipsHashCheck) await verifyDigest(file, name);
-    if (live === undefined) return void (await restorePrefix(context, file, name));
+    if (live === undefined) {
+      await restorePrefix(context, file, name);
+      return undefined;
+    }
     const { revision, totalKey: keys } = await withOffline((offline) =>
       offline.snapshotStatus(file),
     );
