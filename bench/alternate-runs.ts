@@ -72,7 +72,8 @@ export async function alternateRuns(
 ): Promise<Samples> {
   const runs = await alternateWorkloads(workloads, config, operations);
   const samples = emptySamples();
-  for (const [position, { cluster }] of workloads.entries())
+  for (const [position, { cluster }] of workloads.entries()) {
     samples[cluster.kind] = runs[position]!;
+  }
   return samples;
 }

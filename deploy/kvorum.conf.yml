@@ -417,6 +417,27 @@ auto-compaction-retention: "1h"
 # Disk space limit for history. The oldest history is evicted first.
 #history-max-bytes: 4GiB
 
+# --- Continuous backup (not in etcd) ---
+
+# Archive snapshots and the log to file:///path or s3://bucket/prefix, for 'kvorumctl backup restore'. Use the
+# same location on all members.
+#backup-to: ""
+
+# Encrypt backups to these age public keys (age1...), comma-separated.
+#backup-recipients: ""
+
+# How far back every point stays restorable. 0 sets no limit.
+#backup-retention: 168h
+
+# Maximum number of full snapshots to keep, each with the log after it. 0 sets no limit.
+#backup-retention-count: 0
+
+# Maximum time between full snapshots. One is also taken when the log outgrows the last one.
+#backup-snapshot-interval: 24h
+
+# Disk space for the log while the archive is unreachable. Writes beyond it become a gap in the backup.
+#backup-spool-bytes: 1GiB
+
 # --- Unsafe (these weaken guarantees) ---
 
 # Remove all other members and continue as a single-member cluster with the existing data.

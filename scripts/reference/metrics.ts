@@ -13,8 +13,20 @@ const SOURCE = join(import.meta.dirname, "../../packages/server/src");
 const SCRAPE_TIMEOUT_MS = 30_000;
 const SCRAPE_INTERVAL_MS = 200;
 
-/** Metrics without labels that a new member does not report yet, or reports only with TLS or on some platforms. */
+/** Metrics without labels that a new member does not report yet, or reports only with TLS, backup or on some platforms. */
 const CONDITIONAL: ReadonlySet<string> = new Set([
+  "kvorum_backup_failing",
+  "kvorum_backup_gaps_total",
+  "kvorum_backup_is_archiver",
+  "kvorum_backup_lag_seconds",
+  "kvorum_backup_last_gap_time_seconds",
+  "kvorum_backup_last_replay_time_seconds",
+  "kvorum_backup_last_snapshot_time_seconds",
+  "kvorum_backup_last_verified_time_seconds",
+  "kvorum_backup_restorable_revision",
+  "kvorum_backup_spool_bytes",
+  "kvorum_backup_spool_overflowed",
+  "kvorum_backup_verify_failed",
   "kvorum_db_hourly_growth_in_bytes",
   "kvorum_disk_free_bytes",
   "kvorum_last_backup_time_seconds",
