@@ -16,7 +16,7 @@ interface Fixture {
   readonly time: SimTime;
   readonly checkpointer: Checkpointer;
   readonly stableLog: StableLog;
-  readonly state: { pendingBytes: number; applied: number; fails: boolean };
+  readonly state: { pendingBytes: number; applied: number; raftApplied: number; fails: boolean };
   readonly events: string[];
 }
 
@@ -24,7 +24,7 @@ interface Fixture {
 function setUp(entryBytes = 0, catchupEntries = 5, logBytesMax?: number): Fixture {
   const time = new SimTime();
   const clock = time.createClock();
-  const state = { pendingBytes: 0, applied: 0, fails: false };
+  const state = { pendingBytes: 0, applied: 0, raftApplied: Infinity, fails: false };
   const events: string[] = [];
   const data = Buffer.alloc(entryBytes);
   const entries = Array.from({ length: 100 }, (_, i) => {
@@ -48,6 +48,7 @@ function setUp(entryBytes = 0, catchupEntries = 5, logBytesMax?: number): Fixtur
     backend: () => state,
     stableLog,
     wal,
+    raftApplied: () => state.raftApplied,
     checkpoint: async () => {
       const { applied } = state;
       await clock.sleep(50);
@@ -155,4 +156,12 @@ test("a failure stops checkpointing, and stop waits for the checkpoint in progre
   await other.time.run(2_000);
   assert.deepEqual(other.events, ["fatal: disk full"]);
   assert.equal(state.fails, false);
+});
+
+test("the log keeps the entries of a partly applied batch, which Raft may still read", async () => {
+  const { time, checkpointer, stableLog, state } = setUp();
+  Object.assign(state, { applied: 90, raftApplied: 40 });
+  checkpointer.onApplied();
+  await time.run(1_000);
+  assert.deepEqual([checkpointer.durableIndex, stableLog.firstIndex()], [90, 41]);
 });

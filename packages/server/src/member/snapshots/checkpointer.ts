@@ -26,6 +26,8 @@ export interface CheckpointerOptions {
   readonly logBytesMax?: number | undefined;
   /** Entries after this index are retained, unless the log exceeds its size limit. Default: none. */
   readonly retainedAfter?: () => number;
+  /** The applied index as Raft knows it, which lags while a batch is partly applied. Default: no limit. */
+  readonly raftApplied?: () => number;
   /** Called when applying can resume. */
   readonly onCaughtUp: () => void;
   readonly onFatal: (error: unknown) => void;
@@ -160,7 +162,9 @@ export class Checkpointer {
       ? Math.min(index, stableLog.indexRetaining(logBytesMax * RETAINED_FRACTION))
       : 0;
     const retainedAfter = this.#options.retainedAfter?.() ?? Infinity;
-    const compactTo = Math.max(bySize, Math.min(index - catchupEntries, retainedAfter));
+    const wanted = Math.max(bySize, Math.min(index - catchupEntries, retainedAfter));
+    // Raft reads the entries after its applied index when it campaigns.
+    const compactTo = Math.min(wanted, this.#options.raftApplied?.() ?? Infinity);
     if (compactTo < stableLog.firstIndex()) return;
     stableLog.compact(compactTo);
     wal
