@@ -156,7 +156,10 @@ export class SpaceGuard {
 
   /** Live bytes, including pending writes. Until the first scan, the size on disk is used as an upper bound. */
   get #usedBytes(): number {
-    return (this.live.bytes ?? this.#sizeBytes) + this.#options.state.backend.pendingBytes;
+    const { backend, restores } = this.#options.state;
+    // The upload of a live restore does not count, and it is not appended.
+    const pending = restores.record.id === "" ? backend.pendingBytes : backend.pendingAppendedBytes;
+    return (this.live.bytes ?? this.#sizeBytes) + pending;
   }
 
   #hasSpace(bytes: number): boolean {

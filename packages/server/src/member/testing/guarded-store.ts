@@ -26,6 +26,7 @@ export async function createGuardedStore(
     applied: { index: 0 },
     alarms: { list: () => [], isActive: () => false },
     settings: { values: {} },
+    restores: { record: { id: "" } },
   } as unknown as StateMachine;
   const raised: unknown[] = [];
   const proposals = { submit: async (_kind: string, alarm: unknown) => void raised.push(alarm) };
