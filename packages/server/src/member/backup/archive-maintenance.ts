@@ -145,8 +145,9 @@ export class ArchiveMaintenance {
     const expected =
       isChainWhole() && progress.snapshotIndex >= startIndex ? { ...progress } : undefined;
     const timeline = await this.#catalog.timeline(id);
-    if (!this.#isConnected || timeline.manifest === undefined)
+    if (!this.#isConnected || timeline.manifest === undefined) {
       await checkArchive(target, state.backup);
+    }
     await catchUp();
     if (this.#isStopped || state.backup.timeline?.id !== id) return;
     const objects = [...timeline.logs, ...timeline.snapshots];

@@ -28,7 +28,7 @@ import type { MemberComponents } from "../member-services.ts";
 import { LOG_BYTES_MAX } from "../snapshots/checkpointer.ts";
 import { SUPPORTED_SINCE } from "../supported-since.ts";
 import { readReplayTimes } from "./archive-maintenance.ts";
-import { Archiver, describeTarget } from "./archiver.ts";
+import { adoptTarget, Archiver } from "./archiver.ts";
 import { checkArchive } from "./check-archive.ts";
 import { RetryingTask } from "./retrying-task.ts";
 import { UnarchivedLog } from "./unarchived-log.ts";
@@ -112,8 +112,9 @@ export class BackupService {
   }
 
   tick(nowMs: number): void {
-    if (this.#isStopped || (this.#target === undefined && this.#backup.timeline === undefined))
+    if (this.#isStopped || (this.#target === undefined && this.#backup.timeline === undefined)) {
       return;
+    }
     this.#unarchived?.tick(nowMs);
     this.#observe(nowMs);
     this.#updateArchiver(nowMs);
@@ -252,7 +253,7 @@ export class BackupService {
     this.#stopArchiver();
     if (key === undefined || target === undefined || unarchived?.isReady !== true) return;
     const { env } = deps;
-    const catchUp = async (): Promise<void> => void (await core.reads.wait());
+    const catchUp = async (): Promise<void> => core.reads.wait();
     const openSnapshot = (): Promise<BackupStream> => member.maintenance.backup();
     const parts = { env, state: opened.state, target, unarchived, openSnapshot, catchUp };
     this.#running = { key, archiver: new Archiver({ ...parts, ...opened.identity }) };
@@ -315,10 +316,7 @@ export class BackupService {
       if (!this.#isSupported || (isDue && this.#backup.record.sequence !== sequence)) return;
       const current = this.#backup;
       const newTimeline = current.timeline === undefined ? this.#createTimelineId() : "";
-      const described = describeTarget(target, current.progress);
-      const isMoved = described.url !== current.progress.url;
-      const claimed = { ...current.progress, ...described, ...(isMoved && { snapshotIndex: 0 }) };
-      await this.#propose({ progress: claimed, newTimeline });
+      await this.#propose({ progress: adoptTarget(target, current.progress), newTimeline });
     });
   }
 

@@ -154,9 +154,11 @@ export class LiveRestorer {
         importedRevision: revision,
       };
       const entry = { applied: encodeApplied(applied), timeMs, user: caller.user };
-      await adoptCluster(staged.backend, { id, commit, running, ...revisions, ...entry }).finally(
-        () => running.close(),
-      );
+      try {
+        await adoptCluster(staged.backend, { id, commit, running, ...revisions, ...entry });
+      } finally {
+        await running.close();
+      }
       return staged;
     } catch (error) {
       await staged.discard().catch(() => undefined);
@@ -223,8 +225,9 @@ export class LiveRestorer {
     if (record.id === "" || steps !== this.#lastStep.steps || !isLeader()) {
       this.#lastStep = { steps, atMs: nowMs };
     }
-    if (nowMs < this.#lastStep.atMs + (record.isPreparing ? IDLE_MS_MAX : STAGING_IDLE_MS_MAX))
+    if (nowMs < this.#lastStep.atMs + (record.isPreparing ? IDLE_MS_MAX : STAGING_IDLE_MS_MAX)) {
       return;
+    }
     this.#lastStep = { steps, atMs: nowMs };
     log.warn("aborting an abandoned live restore");
     void this.#propose({ id: record.id, abort: true });
