@@ -54,14 +54,14 @@ export function checkReads(history: History, model: ReferenceModel): void {
 
 function checkRead(read: CompletedRead, revision: number, model: ReferenceModel): void {
   const request = RangeRequest.create({ ...read.request, revision });
-  const expected = model.state.store.rangeSync(request).kvs.map(formatKv).join(" ");
+  const expected = model.range(request).map(formatKv).join(" ");
   const actual = read.response.kvs.map(formatKv).join(" ");
   if (actual !== expected) {
     throw new Violation(`read at revision ${revision}: got [${actual}], expected [${expected}]`);
   }
 }
 
-function formatKv(kv: KeyValue): string {
+export function formatKv(kv: KeyValue): string {
   const { key, value, createRevision, modRevision, version, lease } = kv;
   const pair = `${Buffer.from(key).toString()}=${Buffer.from(value).toString()}`;
   return `${pair}@${createRevision}.${modRevision}.${version}.${lease}`;
@@ -124,9 +124,18 @@ function checkCompacted(watch: WatchRecord, expected: readonly SeenEvent[]): voi
 
 /** Checks that no lease expired before the deadline last granted to its holder, unless a client revoked it. */
 export function checkLeases(history: History, model: ReferenceModel): void {
-  for (const { lease, appliedMs } of model.leaseRevocations) {
+  for (const { lease, index, appliedMs } of model.leaseRevocations) {
     if (history.revokedByClients.has(lease)) continue;
-    for (const { lease: keptAliveLease, sentMs, ttlSeconds } of history.keepAlives) {
+    const restoredMs =
+      model.restores.find((restore) => restore.index > index)?.appliedMs ?? Infinity;
+    for (const {
+      lease: keptAliveLease,
+      sentMs,
+      receivedMs = 0,
+      ttlSeconds,
+    } of history.keepAlives) {
+      // A slow keep-alive may have renewed the copy of the lease that a later restore brought back.
+      if (receivedMs >= restoredMs) continue;
       const deadlineMs = sentMs + ttlSeconds * 1000;
       if (keptAliveLease === lease && sentMs < appliedMs && appliedMs < deadlineMs) {
         throw new Violation(

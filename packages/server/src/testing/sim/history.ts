@@ -38,6 +38,8 @@ export interface KeepAlive {
   /** The time at which the client sent it. The lease must live at least until this time plus its TTL. */
   readonly sentMs: number;
   readonly ttlSeconds: number;
+  /** Recorded if a live restore may have run concurrently. */
+  readonly receivedMs?: number;
 }
 
 export class History {

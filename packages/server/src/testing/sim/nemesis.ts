@@ -18,6 +18,7 @@ export interface NemesisOptions {
 }
 
 const FAULT_INTERVAL_MS_MAX = 1_500;
+const STRIKE_WRITES = 12;
 
 export class Nemesis {
   readonly #options: NemesisOptions;
@@ -45,6 +46,22 @@ export class Nemesis {
       member.repairDisk();
       if (!member.isRunning && !member.isRetired) member.start();
     }
+  }
+
+  /** Hits a member within the next few disk writes, to interrupt an operation that random faults would rarely meet. */
+  strikeSoon(): void {
+    const { clock, prng } = this.#options;
+    const victim = this.#randomMember();
+    if (victim === undefined) return;
+    clock.setTimer(prng.nextFloat() * STRIKE_WRITES * victim.diskLatencyMs, () => {
+      if (!this.#running || !victim.isRunning) return;
+      const roll = prng.nextInt(100);
+      if (roll < 25) return victim.fillDisk(prng.nextFloat() * 2_000);
+      if (roll < 35) return victim.breakDisk();
+      if (roll < 50) return victim.shutDown(false, prng.nextFloat() * 2_500);
+      victim.crash();
+      this.#restartLater(victim);
+    });
   }
 
   async #injectFault(): Promise<void> {

@@ -1,7 +1,7 @@
 /** Tests the simulator itself: it is deterministic, and its checks detect an injected bug. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { runSeed } from "./run-seed.ts";
+import { PLANTED_BUGS, runSeed } from "./run-seed.ts";
 
 const SEEDS_MAX = 20;
 
@@ -26,10 +26,29 @@ test("some seeds cover a restart from the index image and the replacement of a l
   assert.deepEqual([...missing], [], `events not seen in ${SEEDS_MAX} seeds`);
 });
 
-test("the checks detect a member that acknowledges writes before syncing them", async () => {
-  for (let seed = 1; seed <= SEEDS_MAX; seed++) {
-    const { violation } = await runSeed({ seed, skipsWalSync: true });
-    if (violation !== undefined) return;
+for (const plant of PLANTED_BUGS) {
+  test(`the checks detect the planted bug ${plant}`, async () => {
+    for (let seed = 1; seed <= SEEDS_MAX; seed++) {
+      const { violation } = await runSeed({
+        seed,
+        plant,
+        forcesBackup: plant !== "skips-wal-sync",
+      });
+      if (violation !== undefined) return;
+    }
+    assert.fail(`the injected fault was not detected in ${SEEDS_MAX} seeds`);
+  });
+}
+
+test("a run with continuous backup and live restores is deterministic too", async () => {
+  const events: string[] = [];
+  const first = await runSeed({ seed: 2, forcesBackup: true, print: (line) => events.push(line) });
+  assert.equal(first.violation, undefined);
+  assert.equal((await runSeed({ seed: 2, forcesBackup: true })).digest, first.digest);
+  for (const event of ["archived a full snapshot", "is committed at revision"]) {
+    assert.ok(
+      events.some((line) => line.includes(event)),
+      event,
+    );
   }
-  assert.fail(`the injected fault was not detected in ${SEEDS_MAX} seeds`);
 });

@@ -9,7 +9,12 @@ import { MemoryFileSystem } from "../../env/memory-file-system.ts";
 import { Prng } from "../../lib/prng.ts";
 import { type BootstrapOptions, StartError } from "../../member/bootstrap/bootstrap.ts";
 import { MemberApi } from "../../member/member-api.ts";
-import type { MemberSettings, MemberDeps } from "../../member/member-options.ts";
+import type {
+  BackupTarget,
+  MemberSettings,
+  MemberDeps,
+  MemberStore,
+} from "../../member/member-options.ts";
 import { Member } from "../../member/member.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import { withBlobFiles } from "../../storage/blobs/blob-engine.ts";
@@ -28,6 +33,8 @@ export interface SimMemberOptions {
   readonly prng: Prng;
   readonly settings: MemberSettings;
   readonly bootstrap: BootstrapOptions;
+  /** Called at each start, with the clock of the new process. */
+  readonly backup?: ((clock: SimClock) => BackupTarget | undefined) | undefined;
   /** The maximum latency of a disk write. */
   readonly diskLatencyMs: number;
   /** See `SimTime.createClock`. */
@@ -36,6 +43,8 @@ export interface SimMemberOptions {
   readonly applyMs: number;
   /** Injects the fault of `NoWalSyncFileSystem`. */
   readonly skipsWalSync: boolean;
+  /** Injects a bug: discarding a staged store does nothing. */
+  readonly keepsStagedStores?: boolean;
   readonly report: (event: string) => void;
   /** Called for a violation, which ends the run. */
   readonly onViolation: (error: Error) => void;
@@ -45,6 +54,7 @@ interface Incarnation {
   readonly clock: SimClock;
   readonly disk: SimDisk;
   member: Member | undefined;
+  store?: MemberStore;
   isStopping: boolean;
 }
 
@@ -60,6 +70,7 @@ const PLAIN_PASSWORDS: PasswordHasher = {
 
 export class SimMember {
   readonly name: string;
+  wasDiskFull = false;
   readonly #options: SimMemberOptions;
   readonly #disk: MemoryFileSystem;
   #incarnation: Incarnation | undefined;
@@ -83,6 +94,15 @@ export class SimMember {
 
   get member(): Member | undefined {
     return this.#incarnation?.member;
+  }
+
+  get store(): MemberStore | undefined {
+    return this.#incarnation?.store;
+  }
+
+  /** The machine's disk, without faults. */
+  get files(): MemoryFileSystem {
+    return this.#disk;
   }
 
   get isRunning(): boolean {
@@ -186,7 +206,7 @@ export class SimMember {
     const disk = this.#incarnation?.disk;
     if (disk === undefined) return;
     this.#options.report(`${this.name}: the disk is full for ${durationMs.toFixed(0)} ms`);
-    disk.isFull = true;
+    disk.isFull = this.wasDiskFull = true;
     this.#options.time.createClock().setTimer(durationMs, () => {
       disk.isFull = false;
     });
@@ -269,10 +289,14 @@ export class SimMember {
       env,
       bootstrap,
       passwordHashing: PLAIN_PASSWORDS,
-      openStore: () =>
-        diskMonitor.retryWhileFull(() =>
+      openStore: async () => {
+        incarnation.store = await diskMonitor.retryWhileFull(() =>
           openStoreDir({ env, dataDir: "/data", engines, diskSpace: diskMonitor }),
-        ),
+        );
+        if (this.#options.keepsStagedStores === true) keepStagedStores(incarnation.store);
+        return incarnation.store;
+      },
+      backup: this.#options.backup?.(incarnation.clock),
       disks: { data: diskMonitor, log: diskMonitor },
       connect: (identity, host) => {
         id = identity.memberId;
@@ -317,6 +341,11 @@ export class SimMember {
   }
 }
 
+function keepStagedStores(store: MemberStore): void {
+  const stage = store.stageStore.bind(store);
+  store.stageStore = async () => ({ ...(await stage()), discard: () => Promise.resolve() });
+}
+
 /** Warnings, errors and a few notable messages become events of the run. */
 class SimLog implements Log {
   readonly #name: string;
@@ -332,7 +361,7 @@ class SimLog implements Log {
   debug(): void {}
 
   info(msg: string): void {
-    if (/snapshot|became leader|from its image/.test(msg)) this.#emit("info", msg);
+    if (/snapshot|became leader|from its image|archiving/.test(msg)) this.#emit("info", msg);
   }
 
   warn(msg: string, fields?: LogFields): void {

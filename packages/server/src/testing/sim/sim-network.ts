@@ -44,6 +44,8 @@ const SNAPSHOT_TIMEOUT_MS = 30_000;
 
 export class SimNetwork {
   faults: NetworkFaults = NO_NETWORK_FAULTS;
+  /** The members that claim to run another release. */
+  readonly releases: Map<NodeId, string> = new Map();
   readonly #prng: Prng;
   readonly #clock: SimClock;
   readonly #nodes = new Map<NodeId, SimNode>();
@@ -228,7 +230,8 @@ export class SimTransport implements Transport {
   }
 
   release(id: NodeId): string | undefined {
-    return this.activeSince(id) === undefined ? undefined : KVORUM_VERSION;
+    if (this.activeSince(id) === undefined) return undefined;
+    return this.#network.releases.get(id) ?? KVORUM_VERSION;
   }
 
   /** Call this for everything received from a peer. A peer that has dialed this member becomes reachable from it. */

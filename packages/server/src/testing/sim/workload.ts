@@ -268,7 +268,10 @@ export class Workload {
       await clock.sleep(prng.nextFloat() * 2_000);
       const sentMs = clock.monotonicMs();
       const ttl = await this.#withApi((api) => api.leaseRenew(lease));
-      if (ttl !== undefined) history.keepAlives.push({ lease, sentMs, ttlSeconds: ttl });
+      const receivedMs = clock.monotonicMs();
+      if (ttl !== undefined) {
+        history.keepAlives.push({ lease, sentMs, receivedMs, ttlSeconds: ttl });
+      }
     }
     if (prng.chance(0.5)) {
       history.revokedByClients.add(lease);

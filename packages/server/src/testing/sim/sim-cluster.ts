@@ -1,0 +1,205 @@
+/** A simulated cluster without random faults, for tests that script a scenario. */
+import assert from "node:assert/strict";
+import {
+  AuthUserAddRequest,
+  type BackupStatus,
+  PutRequest,
+  RangeRequest,
+  RestoreCommit,
+  RestoreRequest,
+  type RestoreResponse,
+} from "@kvorum/proto";
+import { Catalog, type Timeline } from "../../backup-archive/catalog.ts";
+import { createDeferred } from "../../lib/deferred.ts";
+import { Prng } from "../../lib/prng.ts";
+import type { MemberInterface } from "../../member/interfaces.ts";
+import type { BackupTarget, MemberSettings } from "../../member/member-options.ts";
+import { CLUSTER_TOKEN, initialMember, randomSettings } from "./cluster-config.ts";
+import { CommitRecorder } from "./commit-record.ts";
+import { splitFile } from "./restore-operator.ts";
+import { SimArchive } from "./sim-archive.ts";
+import { type SimClock, SimTime } from "./sim-clock.ts";
+import { SimMember } from "./sim-member.ts";
+import { SimNetwork } from "./sim-network.ts";
+
+/** A member's flags. Without `backup`, it has no `--backup-to`. */
+export interface Flags {
+  readonly backup?: Partial<Omit<BackupTarget, "store">>;
+  readonly settings?: Partial<MemberSettings>;
+}
+
+const POLL_MS = 50;
+const WAIT_MS = 120_000;
+const SCENARIO_MS = 7_200_000;
+const DEFAULT_TARGET = {
+  encryptor: undefined,
+  retention: { ageMs: 0, count: 0 },
+  snapshotIntervalMs: SCENARIO_MS,
+  spoolBytesMax: 2 ** 20,
+};
+
+/** What the clusters of a scenario share. */
+export class SimWorld {
+  readonly time: SimTime = new SimTime();
+  readonly clock: SimClock = this.time.createClock();
+  readonly prng: Prng = new Prng(1);
+  readonly archive: SimArchive = new SimArchive(this);
+  readonly failure = createDeferred<never>();
+
+  /** Runs a scenario in simulated time. */
+  static run(scenario: (world: SimWorld) => Promise<void>): Promise<void> {
+    const world = new SimWorld();
+    return world.time.settle(Promise.race([scenario(world), world.failure.promise]), SCENARIO_MS);
+  }
+
+  /** Starts a new cluster with one member for each element, and resolves when it is ready. */
+  async startCluster(...flags: Flags[]): Promise<SimCluster> {
+    const cluster = new SimCluster(this, flags);
+    for (const machine of cluster.machines) machine.start();
+    await Promise.all(cluster.machines.map((machine) => this.whenReady(machine)));
+    return cluster;
+  }
+
+  async whenReady(machine: SimMember): Promise<void> {
+    await this.waitFor(`${machine.name} to start`, () => machine.member !== undefined);
+    await machine.member!.ready;
+  }
+
+  async waitFor(what: string, condition: () => boolean, pollMs = POLL_MS): Promise<void> {
+    const endMs = this.time.nowMs + WAIT_MS;
+    while (!condition()) {
+      assert.ok(this.time.nowMs < endMs, `timed out waiting for ${what}`);
+      await this.clock.sleep(pollMs);
+    }
+  }
+
+  timelines(): Promise<Timeline[]> {
+    return new Catalog(this.archive.connect("test", this.clock)).timelines();
+  }
+}
+
+export class SimCluster {
+  readonly machines: readonly SimMember[];
+  readonly network: SimNetwork;
+  readonly record: CommitRecorder = new CommitRecorder();
+  readonly #world: SimWorld;
+  readonly #flags: Flags[];
+
+  constructor(world: SimWorld, flags: Flags[]) {
+    this.#world = world;
+    this.#flags = flags;
+    this.network = new SimNetwork(world.prng, world.clock);
+    this.machines = flags.map((_flags, position) => this.#createMachine(position));
+  }
+
+  /** The first member's API, without credentials. */
+  get api(): MemberInterface {
+    return this.machines[0]!.api!;
+  }
+
+  /** As the first member sees it. */
+  get status(): BackupStatus {
+    return this.machines[0]!.member!.backup.status();
+  }
+
+  /** Crashes a member, and starts it with other flags. */
+  restart(position: number, flags: Flags): Promise<void> {
+    const machine = this.machines[position]!;
+    this.#flags[position] = flags;
+    machine.crash();
+    machine.start();
+    return this.#world.whenReady(machine);
+  }
+
+  /** Resolves when all writes so far are restorable. */
+  whenArchived(): Promise<void> {
+    return this.#world.waitFor("the archive", () => {
+      const { lagMs, progress } = this.status;
+      const isCurrent = progress!.restorableRevision === this.api.currentRevision;
+      return isCurrent && lagMs === 0 && progress!.snapshotIndex > 0;
+    });
+  }
+
+  /** Uploads a snapshot file for a live restore, and resolves to the restore's ID once the members have prepared it. */
+  async prepareRestore(file: Buffer, api: MemberInterface = this.api): Promise<string> {
+    const id = Buffer.from(this.#world.prng.bytes(8)).toString("hex");
+    const step = (fields: Partial<RestoreRequest>): Promise<RestoreResponse> =>
+      api.continuousBackup.restore(RestoreRequest.create({ id, ...fields }));
+    const { chunkBytes } = await step({ begin: { totalBytes: file.length, chunkBytes: 0 } });
+    for (const chunk of splitFile(file, chunkBytes)) await step({ chunk });
+    await step({ prepare: true });
+    while ((await step({})).pendingMemberIds.length > 0) await this.#world.clock.sleep(POLL_MS);
+    return id;
+  }
+
+  async restore(file: Buffer, api = this.api, keepUsers = false): Promise<RestoreResponse> {
+    const id = await this.prepareRestore(file, api);
+    const commit = RestoreCommit.create({ bump: 10, keepUsers });
+    return api.continuousBackup.restore(RestoreRequest.create({ id, commit }));
+  }
+
+  #createMachine(position: number): SimMember {
+    const { time, prng, archive, failure } = this.#world;
+    const flags = this.#flags;
+    const { name, peerURLs } = initialMember(position);
+    const clientURLs = [`http://${name}:2379`];
+    const settings = { ...randomSettings(new Prng(1)), name, clientURLs };
+    return new SimMember({
+      name,
+      time,
+      prng,
+      network: this.network,
+      record: this.record,
+      get settings(): MemberSettings {
+        return { ...settings, autoCompaction: { mode: "off" }, ...flags[position]!.settings };
+      },
+      backup: (clock) => {
+        const { backup } = flags[position]!;
+        return backup && { ...DEFAULT_TARGET, ...backup, store: archive.connect(name, clock) };
+      },
+      bootstrap: {
+        name,
+        initialCluster: flags.map((_flags, other) => initialMember(other)),
+        advertisePeerURLs: peerURLs,
+        initialClusterState: "new",
+        initialClusterToken: CLUSTER_TOKEN,
+        fetchMembership: () => Promise.resolve(undefined),
+      },
+      diskLatencyMs: 1,
+      applyMs: 0,
+      clockReadMs: 0,
+      skipsWalSync: false,
+      report: () => {},
+      onViolation: (error) => failure.reject(error),
+    });
+  }
+}
+
+export async function put(api: MemberInterface, key: string, value: string): Promise<void> {
+  await api.put(PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) }));
+}
+
+export async function get(api: MemberInterface, key: string): Promise<string | undefined> {
+  const [kv] = (await api.range(RangeRequest.create({ key: Buffer.from(key) }))).kvs;
+  return kv && Buffer.from(kv.value).toString();
+}
+
+/** Adds a user with the root role, and creates that role for `root`. */
+export async function addAdmin(
+  api: MemberInterface,
+  name: string,
+  password: string,
+): Promise<void> {
+  if (name === "root") await api.changeAuth("authRoleAdd", { name });
+  await api.changeAuth("authUserAdd", AuthUserAddRequest.create({ name, password }));
+  await api.changeAuth("authUserGrantRole", { user: name, role: "root" });
+}
+
+export async function logIn(
+  api: MemberInterface,
+  name: string,
+  password: string,
+): Promise<MemberInterface> {
+  const { token } = await api.authenticate({ name, password });
+  return api.withCredentials({ token, certificateName: undefined });
+}
