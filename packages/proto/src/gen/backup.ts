@@ -263,6 +263,8 @@ export interface BackupProgress {
   errorSince: number;
   /** True if the archiver's spool has overflowed, which becomes a gap once the archive is reachable. */
   spoolOverflowed: boolean;
+  /** True if the error stops uploads, as opposed to merging or pruning. Another member may then take over. */
+  blocked: boolean;
 }
 
 export const BackupProgress: MessageType<BackupProgress> = {
@@ -290,6 +292,7 @@ export const BackupProgress: MessageType<BackupProgress> = {
     { name: "error", localName: "error", number: 15, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "error_since", localName: "errorSince", number: 16, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "spool_overflowed", localName: "spoolOverflowed", number: 17, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "blocked", localName: "blocked", number: 18, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -312,6 +315,7 @@ function emptyBackupProgress(): BackupProgress {
     error: "",
     errorSince: 0,
     spoolOverflowed: false,
+    blocked: false,
   };
 }
 
@@ -337,6 +341,7 @@ function createBackupProgress(init?: Partial<BackupProgress>): BackupProgress {
     error: init.error ?? "",
     errorSince: init.errorSince ?? 0,
     spoolOverflowed: init.spoolOverflowed ?? false,
+    blocked: init.blocked ?? false,
   };
 }
 
@@ -411,6 +416,10 @@ function writeBackupProgress(m: BackupProgress, w: BinaryWriter): void {
     w.uint32(136);
     w.bool(m.spoolOverflowed);
   }
+  if (m.blocked) {
+    w.uint32(144);
+    w.bool(m.blocked);
+  }
 }
 
 function readBackupProgress(r: BinaryReader, end: number, target?: BackupProgress): BackupProgress {
@@ -469,6 +478,9 @@ function readBackupProgress(r: BinaryReader, end: number, target?: BackupProgres
         break;
       case 136:
         m.spoolOverflowed = r.bool();
+        break;
+      case 144:
+        m.blocked = r.bool();
         break;
       default:
         r.skip(tag);
@@ -1566,6 +1578,8 @@ export interface RestoreRecord {
   committedId: string;
   previousRevision: number;
   revision: number;
+  /** Counts the restores that have begun, because a client may reuse an ID for another file. */
+  generation: number;
 }
 
 export const RestoreRecord: MessageType<RestoreRecord> = {
@@ -1585,6 +1599,7 @@ export const RestoreRecord: MessageType<RestoreRecord> = {
     { name: "committed_id", localName: "committedId", number: 7, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "previous_revision", localName: "previousRevision", number: 8, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "revision", localName: "revision", number: 9, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "generation", localName: "generation", number: 10, kind: "uint32", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -1599,6 +1614,7 @@ function emptyRestoreRecord(): RestoreRecord {
     committedId: "",
     previousRevision: 0,
     revision: 0,
+    generation: 0,
   };
 }
 
@@ -1616,6 +1632,7 @@ function createRestoreRecord(init?: Partial<RestoreRecord>): RestoreRecord {
     committedId: init.committedId ?? "",
     previousRevision: init.previousRevision ?? 0,
     revision: init.revision ?? 0,
+    generation: init.generation ?? 0,
   };
 }
 
@@ -1659,6 +1676,10 @@ function writeRestoreRecord(m: RestoreRecord, w: BinaryWriter): void {
     w.byte(72);
     w.uint64Number(m.revision);
   }
+  if (m.generation !== 0) {
+    w.byte(80);
+    w.uint32(m.generation);
+  }
 }
 
 function readRestoreRecord(r: BinaryReader, end: number, target?: RestoreRecord): RestoreRecord {
@@ -1693,6 +1714,9 @@ function readRestoreRecord(r: BinaryReader, end: number, target?: RestoreRecord)
         break;
       case 72:
         m.revision = r.uint64Number();
+        break;
+      case 80:
+        m.generation = r.uint32();
         break;
       default:
         r.skip(tag);

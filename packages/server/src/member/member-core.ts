@@ -135,8 +135,9 @@ export class MemberCore {
   }
 
   #createRestorer(): LiveRestorer {
-    const { deps, opened } = this.#context;
+    const { settings, deps, opened } = this.#context;
     return new LiveRestorer({
+      electionTimeoutMs: electionTimeoutMs(settings),
       memberId: opened.identity.memberId,
       state: opened.state,
       proposals: this.proposals,

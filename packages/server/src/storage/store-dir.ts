@@ -166,10 +166,16 @@ export class StoreDir {
     const number = await createStore(env.fs, this.#memberDir, this.#store.handle.number + 1);
     await env.fs.syncDirectory(this.#memberDir);
     const path = `${this.#memberDir}/${storeName(number)}`;
-    await fill?.(path);
-    const engine = await engines.open(path);
     const handle: StoreHandle = { number, status: "staged" };
-    const store = await openStore(this.#options, this.#memberDir, this.#pointer, engine, handle);
+    let store: OpenedStore;
+    try {
+      await fill?.(path);
+      const engine = await engines.open(path);
+      store = await openStore(this.#options, this.#memberDir, this.#pointer, engine, handle);
+    } catch (error) {
+      await env.fs.remove(path).catch(() => undefined);
+      throw error;
+    }
     return {
       backend: store.backend,
       activate: async (adopt) => {

@@ -40,6 +40,13 @@ export function readBackupOrigin(backend: Pick<Backend, "get">): BackupOrigin | 
   return stored && (JSON.parse(Buffer.from(stored).toString()) as BackupOrigin);
 }
 
+/** Returns the progress with a new gap after its restorable point. */
+export function withGap(progress: BackupProgress, reason: string, timeMs: number): BackupProgress {
+  const { restorableRevision: afterRevision, restorableTime: afterTime, gapsTotal } = progress;
+  const lastGap = { afterRevision, afterTime, detectedTime: timeMs, reason };
+  return { ...progress, gapsTotal: gapsTotal + 1, lastGap };
+}
+
 export class BackupStore {
   readonly #backend: Backend;
   #record: BackupRecord;
@@ -125,7 +132,10 @@ export class BackupStore {
     this.#save({ sequence: this.#record.sequence + 1 });
     // The log of the old lineage must not be written to the archive of the adopted one.
     if (lineage !== current.lineage) return this.#restart(next);
-    this.#save({ timelines: [...this.#record.timelines, next] });
+    const hasSnapshot = own === "" || this.progress.snapshotIndex >= current.startIndex;
+    const reason = "a live restore ended a timeline before its first snapshot was archived";
+    const progress = hasSnapshot ? this.progress : withGap(this.progress, reason, timeMs);
+    this.#save({ timelines: [...this.#record.timelines, next], progress });
     this.#setOrigin({ lineage, timeline: id });
   }
 

@@ -110,7 +110,7 @@ export class RestoreStore {
 
   #begin(id: string, { totalBytes, chunkBytes }: RestoreBegin): void {
     this.#clear();
-    this.#save({ id, totalBytes, chunkBytes });
+    this.#save({ id, totalBytes, chunkBytes, generation: this.#record.generation + 1 });
   }
 
   #addChunk({ number, data }: RestoreChunk): void {

@@ -17,6 +17,7 @@ import {
   type Verification,
   verificationDirectory,
   verificationName,
+  type VerificationObject,
 } from "../../backup-archive/layout.ts";
 import { isMissingObject, LogObjects, planMerges } from "../../backup-archive/log-objects.ts";
 import {
@@ -44,6 +45,8 @@ export interface ArchiveMaintenanceOptions {
   /** The archiver's progress, whose verification times this class updates. */
   readonly progress: BackupProgress;
   readonly catchUp: () => Promise<unknown>;
+  /** Called before the first write of a log object or a snapshot. */
+  readonly onConnected: (timeline: Timeline) => Promise<void>;
   readonly isChainWhole: () => boolean;
   readonly onChainBroken: (reason: string) => void;
 }
@@ -53,6 +56,8 @@ const INTERVAL_MS = 30_000;
 const INTERVAL_MS_PER_OBJECT = 10;
 /** The interval for work that is rarely needed: recording a verification, and visiting ended timelines. */
 const SLOW_INTERVAL_MS = 3_600_000;
+/** A merge that cannot delete leaves a copy behind each time. */
+const TIDY_BACKOFF_MS_MAX = 3_600_000;
 
 export type ReplayTimes = Pick<
   BackupProgress,
@@ -91,10 +96,14 @@ export class ArchiveMaintenance {
   wantedSnapshotIndex = 0;
   /** True if the archive has entries that this cluster never committed, so that it needs a timeline of its own. */
   isDiverged = false;
+  hasCompletedPass = false;
   readonly #options: ArchiveMaintenanceOptions;
   readonly #catalog: Catalog;
   readonly #logs: LogObjects;
-  readonly #task: RetryingTask;
+  readonly #checkTask: RetryingTask;
+  readonly #tidyTask: RetryingTask;
+  /** The last check's listing, until the tidy task takes it. */
+  #listed: Timeline | undefined;
   #isConnected = false;
   #nextMs = 0;
   #nextSlowMs = 0;
@@ -108,7 +117,9 @@ export class ArchiveMaintenance {
     this.#options = options;
     this.#catalog = new Catalog(target.store);
     this.#logs = new LogObjects(target.store, logDirectory(timeline.id), clock);
-    this.#task = new RetryingTask({ name: "check the backup archive", clock, log });
+    this.#checkTask = new RetryingTask({ name: "check the backup archive", clock, log });
+    const name = "verify, prune and merge the backup archive";
+    this.#tidyTask = new RetryingTask({ name, clock, log, backoffMsMax: TIDY_BACKOFF_MS_MAX });
   }
 
   /** False until the archive is known to be this cluster's. Nothing may be written to it before. */
@@ -116,12 +127,22 @@ export class ArchiveMaintenance {
     return this.#isConnected && !this.isDiverged;
   }
 
-  get error(): string | undefined {
-    return this.#task.error;
+  get checkError(): string | undefined {
+    return this.#checkTask.error;
+  }
+
+  get tidyError(): string | undefined {
+    return this.#tidyTask.error;
   }
 
   tick(nowMs: number): void {
-    if (nowMs >= this.#nextMs || this.error !== undefined) this.#task.run(() => this.#run());
+    const listed = this.#listed;
+    this.#listed = undefined;
+    if (listed !== undefined) this.#tidyTask.run(() => this.#verifyAndTidy(listed));
+    // A listing during a merge could miss objects.
+    if (this.#tidyTask.isRunning) return;
+    const isDue = nowMs >= this.#nextMs || this.checkError !== undefined;
+    if (isDue) this.#checkTask.run(() => this.#check());
   }
 
   /** `logBytes` is the value from when the snapshot began. */
@@ -131,19 +152,19 @@ export class ArchiveMaintenance {
     this.#nextMs = this.#nextSlowMs = 0;
   }
 
-  stop(): Promise<void> {
+  async stop(): Promise<void> {
     this.#isStopped = true;
-    return this.#task.stop();
+    await Promise.all([this.#checkTask.stop(), this.#tidyTask.stop()]);
   }
 
-  async #run(): Promise<void> {
+  async #check(): Promise<void> {
     const { env, state, target, progress, isChainWhole, catchUp } = this.#options;
     const startMs = env.clock.monotonicMs();
     this.#nextMs = startMs + INTERVAL_MS;
     // What was reported before the listing must be in it.
     const { startIndex, id } = this.#options.timeline;
-    const expected =
-      isChainWhole() && progress.snapshotIndex >= startIndex ? { ...progress } : undefined;
+    const hasChain = progress.url === target.store.url && progress.snapshotIndex >= startIndex;
+    const expected = hasChain && isChainWhole() ? { ...progress } : undefined;
     const timeline = await this.#catalog.timeline(id);
     if (!this.#isConnected || timeline.manifest === undefined) {
       await checkArchive(target, state.backup);
@@ -154,12 +175,11 @@ export class ArchiveMaintenance {
     this.isDiverged = objects.some(({ index }) => index > state.applied.index);
     if (this.isDiverged) return;
     if (timeline.manifest === undefined) await this.#writeManifests();
-    if (!this.#isConnected) this.#resume(timeline);
+    if (!this.#isConnected) await this.#resume(timeline);
     this.#isConnected = true;
     this.#readReplays(timeline);
     if (this.#nextMs > startMs) this.#nextMs += timeline.objects.length * INTERVAL_MS_PER_OBJECT;
-    if (expected === undefined || !this.#checkChain(timeline, expected)) return;
-    await this.#verifyAndTidy(timeline);
+    if (expected !== undefined && this.#checkChain(timeline, expected)) this.#listed = timeline;
   }
 
   async #writeManifests(): Promise<void> {
@@ -175,8 +195,10 @@ export class ArchiveMaintenance {
   }
 
   /** Picks up where an earlier archiver stopped. */
-  #resume({ snapshots, logs, verifications }: Timeline): void {
-    const { state, target } = this.#options;
+  async #resume(timeline: Timeline): Promise<void> {
+    const { state, target, onConnected } = this.#options;
+    const { snapshots, logs, verifications } = timeline;
+    await onConnected(timeline);
     const snapshot = snapshots.at(-1);
     if (snapshot === undefined) return;
     this.snapshotBytes = snapshot.bytes;
@@ -226,13 +248,17 @@ export class ArchiveMaintenance {
     } catch (error) {
       if (!(error instanceof BadObjectError)) throw error;
       // A missing object may have been merged or pruned since the listing. The next one tells.
-      if (!isMissingObject(error)) onChainBroken(error.message);
+      if (isMissingObject(error)) return;
+      onChainBroken(error.message);
+      const { index } = listed.snapshots.at(-1)!;
+      await this.#record({ snapshotIndex: index, lastIndex: index, hasPassed: false });
     }
+    this.hasCompletedPass = true;
   }
 
   /** Returns the timeline with any verification that this adds. */
   async #verify(timeline: Timeline, isSlowPass: boolean): Promise<Timeline> {
-    const { state, target, progress } = this.#options;
+    const { state, progress } = this.#options;
     const snapshot = timeline.snapshots.at(-1)!;
     const isNew = findVerifiedSnapshot(timeline) !== snapshot;
     if (isNew) await this.#readBack(snapshot);
@@ -242,15 +268,27 @@ export class ArchiveMaintenance {
       if (object.index > this.#verifiedIndex) await this.#logs.read(object);
       lastIndex = Math.max(lastIndex, object.index);
     }
-    const { timeMs } = state.position;
     this.#verifiedIndex = lastIndex;
-    progress.verifiedTime = timeMs;
+    progress.verifiedTime = state.position.timeMs;
     if (!isNew && !isSlowPass) return timeline;
-    const chain = { snapshotIndex: snapshot.index, lastIndex };
-    const verification = { timeMs, method: "checksums", ...chain, hasPassed: true } as const;
+    const recorded = await this.#record({
+      snapshotIndex: snapshot.index,
+      lastIndex,
+      hasPassed: true,
+    });
+    return { ...timeline, verifications: [...timeline.verifications, recorded] };
+  }
+
+  async #record(outcome: Omit<Verification, "timeMs" | "method">): Promise<VerificationObject> {
+    const { state, target, timeline } = this.#options;
+    const verification = {
+      timeMs: state.position.timeMs,
+      method: "checksums",
+      ...outcome,
+    } as const;
     const name = verificationName(timeline.id, verification);
     await target.store.put(name, encodeDocument(verification));
-    return { ...timeline, verifications: [...timeline.verifications, { ...verification, name }] };
+    return { ...verification, name };
   }
 
   async #readBack(snapshot: SnapshotObject): Promise<void> {

@@ -2,8 +2,8 @@
  * Uploads the log and full snapshots while this member is the archiver of one timeline. It writes only committed
  * entries, so an archiver that has not heard of its replacement yet does no harm.
  */
-import { BackupGap, BackupHash, type BackupProgress, type BackupTimeline } from "@kvorum/proto";
-import { Catalog } from "../../backup-archive/catalog.ts";
+import { BackupHash, BackupProgress, type BackupTimeline } from "@kvorum/proto";
+import { Catalog, type Timeline } from "../../backup-archive/catalog.ts";
 import {
   encodeDocument,
   gapName,
@@ -13,10 +13,11 @@ import {
 import { FrameEncoder } from "../../backup-archive/log-frame.ts";
 import { LogObjects } from "../../backup-archive/log-objects.ts";
 import { publishSnapshot, uploadSnapshot } from "../../backup-archive/snapshot-objects.ts";
-import { contiguousLogs } from "../../backup-archive/spans.ts";
+import { contiguousLogs, findSpans } from "../../backup-archive/spans.ts";
 import type { Env } from "../../env/env.ts";
 import { sleep } from "../../env/sleep.ts";
 import { formatId } from "../../membership/member.ts";
+import { withGap } from "../apply/backup-store.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { BackupStream } from "../interfaces.ts";
 import type { BackupTarget } from "../member-options.ts";
@@ -47,7 +48,7 @@ const HASH_IDLE_MS = 2_000;
 const HASH_BUSY_MS = 60_000;
 
 export class Archiver {
-  /** Ahead of the replicated copy. `error` and `spoolOverflowed` are left to the report. */
+  /** Ahead of the replicated copy. The fields about errors are left to the report. */
   readonly progress: BackupProgress;
   /** A hash that has not been reported yet. */
   hash: BackupHash | undefined;
@@ -62,6 +63,8 @@ export class Archiver {
   #flushIndex = 0;
   #nextUploadMs = 0;
   #hashing = { revision: 0, lastMs: 0, notBeforeMs: 0, seenRevision: 0, seenMs: 0 };
+  /** The previous archiver's error stands until this one has caught up, so that an alert does not flap. */
+  #inheritedError: string;
   #isStopped = false;
 
   constructor(options: ArchiverOptions) {
@@ -69,7 +72,8 @@ export class Archiver {
     const { clock, log } = env;
     this.#options = options;
     this.#timeline = state.backup.timeline!;
-    this.progress = adoptTarget(target, state.backup.progress);
+    this.progress = { ...state.backup.progress };
+    this.#inheritedError = this.progress.error;
     this.#encoder = new FrameEncoder(env.random, target.encryptor);
     this.#logTask = new RetryingTask({ name: "archive the log", clock, log });
     const backoffMsMax = SNAPSHOT_BACKOFF_MS_MAX;
@@ -80,13 +84,20 @@ export class Archiver {
       ...options,
       timeline: this.#timeline,
       progress: this.progress,
+      onConnected: (timeline) => this.#adoptTarget(timeline),
       isChainWhole: () => this.#isChainWhole,
       onChainBroken: (reason) => this.#onGap(reason),
     });
   }
 
-  get error(): string | undefined {
-    return this.maintenance.error ?? this.#logTask.error ?? this.#snapshotTask.error;
+  /** Why uploads fail, if they do. */
+  get uploadError(): string | undefined {
+    return this.maintenance.checkError ?? this.#logTask.error ?? this.#snapshotTask.error;
+  }
+
+  /** Empty if there is none. */
+  get error(): string {
+    return this.uploadError ?? this.maintenance.tidyError ?? this.#inheritedError;
   }
 
   /** `mayGiveUp` permits a gap if this member lacks the next entries. */
@@ -105,6 +116,7 @@ export class Archiver {
     }
     if (this.#isUploadDue(nowMs)) this.#logTask.run(() => this.#uploadLog());
     if (this.#isSnapshotDue) this.#snapshotTask.run(() => this.#uploadSnapshot());
+    else if (maintenance.hasCompletedPass) this.#inheritedError = "";
     if (this.#isHashDue(nowMs)) this.#hashTask.run(() => this.#computeHash());
   }
 
@@ -118,6 +130,36 @@ export class Archiver {
     this.#isStopped = true;
     const tasks = [this.maintenance, this.#logTask, this.#snapshotTask, this.#hashTask];
     await Promise.all(tasks.map((task) => task.stop()));
+  }
+
+  /**
+   * Switches to this member's location once it is known to be usable. Until then the members retain the log, so a
+   * mistyped URL loses nothing.
+   */
+  async #adoptTarget(timeline: Timeline): Promise<void> {
+    const { store, encryptor } = this.#options.target;
+    const { progress } = this;
+    // An archive stays marked as encrypted, so that a member without recipients cannot add plaintext to it.
+    progress.encrypted =
+      encryptor !== undefined || (progress.encrypted && progress.url === store.url);
+    if (progress.url === store.url) return;
+    const end = findSpans(timeline).at(-1)?.end;
+    if (end !== undefined) {
+      await this.#writeGap(timeline.id, end.index + 1);
+      Object.assign(progress, { restorableRevision: end.revision, restorableTime: end.timeMs });
+      this.#onGap(
+        `the cluster archived to ${progress.url} in between; use one --backup-to on all members`,
+      );
+    }
+    const { encrypted, archivedIndex, snapshotTime, gapsTotal, lastGap } = progress;
+    const kept = { encrypted, archivedIndex, snapshotTime, gapsTotal, lastGap };
+    Object.assign(progress, BackupProgress.create({ ...kept, url: store.url }));
+  }
+
+  #writeGap(timeline: string, first: number): Promise<void> {
+    const cause = "unavailable";
+    const name = gapName(timeline, first, cause);
+    return this.#options.target.store.put(name, encodeDocument({ first, cause }));
   }
 
   /** True if the newest snapshot and the archived log after it can be restored. */
@@ -154,7 +196,8 @@ export class Archiver {
       await objects.write(batch.first, batch, frame);
       this.maintenance.logBytes += frame.length;
       this.#onArchived(batch.first, batch);
-    } while (this.#isUploadDue(env.clock.monotonicMs()));
+      // After a failure, the run ends with its first success, which clears the error.
+    } while (this.#logTask.error === undefined && this.#isUploadDue(env.clock.monotonicMs()));
   }
 
   #onArchived(first: number, end: Position): void {
@@ -181,9 +224,7 @@ export class Archiver {
     const unreported = contiguousLogs(logs, first - 1).at(-1);
     if (unreported !== undefined) return this.#onArchived(first, unreported);
     if (progress.snapshotIndex > 0 || snapshots.length > 0) {
-      const cause = "unavailable";
-      const name = gapName(id, first, cause);
-      await target.store.put(name, encodeDocument({ first, cause }));
+      await this.#writeGap(id, first);
       this.#onGap(
         "the log was released before it could be archived; the archive was unreachable " +
           "for longer than --backup-spool-bytes covers, or no member had --backup-to",
@@ -197,10 +238,7 @@ export class Archiver {
     const { state, env } = this.#options;
     const { progress } = this;
     if (progress.snapshotIndex === 0 || progress.snapshotIndex >= progress.requiredSnapshotIndex) {
-      const { restorableRevision: afterRevision, restorableTime: afterTime } = progress;
-      const detectedTime = state.position.timeMs;
-      progress.gapsTotal++;
-      progress.lastGap = BackupGap.create({ afterRevision, afterTime, detectedTime, reason });
+      Object.assign(progress, withGap(progress, reason, state.position.timeMs));
       env.log.error("the backup has a gap; taking a full snapshot", { reason });
     }
     progress.requiredSnapshotIndex = Math.max(state.applied.index, progress.snapshotIndex + 1);
@@ -300,17 +338,4 @@ export class Archiver {
       this.hash = BackupHash.create({ revision, compactRevision, hash });
     }
   }
-}
-
-/** Returns the progress from which an archiver with this target continues. Another location has no snapshot yet. */
-export function adoptTarget(
-  { store: { url }, encryptor }: BackupTarget,
-  previous: BackupProgress,
-): BackupProgress {
-  const encrypted = encryptor !== undefined;
-  if (url !== previous.url) {
-    return { ...previous, url, encrypted, snapshotIndex: 0, requiredSnapshotIndex: 0 };
-  }
-  // An archive stays marked as encrypted, so that a member without recipients cannot add plaintext to it.
-  return { ...previous, encrypted: encrypted || previous.encrypted };
 }

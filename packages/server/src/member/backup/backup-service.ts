@@ -28,7 +28,7 @@ import type { MemberComponents } from "../member-services.ts";
 import { LOG_BYTES_MAX } from "../snapshots/checkpointer.ts";
 import { SUPPORTED_SINCE } from "../supported-since.ts";
 import { readReplayTimes } from "./archive-maintenance.ts";
-import { adoptTarget, Archiver } from "./archiver.ts";
+import { Archiver } from "./archiver.ts";
 import { checkArchive } from "./check-archive.ts";
 import { RetryingTask } from "./retrying-task.ts";
 import { UnarchivedLog } from "./unarchived-log.ts";
@@ -52,6 +52,7 @@ const LEADER_DELAY_MS = 500;
 const GIVE_UP_MS = 8_000;
 /** After the archiver has failed for this long, the others try the archive themselves. */
 const FAILING_TAKEOVER_MS = 15_000;
+const FAILING_TAKEOVER_MS_MAX = 600_000;
 /** Limits the wait for the archive during shutdown, and in a status request. */
 const ARCHIVE_WAIT_MS = 2_000;
 const POLL_MS = 10;
@@ -68,6 +69,7 @@ export class BackupService {
   /** Monotonic times since which: there was no report, no report despite work, an error, and missing entries. */
   readonly #since = { report: 0, work: 0, error: 0, lacking: 0 };
   #idleReportMs = 0;
+  #nextProbeMs = 0;
   /** The last wall-clock time at which everything was restorable. */
   #caughtUpMs = 0;
   #isStopped = false;
@@ -112,9 +114,7 @@ export class BackupService {
   }
 
   tick(nowMs: number): void {
-    if (this.#isStopped || (this.#target === undefined && this.#backup.timeline === undefined)) {
-      return;
-    }
+    if (this.#isStopped || !this.#isEnabled) return;
     this.#unarchived?.tick(nowMs);
     this.#observe(nowMs);
     this.#updateArchiver(nowMs);
@@ -123,15 +123,15 @@ export class BackupService {
     this.#running?.archiver.tick(nowMs, mayGiveUp);
     if (driver.leader === NONE || driver.isInstalling) return;
     if (this.#target === undefined) return this.#resignIfOrphaned(nowMs);
-    if (this.#since.lacking < nowMs && !mayGiveUp) return;
-    if (this.#running === undefined) this.#claimIfDue(this.#target, nowMs);
-    else this.#reportIfDue(this.#running.archiver, nowMs);
+    const isLacking = this.#since.lacking < nowMs && !this.#isAlone;
+    if (this.#running === undefined) this.#claimIfDue(this.#target, nowMs, isLacking);
+    else if (!isLacking || mayGiveUp) this.#reportIfDue(this.#running.archiver, nowMs);
   }
 
   status(): BackupStatus {
     const { state } = this.#options.opened;
     const { record, timeline, lineage, progress } = this.#backup;
-    const enabled = record.archiverId !== NONE || this.#target !== undefined;
+    const enabled = this.#isEnabled;
     const sinceMs = Math.max(
       this.#caughtUpMs,
       progress.restorableTime || (timeline?.startTime ?? 0),
@@ -173,7 +173,7 @@ export class BackupService {
   }
 
   async requestSnapshot(getCaller: GetCaller): Promise<BackupSnapshotResponse> {
-    if (!this.status().enabled) {
+    if (!this.#isEnabled) {
       throw new EtcdError(
         GrpcCode.FailedPrecondition,
         "continuous backup is not enabled; start the members with --backup-to",
@@ -191,7 +191,7 @@ export class BackupService {
     const index = this.#lastWriteIndex;
     const deadlineMs = clock.monotonicMs() + ARCHIVE_WAIT_MS;
     archiver?.flush(index);
-    while (archiver !== undefined && archiver.error === undefined && !this.#isStopped) {
+    while (archiver !== undefined && archiver.uploadError === undefined && !this.#isStopped) {
       if (archiver.progress.archivedIndex >= index || clock.monotonicMs() > deadlineMs) return;
       this.tick(clock.monotonicMs());
       await sleep(clock, POLL_MS);
@@ -207,6 +207,10 @@ export class BackupService {
 
   get #backup(): BackupStore {
     return this.#options.opened.state.backup;
+  }
+
+  get #isEnabled(): boolean {
+    return this.#target !== undefined || this.#backup.record.archiverId !== NONE;
   }
 
   get #lastWriteIndex(): number {
@@ -238,7 +242,7 @@ export class BackupService {
     const isSnapshotRequested = record.requestedSnapshotIndex > progress.snapshotIndex;
     if (!this.#hasWork) this.#caughtUpMs = opened.state.position.timeMs;
     since.work = this.#hasWork || isSnapshotRequested ? Math.max(since.work, since.report) : nowMs;
-    if (progress.error === "" || since.error === 0) since.error = nowMs;
+    if (!progress.blocked || since.error === 0) since.error = nowMs;
     const { archivedIndex } = this.#running?.archiver.progress ?? progress;
     const isLacking = timeline !== undefined && this.#unarchived?.has(archivedIndex) === false;
     if (!isLacking || since.lacking === 0) since.lacking = nowMs;
@@ -270,14 +274,15 @@ export class BackupService {
 
   #reportIfDue(archiver: Archiver, nowMs: number): void {
     const reported = this.#backup.progress;
-    const error = archiver.error ?? "";
+    const { error } = archiver;
+    const blocked = archiver.uploadError !== undefined;
     const progress = {
       ...archiver.progress,
       error,
+      blocked,
       errorSince:
         error === "" ? 0 : reported.errorSince || this.#options.opened.state.position.timeMs,
-      spoolOverflowed:
-        error !== "" && reported.snapshotIndex > 0 && this.#unarchived!.hasLostEntries,
+      spoolOverflowed: blocked && reported.snapshotIndex > 0 && this.#unarchived!.hasLostEntries,
     };
     const { hash, maintenance } = archiver;
     const isIdleReport = nowMs >= this.#idleReportMs + IDLE_REPORT_MS;
@@ -296,18 +301,19 @@ export class BackupService {
     });
   }
 
-  #claimIfDue(target: BackupTarget, nowMs: number): void {
+  #claimIfDue(target: BackupTarget, nowMs: number, isLacking: boolean): void {
     const { opened, core } = this.#options;
     const { record, timeline, progress } = this.#backup;
     const isVoter = opened.state.cluster.member(opened.identity.memberId)?.isLearner === false;
     if (!isVoter || this.#unarchived?.isReady !== true || !this.#isSupported) return;
-    const sinceMs = nowMs - (core.driver.isLeader && !this.#isAlone ? LEADER_DELAY_MS : 0);
+    const delayMs = core.driver.isLeader && !this.#isAlone ? LEADER_DELAY_MS : 0;
+    const sinceMs = nowMs - delayMs - (isLacking ? GIVE_UP_MS : 0);
     const isVacant = record.archiverId === NONE || timeline === undefined;
     const isDue = isVacant ? sinceMs >= this.#since.report : this.#isReportLate(sinceMs);
     const isBetter =
-      nowMs > this.#since.error + FAILING_TAKEOVER_MS ||
+      nowMs > this.#since.error + this.#failingTakeoverMs ||
       (target.encryptor !== undefined && !progress.encrypted);
-    if (!isDue && (!isBetter || nowMs < this.#idleReportMs)) return;
+    if (!isDue && (!isBetter || isLacking || nowMs < this.#nextProbeMs)) return;
     this.#proposing.run(async () => {
       const { sequence } = record;
       if (!isDue && !(await this.#canUseArchive(target, nowMs))) return;
@@ -316,13 +322,20 @@ export class BackupService {
       if (!this.#isSupported || (isDue && this.#backup.record.sequence !== sequence)) return;
       const current = this.#backup;
       const newTimeline = current.timeline === undefined ? this.#createTimelineId() : "";
-      await this.#propose({ progress: adoptTarget(target, current.progress), newTimeline });
+      const url = current.progress.url || target.store.url;
+      await this.#propose({ progress: { ...current.progress, url, blocked: false }, newTimeline });
     });
+  }
+
+  /** Grows with the error's age, because an error that all members get would otherwise rotate the role without pause. */
+  get #failingTakeoverMs(): number {
+    const ageMs = this.#options.deps.env.clock.wallMs() - this.#backup.progress.errorSince;
+    return Math.min(Math.max(FAILING_TAKEOVER_MS, ageMs / 4), FAILING_TAKEOVER_MS_MAX);
   }
 
   async #canUseArchive(target: BackupTarget, nowMs: number): Promise<boolean> {
     this.#since.error = nowMs;
-    this.#idleReportMs = nowMs + FAILING_TAKEOVER_MS;
+    this.#nextProbeMs = nowMs + FAILING_TAKEOVER_MS;
     return checkArchive(target, this.#backup).then(
       () => true,
       () => false,
@@ -344,7 +357,7 @@ export class BackupService {
     this.#proposing.run(async () => {
       await this.#propose({
         archiverId: NONE,
-        progress: { ...progress, error: "", errorSince: 0 },
+        progress: { ...progress, error: "", errorSince: 0, blocked: false },
       });
     });
   }

@@ -34,9 +34,8 @@ export class RetryingTask {
     return this.#error;
   }
 
-  /** Resolves when the current run, if any, has ended. Never rejects. */
-  get idle(): Promise<void> {
-    return this.#running ?? Promise.resolve();
+  get isRunning(): boolean {
+    return this.#running !== undefined;
   }
 
   /** Does nothing while the task is running, backing off or stopped. */
@@ -53,10 +52,10 @@ export class RetryingTask {
       });
   }
 
-  /** Errors from a run that is still in progress are ignored. */
+  /** Resolves when the current run has ended, and ignores its error. */
   stop(): Promise<void> {
     this.#isStopped = true;
-    return this.idle;
+    return this.#running ?? Promise.resolve();
   }
 
   #onSuccess(): void {

@@ -25,6 +25,7 @@ export interface LiveRestorerOptions {
   readonly proposals: Pick<Proposals, "submit">;
   readonly stageStore: () => Promise<StagedStore>;
   readonly isLeader: () => boolean;
+  readonly electionTimeoutMs: number;
   readonly log: Log;
 }
 
@@ -36,6 +37,7 @@ interface BuiltStore {
 
 interface Build {
   readonly id: string;
+  readonly generation: number;
   /** The store that holds the staged file. */
   readonly backend: Backend;
   readonly canceled: AbortController;
@@ -119,7 +121,7 @@ export class LiveRestorer {
     for (;;) {
       try {
         const staged = await this.#complete(accepted, request, applied);
-        this.#activation = staged.activate((backend) => state.replace(backend));
+        this.#activation = staged.activate((backend) => this.#adopt(backend));
         break;
       } catch (error) {
         if (!isOutOfSpace(error) || this.#isStopped) throw error;
@@ -133,6 +135,13 @@ export class LiveRestorer {
       "previous-revision": previousRevision,
       revision: state.store.currentRevision,
     });
+  }
+
+  async #adopt(backend: Backend): Promise<void> {
+    const { state, electionTimeoutMs } = this.#options;
+    await state.replace(backend);
+    // The leases could not be renewed while the key index was loading.
+    if (state.lessor.isPrimary) state.lessor.promote(electionTimeoutMs);
   }
 
   async #complete(
@@ -171,7 +180,8 @@ export class LiveRestorer {
     const result = this.#buildStore(canceled.signal);
     // The report or the switch handles the error, if either still wants this build.
     result.catch(() => undefined);
-    return { id, backend: this.#options.state.backend, canceled, result };
+    const { backend, restores } = this.#options.state;
+    return { id, generation: restores.record.generation, backend, canceled, result };
   }
 
   async #buildStore(signal: AbortSignal): Promise<BuiltStore> {
@@ -196,7 +206,9 @@ export class LiveRestorer {
   #discardStale(id: string): void {
     const { state, log } = this.#options;
     const build = this.#build;
-    if (build === undefined || (build.id === id && build.backend === state.backend)) return;
+    if (build === undefined) return;
+    const isSame = build.id === id && build.generation === state.restores.record.generation;
+    if (isSame && build.backend === state.backend) return;
     this.#build = undefined;
     build.canceled.abort();
     const discarding = build.result
@@ -215,7 +227,8 @@ export class LiveRestorer {
       ({ sizeBytes }) => describeOverQuota(sizeBytes, quotaBytes),
       (reason: unknown) => toError(reason).message,
     );
-    if (build !== this.#build || build.backend !== state.backend) return;
+    if (!this.#isSwitching) this.#discardStale(state.restores.record.id);
+    if (build !== this.#build) return;
     await this.#propose({ id: build.id, prepared: { memberId, error } });
   }
 

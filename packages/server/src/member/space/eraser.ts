@@ -22,7 +22,7 @@ export interface EraserOptions {
   readonly opened: Pick<OpenedMember, "state" | "store" | "wal">;
   readonly core: Pick<MemberCore, "checkpointer" | "driver" | "snapshots" | "restorer">;
   readonly maintenance: Pick<MaintenanceService, "isBackingUp">;
-  readonly backup: Pick<BackupService, "isArchived">;
+  readonly backup: Pick<BackupService, "isArchived" | "retainedAfter">;
 }
 
 /** Timeouts for the member's own progress, and for readers that pin its files. */
@@ -94,7 +94,8 @@ export class Eraser {
     await this.#waitUntil(isCovered, PROGRESS_TIMEOUT_MS, "its log has uncommitted entries");
     const isArchived = (): boolean => this.#options.backup.isArchived(Math.max(index, last));
     await this.#waitUntil(isArchived, PINNED_TIMEOUT_MS, "continuous backup still needs its log");
-    await checkpointer.releaseLog(index, last);
+    // The archiver's latest reports hold no values, and dropping them would leave a gap.
+    await checkpointer.releaseLog(Math.min(index, this.#options.backup.retainedAfter), last);
     await wal.removeBroken();
   }
 

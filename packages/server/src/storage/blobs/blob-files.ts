@@ -21,6 +21,9 @@ import {
 const STORE_FRACTION_PER_FILE = 1 / 32;
 const FILE_BYTES_MAX = 1024 ** 3;
 
+/** A torn write can destroy any sector that it touches, so an append never shares one with durable blocks. */
+const SECTOR_BYTES = 512;
+
 const NAME_PATTERN = /^(\d+)\.blob$/;
 
 export class BlobFile {
@@ -28,6 +31,8 @@ export class BlobFile {
   size = 0;
   /** Bytes that the index references, or that an unfinished write is about to add to it. */
   liveBytes = 0;
+  /** The zeros between appends. In a file from an earlier run they cannot be told from garbage, and count as such. */
+  paddingBytes = 0;
   /** The generation of the index that stopped referencing the last block. Older readers may still need the file. */
   releasedAt = 0;
   /** True if nothing more may be appended. */
@@ -47,7 +52,7 @@ export class BlobFile {
   }
 
   get garbageBytes(): number {
-    return this.size - this.liveBytes;
+    return this.size - this.liveBytes - this.paddingBytes;
   }
 
   addBlock(key: Uint8Array, length: number): void {
@@ -183,7 +188,9 @@ export class BlobAppender {
     // No await may separate this from the accounting below, because a file without live bytes is removed.
     this.#files.adopt(file);
     this.#file = file;
-    const start = file.size;
+    const start = Math.ceil(file.size / SECTOR_BYTES) * SECTOR_BYTES;
+    file.paddingBytes += start - file.size;
+    file.size = start;
     const entries = blocks.map(({ length }, i): BlobEntry => {
       const entry = { key: keys[i]!, file: file.number, offset: file.size, length };
       file.addBlock(entry.key, length);
