@@ -171,3 +171,74 @@ test("tokens and invitations stay out of the archive", () =>
     }
     assert.ok(archived.includes("a visible value"));
   }));
+
+test("a mistyped --backup-to loses nothing once it is corrected", () =>
+  SimWorld.run(async (world) => {
+    const cluster = await world.startCluster(BACKUP);
+    await cluster.whenArchived();
+    const list = () => Promise.reject(new Error("no such bucket"));
+    await cluster.restart(0, { ...BACKUP, store: { url: "sim://typo", list } });
+    await put(cluster.api, "a", "1");
+    assert.equal(await waitForError(world, cluster), "no such bucket");
+    await world.clock.sleep(20_000);
+    await cluster.restart(0, BACKUP);
+    await cluster.whenArchived();
+    assert.equal(cluster.status.progress!.gapsTotal, 0);
+    assert.deepEqual((await world.timelines()).flatMap(findHoles), []);
+  }));
+
+test("an archive that denies deletes is reported, and keeps its archiver", () =>
+  SimWorld.run(async (world) => {
+    const flags = { ...BACKUP, store: { delete: () => Promise.reject(new Error("denied")) } };
+    const cluster = await world.startCluster(flags, flags, flags);
+    assert.equal(await waitForError(world, cluster), "denied");
+    const seen = new Set<string>();
+    for (let second = 0; second < 90; second++) {
+      await put(cluster.api, "a", String(second));
+      await world.clock.sleep(1_000);
+      seen.add(`${cluster.status.archiver} ${cluster.status.progress!.error}`);
+    }
+    assert.deepEqual([...seen], [`${cluster.status.archiver} denied`]);
+    await cluster.whenArchived();
+  }));
+
+test("a member whose spool has overflowed does not take over from one that has the log", () =>
+  SimWorld.run(async (world) => {
+    const settings = { snapshotCount: 1, catchupEntries: 1 };
+    const cluster = await world.startCluster({ ...BACKUP, settings }, {}, {});
+    await cluster.whenArchived();
+    await cluster.restart(1, { backup: { spoolBytesMax: 1 }, settings });
+    world.archive.faults = { ...NO_ARCHIVE_FAULTS, isDownFor: () => true };
+    for (let second = 0; second < 15; second++) {
+      await put(cluster.api, "a", "x".repeat(1_000));
+      await world.clock.sleep(1_000);
+    }
+    const { archiver } = cluster.status;
+    world.archive.faults = { ...NO_ARCHIVE_FAULTS, isDownFor: (name) => name === archiver };
+    await world.clock.sleep(60_000);
+    world.archive.faults = NO_ARCHIVE_FAULTS;
+    await cluster.whenArchived();
+    assert.deepEqual([cluster.status.archiver, cluster.status.progress!.gapsTotal], [archiver, 0]);
+  }));
+
+test("a timeline that a live restore ends before its first snapshot counts as a gap", () =>
+  SimWorld.run(async (world) => {
+    const cluster = await world.startCluster(BACKUP);
+    await cluster.whenArchived();
+    const file = await saveSnapshot(cluster.api);
+    world.archive.faults = ARCHIVE_OUTAGE;
+    await cluster.restore(file);
+    assert.equal(cluster.status.progress!.gapsTotal, 0);
+    await cluster.restore(file);
+    assert.match(cluster.status.progress!.lastGap!.reason, /before its first snapshot/);
+  }));
+
+test("a rescued member without --backup-to reports backup as disabled", () =>
+  SimWorld.run(async (world) => {
+    const cluster = await world.startCluster({}, BACKUP, {});
+    await cluster.whenArchived();
+    for (const machine of cluster.machines.slice(1)) machine.retire();
+    await cluster.restart(0, { settings: { forceNewCluster: true } });
+    assert.equal(cluster.status.enabled, true);
+    await world.waitFor("the resignation", () => !cluster.status.enabled);
+  }));

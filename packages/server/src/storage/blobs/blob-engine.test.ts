@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { readFile } from "../../env/file-io.ts";
 import { MemoryFileSystem } from "../../env/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { isOutOfSpace } from "../../env/out-of-space.ts";
@@ -326,4 +327,17 @@ test("small batches, and batches that do not permit blob files, leave the format
   const memory = new SlabArena(new SlabPool(8192, 1));
   const blocks = [52, 60, 200].map((number) => engine.getWarm!(blockKey(number), memory));
   assert.deepEqual(blocks, [model.get(52), model.get(60), undefined]);
+});
+
+test("an append does not write to a sector that holds earlier blocks", async () => {
+  const { memory, open, blobFiles } = await setUp();
+  const engine = await open();
+  const model: Model = new Map();
+  await engine.write(append(model, 1, 3));
+  await engine.write(append(model, 4, 3));
+  const [name] = await blobFiles();
+  const content = Buffer.from(await readFile(memory, `store/${name}`));
+  assert.deepEqual([content.indexOf("block 3;"), content.indexOf("block 4;")], [200, 512]);
+  assert.deepEqual(await scan(engine), model);
+  await engine.close();
 });

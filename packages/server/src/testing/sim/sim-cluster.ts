@@ -12,6 +12,7 @@ import {
 import { Catalog, type Timeline } from "../../backup-archive/catalog.ts";
 import { createDeferred } from "../../lib/deferred.ts";
 import { Prng } from "../../lib/prng.ts";
+import type { ObjectStore } from "../../object-store/object-store.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import type { BackupTarget, MemberSettings } from "../../member/member-options.ts";
 import { CLUSTER_TOKEN, initialMember, randomSettings } from "./cluster-config.ts";
@@ -25,6 +26,8 @@ import { SimNetwork } from "./sim-network.ts";
 /** A member's flags. Without `backup`, it has no `--backup-to`. */
 export interface Flags {
   readonly backup?: Partial<Omit<BackupTarget, "store">>;
+  /** Changes the member's view of the archive. */
+  readonly store?: Partial<ObjectStore>;
   readonly settings?: Partial<MemberSettings>;
 }
 
@@ -154,8 +157,9 @@ export class SimCluster {
         return { ...settings, autoCompaction: { mode: "off" }, ...flags[position]!.settings };
       },
       backup: (clock) => {
-        const { backup } = flags[position]!;
-        return backup && { ...DEFAULT_TARGET, ...backup, store: archive.connect(name, clock) };
+        const { backup, store: changed } = flags[position]!;
+        const store = { ...archive.connect(name, clock), ...changed };
+        return backup && { ...DEFAULT_TARGET, ...backup, store };
       },
       bootstrap: {
         name,
