@@ -124,8 +124,11 @@ export class BackupService {
     if (driver.leader === NONE || driver.isInstalling) return;
     if (this.#target === undefined) return this.#resignIfOrphaned(nowMs);
     const isLacking = this.#since.lacking < nowMs && !this.#isAlone;
-    if (this.#running === undefined) this.#claimIfDue(this.#target, nowMs, isLacking);
-    else if (!isLacking || mayGiveUp) this.#reportIfDue(this.#running.archiver, nowMs);
+    const archiver = this.#running?.archiver;
+    if (archiver === undefined) return this.#claimIfDue(this.#target, nowMs, isLacking);
+    // Silence lets a member that has the missing entries take over, once all know which entries those are.
+    const isReported = archiver.progress.archivedIndex === this.#backup.progress.archivedIndex;
+    if (!isLacking || mayGiveUp || !isReported) this.#reportIfDue(archiver, nowMs);
   }
 
   status(): BackupStatus {

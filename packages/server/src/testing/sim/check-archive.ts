@@ -92,13 +92,15 @@ function checkFrame({ entries, model }: ArchiveCheck, name: string, frame: LogBa
 }
 
 function checkGaps(
-  { archive, mayHaveGap }: ArchiveCheck,
+  { archive, mayHaveGap, model }: ArchiveCheck,
   { progress }: BackupStatus,
   timelines: readonly Timeline[],
 ): void {
   const { gapsTotal, lastGap } = progress!;
   const isRecorded = archive.written.some(([name]) => parseGapName(name)?.cause === "unavailable");
-  if (gapsTotal > 0 && !(isRecorded && mayHaveGap)) {
+  const isFromRestores =
+    gapsTotal <= model.restores.length && lastGap?.reason.includes("live restore") === true;
+  if (gapsTotal > 0 && !isFromRestores && !(isRecorded && mayHaveGap)) {
     throw new Violation(`a gap after revision ${lastGap?.afterRevision}: ${lastGap?.reason}`);
   }
   for (const { cause, after } of timelines.flatMap(findHoles)) {
