@@ -223,6 +223,7 @@ export class Archiver {
     const { logs, snapshots } = await new Catalog(target.store).timeline(id);
     const unreported = contiguousLogs(logs, first - 1).at(-1);
     if (unreported !== undefined) return this.#onArchived(first, unreported);
+    await this.#writeLaterGaps(first);
     if (progress.snapshotIndex > 0 || snapshots.length > 0) {
       await this.#writeGap(id, first);
       this.#onGap(
@@ -231,6 +232,18 @@ export class Archiver {
       );
     }
     progress.archivedIndex = progress.requiredSnapshotIndex = state.applied.index;
+  }
+
+  /** The skip also passes the timelines of later live restores, in which an unreported snapshot may exist. */
+  async #writeLaterGaps(first: number): Promise<void> {
+    const { state, target } = this.#options;
+    const { timelines } = state.backup.record;
+    for (const [position, { id, startIndex }] of timelines.entries()) {
+      if (startIndex < first) continue;
+      const end = findSpans(await new Catalog(target.store).timeline(id)).at(-1)?.end;
+      const isCut = end !== undefined && end.index !== timelines[position + 1]?.startIndex;
+      if (isCut) await this.#writeGap(id, end.index + 1);
+    }
   }
 
   /** A gap that is still open is not counted again. */
