@@ -14,6 +14,20 @@ export class BadObjectError extends ArchiveError {
   }
 }
 
+/** Two log objects hold different entries at one index. The log before it is still valid. */
+export class DisagreementError extends ArchiveError {
+  override readonly name = "DisagreementError";
+  readonly index: number;
+
+  constructor(timeline: string, index: number) {
+    super(
+      `two objects of timeline ${timeline} disagree on log entry ${index}, so a copy of ` +
+        "the cluster has written to it; restore an earlier point, or one after a later snapshot",
+    );
+    this.index = index;
+  }
+}
+
 /** The reader lacks the key. This says nothing about the archive's integrity. */
 export class IdentityError extends Error {
   override readonly name = "IdentityError";

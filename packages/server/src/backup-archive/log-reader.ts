@@ -1,6 +1,6 @@
 /** Reads a range of a timeline's log in order, in bounded memory, while the archiver may be merging its objects. */
 import { crc32c } from "../lib/crc32c.ts";
-import { ArchiveError, BadObjectError } from "./archive-error.ts";
+import { BadObjectError, DisagreementError } from "./archive-error.ts";
 import type { LogObject } from "./layout.ts";
 import type { DecodedFrame, FrameDecoder } from "./log-frame.ts";
 import { isMissingObject, type LogObjects } from "./log-objects.ts";
@@ -18,6 +18,8 @@ export interface LogRange {
   /** Objects that are known to be corrupt. */
   readonly excluded: ReadonlySet<string>;
   readonly onRead: (bytes: number) => void;
+  /** Ends the read before the first object for which it returns false. */
+  readonly isNeeded?: (object: LogObject) => boolean;
 }
 
 /** Limits on the downloads that run ahead of the replay. They hide the latency of many small objects. */
@@ -78,10 +80,12 @@ function misnamedError({ name }: LogObject): BadObjectError {
 async function* prefetch({
   objects,
   logs,
+  isNeeded,
 }: LogRange): AsyncGenerator<{ object: LogObject; frames: Buffer }> {
   const downloads: Promise<Buffer>[] = [];
   let [next, bytes] = [0, 0];
   for (const object of logs) {
+    if (isNeeded?.(object) === false) return;
     while (next < logs.length && downloads.length < PREFETCH_OBJECTS && bytes < PREFETCH_BYTES) {
       const download = objects.read(logs[next]!);
       // The error surfaces when the object's turn comes, which it never does if the reader stops early.
@@ -115,10 +119,7 @@ class OverlapCheck {
       if (index > reached) {
         if (checksum !== undefined && index >= nextFirst) this.#checksums.set(index, checksum);
       } else if (checksum !== this.#checksums.get(index)) {
-        throw new ArchiveError(
-          `two objects of timeline ${this.#timeline} disagree on log entry ${index}, so a copy of ` +
-            "the cluster has written to it; restore an earlier point, or one after a later snapshot",
-        );
+        throw new DisagreementError(this.#timeline, index);
       }
     }
   }

@@ -2,7 +2,14 @@
 import { ArchiveError } from "./archive-error.ts";
 import { findTimeline, type Timeline } from "./catalog.ts";
 import type { LogObject, Position, SnapshotObject } from "./layout.ts";
-import { contiguousLogs, findHoles, findSpans, latest, type Span } from "./spans.ts";
+import {
+  contiguousLogs,
+  findHoles,
+  findSpans,
+  lastKnownIndex,
+  latest,
+  type Span,
+} from "./spans.ts";
 import { endMs, isCurrent } from "./summary.ts";
 
 /** Without a revision or a time, the target is the end of the current timeline. */
@@ -20,7 +27,10 @@ export interface RestorePlan {
   readonly target: RestoreTarget;
   readonly snapshot: SnapshotObject;
   readonly logs: readonly LogObject[];
-  /** The last known position at or before the target, and the first at or after it. Replay stops between them. */
+  /**
+   * The last known position at or before the target, and the first at or after it. Replay stops between them, except
+   * that a time can lie further on if the archiver lagged behind the leader.
+   */
   readonly before: Position;
   readonly after: Position;
 }
@@ -73,10 +83,7 @@ function selectTimelines(timelines: readonly Timeline[], target: RestoreTarget):
 function toGoal({ revision, timeMs, index }: RestoreTarget, timeline: Timeline): Goal {
   if (revision !== undefined) return { field: "revision", value: revision };
   if (timeMs !== undefined) return { field: "timeMs", value: timeMs };
-  // A recorded gap proves that there were later entries, even if none of them was archived.
-  let end = timeline.gaps.at(-1)?.first ?? 0;
-  for (const object of [...timeline.snapshots, ...timeline.logs]) end = Math.max(end, object.index);
-  return { field: "index", value: index ?? end };
+  return { field: "index", value: index ?? lastKnownIndex(timeline) };
 }
 
 function planInSpan(

@@ -33,13 +33,14 @@ export interface Pruning {
 /** Data without a manifest may belong to a running upload until it is this old. */
 export const UPLOAD_AGE_MS_MAX: number = 24 * 3_600_000;
 
-/** Returns the snapshot of the newest verified chain that still exists. */
-export function findVerifiedSnapshot(
-  { snapshots, verifications }: Timeline,
-  filter: (verification: Verification) => boolean = () => true,
-): SnapshotObject | undefined {
-  const passed = verifications.filter((candidate) => candidate.hasPassed && filter(candidate));
-  return snapshots.findLast(({ index }) => passed.some((each) => each.snapshotIndex === index));
+/** Returns the newest snapshot whose latest verification passed. */
+export function findVerifiedSnapshot({
+  snapshots,
+  verifications,
+}: Timeline): SnapshotObject | undefined {
+  return snapshots.findLast(
+    ({ index }) => verifications.findLast((each) => each.snapshotIndex === index)?.hasPassed,
+  );
 }
 
 export function planRetention(
@@ -76,8 +77,11 @@ function findOldestKept(
   const { snapshots } = timeline;
   const verified = findVerifiedSnapshot(timeline);
   if (verified === undefined) return undefined;
-  // The start of the period needs the last snapshot before it.
-  const byAge = ageMs === 0 ? 0 : snapshots.findLastIndex(({ timeMs }) => timeMs <= nowMs - ageMs);
+  // The start of the period needs the last snapshot before it. One that follows a recent snapshot has a wrong time.
+  const isOld = ({ timeMs }: SnapshotObject): boolean => timeMs <= nowMs - ageMs;
+  const recent = snapshots.findIndex((each) => !isOld(each) && each.timeMs <= nowMs);
+  const candidates = recent < 0 ? snapshots : snapshots.slice(0, recent);
+  const byAge = ageMs === 0 ? 0 : candidates.findLastIndex(isOld);
   const byCount = count === 0 ? 0 : snapshots.length - count;
   return snapshots[Math.min(Math.max(0, byAge, byCount), snapshots.indexOf(verified))];
 }

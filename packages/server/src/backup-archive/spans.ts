@@ -1,11 +1,19 @@
 /** Finds the restorable parts of a timeline. A span is a snapshot plus the unbroken log that follows it. */
-import type { GapCause, GapObject, LogObject, Position, SnapshotObject } from "./layout.ts";
+import type {
+  GapCause,
+  GapObject,
+  LogObject,
+  Position,
+  SnapshotObject,
+  Verification,
+} from "./layout.ts";
 
-/** All lists are sorted by their first index. */
+/** Snapshots, logs and gaps are sorted by their first index. */
 export interface TimelineObjects {
   readonly snapshots: readonly SnapshotObject[];
   readonly logs: readonly LogObject[];
   readonly gaps: readonly GapObject[];
+  readonly verifications: readonly Verification[];
 }
 
 export interface Span {
@@ -58,14 +66,21 @@ export function findSpans({ snapshots, logs }: TimelineObjects): Span[] {
   return spans;
 }
 
+/** Returns the last entry that is known to have existed. Gaps and verifications prove entries that no object holds. */
+export function lastKnownIndex({ snapshots, logs, gaps, verifications }: TimelineObjects): number {
+  let last = gaps.at(-1)?.first ?? 0;
+  for (const { index } of [...snapshots, ...logs]) last = Math.max(last, index);
+  for (const { lastIndex } of verifications) last = Math.max(last, lastIndex);
+  return last;
+}
+
 export function findHoles(timeline: TimelineObjects): Hole[] {
-  const { logs, gaps } = timeline;
   const spans = findSpans(timeline);
+  const lastIndex = lastKnownIndex(timeline);
   return spans.flatMap(({ end }, position) => {
+    if (end.index === lastIndex) return [];
     const before = spans[position + 1]?.start;
-    const recorded = gaps.find(({ first }) => first === end.index + 1);
-    const continues = before !== undefined || logs.some(({ index }) => index > end.index);
-    if (!continues && recorded === undefined) return [];
+    const recorded = timeline.gaps.find(({ first }) => first === end.index + 1);
     return [{ after: end, before, cause: recorded?.cause ?? "missing" }];
   });
 }

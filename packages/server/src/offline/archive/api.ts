@@ -36,7 +36,7 @@ export interface PlannedRestore {
   readonly snapshot: { readonly revision: number; readonly timeMs: number; readonly bytes: number };
   readonly logObjects: number;
   readonly logBytes: number;
-  /** Bounds on the restored revision. They differ only if the target is a time. */
+  /** The expected range of the restored revision. It is an estimate if the target is a time, and exact otherwise. */
   readonly revisionMin: number;
   readonly revisionMax: number;
   /** The highest revision in any timeline of the lineage. Clients may have seen it, so a bump starts there. */

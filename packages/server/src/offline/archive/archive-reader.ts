@@ -26,6 +26,7 @@ import {
   UPLOAD_AGE_MS_MAX,
 } from "../../backup-archive/retention.ts";
 import { checkIdentity } from "../../backup-archive/snapshot-objects.ts";
+import { contiguousLogs, latest } from "../../backup-archive/spans.ts";
 import { isCurrent, summarize, type TimelineSummary } from "../../backup-archive/summary.ts";
 import { stayAlive } from "../../env/stay-alive.ts";
 import { createDeferred } from "../../lib/deferred.ts";
@@ -45,6 +46,7 @@ import type {
   TimelineVerification,
   VerifyOptions,
 } from "./api.ts";
+import { ClockCheck } from "./clock-check.ts";
 import { type ArchiveSource, openArchivedSnapshot, replayLog } from "./replay.ts";
 import type { ReplayedStore } from "./replayed-store.ts";
 import { createStoreDirectory, toRestoredState } from "./restored-state.ts";
@@ -236,24 +238,30 @@ export class ArchiveReader implements BackupArchive {
   }
 
   async #replay(
-    { timeline, target, snapshot, logs, after }: RestorePlan,
+    plan: RestorePlan,
     excluded: ReadonlySet<string>,
     directory: string,
     options: ReplayOptions,
   ): Promise<Replayed> {
-    const onRead = countProgress(options, totalBytes([snapshot, ...logs]));
+    const { timeline, target, snapshot, after } = plan;
+    const onRead = countProgress(options, totalBytes([snapshot, ...plan.logs]));
+    // An object's time does not bound the entries after it, so only the requests' own times can end the replay.
+    const clocks = target.timeMs === undefined ? undefined : new ClockCheck(plan, target.timeMs);
+    const logs = clocks === undefined ? plan.logs : contiguousLogs(timeline.logs, snapshot.index);
+    const lastIndex = clocks === undefined ? after.index : latest(after, logs).index;
     const placement = { directory, workDirectory: options.workDirectory, onRead };
     const store = await openArchivedSnapshot(this.#source, snapshot, placement);
     try {
-      const range = { logs, afterIndex: snapshot.index, lastIndex: after.index, excluded, onRead };
+      const range = { logs, afterIndex: snapshot.index, lastIndex, clocks, excluded, onRead };
       const result = await replayLog(this.#source, store, {
         ...target,
         ...range,
         timeline: timeline.id,
       });
-      if (result.skewMs > 0) {
+      const skewMs = clocks?.measureSkewMs(result.index) ?? 0;
+      if (skewMs > 0) {
         options.warn(
-          `the members' clocks differed by ${formatGoDuration(result.skewMs)} at that time; ` +
+          `the members' clocks differed by ${formatGoDuration(skewMs)} at that time; ` +
             "check the result, or restore to a revision",
         );
       }

@@ -1,6 +1,10 @@
 /** Turns an archive's objects into a `ReplayedStore`. */
 import { type BackupHash, DecodeError } from "@kvorum/proto";
-import { ArchiveError, BadObjectError } from "../../backup-archive/archive-error.ts";
+import {
+  ArchiveError,
+  BadObjectError,
+  DisagreementError,
+} from "../../backup-archive/archive-error.ts";
 import { DecryptionError, type Decryptor } from "../../backup-archive/cipher.ts";
 import { logDirectory, type LogObject, type SnapshotObject } from "../../backup-archive/layout.ts";
 import { type DecodedFrame, FrameDecoder } from "../../backup-archive/log-frame.ts";
@@ -11,9 +15,10 @@ import { SnapshotDigestError } from "../../backup/digest.ts";
 import { writeFully } from "../../env/file-io.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { errorCode } from "../../lib/error-code.ts";
-import { decodeRaftRequest, type RaftRequest } from "../../member/raft-request.ts";
+import { decodeRaftRequest } from "../../member/raft-request.ts";
 import type { ObjectStore } from "../../object-store/object-store.ts";
 import { importFile, type RestoreDeps } from "../restore.ts";
+import type { ClockCheck } from "./clock-check.ts";
 import { ReplayedStore } from "./replayed-store.ts";
 
 export interface ArchiveSource {
@@ -90,6 +95,8 @@ export interface ReplayRange {
   /** Replay stops at this revision, or before the first request that was received after this time. */
   readonly revision?: number | undefined;
   readonly timeMs?: number | undefined;
+  /** Sees the frames up to the target, and a few after it. */
+  readonly clocks?: ClockCheck | undefined;
   readonly excluded: ReadonlySet<string>;
   readonly onRead: (bytes: number) => void;
   /** True to compare the running cluster's hashes, each of which costs a scan of the store. */
@@ -103,13 +110,7 @@ export interface ReplayResult {
   timeMs: number;
   entries: number;
   comparedHashes: number;
-  /** The largest difference between the members' clocks that was seen where the replay stopped. */
-  skewMs: number;
 }
-
-/** A request may wait this long between its arrival and its commit, or its entry between the commit and the upload. */
-const DELAY_MS_MAX = 10_000;
-const SKEW_MS_MAX = 1_000;
 
 /** Rejects with `BadObjectError`, or with `ArchiveError` if the result differs from the cluster's. */
 export async function replayLog(
@@ -119,8 +120,18 @@ export async function replayLog(
 ): Promise<ReplayResult> {
   const objects = new LogObjects(store, logDirectory(range.timeline), deps.env.clock);
   const replay = new Replay(replayed, range);
-  for await (const frame of readLog({ ...range, objects, decoder: new FrameDecoder(decryptor) })) {
-    if (!(await replay.applyFrame(frame))) break;
+  // The read goes on past the target, because a later object may disagree with the entries or times before it.
+  let stopFrame: DecodedFrame | undefined;
+  const isNeeded = ({ first }: LogObject): boolean => first <= (stopFrame?.index ?? Infinity) + 1;
+  const decoder = new FrameDecoder(decryptor);
+  try {
+    for await (const frame of readLog({ ...range, objects, decoder, isNeeded })) {
+      if (stopFrame !== undefined) range.clocks?.afterTarget(frame);
+      else if (!(await replay.applyFrame(frame))) stopFrame = frame;
+    }
+  } catch (error) {
+    const isLater = error instanceof DisagreementError && error.index > replay.result.index;
+    if (stopFrame === undefined || !(isLater || error instanceof BadObjectError)) throw error;
   }
   await replay.compareHash();
   return replay.result;
@@ -132,18 +143,18 @@ class Replay {
   readonly #range: ReplayRange;
   /** A hash covers all earlier revisions, so only the last one before each compaction is compared. */
   #hash: BackupHash | undefined;
-  #latestMs = 0;
 
   constructor(store: ReplayedStore, range: ReplayRange) {
     this.#store = store;
     this.#range = range;
-    this.result = { index: range.afterIndex, timeMs: 0, entries: 0, comparedHashes: 0, skewMs: 0 };
+    this.result = { index: range.afterIndex, timeMs: 0, entries: 0, comparedHashes: 0 };
   }
 
   /** Resolves to false if the target lies within the frame. */
   async applyFrame(frame: DecodedFrame): Promise<boolean> {
     const [store, result] = [this.#store, this.result];
-    const { revision: revisionMax = Infinity, timeMs: timeMsMax = Infinity } = this.#range;
+    const { revision: revisionMax = Infinity, timeMs: timeMsMax = Infinity, clocks } = this.#range;
+    clocks?.onFrame(frame);
     for (const { index, data } of frame.entries) {
       const { request } = decodeRaftRequest(data);
       if (request === undefined) {
@@ -151,9 +162,11 @@ class Replay {
       }
       // The archiver's clock is an upper bound, which limits the effect of a member whose clock is ahead.
       const timeMs = Math.min(request.timeMs ?? 0, frame.timeMs);
-      if (frame.timeMs > timeMsMax) this.#measureSkew(request, frame);
-      this.#latestMs = Math.max(this.#latestMs, timeMs);
-      if (store.revision >= revisionMax || timeMs > timeMsMax) return false;
+      clocks?.onRequest(request.timeMs ?? 0, frame);
+      if (store.revision >= revisionMax || timeMs > timeMsMax) {
+        clocks?.afterTarget(frame, index);
+        return false;
+      }
       if (request.kind === "backup") {
         this.#hash = request.message.hash ?? this.#hash;
         continue;
@@ -179,13 +192,6 @@ class Replay {
     const matches = await this.#store.matches(hash);
     if (matches === false) throw this.#mismatch(`has another hash at revision ${hash.revision}`);
     if (matches === true) this.result.comparedHashes++;
-  }
-
-  #measureSkew({ timeMs = 0 }: RaftRequest, frame: DecodedFrame): void {
-    const aheadMs = timeMs - frame.timeMs;
-    const behindMs = timeMs === 0 ? 0 : this.#latestMs - timeMs;
-    if (aheadMs <= SKEW_MS_MAX && behindMs <= DELAY_MS_MAX) return;
-    this.result.skewMs = Math.max(this.result.skewMs, aheadMs, behindMs);
   }
 
   #mismatch(difference: string): ArchiveError {

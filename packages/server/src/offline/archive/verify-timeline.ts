@@ -101,7 +101,7 @@ async function checkOtherObjects(
   const logObjects = new LogObjects(store, logDirectory(timeline.id), deps.env.clock);
   const reads = [
     ...timeline.logs.filter((log) => !replayed.has(log)).map((log) => () => logObjects.read(log)),
-    ...timeline.gaps.map(
+    ...[...timeline.gaps, ...timeline.verifications].map(
       ({ name }) =>
         async () =>
           decodeDocument(name, await readObject(store, name)),
