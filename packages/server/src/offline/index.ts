@@ -17,6 +17,7 @@ import type { RestoreDeps, RestoreOptions } from "./restore.ts";
 import type { SnapshotStatus } from "./status.ts";
 
 export { dumpWal, type WalDumpItem } from "../wal/dump-wal.ts";
+export { openObject, type OpenedObject } from "./objects.ts";
 export type { RestoreTarget } from "../backup-archive/restore-plan.ts";
 export type { RetentionPolicy } from "../backup-archive/retention.ts";
 export type { TimelineSummary } from "../backup-archive/summary.ts";
