@@ -24,28 +24,33 @@ export interface DeploymentOptions {
   readonly kind?: ServerKind;
   /** The prefix of the keys that the user app may read and write. Empty for all keys. */
   readonly appPrefix?: string;
+  /** As in `ClusterOptions`. */
+  readonly command?: readonly string[];
+}
+
+export function readTls(
+  caFile: string,
+  { certFile, keyFile }: IssuedFiles,
+): { ca: Buffer; cert: Buffer; key: Buffer } {
+  return { ca: readFileSync(caFile), cert: readFileSync(certFile), key: readFileSync(keyFile) };
+}
+
+export function connect(endpoints: readonly string[], caFile: string, files: IssuedFiles): Client {
+  return createClient({ endpoints, tls: readTls(caFile, files), commandTimeoutMs: 30_000 });
 }
 
 export async function deploy(
   flags: Readonly<Record<string, string>>,
-  { kind = "kvorum", appPrefix = "/soak/" }: DeploymentOptions = {},
+  { kind = "kvorum", appPrefix = "/soak/", ...options }: DeploymentOptions = {},
 ): Promise<Deployment> {
   const {
     caFile,
     cluster,
     ctl: first,
     issue,
-  } = await createSecureCluster({ size: 3, kind, flags });
+  } = await createSecureCluster({ size: 3, kind, flags, ...options });
   await cluster.startAll();
   const endpoints = cluster.members.map(({ endpoint }) => `https://${endpoint}`);
-  const connect = ({ certFile, keyFile }: IssuedFiles): Client => {
-    const tls = {
-      ca: readFileSync(caFile),
-      cert: readFileSync(certFile),
-      key: readFileSync(keyFile),
-    };
-    return createClient({ endpoints, tls, commandTimeoutMs: 30_000 });
-  };
   const rootFiles = issue("root");
   const appFiles = issue("app");
   const ctl = first.withEndpoints(endpoints.join());
@@ -65,8 +70,8 @@ export async function deploy(
     caFile,
     rootFiles,
     appFiles,
-    root: connect(rootFiles),
-    app: connect(appFiles),
+    root: connect(endpoints, caFile, rootFiles),
+    app: connect(endpoints, caFile, appFiles),
     ctl,
   };
 }
