@@ -3,12 +3,13 @@
  *
  *   pnpm test:sim --seeds 500     run seeds 1 to 500 and print only the failures
  *   pnpm test:sim --seed 17       run one seed and print every event
- *   pnpm test:sim --plant         inject a fault, which the checks must detect
+ *   pnpm test:sim --plant         inject bugs, which the checks must detect
+ *   pnpm test:sim --backup        give every seed continuous backup and live restores
  *
  * The last line is `N passed, N failed`.
  */
 import { parseArgs } from "node:util";
-import { runSeed, type SeedResult } from "../../packages/server/src/testing/sim/run-seed.ts";
+import { PLANTED_BUGS, type PlantedBug, runSeed, type SeedResult } from "../../packages/server/src/testing/sim/run-seed.ts";
 
 const { values } = parseArgs({
   options: {
@@ -16,8 +17,11 @@ const { values } = parseArgs({
     from: { type: "string", default: "1" },
     seed: { type: "string" },
     plant: { type: "boolean", default: false },
+    backup: { type: "boolean", default: false },
   },
 });
+
+const forcesBackup = values.backup;
 
 /** Every twentieth seed runs twice, and both runs must be identical. */
 const REPEAT_EVERY = 20;
@@ -29,7 +33,8 @@ function formatResult(result: SeedResult): string {
 }
 
 async function runOne(seed: number): Promise<boolean> {
-  const result = await runSeed({ seed, skipsWalSync: values.plant, print: console.log });
+  const plant = values.plant ? PLANTED_BUGS[0] : undefined;
+  const result = await runSeed({ seed, plant, forcesBackup, print: console.log });
   console.log(formatResult(result));
   if (result.violation !== undefined) console.log(result.violation.stack);
   return result.violation === undefined;
@@ -37,10 +42,10 @@ async function runOne(seed: number): Promise<boolean> {
 
 /** Returns the first violation for a seed, or undefined. */
 async function findViolation(seed: number): Promise<string | undefined> {
-  const result = await runSeed({ seed });
+  const result = await runSeed({ seed, forcesBackup });
   if (result.violation !== undefined) return result.violation.message;
   if (seed % REPEAT_EVERY !== 0) return undefined;
-  const rerun = await runSeed({ seed });
+  const rerun = await runSeed({ seed, forcesBackup });
   return rerun.digest === result.digest ? undefined : "two runs of this seed differ";
 }
 
@@ -56,22 +61,23 @@ async function runMany(first: number, count: number): Promise<number> {
 }
 
 /** Runs seeds with an injected fault. At least one must fail, or the checks are ineffective. */
-async function detectInjectedFault(first: number, count: number): Promise<number> {
+async function detectInjectedFault(plant: PlantedBug, first: number, count: number): Promise<number> {
   for (let seed = first; seed < first + count; seed++) {
-    const { violation } = await runSeed({ seed, skipsWalSync: true });
+    const { violation } = await runSeed({ seed, plant, forcesBackup });
     if (violation === undefined) continue;
-    console.log(`seed ${seed} detects the injected fault: ${violation.message}`);
+    console.log(`seed ${seed} detects ${plant}: ${violation.message}`);
     return 0;
   }
-  console.log(`the injected fault was not detected in ${count} seeds`);
+  console.log(`${plant} was not detected in ${count} seeds`);
   return 1;
 }
 
 const first = Number(values.from);
 const count = values.seed === undefined ? Number(values.seeds) : 1;
-let failed: number;
+let failed = 0;
 if (values.seed !== undefined) failed = (await runOne(Number(values.seed))) ? 0 : 1;
-else if (values.plant) failed = await detectInjectedFault(first, count);
-else failed = await runMany(first, count);
+else if (values.plant) {
+ for (const plant of PLANTED_BUGS) failed += await detectInjectedFault(plant, first, count);
+} else failed = await runMany(first, count);
 console.log(`${count - failed} passed, ${failed} failed`);
 process.exitCode = failed === 0 ? 0 : 1;

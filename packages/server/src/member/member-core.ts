@@ -7,7 +7,7 @@ import { formatGoDuration } from "../lib/go-duration.ts";
 import type { Member as ClusterMember } from "../membership/member.ts";
 import { type Entry, type Message, NONE } from "../raft/messages.ts";
 import type { RawNode } from "../raft/raw-node.ts";
-import { ApplyQueue, type LongApply, afterFinish } from "./apply/apply-queue.ts";
+import { ApplyQueue, type LongApply } from "./apply/apply-queue.ts";
 import { EntryApplier } from "./apply/entry-applier.ts";
 import { campaignTermMin } from "./bootstrap/repeated-restore.ts";
 import { LiveRestorer } from "./live-restore/live-restorer.ts";
@@ -218,9 +218,8 @@ export class MemberCore {
     const { observer } = this.#context.deps;
     this.#lostProposals.onApplied(entry.term);
     const longApply = this.#applier.apply(entry);
-    if (longApply !== undefined) return afterFinish(longApply, () => observer?.applied(entry));
     observer?.applied(entry);
-    return undefined;
+    return longApply;
   }
 
   /** A new leader refreshes every lease, because only the previous leader knew when each was last renewed. */

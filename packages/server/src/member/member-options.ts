@@ -94,6 +94,7 @@ export interface MemberStore {
 
 /** Hooks for the simulator's invariant checks. */
 export interface MemberObserver {
+  /** For a long apply, this is called at its start, because a crash may follow once its effect is durable. */
   applied(entry: Entry): void;
   becameLeader(term: number): void;
 }

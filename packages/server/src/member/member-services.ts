@@ -8,6 +8,7 @@ import type { Proposals } from "./log/proposals.ts";
 import type { MemberCore } from "./member-core.ts";
 import { type MemberSettings, type MemberDeps, requestTimeoutMs } from "./member-options.ts";
 import type { OpenedMember } from "./open-member.ts";
+import type { LeaseExpiry } from "./routines/lease-expiry.ts";
 import { AuthService } from "./services/auth-service.ts";
 import { ErasureService } from "./services/erasure-service.ts";
 import { HistoryService } from "./services/history-service.ts";
@@ -52,12 +53,13 @@ export function createKv(parts: MemberComponents): KvService {
   return new KvService({ ...serviceOptions(parts), space, txnOpsMax, requestBytesMax });
 }
 
-export function createLeases(parts: MemberComponents): LeaseService {
+export function createLeases(parts: MemberComponents, expiry: LeaseExpiry): LeaseService {
   const { driver, transport } = parts.core;
   const { random, clock } = parts.deps.env;
   const timeoutMs = requestTimeoutMs(parts.settings);
   const options = { driver, space: parts.space, transport, random, clock, timeoutMs };
-  return new LeaseService({ ...serviceOptions(parts), ...options });
+  const isRevoking = (id: bigint): boolean => expiry.isRevoking(id);
+  return new LeaseService({ ...serviceOptions(parts), ...options, isRevoking });
 }
 
 export function createAuth(parts: MemberComponents): AuthService {

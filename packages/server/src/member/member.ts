@@ -165,7 +165,8 @@ export class Member {
     const components = { core: this.core, space: this.#space, disk: this.disk };
     const parts = { settings, deps, opened, ...components };
     this.kv = createKv(parts);
-    this.leases = createLeases(parts);
+    this.#leaseExpiry = createLeaseExpiry(parts);
+    this.leases = createLeases(parts, this.#leaseExpiry);
     this.auth = createAuth(parts);
     this.history = createHistory(parts);
     this.membership = createMembership(parts);
@@ -189,7 +190,6 @@ export class Member {
       electionTimeoutMs: electionTimeoutMs(settings),
       hasLeader: () => this.leaderId !== NONE,
     });
-    this.#leaseExpiry = createLeaseExpiry(parts);
     this.leaderTransfer = createLeaderTransfer(parts, this.maintenance);
     this.#publisher = this.#createPublisher();
     this.releases = this.#createReleases();

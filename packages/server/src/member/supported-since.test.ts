@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { InvitationChange, PurgeRequest, PutRequest, SettingsChangeRequest } from "@kvorum/proto";
+import { BackupChange, InvitationChange, PurgeRequest, PutRequest, RestoreRequest, SettingsChangeRequest } from "@kvorum/proto";
 import { ANONYMOUS as caller } from "../auth/caller.ts";
 import { FIRST_VERSION } from "../lib/version.ts";
 import { buckets } from "../storage/buckets.ts";
-import type { NewRequestKind } from "./supported-since.ts";
+import { getMinRelease, type NewRequestKind } from "./supported-since.ts";
 import type { RaftRequest } from "./raft-request.ts";
 import { Replica } from "./testing/replica.ts";
 
@@ -14,6 +14,8 @@ const added: Record<NewRequestKind, RaftRequest> = {
   historyPurge: { kind: "historyPurge", message: PurgeRequest.create({ key }), caller },
   invitation: { kind: "invitation", message: InvitationChange.create(), caller },
   settingsChange: { kind: "settingsChange", message: SettingsChangeRequest.create(), caller },
+  backup: { kind: "backup", message: BackupChange.create(), caller },
+  liveRestore: { kind: "liveRestore", message: RestoreRequest.create({ id: "0".repeat(16) }), caller },
 };
 
 const setting: RaftRequest = {
@@ -28,9 +30,9 @@ for (const request of Object.values(added)) {
     await replica.catchUp([put]);
     assert.equal(replica.state.cluster.neededRelease, FIRST_VERSION);
     await replica.catchUp([put, request, put]);
-    assert.equal(replica.state.cluster.neededRelease, "0.2.0");
+    assert.equal(replica.state.cluster.neededRelease, getMinRelease(request.kind));
     await replica.restart();
-    assert.equal(replica.state.cluster.neededRelease, "0.2.0");
+    assert.equal(replica.state.cluster.neededRelease, getMinRelease(request.kind));
     await replica.close();
   });
 }

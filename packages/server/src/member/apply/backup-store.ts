@@ -70,8 +70,8 @@ export class BackupStore {
 
   /** Empty if the cluster was not restored from a backup and has archived nothing, so that it can adopt any lineage. */
   get lineage(): string {
-    const { lineage = "", timeline } = this.#origin ?? {};
-    return lineage === timeline && this.#record.progress?.snapshotTime === 0 ? "" : lineage;
+    const isUnused = this.timeline?.parent === "" && this.progress.snapshotTime === 0;
+    return isUnused ? "" : (this.#origin?.lineage ?? "");
   }
 
   /**
@@ -118,12 +118,13 @@ export class BackupStore {
   fork({ id, index, timeMs, replacedRevision, source }: LiveRestoreFork): void {
     const { timeline: current, lineage: own } = this;
     if (current === undefined) return source && this.#setOrigin(source);
-    const lineage = own || (source?.lineage ?? id);
-    const start = { id, lineage, parent: source?.timeline ?? "", startIndex: index };
+    const lineage = own || (source ?? current).lineage;
+    const ancestry = { id, lineage, parent: source?.timeline ?? "", replaces: current.id };
+    const start = { startIndex: index, startTime: timeMs, replacedRevision };
+    const next = BackupTimeline.create({ ...ancestry, ...start });
     this.#save({ sequence: this.#record.sequence + 1 });
-    if (own === "") return this.#restart({ ...start, startTime: timeMs });
-    const ended = { replaces: current.id, replacedRevision };
-    const next = BackupTimeline.create({ ...start, ...ended, startTime: timeMs });
+    // The log of the old lineage must not be written to the archive of the adopted one.
+    if (lineage !== current.lineage) return this.#restart(next);
     this.#save({ timelines: [...this.#record.timelines, next] });
     this.#setOrigin({ lineage, timeline: id });
   }

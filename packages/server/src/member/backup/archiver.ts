@@ -2,11 +2,13 @@
  * Uploads the log and full snapshots while this member is the archiver of one timeline. It writes only committed
  * entries, so an archiver that has not heard of its replacement yet does no harm.
  */
-import { BackupGap, BackupHash, BackupProgress, type BackupTimeline } from "@kvorum/proto";
-import { encodeDocument, gapName, logDirectory } from "../../backup-archive/layout.ts";
+import { BackupGap, BackupHash, type BackupProgress, type BackupTimeline } from "@kvorum/proto";
+import { Catalog } from "../../backup-archive/catalog.ts";
+import { encodeDocument, gapName, logDirectory, type Position } from "../../backup-archive/layout.ts";
 import { FrameEncoder } from "../../backup-archive/log-frame.ts";
 import { LogObjects } from "../../backup-archive/log-objects.ts";
 import { publishSnapshot, uploadSnapshot } from "../../backup-archive/snapshot-objects.ts";
+import { contiguousLogs } from "../../backup-archive/spans.ts";
 import type { Env } from "../../env/env.ts";
 import { sleep } from "../../env/sleep.ts";
 import { formatId } from "../../membership/member.ts";
@@ -60,11 +62,9 @@ export class Archiver {
   constructor(options: ArchiverOptions) {
     const { env, state, target } = options;
     const { clock, log } = env;
-    const previous = state.backup.progress;
     this.#options = options;
     this.#timeline = state.backup.timeline!;
-    this.progress = BackupProgress.create({ ...previous, ...describeTarget(target, previous) });
-    if (previous.url !== target.store.url) this.progress.snapshotIndex = 0;
+    this.progress = adoptTarget(target, state.backup.progress);
     this.#encoder = new FrameEncoder(env.random, target.encryptor);
     this.#logTask = new RetryingTask({ name: "archive the log", clock, log });
     const backoffMsMax = SNAPSHOT_BACKOFF_MS_MAX;
@@ -89,16 +89,16 @@ export class Archiver {
     const { state, unarchived } = this.#options;
     const { progress, maintenance } = this;
     maintenance.tick(nowMs);
-    if (!maintenance.isConnected) {
-      // Entries before the first snapshot can never be restored.
-      if (progress.snapshotIndex === 0) progress.archivedIndex = state.applied.index;
-      return;
-    }
+    const hasStarted = progress.snapshotIndex > 0 || progress.requiredSnapshotIndex > 0;
+    // Entries before the first snapshot can never be restored, so they are not kept for an unreachable archive.
+    if (!hasStarted) progress.archivedIndex = state.applied.index;
+    if (!maintenance.isConnected) return;
+    if (!hasStarted) progress.requiredSnapshotIndex = progress.archivedIndex;
     if (!unarchived.has(progress.archivedIndex)) {
       if (mayGiveUp) this.#logTask.run(() => this.#skipLostEntries());
-    } else if (this.#isUploadDue(nowMs)) {
-      this.#logTask.run(() => this.#uploadLog());
+      return;
     }
+    if (this.#isUploadDue(nowMs)) this.#logTask.run(() => this.#uploadLog());
     if (this.#isSnapshotDue) this.#snapshotTask.run(() => this.#uploadSnapshot());
     if (this.#isHashDue(nowMs)) this.#hashTask.run(() => this.#computeHash());
   }
@@ -143,17 +143,22 @@ export class Archiver {
       this.#nextUploadMs = env.clock.monotonicMs() + UPLOAD_INTERVAL_MS;
       const batch = await unarchived.read(progress.archivedIndex);
       if (batch === undefined || !this.#isCurrent) return;
-      const { id, startIndex } = this.#timelineAfter(batch.first - 1);
+      const { id } = this.#timelineAfter(batch.first - 1);
       const frame = await this.#encoder.encode(id, batch);
       const objects = new LogObjects(target.store, logDirectory(id), env.clock);
       await objects.write(batch.first, batch, frame);
       this.maintenance.logBytes += frame.length;
-      progress.archivedIndex = batch.index;
-      if (progress.snapshotIndex >= Math.max(startIndex, progress.requiredSnapshotIndex)) {
-        progress.restorableRevision = batch.revision;
-        progress.restorableTime = batch.timeMs;
-      }
+      this.#onArchived(batch.first, batch);
     } while (this.#isUploadDue(env.clock.monotonicMs()));
+  }
+
+  #onArchived(first: number, end: Position): void {
+    const { progress } = this;
+    const { startIndex } = this.#timelineAfter(first - 1);
+    progress.archivedIndex = end.index;
+    if (progress.snapshotIndex < Math.max(startIndex, progress.requiredSnapshotIndex)) return;
+    progress.restorableRevision = end.revision;
+    progress.restorableTime = end.timeMs;
   }
 
   /** False once a restore or a rescue has started another timeline, even before `stop` is called. */
@@ -165,9 +170,14 @@ export class Archiver {
     const { state, target } = this.#options;
     const { progress } = this;
     const first = progress.archivedIndex + 1;
-    if (progress.snapshotIndex > 0) {
+    const { id } = this.#timelineAfter(first - 1);
+    // An earlier archiver may have uploaded more than it reported. A gap starts where the archived log ends.
+    const { logs, snapshots } = await new Catalog(target.store).timeline(id);
+    const unreported = contiguousLogs(logs, first - 1).at(-1);
+    if (unreported !== undefined) return this.#onArchived(first, unreported);
+    if (progress.snapshotIndex > 0 || snapshots.length > 0) {
       const cause = "unavailable";
-      const name = gapName(this.#timelineAfter(first - 1).id, first, cause);
+      const name = gapName(id, first, cause);
       await target.store.put(name, encodeDocument({ first, cause }));
       this.#onGap(
         "the log was released before it could be archived; the archive was unreachable " +
@@ -181,7 +191,7 @@ export class Archiver {
   #onGap(reason: string): void {
     const { state, env } = this.#options;
     const { progress } = this;
-    if (progress.snapshotIndex >= progress.requiredSnapshotIndex) {
+    if (progress.snapshotIndex === 0 || progress.snapshotIndex >= progress.requiredSnapshotIndex) {
       const { restorableRevision: afterRevision, restorableTime: afterTime } = progress;
       const detectedTime = state.position.timeMs;
       progress.gapsTotal++;
@@ -224,12 +234,12 @@ export class Archiver {
         chunks: this.#releasing(stream, iterator),
         encryptor: target.encryptor,
       });
-      // If the log ended before the snapshot, a reader would take the entries in between for lost.
       this.flush(position.index);
-      while (progress.archivedIndex < position.index && this.#isCurrent) {
-        await sleep(env.clock, POLL_MS);
+      while (this.#isCurrent && !this.#isPublishable(position)) await sleep(env.clock, POLL_MS);
+      // After a gap, nothing would continue this snapshot.
+      if (!this.#isCurrent || position.index < progress.requiredSnapshotIndex) {
+        return await target.store.delete([snapshot.name]);
       }
-      if (!this.#isCurrent) return;
       await publishSnapshot(target.store, snapshot);
       const { index: snapshotIndex, revision, timeMs } = position;
       Object.assign(progress, { snapshotIndex, snapshotRevision: revision, snapshotTime: timeMs });
@@ -242,6 +252,16 @@ export class Archiver {
     } finally {
       await iterator.return?.();
     }
+  }
+
+  /**
+   * If the log ended before the snapshot, a reader would take the entries in between for lost. The report comes first
+   * so that a later archiver knows of a gap, and does not skip the log in the belief that there is no snapshot yet.
+   */
+  #isPublishable({ index }: Position): boolean {
+    const { archivedIndex, requiredSnapshotIndex } = this.progress;
+    const reported = this.#options.state.backup.progress;
+    return archivedIndex >= index && reported.requiredSnapshotIndex === requiredSnapshotIndex;
   }
 
   async *#releasing(stream: BackupStream, iterator: AsyncIterator<Buffer>): AsyncGenerator<Buffer> {
@@ -276,11 +296,15 @@ export class Archiver {
   }
 }
 
-/** An archive stays marked as encrypted, so that a member without recipients cannot add plaintext to it. */
-export function describeTarget(
-  { store, encryptor }: BackupTarget,
+/** Returns the progress from which an archiver with this target continues. Another location has no snapshot yet. */
+export function adoptTarget(
+  { store: { url }, encryptor }: BackupTarget,
   previous: BackupProgress,
-): Pick<BackupProgress, "url" | "encrypted"> {
-  const wasEncrypted = previous.encrypted && previous.url === store.url;
-  return { url: store.url, encrypted: encryptor !== undefined || wasEncrypted };
+): BackupProgress {
+  const encrypted = encryptor !== undefined;
+  if (url !== previous.url) {
+    return { ...previous, url, encrypted, snapshotIndex: 0, requiredSnapshotIndex: 0 };
+  }
+  // An archive stays marked as encrypted, so that a member without recipients cannot add plaintext to it.
+  return { ...previous, encrypted: encrypted || previous.encrypted };
 }

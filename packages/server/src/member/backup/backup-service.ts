@@ -28,7 +28,7 @@ import type { MemberComponents } from "../member-services.ts";
 import { LOG_BYTES_MAX } from "../snapshots/checkpointer.ts";
 import { SUPPORTED_SINCE } from "../supported-since.ts";
 import { readReplayTimes } from "./archive-maintenance.ts";
-import { Archiver, describeTarget } from "./archiver.ts";
+import { adoptTarget, Archiver } from "./archiver.ts";
 import { checkArchive } from "./check-archive.ts";
 import { RetryingTask } from "./retrying-task.ts";
 import { UnarchivedLog } from "./unarchived-log.ts";
@@ -315,10 +315,7 @@ export class BackupService {
       if (!this.#isSupported || (isDue && this.#backup.record.sequence !== sequence)) return;
       const current = this.#backup;
       const newTimeline = current.timeline === undefined ? this.#createTimelineId() : "";
-      const described = describeTarget(target, current.progress);
-      const isMoved = described.url !== current.progress.url;
-      const claimed = { ...current.progress, ...described, ...(isMoved && { snapshotIndex: 0 }) };
-      await this.#propose({ progress: claimed, newTimeline });
+      await this.#propose({ progress: adoptTarget(target, current.progress), newTimeline });
     });
   }
 

@@ -10,7 +10,7 @@ export async function checkArchive(target: BackupTarget, backup: BackupStore): P
   const catalog = new Catalog(store);
   const ids = await catalog.timelineIds();
   const owners: string[] = [];
-  let isRelated = backup.record.timelines.some(({ id }) => ids.includes(id));
+  let isRelated = backup.record.timelines.some(({ id, replaces }) => ids.includes(id) || ids.includes(replaces));
   let isEncrypted = backup.progress.encrypted && backup.progress.url === store.url;
   for (const id of ids) {
     const manifest = await catalog.manifest(id);

@@ -38,6 +38,11 @@ export class LeaseExpiry {
     return this.#expiredTotal;
   }
 
+  /** True while the revocation of this lease may still be applied. */
+  isRevoking(id: bigint): boolean {
+    return this.#revoking.has(id);
+  }
+
   /** Call on every tick. */
   tick(nowMs: number): void {
     if (nowMs < this.#nextCheckMs || !this.#options.isLeader()) return;

@@ -77,7 +77,7 @@ test("a lease's checkpoint is cleared before it is renewed", async () => {
   const runAsLeader = async <T>(read: () => T): Promise<T> => read();
   const parts = { driver: { isLeader: true }, reads: { runAsLeader }, proposals: { submit } };
   const options = { state, clock: nodeClock, ...parts } as unknown as LeaseServiceOptions;
-  const leases = new LeaseService(options);
+  const leases = new LeaseService({ ...options, isRevoking: () => false });
   assert.equal(await leases.renewAsLeader(LEASE), 60);
   assert.equal(await leases.renewAsLeader(LEASE), 60);
   assert.deepEqual(saved, [0]);
@@ -112,7 +112,7 @@ test("a renewal takes precedence over a concurrent checkpoint of the lease", asy
   };
   const runAsLeader = async <T>(read: () => T): Promise<T> => read();
   const parts = { driver: { isLeader: true }, reads: { runAsLeader }, proposals: { submit } };
-  const leases = new LeaseService({ state, clock, ...parts } as unknown as LeaseServiceOptions);
+  const leases = new LeaseService({ state, clock, isRevoking: () => false, ...parts } as unknown as LeaseServiceOptions);
   const renew = async (): Promise<void> => {
     const renewed = leases.renewAsLeader(id);
     await new Promise((resolve) => setImmediate(resolve));

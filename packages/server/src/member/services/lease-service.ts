@@ -35,6 +35,7 @@ export interface LeaseServiceOptions extends ServiceOptions {
   readonly clock: Clock;
   /** How long to keep retrying a request until a leader responds. */
   readonly timeoutMs: number;
+  readonly isRevoking: (id: bigint) => boolean;
 }
 
 /** The TTL that TimeToLive returns for a lease that does not exist. */
@@ -114,6 +115,8 @@ export class LeaseService {
 
   #renew(id: bigint): number | AsyncResult<number> {
     const { lessor } = this.#options.state;
+    // A live restore resets the TTL of an expired lease, whose revocation may follow it in the log.
+    if (this.#options.isRevoking(id)) throw EtcdError.from(EtcdErrors.leaseNotFound);
     return lessor.hasCheckpoint(id) ? this.#renewCheckpointed(id) : lessor.renew(id);
   }
 

@@ -7,9 +7,8 @@ import type { MemberInterface } from "../../member/interfaces.ts";
 import { decodeRaftRequest } from "../../member/raft-request.ts";
 import { type KeyInterval, toKeyInterval } from "../../mvcc/key-interval.ts";
 import { type CommittedEntry, Violation } from "./commit-record.ts";
-import type { ReferenceModel } from "./reference-model.ts";
+import { ALL_KEYS, type ReferenceModel } from "./reference-model.ts";
 
-const ALL_KEYS = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
 const SAMPLES = 8;
 
 /**
@@ -32,7 +31,7 @@ export async function checkHistory(
       found.push(...part.kvs);
       unknown.push(...part.unknown.map(({ key, rangeEnd }) => toKeyInterval(key, rangeEnd)));
     }
-    const expected = store.rangeSync(RangeRequest.create(request)).kvs.filter((kv) => {
+    const expected = model.range(RangeRequest.create(request)).filter((kv) => {
       const key = bytesToKey(kv.key);
       const next = model.events.find((event) => event.key === key && event.revision > revision);
       if (findPurge(purgesForKey(purges.all, key), next?.revision ?? Infinity) === undefined) {

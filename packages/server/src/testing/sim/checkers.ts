@@ -54,14 +54,14 @@ export function checkReads(history: History, model: ReferenceModel): void {
 
 function checkRead(read: CompletedRead, revision: number, model: ReferenceModel): void {
   const request = RangeRequest.create({ ...read.request, revision });
-  const expected = model.state.store.rangeSync(request).kvs.map(formatKv).join(" ");
+  const expected = model.range(request).map(formatKv).join(" ");
   const actual = read.response.kvs.map(formatKv).join(" ");
   if (actual !== expected) {
     throw new Violation(`read at revision ${revision}: got [${actual}], expected [${expected}]`);
   }
 }
 
-function formatKv(kv: KeyValue): string {
+export function formatKv(kv: KeyValue): string {
   const { key, value, createRevision, modRevision, version, lease } = kv;
   const pair = `${Buffer.from(key).toString()}=${Buffer.from(value).toString()}`;
   return `${pair}@${createRevision}.${modRevision}.${version}.${lease}`;

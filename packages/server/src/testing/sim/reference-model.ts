@@ -2,14 +2,21 @@
  * The reference model: the committed log of a run, replayed from the start without compactions, crashes or
  * snapshots. The members' responses are compared with it.
  */
+import { AlarmType, type KeyValue, type RangeRequest } from "@kvorum/proto";
+import { deriveTimelineId } from "../../backup-archive/layout.ts";
 import type { Clock } from "../../env/env.ts";
 import { MemoryFileSystem } from "../../env/memory-file-system.ts";
+import { silentLog } from "../../env/testing/silent-log.ts";
+import { encodeApplied } from "../../member/apply/applied.ts";
 import { applyRequest } from "../../member/apply/apply.ts";
+import { AcceptedCommit } from "../../member/apply/restore-store.ts";
 import { StateMachine } from "../../member/apply/state-machine.ts";
+import { importContents } from "../../member/live-restore/restored-store.ts";
 import { decodeRaftRequest, type RaftRequest } from "../../member/raft-request.ts";
+import { bumpRevision } from "../../mvcc/compaction/compact-marks.ts";
 import { applyDeleteRange } from "../../mvcc/txn/apply-kv.ts";
 import { IncrementalDelete } from "../../mvcc/txn/incremental-delete.ts";
-import { createConfState } from "../../raft/messages.ts";
+import type { Backend } from "../../storage/backend.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openStoreDir } from "../../storage/store-dir.ts";
 import type { CommittedEntry } from "./commit-record.ts";
@@ -21,75 +28,146 @@ export interface LeaseRevocation {
   readonly appliedMs: number;
 }
 
-export interface ReferenceModel {
-  readonly state: StateMachine;
-  /** Every change of every key, in order. */
-  readonly events: readonly SeenEvent[];
-  readonly leaseRevocations: readonly LeaseRevocation[];
-  /** Returns the revision at which the write with this `requestText` was applied. */
-  findRevision(requestText: string): number | undefined;
+/** A live restore, which replaces the contents in one atomic operation. */
+export interface CommittedRestore {
+  readonly index: number;
+  readonly timelineId: string;
+  /** The revisions before and after it, and the one at which its snapshot was saved. */
+  readonly previousRevision: number;
+  readonly revision: number;
+  readonly fileRevision: number;
 }
 
+export const ALL_KEYS = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
 const VALUE_PATTERN = /value-\d+/;
 
-export async function buildReferenceModel(
-  entries: readonly CommittedEntry[],
-  clock: Clock,
-): Promise<ReferenceModel> {
-  const state = await emptyState(clock);
-  const events: SeenEvent[] = [];
-  const leaseRevocations: LeaseRevocation[] = [];
-  const revisions = new Map<string, number>();
-  state.store.setChangeListener((_revision, changes) => {
-    for (const change of changes) {
-      const { kv, type } = change.toEvent(false);
-      events.push({
-        revision: change.main,
-        isDelete: type === 1,
-        key: Buffer.from(kv?.key ?? []).toString(),
-        value: Buffer.from(kv?.value ?? []).toString(),
-      });
+export class ReferenceModel {
+  /** Every change of every key, in order. */
+  readonly events: SeenEvent[] = [];
+  readonly leaseRevocations: LeaseRevocation[] = [];
+  readonly restores: CommittedRestore[] = [];
+  readonly #clock: Clock;
+  /** The state before each restore, and the final one. */
+  readonly #states: StateMachine[] = [];
+  readonly #writeRevisions = new Map<string, number>();
+  readonly #entryRevisions: number[] = [];
+
+  private constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  static async build(entries: readonly CommittedEntry[], clock: Clock): Promise<ReferenceModel> {
+    const model = new ReferenceModel(clock);
+    await model.#load(await emptyBackend(clock));
+    for (const committed of entries) {
+      const restoring = model.#apply(committed);
+      if (restoring !== undefined) await restoring;
+      model.#entryRevisions.push(model.state.store.currentRevision);
     }
-  });
-  for (const { entry, firstAppliedMs } of entries) {
-    if (entry.type !== "EntryNormal" || entry.data.length === 0) continue;
+    return model;
+  }
+
+  get state(): StateMachine {
+    return this.#states.at(-1)!;
+  }
+
+  /** Returns the revision at which the write with this `requestText` was applied. */
+  findRevision(requestText: string): number | undefined {
+    return this.#writeRevisions.get(requestText);
+  }
+
+  revisionAfter(index: number): number | undefined {
+    return this.#entryRevisions[index - 1];
+  }
+
+  /** Throws for a revision that never existed, such as one that a restore skipped. */
+  range(request: RangeRequest): KeyValue[] {
+    const position = this.restores.filter(({ revision }) => revision <= request.revision).length;
+    return this.#states[position]!.store.rangeSync(request).kvs;
+  }
+
+  #apply({ entry, firstAppliedMs }: CommittedEntry): Promise<void> | undefined {
+    if (entry.type !== "EntryNormal" || entry.data.length === 0) return undefined;
     const { request } = decodeRaftRequest(entry.data);
-    if (request === undefined || request.kind === "compaction") continue;
-    const before = state.store.currentRevision;
-    tryApply(state, request);
+    if (request === undefined || request.kind === "compaction") return undefined;
+    const { store } = this.state;
+    const before = store.currentRevision;
+    const accepted = tryApply(this.state, request);
+    if (accepted !== undefined) return this.#restore(accepted, entry.index);
     if (request.kind === "leaseRevoke") {
-      leaseRevocations.push({ lease: request.message.ID, appliedMs: firstAppliedMs });
+      this.leaseRevocations.push({ lease: request.message.ID, appliedMs: firstAppliedMs });
     }
     const text = VALUE_PATTERN.exec(Buffer.from(entry.data).toString("latin1"))?.[0];
-    if (text !== undefined && state.store.currentRevision > before) {
-      revisions.set(text, state.store.currentRevision);
+    if (text !== undefined && store.currentRevision > before) {
+      this.#writeRevisions.set(text, store.currentRevision);
     }
+    return undefined;
   }
-  return { state, events, leaseRevocations, findRevision: (text) => revisions.get(text) };
+
+  /** Does not use `adoptCluster`, so that the members are compared with another implementation. */
+  async #restore({ id, commit }: AcceptedCommit, index: number): Promise<void> {
+    const { store, restores, alarms } = this.state;
+    const backend = await emptyBackend(this.#clock);
+    const file = restores.openFile(() => {});
+    const applied = encodeApplied(this.state.applied);
+    // A file without records is at the initial revision.
+    const fileRevision = Math.max(1, await importContents(backend, file, applied));
+    const previousRevision = store.currentRevision;
+    const revision = Math.max(previousRevision, commit.revisionMin) + commit.bump;
+    bumpRevision(backend, revision);
+    await backend.checkpoint(() => applied);
+    await this.#load(backend);
+    const next = this.state;
+    for (const { memberID, alarm } of next.alarms.list(AlarmType.NONE)) {
+      next.alarms.deactivate(memberID, alarm);
+    }
+    for (const { memberID, alarm } of alarms.list(AlarmType.NONE)) {
+      next.alarms.activate(memberID, alarm);
+    }
+    next.restores.recordCommit(id, previousRevision, revision);
+    const timelineId = deriveTimelineId(id, index);
+    this.restores.push({ index, timelineId, previousRevision, revision, fileRevision });
+    this.#writeRevisions.set(`restore-${id}`, revision);
+  }
+
+  async #load(backend: Backend): Promise<void> {
+    const onFatal = (error: unknown): void => {
+      throw error;
+    };
+    const options = { backend, clock: this.#clock, leaseTtlSecondsMin: 1, onFatal };
+    const state = await StateMachine.load(options);
+    this.#states.push(state);
+    state.store.setChangeListener((_revision, changes) => {
+      for (const change of changes) {
+        const { kv, type } = change.toEvent(false);
+        this.events.push({
+          revision: change.main,
+          isDelete: type === 1,
+          key: Buffer.from(kv?.key ?? []).toString(),
+          value: Buffer.from(kv?.value ?? []).toString(),
+        });
+      }
+    });
+  }
 }
 
 /** Ignores rejections, because the members rejected the same requests. A large deletion is applied in one step. */
-function tryApply(state: StateMachine, request: RaftRequest): void {
+function tryApply(state: StateMachine, request: RaftRequest): AcceptedCommit | undefined {
   try {
     const outcome = applyRequest(state, request, true);
+    if (outcome instanceof AcceptedCommit) return outcome;
     if (request.kind === "deleteRange" && outcome instanceof IncrementalDelete) {
       applyDeleteRange(state.store, request.message);
     }
   } catch (error) {
     if (!(error instanceof Error) || error.name !== "EtcdError") throw error;
   }
+  return undefined;
 }
 
-async function emptyState(clock: Clock): Promise<StateMachine> {
+async function emptyBackend(clock: Clock): Promise<Backend> {
   const fs = new MemoryFileSystem({ clock });
-  const log = { debug() {}, info() {}, warn() {}, error() {}, fatal() {}, enabled: () => false };
-  const env = { clock, fs, log };
+  const env = { clock, fs, log: silentLog };
   const engines = new MemoryEngines(fs);
-  const { backend } = await openStoreDir({ env, dataDir: "/shadow", engines });
-  const onFatal = (error: unknown): void => {
-    throw error;
-  };
-  const state = await StateMachine.load({ backend, clock, leaseTtlSecondsMin: 1, onFatal });
-  state.setApplied({ index: 0, term: 0, confState: createConfState() });
-  return state;
+  return (await openStoreDir({ env, dataDir: "/shadow", engines })).backend;
 }

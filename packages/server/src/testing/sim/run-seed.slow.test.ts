@@ -28,7 +28,7 @@ test("some seeds cover a restart from the index image and the replacement of a l
 
 test("the checks detect a member that acknowledges writes before syncing them", async () => {
   for (let seed = 1; seed <= SEEDS_MAX; seed++) {
-    const { violation } = await runSeed({ seed, skipsWalSync: true });
+    const { violation } = await runSeed({ seed, plant: "skips-wal-sync" });
     if (violation !== undefined) return;
   }
   assert.fail(`the injected fault was not detected in ${SEEDS_MAX} seeds`);

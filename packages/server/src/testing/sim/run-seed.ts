@@ -3,13 +3,13 @@
  * watch code on a simulated clock, network and disk. Clients send requests while faults are injected. Then
  * the faults stop and the checks run. The same seed produces the same run.
  */
-import { createHash } from "node:crypto";
-import { AlarmRequest, AlarmType, RangeRequest } from "@kvorum/proto";
+import { AlarmRequest, AlarmType, type BackupStatus, RangeRequest } from "@kvorum/proto";
 import { Prng } from "../../lib/prng.ts";
 import type { BootstrapOptions } from "../../member/bootstrap/bootstrap.ts";
 import type { MemberSettings } from "../../member/member-options.ts";
-import { computeMemberId } from "../../membership/member.ts";
+import { checkArchive } from "./check-archive.ts";
 import { checkHistory, isPurge } from "./check-history.ts";
+import { checkRestores, findLeftovers } from "./check-restores.ts";
 import {
   checkLeases,
   checkReads,
@@ -17,45 +17,35 @@ import {
   checkWatches,
   checkWrites,
 } from "./checkers.ts";
+import { CLUSTER_TOKEN, initialMember, initialMemberId, randomSettings } from "./cluster-config.ts";
 import { CommitRecorder, Violation } from "./commit-record.ts";
+import { ContinuousBackup } from "./continuous-backup.ts";
+import { EventLog } from "./event-log.ts";
 import { History } from "./history.ts";
 import { Nemesis } from "./nemesis.ts";
 import { Reconfiguration } from "./reconfiguration.ts";
-import { buildReferenceModel, type ReferenceModel } from "./reference-model.ts";
+import { ReferenceModel } from "./reference-model.ts";
 import { type JoinCluster, Replacement } from "./replacement.ts";
+import { RestoreOperator } from "./restore-operator.ts";
 import { type SimClock, SimTime } from "./sim-clock.ts";
 import { SimMember } from "./sim-member.ts";
 import { SimNetwork } from "./sim-network.ts";
 import { StalledLeader } from "./stalled-leader.ts";
 import { Workload } from "./workload.ts";
 
-/** The events of a run, one per line. Two runs with the same digest are identical. */
-class EventLog {
-  readonly #hash = createHash("sha256");
-  readonly #print: ((line: string) => void) | undefined;
-  #lines = 0;
-
-  constructor(print?: (line: string) => void) {
-    this.#print = print;
-  }
-
-  add(timeMs: number, event: string): void {
-    const line = `${timeMs.toFixed(3)} ${event}`;
-    this.#lines++;
-    this.#hash.update(`${line}\n`);
-    this.#print?.(line);
-  }
-
-  digest(): string {
-    return `${this.#lines}:${this.#hash.copy().digest("hex").slice(0, 16)}`;
-  }
-}
+/**
+ * Bugs that the checks must detect: writes are acknowledged before they are durable, and the archive drops some log
+ * objects.
+ */
+export const PLANTED_BUGS = ["skips-wal-sync", "loses-log-objects"] as const;
+export type PlantedBug = (typeof PLANTED_BUGS)[number];
 
 export interface SeedOptions {
   readonly seed: number;
   readonly print?: (line: string) => void;
-  /** Injects a bug that the checks must detect: writes are acknowledged before they are durable. */
-  readonly skipsWalSync?: boolean;
+  readonly plant?: PlantedBug | undefined;
+  /** Enables continuous backup and live restores, which otherwise only some seeds have. */
+  readonly forcesBackup?: boolean;
 }
 
 export interface SeedResult {
@@ -75,8 +65,12 @@ const FAULT_PHASE_MS = 20_000;
 const SETTLE_MS = 60_000;
 /** A check may read hundreds of times from a disk that takes a quarter of a second for each read. */
 const CHECK_MS = 4 * SETTLE_MS;
+const POLL_MS = 100;
 const CLIENTS = 4;
-const CLUSTER_TOKEN = "sim";
+const BACKUP_SHARE = 0.3;
+const RESTORE_SHARE = 0.25;
+/** A snapshot of a run then has several chunks. */
+const RESTORE_REQUEST_BYTES = 32 * 1024;
 
 export async function runSeed(options: SeedOptions): Promise<SeedResult> {
   return new Simulation(options).run();
@@ -94,6 +88,8 @@ class Simulation {
   readonly #members: SimMember[] = [];
   /** Members that stay partitioned after all other faults have stopped. */
   readonly #partitioned = new Set<SimMember>();
+  readonly #backup: ContinuousBackup | undefined;
+  readonly #restores: RestoreOperator | undefined;
   #replacement: Replacement | undefined;
   #violation: Error | undefined;
 
@@ -102,11 +98,25 @@ class Simulation {
     this.#prng = new Prng(options.seed);
     this.#network = new SimNetwork(this.#prng, this.#clock);
     this.#log = new EventLog(options.print);
+    // A separate generator keeps these choices from changing the runs that have neither feature.
+    const prng = new Prng(-options.seed);
+    const report = (event: string): void => this.#report(event);
+    if (prng.chance(BACKUP_SHARE) || options.forcesBackup === true) {
+      this.#backup = new ContinuousBackup({ time: this.#time, prng, report });
+      if (options.plant === "loses-log-objects") {
+        this.#backup.archive.isLost = (name) => name.endsWith(".log") && prng.chance(0.1);
+      }
+    }
+    if (prng.chance(RESTORE_SHARE) || options.forcesBackup === true) {
+      const parts = { clock: this.#clock, history: this.#history, prng, report };
+      this.#restores = new RestoreOperator({ ...parts, members: () => this.#liveMembers() });
+    }
   }
 
   async run(): Promise<SeedResult> {
     const size = [1, 3, 3, 3, 5][this.#prng.nextInt(5)] ?? 3;
-    const settings = this.#randomSettings();
+    const chunked = this.#restores && { requestBytesMax: RESTORE_REQUEST_BYTES };
+    const settings = { ...randomSettings(this.#prng), ...chunked };
     const initialCluster = Array.from({ length: size }, (_, i) => initialMember(i));
     for (let i = 0; i < size; i++) {
       this.#addMember(settings, { initialCluster, name: initialMember(i).name, state: "new" });
@@ -116,7 +126,7 @@ class Simulation {
     await this.#waitForConvergence();
     await this.#stallLeader();
     await this.#waitForConvergence();
-    await this.#check();
+    await this.#check(await this.#waitForArchive());
     const { writes, reads, watches } = this.#history;
     return {
       seed: this.#options.seed,
@@ -133,7 +143,7 @@ class Simulation {
   async #runWithFaults(settings: MemberSettings, size: number): Promise<void> {
     const clock = this.#clock;
     const prng = this.#prng;
-    const members = (): readonly SimMember[] => this.#members.filter((member) => !member.isRetired);
+    const members = (): readonly SimMember[] => this.#liveMembers();
     const workload = new Workload({ members, clock, prng, history: this.#history });
     const report = (event: string): void => this.#report(event);
     const join: JoinCluster = (name, peerURL, cluster) => {
@@ -157,10 +167,13 @@ class Simulation {
     });
     const replaced = this.#replacement?.run() ?? Promise.resolve();
     const all = [workload.run(CLIENTS), nemesis.run(), replaced];
+    all.push(...[this.#backup?.injectFaults(), this.#restores?.run()].filter((run) => run !== undefined));
     const done = Promise.all(all).catch((error: unknown) => this.#recordViolation(error as Error));
     await this.#time.run(FAULT_PHASE_MS, () => this.#violation !== undefined);
     nemesis.stop();
     workload.stop();
+    this.#backup?.stop();
+    this.#restores?.stop();
     this.#report("peace");
     if (!changesMembership && prng.chance(0.5)) this.#failMinority();
     void done;
@@ -214,9 +227,35 @@ class Simulation {
       this.#time.nowMs + SETTLE_MS,
       () =>
         this.#violation !== undefined ||
-        (served && this.#replacement?.isDone !== false && this.#isConverged()),
+        (served && this.#areOperatorsDone() && this.#isConverged()),
     );
     if (!settled) this.#recordViolation(new Violation(`no convergence: ${this.#describe()}`));
+  }
+
+  #areOperatorsDone(): boolean {
+    return this.#replacement?.isDone !== false && this.#restores?.isDone !== false;
+  }
+
+  /** Heals the archive, and resolves to the status once all writes so far are restorable. */
+  async #waitForArchive(): Promise<BackupStatus | undefined> {
+    const backup = this.#backup;
+    if (backup === undefined || this.#violation !== undefined) return undefined;
+    backup.heal();
+    const members = this.#healthyMembers();
+    const revision = Math.max(...members.map(({ api }) => api?.currentRevision ?? 0));
+    const isCaughtUp = ({ lagMs, progress }: BackupStatus): boolean =>
+      lagMs === 0 && progress?.error === "" && progress.restorableRevision >= revision;
+    const endMs = this.#time.nowMs + CHECK_MS;
+    let status = backup.status(members);
+    for (; status !== undefined && !isCaughtUp(status); status = backup.status(members)) {
+      if (this.#time.nowMs > endMs) {
+        this.#recordViolation(new Violation(`the backup lags: ${JSON.stringify(status)}`));
+        break;
+      }
+      await this.#time.run(this.#time.nowMs + POLL_MS);
+    }
+    await this.#waitForConvergence();
+    return status;
   }
 
   async #stallLeader(): Promise<void> {
@@ -249,6 +288,10 @@ class Simulation {
     });
   }
 
+  #liveMembers(): SimMember[] {
+    return this.#members.filter((member) => !member.isRetired);
+  }
+
   #healthyMembers(): SimMember[] {
     return this.#members.filter((member) => !member.isRetired && !this.#partitioned.has(member));
   }
@@ -265,21 +308,29 @@ class Simulation {
       .join("; ");
   }
 
-  async #check(): Promise<void> {
+  async #check(status: BackupStatus | undefined): Promise<void> {
     if (this.#violation !== undefined) return;
     try {
-      const clock = this.#time.createClock();
-      const replayedCount = this.#record.entries.length;
-      const model = await this.#runUntilSettled(buildReferenceModel(this.#record.entries, clock));
+      const entries = [...this.#record.entries];
+      // The cluster must not advance beyond the model before the archive is checked.
+      const time = new SimTime();
+      const model = await time.settle(ReferenceModel.build(entries, time.createClock()), CHECK_MS);
       checkWrites(this.#history, model);
       checkUnappliedWrites(this.#history, model);
       checkReads(this.#history, model);
       checkWatches(this.#history, model);
       checkLeases(this.#history, model);
+      checkRestores(this.#history, model);
+      if (this.#backup !== undefined) {
+        const { archive, isLogKept } = this.#backup;
+        const mayHaveGap = !isLogKept;
+        await checkArchive({ archive, entries, model, prng: this.#prng, status, mayHaveGap });
+      }
       this.#checkConfigurations();
       await this.#checkHashes();
       await this.#checkAlarms();
-      await this.#checkHistories(model, replayedCount);
+      await this.#checkHistories(model, entries.length);
+      if (this.#restores !== undefined) await this.#runUntilSettled(this.#checkLeftovers());
     } catch (error) {
       this.#recordViolation(error as Error);
     }
@@ -294,6 +345,16 @@ class Simulation {
     } catch (error) {
       // A purge that was in flight when the clients stopped may be committed during the checks.
       if (!this.#record.entries.slice(replayedCount).some(isPurge)) throw error;
+    }
+  }
+
+  async #checkLeftovers(): Promise<void> {
+    for (const member of this.#healthyMembers()) {
+      const endMs = this.#time.nowMs + SETTLE_MS;
+      for (let left; (left = await findLeftovers(member)).length > 0; ) {
+        if (this.#time.nowMs > endMs) throw new Violation(`${member.name} keeps ${left.join()}`);
+        await this.#clock.sleep(POLL_MS);
+      }
     }
   }
 
@@ -343,15 +404,8 @@ class Simulation {
   }
 
   /** Advances simulated time until the promise settles. */
-  async #runUntilSettled<T>(promise: Promise<T>): Promise<T> {
-    let settled = false;
-    const markSettled = (): void => {
-      settled = true;
-    };
-    promise.then(markSettled, markSettled);
-    await this.#time.run(this.#time.nowMs + CHECK_MS, () => settled);
-    if (!settled) throw new Violation("an operation never completed");
-    return promise;
+  #runUntilSettled<T>(promise: Promise<T>): Promise<T> {
+    return this.#time.settle(promise, CHECK_MS);
   }
 
   #addMember(
@@ -379,7 +433,8 @@ class Simulation {
       diskLatencyMs: this.#prng.nextFloat() * (this.#prng.chance(0.2) ? 250 : 8),
       applyMs: this.#prng.chance(0.25) ? this.#prng.nextFloat() * 8 : 0,
       clockReadMs: this.#prng.chance(0.3) ? this.#prng.nextFloat() : 0,
-      skipsWalSync: this.#options.skipsWalSync ?? false,
+      skipsWalSync: this.#options.plant === "skips-wal-sync",
+      backup: this.#backup?.configure(name),
       report: (event) => this.#report(event),
       onViolation: (error) => this.#recordViolation(error),
     });
@@ -397,34 +452,6 @@ class Simulation {
     return Promise.resolve(undefined);
   }
 
-  /** Picks random settings with small limits, so that even a short run compacts logs and sends snapshots. */
-  #randomSettings(): MemberSettings {
-    const prng = this.#prng;
-    return {
-      name: "",
-      clientURLs: [],
-      tickMs: 100,
-      electionTicks: 10,
-      preVote: prng.chance(0.8),
-      strictReconfigCheck: prng.chance(0.5),
-      snapshotCount: 5 + prng.nextInt(100),
-      catchupEntries: 1 + prng.nextInt(50),
-      quotaBytes: 0,
-      txnOpsMax: 128,
-      requestBytesMax: 1_572_864,
-      learnersMax: 1,
-      watchProgressIntervalMs: 1_000,
-      autoCompaction: prng.chance(0.3) ? { mode: "periodic", periodMs: 3_000 } : { mode: "off" },
-      walDirectory: "/data/member/wal",
-      walSegmentBytes: 16 * 1024,
-      longDeleteKeysMin: prng.chance(0.5) ? 2 : 2048,
-      imageChangesMin: 20,
-      corruptionCheckMs: prng.chance(0.5) ? 300 : 0,
-      compactionHashCheckMs: prng.chance(0.5) ? 300 : 0,
-      initialCorruptCheck: prng.chance(0.3),
-    };
-  }
-
   #report(event: string): void {
     this.#log.add(this.#time.nowMs, event);
   }
@@ -434,13 +461,4 @@ class Simulation {
     this.#violation = error;
     this.#report(`violation: ${error.message}`);
   }
-}
-
-/** The id of a member of the initial cluster. */
-function initialMemberId(name: string): bigint {
-  return computeMemberId([`http://${name}:2380`], CLUSTER_TOKEN);
-}
-
-function initialMember(position: number): { name: string; peerURLs: string[] } {
-  return { name: `m${position + 1}`, peerURLs: [`http://m${position + 1}:2380`] };
 }

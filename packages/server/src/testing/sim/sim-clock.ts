@@ -8,6 +8,7 @@
 import { setImmediate } from "node:timers";
 import type { Clock, Timer } from "../../env/env.ts";
 import { Heap, type HeapItem } from "../../lib/heap.ts";
+import { Violation } from "./commit-record.ts";
 
 interface SimEvent extends HeapItem {
   readonly atMs: number;
@@ -74,6 +75,18 @@ export class SimTime {
       await settleMicrotasks();
     }
     return true;
+  }
+
+  /** Runs events until the promise settles. */
+  async settle<T>(promise: Promise<T>, timeoutMs: number): Promise<T> {
+    let settled = false;
+    const markSettled = (): void => {
+      settled = true;
+    };
+    promise.then(markSettled, markSettled);
+    await settleMicrotasks();
+    if (await this.run(this.#nowMs + timeoutMs, () => settled)) return promise;
+    throw new Violation("an operation never completed");
   }
 }
 

@@ -9,7 +9,7 @@ import { MemoryFileSystem } from "../../env/memory-file-system.ts";
 import { Prng } from "../../lib/prng.ts";
 import { type BootstrapOptions, StartError } from "../../member/bootstrap/bootstrap.ts";
 import { MemberApi } from "../../member/member-api.ts";
-import type { MemberSettings, MemberDeps } from "../../member/member-options.ts";
+import type { BackupTarget, MemberSettings, MemberDeps, MemberStore } from "../../member/member-options.ts";
 import { Member } from "../../member/member.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import { withBlobFiles } from "../../storage/blobs/blob-engine.ts";
@@ -28,6 +28,8 @@ export interface SimMemberOptions {
   readonly prng: Prng;
   readonly settings: MemberSettings;
   readonly bootstrap: BootstrapOptions;
+  /** Called at each start, with the clock of the new process. */
+  readonly backup?: ((clock: SimClock) => BackupTarget | undefined) | undefined;
   /** The maximum latency of a disk write. */
   readonly diskLatencyMs: number;
   /** See `SimTime.createClock`. */
@@ -45,6 +47,7 @@ interface Incarnation {
   readonly clock: SimClock;
   readonly disk: SimDisk;
   member: Member | undefined;
+  store?: MemberStore;
   isStopping: boolean;
 }
 
@@ -83,6 +86,15 @@ export class SimMember {
 
   get member(): Member | undefined {
     return this.#incarnation?.member;
+  }
+
+  get store(): MemberStore | undefined {
+    return this.#incarnation?.store;
+  }
+
+  /** The machine's disk, without faults. */
+  get files(): MemoryFileSystem {
+    return this.#disk;
   }
 
   get isRunning(): boolean {
@@ -269,10 +281,13 @@ export class SimMember {
       env,
       bootstrap,
       passwordHashing: PLAIN_PASSWORDS,
-      openStore: () =>
-        diskMonitor.retryWhileFull(() =>
+      openStore: async () => {
+        incarnation.store = await diskMonitor.retryWhileFull(() =>
           openStoreDir({ env, dataDir: "/data", engines, diskSpace: diskMonitor }),
-        ),
+        );
+        return incarnation.store;
+      },
+      backup: this.#options.backup?.(incarnation.clock),
       disks: { data: diskMonitor, log: diskMonitor },
       connect: (identity, host) => {
         id = identity.memberId;
@@ -332,7 +347,7 @@ class SimLog implements Log {
   debug(): void {}
 
   info(msg: string): void {
-    if (/snapshot|became leader|from its image/.test(msg)) this.#emit("info", msg);
+    if (/snapshot|became leader|from its image|archiving/.test(msg)) this.#emit("info", msg);
   }
 
   warn(msg: string, fields?: LogFields): void {

@@ -1,0 +1,43 @@
+/** The names and settings of simulated members. */
+import type { Prng } from "../../lib/prng.ts";
+import type { MemberSettings } from "../../member/member-options.ts";
+import { computeMemberId } from "../../membership/member.ts";
+
+export const CLUSTER_TOKEN = "sim";
+
+  /** Picks random settings with small limits, so that even a short run compacts logs and sends snapshots. */
+  export function randomSettings(prng: Prng): MemberSettings {
+    return {
+      name: "",
+      clientURLs: [],
+      tickMs: 100,
+      electionTicks: 10,
+      preVote: prng.chance(0.8),
+      strictReconfigCheck: prng.chance(0.5),
+      snapshotCount: 5 + prng.nextInt(100),
+      catchupEntries: 1 + prng.nextInt(50),
+      quotaBytes: 0,
+      txnOpsMax: 128,
+      requestBytesMax: 1_572_864,
+      learnersMax: 1,
+      watchProgressIntervalMs: 1_000,
+      autoCompaction: prng.chance(0.3) ? { mode: "periodic", periodMs: 3_000 } : { mode: "off" },
+      walDirectory: "/data/member/wal",
+      walSegmentBytes: 16 * 1024,
+      longDeleteKeysMin: prng.chance(0.5) ? 2 : 2048,
+      imageChangesMin: 20,
+      corruptionCheckMs: prng.chance(0.5) ? 300 : 0,
+      compactionHashCheckMs: prng.chance(0.5) ? 300 : 0,
+      initialCorruptCheck: prng.chance(0.3),
+    };
+  }
+
+
+/** The id of a member of the initial cluster. */
+export function initialMemberId(name: string): bigint {
+  return computeMemberId([`http://${name}:2380`], CLUSTER_TOKEN);
+}
+
+export function initialMember(position: number): { name: string; peerURLs: string[] } {
+  return { name: `m${position + 1}`, peerURLs: [`http://m${position + 1}:2380`] };
+}
