@@ -21,6 +21,7 @@ export interface ListedTimeline {
   readonly id: string;
   readonly parent: string | null;
   readonly current: boolean;
+  readonly bytes: number;
   readonly spans: readonly { start: ListedPoint; end: ListedPoint; snapshots: number }[];
   readonly gaps: readonly { after: ListedPoint; before: ListedPoint | null; cause: string }[];
 }
@@ -81,7 +82,8 @@ export class ArchiveCommands {
 
   /** Makes a stopped member without data the only member of a restored cluster. Resolves to its revision. */
   async restoreMember(member: Member): Promise<number> {
-    member.flags["initial-cluster"] = `${member.name}=${member.flags["initial-advertise-peer-urls"]}`;
+    member.flags["initial-cluster"] =
+      `${member.name}=${member.flags["initial-advertise-peer-urls"]}`;
     const args = ["restore", ...bootstrapFlags(member)];
     return (await this.json<{ newRevision: number }>(...args)).newRevision;
   }

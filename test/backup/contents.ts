@@ -45,6 +45,8 @@ export async function readContents(path: string): Promise<FileContents> {
       const { main, isTombstone } = parseRevisionKey(key)!;
       const pair = KeyValue.decode(value);
       revision = main;
+      // A record without a key marks a revision bump.
+      if (pair.key.length === 0) return;
       if (isTombstone) pairs.delete(toText(pair.key));
       else pairs.set(toText(pair.key), describePair(pair));
     }),

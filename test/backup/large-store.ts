@@ -150,7 +150,9 @@ async function saveUnderLoad(context: Context, member: Member, file: string): Pr
   const theirs = JSON.parse(await run(etcdutl, "snapshot", "status", file, "-w", "json"));
   assert.deepEqual(ours, theirs);
   const megabytes = (statSync(file).size / 1e6).toFixed(0);
-  results.pass(`${keys} keys saved under load, ${megabytes} MB: etcdutl and kvorumctl agree on the file`);
+  results.pass(
+    `${keys} keys saved under load, ${megabytes} MB: etcdutl and kvorumctl agree on the file`,
+  );
   return (ours as { revision: number }).revision;
 }
 

@@ -3,7 +3,12 @@ import assert from "node:assert/strict";
 import type { Client } from "@kvorum/client";
 import type { Ctl } from "../harness/ctl.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { ArchiveCommands, PATIENT, waitForProgress, waitUntilArchived } from "./archive-commands.ts";
+import {
+  ArchiveCommands,
+  PATIENT,
+  waitForProgress,
+  waitUntilArchived,
+} from "./archive-commands.ts";
 import type { ArchiveLocation } from "./archive-location.ts";
 import { readPairs } from "./contents.ts";
 

@@ -183,7 +183,7 @@ export class TotalLoss {
       await this.#checkLatest(client).finally(() => client.close());
     }
     await assert.rejects(app.kv.put({ key: "/other", value: "" }), /permission denied/);
-    await app.lease.revoke({ ID: LONG_LEASE });
+    await app.lease.revoke(LONG_LEASE);
     assert.equal((await app.kv.range(prefixRange(`${PREFIX}session`))).count, 0);
     await waitUntilArchived(root, newRevision + 1);
     const [ancestor, current] = await this.#commands.list();

@@ -95,7 +95,10 @@ export class Trace {
     for (const { sentMs, acknowledgedMs, revision } of this.writes) {
       const isPresent = revision <= restoredRevision;
       const where = `a restore to ${timeMs} gave revision ${restoredRevision}, and ${revision} was`;
-      assert.ok(isPresent || acknowledgedMs >= timeMs, `${where} acknowledged at ${acknowledgedMs}`);
+      assert.ok(
+        isPresent || acknowledgedMs >= timeMs,
+        `${where} acknowledged at ${acknowledgedMs}`,
+      );
       assert.ok(!isPresent || sentMs <= timeMs, `${where} sent at ${sentMs}`);
     }
   }

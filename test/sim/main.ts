@@ -9,7 +9,12 @@
  * The last line is `N passed, N failed`.
  */
 import { parseArgs } from "node:util";
-import { PLANTED_BUGS, type PlantedBug, runSeed, type SeedResult } from "../../packages/server/src/testing/sim/run-seed.ts";
+import {
+  PLANTED_BUGS,
+  type PlantedBug,
+  runSeed,
+  type SeedResult,
+} from "../../packages/server/src/testing/sim/run-seed.ts";
 
 const { values } = parseArgs({
   options: {
@@ -61,7 +66,11 @@ async function runMany(first: number, count: number): Promise<number> {
 }
 
 /** Runs seeds with an injected fault. At least one must fail, or the checks are ineffective. */
-async function detectInjectedFault(plant: PlantedBug, first: number, count: number): Promise<number> {
+async function detectInjectedFault(
+  plant: PlantedBug,
+  first: number,
+  count: number,
+): Promise<number> {
   for (let seed = first; seed < first + count; seed++) {
     const { violation } = await runSeed({ seed, plant, forcesBackup });
     if (violation === undefined) continue;
@@ -77,7 +86,7 @@ const count = values.seed === undefined ? Number(values.seeds) : 1;
 let failed = 0;
 if (values.seed !== undefined) failed = (await runOne(Number(values.seed))) ? 0 : 1;
 else if (values.plant) {
- for (const plant of PLANTED_BUGS) failed += await detectInjectedFault(plant, first, count);
+  for (const plant of PLANTED_BUGS) failed += await detectInjectedFault(plant, first, count);
 } else failed = await runMany(first, count);
 console.log(`${count - failed} passed, ${failed} failed`);
 process.exitCode = failed === 0 ? 0 : 1;

@@ -7,8 +7,10 @@ import { existsSync, readFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { Agent, request } from "node:https";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
 import { trackChild } from "../harness/cleanup.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { runCommand } from "../harness/run-command.ts";
@@ -17,6 +19,7 @@ import type { Deployment } from "./deployment.ts";
 
 const CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
 const OBJECTS = 40;
+const GONE = 410;
 const LONG_WAIT = { timeoutMs: 120_000, intervalMs: 250 };
 
 /** Returns the binary named by KUBE_APISERVER, or else conda-forge's. Undefined if micromamba cannot install it. */
@@ -37,6 +40,24 @@ export async function findKubeApiserver(): Promise<string | undefined> {
 export interface ConfigMap {
   readonly metadata: { readonly name: string; readonly resourceVersion?: string | undefined };
   readonly data: { readonly payload: string };
+}
+
+interface ConfigMapList {
+  readonly metadata: { readonly resourceVersion: string };
+  readonly items: readonly ConfigMap[];
+}
+
+/** The ConfigMaps' payloads by name. */
+type Payloads = Record<string, string>;
+
+export interface Informer {
+  payloads: Payloads;
+  /** How often it has listed all objects. */
+  lists: number;
+}
+
+function toPayloads(items: readonly ConfigMap[]): Payloads {
+  return Object.fromEntries(items.map(({ metadata, data }) => [metadata.name, data.payload]));
 }
 
 export class KubeApiserver {
@@ -121,18 +142,58 @@ export class KubeApiserver {
 
   /** Checks both a consistent list and a list from the watch cache. */
   async verify(): Promise<void> {
-    const check = async (query: string): Promise<boolean> => {
-      const { items } = JSON.parse((await this.#call("GET", CONFIG_MAPS + query)).body) as {
-        items: ConfigMap[];
-      };
-      assert.equal(items.length, this.#acknowledged.size);
-      return items.every(
-        ({ metadata, data }) =>
-          this.#acknowledged.get(metadata.name)?.data.payload === data.payload,
-      );
-    };
+    const expected = toPayloads([...this.#acknowledged.values()]);
+    const check = async (query: string): Promise<boolean> =>
+      isDeepStrictEqual(await this.list(query), expected);
     await waitFor(() => check("?resourceVersion=0"), "the watch cache to catch up", LONG_WAIT);
     assert.ok(await check(""), "kube-apiserver's list differs from what it acknowledged");
+  }
+
+  async isReady(): Promise<boolean> {
+    return (await this.#call("GET", "/readyz")).status === 200;
+  }
+
+  async list(query = ""): Promise<Payloads> {
+    return toPayloads((await this.#list(query)).items);
+  }
+
+  async remove(name: string): Promise<void> {
+    const { status, body } = await this.#call("DELETE", `${CONFIG_MAPS}/${name}`);
+    assert.equal(status, 200, body);
+  }
+
+  /** Follows the ConfigMaps until `stop`. Like a controller, it resumes a closed watch and lists again only if told to. */
+  inform(): Informer {
+    const informer: Informer = { payloads: {}, lists: 0 };
+    let version: string | undefined;
+    const follow = async (): Promise<void> => {
+      if (version === undefined) {
+        const { items, metadata } = await this.#list("");
+        [informer.payloads, version] = [toPayloads(items), metadata.resourceVersion];
+        informer.lists++;
+      }
+      const input = await this.#send("GET", `${CONFIG_MAPS}?watch=1&resourceVersion=${version}`);
+      if (input.statusCode === GONE) version = undefined;
+      for await (const line of createInterface({ input })) {
+        const { type, object } = JSON.parse(line) as { type?: string; object: ConfigMap };
+        if (type === "ERROR") version = undefined;
+        if (type === undefined || type === "ERROR") continue;
+        version = object.metadata.resourceVersion;
+        if (type === "DELETED") delete informer.payloads[object.metadata.name];
+        else informer.payloads[object.metadata.name] = object.data.payload;
+      }
+    };
+    const run = async (): Promise<void> => {
+      for (; this.#child?.killed === false; await pause(100)) await follow().catch(() => undefined);
+    };
+    void run();
+    return informer;
+  }
+
+  async #list(query: string): Promise<ConfigMapList> {
+    const { status, body } = await this.#call("GET", CONFIG_MAPS + query);
+    assert.equal(status, 200, body);
+    return JSON.parse(body) as ConfigMapList;
   }
 
   /**
@@ -153,12 +214,14 @@ export class KubeApiserver {
     path: string,
     body?: object,
   ): Promise<{ status: number; body: string }> {
+    const response = await this.#send(method, path, body);
+    return { status: response.statusCode!, body: await text(response) };
+  }
+
+  async #send(method: string, path: string, body?: object): Promise<IncomingMessage> {
     const headers = { "content-type": "application/json" };
     const agent = this.#agent;
     const sent = request({ host: "127.0.0.1", port: this.#port, method, path, headers, agent });
-    const [response] = (await once(sent.end(JSON.stringify(body)), "response")) as [
-      IncomingMessage,
-    ];
-    return { status: response.statusCode!, body: await text(response) };
+    return ((await once(sent.end(JSON.stringify(body)), "response")) as [IncomingMessage])[0];
   }
 }

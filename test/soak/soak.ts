@@ -1,6 +1,9 @@
-/** Writes many times the quota to a secure cluster, with compactions, snapshots and member kills. */
+/** Writes many times the quota to a secure cluster, with compactions, snapshots, member kills and continuous backup. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { ArchiveCommands, waitUntilArchived } from "../backup/archive-commands.ts";
+import { directoryLocation } from "../backup/archive-location.ts";
+import { readPairs } from "../backup/contents.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { Churn, withRetry } from "./churn.ts";
 import { deploy, type Deployment } from "./deployment.ts";
@@ -29,11 +32,18 @@ const megabytes = (bytes: number): string => `${Math.round(bytes / 1e6)} MB`;
 /** Resolves to resource samples of the member that is never killed, evenly spaced by bytes written. */
 export async function soak(options: SoakOptions): Promise<readonly Resources[]> {
   const quota = String(options.quotaBytes);
-  const deployment = await deploy({ "quota-backend-bytes": quota, "history-max-bytes": quota });
+  const location = directoryLocation();
+  const deployment = await deploy({
+    "quota-backend-bytes": quota,
+    "history-max-bytes": quota,
+    "backup-to": location.url,
+    "backup-retention-count": "2",
+  });
   const run = new SoakRun(deployment, options);
   try {
     await run.load();
     await run.verify();
+    await run.verifyBackup(new ArchiveCommands(location));
     return run.samples;
   } catch (error) {
     options.log(deployment.cluster.logs(25));
@@ -100,6 +110,23 @@ class SoakRun {
     assert.ok(
       this.#peakStoreBytes <= this.#storeBytesMax,
       `a store reached ${megabytes(this.#peakStoreBytes)}`,
+    );
+  }
+
+  /** Compares at one revision, because kube-apiserver's leases go on writing. */
+  async verifyBackup(commands: ArchiveCommands): Promise<void> {
+    const { root } = this.#deployment;
+    const { revision } = (await root.kv.range({ key: "x" })).header!;
+    const expected = await readPairs(root, revision);
+    const { gapsTotal } = await waitUntilArchived(root, revision);
+    assert.equal(gapsTotal, 0, "the backup has a gap");
+    const { bytes, spans } = (await commands.list())[0]!;
+    // Pruning follows the verification of a snapshot, so a third one may exist.
+    assert.ok(spans.length === 1 && spans[0]!.snapshots <= 3, JSON.stringify(spans));
+    const hashes = await commands.verify();
+    assert.deepEqual((await commands.restore(`--to=${revision}`)).pairs, expected);
+    this.#options.log(
+      `the backup of ${megabytes(bytes)} passed ${hashes} hash comparisons, and restores revision ${revision}`,
     );
   }
 
