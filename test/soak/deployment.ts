@@ -49,6 +49,9 @@ export async function deploy(
     ctl: first,
     issue,
   } = await createSecureCluster({ size: 3, kind, flags, ...options });
+  // The secure cluster has switched every URL to https, which an S3 server's endpoint does not follow.
+  const archive = flags["backup-to"];
+  if (archive !== undefined) for (const each of cluster.members) each.flags["backup-to"] = archive;
   await cluster.startAll();
   const endpoints = cluster.members.map(({ endpoint }) => `https://${endpoint}`);
   const rootFiles = issue("root");

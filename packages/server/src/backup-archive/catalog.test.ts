@@ -23,6 +23,8 @@ for (const [behavior, script, expected] of [
   ["a recorded gap separates spans", "s1 2-4 g5 8-9 s9 10-12", "1-4, 9-12, unavailable 4-9"],
   ["a gap is open until the next snapshot", "s1 2-4 g5 8-9", "1-4, unavailable 4-"],
   ["a gap that another archiver has filled is no hole", "s1 2-4 g5 5-9", "1-9"],
+  ["a gap may start inside an unacknowledged upload", "s1 2-6 g5 s9", "1-6, 9-9, unavailable 6-9"],
+  ["a closed gap does not excuse a later loss", "s1 2-6 g5 s6 9", "1-6, missing 6-"],
   ["a lost log object is a hole", "s1 2-4 8-9", "1-4, missing 4-"],
   ["a lost log object before a snapshot is a hole", "s1 2-4 s9", "1-4, 9-9, missing 4-9"],
   ["a verification reveals the loss of the last log objects", "s1 2-4 v1-9", "1-4, missing 4-"],

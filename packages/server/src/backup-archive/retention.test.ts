@@ -48,7 +48,7 @@ function restorableIndexes(timeline: Timeline): number[] {
   );
 }
 
-/** Plays an archiver. Each chain is the range of a verification. */
+/** Plays an archiver. "late" is a gap whose first entry was uploaded after all. A chain is a verification's range. */
 function toHistory(steps: readonly string[]) {
   const words = ["s1"];
   const chains: { last?: number[]; replayed?: number[] } = {};
@@ -57,6 +57,7 @@ function toHistory(steps: readonly string[]) {
     if (step === "log") words.push(`${index + 1}-${(index += 2)}`);
     if (step === "snapshot") words.push(`${index + 1}-${(index += 2)} s${(snapshot = index - 1)}`);
     if (step === "gap") words.push(`g${index + 1} s${(snapshot = index += 3)}`);
+    if (step === "late") words.push(`g${index + 1} ${index + 1} s${(snapshot = index += 3)}`);
     if (step !== "checksums" && step !== "replay") continue;
     words.push(`${step === "replay" ? "r" : "v"}${snapshot}-${index}`);
     chains.last = [snapshot, index];
@@ -66,7 +67,7 @@ function toHistory(steps: readonly string[]) {
 }
 
 test("any policy keeps the last verified chains and every point within its age limit, even if interrupted", async () => {
-  const step = fc.constantFrom("log", "snapshot", "snapshot", "gap", "checksums", "replay");
+  const step = fc.constantFrom("log", "snapshot", "snapshot", "gap", "late", "checksums", "replay");
   const inputs = fc.record({
     steps: fc.array(step, { minLength: 4, maxLength: 12 }),
     seconds: fc.nat(20),

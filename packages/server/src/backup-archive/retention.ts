@@ -116,12 +116,9 @@ function planTrim(timeline: Timeline, keptIndex: number, nowMs: number): Pruning
   const holes = findHoles(trimmed).filter(({ after }) => after.index < keptIndex);
   const starts = holes.map(({ after }) => after.index + 1);
   const oldGaps = gaps.filter(({ first }) => first <= keptIndex && !starts.includes(first));
-  const added = holes
-    .filter(({ cause }) => cause === "missing")
-    .map(({ after }): GapObject => {
-      const first = after.index + 1;
-      return { name: gapName(id, first, "pruned"), first, cause: "pruned" };
-    });
+  const added = starts
+    .filter((first) => !gaps.some((gap) => gap.first === first))
+    .map((first): GapObject => ({ name: gapName(id, first, "pruned"), first, cause: "pruned" }));
   const keptGaps = [...added, ...gaps.filter((gap) => !oldGaps.includes(gap))];
   const stages = [manifests, [...data], oldGaps.map(({ name }) => name)];
   return { stages, gaps: added, remaining: { ...trimmed, gaps: keptGaps } };

@@ -77,10 +77,13 @@ export function lastKnownIndex({ snapshots, logs, gaps, verifications }: Timelin
 export function findHoles(timeline: TimelineObjects): Hole[] {
   const spans = findSpans(timeline);
   const lastIndex = lastKnownIndex(timeline);
-  return spans.flatMap(({ end }, position) => {
+  return spans.flatMap(({ snapshots, end }, position) => {
     if (end.index === lastIndex) return [];
     const before = spans[position + 1]?.start;
-    const recorded = timeline.gaps.find(({ first }) => first === end.index + 1);
+    // An upload can succeed without the archiver learning of it, so the log may extend into a recorded gap.
+    const recorded = timeline.gaps.findLast(
+      ({ first }) => snapshots.at(-1)!.index < first && first <= end.index + 1,
+    );
     return [{ after: end, before, cause: recorded?.cause ?? "missing" }];
   });
 }

@@ -48,6 +48,18 @@ test("an encrypted archive holds no plaintext, also after a merge, and needs its
   await assert.rejects(wrong.verify(), /no identity in the --identity file matches/);
 });
 
+test("a point before a change of keys needs only the old key", async () => {
+  const cluster = await ArchivedCluster.start();
+  const { archive, writer } = cluster;
+  await cluster.fill(1);
+  cluster.put("k", "4");
+  await (await archive.addTimeline({}, (await createTestKey()).encryptor)).log(cluster.takeBatch());
+  await writer.logs.merge(await writer.logs.list());
+  const reader = new TestReader(archive);
+  assert.deepEqual((await reader.restore({ revision: 3 })).pairs, ["k=3"]);
+  await assert.rejects(reader.restore(), /needs --identity/);
+});
+
 test("a lease expires in a replay only where it did in the cluster, however late the restore is", async () => {
   const cluster = await ArchivedCluster.start();
   for (const lease of [7n, 8n]) {

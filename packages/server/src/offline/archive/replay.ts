@@ -4,6 +4,7 @@ import {
   ArchiveError,
   BadObjectError,
   DisagreementError,
+  IdentityError,
 } from "../../backup-archive/archive-error.ts";
 import { DecryptionError, type Decryptor } from "../../backup-archive/cipher.ts";
 import { logDirectory, type LogObject, type SnapshotObject } from "../../backup-archive/layout.ts";
@@ -131,7 +132,8 @@ export async function replayLog(
     }
   } catch (error) {
     const isLater = error instanceof DisagreementError && error.index > replay.result.index;
-    if (stopFrame === undefined || !(isLater || error instanceof BadObjectError)) throw error;
+    const isUnreadable = error instanceof BadObjectError || error instanceof IdentityError;
+    if (stopFrame === undefined || !(isLater || isUnreadable)) throw error;
   }
   await replay.compareHash();
   return replay.result;
@@ -150,7 +152,7 @@ class Replay {
     this.result = { index: range.afterIndex, timeMs: 0, entries: 0, comparedHashes: 0 };
   }
 
-  /** Resolves to false if the target lies within the frame. */
+  /** Resolves to false once the target is reached. */
   async applyFrame(frame: DecodedFrame): Promise<boolean> {
     const [store, result] = [this.#store, this.result];
     const { revision: revisionMax = Infinity, timeMs: timeMsMax = Infinity, clocks } = this.#range;
@@ -182,7 +184,7 @@ class Replay {
     if (frame.index <= this.#range.lastIndex && store.revision !== frame.revision) {
       throw this.#mismatch(`reaches revision ${store.revision} instead of ${frame.revision}`);
     }
-    return true;
+    return store.revision < revisionMax;
   }
 
   async compareHash(): Promise<void> {
