@@ -1,4 +1,5 @@
 /** Chooses the timeline, the snapshot and the log objects for a restore, or explains why there are none. */
+import { formatTimestamp } from "../env/timestamp.ts";
 import { ArchiveError } from "./archive-error.ts";
 import { findTimeline, type Timeline } from "./catalog.ts";
 import type { LogObject, Position, SnapshotObject } from "./layout.ts";
@@ -174,6 +175,7 @@ function describeGoal({ field, value }: Goal): string {
   return field === "revision" ? `revision ${value}` : formatTime(value);
 }
 
+/** ISO 8601 with milliseconds, which `--to` accepts. */
 function formatTime(timeMs: number): string {
-  return new Date(timeMs).toISOString();
+  return formatTimestamp(timeMs).replace(/\d{3}Z$/, "Z");
 }

@@ -130,7 +130,8 @@ function supersedes(later: Verification, earlier: Verification): boolean {
 }
 
 export async function executePruning(store: ObjectStore, { stages, gaps }: Pruning): Promise<void> {
-  for (const { name, first, cause } of gaps)
+  for (const { name, first, cause } of gaps) {
     await store.put(name, encodeDocument({ first, cause }));
+  }
   for (const names of stages) if (names.length > 0) await store.delete(names);
 }

@@ -113,7 +113,11 @@ export class ArchiveReader implements BackupArchive {
       let restored!: RestoredPoint;
       await createDataDir(this.#source.deps, options, this.url, async (directory) => {
         const { store, point, index } = await this.#replay(plan, excluded, directory, options);
-        await store.finish().finally(() => store.close());
+        try {
+          await store.finish();
+        } finally {
+          await store.close();
+        }
         restored = point;
         const digest = createHash("sha256").update(`${point.timeline} ${index}`).digest();
         const bump = BigInt(Math.max(0, options.newRevision - point.revision));

@@ -7,6 +7,7 @@ import { AlarmType, type BackupHash, EtcdError, KeyValue, RangeRequest } from "@
 import { openSnapshotStream, type SnapshotStream } from "../../backup/snapshot-stream.ts";
 import { stayAlive } from "../../env/stay-alive.ts";
 import { createDeferred } from "../../lib/deferred.ts";
+import { toError } from "../../lib/error-code.ts";
 import { encodeApplied } from "../../member/apply/applied.ts";
 import { applyRequest } from "../../member/apply/apply.ts";
 import { saveRecordCounts, StateMachine } from "../../member/apply/state-machine.ts";
@@ -75,16 +76,18 @@ export class ReplayedStore {
     if (result instanceof IncrementalDelete) return result.run().then(() => void result.finish());
     const { backend, store } = this.#state;
     const isBehind = backend.pendingBytes > 2 * CHECKPOINT_BYTES || store.compactionsQueued > 1;
-    if (backend.pendingBytes > CHECKPOINT_BYTES && !backend.isCheckpointing)
+    if (backend.pendingBytes > CHECKPOINT_BYTES && !backend.isCheckpointing) {
       this.#startCheckpoint();
+    }
     return isBehind ? this.#settle() : undefined;
   }
 
   /** Returns undefined if a later compaction makes the hashes incomparable. */
   async matches({ revision, compactRevision, hash }: BackupHash): Promise<boolean | undefined> {
     const { store } = this.#state;
-    if (compactRevision !== store.compactRevision || revision > store.currentRevision)
+    if (compactRevision !== store.compactRevision || revision > store.currentRevision) {
       return undefined;
+    }
     await this.#settle();
     return (await store.hashByRevision(revision)).hash === hash;
   }
@@ -118,8 +121,9 @@ export class ReplayedStore {
   async finish(newRevision = 0): Promise<void> {
     const { alarms, store, backend, applied } = this.#state;
     // The alarms name members that the new cluster does not have, so nothing would clear them.
-    for (const { memberID, alarm } of alarms.list(AlarmType.NONE))
+    for (const { memberID, alarm } of alarms.list(AlarmType.NONE)) {
       alarms.deactivate(memberID, alarm);
+    }
     await this.#settle();
     store.close();
     if (newRevision > this.revision) bumpRevision(backend, newRevision);
@@ -155,6 +159,6 @@ export class ReplayedStore {
   /** Waits for the background work, which bounds memory, and rejects if any of it has failed. */
   async #settle(): Promise<void> {
     await Promise.all([this.#state.store.compacted, this.#checkpoint]);
-    if (this.#failure.error !== undefined) throw this.#failure.error;
+    if (this.#failure.error !== undefined) throw toError(this.#failure.error);
   }
 }
