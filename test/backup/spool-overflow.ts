@@ -40,7 +40,8 @@ export async function overflowSpool(
   await waitFor(isOverflowed, "the spool to overflow", { ...PATIENT, intervalMs: 20 });
   assert.deepEqual(failures, []);
   const lost = { revision: await put(), time: new Date().toISOString() };
-  await put();
+  // Another member could fill the gap until it has released its Raft log too.
+  for (let more = 0; more < 150; more++) await put();
   const during = await ctl.run(["backup", "status"]);
   assert.equal(during.code, 7);
   assert.match(during.stdout, /spool/);
