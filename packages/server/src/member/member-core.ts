@@ -184,6 +184,7 @@ export class MemberCore {
         return written;
       },
       retainedAfter: this.#context.retainedAfter,
+      raftApplied: () => this.driver.basicStatus().applied,
       snapshotCount: settings.snapshotCount,
       catchupEntries: settings.catchupEntries,
       logBytesMax: settings.logBytesMax,

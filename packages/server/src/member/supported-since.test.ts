@@ -1,6 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { BackupChange, InvitationChange, PurgeRequest, PutRequest, RestoreRequest, SettingsChangeRequest } from "@kvorum/proto";
+import {
+  BackupChange,
+  InvitationChange,
+  PurgeRequest,
+  PutRequest,
+  RestoreRequest,
+  SettingsChangeRequest,
+} from "@kvorum/proto";
 import { ANONYMOUS as caller } from "../auth/caller.ts";
 import { FIRST_VERSION } from "../lib/version.ts";
 import { buckets } from "../storage/buckets.ts";
@@ -15,7 +22,11 @@ const added: Record<NewRequestKind, RaftRequest> = {
   invitation: { kind: "invitation", message: InvitationChange.create(), caller },
   settingsChange: { kind: "settingsChange", message: SettingsChangeRequest.create(), caller },
   backup: { kind: "backup", message: BackupChange.create(), caller },
-  liveRestore: { kind: "liveRestore", message: RestoreRequest.create({ id: "0".repeat(16) }), caller },
+  liveRestore: {
+    kind: "liveRestore",
+    message: RestoreRequest.create({ id: "0".repeat(16) }),
+    caller,
+  },
 };
 
 const setting: RaftRequest = {

@@ -4,7 +4,12 @@
  */
 import { BackupGap, BackupHash, type BackupProgress, type BackupTimeline } from "@kvorum/proto";
 import { Catalog } from "../../backup-archive/catalog.ts";
-import { encodeDocument, gapName, logDirectory, type Position } from "../../backup-archive/layout.ts";
+import {
+  encodeDocument,
+  gapName,
+  logDirectory,
+  type Position,
+} from "../../backup-archive/layout.ts";
 import { FrameEncoder } from "../../backup-archive/log-frame.ts";
 import { LogObjects } from "../../backup-archive/log-objects.ts";
 import { publishSnapshot, uploadSnapshot } from "../../backup-archive/snapshot-objects.ts";
@@ -291,8 +296,9 @@ export class Archiver {
     const notBeforeMs = lastMs + (lastMs - startMs) / HASH_TIME_FRACTION;
     Object.assign(this.#hashing, { revision, lastMs, notBeforeMs });
     // At the compacted revision, the hash depends on whether the member ran that compaction itself.
-    if (revision > compactRevision)
+    if (revision > compactRevision) {
       this.hash = BackupHash.create({ revision, compactRevision, hash });
+    }
   }
 }
 

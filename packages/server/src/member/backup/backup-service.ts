@@ -112,8 +112,9 @@ export class BackupService {
   }
 
   tick(nowMs: number): void {
-    if (this.#isStopped || (this.#target === undefined && this.#backup.timeline === undefined))
+    if (this.#isStopped || (this.#target === undefined && this.#backup.timeline === undefined)) {
       return;
+    }
     this.#unarchived?.tick(nowMs);
     this.#observe(nowMs);
     this.#updateArchiver(nowMs);
@@ -252,7 +253,7 @@ export class BackupService {
     this.#stopArchiver();
     if (key === undefined || target === undefined || unarchived?.isReady !== true) return;
     const { env } = deps;
-    const catchUp = async (): Promise<void> => void (await core.reads.wait());
+    const catchUp = async (): Promise<void> => core.reads.wait();
     const openSnapshot = (): Promise<BackupStream> => member.maintenance.backup();
     const parts = { env, state: opened.state, target, unarchived, openSnapshot, catchUp };
     this.#running = { key, archiver: new Archiver({ ...parts, ...opened.identity }) };

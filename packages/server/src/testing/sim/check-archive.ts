@@ -38,7 +38,10 @@ export async function checkArchive(check: ArchiveCheck): Promise<void> {
   const time = new SimTime();
   const clock = time.createClock();
   const { prng: random, archive } = check;
-  const store = new SimArchive({ time, prng: random, objects: archive.objects }).connect("checker", clock);
+  const store = new SimArchive({ time, prng: random, objects: archive.objects }).connect(
+    "checker",
+    clock,
+  );
   const fs = new MemoryFileSystem({ clock });
   const deps = createRestoreDeps({ clock, fs, random, log: silentLog }, new MemoryEngines(fs));
   const reader = new ArchiveReader({ deps, store, decryptor: undefined });

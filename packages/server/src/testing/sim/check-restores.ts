@@ -1,5 +1,6 @@
 /** The checks for live restores, beyond those that the reference model gives every other check. */
 import { RangeRequest } from "@kvorum/proto";
+import { tryStat } from "../../env/file-io.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { formatKv } from "./checkers.ts";
 import { Violation } from "./commit-record.ts";
@@ -34,9 +35,13 @@ export async function findLeftovers(machine: SimMember): Promise<string[]> {
   if (member === undefined || store === undefined) return [];
   await member.core.snapshots.discardRejected();
   const names = await files.readdir(`${store.dataDirectory}/member`);
-  const leftovers = names.filter(
-    (name) => name.startsWith("store-") && !store.directory.endsWith(name),
-  );
+  const leftovers: string[] = [];
+  for (const name of names) {
+    if (!name.startsWith("store-") || store.directory.endsWith(name)) continue;
+    // An engine that fails to open leaves a directory without data, which the next start removes.
+    const journal = await tryStat(files, `${store.dataDirectory}/member/${name}/journal`);
+    if ((journal?.size ?? 0) > 0) leftovers.push(name);
+  }
   // The chunks are looked up by key, because a backend with pending writes cannot be iterated.
   const keys = Array.from({ length: CHUNKS_MAX }, (_, number) => Buffer.of(0, 0, 0, number));
   const chunks = await store.backend.getMany(buckets.stagedRestore, keys);

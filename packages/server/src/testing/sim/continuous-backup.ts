@@ -19,8 +19,9 @@ export interface ContinuousBackupOptions {
 
 /** A run never writes enough to use this spool, so the Raft log keeps all unarchived entries. */
 const UNLIMITED_SPOOL_BYTES = 2 ** 30;
-/** These overflow at once, overflow in a long outage, and suffice. */
-const SPOOL_BYTES = [256, 8 * 1024, 128 * 1024, UNLIMITED_SPOOL_BYTES, UNLIMITED_SPOOL_BYTES];
+const AMPLE_SPOOL_BYTES = 128 * 1024;
+/** The first overflows at once, and the second in a long outage. */
+const SPOOL_BYTES = [256, 8 * 1024, AMPLE_SPOOL_BYTES, UNLIMITED_SPOOL_BYTES];
 const FAULT_INTERVAL_MS_MAX = 6_000;
 
 export class ContinuousBackup {
@@ -46,8 +47,11 @@ export class ContinuousBackup {
   }
 
   /** True if every member keeps all unarchived entries that it has applied. */
-  get isLogKept(): boolean {
-    return this.#isOnAllMembers && this.#config.spoolBytesMax === UNLIMITED_SPOOL_BYTES;
+  isLogKeptBy(members: readonly SimMember[]): boolean {
+    const { spoolBytesMax } = this.#config;
+    const canSpool =
+      spoolBytesMax === AMPLE_SPOOL_BYTES && !members.some(({ wasDiskFull }) => wasDiskFull);
+    return this.#isOnAllMembers && (canSpool || spoolBytesMax === UNLIMITED_SPOOL_BYTES);
   }
 
   /** Decides whether a new machine has `--backup-to`. */

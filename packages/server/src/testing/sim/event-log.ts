@@ -21,4 +21,3 @@ export class EventLog {
     return `${this.#lines}:${this.#hash.copy().digest("hex").slice(0, 16)}`;
   }
 }
-

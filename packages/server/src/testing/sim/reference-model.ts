@@ -25,12 +25,14 @@ import type { SeenEvent } from "./history.ts";
 /** A lease revocation in the log, and the time at which the first member applied it. */
 export interface LeaseRevocation {
   readonly lease: bigint;
+  readonly index: number;
   readonly appliedMs: number;
 }
 
 /** A live restore, which replaces the contents in one atomic operation. */
 export interface CommittedRestore {
   readonly index: number;
+  readonly appliedMs: number;
   readonly timelineId: string;
   /** The revisions before and after it, and the one at which its snapshot was saved. */
   readonly previousRevision: number;
@@ -86,16 +88,16 @@ export class ReferenceModel {
     return this.#states[position]!.store.rangeSync(request).kvs;
   }
 
-  #apply({ entry, firstAppliedMs }: CommittedEntry): Promise<void> | undefined {
+  #apply({ entry, firstAppliedMs: appliedMs }: CommittedEntry): Promise<void> | undefined {
     if (entry.type !== "EntryNormal" || entry.data.length === 0) return undefined;
     const { request } = decodeRaftRequest(entry.data);
     if (request === undefined || request.kind === "compaction") return undefined;
     const { store } = this.state;
     const before = store.currentRevision;
     const accepted = tryApply(this.state, request);
-    if (accepted !== undefined) return this.#restore(accepted, entry.index);
+    if (accepted !== undefined) return this.#restore(accepted, entry.index, appliedMs);
     if (request.kind === "leaseRevoke") {
-      this.leaseRevocations.push({ lease: request.message.ID, appliedMs: firstAppliedMs });
+      this.leaseRevocations.push({ lease: request.message.ID, index: entry.index, appliedMs });
     }
     const text = VALUE_PATTERN.exec(Buffer.from(entry.data).toString("latin1"))?.[0];
     if (text !== undefined && store.currentRevision > before) {
@@ -105,7 +107,7 @@ export class ReferenceModel {
   }
 
   /** Does not use `adoptCluster`, so that the members are compared with another implementation. */
-  async #restore({ id, commit }: AcceptedCommit, index: number): Promise<void> {
+  async #restore({ id, commit }: AcceptedCommit, index: number, appliedMs: number): Promise<void> {
     const { store, restores, alarms } = this.state;
     const backend = await emptyBackend(this.#clock);
     const file = restores.openFile(() => {});
@@ -126,7 +128,7 @@ export class ReferenceModel {
     }
     next.restores.recordCommit(id, previousRevision, revision);
     const timelineId = deriveTimelineId(id, index);
-    this.restores.push({ index, timelineId, previousRevision, revision, fileRevision });
+    this.restores.push({ index, appliedMs, timelineId, previousRevision, revision, fileRevision });
     this.#writeRevisions.set(`restore-${id}`, revision);
   }
 

@@ -5,6 +5,7 @@
 import {
   EtcdError,
   GrpcCode,
+  type RestoreChunk,
   RestoreRequest,
   type RestoreResponse,
   RestoreResponse_Phase as Phase,
@@ -35,6 +36,17 @@ const REQUEST_TIMEOUT_MS = 1_500;
 /** After this many polls, the operator commits without the members that have not prepared. */
 const POLLS_MAX = 20;
 
+export async function saveSnapshot(api: MemberInterface): Promise<Buffer> {
+  return collect((await api.backup()).chunks);
+}
+
+export function splitFile(file: Buffer, chunkBytes: number): RestoreChunk[] {
+  return Array.from({ length: Math.ceil(file.length / chunkBytes) }, (_, number) => ({
+    number,
+    data: file.subarray(number * chunkBytes, (number + 1) * chunkBytes),
+  }));
+}
+
 export class RestoreOperator {
   readonly #options: RestoreOperatorOptions;
   readonly #files: Buffer[] = [];
@@ -51,14 +63,15 @@ export class RestoreOperator {
     return this.#isDone;
   }
 
-  async run(): Promise<void> {
+  /** `strike` injects a fault, and is called just before some commits. */
+  async run(strike: () => void): Promise<void> {
     const { clock, prng } = this.#options;
     while (this.#running) {
       await clock.sleep(prng.nextFloat() * PAUSE_MS_MAX);
-      this.#files.push(await this.#retry(async (api) => collect((await api.backup()).chunks)));
+      this.#files.push(await this.#retry(saveSnapshot));
       await clock.sleep(prng.nextFloat() * PAUSE_MS_MAX);
       const plan = prng.chance(0.6) ? "commit" : PLANS[prng.nextInt(PLANS.length)]!;
-      if (this.#running) await this.#restore(plan);
+      if (this.#running) await this.#restore(plan, strike);
     }
     // The leader would take minutes to abort an abandoned restore.
     for (const id of this.#ids) await this.#step({ id, abort: true });
@@ -70,7 +83,7 @@ export class RestoreOperator {
     this.#running = false;
   }
 
-  async #restore(plan: Plan): Promise<void> {
+  async #restore(plan: Plan, strike: () => void): Promise<void> {
     const { clock, prng, history, report } = this.#options;
     const file = Buffer.from(this.#files[prng.nextInt(this.#files.length)]!);
     if (plan === "corrupt") file[prng.nextInt(file.length)]! ^= 1;
@@ -87,6 +100,7 @@ export class RestoreOperator {
     const startMs = clock.monotonicMs();
     const revisionMin = prng.chance(0.3) ? prng.nextInt(2_000) : 0;
     const commit = { revisionMin, bump: 2 + prng.nextInt(20), keepUsers: prng.chance(0.5) };
+    if (prng.chance(0.6)) strike();
     const response = await this.#step({ id, commit });
     if (response?.phase !== Phase.COMMITTED) return report(`${requestText} was refused`);
     const { revision, previousRevision } = response;
@@ -107,11 +121,7 @@ export class RestoreOperator {
   async #upload(id: string, file: Buffer): Promise<void> {
     const chunkBytes = (await this.#step({ id }))?.chunkBytes ?? 0;
     if (chunkBytes === 0) return;
-    const steps = Array.from({ length: Math.ceil(file.length / chunkBytes) }, (_, number) => {
-      const data = file.subarray(number * chunkBytes, (number + 1) * chunkBytes);
-      return this.#step({ id, chunk: { number, data } });
-    });
-    await Promise.all(steps);
+    await Promise.all(splitFile(file, chunkBytes).map((chunk) => this.#step({ id, chunk })));
   }
 
   /** An impatient operator waits for one member only, so that the others build their stores at the commit. */

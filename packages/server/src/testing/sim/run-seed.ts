@@ -34,10 +34,10 @@ import { StalledLeader } from "./stalled-leader.ts";
 import { Workload } from "./workload.ts";
 
 /**
- * Bugs that the checks must detect: writes are acknowledged before they are durable, and the archive drops some log
- * objects.
+ * Bugs that the checks must detect: writes are acknowledged before they are durable, the archive drops some log
+ * objects, and a discarded store stays on disk.
  */
-export const PLANTED_BUGS = ["skips-wal-sync", "loses-log-objects"] as const;
+export const PLANTED_BUGS = ["skips-wal-sync", "loses-log-objects", "keeps-staged-stores"] as const;
 export type PlantedBug = (typeof PLANTED_BUGS)[number];
 
 export interface SeedOptions {
@@ -167,7 +167,8 @@ class Simulation {
     });
     const replaced = this.#replacement?.run() ?? Promise.resolve();
     const all = [workload.run(CLIENTS), nemesis.run(), replaced];
-    all.push(...[this.#backup?.injectFaults(), this.#restores?.run()].filter((run) => run !== undefined));
+    if (this.#backup !== undefined) all.push(this.#backup.injectFaults());
+    if (this.#restores !== undefined) all.push(this.#restores.run(() => nemesis.strikeSoon()));
     const done = Promise.all(all).catch((error: unknown) => this.#recordViolation(error as Error));
     await this.#time.run(FAULT_PHASE_MS, () => this.#violation !== undefined);
     nemesis.stop();
@@ -322,8 +323,8 @@ class Simulation {
       checkLeases(this.#history, model);
       checkRestores(this.#history, model);
       if (this.#backup !== undefined) {
-        const { archive, isLogKept } = this.#backup;
-        const mayHaveGap = !isLogKept;
+        const { archive } = this.#backup;
+        const mayHaveGap = !this.#backup.isLogKeptBy(this.#members);
         await checkArchive({ archive, entries, model, prng: this.#prng, status, mayHaveGap });
       }
       this.#checkConfigurations();
@@ -434,6 +435,7 @@ class Simulation {
       applyMs: this.#prng.chance(0.25) ? this.#prng.nextFloat() * 8 : 0,
       clockReadMs: this.#prng.chance(0.3) ? this.#prng.nextFloat() : 0,
       skipsWalSync: this.#options.plant === "skips-wal-sync",
+      keepsStagedStores: this.#options.plant === "keeps-staged-stores",
       backup: this.#backup?.configure(name),
       report: (event) => this.#report(event),
       onViolation: (error) => this.#recordViolation(error),

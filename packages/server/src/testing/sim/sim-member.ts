@@ -9,7 +9,12 @@ import { MemoryFileSystem } from "../../env/memory-file-system.ts";
 import { Prng } from "../../lib/prng.ts";
 import { type BootstrapOptions, StartError } from "../../member/bootstrap/bootstrap.ts";
 import { MemberApi } from "../../member/member-api.ts";
-import type { BackupTarget, MemberSettings, MemberDeps, MemberStore } from "../../member/member-options.ts";
+import type {
+  BackupTarget,
+  MemberSettings,
+  MemberDeps,
+  MemberStore,
+} from "../../member/member-options.ts";
 import { Member } from "../../member/member.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import { withBlobFiles } from "../../storage/blobs/blob-engine.ts";
@@ -38,6 +43,8 @@ export interface SimMemberOptions {
   readonly applyMs: number;
   /** Injects the fault of `NoWalSyncFileSystem`. */
   readonly skipsWalSync: boolean;
+  /** Injects a bug: discarding a staged store does nothing. */
+  readonly keepsStagedStores?: boolean;
   readonly report: (event: string) => void;
   /** Called for a violation, which ends the run. */
   readonly onViolation: (error: Error) => void;
@@ -63,6 +70,7 @@ const PLAIN_PASSWORDS: PasswordHasher = {
 
 export class SimMember {
   readonly name: string;
+  wasDiskFull = false;
   readonly #options: SimMemberOptions;
   readonly #disk: MemoryFileSystem;
   #incarnation: Incarnation | undefined;
@@ -198,7 +206,7 @@ export class SimMember {
     const disk = this.#incarnation?.disk;
     if (disk === undefined) return;
     this.#options.report(`${this.name}: the disk is full for ${durationMs.toFixed(0)} ms`);
-    disk.isFull = true;
+    disk.isFull = this.wasDiskFull = true;
     this.#options.time.createClock().setTimer(durationMs, () => {
       disk.isFull = false;
     });
@@ -285,6 +293,7 @@ export class SimMember {
         incarnation.store = await diskMonitor.retryWhileFull(() =>
           openStoreDir({ env, dataDir: "/data", engines, diskSpace: diskMonitor }),
         );
+        if (this.#options.keepsStagedStores === true) keepStagedStores(incarnation.store);
         return incarnation.store;
       },
       backup: this.#options.backup?.(incarnation.clock),
@@ -330,6 +339,11 @@ export class SimMember {
     if (failure === undefined) this.#isRetired = true;
     else onViolation(failure);
   }
+}
+
+function keepStagedStores(store: MemberStore): void {
+  const stage = store.stageStore.bind(store);
+  store.stageStore = async () => ({ ...(await stage()), discard: () => Promise.resolve() });
 }
 
 /** Warnings, errors and a few notable messages become events of the run. */
