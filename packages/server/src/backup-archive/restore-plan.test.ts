@@ -98,3 +98,15 @@ test("a live restore ends a timeline even if the clock says otherwise", async ()
   await (await archive.addTimeline(fields)).write("s31");
   assert.equal(await plan(archive, {}), "2: s31");
 });
+
+test("a point that only a trial's timeline contains is not restored unasked", async () => {
+  const { archive } = await archiveOf("s1 2-30");
+  const fields = { id: SECOND_ID, parent: FIRST_ID, startMs: at(20).timeMs };
+  await (await archive.addTimeline(fields)).write("s20 21-40");
+  const { timeMs } = at(35);
+  await assert.rejects(plan(archive, { timeMs }), /ran side by side.*choose one with --timeline$/);
+  assert.equal(await plan(archive, { timeMs, timeline: "2" }), "2: s20 21-40");
+  const clusterTimeline = FIRST_ID;
+  await assert.rejects(plan(archive, { timeMs, clusterTimeline }), /after the end of the backup/);
+  assert.equal(await plan(archive, { clusterTimeline }), "1: s1 2-30");
+});

@@ -17,6 +17,8 @@ import { endMs, isCurrent } from "./summary.ts";
 export interface RestoreTarget {
   /** An ID or a unique prefix of one. */
   readonly timeline?: string | undefined;
+  /** The timeline of the cluster that is restored into. Without `timeline`, only it and its ancestors qualify. */
+  readonly clusterTimeline?: string | undefined;
   readonly revision?: number | undefined;
   readonly timeMs?: number | undefined;
   /** Set by planning, in place of "the end". */
@@ -69,12 +71,36 @@ export function planRestore(
     const problem = cause ?? explainUnreachable(goal, searched);
     throw new ArchiveError(`${problem}; ${describeNearest(goal, timelines, searched)}`);
   }
+  const rivals = searched.filter((other) => hasStartedBeside(chosen.timeline, other));
+  if (rivals.length > 0) {
+    const predicate = `ran side by side, and only the last contains ${describeGoal(goal)}`;
+    throw ambiguityError(predicate, [...rivals, chosen.timeline]);
+  }
   const pinned = { ...target, timeline: chosen.timeline.id };
   return planInSpan(chosen, goal, field === "index" ? { ...pinned, index: value } : pinned);
 }
 
-function selectTimelines(timelines: readonly Timeline[], target: RestoreTarget): Timeline[] {
-  if (target.timeline !== undefined) return [findTimeline(timelines, target.timeline)];
+/** True if `timeline` may be a trial, because an offline restore started it while `other` kept running. */
+function hasStartedBeside({ manifest }: Timeline, other: Timeline): boolean {
+  if (manifest === undefined || manifest.replaces !== "") return false;
+  const { startMs } = manifest;
+  return (other.manifest?.startMs ?? Infinity) < startMs && startMs <= endMs(other);
+}
+
+/** Returns all timelines if the archive lacks the one with this ID. */
+function withAncestors(all: readonly Timeline[], id: string | undefined): readonly Timeline[] {
+  const ids = new Set([id]);
+  for (const next of ids) {
+    const manifest = all.find((timeline) => timeline.id === next)?.manifest;
+    if (manifest !== undefined) ids.add(manifest.parent).add(manifest.replaces);
+  }
+  const related = all.filter((timeline) => ids.has(timeline.id));
+  return related.length === 0 ? all : related;
+}
+
+function selectTimelines(all: readonly Timeline[], target: RestoreTarget): Timeline[] {
+  if (target.timeline !== undefined) return [findTimeline(all, target.timeline)];
+  const timelines = withAncestors(all, target.clusterTimeline);
   if (target.revision !== undefined || target.timeMs !== undefined) return [...timelines];
   const current = timelines.filter((timeline) => isCurrent(timeline, timelines));
   if (current.length === 1) return current;

@@ -190,3 +190,14 @@ test("pruning keeps both of two current timelines, and those of another lineage"
   assert.deepEqual(await prune(archive, STRICTEST), ["1-30", "20-40", "50-50"]);
   assert.ok(summarize(await archive.timelines()).every(({ isCurrent }) => isCurrent));
 });
+
+test("an expired timeline that was replayed outlives a successor that was only read back", async () => {
+  const { archive } = await archiveOf("s500 501-510 r500-510");
+  const startMs = at(600).timeMs;
+  const child = await archive.addTimeline({ id: SECOND_ID, startMs });
+  await child.snapshot({ ...at(3), timeMs: startMs });
+  await child.write("v3");
+  assert.deepEqual(await prune(archive, STRICTEST), ["500-510", "3-3"]);
+  await child.write("r3");
+  assert.deepEqual(await prune(archive, STRICTEST), ["3-3"]);
+});

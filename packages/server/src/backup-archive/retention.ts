@@ -50,11 +50,14 @@ export function planRetention(
   nowMs: number,
 ): Pruning {
   const isExpired = policy.ageMs > 0 && endMs(timeline) < nowMs - policy.ageMs;
+  const isReplayed = ({ verifications }: Timeline): boolean =>
+    verifications.some(({ method, hasPassed }) => method === "replay" && hasPassed);
   const hasSuccessor = all.some(
     (other) =>
       other.manifest?.lineage === timeline.manifest?.lineage &&
       isCurrent(other, all) &&
-      findVerifiedSnapshot(other) !== undefined,
+      findVerifiedSnapshot(other) !== undefined &&
+      (isReplayed(other) || !isReplayed(timeline)),
   );
   if (isExpired && hasSuccessor && !isCurrent(timeline, all)) return planDrop(timeline);
   return planTrim(timeline, findOldestKept(timeline, policy, nowMs)?.index ?? 0, nowMs);

@@ -44,6 +44,15 @@ export function isCurrent(timeline: Timeline, all: readonly Timeline[]): boolean
   });
 }
 
+/** A later check of the same chain supersedes the archiver's finding, and so does pruning it. */
+function findReportedCorruption({ snapshots, verifications }: Timeline): string[] {
+  return snapshots.flatMap(({ index, revision }) => {
+    const last = verifications.findLast(({ snapshotIndex }) => snapshotIndex === index);
+    if (last?.method !== "checksums" || last.hasPassed) return [];
+    return [`an object from revision ${revision} on is corrupt; "backup verify" names it`];
+  });
+}
+
 export function summarize(timelines: readonly Timeline[]): TimelineSummary[] {
   return timelines.map((timeline) => {
     const { id, manifest, snapshots, objects, verifications, problems } = timeline;
@@ -66,7 +75,7 @@ export function summarize(timelines: readonly Timeline[]): TimelineSummary[] {
       holes: findHoles(timeline),
       lastVerification: verifications.at(-1),
       lastReplay: verifications.findLast(({ method }) => method === "replay"),
-      problems: problems.map(({ message }) => message),
+      problems: [...problems.map(({ message }) => message), ...findReportedCorruption(timeline)],
     };
   });
 }

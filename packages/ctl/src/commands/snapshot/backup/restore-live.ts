@@ -1,5 +1,5 @@
 /** `backup restore --live`: restores all keys, or one prefix, from an archive into the running cluster. */
-import { EtcdError, GrpcCode } from "@kvorum/proto";
+import { type BackupStatus, EtcdError, GrpcCode } from "@kvorum/proto";
 import { isPermissionDenied, isRangeEmpty } from "../../../bulk/read-keys.ts";
 import type { CommandContext } from "../../../command.ts";
 import { CtlError } from "../../../ctl-error.ts";
@@ -55,11 +55,16 @@ export async function restoreToCluster(
 }
 
 /** Returns undefined if the caller lacks the root role, which writing back a prefix does not require. */
-async function tryReadLineage({ client, call }: Store): Promise<string | undefined> {
+export async function tryReadAncestry({
+  client,
+  call,
+}: Store): Promise<Pick<BackupStatus, "lineage" | "timeline"> | undefined> {
   try {
-    return (await call((options) => client.backup.status(options))).status?.lineage ?? "";
+    return (await call((options) => client.backup.status(options))).status;
   } catch (error) {
-    if (error instanceof EtcdError && error.code === GrpcCode.Unimplemented) return "";
+    if (error instanceof EtcdError && error.code === GrpcCode.Unimplemented) {
+      return { lineage: "", timeline: "" };
+    }
     if (isPermissionDenied(error)) return undefined;
     throw error;
   }
@@ -68,11 +73,11 @@ async function tryReadLineage({ client, call }: Store): Promise<string | undefin
 export async function restorePrefix(
   context: CommandContext,
   source: PlannedSource,
+  lineage: string | undefined,
 ): Promise<undefined> {
   const { flags, io } = context;
   const session = await context.session();
   if (!flags.bool("dry-run")) await session.checkWritable();
-  const lineage = await tryReadLineage(session);
   if (lineage !== undefined) await checkLineage(context, source, lineage);
   else if (!flags.bool("allow-other-cluster")) {
     io.err(

@@ -13,7 +13,7 @@ import {
   rejectFlags,
 } from "../restore-options.ts";
 import type { PlannedSource } from "./planned-source.ts";
-import { restoreToCluster, restorePrefix } from "./restore-live.ts";
+import { restoreToCluster, restorePrefix, tryReadAncestry } from "./restore-live.ts";
 import { restoreToDataDir, restoreToFile, withOutput } from "./restore-offline.ts";
 import { withArchive } from "./with-archive.ts";
 import { checkLiveRestore } from "../live/replace-contents.ts";
@@ -49,9 +49,13 @@ export const backupRestore: Command = async (context) => {
   checkPreviewFlags(context);
   const to = optionalTimeFlag(flags, "to");
   const timeline = flags.string("timeline") || undefined;
-  const withSource = <T>(work: (source: PlannedSource) => Promise<T>): Promise<T> =>
+  const withSource = <T>(
+    work: (source: PlannedSource) => Promise<T>,
+    clusterTimeline?: string,
+  ): Promise<T> =>
     withArchive(context, async (archive) => {
-      const plan = await archive.plan({ timeline, revision: to?.revision, timeMs: to?.time });
+      const point = { revision: to?.revision, timeMs: to?.time };
+      const plan = await archive.plan({ timeline, clusterTimeline, ...point });
       return work({ archive, plan });
     });
   if (flags.changed("data-dir")) {
@@ -62,7 +66,13 @@ export const backupRestore: Command = async (context) => {
       withSource((source) => restoreToFile(context, source, stream)),
     );
   }
-  if (flags.changed("prefix")) return withSource((source) => restorePrefix(context, source));
+  if (flags.changed("prefix")) {
+    const cluster = await tryReadAncestry(await context.session());
+    return withSource(
+      (source) => restorePrefix(context, source, cluster?.lineage),
+      cluster?.timeline,
+    );
+  }
   const live = await checkLiveRestore(context);
-  return withSource((source) => restoreToCluster(context, source, live));
+  return withSource((source) => restoreToCluster(context, source, live), live.timeline);
 };

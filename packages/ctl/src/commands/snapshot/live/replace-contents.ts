@@ -24,6 +24,7 @@ import { choosePreviousFile, savePrevious } from "./save-previous.ts";
 export interface LiveRestore {
   readonly session: Session;
   readonly lineage: string;
+  readonly timeline: string;
   readonly memberNames: ReadonlyMap<bigint, string>;
   readonly previousFile: string | undefined;
   readonly keepUsers: boolean;
@@ -53,7 +54,7 @@ export async function checkLiveRestore(context: CommandContext): Promise<LiveRes
   await checkFormat(context, session.printer);
   if (!isDryRun) await session.checkWritable();
   const alternative = "--prefix writes keys back without it";
-  const { lineage } = await readBackupStatus(session, "--live", alternative);
+  const { lineage, timeline } = await readBackupStatus(session, "--live", alternative);
   if (!isDryRun && !flags.bool("yes")) requireInteractive(io);
   // Asking for the state of an unknown restore changes nothing, but fails if a member's release is too old.
   const probe = { id: "0".repeat(16) };
@@ -67,6 +68,7 @@ export async function checkLiveRestore(context: CommandContext): Promise<LiveRes
   return {
     session,
     lineage,
+    timeline,
     memberNames: new Map(members.map(({ ID, name }) => [ID, name || ID.toString(16)])),
     previousFile: await choosePreviousFile(flags),
     keepUsers: flags.bool("keep-users"),
