@@ -15,7 +15,12 @@ function backedUp(
   const backup = BackupStatus.create({
     enabled: true,
     archiver: "m1",
-    progress: BackupProgress.create({ snapshotTime: NOW, verifiedTime: NOW, ...progress }),
+    progress: BackupProgress.create({
+      restorableRevision: 9,
+      snapshotTime: NOW,
+      verifiedTime: NOW,
+      ...progress,
+    }),
     ...status,
   });
   return member(1, {
@@ -32,6 +37,10 @@ const problems = (...members: MemberState[]): string =>
     .join("\n");
 const gap = (hours: number) =>
   BackupGap.create({ afterRevision: 7, detectedTime: NOW - hours * HOUR_MS, reason: "an outage" });
+
+test("backup is not well before its first snapshot", () => {
+  assert.match(problems(backedUp({ restorableRevision: 0 })), /^warning: nothing can be restored/);
+});
 
 test("working continuous backup satisfies both checks", () => {
   const progress = { lastGap: gap(25), verifiedTime: NOW - 47 * HOUR_MS };

@@ -41,7 +41,7 @@ export function backupJson(status: BackupStatus): Readonly<Record<string, unknow
     timeline: status.timeline || null,
     lineage: status.lineage || null,
     restorable: point(progress.restorableRevision, progress.restorableTime),
-    lagSeconds: status.lagMs / 1000,
+    lagMs: status.lagMs,
     lastSnapshot: point(progress.snapshotRevision, progress.snapshotTime),
     lastVerified: isoTime(progress.verifiedTime),
     lastReplayed: isoTime(progress.replayedTime),

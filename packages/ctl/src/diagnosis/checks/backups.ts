@@ -51,7 +51,7 @@ type Problem = Omit<Finding, "where">;
 /** Each of these causes explains the ones after it, so only the first is reported. */
 function examineArchiver(
   { archiver, lagMs }: BackupStatus,
-  { error, errorSince }: BackupProgress,
+  { error, errorSince, restorableRevision }: BackupProgress,
   now: number,
 ): Problem[] {
   if (archiver === "") {
@@ -65,6 +65,10 @@ function examineArchiver(
     const problem = `continuous backup is failing on ${archiver}: ${error}`;
     const next = ["archiving resumes by itself once the cause is fixed"];
     return [{ severity: "critical", problem, since: errorSince || undefined, next }];
+  }
+  if (restorableRevision === 0) {
+    const problem = "nothing can be restored yet: the first full snapshot is not archived";
+    return [{ severity: "warning", problem, next: ["wait for it: kvorumctl backup now"] }];
   }
   if (lagMs <= LAG_MS_MAX) return [];
   const problem = `continuous backup lags: the writes of the last ${formatAge(0, lagMs)} cannot be restored yet`;

@@ -40,6 +40,7 @@ const UPLOAD_INTERVAL_MS = 500;
 /** A snapshot is due once the log since the last one exceeds both its size and this, which bounds the replay time. */
 const SNAPSHOT_LOG_BYTES_MIN = 256 * 1024 * 1024;
 const SNAPSHOT_BACKOFF_MS_MAX = 60_000;
+const FIRST_SNAPSHOT_DELAY_MS_MAX = 20_000;
 const POLL_MS = 50;
 /** Hashing reads the whole store, so it is limited to this fraction of the time. */
 const HASH_TIME_FRACTION = 1 / 200;
@@ -297,6 +298,7 @@ export class Archiver {
         return await target.store.delete([snapshot.name]);
       }
       await publishSnapshot(target.store, snapshot);
+      this.#countLateStart(position);
       const { index: snapshotIndex, revision, timeMs } = position;
       Object.assign(progress, { snapshotIndex, snapshotRevision: revision, snapshotTime: timeMs });
       progress.restorableRevision = Math.max(progress.restorableRevision, revision);
@@ -308,6 +310,17 @@ export class Archiver {
     } finally {
       await iterator.return?.();
     }
+  }
+
+  /** The writes between a live restore and the next snapshot are not restorable. That is normally a moment. */
+  #countLateStart({ timeMs }: Position): void {
+    const { progress } = this;
+    const { replaces, startIndex, startTime } = this.#timeline;
+    const isFirst =
+      replaces !== "" && progress.snapshotIndex > 0 && progress.snapshotIndex < startIndex;
+    if (!isFirst || timeMs < startTime + FIRST_SNAPSHOT_DELAY_MS_MAX) return;
+    const reason = "no snapshot could be archived for some time after a live restore";
+    Object.assign(progress, withGap(progress, reason, timeMs));
   }
 
   /**

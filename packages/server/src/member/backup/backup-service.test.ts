@@ -242,3 +242,17 @@ test("a rescued member without --backup-to reports backup as disabled", () =>
     assert.equal(cluster.status.enabled, true);
     await world.waitFor("the resignation", () => !cluster.status.enabled);
   }));
+
+test("an outage right after a live restore counts as a gap", () =>
+  SimWorld.run(async (world) => {
+    const cluster = await world.startCluster(BACKUP);
+    await cluster.whenArchived();
+    const file = await saveSnapshot(cluster.api);
+    world.archive.faults = ARCHIVE_OUTAGE;
+    await cluster.restore(file);
+    await put(cluster.api, "a", "1");
+    await world.clock.sleep(45_000);
+    world.archive.faults = NO_ARCHIVE_FAULTS;
+    await cluster.whenArchived();
+    assert.match(cluster.status.progress!.lastGap!.reason, /for some time after a live restore/);
+  }));

@@ -41,6 +41,8 @@ export interface PlannedRestore {
   readonly revisionMax: number;
   /** The highest revision in any timeline of the lineage. Clients may have seen it, so a bump starts there. */
   readonly highestRevision: number;
+  /** True if the timeline's last verification by replay failed. */
+  readonly isSuspect: boolean;
 }
 
 export interface RestoredPoint {
@@ -95,7 +97,7 @@ export interface TimelineVerification {
 
 export interface PruneOptions {
   readonly policy: RetentionPolicy;
-  /** Deletes this timeline instead of applying the policy. Rejects if it is the only one with a verified chain. */
+  /** Deletes this timeline instead of applying the policy. Rejects if it is in use, or no other is verified. */
   readonly dropTimeline?: string | undefined;
 }
 

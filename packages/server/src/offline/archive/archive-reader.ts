@@ -27,7 +27,7 @@ import {
 } from "../../backup-archive/retention.ts";
 import { checkIdentity } from "../../backup-archive/snapshot-objects.ts";
 import { contiguousLogs, latest } from "../../backup-archive/spans.ts";
-import { isCurrent, summarize, type TimelineSummary } from "../../backup-archive/summary.ts";
+import { endMs, isCurrent, summarize, type TimelineSummary } from "../../backup-archive/summary.ts";
 import { stayAlive } from "../../env/stay-alive.ts";
 import { createDeferred } from "../../lib/deferred.ts";
 import { toError } from "../../lib/error-code.ts";
@@ -51,6 +51,9 @@ import { type ArchiveSource, openArchivedSnapshot, replayLog } from "./replay.ts
 import type { ReplayedStore } from "./replayed-store.ts";
 import { createStoreDirectory, toRestoredState } from "./restored-state.ts";
 import { type Chain, findChains, verifyTimeline } from "./verify-timeline.ts";
+
+/** Even an idle cluster writes twice in this time. */
+const IN_USE_MS = 60_000;
 
 interface Replayed {
   readonly store: ReplayedStore;
@@ -105,6 +108,8 @@ export class ArchiveReader implements BackupArchive {
       revisionMin: target.revision ?? before.revision,
       revisionMax: target.revision ?? after.revision,
       highestRevision,
+      isSuspect:
+        timeline.verifications.findLast(({ method }) => method === "replay")?.hasPassed === false,
     };
   }
 
@@ -183,7 +188,8 @@ export class ArchiveReader implements BackupArchive {
     const { store, deps } = this.#source;
     const all = await this.#list();
     const nowMs = deps.env.clock.wallMs();
-    const dropped = dropTimeline === undefined ? undefined : findDroppable(all, dropTimeline);
+    const dropped =
+      dropTimeline === undefined ? undefined : findDroppable(all, dropTimeline, nowMs);
     const prunings = all.map((timeline): Pruning => {
       if (dropped === undefined) return planRetention(timeline, all, policy, nowMs);
       return timeline === dropped
@@ -262,7 +268,7 @@ export class ArchiveReader implements BackupArchive {
         ...range,
         timeline: timeline.id,
       });
-      const skewMs = clocks?.measureSkewMs(result.index) ?? 0;
+      const skewMs = clocks?.measureSkewMs() ?? 0;
       if (skewMs > 0) {
         options.warn(
           `the members' clocks differed by ${formatGoDuration(skewMs)} at that time; ` +
@@ -300,8 +306,14 @@ export class ArchiveReader implements BackupArchive {
   }
 }
 
-function findDroppable(all: readonly Timeline[], prefix: string): Timeline {
+function findDroppable(all: readonly Timeline[], prefix: string, nowMs: number): Timeline {
   const timeline = findTimeline(all, prefix);
+  if (isCurrent(timeline, all) && Math.abs(nowMs - endMs(timeline)) < IN_USE_MS) {
+    throw new ArchiveError(
+      `timeline ${timeline.id} was written within the last minute, so it was not dropped; ` +
+        "check that it is not production's, stop its cluster, and retry after a minute",
+    );
+  }
   const isVerified = (other: Timeline): boolean => findVerifiedSnapshot(other) !== undefined;
   if (
     timeline.snapshots.length === 0 ||

@@ -20,6 +20,8 @@ export class ClockCheck {
   #skewAtMs = 0;
   /** The latest time that both a proposer and the archiver had reached. */
   #latestMs = 0;
+  /** The last request that was seen. */
+  #index = 0;
 
   constructor(plan: RestorePlan, targetMs: number) {
     this.#plan = plan;
@@ -31,7 +33,8 @@ export class ClockCheck {
   }
 
   /** Call up to and including the request that ends the replay. `timeMs` is 0 if the request has no time. */
-  onRequest(timeMs: number, frame: LogBatch): void {
+  onRequest(index: number, timeMs: number, frame: LogBatch): void {
+    this.#index = index;
     if (timeMs === 0) return;
     const aheadMs = timeMs - frame.timeMs;
     if (aheadMs > SKEW_MS_MAX || this.#latestMs - timeMs > DELAY_MS_MAX) {
@@ -49,11 +52,11 @@ export class ClockCheck {
     }
   }
 
-  /** Also checks the objects that were not read. Returns 0 if the clocks agree around the last applied entry. */
-  measureSkewMs(lastIndex: number): number {
+  /** Also checks the objects that were not read. Returns 0 if the clocks agree around the target. */
+  measureSkewMs(): number {
     const { timeline, snapshot } = this.#plan;
     for (const { index, timeMs } of [...timeline.snapshots, ...timeline.logs]) {
-      if (index > lastIndex) this.#noteStepBack(this.#latestMs - timeMs);
+      if (index > this.#index) this.#noteStepBack(this.#latestMs - timeMs);
       if (index <= snapshot.index && timeMs > this.#targetMs) {
         this.#noteStepBack(timeMs - snapshot.timeMs);
       }

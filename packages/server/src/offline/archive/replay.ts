@@ -164,7 +164,7 @@ class Replay {
       }
       // The archiver's clock is an upper bound, which limits the effect of a member whose clock is ahead.
       const timeMs = Math.min(request.timeMs ?? 0, frame.timeMs);
-      clocks?.onRequest(request.timeMs ?? 0, frame);
+      clocks?.onRequest(index, request.timeMs ?? 0, frame);
       if (store.revision >= revisionMax || timeMs > timeMsMax) {
         clocks?.afterTarget(frame, index);
         return false;

@@ -96,3 +96,20 @@ test("a restore to a time at which the cluster was stopped has its last state", 
   const restored = await new TestReader(cluster.archive).restore({ timeMs: START_MS + 60_000 });
   assert.deepEqual([restored.pairs, restored.warnings], [["k=archived after the restart"], []]);
 });
+
+test("reports in an idle period before the target cause no clock warning", async () => {
+  const cluster = await ArchivedCluster.start();
+  cluster.put("k", "old");
+  await cluster.upload();
+  for (let report = 0; report < 2; report++) {
+    cluster.archive.nowMs += 30_000;
+    cluster.report();
+    await cluster.upload();
+  }
+  const timeMs = cluster.archive.nowMs + 5_000;
+  cluster.archive.nowMs += 20_000;
+  cluster.put("k", "new");
+  await cluster.upload();
+  const { pairs, warnings } = await new TestReader(cluster.archive).restore({ timeMs });
+  assert.deepEqual([pairs, warnings], [["k=old"], []]);
+});

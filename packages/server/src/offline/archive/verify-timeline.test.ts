@@ -123,6 +123,8 @@ test("the only timeline with a verified chain cannot be dropped", async () => {
   const test = new TestReader(archive);
   const drop = (dropTimeline: string) =>
     test.reader.planPrune({ policy: { ageMs: 0, count: 0 }, dropTimeline });
+  await assert.rejects(drop("2"), /was written within the last minute/);
+  archive.nowMs += 120_000;
   await assert.rejects(drop("2"), /no timeline besides 2+ has a verified backup/);
   assert.deepEqual(await test.verify({ timeline: "1" }), []);
   await assert.rejects(drop("1"), /no timeline besides 1+ has a verified backup/);

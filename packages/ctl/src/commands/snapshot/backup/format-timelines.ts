@@ -48,10 +48,11 @@ export function timelineLines(timelines: readonly TimelineSummary[], style: Styl
   return timelines.flatMap((timeline, position) => {
     const { id, isCurrent, parent, members, bytes, lastVerification, lastReplay } = timeline;
     const origin = [
-      ...(members.length === 0 ? [] : [`members ${members.join(", ")}`]),
+      ...(members.length === 0 ? [] : [`initial members ${members.join(", ")}`]),
       ...(parent === "" ? [] : [`restored from ${parent}`]),
     ];
-    const facts = [humanizeBytes(bytes), timeline.isEncrypted ? "encrypted" : "not encrypted"];
+    const facts = [humanizeBytes(bytes)];
+    if (timeline.spans.length > 0) facts.push(timeline.isEncrypted ? "encrypted" : "not encrypted");
     facts.push(formatVerification(lastVerification));
     // A later comparison of checksums does not refute a failed replay.
     if (lastReplay?.hasPassed === false && lastVerification?.method !== "replay") {

@@ -67,13 +67,14 @@ function nextSteps({ name, dataDir, walDir, initialCluster }: DataDirTarget): st
   const wal = walDir === "" ? "" : ` --wal-dir ${shellQuote(walDir)}`;
   const names = new Set(initialCluster.split(",").map((member) => member.split("=")[0]));
   return [
+    'For a cluster with TLS, run "kvorum init" on this directory before its first start.',
     "Next, start the member with its usual flags, including --backup-to:",
     `  kvorum --name ${shellQuote(name)} --data-dir ${shellQuote(dataDir)}${wal}`,
     ...(names.size > 1
       ? [
           "Restore the other members of --initial-cluster with the same --timeline and --to revision.",
         ]
-      : ["Then add each of the other members:", "  kvorumctl member invite NAME"]),
+      : ["Then add each of the other members:", "  kvorumctl member invite --name NAME"]),
   ];
 }
 

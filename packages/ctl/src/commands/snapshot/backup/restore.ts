@@ -56,6 +56,9 @@ export const backupRestore: Command = async (context) => {
     withArchive(context, async (archive) => {
       const point = { revision: to?.revision, timeMs: to?.time };
       const plan = await archive.plan({ timeline, clusterTimeline, ...point });
+      if (plan.isSuspect) {
+        context.io.err(`Warning: the last "backup verify" of timeline ${plan.timeline} failed\n`);
+      }
       return work({ archive, plan });
     });
   if (flags.changed("data-dir")) {
