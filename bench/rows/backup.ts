@@ -11,7 +11,7 @@ import { parseLogName } from "../../packages/server/src/backup-archive/layout.ts
 import { Cluster } from "../../test/harness/cluster.ts";
 import { waitFor } from "../../test/harness/wait-for.ts";
 import { alternateWorkloads } from "../alternate-runs.ts";
-import type { Benchmark, Metric, RunConfig, Sample, Samples } from "../benchmark.ts";
+import type { Benchmark, Goal, Metric, RunConfig, Sample, Samples } from "../benchmark.ts";
 import { benchmarkToolLoad, type Load, runLoad } from "../load.ts";
 import { measureCtl } from "../measure-ctl.ts";
 import { loadWorkload } from "../measure.ts";
@@ -23,7 +23,8 @@ const RATE = 1_000;
 const LAG_SECONDS = 20;
 const POLL_MS = 20;
 const KEYS = 1_000_000;
-const [SHORT_LOG, LONG_LOG] = [100_000, 800_000];
+/** The heap and the caches have reached their working size by the second length. */
+const LOG_LENGTHS = [100_000, 400_000, 1_200_000];
 const RESTORES = 3;
 
 const onlyKvorum = (samples: Sample[]): Samples => ({ etcd: [], kvorum: samples });
@@ -102,14 +103,16 @@ function measureArchiving(config: RunConfig): Promise<Metric[]> {
     const targets: SecureTarget[] = [];
     try {
       targets.push(await startSecure("kvorum"), await startSecure("kvorum", { "backup-to": url }));
+      const small = await compareThroughput(targets, 256, config);
+      const large = await compareThroughput(targets, 4096, config);
+      // This comes last, because it would warm up only one of the clusters.
       const lag: Metric = {
         title: `p99 archive lag at ${RATE} puts/s of 1 KiB, 3 members, mTLS`,
         unit: "s",
         goals: [{ of: "value", atMost: 2, comparedWith: "unit" }],
         samples: onlyKvorum([await measureLag(targets[1]!, directory)]),
       };
-      const small = await compareThroughput(targets, 256, config);
-      return [lag, ...small, ...(await compareThroughput(targets, 4096, config))];
+      return [lag, ...small, ...large];
     } finally {
       for (const target of targets) await disposeTarget(target);
     }
@@ -132,14 +135,13 @@ async function measureRestores(cluster: Cluster, url: string): Promise<Metric[]>
   await runLoad(puts(256, KEYS, "--sequential-keys"), cluster.endpoints, KEYS);
   const revision = await archiveSnapshot(client).finally(() => client.close());
   await measureCtl(cluster.dir, [`--endpoints=${cluster.endpoints}`, "snapshot", "save", file]);
-  await runLoad(puts(256, KEYS), cluster.endpoints, LONG_LOG);
+  await runLoad(puts(256, KEYS), cluster.endpoints, LOG_LENGTHS.at(-1)!);
   await cluster.member(0).stop();
   const dataDir = join(cluster.dir, "restored");
   const fromArchive = ["backup", "restore", `--from=${url}`];
   const commands = [
     ["snapshot", "restore", file],
-    [...fromArchive, `--to=${revision + SHORT_LOG}`],
-    [...fromArchive, `--to=${revision + LONG_LOG}`],
+    ...LOG_LENGTHS.map((length) => [...fromArchive, `--to=${revision + length}`]),
   ];
   const runs = commands.map((): Sample[] => []);
   for (let round = 0; round < RESTORES; round++) {
@@ -152,33 +154,38 @@ async function measureRestores(cluster: Cluster, url: string): Promise<Metric[]>
       rmSync(dataDir, { recursive: true });
     }
   }
-  return describeRestores(runs.map(onlyKvorum) as [Samples, Samples, Samples]);
+  return describeRestores(runs[0]!, runs.slice(1));
 }
 
-function describeRestores([plain, short, long]: readonly [Samples, Samples, Samples]): Metric[] {
-  const memory = ({ kvorum }: Samples): Samples =>
-    onlyKvorum(kvorum.map(({ peakMiB = 0 }) => ({ value: peakMiB })));
-  const [shortLog, longLog] = [SHORT_LOG, LONG_LOG].map((count) => `${count / 1000} k log entries`);
+function describeRestores(plain: Sample[], replays: readonly Sample[][]): Metric[] {
+  const logs = LOG_LENGTHS.map((count) => `${count / 1000} k log entries`);
+  const memory = replays.map((runs) =>
+    onlyKvorum(runs.map(({ peakMiB = 0 }) => ({ value: peakMiB }))),
+  );
+  const atMost = (ratio: number): Goal[] => [{ of: "value", atMost: ratio, comparedWith: "base" }];
   return [
-    { title: "1 M keys × 256 B: snapshot restore", unit: "s", goals: [], samples: plain },
     {
-      title: `… backup restore, with ${shortLog}`,
+      title: "1 M keys × 256 B: snapshot restore",
       unit: "s",
-      goals: [{ of: "value", atMost: 3, comparedWith: "base" }],
-      samples: short,
-      base: plain,
+      goals: [],
+      samples: onlyKvorum(plain),
+    },
+    ...replays.map((runs, position) => ({
+      title: `… backup restore, with ${logs[position]}`,
+      unit: "s",
+      goals: position === 0 ? atMost(3) : [],
+      samples: onlyKvorum(runs),
+      base: onlyKvorum(plain),
       baseName: "snapshot restore",
-    },
-    { title: `… backup restore, with ${longLog}`, unit: "s", goals: [], samples: long },
-    { title: `… peak memory with ${shortLog}`, unit: "MiB", goals: [], samples: memory(short) },
-    {
-      title: `… peak memory with ${longLog}`,
+    })),
+    ...memory.map((samples, position) => ({
+      title: `… peak memory with ${logs[position]}`,
       unit: "MiB",
-      goals: [{ of: "value", atMost: 1.25, comparedWith: "base" }],
-      samples: memory(long),
-      base: memory(short),
-      baseName: shortLog!,
-    },
+      goals: position === 2 ? atMost(1.25) : [],
+      samples,
+      base: memory[1]!,
+      baseName: logs[1]!,
+    })),
   ];
 }
 
