@@ -26,7 +26,7 @@ export interface ListedTimeline {
   readonly gaps: readonly { after: ListedPoint; before: ListedPoint | null; cause: string }[];
 }
 
-export const PATIENT = { timeoutMs: 120_000, intervalMs: 100 };
+export const LONG_WAIT = { timeoutMs: 120_000, intervalMs: 100 };
 
 export class ArchiveCommands {
   readonly #url: string;
@@ -104,7 +104,7 @@ export function waitForProgress(
     const progress = (await root.backup.status({ timeoutMs: 5_000 })).status?.progress;
     return progress !== undefined && isReached(progress) ? progress : undefined;
   };
-  return waitFor(check, description, PATIENT);
+  return waitFor(check, description, LONG_WAIT);
 }
 
 export function waitUntilArchived(root: Client, revision: number): Promise<BackupProgress> {

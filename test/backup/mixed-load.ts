@@ -15,7 +15,7 @@ export const KNOWN_VALUE = "a value that encryption must hide";
 const WRITERS = 4;
 const GROUPS = 30;
 const KEYS_PER_GROUP = 20;
-/** What a killed member or a concurrent change of users can cause. The outcome of such a request is unknown. */
+/** A killed member or a concurrent change of users causes these errors. The outcome of the request is unknown. */
 const EXPECTED_ERROR = /revision (of auth store|in header) is old|lease not found|been compacted/;
 const TRANSIENT_CODES: ReadonlySet<number> = new Set([4, 14]);
 const TIMEOUT = { timeoutMs: 3_000 };

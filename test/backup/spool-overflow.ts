@@ -5,7 +5,7 @@ import type { Ctl } from "../harness/ctl.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import {
   ArchiveCommands,
-  PATIENT,
+  LONG_WAIT,
   waitForProgress,
   waitUntilArchived,
 } from "./archive-commands.ts";
@@ -37,7 +37,7 @@ export async function overflowSpool(
     await Promise.all([put(), put(), put()]).catch((error: Error) => failures.push(error));
     return (await root.backup.status()).status?.progress?.spoolOverflowed;
   };
-  await waitFor(isOverflowed, "the spool to overflow", { ...PATIENT, intervalMs: 20 });
+  await waitFor(isOverflowed, "the spool to overflow", { ...LONG_WAIT, intervalMs: 20 });
   assert.deepEqual(failures, []);
   const lost = { revision: await put(), time: new Date().toISOString() };
   // Another member could fill the gap until it has released its Raft log too.

@@ -22,7 +22,7 @@ import { connect, deploy, type Deployment, readTls } from "../soak/deployment.ts
 import {
   ArchiveCommands,
   bootstrapFlags,
-  PATIENT,
+  LONG_WAIT,
   waitForProgress,
   waitUntilArchived,
 } from "./archive-commands.ts";
@@ -112,7 +112,7 @@ export class TotalLoss {
     }
     await load.stop();
     const isExpired = async (): Promise<boolean> => (await root.lease.leases()).leases.length === 1;
-    await waitFor(isExpired, "the short leases to expire", PATIENT);
+    await waitFor(isExpired, "the short leases to expire", LONG_WAIT);
     const { revision } = (await app.kv.put({ key: `${PREFIX}last`, value: "" })).header!;
     assert.equal((await waitUntilArchived(root, revision)).gapsTotal, 0);
     await waitFor(() => trace.revision === revision, "the trace to catch up");
@@ -228,7 +228,7 @@ export class TotalLoss {
 
   /** The member stays down until another has taken over its role, or while the archive is unreachable for some writes. */
   async #restart(role: "archiver" | "leader", isArchiveUp = true): Promise<void> {
-    const member = await waitFor(() => this.#find(role), `the ${role}`, PATIENT);
+    const member = await waitFor(() => this.#find(role), `the ${role}`, LONG_WAIT);
     await member.kill();
     await waitForMore(() => this.#trace.writes.length, 100, "writes");
     if (isArchiveUp) await waitUntilArchived(this.deployment.root, this.#trace.revision);
@@ -243,13 +243,13 @@ export class TotalLoss {
       (await root.backup.status({ endpoint })).status!.spoolBytes > 0;
     const countSpooling = async (): Promise<number> =>
       (await Promise.all(endpoints.map(isSpooling))).filter(Boolean).length;
-    await waitFor(async () => (await countSpooling()) === 3, "the spools to fill", PATIENT);
+    await waitFor(async () => (await countSpooling()) === 3, "the spools to fill", LONG_WAIT);
     await waitForMore(() => this.#trace.writes.length, 500, "writes");
     await this.#restart("archiver", false);
     await recover();
     await waitUntilArchived(root, this.#trace.revision);
     await waitForProgress(root, "the error to clear", ({ error }) => error === "");
-    await waitFor(async () => (await countSpooling()) === 0, "the spools to drain", PATIENT);
+    await waitFor(async () => (await countSpooling()) === 0, "the spools to drain", LONG_WAIT);
     this.#options.log("the spools covered an archive outage");
   }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { PATIENT, waitUntilArchived } from "../backup/archive-commands.ts";
+import { LONG_WAIT, waitUntilArchived } from "../backup/archive-commands.ts";
 import { directoryLocation } from "../backup/archive-location.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { deploy } from "./deployment.ts";
@@ -32,7 +32,7 @@ test("kube-apiserver keeps running through a live restore, and its clients see t
       assert.deepEqual(informer.payloads, expected);
       return true;
     };
-    await waitFor(isReached, "the list, the watch cache and the informer", PATIENT);
+    await waitFor(isReached, "the list, the watch cache and the informer", LONG_WAIT);
   };
 
   const changed = await store("changed", "old");
@@ -54,5 +54,5 @@ test("kube-apiserver keeps running through a live restore, and its clients see t
   await store("added", "after");
   await waitForState({ changed: "after", deleted: "old", added: "after" });
   assert.equal(informer.lists, lists, "the new watch has ended too");
-  await waitFor(() => apiserver.isReady(), "/readyz", PATIENT);
+  await waitFor(() => apiserver.isReady(), "/readyz", LONG_WAIT);
 });

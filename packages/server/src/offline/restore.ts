@@ -69,7 +69,7 @@ export interface RestoreDeps {
   readonly createLoader: (directory: string) => EngineBulkLoader;
 }
 
-/** What was written to a new store. */
+/** Describes the data that was written to a new store. */
 export interface StoreContents {
   /** Equal on members that restored the same data. */
   readonly digest: Uint8Array;

@@ -82,7 +82,7 @@ function examineGaps({ spoolOverflowed, lastGap }: BackupProgress, now: number):
     problems.push({
       severity: "critical",
       problem: "the backup spool has overflowed, so the archive will have a gap",
-      next: ["make the archive reachable; to outlast longer outages, raise --backup-spool-bytes"],
+      next: ["make the archive reachable; to cover longer outages, raise --backup-spool-bytes"],
     });
   }
   if (lastGap !== undefined && now - lastGap.detectedTime < DAY_MS) {

@@ -161,7 +161,7 @@ export class ArchiveMaintenance {
     const { env, state, target, progress, isChainWhole, catchUp } = this.#options;
     const startMs = env.clock.monotonicMs();
     this.#nextMs = startMs + INTERVAL_MS;
-    // What was reported before the listing must be in it.
+    // The listing must contain every object that was reported before it began.
     const { startIndex, id } = this.#options.timeline;
     const hasChain = progress.url === target.store.url && progress.snapshotIndex >= startIndex;
     const expected = hasChain && isChainWhole() ? { ...progress } : undefined;

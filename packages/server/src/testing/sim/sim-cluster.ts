@@ -41,7 +41,7 @@ const DEFAULT_TARGET = {
   spoolBytesMax: 2 ** 20,
 };
 
-/** What the clusters of a scenario share. */
+/** Holds the time, the random source and the archive that the clusters of a scenario share. */
 export class SimWorld {
   readonly time: SimTime = new SimTime();
   readonly clock: SimClock = this.time.createClock();

@@ -32,7 +32,7 @@ export interface LiveRestore {
 }
 
 export interface LiveSource {
-  /** What is restored, such as "revision 7 of backup.db, 3 keys". */
+  /** Describes the restored state, such as "revision 7 of backup.db, 3 keys". */
   readonly description: string;
   /** The highest revision that clients of the backed-up cluster may have seen. */
   readonly revisionMin: number;

@@ -11,7 +11,7 @@ import {
 import { CtlError } from "../../../ctl-error.ts";
 import { ExitCode } from "../../../exit-codes.ts";
 import { formatError } from "../../../format-error.ts";
-import { type Patience, retryTransient } from "./retry-transient.ts";
+import { type RetryLimits, retryTransient } from "./retry-transient.ts";
 
 export interface Upload {
   readonly totalBytes: number;
@@ -146,8 +146,8 @@ export class RestoreSteps {
     throw new CtlError(ExitCode.error, text);
   }
 
-  #request(step: Partial<RestoreRequest>, patience: Patience): Promise<RestoreResponse> {
-    const { signal } = patience;
-    return retryTransient(patience, () => this.#send({ id: this.#id, ...step }, { signal }));
+  #request(step: Partial<RestoreRequest>, limits: RetryLimits): Promise<RestoreResponse> {
+    const { signal } = limits;
+    return retryTransient(limits, () => this.#send({ id: this.#id, ...step }, { signal }));
   }
 }

@@ -3,7 +3,7 @@ import { isTransient } from "../../../bulk/run-bulk-change.ts";
 
 const BACKOFF_MS = 250;
 
-export interface Patience {
+export interface RetryLimits {
   /** No attempt starts later than this after the first. */
   readonly limitMs: number;
   readonly signal?: AbortSignal | undefined;
@@ -11,7 +11,7 @@ export interface Patience {
 
 /** Repeats an idempotent operation through member failures and elections. */
 export async function retryTransient<T>(
-  { limitMs, signal }: Patience,
+  { limitMs, signal }: RetryLimits,
   operation: () => Promise<T>,
 ): Promise<T> {
   const deadline = performance.now() + limitMs;

@@ -52,7 +52,7 @@ export class TestReader {
 
   async options(warnings: string[] = []): Promise<ReplayOptions> {
     const { fs, random } = this.#archive.env;
-    const workDirectory = `/work/${random.nextUint64()}`;
+    const workDirectory = `/scratch/${random.nextUint64()}`;
     await createPrivateDirectory(fs, workDirectory);
     return { workDirectory, advance: () => undefined, warn: (text) => warnings.push(text) };
   }
