@@ -63,12 +63,13 @@ describe("failover", () => {
   test("without quorum, a request that requires a leader fails immediately", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const client = connect(t, cluster);
-    await client.kv.put({ key: bytes("k") });
     const [survivor, ...others] = cluster.members;
+    const endpoint = survivor?.endpoint ?? "";
+    // Only the member that responds is certain to have applied the put.
+    await client.kv.put({ key: bytes("k") }, { endpoint });
     for (const member of others) {
       await member.kill();
     }
-    const endpoint = survivor?.endpoint ?? "";
     const serializableRange = { key: bytes("k"), serializable: true };
     assert.equal((await client.kv.range(serializableRange, { endpoint })).count, 1);
     const watcher = client.watch({ key: bytes("k"), hasLeader: true, endpoint });
