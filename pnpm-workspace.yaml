@@ -14,7 +14,11 @@ onlyBuiltDependencies:
   - esbuild
 ignoredBuiltDependencies:
   - koffi
+  - msgpackr-extract
   - protobufjs
 
 # Manifests hold plain versions, so that npm can install this repository by its URL too.
 linkWorkspacePackages: true
+
+# The RocksDB binding declares Node.js 22.18, but also runs on 20. Without this, pnpm would skip it there.
+nodeVersion: 22.18.0

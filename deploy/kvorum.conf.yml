@@ -48,6 +48,10 @@ auto-compaction-retention: "1h"
 # Separate directory for the write-ahead log. By default it is inside data-dir.
 #wal-dir: ""
 
+# Storage engine of a new data directory: leveldb or rocksdb. An existing directory keeps its engine, and
+# rejects another.
+#storage-engine: leveldb
+
 # Applied entries between Raft log compactions.
 #snapshot-count: 10000
 

@@ -4,7 +4,14 @@ import { build as bundle, type BuildOptions, type Metafile } from "esbuild";
 import { writeLineTable } from "./line-tables.ts";
 
 /** Native libraries are installed rather than bundled. ink imports its devtools only in development mode. */
-const EXTERNAL = ["@node-rs/crc32", "classic-level", "bcrypt", "koffi", "react-devtools-core"];
+const EXTERNAL = [
+  "@harperfast/rocksdb-js",
+  "@node-rs/crc32",
+  "classic-level",
+  "bcrypt",
+  "koffi",
+  "react-devtools-core",
+];
 
 /** The SDK warns that its future releases drop older Node.js releases, which does not concern a bundled copy. */
 export const QUIET_AWS_SDK = {

@@ -25,6 +25,8 @@ export interface MemberDetails {
   readonly lastWriteMs?: number;
   /** An absolute path. */
   readonly dataDir?: string;
+  /** Absent before 0.3.0, when every member ran on LevelDB. */
+  readonly storageEngine?: string;
   /** Absent if the member knows of no rescue, and before 0.3.0. */
   readonly rescue?: RescueDetails | undefined;
   /** The peers that this member rejects; absent if there are none. */

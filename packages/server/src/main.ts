@@ -101,6 +101,9 @@ async function joinIfNeeded(
   env: Env,
 ): Promise<Admission | undefined> {
   if (config.join === undefined) return undefined;
+  // An unusable engine must fail before the invitation is used up.
+  const { checkEngine } = await import("./storage/engines.ts");
+  await checkEngine(env, config.dataDir, config.storageEngine);
   const { joinCluster } = await import("./discovery/join/join-cluster.ts");
   return joinCluster(config, config.join, { input, env });
 }

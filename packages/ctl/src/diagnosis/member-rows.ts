@@ -1,4 +1,4 @@
-/** Formats the members of a cluster as a table, at most 80 columns wide. */
+/** Formats the members of a cluster as a table. */
 import { humanizeBytes } from "../go/humanize.ts";
 import type { Style } from "../io/style.ts";
 import { alignCells, COLUMN_GAP, measureColumns } from "../printers/columns.ts";
@@ -19,6 +19,7 @@ export interface MemberRow {
   /** The number of log entries that the member has yet to apply. */
   readonly behind: number | undefined;
   readonly release: string | undefined;
+  readonly storageEngine: string | undefined;
   /** The process start time in Unix milliseconds. */
   readonly upSince: number | undefined;
 }
@@ -32,6 +33,8 @@ export const HEADER: readonly string[] = [
   "version",
   "up",
 ];
+/** The last column of every table, because scripts select the others by position. */
+export const ENGINE_HEADING = "engine";
 
 export function memberRows(state: ClusterState, { findings }: Diagnosis): readonly MemberRow[] {
   const behind = applyLagByMember(state);
@@ -42,6 +45,7 @@ export function memberRows(state: ClusterState, { findings }: Diagnosis): readon
     health: getHealth(member, state, withFindings.has(member.name)),
     behind: behind.get(member.id),
     release: formatRelease(member),
+    storageEngine: member.about && (member.about.storageEngine ?? "leveldb"),
     upSince: processStartTime(valueOf(member.metrics)),
   }));
 }
@@ -79,6 +83,11 @@ export function rowCells(row: MemberRow, now: number): readonly string[] {
   ];
 }
 
+export function engineCell({ storageEngine = "-" }: MemberRow): string {
+  return sanitize(storageEngine);
+}
+
+/** Names are truncated to fit this width, which excludes the engine. */
 const COLUMNS = 80;
 const NUMERIC_COLUMNS = new Set(["behind", "size", "up"]);
 
@@ -88,10 +97,10 @@ export function memberLines(
   { good, bad, strong }: Style,
 ): readonly string[] {
   const cells = [
-    HEADER.map((name) => name.toUpperCase()),
-    ...rows.map((row) => rowCells(row, now)),
+    [...HEADER, ENGINE_HEADING].map((name) => name.toUpperCase()),
+    ...rows.map((row) => [...rowCells(row, now), engineCell(row)]),
   ];
-  const [, ...others] = measureColumns(cells);
+  const others = measureColumns(cells).slice(1, -1);
   const nameWidth = others.reduce((left, width) => left - width - COLUMN_GAP.length, COLUMNS);
   const fitted = cells.map(([name = "", ...more]) => [truncate(name, nameWidth), ...more]);
   const styles = [strong, ...rows.map(({ health }) => (health === "ok" ? good : bad))];
@@ -116,6 +125,7 @@ export function memberJson(row: MemberRow): Readonly<Record<string, unknown>> {
     sizeInUse: status?.dbSizeInUse,
     revision: status?.header?.revision,
     version: release,
+    storageEngine: rest.storageEngine,
     upSince: upSince === undefined ? undefined : new Date(upSince).toISOString(),
   };
 }

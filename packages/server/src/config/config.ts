@@ -1,8 +1,9 @@
 /** The daemon's configuration, validated and converted to internal units. */
+import type { StorageEngine } from "@kvorum/proto";
 import { HOST_SPECIFIC_FLAGS, SHARED_FLAGS } from "../lib/flag-scopes.ts";
 import { type AuthTokenSettings, authTokenSettings } from "./auth-token.ts";
 import { type BackupSettings, backupSettings } from "./backup-settings.ts";
-import { getDataDir } from "./data-dir.ts";
+import { getDataDir, getStorageEngine } from "./data-dir.ts";
 import { type DiscoverySettings, discoverySettings } from "./discovery-settings.ts";
 import type { FeatureGates } from "./feature-gates.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
@@ -31,6 +32,8 @@ export interface Config {
   readonly dataDir: string;
   /** Empty if the WAL is inside the data directory. */
   readonly walDir: string;
+  /** Undefined selects the engine that the data directory records, or the default for a new one. */
+  readonly storageEngine: StorageEngine | undefined;
   /** True if `--data-dir` was empty and the default is used. */
   readonly dataDirIsDefault: boolean;
 
@@ -162,6 +165,7 @@ type BootstrapPart = Part<
   | "dataDir"
   | "dataDirIsDefault"
   | "walDir"
+  | "storageEngine"
   | "listenPeerUrls"
   | "listenClientUrls"
   | "listenClientHttpUrls"
@@ -182,6 +186,7 @@ function bootstrapPart(flags: FlagSet, fromFile: boolean): BootstrapPart {
     dataDir: getDataDir(flags),
     dataDirIsDefault: flags.get("data-dir", "string") === "",
     walDir: flags.get("wal-dir", "string"),
+    storageEngine: getStorageEngine(flags),
     listenPeerUrls: flags.get("listen-peer-urls", "urls"),
     listenClientUrls: flags.get("listen-client-urls", "urls"),
     listenClientHttpUrls: flags.get("listen-client-http-urls", "urls"),

@@ -15,9 +15,8 @@ import { readCheckpointPosition } from "../member/apply/checkpoint-position.ts";
 import { etcdBuckets } from "../member/snapshots/etcd-buckets.ts";
 import { CorruptRecordError, type VersionId } from "../mvcc/records/corrupt-records.ts";
 import { EngineView } from "../storage/engine-view.ts";
-import { openBlobEngine } from "../storage/blobs/blob-engine.ts";
 import type { Engine } from "../storage/engine.ts";
-import { checkedLevelOpener, SECONDARY_HANDLE } from "../storage/level/classic-level.ts";
+import { openSecondary } from "../storage/engines.ts";
 import type {
   BackupCorruption,
   BackupHeader,
@@ -49,7 +48,6 @@ try {
 }
 
 const host = { clock: nodeClock, fs: new NodeFileSystem() };
-const openLevel = checkedLevelOpener({ ...host, sharing: SECONDARY_HANDLE });
 
 /** The number of chunks of the current file that the main thread has not returned yet. */
 let chunksInFlight = 0;
@@ -73,8 +71,7 @@ port.on("message", (message: BackupRequest | StopRequest | Uint8Array) => {
 });
 
 async function createFile({ directory, requestCounter, isPartial }: BackupRequest): Promise<void> {
-  const level = await openLevel(directory);
-  const engine = await openBlobEngine(level, directory, { ...host, isSecondary: true });
+  const engine = await openSecondary(host, directory);
   try {
     await send(engine, requestCounter, isPartial);
   } catch (error) {

@@ -7,7 +7,7 @@ import { assert } from "../lib/assert.ts";
 import { errorCode } from "../lib/error-code.ts";
 import type { SnapshotFile } from "../member/member-options.ts";
 import { CorruptRecordError, type VersionId } from "../mvcc/records/corrupt-records.ts";
-import type { EngineSharing } from "../storage/level/classic-level.ts";
+import type { EngineSharing } from "../storage/engine.ts";
 
 /** Each thread uses a few tens of megabytes and one CPU. */
 const THREADS_MAX = 2;

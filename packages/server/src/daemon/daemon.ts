@@ -25,7 +25,7 @@ import { exchangeRescueReports } from "../peer/rescue-exchange.ts";
 import { PeerServer } from "../peer/server.ts";
 import { PeerTransport } from "../peer/transport.ts";
 import type { PkiCluster } from "../pki/peer-protocol.ts";
-import { createLevelEngines } from "../storage/level/clone.ts";
+import { createEngines } from "../storage/engines.ts";
 import { openStoreDir } from "../storage/store-dir.ts";
 import { getMemberDetails } from "./member-details.ts";
 import { openBackupTarget } from "./backup-target.ts";
@@ -191,7 +191,7 @@ export class Daemon {
       config.walDir === "" ? join(dataDir, "member", "wal") : resolve(config.walDir);
     const settings = memberSettings(config, walDirectory);
     const backups = new BackupThreads();
-    const engines = createLevelEngines({ clock, fs, log, sharing: backups });
+    const engines = createEngines({ clock, fs, log, sharing: backups }, config.storageEngine);
     const disks = memberDisks(env, dataDir, walDirectory);
     this.#disks = disks;
     const diskSpace = disks.data;

@@ -8,14 +8,21 @@ import type { TlsConfigs } from "./tls-configs.ts";
 
 type DescribedMember = Pick<
   Member,
-  "dataDirectory" | "lastEntry" | "lastWriteMs" | "releases" | "rescues" | "backup"
+  | "dataDirectory"
+  | "lastEntry"
+  | "lastWriteMs"
+  | "releases"
+  | "rescues"
+  | "backup"
+  | "storageEngine"
 >;
 
 export function getMemberDetails(
-  { dataDirectory: dataDir, lastEntry, lastWriteMs, releases, rescues, backup }: DescribedMember,
+  member: DescribedMember,
   { clients, peers, pki }: TlsConfigs,
   refused: readonly RejectedMember[],
 ): MemberDetails {
+  const { dataDirectory: dataDir, lastEntry, lastWriteMs, releases, rescues, backup } = member;
   const backupStatus = backup.status();
   return {
     version: KVORUM_VERSION,
@@ -25,6 +32,7 @@ export function getMemberDetails(
     lastLogIndex: lastEntry.index,
     ...(lastWriteMs !== undefined && { lastWriteMs }),
     dataDir,
+    storageEngine: member.storageEngine,
     rescue: rescues.details,
     ...(refused.length > 0 && { refused }),
     ...(pki !== undefined && { pki: pki.details }),
@@ -33,7 +41,7 @@ export function getMemberDetails(
 }
 
 export function memberDetailsMetrics(details: MemberDetails, pki: Pki | undefined): MetricFamily[] {
-  const { version, clusterVersion } = details;
+  const { version, clusterVersion, storageEngine = "" } = details;
   // Alerts on this metric use thresholds of weeks, which a short-lived certificate is always below.
   const certificates = details.certificates.filter(({ side, renews }) => {
     return renews !== true || pki?.policy(side).isRenewedOnSchedule() !== true;
@@ -48,6 +56,11 @@ export function memberDetailsMetrics(details: MemberDetails, pki: Pki | undefine
       "kvorum_cluster_version",
       "The lowest Kvorum release among the members, as a label with the value 1.",
       [[labels({ cluster_version: clusterVersion }), 1]],
+    ),
+    gauge(
+      "kvorum_storage_engine",
+      "The storage engine of this member, as a label with the value 1.",
+      [[labels({ engine: storageEngine }), 1]],
     ),
     gauge(
       "kvorum_certificate_days_left",

@@ -10,7 +10,7 @@ import { SERVER_BYTES_MAX } from "../rpc/http2/limits.ts";
 import type { ListenAddress } from "../rpc/listener.ts";
 import { ReadAdmission } from "../rpc/read-admission.ts";
 import { type OnRejection, Rejections } from "../rpc/rejections.ts";
-import { heldFilesMax } from "../storage/level/held-files.ts";
+import { engineFilesMax } from "../storage/engines.ts";
 
 const MIB = 1024 * 1024;
 /** Assumed if the system does not report a limit: macOS allows at least this many, and Windows has no limit. */
@@ -27,8 +27,7 @@ function clamp(value: number, min: number, max: number): number {
 
 /** Returns the connection limit for each kind of port. Clients get the descriptors that are left over. */
 export function connectionLimits(openFiles: number): Record<ListenerKind, number> {
-  // LevelDB uses up to a fifth of the process's limit for open tables.
-  const storage = Math.ceil(openFiles / 5) + heldFilesMax(openFiles);
+  const storage = engineFilesMax(openFiles);
   // Reserved for the runtime, the WAL, backups and outgoing peer connections.
   const internal = clamp(openFiles / 8, 64, 1024);
   const peer = clamp(openFiles / 8, 16, PEER_CONNECTIONS_MAX);

@@ -1,8 +1,10 @@
 /** `kvorum dev`: a local development cluster. Without `--data-dir`, its data is deleted on exit. */
 import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { getStorageEngine } from "../config/data-dir.ts";
 import { supported } from "../config/flags/definition.ts";
 import type { FlagSet } from "../config/flags/flag-set.ts";
+import { FLAGS } from "../config/flags/flags.ts";
 import { parseSubcommand, type Subcommand } from "../config/flags/subcommand.ts";
 import { isPortFree } from "../env/free-ports.ts";
 import { ValueError } from "../lib/value-error.ts";
@@ -21,6 +23,7 @@ export const COMMAND: Subcommand = {
     supported("members", "uint", "1", "Number of members."),
     supported("port", "uint", "2379", "Client port of the first member."),
     supported("data-dir", "string", "", "Keep the data in this directory across restarts."),
+    { ...FLAGS.get("storage-engine")!, help: "Storage engine for new data: leveldb or rocksdb." },
     supported("verbose", "bool", "false", "Show the members' logs."),
   ],
 };
@@ -59,6 +62,7 @@ async function memberOptions(flags: FlagSet): Promise<MemberOptions[]> {
     const name = `m${index + 1}`;
     options.push({
       name,
+      storageEngine: getStorageEngine(flags),
       ...(await choosePorts(flags.get("port", "uint") + index * PORT_STEP, dataDir !== "")),
       ...(dataDir === "" ? {} : { dataDir: join(resolve(dataDir), name) }),
       ...(flags.get("verbose", "bool")

@@ -17,6 +17,8 @@ export interface MemberOptions {
   readonly name?: string;
   /** The data directory. Default: a temporary directory, which `stop` removes. */
   readonly dataDir?: string;
+  /** The engine of a new data directory. Default: the one that the directory records, or `leveldb`. */
+  readonly storageEngine?: "leveldb" | "rocksdb" | undefined;
   /** The client port on 127.0.0.1. Default: a free port. */
   readonly clientPort?: number;
   /** The peer port on 127.0.0.1. Default: a free port. */
@@ -131,6 +133,7 @@ function failStart(failure: Error | undefined): never {
 async function createConfig(plan: MemberPlan, initialCluster: string): Promise<Config> {
   const clientUrl = loopbackUrl(plan.clientPort);
   const peerUrl = loopbackUrl(plan.peerPort);
+  const { storageEngine } = plan.options;
   const flags = {
     name: plan.name,
     "data-dir": plan.dataDir,
@@ -139,6 +142,7 @@ async function createConfig(plan: MemberPlan, initialCluster: string): Promise<C
     "listen-peer-urls": peerUrl,
     "initial-advertise-peer-urls": peerUrl,
     "initial-cluster": initialCluster,
+    ...(storageEngine !== undefined && { "storage-engine": storageEngine }),
     ...plan.options.flags,
   };
   const argv = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);

@@ -18,7 +18,7 @@ import { BOOTSTRAP_TERM } from "../member/bootstrap/bootstrap.ts";
 import { checkNoUnfinishedRestore } from "../member/bootstrap/unfinished-restore.ts";
 import type { DataLocation } from "../offline/rescue/opened-directory.ts";
 import { readSurvivor, type Survivor } from "../offline/rescue/survivor.ts";
-import { createLevelEngines } from "../storage/level/clone.ts";
+import { createEngines } from "../storage/engines.ts";
 import { type InitConfig, isSameValue } from "./init-config-file.ts";
 import { listDirectory, readText } from "./init-files.ts";
 import type { InitOptions } from "./init-options.ts";
@@ -62,7 +62,8 @@ export async function checkSameRequest(
     );
   };
   for (const [flag, value] of options.memberFlags) {
-    if (flag === "data-dir") continue;
+    // The store records its engine, and `checkEngine` compares it.
+    if (flag === "data-dir" || flag === "storage-engine") continue;
     const actual = saved.flags[flag] ?? saved.newerFlags?.[flag] ?? FLAGS.get(flag)!.default;
     check(flag, isSameValue(flag, actual, value), `${flag} ${actual}`);
   }
@@ -119,7 +120,7 @@ export async function readMember(env: Env, location: DataLocation): Promise<Surv
     }
     throw new ValueError(`wal-dir ${walDir} is not empty: choose another directory`);
   }
-  const member = await readSurvivor({ env, engines: createLevelEngines(env) }, location);
+  const member = await readSurvivor({ env, engines: createEngines(env) }, location);
   if (!("reason" in member)) return member;
   throw new ValueError(`${dataDir} holds unusable data (${member.reason}): ${OTHER_DIRECTORY}`);
 }

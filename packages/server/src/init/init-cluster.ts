@@ -4,6 +4,7 @@
  */
 import { hostname, networkInterfaces } from "node:os";
 import { dirname, join, resolve } from "node:path";
+import { getStorageEngine } from "../config/data-dir.ts";
 import {
   JOINED_DIR,
   JOINED_FILE,
@@ -18,7 +19,7 @@ import { quote, ValueError } from "../lib/value-error.ts";
 import { computeClusterId, computeMemberId, formatId } from "../membership/member.ts";
 import type { Survivor } from "../offline/rescue/survivor.ts";
 import { createClusterPki } from "../pki/bootstrap.ts";
-import { tryLock } from "../storage/level/lock.ts";
+import { checkEngine, tryLock } from "../storage/engines.ts";
 import { ADMIN_USER, AdminContext, type AdminCredentials } from "./admin-context.ts";
 import { enableAuth, loadMemberConfig } from "./enable-auth.ts";
 import {
@@ -94,6 +95,7 @@ class Initializer {
   }
 
   async run(): Promise<InitResult> {
+    await checkEngine(this.#env, this.#dataDir, getStorageEngine(this.#config.flags));
     try {
       return (await this.#checkFinished()) ?? (await this.#runLocked());
     } catch (error) {
@@ -261,7 +263,8 @@ class Initializer {
     const endpoints = config.advertiseClientUrls.map(({ text }) => text);
     await new AdminContext(fs, journal).create(admin, endpoints, this.#directories);
     try {
-      await enableAuth(config, admin, this.#env);
+      const storageEngine = getStorageEngine(this.#config.flags);
+      await enableAuth({ ...config, storageEngine }, admin, this.#env);
     } finally {
       for (const path of [join(dataDir, "member"), directory, this.#walDir]) {
         await matchTreeOwner(fs, path, dataDir);

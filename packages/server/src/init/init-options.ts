@@ -29,6 +29,7 @@ export const URL_FLAGS = [
 export const MEMBER_FLAGS: readonly string[] = [
   "name",
   "data-dir",
+  "storage-engine",
   "member-cert-ttl",
   ...URL_FLAGS,
 ];
@@ -50,6 +51,7 @@ export const COMMAND: Subcommand = {
     supported("peer-port", "uint", "2380", "Port for other members."),
     ...URL_FLAGS.map((name) => supported(name, "urls", "", "Overrides the address and port.")),
     text("data-dir", `Default: ${SERVICE_DATA_DIR} for root, else ./${USER_DATA_DIR}.`),
+    { ...FLAGS.get("storage-engine")!, help: "Storage engine: leveldb or rocksdb." },
     text("config-file", `Default: ${SERVICE_CONFIG_FILE} for root, else ./${USER_CONFIG_FILE}.`),
     supported("context", "string", "kvorum", "Name of the kvorumctl context to create."),
     text("contexts-file", "File to add the context to. Default: the one that kvorumctl reads."),

@@ -39,7 +39,7 @@ export const REMEMBERED_FLAGS: readonly string[] = words(`
 
 /** Local flags that apply only to the run that they are given for. */
 export const PER_RUN_FLAGS: readonly string[] = words(`
-  config-file version data-dir join join-file force-new-cluster unsafe-no-fsync
+  config-file version data-dir join join-file force-new-cluster unsafe-no-fsync storage-engine
   initial-cluster initial-cluster-state initial-cluster-token
   discovery-cacert discovery-cert discovery-dial-timeout discovery-endpoints discovery-fallback
   discovery-insecure-skip-tls-verify discovery-insecure-transport discovery-keepalive-time

@@ -76,6 +76,8 @@ export interface MemberStore {
   readonly backend: Backend;
   /** Holds all of the member's on-disk state, except the WAL if that has its own directory. */
   readonly dataDirectory: string;
+  /** For display only. */
+  readonly engineName: string;
   /** The directory of the live store. */
   readonly directory: string;
   /** Creates an empty staging store next to the live one. */

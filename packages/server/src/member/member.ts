@@ -240,6 +240,10 @@ export class Member {
     return this.#opened.store.dataDirectory;
   }
 
+  get storageEngine(): string {
+    return this.#opened.store.engineName;
+  }
+
   /** The last entry of the log, committed or not. */
   get lastEntry(): LogPosition {
     const { stableLog } = this.#opened;

@@ -2,6 +2,7 @@
  * Offline operations on files, without a running member: the part of the server code that the CLI needs. Each function
  * imports its dependencies lazily, because loading all of them would take longer than most operations.
  */
+import type { StorageEngine } from "@kvorum/proto";
 import type { LogLevel } from "../env/env.ts";
 import { createNodeEnv } from "../env/node-env.ts";
 import { RootFileSystem } from "../env/root-file-system.ts";
@@ -12,7 +13,7 @@ import type { DefragmentResult } from "./defragment.ts";
 import type { FileHash } from "./hash-kv.ts";
 import type { IssueOptions } from "./issue-certificate.ts";
 import type { RecoverableData } from "./rescue/find-survivors.ts";
-import type { DataLocation, RescueDeps } from "./rescue/opened-directory.ts";
+import type { DataLocation } from "./rescue/opened-directory.ts";
 import type { RestoreDeps, RestoreOptions } from "./restore.ts";
 import type { SnapshotStatus } from "./status.ts";
 
@@ -34,19 +35,11 @@ export type { SnapshotStatus } from "./status.ts";
 const ROOT = 0;
 
 /** Files written as root get the owner of their directory, so that the member can still use them. */
-async function createDeps(logLevel: LogLevel): Promise<RescueDeps> {
-  const { createLevelEngines } = await import("../storage/level/clone.ts");
+async function createDeps(logLevel: LogLevel, engine?: StorageEngine): Promise<RestoreDeps> {
+  const { createEngines, tryLock } = await import("../storage/engines.ts");
   const nodeEnv = createNodeEnv({ logLevel });
   const env = nodeEnv.fs.uid === ROOT ? { ...nodeEnv, fs: new RootFileSystem() } : nodeEnv;
-  return { env, engines: createLevelEngines(env) };
-}
-
-async function createRestoreDeps(): Promise<RestoreDeps> {
-  const { LevelBulkLoader } = await import("../storage/level/bulk-loader.ts");
-  const { tryLock } = await import("../storage/level/lock.ts");
-  const { env, engines } = await createDeps("warn");
-  const createLoader = (directory: string) => new LevelBulkLoader(env.fs, directory);
-  return { env, engines, tryLock, createLoader };
+  return { env, engines: createEngines(env, engine), tryLock };
 }
 
 /** Throws if the file is missing or is not a valid bbolt database. */
@@ -75,7 +68,7 @@ export async function compareSnapshots(before: string, after: string): Promise<F
  */
 export async function restoreSnapshot(options: RestoreOptions): Promise<void> {
   const { restoreInto } = await import("./restore.ts");
-  return restoreInto(await createRestoreDeps(), options);
+  return restoreInto(await createDeps("warn", options.storageEngine), options);
 }
 
 /** Opens a backup archive at a `file://` or `s3://` URL. Rejects if the URL or the identities are malformed. */
@@ -86,7 +79,7 @@ export async function openArchive(url: string, options: ArchiveOptions): Promise
   const { identities, environment } = options;
   const age = identities === undefined ? undefined : await import("../backup-archive/age.ts");
   const decryptor = await age?.createDecryptor(identities!);
-  const deps = await createRestoreDeps();
+  const deps = await createDeps("warn", options.storageEngine);
   const store = await openObjectStore(parseStoreUrl(url), deps.env, environment);
   return new ArchiveReader({ deps, store, decryptor });
 }
@@ -97,7 +90,7 @@ export async function loadSnapshot(
   options: { readonly workDirectory: string; readonly skipHashCheck?: boolean },
 ): Promise<RestoredState> {
   const { loadSnapshotFile } = await import("./archive/restored-state.ts");
-  return loadSnapshotFile(await createRestoreDeps(), path, options);
+  return loadSnapshotFile(await createDeps("warn"), path, options);
 }
 
 /**

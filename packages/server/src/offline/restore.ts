@@ -7,6 +7,7 @@
  * The cluster id depends on the restored data, so a member with different data, or none, is rejected as
  * belonging to another cluster.
  */
+import type { StorageEngine } from "@kvorum/proto";
 import { FileSource } from "../backup/random-access-source.ts";
 import type { Env } from "../env/env.ts";
 import { createPrivateDirectory } from "../env/private-directory.ts";
@@ -28,7 +29,8 @@ import { bumpRevision } from "../mvcc/compaction/compact-marks.ts";
 import { decodeConfChangeV1 } from "../raft/codec.ts";
 import { createConfState, type SnapshotMetadata } from "../raft/messages.ts";
 import type { Backend } from "../storage/backend.ts";
-import type { EngineBulkLoader, Engines } from "../storage/engine.ts";
+import { createBulkLoader } from "../storage/create-bulk-loader.ts";
+import type { Engines } from "../storage/engine.ts";
 import { openBackend } from "../storage/open-backend.ts";
 import { StoreBulkLoader } from "../storage/store-bulk-loader.ts";
 import { storeName, writePointer } from "../storage/store-pointer.ts";
@@ -46,6 +48,8 @@ export interface RestoreOptions {
   readonly initialCluster: string;
   readonly initialClusterToken: string;
   readonly initialAdvertisePeerUrls: readonly string[];
+  /** Defaults to LevelDB. */
+  readonly storageEngine?: StorageEngine | undefined;
   /** Accepts a file with a missing or wrong digest, such as a file copied from a data directory. */
   readonly skipHashCheck: boolean;
   /** Added to the revision of the last write; 0 leaves that revision unchanged. */
@@ -58,15 +62,13 @@ export interface RestoreOptions {
 /** The options that describe the new member. */
 export type MemberOptions = Omit<
   RestoreOptions,
-  "snapshotPath" | "skipHashCheck" | "bumpRevision" | "markCompacted"
+  "snapshotPath" | "storageEngine" | "skipHashCheck" | "bumpRevision" | "markCompacted"
 >;
 
 export interface RestoreDeps {
   readonly env: Env;
   readonly engines: Engines;
   readonly tryLock: TryLock;
-  /** Creates the storage engine's files in an existing, empty directory. */
-  readonly createLoader: (directory: string) => EngineBulkLoader;
 }
 
 /** Describes the data that was written to a new store. */
@@ -109,14 +111,14 @@ export async function createDataDir(
 
 /** Writes the engine's files for a snapshot file to an empty directory. */
 export async function importFile(
-  { env, createLoader }: RestoreDeps,
+  { env, engines }: RestoreDeps,
   path: string,
   directory: string,
   skipHashCheck = false,
 ): Promise<ImportResult> {
   const source = await FileSource.open(env.fs, path);
   try {
-    const target = new StoreImport(new StoreBulkLoader(createLoader(directory)));
+    const target = new StoreImport(new StoreBulkLoader(createBulkLoader(engines, directory)));
     return await (skipHashCheck ? importSnapshot : importVerifiedSnapshot)(source, target);
   } finally {
     await source.close();

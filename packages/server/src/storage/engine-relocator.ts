@@ -50,7 +50,7 @@ export class EngineRelocator {
   }
 
   async #relocate(handle: StoreHandle): Promise<ReplacementEngine | undefined> {
-    const { fs, memberDir, pointer } = this.#options;
+    const { engines, fs, memberDir, pointer } = this.#options;
     const oldPath = `${memberDir}/${storeName(handle.number)}`;
     const moved = await this.#openClone(oldPath, handle);
     if (moved === undefined) return undefined;
@@ -65,7 +65,11 @@ export class EngineRelocator {
         throw error;
       }
     };
-    return { engine, commit, removeOld: () => fs.remove(oldPath) };
+    const removeOld = (): Promise<void> => {
+      engines.discard?.(oldPath);
+      return fs.remove(oldPath);
+    };
+    return { engine, commit, removeOld };
   }
 
   async #openClone(

@@ -6,6 +6,8 @@
  * `backend.ts` and `checked-value.ts`).
  */
 
+import type { Clock, Log } from "../env/env.ts";
+import type { FileSystem } from "../env/file-system.ts";
 import type { SlabArena } from "../lib/slab-arena.ts";
 
 /** A half-open key range. A missing bound means unbounded. */
@@ -185,8 +187,31 @@ export type EngineOpener = (directory: string) => Promise<Engine>;
  */
 export type EngineCloneOpener = (from: string, into: string) => Promise<Engine | undefined>;
 
+/** The process in which an engine runs. */
+export interface EngineHost {
+  readonly clock: Clock;
+  /** Must see the same files as the engine. Used for directory syncs and sizes. */
+  readonly fs: FileSystem;
+  /** If unset, only the thread that opens a database may use it. */
+  readonly sharing?: EngineSharing;
+  /** Receives a warning when corruption is repaired. */
+  readonly log?: Pick<Log, "warn">;
+}
+
+/** Lets other threads of this process open, by the same directory name, a database that this thread has open. */
+export interface EngineSharing {
+  /** Allows other threads to open the database. */
+  onOpened(directory: string): void;
+  /** Prevents other threads from opening the database, and resolves once they have closed their handles. */
+  onClosing(directory: string): Promise<void>;
+  /** True if another thread may have the database open. */
+  isReadElsewhere(directory: string): boolean;
+}
+
 /** Opens directories with one kind of engine. */
 export interface Engines {
+  /** For operators only. No behavior may depend on it. */
+  readonly name: string;
   readonly open: EngineOpener;
   readonly openClone: EngineCloneOpener;
   /**
@@ -194,6 +219,12 @@ export interface Engines {
    * meanwhile. Rejects if its background compaction changes the files. The two engines have separate locks.
    */
   readonly openLiveClone: EngineCloneOpener;
+  /** Writes the engine's files directly to an existing, empty directory. See `createBulkLoader`. */
+  readonly createLoader?: (directory: string) => EngineBulkLoader;
+  /** Returns the engines of the kind that an existing directory records. Throws if they may not be used. */
+  readonly forDirectory?: (directory: string) => Promise<Engines>;
+  /** Frees anything that a closed engine still holds in a directory, which the caller must then remove. */
+  readonly discard?: (directory: string) => void;
 }
 
 /**

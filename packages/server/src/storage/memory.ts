@@ -169,6 +169,7 @@ class MemoryIterator implements EngineIterator {
 
 /** The engines of one simulated machine. A new instance, as after a simulated crash, holds no directory locks. */
 export class MemoryEngines implements Engines {
+  readonly name = "memory";
   readonly #fs: FileSystem;
   readonly #open = new Set<string>();
 

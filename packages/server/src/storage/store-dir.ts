@@ -61,6 +61,7 @@ export interface StoreDirOptions {
   readonly env: Pick<Env, "clock" | "fs" | "log">;
   /** The data directory, an absolute path. Created if it is missing. */
   readonly dataDir: string;
+  /** For a new directory. An existing one keeps its kind of engine, also when its store is replaced. */
   readonly engines: Engines;
   /** If set, the store recovers from a full disk. Otherwise the first ENOSPC is fatal. */
   readonly diskSpace?: DiskSpaceMonitor | undefined;
@@ -128,6 +129,10 @@ export class StoreDir {
     return this.#storePath(this.#store);
   }
 
+  get engineName(): string {
+    return this.#options.engines.name;
+  }
+
   get walDir(): string {
     return `${this.#memberDir}/wal`;
   }
@@ -173,7 +178,7 @@ export class StoreDir {
       const engine = await engines.open(path);
       store = await openStore(this.#options, this.#memberDir, this.#pointer, engine, handle);
     } catch (error) {
-      await env.fs.remove(path).catch(() => undefined);
+      await removeStore(this.#options, path).catch(() => undefined);
       throw error;
     }
     return {
@@ -186,7 +191,7 @@ export class StoreDir {
       },
       discard: async () => {
         await store.backend.close();
-        await env.fs.remove(this.#storePath(store));
+        await removeStore(this.#options, this.#storePath(store));
       },
     };
   }
@@ -213,7 +218,7 @@ export class StoreDir {
     const { fs } = this.#options.env;
     // A failed `accept` may already have replaced `STORE`.
     const pointedTo = await readPointer(fs, this.#memberDir);
-    if (pointedTo !== this.#store.handle.number) await fs.remove(this.directory);
+    if (pointedTo !== this.#store.handle.number) await removeStore(this.#options, this.directory);
   }
 
   get #isClone(): boolean {
@@ -230,7 +235,7 @@ export class StoreDir {
     const old = this.#store;
     this.#store = store;
     await old.backend.close();
-    await fs.remove(this.#storePath(old));
+    await removeStore(this.#options, this.#storePath(old));
     await fs.syncDirectory(this.#memberDir);
   }
 }
@@ -259,13 +264,18 @@ async function openStore(
  * `accept` or `reject`. Throws `EngineError` `engine/locked` if another process is using it, `DirectoryAccessError` if
  * `member` is not a directory, `StoreFormatError` if an older build wrote it, and `CorruptionError` if it is corrupt.
  */
-export async function openStoreDir(options: StoreDirOptions): Promise<StoreDir> {
-  const { env, dataDir } = options;
+export async function openStoreDir(given: StoreDirOptions): Promise<StoreDir> {
+  const { env, dataDir } = given;
   const memberDir = `${dataDir}/member`;
   await rejectEtcdDirectory(env.fs, dataDir);
-  await prepareDirectories(options, memberDir);
+  await prepareDirectories(given, memberDir);
   const live = await readPointer(env.fs, memberDir);
-  if (live !== undefined) await warnAboutEtcdFiles(options, memberDir);
+  if (live !== undefined) await warnAboutEtcdFiles(given, memberDir);
+  const recorded =
+    live === undefined
+      ? undefined
+      : await given.engines.forDirectory?.(`${memberDir}/${storeName(live)}`);
+  const options = { ...given, engines: recorded ?? given.engines };
   const opened =
     live === undefined
       ? await createFirstStore(options, memberDir)
@@ -281,7 +291,7 @@ export async function openStoreDir(options: StoreDirOptions): Promise<StoreDir> 
     const store = await openStore(options, memberDir, pointer, opened.engine, handle);
     return new StoreDir({ options, memberDir, pointer, store, live: opened.live });
   } catch (error) {
-    throw await discardClone(env.fs, memberDir, opened, error);
+    throw await discardClone(options, memberDir, opened, error);
   }
 }
 
@@ -306,7 +316,7 @@ async function openLive(
       const message = `data directory ${dataDir} is in use by another process`;
       throw new EngineError("engine/locked", message, error);
     }
-    throw await discardClone(env.fs, memberDir, { number, live }, error);
+    throw await discardClone(options, memberDir, { number, live }, error);
   }
 }
 
@@ -315,13 +325,20 @@ async function openLive(
  * replaced by the live store's.
  */
 async function discardClone(
-  fs: FileSystem,
+  options: StoreDirOptions,
   memberDir: string,
   { number, live }: Pick<OpenedEngine, "number" | "live">,
   reason: unknown,
 ): Promise<Error> {
-  if (number !== live) await fs.remove(`${memberDir}/${storeName(number)}`).catch(() => undefined);
+  const clone = `${memberDir}/${storeName(number)}`;
+  if (number !== live) await removeStore(options, clone).catch(() => undefined);
   return withLiveName(toError(reason), storeName(number), storeName(live));
+}
+
+/** Removes the directory of a closed engine. */
+function removeStore({ env, engines }: StoreDirOptions, path: string): Promise<void> {
+  engines.discard?.(path);
+  return env.fs.remove(path);
 }
 
 function withLiveName(error: Error, clone: string, live: string): Error {

@@ -7,6 +7,8 @@ import { type Collector, openCollector } from "../../diagnosis/collect.ts";
 import type { ClusterState } from "../../diagnosis/observations.ts";
 import { diagnosisJson, diagnosisLines } from "../../diagnosis/format-findings.ts";
 import {
+  ENGINE_HEADING,
+  engineCell,
   HEADER,
   memberJson,
   memberLines,
@@ -33,7 +35,7 @@ function statusReport(state: ClusterState, diagnosis: Diagnosis): Listing {
       ...diagnosisLines(diagnosis, style),
     ],
     table: () => ({
-      header: [...HEADER, "needs attention"],
+      header: [...HEADER, "needs attention", ENGINE_HEADING],
       rows: [
         ...rows.map((row) => {
           const memberFindings = diagnosis.findings.filter(
@@ -42,12 +44,14 @@ function statusReport(state: ClusterState, diagnosis: Diagnosis): Listing {
           return [
             ...rowCells(row, state.now),
             memberFindings.map(({ problem }) => problem).join("; "),
+            engineCell(row),
           ];
         }),
         ...otherFindings.map(({ where, problem }) => [
           where,
           ...HEADER.slice(1).map(() => "-"),
           problem,
+          "-",
         ]),
       ],
     }),

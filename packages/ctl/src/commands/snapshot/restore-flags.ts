@@ -1,4 +1,5 @@
 /** The flags and help that `snapshot restore` and `backup restore` share. */
+import { STORAGE_ENGINES } from "@kvorum/proto";
 import type { FlagSpec } from "../../grammar/command-spec.ts";
 import { BULK_CHANGE_FLAGS, WITHOUT_LEASE_FLAG } from "../shared/flags.ts";
 
@@ -10,6 +11,14 @@ export const DATA_DIR_FLAGS: readonly FlagSpec[] = [
     name: "wal-dir",
     kind: "string",
     usage: "separate directory for the WAL (default: inside --data-dir)",
+  },
+  {
+    name: "storage-engine",
+    kind: "string",
+    default: "leveldb",
+    usage: "storage engine of the new data directory: leveldb or rocksdb",
+    choices: STORAGE_ENGINES,
+    extension: true,
   },
   {
     name: "initial-cluster",

@@ -1,4 +1,5 @@
 /** Reads and validates the flags that `snapshot restore` and `backup restore` share. */
+import { STORAGE_ENGINES, type StorageEngine } from "@kvorum/proto";
 import type { RestoreOptions } from "@kvorum/server/offline";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { badArguments } from "../shared/arguments.ts";
@@ -25,10 +26,20 @@ export function readDataDirFlags(flags: FlagValues): DataDirTarget {
     name,
     dataDir: flags.string("data-dir") || `${name}.etcd`,
     walDir: flags.string("wal-dir"),
+    storageEngine: readStorageEngine(flags),
     initialCluster: flags.string("initial-cluster"),
     initialClusterToken: flags.string("initial-cluster-token"),
     initialAdvertisePeerUrls: flags.string("initial-advertise-peer-urls").split(","),
   };
+}
+
+export function readStorageEngine(flags: FlagValues): StorageEngine {
+  const given = flags.string("storage-engine");
+  const engine = STORAGE_ENGINES.find((name) => name === given);
+  if (engine !== undefined) return engine;
+  throw badArguments(
+    `--storage-engine must be ${STORAGE_ENGINES.join(" or ")}, not ${JSON.stringify(given)}`,
+  );
 }
 
 /** Throws if any of the flags is set. `reason` follows the flag's name in the message. */

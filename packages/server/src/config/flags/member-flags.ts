@@ -1,3 +1,4 @@
+import { STORAGE_ENGINES } from "@kvorum/proto";
 import { type FlagSection, noop, planned, supported } from "./definition.ts";
 import { toBytes, toMilliseconds } from "./flag-units.ts";
 import { describeGates } from "../feature-gates.ts";
@@ -14,6 +15,14 @@ const STORAGE_AND_NAMES: FlagSection = {
       "string",
       "",
       "Separate directory for the write-ahead log. By default it is inside data-dir.",
+    ),
+    supported(
+      "storage-engine",
+      "choice",
+      "leveldb",
+      "Storage engine of a new data directory: leveldb or rocksdb. An existing directory keeps its engine, and " +
+        "rejects another.",
+      { valid: STORAGE_ENGINES, extension: true },
     ),
     supported("snapshot-count", "uint", "10000", "Applied entries between Raft log compactions."),
     supported(

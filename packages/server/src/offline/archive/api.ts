@@ -2,7 +2,7 @@
  * The CLI's interface to a backup archive. Methods reject with an error whose message is one line for the operator,
  * with the nearest restorable point where one exists. Times are milliseconds since the Unix epoch.
  */
-import type { KeyValue } from "@kvorum/proto";
+import type { KeyValue, StorageEngine } from "@kvorum/proto";
 import type { RestoreTarget } from "../../backup-archive/restore-plan.ts";
 import type { RetentionPolicy } from "../../backup-archive/retention.ts";
 import type { TimelineSummary } from "../../backup-archive/summary.ts";
@@ -13,6 +13,8 @@ export interface ArchiveOptions {
   readonly identities?: string | undefined;
   /** The process's variables, for S3 credentials and settings. */
   readonly environment: Readonly<Record<string, string | undefined>>;
+  /** The engine of the stores that restores create. Defaults to LevelDB. */
+  readonly storageEngine?: StorageEngine | undefined;
 }
 
 export interface ArchiveProgress {

@@ -15,7 +15,6 @@ import type { SnapshotMetadata } from "../../raft/messages.ts";
 import type { Backend } from "../../storage/backend.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openStoreDir } from "../../storage/store-dir.ts";
-import { WriteThroughLoader } from "../../storage/testing/write-through-loader.ts";
 import { openWal } from "../../wal/open-wal.ts";
 import type { WalContent } from "../../wal/wal-reader.ts";
 import { type RestoreOptions, restoreInto, type RestoreDeps } from "../restore.ts";
@@ -81,7 +80,6 @@ export class RestoreHost {
 }
 
 export function createRestoreDeps(env: Env, engines: MemoryEngines): RestoreDeps {
-  const createLoader = (directory: string) => new WriteThroughLoader(engines.open, directory);
   const held = new Set<string>();
   const tryLock: RestoreDeps["tryLock"] = async (path) => {
     if (held.has(path)) return undefined;
@@ -92,7 +90,7 @@ export function createRestoreDeps(env: Env, engines: MemoryEngines): RestoreDeps
       held.delete(path);
     };
   };
-  return { env, engines, tryLock, createLoader };
+  return { env, engines, tryLock };
 }
 
 /** The state that a member would load from the restored directory. */

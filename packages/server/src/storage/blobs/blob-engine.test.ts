@@ -176,7 +176,7 @@ test("a file is removed once no block in it is live and no older snapshot is ope
 
 test("no file is removed while another thread reads the store", async () => {
   let isShared = true;
-  const { open, blobFiles } = await setUp({ isReadElsewhere: () => isShared });
+  const { open, blobFiles } = await setUp({ sharing: { isReadElsewhere: () => isShared } });
   const model: Model = new Map();
   const engine = await open();
   await engine.write(append(model, 0, 50));

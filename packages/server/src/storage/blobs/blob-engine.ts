@@ -4,7 +4,8 @@
  * gain nothing from that, because they arrive in key order. A blob file is written once, and rewritten only to reclaim
  * garbage.
  *
- * A block is either in a blob file or inline, that is, in the underlying engine. Overwriting a block moves it inline.
+ * A block is either in a blob file or inline, that is, in the underlying engine. Overwriting a block moves it inline,
+ * unless `holdsAllBlocks` is set.
  */
 import type { Clock } from "../../env/env.ts";
 import type { FileSystem } from "../../env/file-system.ts";
@@ -19,16 +20,18 @@ import {
   type Engine,
   type EngineBatch,
   type EngineCloneOpener,
+  type EngineEntry,
   EngineError,
   type EngineIterator,
   type Engines,
+  type EngineSharing,
   type EngineSnapshot,
   type IterateOptions,
   type KeyBounds,
   ListBatch,
 } from "../engine.ts";
 import { BlobAppender, type BlobFile } from "./blob-files.ts";
-import { type BlobChange, type BlobHandle, isBlobKey } from "./blob-index.ts";
+import { type BlobChange, type BlobEntry, type BlobHandle, isBlobKey } from "./blob-index.ts";
 import { BlobIterator } from "./blob-iterator.ts";
 import { BlobReader } from "./blob-reader.ts";
 import { BlobRewriter } from "./blob-rewriter.ts";
@@ -47,10 +50,14 @@ const SLICE_BYTES = 1024 * 1024;
 export interface BlobOptions {
   readonly clock: Clock;
   readonly fs: FileSystem;
-  /** True while another thread reads the directory. No files are removed meanwhile. */
-  readonly isReadElsewhere?: ((directory: string) => boolean) | undefined;
+  /** No files are removed while another thread reads the directory. */
+  readonly sharing?: Pick<EngineSharing, "isReadElsewhere">;
   /** Set by such a thread. Its snapshots all show the state at the time of opening, and it must not write. */
   readonly isSecondary?: boolean;
+  /** True to keep every block out of the underlying engine, whether it is appended or not. */
+  readonly holdsAllBlocks?: boolean;
+  /** Precedes the number in a file's name, for an underlying engine that has blob files of its own. */
+  readonly filePrefix?: string;
   readonly fileBytes?: number;
   readonly batchBytesMin?: number;
 }
@@ -66,6 +73,7 @@ export function withBlobFiles(engines: Engines, options: BlobOptions): Engines {
       return engine && openBlobEngine(engine, into, options);
     };
   return {
+    ...engines,
     open: async (directory) => openBlobEngine(await engines.open(directory), directory, options),
     openClone: wrap(engines.openClone),
     openLiveClone: wrap(engines.openLiveClone),
@@ -181,7 +189,8 @@ class BlobEngine implements Engine {
   }
 
   async write(batch: EngineBatch): Promise<void> {
-    const isInline = (): boolean => !batch.appendedCount && this.#state.current.index.isEmpty;
+    const mayAddBlobs = this.#parts.options.holdsAllBlocks === true || !!batch.appendedCount;
+    const isInline = (): boolean => !mayAddBlobs && this.#state.current.index.isEmpty;
     await this.#exclusive(() => (isInline() ? this.#inner.write(batch) : this.#write(batch)));
     this.#removeUnusedSoon();
   }
@@ -313,25 +322,38 @@ class BlobEngine implements Engine {
   async #write(batch: EngineBatch): Promise<void> {
     const { index } = this.#state.current;
     const { keys, values } = await this.#collect(batch);
-    const separated = this.#countSeparated(batch, keys, values);
+    const holdsAll = this.#parts.options.holdsAllBlocks === true;
+    const appended = holdsAll ? 0 : this.#countSeparated(batch, keys, values);
+    const separated = new Map<string, EngineEntry>();
     const changes = new Map<string, BlobChange>();
-    if (separated > 0) {
-      // A load that fills blob files needs many long checksums, both here and in the write-ahead log.
-      useNativeChecksums();
-      const blocks = values.slice(0, separated) as Uint8Array[];
-      for (const handle of await this.#appender.append(keys.slice(0, separated), blocks)) {
-        changes.set(bytesToKey(handle.key), { key: handle.key, handle });
-      }
-    }
     const inline = new ListBatch();
-    for (let i = separated; i < keys.length; i++) {
-      const [key, value] = [keys[i]!, values[i]];
+    for (const [i, key] of keys.entries()) {
+      const value = values[i];
+      const isBlock = i < appended || (holdsAll && isBlobKey(key));
+      if (isBlock && value !== undefined) {
+        separated.set(bytesToKey(key), [key, value]);
+        continue;
+      }
+      if (isBlock) separated.delete(bytesToKey(key));
       const isInBlobFile = index.find(key) !== undefined;
       if (isInBlobFile) changes.set(bytesToKey(key), { key, handle: undefined });
       if (value !== undefined) inline.put(key, value);
       else if (!isInBlobFile) inline.delete(key);
     }
+    for (const handle of await this.#append([...separated.values()])) {
+      changes.set(bytesToKey(handle.key), { key: handle.key, handle });
+    }
     await this.#state.commit([...changes.values()], inline);
+  }
+
+  async #append(blocks: readonly EngineEntry[]): Promise<BlobEntry[]> {
+    if (blocks.length === 0) return [];
+    // A load that fills blob files needs many long checksums, both here and in the write-ahead log.
+    useNativeChecksums();
+    return this.#appender.append(
+      blocks.map(([key]) => key),
+      blocks.map(([, block]) => block),
+    );
   }
 
   /** Reads a batch in slices, because it computes its checksums on demand. */
@@ -395,7 +417,7 @@ class BlobEngine implements Engine {
       (isSealed || !keepsOpenFiles) &&
       this.#mayRemove &&
       !this.#isClosed &&
-      options.isReadElsewhere?.(directory) !== true;
+      options.sharing?.isReadElsewhere(directory) !== true;
     return this.#removals.run(() => this.#state.removeUnused(mayRemove));
   }
 

@@ -8,7 +8,7 @@ import type { Clock } from "../../env/env.ts";
 import { writevFully } from "../../env/file-io.ts";
 import type { File, FileSystem } from "../../env/file-system.ts";
 import { fail } from "../../lib/assert.ts";
-import { compareBytes } from "../../lib/bytes.ts";
+import { compareBytes, copyBytes } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import {
   type BlobEntry,
@@ -24,10 +24,9 @@ const FILE_BYTES_MAX = 1024 ** 3;
 /** A torn write can destroy any sector that it touches, so an append never shares one with durable blocks. */
 const SECTOR_BYTES = 512;
 
-const NAME_PATTERN = /^(\d+)\.blob$/;
-
 export class BlobFile {
   readonly number: number;
+  readonly name: string;
   size = 0;
   /** Bytes that the index references, or that an unfinished write is about to add to it. */
   liveBytes = 0;
@@ -43,12 +42,9 @@ export class BlobFile {
   /** Undefined for a file that was already unreferenced when the engine was opened. */
   handle: File | undefined = undefined;
 
-  constructor(number: number) {
+  constructor(number: number, prefix: string) {
     this.number = number;
-  }
-
-  get name(): string {
-    return `${String(this.number).padStart(6, "0")}.blob`;
+    this.name = `${prefix}${String(number).padStart(6, "0")}.blob`;
   }
 
   get garbageBytes(): number {
@@ -65,11 +61,13 @@ export class BlobFile {
 export class BlobFiles {
   readonly #fs: FileSystem;
   readonly #directory: string;
+  readonly #prefix: string;
   readonly #files = new Map<number, BlobFile>();
   #lastNumber = 0;
 
-  constructor(fs: FileSystem, directory: string) {
+  constructor(fs: FileSystem, directory: string, prefix: string) {
     this.#fs = fs;
+    this.#prefix = prefix;
     this.#directory = directory;
   }
 
@@ -111,8 +109,9 @@ export class BlobFiles {
 
   /** Adds the files that a crash left unreferenced, so that they are removed and their numbers are not reused. */
   async loadUnreferenced(): Promise<void> {
+    const pattern = new RegExp(`^${this.#prefix}(\\d+)\\.blob$`);
     for (const name of await this.#fs.readdir(this.#directory)) {
-      const number = Number(NAME_PATTERN.exec(name)?.[1]);
+      const number = Number(pattern.exec(name)?.[1]);
       if (Number.isNaN(number) || this.#files.has(number)) continue;
       this.#add(number).size = (await this.#fs.stat(`${this.#directory}/${name}`)).size;
     }
@@ -120,7 +119,7 @@ export class BlobFiles {
 
   /** Creates an empty file with a durable directory entry. The caller must `adopt` it. */
   async create(): Promise<BlobFile> {
-    const file = new BlobFile(++this.#lastNumber);
+    const file = new BlobFile(++this.#lastNumber, this.#prefix);
     const handle = await this.#fs.open(this.#path(file), {
       access: "read-write",
       create: "exclusive",
@@ -159,7 +158,7 @@ export class BlobFiles {
   }
 
   #add(number: number): BlobFile {
-    const file = new BlobFile(number);
+    const file = new BlobFile(number, this.#prefix);
     this.#lastNumber = Math.max(this.#lastNumber, number);
     this.adopt(file);
     return file;
@@ -197,6 +196,9 @@ export class BlobAppender {
       file.size += length;
       return entry;
     });
+    // The caller may reuse the memory of its keys.
+    file.firstKey &&= copyBytes(file.firstKey);
+    file.lastKey &&= copyBytes(file.lastKey);
     const share = Math.min(FILE_BYTES_MAX, this.#files.bytes * STORE_FRACTION_PER_FILE);
     if (file.size >= Math.max(this.#fileBytes, share)) file.isSealed = true;
     try {

@@ -33,6 +33,11 @@ export interface BlobVersion {
   readonly generation: number;
 }
 
+interface BlobStateOptions extends Pick<Env, "clock" | "fs"> {
+  readonly directory: string;
+  readonly filePrefix?: string;
+}
+
 export class BlobState {
   readonly files: BlobFiles;
   current: BlobVersion;
@@ -52,7 +57,7 @@ export class BlobState {
   static async load(
     engine: Engine,
     snapshot: EngineSnapshot,
-    { clock, fs, directory }: Pick<Env, "clock" | "fs"> & { readonly directory: string },
+    { clock, fs, directory, filePrefix = "" }: BlobStateOptions,
   ): Promise<BlobState> {
     const generation = readGeneration(engine, snapshot);
     const pages: Buffer[] = [];
@@ -62,7 +67,7 @@ export class BlobState {
       for (const [, page] of entries) if (page.length > 0) pages.push(asBuffer(page));
     }
     const index = new BlobIndex(pages);
-    const files = new BlobFiles(fs, directory);
+    const files = new BlobFiles(fs, directory, filePrefix);
     try {
       await files.load(index, clock);
     } catch (error) {

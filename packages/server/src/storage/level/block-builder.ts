@@ -7,7 +7,7 @@
  *
  * A LevelDB internal key is the user key followed by u8 1 (a value) · u56 sequence number.
  */
-import { crc32c } from "../../lib/crc32c.ts";
+import { maskedCrc32c } from "../lsm/masked-crc.ts";
 import { VARINT_BYTES_MAX, writeVarint } from "../../lib/varint.ts";
 
 /** The sequence number of all entries, as if a single write had added them. */
@@ -19,18 +19,6 @@ const TRAILER_BYTES = 5;
 /** Upper bounds on the overhead per entry and per block. */
 const ENTRY_OVERHEAD_BYTES = 1 + 2 * VARINT_BYTES_MAX + KEY_TRAILER.length + RESTART_BYTES;
 const BLOCK_OVERHEAD_BYTES = RESTART_BYTES + TRAILER_BYTES;
-
-/** LevelDB masks its checksums, because the data may contain checksums of their own. */
-export function maskedCrc32c(bytes: Uint8Array, start: number, end: number): number {
-  const crc = crc32c(bytes, 0, start, end);
-  return (((crc >>> 15) | (crc << 17)) + 0xa282ead8) >>> 0;
-}
-
-/** Reverses the masking of `maskedCrc32c`. */
-export function unmaskedCrc32c(masked: number): number {
-  const rotated = (masked - 0xa282ead8) >>> 0;
-  return ((rotated >>> 17) | (rotated << 15)) >>> 0;
-}
 
 export function internalKey(key: Uint8Array): Buffer {
   return Buffer.concat([key, KEY_TRAILER]);

@@ -22,7 +22,7 @@ import { buckets } from "../buckets.ts";
 import { openBackend } from "../open-backend.ts";
 import { classicLevelOpener } from "./classic-level.ts";
 import { checkLevelFiles } from "./check.ts";
-import { encodeRecords } from "./log-format.ts";
+import { encodeRecords } from "../lsm/log-format.ts";
 import { createLevelEngines } from "./clone.ts";
 
 const fs = new NodeFileSystem();

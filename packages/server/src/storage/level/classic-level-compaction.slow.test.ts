@@ -11,9 +11,9 @@ import { NodeFileSystem } from "../../env/node-file-system.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
 import { buckets } from "../buckets.ts";
 import { type Engine, ListBatch } from "../engine.ts";
+import { SECONDARY_HANDLE } from "../engines.ts";
 import { entryBatches } from "../entry-batches.ts";
 import { openStoreDir } from "../store-dir.ts";
-import { SECONDARY_HANDLE } from "./classic-level.ts";
 import { createLevelEngines } from "./clone.ts";
 import { isTombstone, ManifestFollower, userKey } from "./manifest-follower.ts";
 

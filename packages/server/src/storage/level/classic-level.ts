@@ -7,14 +7,13 @@
  * be built in slices that yield to the event loop.
  */
 import { ClassicLevel, type Iterator as ClassicIterator } from "classic-level";
-import type { Clock, Log } from "../../env/env.ts";
+import type { Clock } from "../../env/env.ts";
 import { tryStat } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { isOutOfSpace } from "../../env/out-of-space.ts";
 import { useNativeChecksums } from "../../env/native-checksums.ts";
 import { openFilesMax } from "../../env/process-usage.ts";
 import { EMPTY } from "../../lib/bytes.ts";
-import { CorruptionError } from "../../lib/corruption-error.ts";
 import { createDeferred } from "../../lib/deferred.ts";
 import { errorCode, toError } from "../../lib/error-code.ts";
 import { Mutex } from "../../lib/mutex.ts";
@@ -26,16 +25,19 @@ import {
   type EngineBatch,
   type EngineEntry,
   type EngineErrorCode,
+  type EngineHost,
   type EngineIterator,
   type EngineOpener,
+  type EngineSharing,
   type EngineSnapshot,
   type IterateOptions,
   type KeyBounds,
 } from "../engine.ts";
-import { DirectorySize } from "./directory-size.ts";
+import { DirectorySize } from "../lsm/directory-size.ts";
+import { rejectIfPatched } from "../lsm/live-files.ts";
 import { compactionMarkers, expunge, findObsoleteFiles } from "./expunge.ts";
 import { HeldFiles, heldFilesMax } from "./held-files.ts";
-import { checkLevelFiles, type LiveFile, ENOSPC_MARKER } from "./check.ts";
+import { checkLevelFiles, ENOSPC_MARKER } from "./check.ts";
 import { ManifestFollower } from "./manifest-follower.ts";
 import { RenewingIterator } from "./renewing-iterator.ts";
 import { SplitKeys } from "./split-keys.ts";
@@ -59,33 +61,6 @@ const SCAN_INTERVAL_MS = 250;
 const FIRST_KEY: Uint8Array = new Uint8Array([0]);
 const LAST_KEY: Uint8Array = new Uint8Array(64).fill(255);
 
-export interface ClassicLevelOptions {
-  readonly clock: Clock;
-  /** Must see the same files as LevelDB. Used for directory syncs and sizes. */
-  readonly fs: FileSystem;
-  /** If unset, only the thread that opens a database may use it. */
-  readonly sharing?: EngineSharing;
-  /** Receives a warning when corruption is repaired. */
-  readonly log?: Pick<Log, "warn">;
-}
-
-/** Lets other threads of this process open, by the same directory name, a database that this thread has open. */
-export interface EngineSharing {
-  /** Allows other threads to open the database. */
-  onOpened(directory: string): void;
-  /** Prevents other threads from opening the database, and resolves once they have closed their handles. */
-  onClosing(directory: string): Promise<void>;
-  /** True if another thread may have the database open. */
-  isReadElsewhere(directory: string): boolean;
-}
-
-/** For threads that open another thread's database and close it before the owner does. */
-export const SECONDARY_HANDLE: EngineSharing = {
-  onOpened: () => undefined,
-  onClosing: () => Promise.resolve(),
-  isReadElsewhere: () => true,
-};
-
 const MIB = 1024 * 1024;
 /**
  * LevelDB's manifest is append-only. It is oversized once it exceeds this size plus `MANIFEST_BYTES_PER_TABLE` for each
@@ -95,7 +70,7 @@ const MANIFEST_BYTES_MAX = 2 * MIB;
 const MANIFEST_BYTES_PER_TABLE = 512;
 
 /** Rejects a database with corrupt files (see `check.ts`), even if they could be repaired in a clone. */
-export function classicLevelOpener(options: ClassicLevelOptions): EngineOpener {
+export function classicLevelOpener(options: EngineHost): EngineOpener {
   const open = checkedLevelOpener(options);
   return async (directory) => {
     if ((await tryStat(options.fs, directory)) !== undefined) {
@@ -105,15 +80,8 @@ export function classicLevelOpener(options: ClassicLevelOptions): EngineOpener {
   };
 }
 
-function rejectIfPatched(directory: string, files: readonly LiveFile[]): void {
-  for (const { name, patches: [patch] = [] } of files) {
-    if (patch === undefined) continue;
-    throw new CorruptionError(`${directory}/${name}`, patch.offset, patch.reason);
-  }
-}
-
 /** Opens databases whose files have been verified, or that another thread has open. */
-export function checkedLevelOpener(options: ClassicLevelOptions): EngineOpener {
+export function checkedLevelOpener(options: EngineHost): EngineOpener {
   return async (directory) => {
     await disableInfoLog(options.fs, directory);
     const db: Level = new ClassicLevel<Uint8Array, Uint8Array>(directory, {
@@ -256,7 +224,7 @@ class ClassicLevelEngine implements Engine {
   readonly #writes = new Mutex();
   #failure: EngineError | undefined;
 
-  constructor(db: Level, directory: string, options: ClassicLevelOptions) {
+  constructor(db: Level, directory: string, options: EngineHost) {
     this.#db = db;
     this.#directory = directory;
     this.#clock = options.clock;

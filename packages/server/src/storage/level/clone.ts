@@ -4,28 +4,30 @@
  * compacting and deleting) leaves the original directory unchanged.
  */
 import { ClassicLevel } from "classic-level";
-import { readFile, tryStat, writeFully } from "../../env/file-io.ts";
 import { type FileSystem, LINK_UNSUPPORTED_CODES } from "../../env/file-system.ts";
 import { errorCode, toError } from "../../lib/error-code.ts";
 import { withBlobFiles } from "../blobs/blob-engine.ts";
-import { type Engine, EngineError, type Engines, type EngineCloneOpener } from "../engine.ts";
 import {
-  type ClassicLevelOptions,
-  classicLevelOpener,
-  checkedLevelOpener,
-  writeEnospcMarker,
-} from "./classic-level.ts";
-import { isLevelFileName, checkLevelFiles, type LiveFile } from "./check.ts";
+  type Engine,
+  type EngineCloneOpener,
+  EngineError,
+  type EngineHost,
+  type Engines,
+} from "../engine.ts";
+import { createLockFile, inUseError, linkFiles, truncateTornTails } from "../lsm/live-files.ts";
+import { LevelBulkLoader } from "./bulk-loader.ts";
+import { isLevelFileName, checkLevelFiles } from "./check.ts";
+import { classicLevelOpener, checkedLevelOpener, writeEnospcMarker } from "./classic-level.ts";
 
 /** LevelDB locks this file, and thereby all hard links to it. */
 const LOCK = "LOCK";
 
-export function createLevelEngines(options: ClassicLevelOptions): Engines {
-  const { clock, fs } = options;
+export function createLevelEngines(options: EngineHost): Engines {
+  const { fs } = options;
   const open = (directory: string): Promise<Engine> => openInPlace(options, directory);
   const openVerified = checkedLevelOpener(options);
   const openClone: EngineCloneOpener = async (from, into) => {
-    await createLock(fs, from);
+    await createLockFile(fs, `${from}/${LOCK}`);
     const names = await fs.readdir(from);
     try {
       await fs.link(`${from}/${LOCK}`, `${into}/${LOCK}`);
@@ -52,108 +54,36 @@ export function createLevelEngines(options: ClassicLevelOptions): Engines {
     }
     return openVerified(into);
   };
-  const isReadElsewhere = (directory: string): boolean =>
-    options.sharing?.isReadElsewhere(directory) === true;
-  return withBlobFiles({ open, openClone, openLiveClone }, { clock, fs, isReadElsewhere });
+  const createLoader = (directory: string) => new LevelBulkLoader(fs, directory);
+  return withBlobFiles({ name: "leveldb", open, openClone, openLiveClone, createLoader }, options);
 }
 
 /**
  * Opens a database without cloning it, and truncates torn tails if LevelDB rejects them. They cannot be truncated
  * earlier, because only LevelDB's open attempt proves that no other process holds the lock and is still writing.
  */
-async function openInPlace(options: ClassicLevelOptions, directory: string): Promise<Engine> {
+async function openInPlace(options: EngineHost, directory: string): Promise<Engine> {
   const open = classicLevelOpener(options);
   try {
     return await open(directory);
   } catch (error) {
     if (!(error instanceof EngineError) || error.code !== "engine/corrupt") throw error;
   }
-  const files = await checkLevelFiles(options.fs, directory);
-  for (const { name, tornAt } of files) {
-    if (tornAt === undefined) continue;
-    const file = await options.fs.open(`${directory}/${name}`, { access: "read-write" });
-    try {
-      await file.truncate(tornAt);
-    } finally {
-      await file.close();
-    }
-  }
-  logPatches(options.log, directory, files);
+  await truncateTornTails(options, directory, await checkLevelFiles(options.fs, directory));
   return open(directory);
 }
 
 /** Adds the files that LevelDB needs to the clone, plus non-LevelDB files such as the index image. */
 async function addFiles(
-  { fs, log }: ClassicLevelOptions,
+  options: EngineHost,
   names: readonly string[],
   from: string,
   into: string,
   isOpen = false,
 ): Promise<void> {
   const others = names.filter((name) => !isLevelFileName(name) && !name.endsWith(".tmp"));
-  const files = await checkLevelFiles(fs, from, isOpen);
-  const all: readonly LiveFile[] = [...files, ...others.map((name) => ({ name }))];
-  await settleAll(all.map((file) => addFile(fs, file, from, into)));
-  logPatches(log, from, files);
-}
-
-/** Like `Promise.all`, but rejects only after all work has settled, so that the caller can clean up. */
-async function settleAll(work: readonly Promise<void>[]): Promise<void> {
-  await Promise.allSettled(work);
-  await Promise.all(work);
-}
-
-function logPatches(
-  log: ClassicLevelOptions["log"],
-  directory: string,
-  files: readonly LiveFile[],
-): void {
-  for (const { name, tornAt, patches = [] } of files) {
-    if (tornAt !== undefined) {
-      log?.warn("ignoring a torn write at the end of a store file", {
-        file: `${directory}/${name}`,
-        offset: tornAt,
-      });
-    }
-    for (const { offset, reason } of patches) {
-      log?.warn("repaired a corrupt store file; reads of lost values will fail", {
-        file: `${directory}/${name}`,
-        offset,
-        reason,
-      });
-    }
-  }
-}
-
-async function createLock(fs: FileSystem, directory: string): Promise<void> {
-  const path = `${directory}/${LOCK}`;
-  // Opening and closing the file would release any lock that this process holds on it.
-  if ((await tryStat(fs, path)) !== undefined) return;
-  await (await fs.open(path, { access: "read-write", create: "if-missing" })).close();
-}
-
-/**
- * Hard-links the file into the clone. A torn or corrupt file is copied and repaired instead, because some
- * LevelDB versions fail on it.
- */
-async function addFile(
-  fs: FileSystem,
-  { name, tornAt, patches = [] }: LiveFile,
-  from: string,
-  into: string,
-): Promise<void> {
-  if (tornAt === undefined && patches.length === 0) {
-    return fs.link(`${from}/${name}`, `${into}/${name}`);
-  }
-  const bytes = await readFile(fs, `${from}/${name}`);
-  for (const patch of patches) bytes.set(patch.bytes, patch.offset);
-  const file = await fs.open(`${into}/${name}`, { access: "read-write", create: "exclusive" });
-  try {
-    await writeFully(file, bytes.subarray(0, tornAt), 0);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
+  const files = await checkLevelFiles(options.fs, from, isOpen);
+  await linkFiles(options, [...files, ...others.map((name) => ({ name }))], from, into);
 }
 
 /** True if another process holds the lock. Files that it is writing can look corrupt. */
@@ -176,8 +106,4 @@ async function isInUse(fs: FileSystem, from: string, into: string): Promise<bool
   }
   await db.close();
   return false;
-}
-
-function inUseError(directory: string): EngineError {
-  return new EngineError("engine/locked", `${directory} is in use by another process`);
 }

@@ -1,8 +1,9 @@
 /** Decodes LevelDB entries from possibly corrupt bytes. Returns undefined unless all of the bytes are well-formed. */
 import { VarintReader } from "../../lib/varint.ts";
-import { buckets, revisionMetaPrefix } from "../buckets.ts";
+import { buckets } from "../buckets.ts";
 import { isSealed } from "../checked-value.ts";
 import { isIntactBlock } from "../blocks/record-block.ts";
+import { isCorruptionTolerable } from "../tolerable-corruption.ts";
 
 /** A LevelDB entry. An undefined value is a deletion. */
 export interface LevelEntry {
@@ -101,21 +102,6 @@ export function decodeBatchEntries(batch: Buffer): LevelEntry[] | undefined {
   return entries.length === batch.readUInt32LE(8) ? entries : undefined;
 }
 
-/** The buckets whose corrupt entries can be rebuilt from other data, or fail only their own readers. */
-const TOLERABLE_BUCKETS: ReadonlySet<number> = new Set([
-  buckets.keyValue,
-  buckets.keyValueBlocks,
-  buckets.keyMeta,
-  buckets.blobIndex,
-]);
-
-function isRevisionMetaKey(key: Buffer): boolean {
-  return (
-    key[0] === buckets.meta &&
-    key.subarray(1, 1 + revisionMetaPrefix.length).equals(revisionMetaPrefix)
-  );
-}
-
 /** Returns the buckets with corrupt entries. Undefined if there are none or if any corruption is not tolerable. */
 export function corruptBuckets(
   entries: readonly LevelEntry[] | undefined,
@@ -125,7 +111,7 @@ export function corruptBuckets(
     if (value === undefined) continue;
     const bucket = key[0]!;
     if (bucket === buckets.keyValue ? isIntactBlock(value) : isSealed(key, value)) continue;
-    if (!TOLERABLE_BUCKETS.has(bucket) && !isRevisionMetaKey(key)) return undefined;
+    if (!isCorruptionTolerable(key)) return undefined;
     corrupt.add(bucket);
   }
   return corrupt.size > 0 ? corrupt : undefined;

@@ -2,7 +2,7 @@
 import { readFile } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { applyEdit, type TableFile } from "./manifest.ts";
-import { HEADER_BYTES, KIND, PAGE_BYTES } from "./log-format.ts";
+import { HEADER_BYTES, KIND, PAGE_BYTES } from "../lsm/log-format.ts";
 
 /** An internal key ends with its kind (0 for a tombstone) and a sequence number. */
 const TRAILER_BYTES = 8;

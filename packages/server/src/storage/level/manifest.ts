@@ -6,8 +6,8 @@
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { VARINT_BYTES_MAX, VarintReader, writeVarint } from "../../lib/varint.ts";
 import { internalKey, SEQUENCE } from "./block-builder.ts";
-import type { Patch } from "./repair.ts";
-import { encodeRecords, readRecords } from "./log-format.ts";
+import type { Patch } from "../lsm/live-files.ts";
+import { encodeRecords, readRecords } from "../lsm/log-format.ts";
 
 export interface TableFile {
   readonly number: number;

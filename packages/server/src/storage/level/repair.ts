@@ -3,8 +3,7 @@
  * table checksums, and a corrupt key or length can crash the process. This module writes no files; the
  * repaired bytes go to the database's clone.
  */
-import { findFlippedBit } from "../../lib/flipped-bit.ts";
-import { maskedCrc32c, unmaskedCrc32c } from "./block-builder.ts";
+import { maskedCrc32c, repairBitFlip } from "../lsm/masked-crc.ts";
 import {
   decodeBlockEntries,
   corruptBuckets,
@@ -12,39 +11,8 @@ import {
   type LevelEntry,
 } from "./entries.ts";
 
-/** Bytes that replace corrupt ones. */
-export interface Patch {
-  readonly offset: number;
-  readonly bytes: Uint8Array;
-  readonly reason: string;
-}
-
 const CHECKSUM_BYTES = 4;
 const TRAILER_BYTES = 1 + CHECKSUM_BYTES;
-
-/**
- * Repairs `bytes[start, end)`, which do not match the checksum at `checksumOffset`, by flipping the single bit
- * that explains the mismatch. Returns false without changing anything if there is no such bit.
- */
-export function repairBitFlip(
-  bytes: Buffer,
-  start: number,
-  end: number,
-  checksumOffset: number,
-): boolean {
-  const actual = maskedCrc32c(bytes, start, end);
-  const stored = bytes.readUInt32LE(checksumOffset);
-  const checksumDiff = (actual ^ stored) >>> 0;
-  if ((checksumDiff & (checksumDiff - 1)) === 0) {
-    bytes.writeUInt32LE(actual, checksumOffset);
-    return true;
-  }
-  const difference = (unmaskedCrc32c(actual) ^ unmaskedCrc32c(stored)) >>> 0;
-  const bit = findFlippedBit(difference, end - start);
-  if (bit === undefined) return false;
-  bytes[end - bit.distance]! ^= bit.mask;
-  return true;
-}
 
 /** Like `repairBitFlip`, for a table block including its trailer. */
 export function repairBlockBitFlip(block: Buffer): boolean {

@@ -8,7 +8,8 @@ import type { File, FileSystem } from "../../env/file-system.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { VarintReader } from "../../lib/varint.ts";
 import { buckets } from "../buckets.ts";
-import { maskedCrc32c } from "./block-builder.ts";
+import type { Patch } from "../lsm/live-files.ts";
+import { maskedCrc32c } from "../lsm/masked-crc.ts";
 import type { TableFile } from "./manifest.ts";
 import {
   clearBlock,
@@ -16,7 +17,6 @@ import {
   acceptCorruptPages,
   acceptCorruptRecords,
   disableFilters,
-  type Patch,
 } from "./repair.ts";
 import { FOOTER_BYTES, MAGIC } from "./table-builder.ts";
 

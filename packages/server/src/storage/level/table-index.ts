@@ -6,7 +6,7 @@ import { readFully } from "../../env/file-io.ts";
 import type { File } from "../../env/file-system.ts";
 import { compareBytes, copyBytes } from "../../lib/bytes.ts";
 import { VarintReader } from "../../lib/varint.ts";
-import { maskedCrc32c } from "./block-builder.ts";
+import { maskedCrc32c } from "../lsm/masked-crc.ts";
 import { decodeBlockEntries } from "./entries.ts";
 import { FOOTER_BYTES } from "./table-builder.ts";
 import { parseFooter } from "./table-check.ts";

@@ -50,7 +50,12 @@ async function collect(
   return found;
 }
 
-export function engineConformance(name: string, setUp: () => Promise<EngineSetup>): void {
+/** `skip` is the reason why the engine cannot be tested here. */
+export function engineConformance(
+  name: string,
+  setUp: () => Promise<EngineSetup>,
+  skip: string | false = false,
+): void {
   const withEngine = async (body: (engine: Engine, setup: EngineSetup) => Promise<void>) => {
     const setup = await setUp();
     const engine = await setup.open(setup.directory);
@@ -62,7 +67,7 @@ export function engineConformance(name: string, setUp: () => Promise<EngineSetup
     }
   };
 
-  describe(`engine ${name}`, () => {
+  describe(`engine ${name}`, { skip }, () => {
     test("a written batch can be read back with get and getMany", () =>
       withEngine(async (engine) => {
         await engine.write(createBatch({ a: "1", b: "2", c: "" }));
@@ -128,6 +133,40 @@ export function engineConformance(name: string, setUp: () => Promise<EngineSetup
         assert.deepEqual(await collect(engine, range), ["\xef\xc0=2"]);
         assert.deepEqual(await collect(engine, { ...range, keysOnly: true }), ["\xef\xc0="]);
         assert.deepEqual(await collect(engine, { ...range, valuesOnly: true }), ["=2"]);
+      }));
+
+    test("keys and bounds of any length keep their order", () =>
+      withEngine(async (engine) => {
+        const stems = [2047, 2048, 4095, 4096, 5000, 100_000].map((length) => "k".repeat(length));
+        const keys = stems.flatMap((stem) => [stem, `${stem}a`, `${stem}z`]).sort();
+        await engine.write(createBatch(Object.fromEntries(keys.map((key, i) => [key, `${i}`]))));
+        const valuesIn = async (options: IterateOptions): Promise<number[]> =>
+          (await collect(engine, options)).map((entry) => Number(entry.split("=")[1]));
+        const all = keys.map((_key, i) => i);
+        for (const isFlushed of [false, true]) {
+          if (isFlushed) await engine.compact({ gte: bytes(keys[0]!), lt: bytes(keys[12]!) });
+          assert.deepEqual(
+            await collect(engine, { keysOnly: true }),
+            keys.map((key) => `${key}=`),
+          );
+          assert.deepEqual((await engine.getMany(keys.map(bytes))).map(text).map(Number), all);
+          for (const [i, key] of keys.entries()) {
+            assert.deepEqual(await valuesIn({ gte: bytes(key) }), all.slice(i));
+            const below = await valuesIn({ gte: bytes(keys[1]!), lt: bytes(key), reverse: true });
+            assert.deepEqual(below, all.slice(1, i).reverse());
+          }
+        }
+        await engine.write(createBatch({}, keys.slice(1)));
+        assert.deepEqual(await valuesIn({}), [0]);
+      }));
+
+    test("a key may be a plain Uint8Array, or a view into a larger one", () =>
+      withEngine(async (engine) => {
+        const batch = new ListBatch();
+        batch.put(Uint8Array.of(9, 1, 2, 9).subarray(1, 3), Uint8Array.of(9, 3).subarray(1));
+        await engine.write(batch);
+        assert.equal(text(engine.get(Uint8Array.of(1, 2))), "\x03");
+        assert.deepEqual(await collect(engine, { gte: Uint8Array.of(1) }), ["\x01\x02=\x03"]);
       }));
 
     test("a snapshot and an iterator do not see later writes", () =>

@@ -275,7 +275,9 @@ export class SimMember {
     };
     // The limits are low, so that the simulation's small values fill blob files.
     const blobOptions = { clock: env.clock, fs, fileBytes: 2048, batchBytesMin: 256 };
-    const engines = withBlobFiles(new MemoryEngines(fs), blobOptions);
+    // Every second member keeps all of its blocks in blob files, as members on RocksDB do.
+    const holdsAllBlocks = /[02468]$/.test(this.name);
+    const engines = withBlobFiles(new MemoryEngines(fs), { ...blobOptions, holdsAllBlocks });
     const diskMonitor = new DiskSpaceMonitor({ env, directory: "/data" });
     let id = 0n;
     const guard = (action: () => void): void => {

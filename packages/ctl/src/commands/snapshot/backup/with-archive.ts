@@ -12,7 +12,7 @@ import { readInputBytes } from "../../../keyspace/files/source.ts";
 import { withOffline } from "../../../offline.ts";
 import { badArguments } from "../../shared/arguments.ts";
 import { readBackupStatus } from "../read-backup-status.ts";
-import { rejectEmptyFlags } from "../restore-options.ts";
+import { readStorageEngine, rejectEmptyFlags } from "../restore-options.ts";
 import { checkFormat } from "../result-listing.ts";
 
 const HAS_SCHEME = /^[a-z][a-z0-9+.-]+:\/\//i;
@@ -60,11 +60,12 @@ export async function withArchive<T>(
   const { flags, io } = context;
   rejectEmptyFlags(flags, ["from"]);
   await checkFormat(context);
+  const storageEngine = flags.has("storage-engine") ? readStorageEngine(flags) : undefined;
   const identities = await readIdentities(context);
   const location = flags.string("from") || (await findClusterArchive(context));
   const url = HAS_SCHEME.test(location) ? location : pathToFileURL(resolve(location)).href;
   const archive = await withOffline((offline) =>
-    offline.openArchive(url, { identities, environment: io.env }),
+    offline.openArchive(url, { identities, environment: io.env, storageEngine }),
   );
   try {
     return await work(archive);

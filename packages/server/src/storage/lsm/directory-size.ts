@@ -1,14 +1,14 @@
 import type { FileSystem } from "../../env/file-system.ts";
 import { errorCode } from "../../lib/error-code.ts";
 
-/** The suffix of table files. Unlike a log, a complete table does not grow. */
+/** The suffix of LevelDB's tables. RocksDB has few files and may pause while it writes one, so none is cached. */
 const TABLE_SUFFIX = ".ldb";
 /**
  * Tables and logs hold the entries. The manifest is excluded, because it grows until the next startup
  * regardless of deletes. `CURRENT`, a few bytes long, keeps the size of an empty store above 0, because
  * etcd's size is never 0 and clients divide by it.
  */
-const COUNTED_FILES = /\.(?:ldb|log)$|^CURRENT$/;
+const COUNTED_FILES = /^\d+\.(?:ldb|sst|log)$|^CURRENT$/;
 
 interface Table {
   readonly bytes: number;
@@ -20,15 +20,18 @@ interface Table {
 }
 
 /**
- * Measures the disk space used by LevelDB's entries. A large store has thousands of tables and is measured
+ * Measures the disk space used by an engine's entries. A large store has thousands of tables and is measured
  * every second, so the sizes of complete tables are cached.
  */
 export class DirectorySize {
   readonly #fs: FileSystem;
   readonly #directory: string;
+  readonly #otherFiles: RegExp | undefined;
   #tables: ReadonlyMap<string, Table> = new Map();
 
-  constructor(fs: FileSystem, directory: string) {
+  /** `otherFiles` matches further files that hold entries. */
+  constructor(fs: FileSystem, directory: string, otherFiles?: RegExp) {
+    this.#otherFiles = otherFiles;
     this.#fs = fs;
     this.#directory = directory;
   }
@@ -38,7 +41,7 @@ export class DirectorySize {
     const tables = new Map<string, Table>();
     let sum = 0;
     for (const name of names) {
-      if (!COUNTED_FILES.test(name)) continue;
+      if (!COUNTED_FILES.test(name) && this.#otherFiles?.test(name) !== true) continue;
       const cached = this.#tables.get(name);
       const bytes = cached?.isComplete === true ? cached.bytes : await this.#fileBytes(name);
       sum += bytes;
@@ -50,7 +53,7 @@ export class DirectorySize {
     return sum;
   }
 
-  /** Returns 0 for a missing file, because LevelDB deletes files while it compacts. */
+  /** Returns 0 for a missing file, because the engine deletes files while it compacts. */
   async #fileBytes(name: string): Promise<number> {
     try {
       return (await this.#fs.stat(`${this.#directory}/${name}`)).size;

@@ -1,12 +1,13 @@
 /**
- * The format of LevelDB's log and manifest: records split into fragments so that none crosses a 32 KiB boundary.
+ * The format of the log and the manifest in LevelDB and RocksDB: records split into fragments so that none crosses a
+ * 32 KiB boundary.
  *
  *     fragment  u32 checksum of kind and payload · u16 payload length · u8 kind · payload
  */
 import { isZero } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
-import { maskedCrc32c } from "./block-builder.ts";
-import { repairBitFlip, type Patch } from "./repair.ts";
+import type { Patch } from "./live-files.ts";
+import { maskedCrc32c, repairBitFlip } from "./masked-crc.ts";
 
 export const PAGE_BYTES: number = 32 * 1024;
 export const HEADER_BYTES = 7;
@@ -220,7 +221,7 @@ function hasUnwrittenSector(bytes: Buffer, start: number): boolean {
   return false;
 }
 
-/** True if another record follows. LevelDB writes a record only after the previous one is on disk. */
+/** True if another record follows. A record is written only after the previous one is on disk. */
 function hasRecordAfter({ bytes, mayFollow }: RecordFile, from: number): boolean {
   for (let pos = from; pos + HEADER_BYTES < bytes.length; pos++) {
     const kind = bytes[pos + 6];

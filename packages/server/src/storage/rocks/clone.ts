@@ -1,0 +1,171 @@
+/**
+ * Locks, verifies and opens RocksDB databases, in place or as a clone: a directory of hard links to the files. RocksDB
+ * never changes the contents of a file that it did not create, so the original directory stays as it is.
+ */
+import { LINK_UNSUPPORTED_CODES } from "../../env/file-system.ts";
+import { CorruptionError } from "../../lib/corruption-error.ts";
+import { errorCode, toError } from "../../lib/error-code.ts";
+import { type BlobOptions, withBlobFiles } from "../blobs/blob-engine.ts";
+import { type Engine, EngineError, type EngineHost, type Engines } from "../engine.ts";
+import { LOG } from "../lsm/current-file.ts";
+import {
+  createLockFile,
+  inUseError,
+  linkFiles,
+  type LiveFile,
+  rejectIfPatched,
+  truncateTornTails,
+} from "../lsm/live-files.ts";
+import { loadBinding } from "./binding.ts";
+import { checkRocksFiles, isRocksFileName, MARKER } from "./check.ts";
+import { discardDatabase, resetOptionsFile } from "./database.ts";
+import { REPLACE_MEMBER } from "./errors.ts";
+import { checkedRocksOpener } from "./rocks-engine.ts";
+
+/**
+ * The binding moves every value of 2 KiB or more to RocksDB's own blob files, and cannot be told otherwise. Those can
+ * only be rewritten all at once, and one corrupt value in them stops all writes. Record blocks therefore never reach
+ * RocksDB. The prefix keeps it from deleting their files as its own.
+ */
+export const ROCKS_BLOB_OPTIONS: Partial<BlobOptions> = {
+  holdsAllBlocks: true,
+  filePrefix: "values-",
+};
+
+/** Throws `ValueError` if the binding is not installed. */
+export function createRocksEngines(host: EngineHost): Engines {
+  loadBinding();
+  const engines: Engines = {
+    name: "rocksdb",
+    open: (directory) => openInPlace(host, directory),
+    openClone: (from, into) => openClone(host, from, into),
+    openLiveClone: (from, into) => openLiveClone(host, from, into),
+    discard: discardDatabase,
+  };
+  return withBlobFiles(engines, { ...host, ...ROCKS_BLOB_OPTIONS });
+}
+
+function openInPlace(host: EngineHost, directory: string): Promise<Engine> {
+  return whileLocked(host, directory, async (unlock) => {
+    const files = await checkRocksFiles(host.fs, directory);
+    rejectIfPatched(directory, files);
+    await truncateTornTails(host, directory, files);
+    return openAndScan(host, directory, files, unlock);
+  });
+}
+
+function openClone(host: EngineHost, from: string, into: string): Promise<Engine | undefined> {
+  return whileLocked(host, from, async (unlock) => {
+    const files = await checkRocksFiles(host.fs, from);
+    if (!(await addFiles(host, [...files, { name: MARKER }], from, into))) return undefined;
+    return openAndScan(host, into, files, unlock);
+  });
+}
+
+/** Neither the blob files nor the tables are verified, because writes are blocked meanwhile. */
+function openLiveClone(host: EngineHost, from: string, into: string): Promise<Engine | undefined> {
+  return whileLocked(host, into, async (unlock) => {
+    const files = await checkRocksFiles(host.fs, from, { readsBlobs: false });
+    if (!(await addFiles(host, files, from, into))) return undefined;
+    // RocksDB deletes a file only after appending to the manifest, so an unchanged one proves that none was missed.
+    for (const { name, copyBytes } of files) {
+      if (copyBytes === undefined || (await host.fs.stat(`${from}/${name}`)).size === copyBytes) {
+        continue;
+      }
+      throw new Error(`a compaction changed ${from} while it was being cloned`);
+    }
+    return openVerified(host, into, unlock);
+  });
+}
+
+/** Locks the directory and calls `open`. The lock is released at once unless an engine has taken it over. */
+async function whileLocked<T extends Engine | undefined>(
+  { fs }: EngineHost,
+  directory: string,
+  open: (unlock: () => void) => Promise<T>,
+): Promise<T> {
+  const binding = loadBinding();
+  await createLockFile(fs, `${directory}/${MARKER}`);
+  let token = binding.tryFileLock(`${directory}/${MARKER}`);
+  if (token === 0) throw inUseError(directory);
+  const unlock = (): void => {
+    if (token !== 0) binding.fileLockRelease(token);
+    token = 0;
+  };
+  try {
+    const engine = await open(unlock);
+    if (engine === undefined) unlock();
+    return engine;
+  } catch (error) {
+    unlock();
+    throw withRemedy(toError(error));
+  }
+}
+
+function withRemedy(error: Error): Error {
+  const isCorrupt = error instanceof EngineError && error.code === "engine/corrupt";
+  if (isCorrupt || error instanceof CorruptionError) error.message += `; ${REPLACE_MEMBER}`;
+  return error;
+}
+
+/** Also adds the files of higher layers. Resolves to false if the file system has no hard links. */
+async function addFiles(
+  host: EngineHost,
+  files: readonly LiveFile[],
+  from: string,
+  into: string,
+): Promise<boolean> {
+  const others = (await host.fs.readdir(from))
+    .filter((name) => name !== MARKER && !isRocksFileName(name) && !name.endsWith(".tmp"))
+    .map((name) => ({ name }));
+  try {
+    await linkFiles(host, [...files, ...others], from, into);
+    return true;
+  } catch (error) {
+    if (LINK_UNSUPPORTED_CODES.has(errorCode(error))) return false;
+    throw error;
+  }
+}
+
+async function openVerified(
+  host: EngineHost,
+  directory: string,
+  unlock: () => void,
+): Promise<Engine> {
+  const { fs } = host;
+  await resetOptionsFile(fs, directory);
+  const logs = (await fs.readdir(directory)).filter((name) => LOG.test(name));
+  const engine = await checkedRocksOpener(host)(directory, unlock);
+  try {
+    // RocksDB has flushed these logs, but would keep them for hours in case they hold prepared transactions.
+    for (const name of logs) await fs.remove(`${directory}/${name}`);
+  } catch (error) {
+    await engine.close();
+    throw error;
+  }
+  return engine;
+}
+
+/** Reads every entry, so that RocksDB finds a corrupt table now rather than in a compaction, where it stops writes. */
+async function openAndScan(
+  host: EngineHost,
+  directory: string,
+  files: readonly LiveFile[],
+  unlock: () => void,
+): Promise<Engine> {
+  const engine = await openVerified(host, directory, unlock);
+  try {
+    const iterator = engine.iterate();
+    while ((await iterator.next(Infinity)).length > 0);
+    await iterator.close();
+    return engine;
+  } catch (thrown) {
+    await engine.close();
+    // A repair does not help if the key of a blob record was corrupt too.
+    rejectIfPatched(
+      directory,
+      files.filter(({ name }) => name.endsWith(".blob")),
+    );
+    throw thrown;
+  }
+}

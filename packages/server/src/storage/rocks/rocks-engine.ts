@@ -1,0 +1,315 @@
+/**
+ * The RocksDB engine. The binding offers batches and snapshots only as transactions, and has no synced write, so a
+ * batch is a commit followed by a sync of the log. All reads run on the calling thread. That is acceptable because the
+ * record blocks are in Kvorum's blob files (see `clone.ts`).
+ */
+import { tryStat } from "../../env/file-io.ts";
+import { asBuffer } from "../../lib/bytes.ts";
+import { CorruptionError } from "../../lib/corruption-error.ts";
+import { createDeferred, type Deferred } from "../../lib/deferred.ts";
+import { Mutex } from "../../lib/mutex.ts";
+import {
+  type Engine,
+  type EngineBatch,
+  EngineError,
+  type EngineHost,
+  type EngineIterator,
+  type EngineSnapshot,
+  type IterateOptions,
+  type KeyBounds,
+} from "../engine.ts";
+import { LOG, MANIFEST, TABLE } from "../lsm/current-file.ts";
+import { DirectorySize } from "../lsm/directory-size.ts";
+import { filesByNumber, rejectIfPatched } from "../lsm/live-files.ts";
+import {
+  type Binding,
+  loadBinding,
+  type RocksDatabase,
+  type RocksReader,
+  type RocksTransaction,
+} from "./binding.ts";
+import { BLOB_FILE, checkRocksFiles } from "./check.ts";
+import { closeDatabase, openDatabase } from "./database.ts";
+import { closedError, REPLACE_MEMBER, toEngineError } from "./errors.ts";
+import { RocksIterator, toRocksRange } from "./rocks-iterator.ts";
+
+/** Limits for one slice of a batch, about a millisecond of work, before yielding to the event loop. */
+const SLICE_OPERATIONS = 250;
+const SLICE_BYTES = 384 * 1024;
+/** RocksDB starts a new manifest by itself only at 1 GiB. */
+const MANIFEST_BYTES_MAX = 2 * 1024 * 1024;
+/** RocksDB's blob files can only be rewritten all at once, which pays off above this fraction of garbage. */
+const BLOB_GARBAGE_FRACTION = 1 / 6;
+const ANY_KEY = Buffer.of(0);
+
+/** Opens databases whose files have been verified, or that another thread has open. `onClosed` is called once. */
+export function checkedRocksOpener(
+  host: EngineHost,
+): (directory: string, onClosed?: () => void) => Promise<Engine> {
+  return async (directory, onClosed = () => undefined) => {
+    let db: RocksDatabase;
+    try {
+      db = openDatabase(directory);
+    } catch (error) {
+      throw toEngineError(error, directory);
+    }
+    host.sharing?.onOpened(directory);
+    return new RocksEngine({ db, directory, host, onClosed });
+  };
+}
+
+class RocksSnapshot implements EngineSnapshot {
+  readonly transaction: RocksTransaction;
+  readonly closed: Deferred<void> = createDeferred<void>();
+  readonly #open: Set<RocksSnapshot>;
+
+  /** The snapshot is in `open` until it is closed. */
+  constructor(transaction: RocksTransaction, open: Set<RocksSnapshot>) {
+    // A transaction takes its snapshot at its first read.
+    transaction.getBinarySync(ANY_KEY);
+    this.transaction = transaction;
+    this.#open = open.add(this);
+  }
+
+  async close(): Promise<void> {
+    if (!this.#open.delete(this)) return;
+    this.closed.resolve();
+    this.transaction.abort();
+  }
+}
+
+interface RocksEngineParts {
+  readonly db: RocksDatabase;
+  readonly directory: string;
+  readonly host: EngineHost;
+  readonly onClosed: () => void;
+}
+
+class RocksEngine implements Engine {
+  readonly #parts: RocksEngineParts;
+  readonly #binding: Binding = loadBinding();
+  readonly #db: RocksDatabase;
+  readonly #directory: string;
+  readonly #size: DirectorySize;
+  readonly #writes = new Mutex();
+  readonly #maintenance = new Mutex();
+  readonly #snapshots = new Set<RocksSnapshot>();
+  readonly #iterators = new Set<RocksIterator>();
+  #manifestBytes = 0;
+  #hasWritten = false;
+  #failure: EngineError | undefined;
+  #closing: Promise<void> | undefined;
+  #isClosed = false;
+
+  constructor(parts: RocksEngineParts) {
+    this.#parts = parts;
+    this.#db = parts.db;
+    this.#directory = parts.directory;
+    this.#size = new DirectorySize(parts.host.fs, parts.directory, BLOB_FILE);
+  }
+
+  get(key: Uint8Array, snapshot?: EngineSnapshot): Uint8Array | undefined {
+    return this.#call(() => this.#reader(snapshot).getBinarySync(asBuffer(key)));
+  }
+
+  async getMany(
+    keys: readonly Uint8Array[],
+    snapshot?: EngineSnapshot,
+  ): Promise<(Uint8Array | undefined)[]> {
+    // A commit runs on another thread, and could become visible between two reads.
+    const view = snapshot ?? this.snapshot();
+    try {
+      return keys.map((key) => this.get(key, view));
+    } finally {
+      if (view !== snapshot) await view.close();
+    }
+  }
+
+  write(batch: EngineBatch): Promise<void> {
+    return this.#writes.run(async () => {
+      if (this.#failure !== undefined) throw this.#failure;
+      try {
+        await this.#write(batch);
+      } catch (error) {
+        this.#failure = await this.#explain(error);
+        throw this.#failure;
+      }
+    });
+  }
+
+  snapshot(): EngineSnapshot {
+    return this.#call(() => {
+      const transaction = new this.#binding.Transaction(this.#db.store);
+      return new RocksSnapshot(transaction, this.#snapshots);
+    });
+  }
+
+  iterate(options: IterateOptions = {}): EngineIterator {
+    return this.#call(() => {
+      const iterator = new RocksIterator(this.#reader(options.snapshot), options, {
+        clock: this.#parts.host.clock,
+        directory: this.#directory,
+        onClosed: (closed) => this.#iterators.delete(closed),
+      });
+      this.#iterators.add(iterator);
+      return iterator;
+    });
+  }
+
+  flush(): Promise<void> {
+    return this.#maintain(() => this.#flush());
+  }
+
+  compact(range?: KeyBounds): Promise<void> {
+    return this.#maintain(async () => {
+      if (range !== undefined) {
+        await this.#db.compact(toRocksRange(range));
+        const tolerated = this.#property("live-blob-file-size") * BLOB_GARBAGE_FRACTION;
+        if (this.#property("live-blob-file-garbage-size") <= tolerated) return;
+      }
+      await this.#db.compact({ bottommost: true });
+    });
+  }
+
+  async snapshotsClosed(): Promise<void> {
+    await Promise.all([...this.#snapshots].map(({ closed }) => closed.promise));
+  }
+
+  expunge(): Promise<void> {
+    return this.#maintain(async () => {
+      await this.#flush();
+      const before = this.#liveFileNumbers();
+      await this.#db.compact({ bottommost: true });
+      if ([...this.#liveFileNumbers()].some((number) => before.has(number))) {
+        throw new EngineError("engine/io", "the storage engine failed to rewrite all of its files");
+      }
+    });
+  }
+
+  async obsoleteFiles(): Promise<string[]> {
+    const { fs } = this.#parts.host;
+    await this.flush();
+    const names = await fs.readdir(this.#directory);
+    // RocksDB does not sync its deletions, so a power failure could bring the files back.
+    await fs.syncDirectory(this.#directory);
+    const live = this.#call(() => this.#liveFileNumbers());
+    const files = [...filesByNumber(names, TABLE), ...filesByNumber(names, BLOB_FILE)];
+    const replaced = files.filter(([number]) => !live.has(number)).map(([, name]) => name);
+    return [...replaced, ...[...filesByNumber(names, LOG).values()].slice(0, -1)];
+  }
+
+  /** True as of the last call to `sizeBytes`. */
+  get needsReopen(): boolean {
+    return this.#manifestBytes > MANIFEST_BYTES_MAX;
+  }
+
+  async sizeBytes(): Promise<number> {
+    const { fs } = this.#parts.host;
+    const names = await fs.readdir(this.#directory);
+    const manifest = names.findLast((name) => MANIFEST.test(name));
+    this.#manifestBytes = (await tryStat(fs, `${this.#directory}/${manifest}`))?.size ?? 0;
+    return this.#size.measure(names);
+  }
+
+  /** The binding estimates only key counts, so the bytes are attributed in proportion to those. */
+  async rangeBytes(range: KeyBounds): Promise<number> {
+    return this.#call(() => {
+      const bytes = this.#property("live-sst-files-size") + this.#property("live-blob-file-size");
+      const { count } = this.#db.estimateCount(toRocksRange(range));
+      return Math.round((bytes * count) / Math.max(1, count, this.#db.estimateCount({}).count));
+    });
+  }
+
+  close(): Promise<void> {
+    return (this.#closing ??= this.#close());
+  }
+
+  async #close(): Promise<void> {
+    await this.#writes.idle;
+    const mayFlush = this.#hasWritten && this.#failure === undefined;
+    this.#failure ??= closedError(this.#directory);
+    await this.#writes.idle;
+    this.#isClosed = true;
+    await this.#maintenance.idle;
+    await this.#parts.host.sharing?.onClosing(this.#directory);
+    for (const reader of [...this.#iterators, ...this.#snapshots]) await reader.close();
+    // Closing would otherwise flush on this thread. The log has the data if this fails.
+    if (mayFlush) await this.#flush().catch(() => undefined);
+    closeDatabase(this.#db, this.#directory);
+    this.#parts.onClosed();
+  }
+
+  async #write(batch: EngineBatch): Promise<void> {
+    if (batch.size === 0) return;
+    this.#hasWritten = true;
+    const transaction = new this.#binding.Transaction(this.#db.store, { disableSnapshot: true });
+    for (let index = 0, bytes = 0; index < batch.size; index++) {
+      const [key, value] = [asBuffer(batch.keyAt(index)), batch.valueAt(index)];
+      if (value === undefined) transaction.removeSync(key);
+      else transaction.putSync(key, value);
+      bytes += value?.length ?? 0;
+      if (bytes < SLICE_BYTES && (index + 1) % SLICE_OPERATIONS !== 0) continue;
+      bytes = 0;
+      await new Promise<void>((resolve) => this.#parts.host.clock.defer(resolve));
+    }
+    // A failed transaction cannot be rolled back. Closing the database releases it.
+    await transaction.commit();
+    await this.#db.syncWal();
+  }
+
+  /** Waiting for a write stall to end could take forever, and would occupy a thread of the pool. */
+  #flush(): Promise<void> {
+    return this.#db.flush({ allowWriteStall: true });
+  }
+
+  #maintain(work: () => Promise<void>): Promise<void> {
+    return this.#maintenance.run(async () => {
+      try {
+        await this.#call(work);
+      } catch (error) {
+        throw await this.#explain(error);
+      }
+    });
+  }
+
+  /** Adds the file and the remedy to an error about corruption. RocksDB names a table, but not a blob file. */
+  async #explain(thrown: unknown): Promise<EngineError> {
+    const error = toEngineError(thrown, this.#directory);
+    if (error.code !== "engine/corrupt") return error;
+    let detail = "";
+    try {
+      const files = await checkRocksFiles(this.#parts.host.fs, this.#directory);
+      rejectIfPatched(this.#directory, files);
+    } catch (found) {
+      if (found instanceof CorruptionError) detail = ` (${found.message})`;
+    }
+    const remedy = `restart the member to repair it; if it refuses to start, ${REPLACE_MEMBER}`;
+    return new EngineError(error.code, `${error.message}${detail}: ${remedy}`, error);
+  }
+
+  #call<T>(use: () => T): T {
+    if (this.#isClosed) throw closedError(this.#directory);
+    try {
+      return use();
+    } catch (error) {
+      throw toEngineError(error, this.#directory);
+    }
+  }
+
+  #reader(snapshot: EngineSnapshot | undefined): RocksReader {
+    if (!(snapshot instanceof RocksSnapshot)) return this.#db;
+    if (!this.#snapshots.has(snapshot)) throw closedError(`a snapshot of ${this.#directory}`);
+    return snapshot.transaction;
+  }
+
+  #property(name: string): number {
+    return this.#db.getDBIntProperty(`rocksdb.${name}`) ?? 0;
+  }
+
+  /** Returns the numbers of the live tables and blob files. */
+  #liveFileNumbers(): Set<number> {
+    const listing = this.#db.getDBProperty("rocksdb.sstables") ?? "";
+    const matches = listing.matchAll(/^(?: |blob_file_number: )(\d+)/gm);
+    return new Set([...matches].map((match) => Number(match[1])));
+  }
+}
