@@ -24,9 +24,9 @@ export interface Goal {
   readonly atMost?: number;
   /**
    * The baseline: etcd's result, Kvorum's own result in `Metric.base`, or "unit" for absolute limits in the metric's
-   * unit. Default: "etcd".
+   * unit. With "leveldb", the limits apply to `Metric.rocksdb`. Default: "etcd".
    */
-  readonly comparedWith?: "etcd" | "base" | "unit";
+  readonly comparedWith?: "etcd" | "base" | "unit" | "leveldb";
 }
 
 /** One line of the results table. */
@@ -36,6 +36,8 @@ export interface Metric {
   readonly goals: readonly Goal[];
   /** Empty for a server to which the metric does not apply. */
   readonly samples: Samples;
+  /** Kvorum on RocksDB, measured in the same run. `samples` has Kvorum on LevelDB. */
+  readonly rocksdb?: readonly Sample[] | undefined;
   /** The value computed over all runs combined. Set when that is more stable than the median of the runs. */
   readonly pooled?: Readonly<Record<ServerKind, number>>;
   /** Baseline samples taken under different conditions, and a label for those conditions. */
@@ -61,6 +63,8 @@ export interface Benchmark {
   /** Measures both servers, alternating between them. */
   readonly run: (config: RunConfig) => Promise<Metric[]>;
 }
+
+export const ROCKSDB_GOAL: Goal = { of: "value", atLeast: 0.9, comparedWith: "leveldb" };
 
 export const SERVER_KINDS: readonly ServerKind[] = ["etcd", "kvorum"];
 

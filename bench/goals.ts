@@ -1,6 +1,6 @@
 /** Checks results against their performance goals. Goals appear in terminal output only, not in the docs. */
 import { type Metric, type Goal, emptySamples } from "./benchmark.ts";
-import { getTypicalValue } from "./summary.ts";
+import { getTypicalValue, onRocksdb } from "./summary.ts";
 
 const METRIC_PREFIXES = {
   value: "",
@@ -13,6 +13,9 @@ const METRIC_PREFIXES = {
 function ratioToBaseline(metric: Metric, { of, comparedWith = "etcd" }: Goal): number {
   const kvorum = getTypicalValue(metric, "kvorum", of) ?? Number.NaN;
   if (comparedWith === "unit") return kvorum;
+  if (comparedWith === "leveldb") {
+    return (getTypicalValue(onRocksdb(metric), "kvorum", of) ?? Number.NaN) / kvorum;
+  }
   const baseline =
     comparedWith === "etcd"
       ? getTypicalValue(metric, "etcd", of)
@@ -23,6 +26,7 @@ function ratioToBaseline(metric: Metric, { of, comparedWith = "etcd" }: Goal): n
 function formatLimit(metric: Metric, { of, atLeast, atMost, comparedWith = "etcd" }: Goal): string {
   const prefix = of === "p99Ms" && metric.unit === "ms" ? "" : METRIC_PREFIXES[of];
   const limit = atLeast === undefined ? `≤ ${atMost}` : `≥ ${atLeast}`;
+  if (comparedWith === "leveldb") return `RocksDB ${prefix}${limit} × LevelDB`;
   if (comparedWith === "base") return `${prefix}${limit} × ${metric.baseName}`;
   return comparedWith === "unit" ? `${prefix}${limit} ${metric.unit}`.trim() : prefix + limit;
 }

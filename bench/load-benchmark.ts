@@ -1,16 +1,23 @@
 /** A benchmark that runs the same load generator against both servers. */
-import type { ServerKind } from "../test/harness/server-kind.ts";
-import { alternateRuns } from "./alternate-runs.ts";
-import type { Benchmark, Goal, RunConfig, Sample } from "./benchmark.ts";
+import { alternateWorkloads } from "./alternate-runs.ts";
+import {
+  type Benchmark,
+  type Goal,
+  ROCKSDB_GOAL,
+  type RunConfig,
+  type Sample,
+} from "./benchmark.ts";
 import type { Load } from "./load.ts";
 import { loadWorkload } from "./measure.ts";
-import { startPlain, type Target, withTargets } from "./target.ts";
+import { startPlain, type StartTarget, type Target, withTargets } from "./target.ts";
 
 export interface LoadBenchmarkOptions extends Pick<Benchmark, "isSlow" | "fullConfig"> {
   readonly name: string;
   readonly title: string;
   /** Starts the cluster. Default: one member without TLS. */
-  readonly start?: (kind: ServerKind) => Promise<Target>;
+  readonly start?: StartTarget;
+  /** True to also measure Kvorum on RocksDB. `start` must pass on its flags. */
+  readonly comparesEngines?: boolean;
   readonly load: Load;
   readonly goals: readonly Goal[];
   readonly unit?: string;
@@ -28,18 +35,22 @@ const DEFAULT_WARM_UP = 30_000;
 const BYTES_PUT_MAX = 3 * 1024 ** 3;
 
 export function createLoadBenchmark(options: LoadBenchmarkOptions): Benchmark {
-  const { name, title, goals, load, isSlow, fullConfig } = options;
-  const { unit = "op/s", start = startPlain, warmUp: initial = DEFAULT_WARM_UP } = options;
+  const { name, title, load, isSlow, fullConfig, comparesEngines = false } = options;
+  const { unit = "op/s", warmUp: initial = DEFAULT_WARM_UP } = options;
+  const start: StartTarget = options.start ?? ((kind) => startPlain(kind));
+  const goals = [...options.goals, ...(comparesEngines ? [ROCKSDB_GOAL] : [])];
   const max = BYTES_PUT_MAX / (load.bytesPerPut ?? 1);
+  const measure = async (targets: readonly Target[], config: RunConfig) => {
+    for (const target of targets) await options.prepare?.(target);
+    const workloads = targets.map((target) => loadWorkload(target, load));
+    const runs = await alternateWorkloads(workloads, config, { initial, max });
+    const [etcd = [], kvorum = [], rocksdb] = runs.map((samples) =>
+      samples.map((sample) => toPerEventSample(sample, options)),
+    );
+    return [{ title, unit, goals, samples: { etcd, kvorum }, rocksdb }];
+  };
   const run = (config: RunConfig) =>
-    withTargets(start, async (targets) => {
-      for (const target of targets) await options.prepare?.(target);
-      const workloads = targets.map((target) => loadWorkload(target, load));
-      const { etcd, kvorum } = await alternateRuns(workloads, config, { initial, max });
-      const convert = (sample: Sample): Sample => toPerEventSample(sample, options);
-      const samples = { etcd: etcd.map(convert), kvorum: kvorum.map(convert) };
-      return [{ title, unit, goals, samples }];
-    });
+    withTargets(start, (targets) => measure(targets, config), comparesEngines ? start : undefined);
   return { name, isSlow, fullConfig, run };
 }
 

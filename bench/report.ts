@@ -17,6 +17,9 @@ const HEADINGS = [
   "etcd",
   "Kvorum",
   "Kvorum ÷ etcd",
+  "Kvorum on RocksDB",
+  "RocksDB ÷ etcd",
+  "RocksDB ÷ LevelDB",
   ...DETAILS.map((detail) => DETAIL_HEADINGS[detail]),
 ];
 /** A metric is marked as noisy if the range of either server's runs exceeds this fraction of their median. */
@@ -41,15 +44,26 @@ function isNoisy(spread: Spread | undefined): boolean {
   return spread !== undefined && relativeRange(spread) > NOISE_THRESHOLD;
 }
 
+function formatRatio(spread: Spread | undefined, baseline: Spread | undefined): string {
+  if (spread === undefined || baseline === undefined) return "";
+  const noise = isNoisy(spread) || isNoisy(baseline) ? " (noisy)" : "";
+  return (spread.typical / baseline.typical).toFixed(2) + noise;
+}
+
 function toCells(summary: Summary): string[] {
-  const { title, unit, etcd, kvorum, ratio } = summary;
+  const { title, unit, etcd, kvorum, rocksdb, ratio } = summary;
   const noise = isNoisy(etcd) || isNoisy(kvorum) ? " (noisy)" : "";
   return [
     title,
     formatSpread(etcd, unit),
     formatSpread(kvorum, unit),
     ratio === undefined ? "" : ratio.toFixed(2) + noise,
-    ...DETAILS.map((detail) => summary[detail]?.map(formatNumber).join(" / ") ?? ""),
+    formatSpread(rocksdb, unit),
+    formatRatio(rocksdb, etcd),
+    formatRatio(rocksdb, kvorum),
+    ...DETAILS.map(
+      (detail) => summary[detail]?.map((value) => formatNumber(value!)).join(" / ") ?? "",
+    ),
   ];
 }
 

@@ -15,11 +15,14 @@ export const DETAILS = [
 export type Detail = (typeof DETAILS)[number];
 
 export interface Summary
-  extends Readonly<Partial<Record<Detail, readonly [etcd: number, kvorum: number]>>> {
+  extends Readonly<
+    Partial<Record<Detail, readonly [etcd: number, kvorum: number, rocksdb?: number]>>
+  > {
   readonly title: string;
   readonly unit: string;
   readonly etcd?: Spread | undefined;
   readonly kvorum?: Spread | undefined;
+  readonly rocksdb?: Spread | undefined;
   /** Kvorum's typical value divided by etcd's, computed before rounding. */
   readonly ratio?: number | undefined;
 }
@@ -43,18 +46,25 @@ export function getTypicalValue(
   return getSpread(metric, kind, field)?.typical;
 }
 
+/** Returns the runs on RocksDB in the place of Kvorum's. */
+export function onRocksdb({ rocksdb = [] }: Metric): Measured {
+  return { samples: { etcd: [], kvorum: [...rocksdb] } };
+}
+
 export function summarize(metric: Metric): Summary {
   const etcd = getSpread(metric, "etcd", "value");
   const kvorum = getSpread(metric, "kvorum", "value");
   const ratio = (kvorum?.typical ?? Number.NaN) / (etcd?.typical ?? Number.NaN);
-  const details: Partial<Record<Detail, [number, number]>> = {};
+  const details: Partial<Record<Detail, [number, number, number?]>> = {};
   for (const field of DETAILS) {
     // A metric in milliseconds is a latency itself, so a p99 column would be redundant.
     if (field === "p99Ms" && metric.unit === "ms") continue;
     const etcdValue = getTypicalValue(metric, "etcd", field);
     const kvorumValue = getTypicalValue(metric, "kvorum", field);
     if (etcdValue !== undefined && kvorumValue !== undefined) {
-      details[field] = [etcdValue, kvorumValue];
+      const rocksdb = getTypicalValue(onRocksdb(metric), "kvorum", field);
+      details[field] =
+        rocksdb === undefined ? [etcdValue, kvorumValue] : [etcdValue, kvorumValue, rocksdb];
     }
   }
   const { title, unit } = metric;
@@ -63,6 +73,7 @@ export function summarize(metric: Metric): Summary {
     unit,
     etcd,
     kvorum,
+    rocksdb: getSpread(onRocksdb(metric), "kvorum", "value"),
     ratio: Number.isFinite(ratio) ? ratio : undefined,
     ...details,
   };

@@ -66,14 +66,26 @@ export function runLoadOn(
   return runLoad(load, cluster.endpoints, total, tlsFlags);
 }
 
-/** Starts a cluster of each server for `use`. Deletes their data afterward, because it can take many gigabytes. */
+/** Starts a cluster of one server, with additional flags. */
+export type StartTarget<T extends Target = Target> = (
+  kind: ServerKind,
+  flags?: Readonly<Record<string, string>>,
+) => Promise<T>;
+
+/**
+ * Starts a cluster of each server for `use`, and then one of Kvorum on RocksDB if `startOnRocksdb` is given. Deletes
+ * their data afterward, because it can take many gigabytes.
+ */
 export async function withTargets<T extends Target, R>(
   start: (kind: ServerKind) => Promise<T>,
   use: (targets: readonly T[]) => Promise<R>,
+  startOnRocksdb?: StartTarget<T>,
 ): Promise<R> {
   const targets: T[] = [];
   try {
     for (const kind of SERVER_KINDS) targets.push(await start(kind));
+    if (startOnRocksdb)
+      targets.push(await startOnRocksdb("kvorum", { "storage-engine": "rocksdb" }));
     return await use(targets);
   } finally {
     for (const target of targets) await disposeTarget(target);

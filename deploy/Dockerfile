@@ -1,7 +1,8 @@
 # Container image with `kvorum` and `kvorumctl`. Build and run it from the repository root:
 #
 #   npm pack
-#   npm install -g --prefix deploy/image ./kvorum-*.tgz
+#   npm install -g --prefix deploy/image ./kvorum-*.tgz \
+#     @harperfast/rocksdb-js@2.15.0 @harperfast/rocksdb-js-linux-$(node -p process.arch)-glibc@2.15.0
 #   docker build -t kvorum deploy
 #   docker run -d --name kvorum -p 127.0.0.1:2379:2379 -v kvorum:/var/lib/kvorum kvorum
 #   docker exec kvorum kvorumctl put greeting hello
@@ -17,6 +18,9 @@ RUN apt-get update \
  && install --directory --owner kvorum --group kvorum --mode 700 /var/lib/kvorum
 
 COPY image /usr/local
+
+# npm leaves out the optional RocksDB binding on Node.js 20 unless it is named, so check that it is there.
+RUN cd /usr/local/lib/node_modules/kvorum && node -e 'require("@harperfast/rocksdb-js")'
 
 # Location of the V8 code cache, which speeds up startup.
 ENV XDG_CACHE_HOME=/var/lib/kvorum/.cache

@@ -3,17 +3,26 @@
  * followed by `, N skipped` if something could not be tested on this machine.
  *
  * A path substring selects suites from any tier. The extended tier repeats a few suites on the other supported Node.js
- * releases, where a deprecation warning fails the test. `--node 24` runs the selection on that release only. With the
- * long tier, randomized tests try more cases.
+ * releases, where a deprecation warning fails the test, and a few on RocksDB. `--node 24` runs the selection on that
+ * release only. With the long tier, randomized tests try more cases.
  *
  * Usage: `pnpm test [--tiers core,extended,long] [--node MAJOR] [part-of-a-path …]`
  */
 import { parseArgs } from "node:util";
+import { skipWithoutRocks } from "../packages/server/src/storage/testing/rocks-available.ts";
 import { bundlePrograms } from "./harness/bundled-programs.ts";
 import { goTools } from "./harness/go-tools.ts";
 import { NODE_MAJORS, fetchNodeRelease, CURRENT_MAJOR } from "./harness/node-releases.ts";
 import { type Outcome, runSuite, type Suite } from "./harness/suite-process.ts";
-import { allSuites, ON_EVERY_NODE, ON_NEWEST_NODE, TIERS, tierOf, UNIT } from "./suites.ts";
+import {
+  allSuites,
+  ON_EVERY_NODE,
+  ON_NEWEST_NODE,
+  ON_ROCKSDB,
+  TIERS,
+  tierOf,
+  UNIT,
+} from "./suites.ts";
 
 const { values: options, positionals: filters } = parseArgs({
   allowPositionals: true,
@@ -66,11 +75,21 @@ async function suitesForNode(major: number, suites: readonly Suite[]): Promise<S
   if (selected.length === 0) return [];
   const release = await fetchNodeRelease(major);
   if ("path" in release) return selected.map((suite) => ({ ...suite, node: release.path }));
-  for (const suite of selected) {
-    console.log(`skipped ${suite.name}: ${release.skip}`);
-    outcomes.push({ suite, passed: 0, failed: 0, skipped: [release.skip], seconds: 0, output: "" });
+  return skipSuites(selected, release.skip);
+}
+
+function skipSuites(suites: readonly Suite[], reason: string): Suite[] {
+  for (const suite of suites) {
+    console.log(`skipped ${suite.name}: ${reason}`);
+    outcomes.push({ suite, passed: 0, failed: 0, skipped: [reason], seconds: 0, output: "" });
   }
   return [];
+}
+
+function rocksdbSuites(): Suite[] {
+  const selected = ON_ROCKSDB.filter((suite) => filters.length === 0 || matchesFilter(suite));
+  const reason = skipWithoutRocks();
+  return reason === false ? selected : skipSuites(selected, reason);
 }
 
 async function nodeMatrix(): Promise<Suite[]> {
@@ -97,7 +116,7 @@ if (tiers.includes("extended")) {
   await goTools("etcd", "etcdctl", "everyday", "badrequests", "etcdutl").catch(console.error);
 }
 if (options.node !== undefined) suites = await suitesForNode(Number(options.node), suites);
-else if (tiers.includes("extended")) suites.push(...(await nodeMatrix()));
+else if (tiers.includes("extended")) suites.push(...rocksdbSuites(), ...(await nodeMatrix()));
 await runAll(suites, CONCURRENCY);
 
 const sum = (select: (outcome: Outcome) => number): number =>

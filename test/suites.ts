@@ -61,6 +61,7 @@ const STRESS = [
   "e2e/rescue.",
   "e2e/restore.",
   "e2e/small-disk.",
+  "e2e/storage-engines.",
   "e2e/undo.",
   "harness/left-open.",
 ];
@@ -106,7 +107,21 @@ export const ON_NEWEST_NODE: readonly Suite[] = [
   "test/e2e/tls.test.ts",
   "test/e2e/snapshot.test.ts",
   "test/ctl/snapshot.test.ts",
+  "test/e2e/storage-engines.test.ts",
 ].map(fileSuite);
+
+/** Suites that the extended tier repeats on RocksDB. `KVORUM_TEST_ENGINE=rocksdb` selects it for any other. */
+export const ON_ROCKSDB: readonly Suite[] = [
+  "test/e2e/small-disk.test.ts",
+  "test/e2e/kill.test.ts",
+  "test/e2e/blob-files.test.ts",
+  "test/corruption/corruption.test.ts",
+  "test/diff/short.test.ts",
+].map((file) => ({
+  ...fileSuite(file),
+  name: `${file} (RocksDB)`,
+  env: { KVORUM_TEST_ENGINE: "rocksdb" },
+}));
 
 export function tierOf({ name }: Suite): Tier {
   if (name.includes(".long.test.")) return "long";

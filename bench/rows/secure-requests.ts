@@ -43,7 +43,7 @@ function singleClient(role: "leader" | "follower"): LoadBenchmarkOptions {
   return {
     name: `secure-put-${role}`,
     title: `put 2 KiB, 3 members, mTLS, 1 client on ${role === "leader" ? "the" : "a"} ${role}`,
-    start: async (kind) => pinTo(role, await startSecure(kind)),
+    start: async (kind, flags) => pinTo(role, await startSecure(kind, flags)),
     load: put(2048, 1, 1),
     goals: goals(1, 1),
     warmUp: 500,
@@ -89,6 +89,7 @@ const OPTIONS: readonly LoadBenchmarkOptions[] = [
 export const secureRequestBenchmarks: readonly Benchmark[] = OPTIONS.map((options) =>
   createLoadBenchmark({
     start: startSecure,
+    comparesEngines: true,
     warmUp: 10_000,
     fullConfig: { runs: 3, seconds: 4 },
     ...options,

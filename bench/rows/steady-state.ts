@@ -2,8 +2,8 @@
  * Overwrites a fixed set of keys on three members with mTLS and auth, with watchers and regular compaction. Unlike in
  * the other put benchmarks, the servers must also remove old versions and reclaim their space.
  */
-import { alternateRuns } from "../alternate-runs.ts";
-import type { Benchmark, RunConfig } from "../benchmark.ts";
+import { alternateWorkloads } from "../alternate-runs.ts";
+import { type Benchmark, ROCKSDB_GOAL, type RunConfig } from "../benchmark.ts";
 import { loadWorkload, type Workload } from "../measure.ts";
 import { fillListedKeys, MIXED_SIZES, type ValueContent } from "../setup.ts";
 import { type SecureTarget, startSecure, withTargets } from "../target.ts";
@@ -37,17 +37,23 @@ function overwrite(target: SecureTarget, content: ValueContent): Workload {
 
 function createSteadyStateBenchmark(content: ValueContent, label: string): Benchmark {
   const title = `steady state, ${label}, 3 members, mTLS`;
+  const measure = async (targets: readonly SecureTarget[], config: RunConfig) => {
+    for (const target of targets) await fillListedKeys(target, KEYS, MIXED_SIZES, content);
+    const workloads = targets.map((target) => overwrite(target, content));
+    const [etcd = [], kvorum = [], rocksdb] = await alternateWorkloads(
+      workloads,
+      config,
+      OPERATIONS,
+    );
+    const goals = [
+      { of: "value", atLeast: 1 },
+      { of: "cpuMicros", atMost: 1 },
+      ROCKSDB_GOAL,
+    ] as const;
+    return [{ title, unit: "op/s", goals, samples: { etcd, kvorum }, rocksdb }];
+  };
   const run = (config: RunConfig) =>
-    withTargets(startSecure, async (targets) => {
-      for (const target of targets) await fillListedKeys(target, KEYS, MIXED_SIZES, content);
-      const workloads = targets.map((target) => overwrite(target, content));
-      const samples = await alternateRuns(workloads, config, OPERATIONS);
-      const goals = [
-        { of: "value", atLeast: 1 },
-        { of: "cpuMicros", atMost: 1 },
-      ] as const;
-      return [{ title, unit: "op/s", goals, samples }];
-    });
+    withTargets(startSecure, (targets) => measure(targets, config), startSecure);
   return { name: `steady-${content}`, isSlow: true, fullConfig: { runs: 3, seconds: 5 }, run };
 }
 

@@ -7,7 +7,7 @@ import type { BackupProgress } from "@kvorum/proto";
 import { makeTempDir } from "../harness/cleanup.ts";
 import type { Member } from "../harness/member.ts";
 import { minimalEnv, runCommand, type RunResult } from "../harness/run-command.ts";
-import { launcher } from "../harness/server-kind.ts";
+import { engineFlags, launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import type { ArchiveLocation } from "./archive-location.ts";
 import { type FileContents, readContents } from "./contents.ts";
@@ -84,7 +84,7 @@ export class ArchiveCommands {
   async restoreMember(member: Member): Promise<number> {
     member.flags["initial-cluster"] =
       `${member.name}=${member.flags["initial-advertise-peer-urls"]}`;
-    const args = ["restore", ...bootstrapFlags(member)];
+    const args = ["restore", ...bootstrapFlags(member), ...engineFlags()];
     return (await this.json<{ newRevision: number }>(...args)).newRevision;
   }
 }

@@ -13,7 +13,7 @@ import { Cluster } from "../harness/cluster.ts";
 import { goTools } from "../harness/go-tools.ts";
 import type { Member } from "../harness/member.ts";
 import { runCommand } from "../harness/run-command.ts";
-import { launcher } from "../harness/server-kind.ts";
+import { engineFlags, launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { bootstrapFlags } from "./archive-commands.ts";
 import type { Results } from "./results.ts";
@@ -171,6 +171,7 @@ async function testKvorumSnapshot(context: Context): Promise<void> {
       "restore",
       file,
       ...bootstrapFlags(member),
+      ...engineFlags(),
     ];
     const peak = await measurePeakRss(restore);
     assert.ok(peak < RESTORE_RSS_MB_MAX, `the restore used ${peak.toFixed(0)} MB`);
@@ -200,7 +201,14 @@ async function testEtcdSnapshot(context: Context): Promise<void> {
   const expected = await summarize(source.member(0), revision);
   const cluster = await Cluster.create({ size: 1, kind: "kvorum" });
   const [member] = [cluster.member(0)];
-  await run(...launcher("kvorumctl"), "snapshot", "restore", file, ...bootstrapFlags(member));
+  await run(
+    ...launcher("kvorumctl"),
+    "snapshot",
+    "restore",
+    file,
+    ...bootstrapFlags(member),
+    ...engineFlags(),
+  );
   await cluster.startAll();
   assert.deepEqual(await summarize(member, revision), expected);
   results.pass("etcd's snapshot restored into Kvorum: the same keys, leases and hash");

@@ -11,6 +11,7 @@ import { cpSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import { Etcd3 } from "etcd3";
 import { dataDirOf, type Member } from "../harness/member.ts";
+import { testEngine } from "../harness/server-kind.ts";
 import type { Corruption } from "./corruptions.ts";
 import { type Content, readContent, type PreparedStore, toStoredKey } from "./prepared-store.ts";
 
@@ -77,7 +78,7 @@ async function runCase(
   const { code, signal } = await member.exited();
   assert.equal(code, 1, `the member exited with ${code ?? signal}`);
   assert.ok(
-    member.hasLogged(expectedNameInError(corruption.file)),
+    member.hasLogged(expectedNameInError(corruption)),
     "the message does not name the file",
   );
   assert.deepEqual(digestFiles(dataDir), before, "the directory has changed");
@@ -86,9 +87,11 @@ async function runCase(
 
 /**
  * Returns the name that the error must contain. A missing WAL segment is detected through the next segment or
- * the store, so the error names the directory.
+ * the store, so the error names the directory. RocksDB's manifest has only a lower bound for the number of its log.
  */
-function expectedNameInError(file: string): string {
+function expectedNameInError({ file, description }: Corruption): string {
+  const isMissingLog = file.endsWith(".log") && description === "removed";
+  if (isMissingLog && testEngine() === "rocksdb") return ".log on is missing";
   return file.endsWith(".wal") ? "member/wal" : basename(file);
 }
 

@@ -15,7 +15,7 @@ test("a corrupt data directory is either served correctly, or rejected and left 
   after(() => store.cluster.dispose());
   const { dataDir, files } = store;
   const requiredFiles = files.filter((file) =>
-    /(STORE|CURRENT|\.log|\.ldb|\.blob|\.wal)$/.test(file),
+    /(STORE|CURRENT|\.log|\.ldb|\.sst|\.blob|\.wal)$/.test(file),
   );
   const corruptions = [
     ...removals(requiredFiles),
@@ -48,7 +48,8 @@ test("a corrupt WAL is named in the error even if the store was also killed mid-
 test("a bit flip in a single-key store loses at most that key", { skip }, async (t) => {
   const store = await prepareStore({ keys: 1, isKilled: false });
   after(() => store.cluster.dispose());
-  const files = store.files.filter((file) => file.includes("/store-"));
+  // A flipped bit in one of RocksDB's tables cannot be corrected, and the member refuses to start.
+  const files = store.files.filter((file) => file.includes("/store-") && !file.endsWith(".sst"));
   const corruptions = bitFlips(store.dataDir, files, { count: 4, seed: 3 });
   const log = (line: string): void => t.diagnostic(line);
   const outcomes = await runCorruptionCases(store, corruptions, { concurrency: 2, log });

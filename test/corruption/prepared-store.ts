@@ -55,7 +55,7 @@ export async function prepareStore({
     const revision = String(Number(header.revision) - 2 * revisionsBack);
     await client.kv.compact({ revision, physical: true });
     if (round === 0) await client.maintenance.defragment();
-    // The restart flushes LevelDB's log to a table and starts a new log.
+    // The restart flushes the engine's log to a table and starts a new log.
     if (round === 1) await restart(member);
   }
   const content = await readContent(client, revisionsBack);

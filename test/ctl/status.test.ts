@@ -24,7 +24,7 @@ const maskVolatile = (text: string): string =>
   text
     .replaceAll(/(?:kvorum|etcd) \d+\.\d+\.\d+/g, "RELEASE")
     .replaceAll(/[\d.]+ k?B/g, "SIZE")
-    .replaceAll(/\b\d+[smh]$|now$/gm, "AGE")
+    .replaceAll(/(?:\b\d+[smh]|now) +(?:leveldb|rocksdb|-)$/gm, "AGE  ENGINE")
     .replaceAll(/leader|follower/g, "ROLE")
     .replaceAll(/ {2,}/g, "  ");
 
@@ -33,8 +33,8 @@ test("a healthy cluster is shown as a table of its members", async () => {
   assert.equal(
     maskVolatile(result.stdout),
     [
-      "MEMBER  ROLE  HEALTH  BEHIND  SIZE  VERSION  UP",
-      ...["m0", "m1", "m2"].map((name) => `${name}  ROLE  ok  0  SIZE  RELEASE  AGE`),
+      "MEMBER  ROLE  HEALTH  BEHIND  SIZE  VERSION  UP  ENGINE",
+      ...["m0", "m1", "m2"].map((name) => `${name}  ROLE  ok  0  SIZE  RELEASE  AGE  ENGINE`),
       "",
       ...VERDICT,
       "",
@@ -49,7 +49,7 @@ test("a stopped member is shown with a suggested next step", async (t) => {
   t.after(() => stopped.start());
   await cluster.leader();
   const result = await ctl.run(["status"]);
-  assert.match(result.stdout, /^m2 +- +down +- +- +- +-$/m);
+  assert.match(result.stdout, /^m2 +- +down +- +- +- +- +-$/m);
   assert.match(result.stdout, /^m2: down: connection refused[^]*if one more\n? +fails/m);
   assert.match(result.stdout, /^ {4}on its host: systemctl restart \w+$/m);
   assert.deepEqual([result.code, result.stderr], [7, ""]);

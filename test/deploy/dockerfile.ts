@@ -37,6 +37,12 @@ function readInstructions(): Instruction[] {
     });
 }
 
+/** Returns the packages that the build instructions in the Dockerfile's header install beside the tarball. */
+export function namedPackages(): string[] {
+  const text = readFileSync(join(deployDir, "Dockerfile"), "utf8");
+  return text.replace("$(node -p process.arch)", process.arch).match(/@harperfast\S+@\S+/g) ?? [];
+}
+
 function parseList(text: string): string[] {
   return JSON.parse(text) as string[];
 }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { INSTALLERS, packTarball } from "../package/installed.ts";
 import type { Image } from "./containers.ts";
-import { buildImage, imageSettings } from "./dockerfile.ts";
+import { buildImage, imageSettings, namedPackages } from "./dockerfile.ts";
 
 const root = join(import.meta.dirname, "../..");
 
@@ -28,7 +28,9 @@ export async function dockerfileImage(): Promise<Image> {
   const [context, files] = [makeTempDir("context"), makeTempDir("image")];
   const installed = join(context, "image");
   mkdirSync(installed);
-  await INSTALLERS["npm -g"](await packTarball(), installed);
+  for (const source of [await packTarball(), ...namedPackages()]) {
+    await INSTALLERS["npm -g"](source, installed);
+  }
   await buildImage(files, context);
   return { root: files, settings: imageSettings(), mounts: {} };
 }

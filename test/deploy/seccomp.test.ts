@@ -9,7 +9,7 @@ import { Cluster } from "../harness/cluster.ts";
 import { type Ctl, kvorumctl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";
 import { netnsSkipReason } from "../harness/netns.ts";
-import { launcher } from "../harness/server-kind.ts";
+import { engineFlags, launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { type NotifySocket, openNotifySocket } from "./notify-socket.ts";
 import { seccompSkipReason, unitFilterCommand } from "./seccomp.ts";
@@ -158,6 +158,7 @@ async function exerciseSingleMember(t: TestContext, sandbox: readonly string[]):
     "snapshot",
     "restore",
     backup,
+    ...engineFlags(),
     ...memberFlags,
     `--initial-advertise-peer-urls=${peerUrl}`,
   );

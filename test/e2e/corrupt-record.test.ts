@@ -8,6 +8,7 @@ import { type Ctl, kvorumctl } from "../harness/ctl.ts";
 import { corruptValue } from "../harness/corrupt-value.ts";
 import type { Member } from "../harness/member.ts";
 import type { RunResult } from "../harness/run-command.ts";
+import { engineFlags } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
 const CORRUPT_KEY_ERROR = 'kvorum: corrupt on this member: key "lost" at revision';
@@ -80,6 +81,7 @@ test("a single member serves and backs up everything except a corrupt record, ev
     "snapshot",
     "restore",
     file,
+    ...engineFlags(),
     `--data-dir=${member.dataDir}`,
     `--name=${member.name}`,
     `--initial-cluster=${member.name}=${member.peerUrl}`,

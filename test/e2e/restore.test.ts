@@ -7,6 +7,7 @@ import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";
+import { engineFlags } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
 const dir = makeTempDir("restore");
@@ -34,7 +35,7 @@ async function createCluster(t: TestContext, size: number): Promise<Cluster> {
 function restore(file: string, member: Member): Promise<string> {
   const flags = Object.entries(member.flags).filter(([name]) => FLAGS.test(name));
   const args = flags.map(([name, value]) => `--${name}=${value}`);
-  return kvorumctl("").out("snapshot", "restore", join(dir, file), ...args);
+  return kvorumctl("").out("snapshot", "restore", join(dir, file), ...engineFlags(), ...args);
 }
 
 async function restoreAndStart(file: string, members: readonly Member[]): Promise<void> {
@@ -102,7 +103,13 @@ test("a member restored without the cluster's flags does not run alongside the o
   const cluster = await createCluster(t, 3);
   const [first, second] = [cluster.member(0), cluster.member(1)];
   for (const { dataDir } of [first, second]) {
-    await kvorumctl("").out("snapshot", "restore", join(dir, "late"), `--data-dir=${dataDir}`);
+    await kvorumctl("").out(
+      "snapshot",
+      "restore",
+      join(dir, "late"),
+      `--data-dir=${dataDir}`,
+      ...engineFlags(),
+    );
   }
   await first.start();
   assert.ok(first.hasLogged("using the restored membership"));

@@ -5,7 +5,7 @@ import type { Member } from "./member.ts";
 
 /**
  * Flips a bit of a value in a stopped member's SSTables or blob files, as a faulty disk might. Defragment the member
- * first, so that the value is not in LevelDB's log.
+ * first, so that the value is not in the engine's log.
  */
 export function corruptValue(member: Member, value: string): void {
   assert.ok(!member.running, `${member.name} is running`);

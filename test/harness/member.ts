@@ -9,6 +9,7 @@ import type { Socket } from "node:net";
 import { createInterface } from "node:readline";
 import { trackChild } from "./cleanup.ts";
 import { minimalEnv } from "./run-command.ts";
+import { launcher, testEngine } from "./server-kind.ts";
 import { PermanentError, waitFor } from "./wait-for.ts";
 
 const READY = "ready to serve client requests";
@@ -99,7 +100,7 @@ export class Member {
     if (this.#child !== undefined) throw new Error(`member ${this.name} is already running`);
     const [program = "", ...args] = this.argv;
     const child = spawn(program, args, {
-      env: minimalEnv(this.env),
+      env: minimalEnv({ ...this.#engineVariable(), ...this.env }),
       cwd: this.#cwd,
       stdio: ["ignore", "pipe", "pipe"],
     });
@@ -117,6 +118,14 @@ export class Member {
       this.#child = undefined;
       this.#exit = { code: code ?? undefined, signal: signal ?? undefined };
     });
+  }
+
+  /** Set on every start, so that a directory that was created with another engine fails the test. */
+  #engineVariable(): Record<string, string> {
+    const engine = testEngine();
+    const isCurrentBuild = this.command.includes(launcher("kvorum").at(-1)!);
+    if (engine === undefined || !isCurrentBuild || "storage-engine" in this.flags) return {};
+    return { ETCD_STORAGE_ENGINE: engine };
   }
 
   #appendLog(line: string): void {

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { STORAGE_ENGINES, type StorageEngine } from "@kvorum/proto";
 import { goTools } from "./go-tools.ts";
 
 /** The server under test: Kvorum, or real etcd (`KVORUM_TEST_SERVER=etcd`) to validate the test itself. */
@@ -11,6 +12,20 @@ export function serverKind(): ServerKind {
     throw new Error(`KVORUM_TEST_SERVER is "${requested}", expected kvorum or etcd`);
   }
   return requested;
+}
+
+/** The engine of the members under test: `KVORUM_TEST_ENGINE=rocksdb`. Undefined leaves the choice to the member. */
+export function testEngine(): StorageEngine | undefined {
+  const requested = process.env["KVORUM_TEST_ENGINE"];
+  const engine = STORAGE_ENGINES.find((name) => name === requested);
+  if (engine !== undefined || requested === undefined) return engine;
+  throw new Error(`KVORUM_TEST_ENGINE is "${requested}", expected ${STORAGE_ENGINES.join(" or ")}`);
+}
+
+/** The flags that make a kvorumctl restore use the engine under test. */
+export function engineFlags(): string[] {
+  const engine = testEngine();
+  return engine === undefined ? [] : [`--storage-engine=${engine}`];
 }
 
 /** `pnpm test` bundles the binaries once for all suites. A suite run on its own uses the compiler's output. */

@@ -18,6 +18,8 @@ export interface Suite {
   readonly isScript?: true;
   /** The Node executable that runs the script. Defaults to the current one. */
   readonly node?: string;
+  /** Variables in addition to those of the runner. */
+  readonly env?: Readonly<Record<string, string>>;
 }
 
 interface Counts {
@@ -63,6 +65,7 @@ export function runSuite(suite: Suite): Promise<Outcome> {
   return new Promise((resolve) => {
     const child = spawn(suite.node ?? process.execPath, argv, {
       cwd: root,
+      env: { ...process.env, ...suite.env },
       detached: true,
       stdio: ["ignore", "pipe", "pipe"],
     });

@@ -1,7 +1,15 @@
 import { before, describe, test } from "node:test";
+import { skipWithoutRocks } from "../../packages/server/src/storage/testing/rocks-available.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { runCommand } from "../harness/run-command.ts";
-import { checkInstalled, checkLibrary, checkUi, INSTALLERS, packTarball } from "./installed.ts";
+import {
+  checkInstalled,
+  checkLibrary,
+  checkRocksdb,
+  checkUi,
+  INSTALLERS,
+  packTarball,
+} from "./installed.ts";
 import { checkUnit, systemdSkipReason } from "./systemd.ts";
 
 const isOnline = (await runCommand("npm", ["ping"], { env: process.env })).code === 0;
@@ -21,6 +29,10 @@ describe("the package, installed with npm alone", {
   test("provides the terminal UI", () => checkUi(binDir));
 
   test("provides the embedded server library and the client", () => checkLibrary(binDir));
+
+  test("runs on RocksDB, or says what to install", { skip: skipWithoutRocks() }, () =>
+    checkRocksdb(dir),
+  );
 
   test("runs as a systemd service, and notifies systemd when it is ready and when it stops", async (context) => {
     const reason = await systemdSkipReason();

@@ -121,6 +121,26 @@ export async function checkInstalled(binDir: string, dir: string): Promise<void>
   assert.match(smoke.stdout, /^greeting\nhello$/m, smoke.stderr);
 }
 
+const ON_ROCKSDB = `
+  import { startMember } from "kvorum";
+  try {
+    await (await startMember({ storageEngine: "rocksdb" })).stop();
+    console.log("started");
+  } catch (error) {
+    console.log(error.message);
+  }
+`;
+
+/** Checks that RocksDB works in a project, at the latest after running the command that the error suggests. */
+export async function checkRocksdb(dir: string): Promise<void> {
+  writeFileSync(join(dir, "rocksdb.mjs"), ON_ROCKSDB);
+  const start = async () => (await mustRun("node", ["rocksdb.mjs"], { cwd: dir })).stdout;
+  const packages = /^the rocksdb .* "npm install -g (.*)".*\n$/.exec(await start())?.[1];
+  if (packages !== undefined)
+    await mustRun("npm", ["install", ...packages.split(" ")], { cwd: dir });
+  assert.equal(await start(), "started\n");
+}
+
 /** Opens the installed `kvorumctl ui` on a terminal, against an installed member. */
 export async function checkUi(binDir: string): Promise<void> {
   const cluster = await Cluster.start({ size: 1, command: [join(binDir, "kvorum")] });

@@ -1,6 +1,7 @@
 /** A subset of `pnpm test:upgrade`. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
+import { skipWithoutRocks } from "../../packages/server/src/storage/testing/rocks-available.ts";
 import { launcher, serverKind } from "../harness/server-kind.ts";
 import { checkDataDirUpgrade } from "./data-directory.ts";
 import { checkInvitationUpgrade } from "./invitations.ts";
@@ -9,6 +10,7 @@ import { injectFormatChange } from "./inject-format-change.ts";
 import { releasedBuild } from "./released-build.ts";
 import { hasExtensions, LAST_RELEASE, RELEASES } from "./releases.ts";
 import { compareRestored } from "./restored-cluster.ts";
+import { checkRocksdbRefused } from "./rocksdb-refused.ts";
 import { rollingUpgrade } from "./rolling-upgrade.ts";
 
 const to = launcher("kvorum");
@@ -29,6 +31,12 @@ for (const { release, build } of builds) {
     test("the current build serves its data directory", async () => {
       await checkDataDirUpgrade({ release, from, to, isKilled: true });
     });
+
+    test(
+      "it refuses a RocksDB data directory without harming it",
+      { skip: skipWithoutRocks() },
+      () => checkRocksdbRefused(from),
+    );
 
     if (hasExtensions(release.version)) {
       test("its invitations and joined members still work after the upgrade", async () => {

@@ -7,7 +7,7 @@ import { CorruptionError } from "../../lib/corruption-error.ts";
 import { errorCode, toError } from "../../lib/error-code.ts";
 import { type BlobOptions, withBlobFiles } from "../blobs/blob-engine.ts";
 import { type Engine, EngineError, type EngineHost, type Engines } from "../engine.ts";
-import { LOG } from "../lsm/current-file.ts";
+import { LOG, TABLE } from "../lsm/current-file.ts";
 import {
   createLockFile,
   inUseError,
@@ -17,7 +17,7 @@ import {
   truncateTornTails,
 } from "../lsm/live-files.ts";
 import { loadBinding } from "./binding.ts";
-import { checkRocksFiles, isRocksFileName, MARKER } from "./check.ts";
+import { BLOB_FILE, checkRocksFiles, isRocksFileName, MARKER } from "./check.ts";
 import { discardDatabase, resetOptionsFile } from "./database.ts";
 import { REPLACE_MEMBER } from "./errors.ts";
 import { checkedRocksOpener } from "./rocks-engine.ts";
@@ -103,8 +103,7 @@ async function whileLocked<T extends Engine | undefined>(
 }
 
 function withRemedy(error: Error): Error {
-  const isCorrupt = error instanceof EngineError && error.code === "engine/corrupt";
-  if (isCorrupt || error instanceof CorruptionError) error.message += `; ${REPLACE_MEMBER}`;
+  if (isCorrupt(error)) error.message += `; ${REPLACE_MEMBER}`;
   return error;
 }
 
@@ -153,19 +152,39 @@ async function openAndScan(
   files: readonly LiveFile[],
   unlock: () => void,
 ): Promise<Engine> {
-  const engine = await openVerified(host, directory, unlock);
+  let engine: Engine | undefined;
   try {
+    engine = await openVerified(host, directory, unlock);
     const iterator = engine.iterate();
     while ((await iterator.next(Infinity)).length > 0);
     await iterator.close();
     return engine;
   } catch (thrown) {
-    await engine.close();
-    // A repair does not help if the key of a blob record was corrupt too.
-    rejectIfPatched(
-      directory,
-      files.filter(({ name }) => name.endsWith(".blob")),
-    );
-    throw thrown;
+    await engine?.close();
+    throw withSuspects(thrown, files);
   }
+}
+
+/** RocksDB does not name the file in all of its errors, and may blame the manifest, which has been verified. */
+function withSuspects(error: unknown, files: readonly LiveFile[]): unknown {
+  if (!isCorrupt(error) || files.some(({ name }) => isData(name) && error.message.includes(name))) {
+    return error;
+  }
+  // A blob record stays unreadable after its repair if its key was corrupt too.
+  const suspects = files.filter(({ name, patches }) =>
+    /blob/i.test(error.message) ? BLOB_FILE.test(name) && patches !== undefined : TABLE.test(name),
+  );
+  if (suspects.length === 0) return error;
+  const cause = error.message.replace(/\s*The file \S+ may be corrupted\.?/, "");
+  error.message = `${cause}; the corrupt file is ${suspects.map(({ name }) => name).join(" or ")}`;
+  return error;
+}
+
+function isData(name: string): boolean {
+  return TABLE.test(name) || BLOB_FILE.test(name);
+}
+
+function isCorrupt(error: unknown): error is Error {
+  const isEngineError = error instanceof EngineError && error.code === "engine/corrupt";
+  return isEngineError || error instanceof CorruptionError;
 }

@@ -1,7 +1,7 @@
 import { toError } from "../../lib/error-code.ts";
 import { EngineError } from "../engine.ts";
 
-/** The binding reports most errors only as text, which includes RocksDB's status. */
+/** The binding reports most errors only as text, which includes RocksDB's status. A missing file counts too. */
 const CORRUPTION = /\bCorruption: |No such file or directory: While open a file for random read/;
 
 export function toEngineError(thrown: unknown, directory: string): EngineError {

@@ -108,6 +108,11 @@ test("the installation advice names the pinned version of the binding", () => {
     const manifest = JSON.parse(readFileSync(new URL(path, import.meta.url), "utf8"));
     assert.equal(manifest.optionalDependencies["@harperfast/rocksdb-js"], BINDING_VERSION);
   }
+  const dockerfile = readFileSync(
+    new URL("../../../../../deploy/Dockerfile", import.meta.url),
+    "utf8",
+  );
+  assert.deepEqual(dockerfile.match(/(?<=@)\d[\d.]+/g), [BINDING_VERSION, BINDING_VERSION]);
 });
 
 test("a clone has all data, shares the lock, and leaves the original as is", {
