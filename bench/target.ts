@@ -84,8 +84,9 @@ export async function withTargets<T extends Target, R>(
   const targets: T[] = [];
   try {
     for (const kind of SERVER_KINDS) targets.push(await start(kind));
-    if (startOnRocksdb)
+    if (startOnRocksdb) {
       targets.push(await startOnRocksdb("kvorum", { "storage-engine": "rocksdb" }));
+    }
     return await use(targets);
   } finally {
     for (const target of targets) await disposeTarget(target);

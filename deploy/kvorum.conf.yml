@@ -50,7 +50,7 @@ auto-compaction-retention: "1h"
 
 # Storage engine of a new data directory: leveldb or rocksdb. An existing directory keeps its engine, and
 # rejects another.
-#storage-engine: leveldb
+#storage-engine: ""
 
 # Applied entries between Raft log compactions.
 #snapshot-count: 10000

@@ -1,11 +1,12 @@
 import type { Scenario } from "../scenario.ts";
 
-/** Masks values that differ between members and servers: sizes, uptimes, releases and timestamps. */
+/** Masks values that differ between members and servers: sizes, uptimes, releases, engines and timestamps. */
 const STATUS_MASKS = [
   [/\b(?:kvorum|etcd) \d+\.\d+\.\d+/g, "<release>"],
   [/\b\d+(?:\.\d+)? (?:[kM]?B)\b/g, "<size>"],
-  [/(<release> +)\S+$/gm, "$1<age>"],
-  [/(<release> │ +)\S+/g, "$1<age>"],
+  [/(<release> +)[^\s│]+ +\S+$/gm, "$1<age> <engine>"],
+  [/(<release> +│ +)\S+( +│ +│ +)\S+/g, "$1<age>$2<engine>"],
+  [/"storageEngine":"\w+",/g, ""],
   [/"(size|sizeInUse)":\d+/g, '"$1":<n>'],
   [/"(upSince|time)":"[^"]*"/g, '"$1":<time>'],
   [/ {2,}|─+/g, " "],

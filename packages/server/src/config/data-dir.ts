@@ -1,4 +1,5 @@
-import type { StorageEngine } from "@kvorum/proto";
+import { STORAGE_ENGINES, type StorageEngine } from "@kvorum/proto";
+import { quote, ValueError } from "../lib/value-error.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
 
 /** Returns the configured data directory, or the default derived from the member name. */
@@ -6,8 +7,12 @@ export function getDataDir(flags: FlagSet): string {
   return flags.get("data-dir", "string") || `${flags.get("name", "string")}.etcd`;
 }
 
-/** Returns undefined unless the flag is set, because only an explicit value can conflict with the directory. */
+/** Returns undefined if the flag is empty, which accepts the engine of any existing directory. Throws `ValueError`. */
 export function getStorageEngine(flags: FlagSet): StorageEngine | undefined {
-  if (!flags.isSet("storage-engine")) return undefined;
-  return flags.get("storage-engine", "choice") as StorageEngine;
+  const given = flags.get("storage-engine", "string");
+  const engine = STORAGE_ENGINES.find((name) => name === given);
+  if (engine !== undefined || given === "") return engine;
+  throw new ValueError(
+    `--storage-engine must be ${STORAGE_ENGINES.join(" or ")}, not ${quote(given)}`,
+  );
 }

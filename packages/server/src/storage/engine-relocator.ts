@@ -12,6 +12,7 @@ import { ReopeningEngine, type ReplacementEngine } from "./reopening-engine.ts";
 import {
   createStore,
   type LivePointer,
+  removeStore,
   type StoreHandle,
   type StoreStatus,
   storeName,
@@ -65,11 +66,7 @@ export class EngineRelocator {
         throw error;
       }
     };
-    const removeOld = (): Promise<void> => {
-      engines.discard?.(oldPath);
-      return fs.remove(oldPath);
-    };
-    return { engine, commit, removeOld };
+    return { engine, commit, removeOld: () => removeStore(fs, engines, oldPath) };
   }
 
   async #openClone(

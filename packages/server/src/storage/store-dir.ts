@@ -38,6 +38,7 @@ import {
   type StoreHandle,
   POINTER,
   readPointer,
+  removeStore,
   storeName,
   writePointer,
 } from "./store-pointer.ts";
@@ -150,7 +151,7 @@ export class StoreDir {
     }
     await this.#pointer.pointTo(handle);
     this.#isAccepted = true;
-    await removeLeftovers(fs, this.#memberDir, handle.number);
+    await removeLeftovers(this.#options, this.#memberDir, handle.number);
   }
 
   /**
@@ -178,7 +179,7 @@ export class StoreDir {
       const engine = await engines.open(path);
       store = await openStore(this.#options, this.#memberDir, this.#pointer, engine, handle);
     } catch (error) {
-      await removeStore(this.#options, path).catch(() => undefined);
+      await this.#remove(path).catch(() => undefined);
       throw error;
     }
     return {
@@ -191,7 +192,7 @@ export class StoreDir {
       },
       discard: async () => {
         await store.backend.close();
-        await removeStore(this.#options, this.#storePath(store));
+        await this.#remove(this.#storePath(store));
       },
     };
   }
@@ -206,7 +207,7 @@ export class StoreDir {
     const { number: live } = this.#store.handle;
     const others = names.filter((name) => (parseStoreName(name) ?? live) !== live);
     const older = isInUse() ? [] : others.filter((name) => parseStoreName(name)! < live);
-    for (const name of older) await fs.remove(`${this.#memberDir}/${name}`);
+    for (const name of older) await this.#remove(`${this.#memberDir}/${name}`);
     await fs.syncDirectory(this.#memberDir);
     return others.filter((name) => !older.includes(name));
   }
@@ -218,11 +219,15 @@ export class StoreDir {
     const { fs } = this.#options.env;
     // A failed `accept` may already have replaced `STORE`.
     const pointedTo = await readPointer(fs, this.#memberDir);
-    if (pointedTo !== this.#store.handle.number) await removeStore(this.#options, this.directory);
+    if (pointedTo !== this.#store.handle.number) await this.#remove(this.directory);
   }
 
   get #isClone(): boolean {
     return this.#store.handle.number !== this.#originalLive;
+  }
+
+  #remove(path: string): Promise<void> {
+    return removeStore(this.#options.env.fs, this.#options.engines, path);
   }
 
   #storePath({ handle }: OpenedStore): string {
@@ -235,7 +240,7 @@ export class StoreDir {
     const old = this.#store;
     this.#store = store;
     await old.backend.close();
-    await removeStore(this.#options, this.#storePath(old));
+    await this.#remove(this.#storePath(old));
     await fs.syncDirectory(this.#memberDir);
   }
 }
@@ -331,14 +336,10 @@ async function discardClone(
   reason: unknown,
 ): Promise<Error> {
   const clone = `${memberDir}/${storeName(number)}`;
-  if (number !== live) await removeStore(options, clone).catch(() => undefined);
+  if (number !== live) {
+    await removeStore(options.env.fs, options.engines, clone).catch(() => undefined);
+  }
   return withLiveName(toError(reason), storeName(number), storeName(live));
-}
-
-/** Removes the directory of a closed engine. */
-function removeStore({ env, engines }: StoreDirOptions, path: string): Promise<void> {
-  engines.discard?.(path);
-  return env.fs.remove(path);
 }
 
 function withLiveName(error: Error, clone: string, live: string): Error {
@@ -414,11 +415,15 @@ async function createFirstStore(
 }
 
 /** Call this only while the live store is locked, so that a starting process never removes a running one's files. */
-async function removeLeftovers(fs: FileSystem, memberDir: string, live: number): Promise<void> {
+async function removeLeftovers(
+  { env: { fs }, engines }: StoreDirOptions,
+  memberDir: string,
+  live: number,
+): Promise<void> {
   for (const name of await fs.readdir(memberDir)) {
     const number = parseStoreName(name);
     if ((number !== undefined && number !== live) || name === `${POINTER}.tmp`) {
-      await fs.remove(`${memberDir}/${name}`);
+      await removeStore(fs, engines, `${memberDir}/${name}`);
     }
   }
   await fs.syncDirectory(memberDir);

@@ -4,6 +4,7 @@ import type { FileSystem } from "../env/file-system.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
 import { errorCode } from "../lib/error-code.ts";
 import { Mutex } from "../lib/mutex.ts";
+import type { Engines } from "./engine.ts";
 
 export const POINTER = "STORE";
 
@@ -107,6 +108,12 @@ export async function createStore(
       if (errorCode(error) !== "EEXIST") throw error;
     }
   }
+}
+
+/** Removes a store directory whose engine is closed. */
+export async function removeStore(fs: FileSystem, engines: Engines, path: string): Promise<void> {
+  engines.discard?.(path);
+  await fs.remove(path);
 }
 
 export function parseStoreName(name: string): number | undefined {

@@ -1,4 +1,3 @@
-import { STORAGE_ENGINES } from "@kvorum/proto";
 import { type FlagSection, noop, planned, supported } from "./definition.ts";
 import { toBytes, toMilliseconds } from "./flag-units.ts";
 import { describeGates } from "../feature-gates.ts";
@@ -18,11 +17,11 @@ const STORAGE_AND_NAMES: FlagSection = {
     ),
     supported(
       "storage-engine",
-      "choice",
-      "leveldb",
+      "string",
+      "",
       "Storage engine of a new data directory: leveldb or rocksdb. An existing directory keeps its engine, and " +
         "rejects another.",
-      { valid: STORAGE_ENGINES, extension: true },
+      { displayedDefault: "leveldb", extension: true },
     ),
     supported("snapshot-count", "uint", "10000", "Applied entries between Raft log compactions."),
     supported(

@@ -55,14 +55,16 @@ export class BlobRewriter {
   }
 
   #shouldRewrite(file: BlobFile, range: KeyBounds | undefined): boolean {
-    const { firstKey, lastKey, garbageBytes, liveBytes } = file;
+    const { firstKey, lastKey, liveBytes } = file;
     if (firstKey === undefined || lastKey === undefined) return false;
     const isSmall = file.isSealed && file.size < this.#options.fileBytes * SMALL_FILE_FRACTION;
-    if (range === undefined) return isSmall || garbageBytes > 0;
+    // This includes the padding, which outweighs the blocks in a file of many small appends.
+    const isSparse = file.size - liveBytes > liveBytes * GARBAGE_RATIO_MIN;
+    if (range === undefined) return isSmall || isSparse || file.garbageBytes > 0;
     const isOutside =
       (range.gte !== undefined && compareBytes(lastKey, range.gte) < 0) ||
       (range.lt !== undefined && compareBytes(firstKey, range.lt) >= 0);
-    return !isOutside && (isSmall || garbageBytes > liveBytes * GARBAGE_RATIO_MIN);
+    return !isOutside && (isSmall || isSparse);
   }
 
   async #empty(file: BlobFile, memory: SlabArena): Promise<void> {

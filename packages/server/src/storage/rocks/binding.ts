@@ -63,7 +63,11 @@ export interface RocksDatabase extends RocksReader {
 }
 
 export interface Binding {
-  readonly RocksDatabase: new (store: RocksStore) => RocksDatabase;
+  readonly RocksDatabase: {
+    new (store: RocksStore): RocksDatabase;
+    /** Applies to the whole process. */
+    config(options: { readonly shutdownOnExit: boolean }): void;
+  };
   readonly Store: new (path: string, options: Readonly<Record<string, unknown>>) => RocksStore;
   readonly Transaction: new (
     store: RocksStore,

@@ -1,6 +1,7 @@
 /** Opens and closes RocksDB databases, with the options that Kvorum uses. */
 import { writeFully } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
+import { toError } from "../../lib/error-code.ts";
 import { type Binding, loadBinding, type RocksDatabase, type RocksStore } from "./binding.ts";
 
 const MIB = 1024 * 1024;
@@ -53,6 +54,11 @@ export async function resetOptionsFile(fs: FileSystem, directory: string): Promi
 /** Blocks the event loop while RocksDB replays its log. Threads that open the same directory share the database. */
 export function openDatabase(directory: string): RocksDatabase {
   const binding = loadBinding();
+  // Flushing at exit would write after a failed sync, close the database under a backup thread, and change the exit
+  // code if it fails. The log has all data anyway.
+  binding.RocksDatabase.config({ shutdownOnExit: false });
+  const failure = unclosed.get(directory)?.error;
+  if (failure !== undefined) throw failure;
   return new binding.RocksDatabase(createStore(binding, directory)).open();
 }
 
@@ -68,20 +74,22 @@ function createStore({ Store }: Binding, directory: string): RocksStore {
 }
 
 /** The binding keeps a database open if it cannot flush it, as on a full disk. These are keyed by directory. */
-const unclosed = new Map<string, RocksDatabase>();
+const unclosed = new Map<string, { readonly db: RocksDatabase; readonly error: Error }>();
 
 /** Never throws: every write is durable in the log, so a failed flush loses nothing. */
 export function closeDatabase(db: RocksDatabase, directory: string): void {
   try {
     db.close();
-  } catch {
-    unclosed.set(directory, db);
+  } catch (thrown) {
+    // The rest of the message tells a programmer which function to call.
+    const error = new Error(toError(thrown).message.replace(/\. Call shutdown.*/, ""));
+    unclosed.set(directory, { db, error });
   }
 }
 
 /** Deletes the directory if its database could not be closed, which releases its files and its name. */
 export function discardDatabase(directory: string): void {
-  const db = unclosed.get(directory);
+  const db = unclosed.get(directory)?.db;
   unclosed.delete(directory);
   db?.destroy();
 }

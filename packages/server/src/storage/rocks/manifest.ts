@@ -18,7 +18,7 @@ export interface RocksManifest {
   readonly nextFileNumber: number;
   readonly lastSequence: number;
   readonly patches: readonly Patch[];
-  /** Offset of an unreadable last record. */
+  /** Offset of the first unreadable record. */
   readonly tornAt: number | undefined;
 }
 
@@ -62,7 +62,11 @@ const TERMINATORS: Readonly<Record<number, number>> = {
 /** A tag, followed by the varints of its value. */
 type Field = readonly [tag: number, ...numbers: number[]];
 
-/** Throws `CorruptionError`. An unreadable last record is ignored, and so is the atomic group that it belongs to. */
+/**
+ * Throws `CorruptionError`. Reading stops at a record that cannot be repaired, and drops the atomic group that it belongs
+ * to. Intact records may follow a torn one, because RocksDB appends several under one sync. It deletes files only after
+ * that sync, so no data is lost as long as the caller finds every file that the result lists.
+ */
 export function decodeRocksManifest(path: string, bytes: Buffer): RocksManifest {
   const tables = new Map<number, number>();
   const blobFiles = new Map<number, number>();
@@ -81,7 +85,7 @@ export function decodeRocksManifest(path: string, bytes: Buffer): RocksManifest 
     }
   };
   const patches: Patch[] = [];
-  const end = readRecords({ path, bytes, mayFollow: () => true }, patches, visit);
+  const end = readRecords({ path, bytes, mayFollow: () => false }, patches, visit);
   const required = (tag: number): number => {
     const number = numbers.get(tag);
     if (number !== undefined) return number;

@@ -29,6 +29,7 @@ engineConformance(
 );
 
 const pageKey = (index: number, bucket: number = buckets.keyMeta) => Buffer.of(bucket, index);
+const blockKey = (index: number) => Buffer.concat([Buffer.of(buckets.keyValue, index)], 18);
 const page = (index: number, bytes = 3000) => Buffer.alloc(bytes, `page ${index};`);
 
 function put(engine: Engine, entries: readonly (readonly [Buffer, Buffer | undefined])[]) {
@@ -217,6 +218,32 @@ test("a torn last batch is dropped, in a clone and in place", { skip }, async (t
   }
 });
 
+test("a manifest append of which only the end reached the disk is dropped", { skip }, async (t) => {
+  const { directory, find, open, clone, newDirectory, expected } = await crashedStore(t);
+  await (await open(directory)).close();
+  const engine = await open(directory);
+  await put(engine, [[pageKey(9), page(9, 100)]]);
+  const crashed = newDirectory();
+  cpSync(directory, crashed, { recursive: true });
+  const manifest = find(/^MANIFEST/);
+  const { size } = statSync(manifest);
+  await engine.flush();
+  const torn = readFileSync(manifest).fill(0, size, size + 20);
+  writeFileSync(manifest.replace(directory, crashed), torn);
+  assert.deepEqual(await contents(await clone(crashed)), expected);
+});
+
+test("a compaction reclaims the padding between small appends", { skip }, async (t) => {
+  const { newDirectory, open } = setUp(t);
+  const engine = await open(newDirectory());
+  for (let i = 0; i < 50; i++) await put(engine, [[blockKey(i), page(i, 60)]]);
+  const range = { gte: blockKey(0), lt: blockKey(50) };
+  assert.ok((await engine.rangeBytes(range)) > 20_000);
+  await engine.compact(range);
+  assert.ok((await engine.rangeBytes(range)) < 6000);
+  assert.deepEqual(engine.get(blockKey(49)), page(49, 60));
+});
+
 test("a blob that is corrupted while open is named, with the remedy", { skip }, async (t) => {
   const { directory, find, open, clone, expected } = await crashedStore(t);
   const path = find(/^\d+\.blob$/);
@@ -234,17 +261,16 @@ test("record blocks stay out of RocksDB, also when they are rewritten", { skip }
   const { newDirectory, open } = setUp(t);
   const directory = newDirectory();
   const engine = await open(directory);
-  const key = (index: number) => Buffer.concat([Buffer.of(buckets.keyValue, index)], 18);
   await put(
     engine,
-    [1, 2, 3].map((i) => [key(i), page(i)]),
+    [1, 2, 3].map((i) => [blockKey(i), page(i)]),
   );
   await put(engine, [
-    [key(1), page(11)],
-    [key(2), page(12)],
-    [key(2), undefined],
-    [key(3), undefined],
-    [key(3), page(13)],
+    [blockKey(1), page(11)],
+    [blockKey(2), page(12)],
+    [blockKey(2), undefined],
+    [blockKey(3), undefined],
+    [blockKey(3), page(13)],
   ]);
   await engine.close();
   const holders = readAll(directory).filter(([, bytes]) => bytes!.includes("page 1"));
@@ -252,7 +278,7 @@ test("record blocks stay out of RocksDB, also when they are rewritten", { skip }
     holders.map(([name]) => name),
     ["values-000001.blob"],
   );
-  const values = await (await open(directory)).getMany([1, 2, 3].map(key));
+  const values = await (await open(directory)).getMany([1, 2, 3].map(blockKey));
   assert.deepEqual(values, [page(11), undefined, page(13)]);
 });
 
