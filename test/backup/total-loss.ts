@@ -15,7 +15,7 @@ import { Prng } from "../../packages/server/src/lib/prng.ts";
 import type { Member } from "../harness/member.ts";
 import { runCommand } from "../harness/run-command.ts";
 import { createSecureCluster, joinByInvitation } from "../harness/secure-cluster.ts";
-import { engineFlags, launcher } from "../harness/server-kind.ts";
+import { launcher } from "../harness/server-kind.ts";
 import { waitFor, waitForMore } from "../harness/wait-for.ts";
 import { withRetry } from "../soak/churn.ts";
 import { connect, deploy, type Deployment, readTls } from "../soak/deployment.ts";
@@ -154,13 +154,7 @@ export class TotalLoss {
     const file = join(cluster.dir, "restored.db");
     await this.#commands.json("restore", `--output=${file}`);
     this.#exposed.set("the restored file", readFileSync(file));
-    const args = [
-      "snapshot",
-      "restore",
-      file,
-      ...bootstrapFlags(cluster.member(0)),
-      ...engineFlags(),
-    ];
+    const args = ["snapshot", "restore", file, ...bootstrapFlags(cluster.member(0))];
     const { code, stderr } = await runCommand(etcdutl, args);
     assert.equal(code, 0, stderr);
     await cluster.startAll();
