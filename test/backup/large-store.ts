@@ -165,15 +165,7 @@ async function testKvorumSnapshot(context: Context): Promise<void> {
 
   const restored = await Cluster.create({ size: 3, kind: "kvorum" });
   for (const member of restored.members) {
-    const restore = [
-      ...launcher("kvorumctl"),
-      "snapshot",
-      "restore",
-      file,
-      ...bootstrapFlags(member),
-      ...engineFlags(),
-    ];
-    const peak = await measurePeakRss(restore);
+    const peak = await measurePeakRss(restoreCommand(file, member));
     assert.ok(peak < RESTORE_RSS_MB_MAX, `the restore used ${peak.toFixed(0)} MB`);
     console.log(`       peak restore memory: ${peak.toFixed(0)} MB`);
   }
@@ -193,6 +185,11 @@ async function testKvorumSnapshot(context: Context): Promise<void> {
   await source.dispose();
 }
 
+function restoreCommand(file: string, member: Member): string[] {
+  const flags = [...bootstrapFlags(member), ...engineFlags()];
+  return [...launcher("kvorumctl"), "snapshot", "restore", file, ...flags];
+}
+
 async function testEtcdSnapshot(context: Context): Promise<void> {
   const { results, dir } = context;
   const source = await Cluster.start({ size: 1, kind: "etcd" });
@@ -201,14 +198,7 @@ async function testEtcdSnapshot(context: Context): Promise<void> {
   const expected = await summarize(source.member(0), revision);
   const cluster = await Cluster.create({ size: 1, kind: "kvorum" });
   const [member] = [cluster.member(0)];
-  await run(
-    ...launcher("kvorumctl"),
-    "snapshot",
-    "restore",
-    file,
-    ...bootstrapFlags(member),
-    ...engineFlags(),
-  );
+  await run(...restoreCommand(file, member));
   await cluster.startAll();
   assert.deepEqual(await summarize(member, revision), expected);
   results.pass("etcd's snapshot restored into Kvorum: the same keys, leases and hash");

@@ -128,7 +128,7 @@ describe("a cluster of both engines", { skip }, () => {
       assert.equal((await member.exited()).code, 1);
       assert.match(
         member.logTail(1),
-        new RegExp(`--storage-engine is ${flag}, but .*omit the flag`),
+        new RegExp(`--storage-engine is ${flag}, but .*remove that setting`),
       );
       assert.deepEqual(storeFiles(member.dataDir), files);
     }

@@ -126,7 +126,10 @@ function resolve(commandLine: FlagSet, input: ConfigInput): ConfigResult {
   try {
     const flags = path === "" ? commandLine : new FlagSet(FLAGS);
     const hasConfigFile = path !== "";
-    if (hasConfigFile) notices.push(...loadFile(flags, path, input));
+    if (hasConfigFile) {
+      notices.push(...loadFile(flags, path, input));
+      applyStorageEngine(flags, commandLine, input.env);
+    }
     const { env, readFile, readSaved = () => undefined, listWorkingDirectory = () => [] } = input;
     const source = findJoinSource(commandLine, env, flags);
     if (!hasConfigFile) notices.push(...applyEnvironment(flags, FLAGS, env));
@@ -156,6 +159,19 @@ function loadFile(flags: FlagSet, path: string, input: ConfigInput): ConfigNotic
     fields: { path },
   };
   return [loaded, ...applyConfigFile(flags, FLAGS, file, input.loadYaml())];
+}
+
+/** Unlike other flags, this one applies beside a configuration file, because a wrong engine cannot be changed later. */
+function applyStorageEngine(file: FlagSet, commandLine: FlagSet, env: Environment): void {
+  const given = commandLine.get("storage-engine", "string") || env["ETCD_STORAGE_ENGINE"];
+  if (!given) return;
+  const inFile = file.get("storage-engine", "string");
+  if (inFile !== "" && inFile !== given) {
+    throw new ValueError(
+      `--storage-engine is ${quote(given)}, but the configuration file has ${quote(inFile)}: remove one of them`,
+    );
+  }
+  file.set("storage-engine", given);
 }
 
 function exitForError(

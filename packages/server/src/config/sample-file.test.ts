@@ -10,9 +10,9 @@ import { generateSampleFile } from "./sample-file.ts";
 
 const path = "deploy/kvorum.conf.yml";
 
-function parse(text: string, env = {}) {
+function parse(text: string, env = {}, args: readonly string[] = []) {
   const result = parseConfig({
-    argv: ["--config-file", path],
+    argv: ["--config-file", path, ...args],
     env,
     versions: { etcd: "", kvorum: "", node: "", platform: "" },
     readFile: () => Buffer.from(text),
@@ -46,6 +46,14 @@ test("the sample file has every setting, and commented-out ones show their defau
     withAllSettings.warnings.filter((msg) => !/ (is|are) deprecated /.test(msg)),
     unchanged.warnings,
   );
+});
+
+test("the storage engine applies beside the file, unless the file has another", () => {
+  const text = generateSampleFile();
+  const flag = ["--storage-engine=rocksdb"];
+  assert.equal(parse(text, {}, flag).config.storageEngine, "rocksdb");
+  assert.equal(parse(text, { ETCD_STORAGE_ENGINE: "rocksdb" }).config.storageEngine, "rocksdb");
+  assert.throws(() => parse(`${text}storage-engine: leveldb\n`, {}, flag), /remove one of them/);
 });
 
 test("the sample file listens on localhost, and leaves the name and URLs to a join", () => {

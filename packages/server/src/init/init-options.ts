@@ -93,6 +93,9 @@ export function parseInitOptions(
   // An empty value usually comes from an unset shell variable, and must not select the default.
   const empty = [...flags.rawValues].find(([name, value]) => value === "" && name !== "san");
   if (empty !== undefined) throw new ValueError(`--${empty[0]} is empty: give a value or omit it`);
+  // The member will read this variable, and reject a store of another engine.
+  const engine = variables["ETCD_STORAGE_ENGINE"];
+  if (engine && !flags.isSet("storage-engine")) flags.set("storage-engine", engine);
   const isRoot = uid === 0 && platform() !== "win32";
   const configFile = resolve(
     flags.getRaw("config-file") ?? (isRoot ? SERVICE_CONFIG_FILE : USER_CONFIG_FILE),

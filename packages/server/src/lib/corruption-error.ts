@@ -15,3 +15,7 @@ export class CorruptionError extends Error {
     this.position = String(position);
   }
 }
+
+/** The remedy for corruption that cannot be repaired. */
+export const REPLACE_MEMBER =
+  "replace the member with kvorumctl member replace, or restore a snapshot if it is the only one";

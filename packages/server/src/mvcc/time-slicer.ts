@@ -6,7 +6,7 @@
  * A put spans four or five event-loop iterations, so running a slice in every iteration would delay it by up to five
  * slices. Background work therefore waits for in-flight puts, but only for a few milliseconds, so that it still gets a
  * fifth of the time under constant load. While requests keep arriving, it also sleeps for a millisecond between slices
- * even if none is in flight, because clients, the disk driver and LevelDB need CPU time too. Urgent work may use longer
+ * even if none is in flight, because clients, the disk driver and storage need CPU time too. Urgent work may use longer
  * slices when event-loop iterations are slow.
  *
  * If clients write faster than compactions can remove old versions, background work gets half of the time instead.

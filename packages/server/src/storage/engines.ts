@@ -44,7 +44,7 @@ export function createEngines(host: EngineHost, requested?: StorageEngine): Engi
     if (recorded === undefined || recorded === engines.name) return engines;
     if (requested === undefined) return KINDS[recorded].create(host);
     throw new ValueError(
-      `--storage-engine is ${requested}, but ${directory} uses ${recorded}: omit the flag, or change the engine ` +
+      `--storage-engine is ${requested}, but ${directory} uses ${recorded}: remove that setting, or change the engine ` +
         "with kvorumctl member replace or kvorumctl snapshot restore",
     );
   };

@@ -4,7 +4,7 @@
  *
  *     history            segments that a purge is still rewriting, or that could not be deleted
  *     write-ahead log    the segment with the put, until the log is far past it; copies of torn segments
- *     store              LevelDB's log and tables, until it compacts them; directories of other stores
+ *     store              the engine's log and tables, until it compacts them; directories of other stores
  *
  * The member would eventually perform every step anyway, so a crash at any point needs no recovery.
  */

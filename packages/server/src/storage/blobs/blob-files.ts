@@ -9,7 +9,7 @@ import { writevFully } from "../../env/file-io.ts";
 import type { File, FileSystem } from "../../env/file-system.ts";
 import { fail } from "../../lib/assert.ts";
 import { compareBytes, copyBytes } from "../../lib/bytes.ts";
-import { CorruptionError } from "../../lib/corruption-error.ts";
+import { CorruptionError, REPLACE_MEMBER } from "../../lib/corruption-error.ts";
 import {
   type BlobEntry,
   type BlobHandle,
@@ -97,12 +97,13 @@ export class BlobFiles {
     for (const file of this.#files.values()) {
       const path = this.#path(file);
       if (!names.has(file.name)) {
-        throw new CorruptionError(path, 0, "the file is missing, but the store references it");
+        const reason = "the file is missing, but the store references it";
+        throw new CorruptionError(path, 0, `${reason}; ${REPLACE_MEMBER}`);
       }
       file.handle = await this.#fs.open(path);
       file.size = (await file.handle.stat()).size;
       if (file.size < ends.get(file.number)!) {
-        throw new CorruptionError(path, file.size, "it is truncated");
+        throw new CorruptionError(path, file.size, `it is truncated; ${REPLACE_MEMBER}`);
       }
     }
   }

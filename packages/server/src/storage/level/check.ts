@@ -3,13 +3,12 @@
  * a directory without `CURRENT` as a new database and deletes all tables, silently skips corrupt log records,
  * and rewrites its files before the result can be checked.
  */
-import { readFile } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { useNativeChecksums } from "../../env/native-checksums.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { buckets } from "../buckets.ts";
 import { checkLogs } from "../lsm/check-logs.ts";
-import { CURRENT, LOG, MANIFEST, readCurrent, requireNoData, TABLE } from "../lsm/current-file.ts";
+import { CURRENT, LOG, MANIFEST, readManifestFile, TABLE } from "../lsm/current-file.ts";
 import { filesByNumber, type LiveFile, liveFile, numberedName } from "../lsm/live-files.ts";
 import { decodeBatchEntries, hasOnlyCorruptRecords } from "./entries.ts";
 import { decodeManifest, type Manifest, type TableFile } from "./manifest.ts";
@@ -39,13 +38,10 @@ export async function checkLevelFiles(
   isOpen = false,
 ): Promise<readonly LiveFile[]> {
   const names = await fs.readdir(directory);
-  if (!names.includes(CURRENT)) {
-    await requireNoData(fs, directory, names);
-    return [];
-  }
-  const { manifestName, ...current } = await readCurrent(fs, directory, names);
-  const path = `${directory}/${manifestName}`;
-  const manifest = decodeManifest(path, Buffer.from(await readFile(fs, path)));
+  const file = await readManifestFile(fs, directory, names);
+  if (file === undefined) return [];
+  const { current, manifestName } = file;
+  const manifest = decodeManifest(file.path, file.bytes);
   const database = { fs, directory, names, manifestName };
   const tables = await checkTables(database, manifest, isOpen);
   const logs = await checkLevelLogs(database, manifest);

@@ -12,8 +12,30 @@ export const TABLE: RegExp = /^(\d+)\.(?:ldb|sst)$/;
 export const LOG: RegExp = /^(\d+)\.log$/;
 export const MANIFEST: RegExp = /^MANIFEST-\d+$/;
 
+export interface ManifestFile {
+  readonly current: LiveFile;
+  readonly manifestName: string;
+  readonly path: string;
+  readonly bytes: Buffer;
+}
+
+/** Returns undefined if the database has never held data. `names` are the files in the directory. */
+export async function readManifestFile(
+  fs: FileSystem,
+  directory: string,
+  names: readonly string[],
+): Promise<ManifestFile | undefined> {
+  if (!names.includes(CURRENT)) {
+    await requireNoData(fs, directory, names);
+    return undefined;
+  }
+  const { manifestName, ...current } = await readCurrent(fs, directory, names);
+  const path = `${directory}/${manifestName}`;
+  return { current, manifestName, path, bytes: Buffer.from(await readFile(fs, path)) };
+}
+
 /** Throws if there is any data. An engine writes `CURRENT` and syncs the directory before it writes anything else. */
-export async function requireNoData(
+async function requireNoData(
   fs: FileSystem,
   directory: string,
   names: readonly string[],
@@ -39,7 +61,7 @@ function formatRemedy(names: readonly string[]): string {
   return `; if everything else is intact, write the line ${manifest} to it`;
 }
 
-export async function readCurrent(
+async function readCurrent(
   fs: FileSystem,
   directory: string,
   names: readonly string[],

@@ -4,8 +4,8 @@
  *
  *     file     header (30 bytes) · record … · footer (32 bytes)
  *     header   u32 magic · u32 version · u32 column family · u8 flags · u8 compression · expiration range
- *     record   u64 key length · u64 value length · u64 expiration · u32 checksum of these · u32 checksum of the rest ·
- *              key · value
+ *     record   u64 key length · u64 value length · u64 expiration · u32 checksum of these ·
+ *              u32 checksum of the rest · key · value
  *     footer   u32 magic · u64 record count · expiration range · u32 checksum of these
  */
 import { readFile } from "../../env/file-io.ts";

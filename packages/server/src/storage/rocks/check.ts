@@ -3,11 +3,10 @@
  * `CURRENT`, and silently drops a corrupt log from the first bad record on. It does verify the contents of its tables,
  * so those are left to it.
  */
-import { readFile } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { checkLogs } from "../lsm/check-logs.ts";
-import { CURRENT, LOG, MANIFEST, readCurrent, requireNoData, TABLE } from "../lsm/current-file.ts";
+import { CURRENT, LOG, MANIFEST, readManifestFile, TABLE } from "../lsm/current-file.ts";
 import { filesByNumber, type LiveFile, liveFile, numberedName } from "../lsm/live-files.ts";
 import { checkBlobFile } from "./blob-check.ts";
 import { decodeRocksManifest, type RocksManifest } from "./manifest.ts";
@@ -38,18 +37,14 @@ export async function checkRocksFiles(
   directory: string,
   { readsBlobs = true }: { readonly readsBlobs?: boolean } = {},
 ): Promise<readonly LiveFile[]> {
-  const names = await fs.readdir(directory);
-  if (!names.includes(CURRENT)) {
-    await requireNoData(fs, directory, names);
-    return [];
-  }
-  const { manifestName, ...current } = await readCurrent(fs, directory, names);
-  const path = `${directory}/${manifestName}`;
-  const bytes = Buffer.from(await readFile(fs, path));
+  const file = await readManifestFile(fs, directory, await fs.readdir(directory));
+  if (file === undefined) return [];
+  const { current, manifestName, path, bytes } = file;
   const manifest = decodeRocksManifest(path, bytes);
   const { patches, tornAt, lastSequence } = manifest;
   // An open database may append to its manifest at any time, so a clone gets a copy of the verified part.
   const files = [current, { ...liveFile(manifestName, patches, tornAt), copyBytes: bytes.length }];
+  // The directory is listed again, so that it has every file that the manifest had when it was read.
   const listing = await fs.readdir(directory);
   for (const [number, size] of manifest.tables) {
     const name = numberedName(number, "sst");

@@ -3,11 +3,11 @@
  * never changes the contents of a file that it did not create, so the original directory stays as it is.
  */
 import { LINK_UNSUPPORTED_CODES } from "../../env/file-system.ts";
-import { CorruptionError } from "../../lib/corruption-error.ts";
+import { CorruptionError, REPLACE_MEMBER } from "../../lib/corruption-error.ts";
 import { errorCode, toError } from "../../lib/error-code.ts";
 import { type BlobOptions, withBlobFiles } from "../blobs/blob-engine.ts";
 import { type Engine, EngineError, type EngineHost, type Engines } from "../engine.ts";
-import { LOG, TABLE } from "../lsm/current-file.ts";
+import { LOG, MANIFEST, TABLE } from "../lsm/current-file.ts";
 import {
   createLockFile,
   inUseError,
@@ -19,8 +19,7 @@ import {
 import { loadBinding } from "./binding.ts";
 import { BLOB_FILE, checkRocksFiles, isRocksFileName, MARKER } from "./check.ts";
 import { discardDatabase, resetOptionsFile } from "./database.ts";
-import { REPLACE_MEMBER } from "./errors.ts";
-import { checkedRocksOpener } from "./rocks-engine.ts";
+import { checkedRocksOpener, type RocksEngine } from "./rocks-engine.ts";
 
 /**
  * The binding moves every value of 2 KiB or more to RocksDB's own blob files, and cannot be told otherwise. Those can
@@ -68,10 +67,8 @@ function openLiveClone(host: EngineHost, from: string, into: string): Promise<En
     const files = await checkRocksFiles(host.fs, from, { readsBlobs: false });
     if (!(await addFiles(host, files, from, into))) return undefined;
     // RocksDB deletes a file only after appending to the manifest, so an unchanged one proves that none was missed.
-    for (const { name, copyBytes } of files) {
-      if (copyBytes === undefined || (await host.fs.stat(`${from}/${name}`)).size === copyBytes) {
-        continue;
-      }
+    const manifest = files.find(({ name }) => MANIFEST.test(name));
+    if (manifest && (await host.fs.stat(`${from}/${manifest.name}`)).size !== manifest.copyBytes) {
       throw new Error(`a compaction changed ${from} while it was being cloned`);
     }
     return openVerified(host, into, unlock);
@@ -130,7 +127,7 @@ async function openVerified(
   host: EngineHost,
   directory: string,
   unlock: () => void,
-): Promise<Engine> {
+): Promise<RocksEngine> {
   const { fs } = host;
   await resetOptionsFile(fs, directory);
   const logs = (await fs.readdir(directory)).filter((name) => LOG.test(name));
@@ -145,19 +142,16 @@ async function openVerified(
   return engine;
 }
 
-/** Reads every entry, so that RocksDB finds a corrupt table now rather than in a compaction, where it stops writes. */
 async function openAndScan(
   host: EngineHost,
   directory: string,
   files: readonly LiveFile[],
   unlock: () => void,
 ): Promise<Engine> {
-  let engine: Engine | undefined;
+  let engine: RocksEngine | undefined;
   try {
     engine = await openVerified(host, directory, unlock);
-    const iterator = engine.iterate();
-    while ((await iterator.next(Infinity)).length > 0);
-    await iterator.close();
+    await engine.verify();
     return engine;
   } catch (thrown) {
     await engine?.close();

@@ -1,3 +1,4 @@
+import { REPLACE_MEMBER } from "../../lib/corruption-error.ts";
 import { toError } from "../../lib/error-code.ts";
 import { EngineError } from "../engine.ts";
 
@@ -8,13 +9,18 @@ export function toEngineError(thrown: unknown, directory: string): EngineError {
   if (thrown instanceof EngineError) return thrown;
   const error = toError(thrown);
   const code = CORRUPTION.test(error.message) ? "engine/corrupt" : "engine/io";
-  return new EngineError(code, `storage engine in ${directory}: ${error.message}`, error);
+  return new EngineError(code, `storage engine in ${directory}: ${error.message}`);
 }
 
 export function closedError(directory: string): EngineError {
   return new EngineError("engine/closed", `${directory} is closed`);
 }
 
-/** The remedy for corruption that cannot be repaired. */
-export const REPLACE_MEMBER =
-  "replace the member with kvorumctl member replace, or restore a snapshot if it is the only one";
+/** Adds `detail` and the remedy to an error about corruption that a running engine has found. */
+export function withRestartRemedy(error: EngineError, detail = ""): EngineError {
+  if (error.code !== "engine/corrupt") return error;
+  const remedy = error.message.includes(".sst")
+    ? `a table cannot be repaired; ${REPLACE_MEMBER}`
+    : `restart the member to repair it; if it refuses to start, ${REPLACE_MEMBER}`;
+  return new EngineError(error.code, `${error.message}${detail}: ${remedy}`);
+}

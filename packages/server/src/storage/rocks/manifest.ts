@@ -63,9 +63,9 @@ const TERMINATORS: Readonly<Record<number, number>> = {
 type Field = readonly [tag: number, ...numbers: number[]];
 
 /**
- * Throws `CorruptionError`. Reading stops at a record that cannot be repaired, and drops the atomic group that it belongs
- * to. Intact records may follow a torn one, because RocksDB appends several under one sync. It deletes files only after
- * that sync, so no data is lost as long as the caller finds every file that the result lists.
+ * Throws `CorruptionError`. Reading stops at a record that cannot be repaired, and drops the atomic group that it
+ * belongs to. Intact records may follow a torn one, because RocksDB appends several under one sync. It deletes files
+ * only after that sync, so no data is lost as long as the caller finds every file that the result lists.
  */
 export function decodeRocksManifest(path: string, bytes: Buffer): RocksManifest {
   const tables = new Map<number, number>();

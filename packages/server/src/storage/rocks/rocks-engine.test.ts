@@ -250,6 +250,8 @@ test("a blob that is corrupted while open is named, with the remedy", { skip }, 
   const engine = await open(directory);
   edit(path, (bytes) => void (bytes[1000]! ^= 1));
   const message = new RegExp(`${path}.*restart the member`);
+  await assert.rejects(contents(engine), message);
+  assert.throws(() => engine.get(pageKey(0)), /restart the member/);
   await assert.rejects(engine.compact(), { code: "engine/corrupt", message });
   await assert.rejects(put(engine, [[pageKey(20), page(20)]]), message);
   assert.deepEqual(engine.get(pageKey(2)), page(2));

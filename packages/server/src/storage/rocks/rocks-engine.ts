@@ -30,8 +30,8 @@ import {
 } from "./binding.ts";
 import { BLOB_FILE, checkRocksFiles } from "./check.ts";
 import { closeDatabase, openDatabase } from "./database.ts";
-import { closedError, REPLACE_MEMBER, toEngineError } from "./errors.ts";
-import { RocksIterator, toRocksRange } from "./rocks-iterator.ts";
+import { closedError, toEngineError, withRestartRemedy } from "./errors.ts";
+import { type IteratorContext, RocksIterator, toRocksRange } from "./rocks-iterator.ts";
 
 /** Limits for one slice of a batch, about a millisecond of work, before yielding to the event loop. */
 const SLICE_OPERATIONS = 250;
@@ -45,7 +45,7 @@ const ANY_KEY = Buffer.of(0);
 /** Opens databases whose files have been verified, or that another thread has open. `onClosed` is called once. */
 export function checkedRocksOpener(
   host: EngineHost,
-): (directory: string, onClosed?: () => void) => Promise<Engine> {
+): (directory: string, onClosed?: () => void) => Promise<RocksEngine> {
   return async (directory, onClosed = () => undefined) => {
     let db: RocksDatabase;
     try {
@@ -85,7 +85,7 @@ interface RocksEngineParts {
   readonly onClosed: () => void;
 }
 
-class RocksEngine implements Engine {
+export class RocksEngine implements Engine {
   readonly #parts: RocksEngineParts;
   readonly #binding: Binding = loadBinding();
   readonly #db: RocksDatabase;
@@ -145,10 +145,22 @@ class RocksEngine implements Engine {
   }
 
   iterate(options: IterateOptions = {}): EngineIterator {
+    return this.#iterate(options, (error) => this.#explain(error));
+  }
+
+  /** Reads every entry, so that RocksDB finds a corrupt table now, and not in a compaction, which stops writes. */
+  async verify(): Promise<void> {
+    const iterator = this.#iterate({}, async (error) => toEngineError(error, this.#directory));
+    while ((await iterator.next(Infinity)).length > 0);
+    await iterator.close();
+  }
+
+  #iterate(options: IterateOptions, explain: IteratorContext["explain"]): EngineIterator {
     return this.#call(() => {
       const iterator = new RocksIterator(this.#reader(options.snapshot), options, {
         clock: this.#parts.host.clock,
         directory: this.#directory,
+        explain,
         onClosed: (closed) => this.#iterators.delete(closed),
       });
       this.#iterators.add(iterator);
@@ -283,8 +295,7 @@ class RocksEngine implements Engine {
     } catch (found) {
       if (found instanceof CorruptionError) detail = ` (${found.message})`;
     }
-    const remedy = `restart the member to repair it; if it refuses to start, ${REPLACE_MEMBER}`;
-    return new EngineError(error.code, `${error.message}${detail}: ${remedy}`, error);
+    return withRestartRemedy(error, detail);
   }
 
   #call<T>(use: () => T): T {
@@ -292,7 +303,7 @@ class RocksEngine implements Engine {
     try {
       return use();
     } catch (error) {
-      throw toEngineError(error, this.#directory);
+      throw withRestartRemedy(toEngineError(error, this.#directory));
     }
   }
 

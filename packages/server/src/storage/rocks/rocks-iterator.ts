@@ -2,7 +2,7 @@ import type { Clock } from "../../env/env.ts";
 import { asBuffer, compareBytes, EMPTY } from "../../lib/bytes.ts";
 import type { EngineEntry, EngineIterator, IterateOptions, KeyBounds } from "../engine.ts";
 import type { RangeOptions, RocksEntry, RocksReader } from "./binding.ts";
-import { closedError, toEngineError } from "./errors.ts";
+import { closedError } from "./errors.ts";
 
 /** The binding reads on the calling thread, so one call is limited to about a millisecond of work. */
 const READ_ENTRIES_MAX = 512;
@@ -22,6 +22,7 @@ export function toRocksRange({ gte, lt }: KeyBounds): RangeOptions {
 export interface IteratorContext {
   readonly clock: Clock;
   readonly directory: string;
+  readonly explain: (thrown: unknown) => Promise<Error>;
   readonly onClosed: (iterator: RocksIterator) => void;
 }
 
@@ -59,7 +60,7 @@ export class RocksIterator implements EngineIterator {
     try {
       return this.#read(Math.min(maxItems, READ_ENTRIES_MAX));
     } catch (error) {
-      this.#failure = toEngineError(error, this.#context.directory);
+      this.#failure = await this.#context.explain(error);
       throw this.#failure;
     }
   }
