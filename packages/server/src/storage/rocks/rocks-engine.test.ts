@@ -49,6 +49,11 @@ async function contents(engine: Engine): Promise<string[]> {
   return found;
 }
 
+/** Also waits until RocksDB has deleted the files that it has replaced, which it does in the background. */
+async function flushAndWait(engine: Engine): Promise<void> {
+  while ((await engine.obsoleteFiles!()).length > 0);
+}
+
 function setUp(t: TestContext) {
   const root = mkdtempSync(join(tmpdir(), "kvorum-rocks-"));
   const opened: Engine[] = [];
@@ -84,7 +89,7 @@ async function crashedStore(t: TestContext, bucket?: number) {
   const engine = await setup.open(source);
   for (let i = 0; i < 10; i++) {
     await put(engine, [[pageKey(i, bucket), page(i, i % 2 === 0 ? 3000 : 100)]]);
-    if (i === 5) await engine.flush();
+    if (i === 5) await flushAndWait(engine);
   }
   cpSync(source, directory, { recursive: true });
   const find = (pattern: RegExp) =>
@@ -222,6 +227,8 @@ test("a manifest append of which only the end reached the disk is dropped", { sk
   const { directory, find, open, clone, newDirectory, expected } = await crashedStore(t);
   await (await open(directory)).close();
   const engine = await open(directory);
+  await engine.compact();
+  await flushAndWait(engine);
   await put(engine, [[pageKey(9), page(9, 100)]]);
   const crashed = newDirectory();
   cpSync(directory, crashed, { recursive: true });
@@ -295,7 +302,7 @@ test("expunge removes deleted values from every file", { skip }, async (t) => {
   await engine.expunge!();
   assert.notDeepEqual(await engine.obsoleteFiles!(), [], "an iterator pins the replaced files");
   await iterator.close();
-  while ((await engine.obsoleteFiles!()).length > 0);
+  await flushAndWait(engine);
   const remaining = [0, 1, 2, 3, 6, 7].filter((i) => isOnDisk(directory, `page ${i};`));
   assert.deepEqual(remaining, [2, 3]);
 });
@@ -316,6 +323,7 @@ test("compacting a range frees the garbage in RocksDB's blob files", { skip }, a
     indexes.slice(10).map((i) => [pageKey(i), undefined]),
   );
   await engine.compact(range);
+  await flushAndWait(engine);
   assert.ok((await engine.sizeBytes()) < 300_000);
 });
 
