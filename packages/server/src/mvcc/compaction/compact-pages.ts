@@ -26,7 +26,7 @@ const DROPPED_MAX = 512;
  * Removal waits for a checkpoint while the backend has more pending bytes than this. That is about 50,000
  * adjacent records, or 1,000 scattered ones, because each of those causes its whole block to be rewritten.
  */
-const PENDING_BYTES_MAX = 4 * 1024 * 1024;
+export const COMPACTION_PENDING_BYTES_MAX: number = 4 * 1024 * 1024;
 const PENDING_RETRY_MS = 10;
 
 /** The caller must have compacted the index to `revision`. */
@@ -70,7 +70,7 @@ async function scanPages(
 }
 
 async function waitForCheckpoint({ backend }: StoreState, ctx: CompactionContext): Promise<void> {
-  while (backend.pendingBytes > PENDING_BYTES_MAX && !ctx.isCanceled()) {
+  while (backend.pendingBytes > COMPACTION_PENDING_BYTES_MAX && !ctx.isCanceled()) {
     await sleep(ctx.clock, PENDING_RETRY_MS);
   }
 }

@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import { AlarmType, type BackupHash, EtcdError, KeyValue, RangeRequest } from "@kvorum/proto";
 import { openSnapshotStream, type SnapshotStream } from "../../backup/snapshot-stream.ts";
+import { sleep } from "../../env/sleep.ts";
 import { stayAlive } from "../../env/stay-alive.ts";
 import { createDeferred } from "../../lib/deferred.ts";
 import { toError } from "../../lib/error-code.ts";
@@ -14,6 +15,7 @@ import { saveRecordCounts, StateMachine } from "../../member/apply/state-machine
 import type { RaftRequest } from "../../member/raft-request.ts";
 import { etcdBuckets } from "../../member/snapshots/etcd-buckets.ts";
 import { bumpRevision } from "../../mvcc/compaction/compact-marks.ts";
+import { COMPACTION_PENDING_BYTES_MAX } from "../../mvcc/compaction/compact-pages.ts";
 import { rangeStream } from "../../mvcc/range/range-stream.ts";
 import { CorruptRecordError } from "../../mvcc/records/corrupt-records.ts";
 import { IncrementalDelete } from "../../mvcc/txn/incremental-delete.ts";
@@ -23,7 +25,9 @@ import { entryBatches } from "../../storage/entry-batches.ts";
 import { openBackend } from "../../storage/open-backend.ts";
 import type { RestoreDeps } from "../restore.ts";
 
-const CHECKPOINT_BYTES = 4 * 1024 * 1024;
+/** A compaction pauses above this many pending bytes. */
+const CHECKPOINT_BYTES = COMPACTION_PENDING_BYTES_MAX;
+const CHECKPOINT_POLL_MS = 5;
 const PAGE_BYTES = 1024 * 1024;
 const ALL_KEYS = Uint8Array.of(0);
 
@@ -76,9 +80,7 @@ export class ReplayedStore {
     if (result instanceof IncrementalDelete) return result.run().then(() => void result.finish());
     const { backend, store } = this.#state;
     const isBehind = backend.pendingBytes > 2 * CHECKPOINT_BYTES || store.compactionsQueued > 1;
-    if (backend.pendingBytes > CHECKPOINT_BYTES && !backend.isCheckpointing) {
-      this.#startCheckpoint();
-    }
+    this.#checkpointIfDue();
     return isBehind ? this.#settle() : undefined;
   }
 
@@ -150,7 +152,9 @@ export class ReplayedStore {
     }
   }
 
-  #startCheckpoint(): void {
+  #checkpointIfDue(): void {
+    const { backend } = this.#state;
+    if (backend.pendingBytes <= CHECKPOINT_BYTES || backend.isCheckpointing) return;
     this.#checkpoint = this.#state.checkpoint().catch((error: unknown) => {
       this.#failure.error ??= error;
     });
@@ -158,7 +162,14 @@ export class ReplayedStore {
 
   /** Waits for the background work, which bounds memory, and rejects if any of it has failed. */
   async #settle(): Promise<void> {
-    await Promise.all([this.#state.store.compacted, this.#checkpoint]);
+    const { store, clock } = this.#state;
+    const compacted = store.compacted.then(() => true);
+    // A compaction pauses until its deletes have been checkpointed, and no later entry will cause that.
+    while (this.#failure.error === undefined) {
+      if (await Promise.race([compacted, sleep(clock, CHECKPOINT_POLL_MS)])) break;
+      this.#checkpointIfDue();
+    }
+    await this.#checkpoint;
     if (this.#failure.error !== undefined) throw toError(this.#failure.error);
   }
 }
