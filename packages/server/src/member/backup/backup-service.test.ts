@@ -99,6 +99,27 @@ test("a live restore before the first snapshot does not make the cluster's own a
     await cluster.whenArchived();
   }));
 
+test("a restarted archiver does not undo the reports that it has yet to reapply", () =>
+  SimWorld.run(async (world) => {
+    const cluster = await world.startCluster(BACKUP, {}, {});
+    await cluster.whenArchived();
+    await world.clock.sleep(5_000);
+    const snapshotIndex = (): number => cluster.status.progress!.snapshotIndex;
+    const first = snapshotIndex();
+    await cluster.api.continuousBackup.snapshot();
+    await world.waitFor("the report", () => snapshotIndex() > first, 1);
+    const second = snapshotIndex();
+    world.archive.faults = ARCHIVE_OUTAGE;
+    for (const machine of cluster.machines) machine.crash();
+    // Without a quorum, the archiver cannot learn that its last report is committed.
+    for (const machine of cluster.machines) {
+      machine.start();
+      await world.clock.sleep(3_000);
+    }
+    await world.clock.sleep(10_000);
+    assert.equal(snapshotIndex(), second);
+  }));
+
 test("an archiver that crashes before it reports its first snapshot leaves no hole", () =>
   SimWorld.run(async (world) => {
     const cluster = await world.startCluster(BACKUP);

@@ -72,6 +72,8 @@ export class BackupService {
   #nextProbeMs = 0;
   /** The last wall-clock time at which everything was restorable. */
   #caughtUpMs = 0;
+  /** False until this process has applied all that was committed when it started. */
+  #hasCaughtUp = false;
   #isStopped = false;
 
   constructor(options: BackupServiceOptions) {
@@ -259,13 +261,23 @@ export class BackupService {
     if (key === this.#running?.key) return;
     this.#stopArchiver();
     if (key === undefined || target === undefined || unarchived?.isReady !== true) return;
+    const catchUp = (): Promise<void> => this.#catchUp();
+    // After a restart, the log may still hold reports that an archiver with the older progress would undo.
+    if (!this.#hasCaughtUp) {
+      if (core.driver.leader !== NONE) this.#proposing.run(catchUp);
+      return;
+    }
     const { env } = deps;
-    const catchUp = async (): Promise<void> => core.reads.wait();
     const openSnapshot = (): Promise<BackupStream> => member.maintenance.backup();
     const parts = { env, state: opened.state, target, unarchived, openSnapshot, catchUp };
     this.#running = { key, archiver: new Archiver({ ...parts, ...opened.identity }) };
     this.#idleReportMs = nowMs;
     env.log.info("archiving continuous backups", { url: target.store.url, timeline: timeline?.id });
+  }
+
+  async #catchUp(): Promise<void> {
+    await this.#options.core.reads.wait();
+    this.#hasCaughtUp = true;
   }
 
   #stopArchiver(): void {
@@ -321,7 +333,7 @@ export class BackupService {
       const { sequence } = record;
       if (!isDue && !(await this.#canUseArchive(target, nowMs))) return;
       // The member list must be current, or a member of an older release could be overlooked.
-      await core.reads.wait();
+      await this.#catchUp();
       if (!this.#isSupported || (isDue && this.#backup.record.sequence !== sequence)) return;
       const current = this.#backup;
       const newTimeline = current.timeline === undefined ? this.#createTimelineId() : "";
