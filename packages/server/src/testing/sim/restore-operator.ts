@@ -96,7 +96,11 @@ export class RestoreOperator {
     await this.#prepare(id);
     if (plan === "abandon") return;
     if (plan === "abort") await this.#step({ id, abort: true });
-    if (plan === "supersede") await this.#begin(file);
+    if (plan === "supersede") {
+      const second = await this.#begin(file);
+      // A full disk can make the cluster refuse the second restore, which leaves the first one valid.
+      if (!(await this.#step({ id: second }))?.chunkBytes) await this.#step({ id, abort: true });
+    }
     const startMs = clock.monotonicMs();
     const revisionMin = prng.chance(0.3) ? prng.nextInt(2_000) : 0;
     const commit = { revisionMin, bump: 2 + prng.nextInt(20), keepUsers: prng.chance(0.5) };
