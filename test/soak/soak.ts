@@ -118,8 +118,8 @@ class SoakRun {
     const { root } = this.#deployment;
     const { revision } = (await root.kv.range({ key: "x" })).header!;
     const expected = await readPairs(root, revision);
-    const { gapsTotal } = await waitUntilArchived(root, revision);
-    assert.equal(gapsTotal, 0, "the backup has a gap");
+    const { gapsTotal, lastGap } = await waitUntilArchived(root, revision);
+    assert.equal(gapsTotal, 0, `the backup has a gap: ${lastGap?.reason}`);
     const { bytes, spans } = (await commands.list())[0]!;
     // Pruning follows the verification of a snapshot, so a third one may exist.
     assert.ok(spans.length === 1 && spans[0]!.snapshots <= 3, JSON.stringify(spans));
