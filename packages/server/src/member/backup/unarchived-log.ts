@@ -15,6 +15,7 @@ import { LogObjects } from "../../backup-archive/log-objects.ts";
 import { contiguousLogs } from "../../backup-archive/spans.ts";
 import type { Env } from "../../env/env.ts";
 import { partitionPoint } from "../../lib/partition-point.ts";
+import { TimeSlicer } from "../../mvcc/time-slicer.ts";
 import type { ObjectStore } from "../../object-store/object-store.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { StableLog } from "../log/stable-log.ts";
@@ -162,6 +163,8 @@ export class UnarchivedLog {
     const end = isReadable(after + 1) ? this.#chooseEnd(after) : undefined;
     if (end === undefined) return undefined;
     const entries: ArchivedEntry[] = [];
+    // Yielding after every slice would limit a busy member to one slice per event-loop iteration.
+    const slicer = new TimeSlicer(env.clock);
     for (let next = after + 1; next <= end.index; ) {
       if (!isReadable(next)) return undefined;
       const slice = stableLog.entries(next, end.index + 1, SLICE_BYTES);
@@ -170,7 +173,7 @@ export class UnarchivedLog {
         if (archived !== undefined) entries.push(archived);
       }
       next += slice.length;
-      await new Promise<void>((resolve) => env.clock.defer(resolve));
+      await slicer.pause();
     }
     return {
       first: after + 1,
@@ -231,8 +234,10 @@ export class UnarchivedLog {
 
   async #spoolNext(): Promise<boolean> {
     const { spoolBytesMax, isDiskLow, env } = this.#options;
-    const batch = isDiskLow() ? undefined : await this.#readRaftLog(this.#spooledTo);
-    if (batch === undefined) return false;
+    const after = this.#spooledTo;
+    const batch = isDiskLow() ? undefined : await this.#readRaftLog(after);
+    // The entries may have been archived and released during the read, which is no reason to release later ones.
+    if (batch === undefined) return this.#spooledTo > after;
     const frame = await new FrameEncoder(env.random).encode("", batch);
     if (this.#spoolBytes + frame.length > spoolBytesMax) return false;
     const written = await this.#files.write(batch.first, batch, frame);
