@@ -18,7 +18,6 @@ export const DATA_DIR_FLAGS: readonly FlagSpec[] = [
     default: "leveldb",
     usage: "storage engine of the new data directory: leveldb or rocksdb",
     choices: STORAGE_ENGINES,
-    extension: true,
   },
   {
     name: "initial-cluster",
