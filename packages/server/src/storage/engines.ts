@@ -60,7 +60,7 @@ export async function checkEngine(
   if (requested === undefined) return;
   const engines = createEngines(host, requested);
   const memberDir = `${dataDir}/member`;
-  // Whoever opens the store reports a missing or unreadable one.
+  // `openStoreDir` reports a missing or corrupt `STORE` file later, with its remedy.
   const live = await readPointer(host.fs, memberDir).catch(() => undefined);
   if (live !== undefined) await engines.forDirectory?.(`${memberDir}/${storeName(live)}`);
 }

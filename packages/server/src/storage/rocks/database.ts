@@ -63,7 +63,7 @@ export function openDatabase(directory: string): RocksDatabase {
 }
 
 function createStore({ Store }: Binding, directory: string): RocksStore {
-  /** User and role names are engine keys, and may be as long as a request. */
+  /** User and role names are engine keys, and may be longer than the key buffer. */
   class LongKeyStore extends Store {
     override encodeKey(key: Buffer): Buffer {
       if (key.length <= KEY_BUFFER_BYTES) return super.encodeKey(key);
