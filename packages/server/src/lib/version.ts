@@ -1,5 +1,5 @@
 /** The release of Kvorum. A test compares it with package.json. */
-export const KVORUM_VERSION = "0.3.0";
+export const KVORUM_VERSION = "0.4.0";
 
 /** The etcd release whose behavior Kvorum follows. Clients query and compare this version. */
 export const ETCD_VERSION = "3.7.1";
