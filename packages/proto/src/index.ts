@@ -17,6 +17,7 @@ export * from "./gen/kv.ts";
 export * from "./gen/lock.ts";
 export * from "./gen/membership.ts";
 export * from "./gen/profile.ts";
+export * from "./gen/restore.ts";
 export * from "./gen/rpc.ts";
 export * from "./gen/settings.ts";
 export * from "./grpc-status.ts";

@@ -3,10 +3,11 @@
 import type { MessageType } from "../wire/message-type.ts";
 import { type BinaryReader, decodeWith } from "../wire/reader.ts";
 import { type BinaryWriter, encodeWith } from "../wire/writer.ts";
-import { BackupChange, RestoreRequest } from "./backup.ts";
+import { BackupChange } from "./backup.ts";
 import { PurgeRequest } from "./history.ts";
 import { InvitationChange } from "./invitation.ts";
 import { ClusterMemberAttrSetRequest, ClusterVersionSetRequest, DowngradeInfoSetRequest } from "./membership.ts";
+import { RestoreRequest } from "./restore.ts";
 import { AlarmRequest, AuthDisableRequest, AuthEnableRequest, AuthRoleAddRequest, AuthRoleDeleteRequest, AuthRoleGetRequest, AuthRoleGrantPermissionRequest, AuthRoleListRequest, AuthRoleRevokePermissionRequest, AuthStatusRequest, AuthUserAddRequest, AuthUserChangePasswordRequest, AuthUserDeleteRequest, AuthUserGetRequest, AuthUserGrantRoleRequest, AuthUserListRequest, AuthUserRevokeRoleRequest, CompactionRequest, DeleteRangeRequest, LeaseCheckpointRequest, LeaseGrantRequest, LeaseRevokeRequest, PutRequest, RangeRequest, TxnRequest } from "./rpc.ts";
 import { SettingsChangeRequest } from "./settings.ts";
 
