@@ -440,6 +440,10 @@ auto-compaction-retention: "1h"
 # Maximum time between full snapshots. One is also taken when the log outgrows the last one.
 #backup-snapshot-interval: 24h
 
+# Time between uploads of the log, from 100ms to 1h. A longer interval makes fewer requests, and loses more
+# writes if the whole cluster is lost.
+#backup-upload-interval: 500ms
+
 # Disk space for the log while the archive is unreachable. Writes beyond it become a gap in the backup.
 #backup-spool-bytes: 1GiB
 

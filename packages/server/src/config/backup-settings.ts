@@ -12,10 +12,13 @@ export interface BackupSettings {
   readonly retentionMs: number;
   readonly retentionCount: number;
   readonly snapshotIntervalMs: number;
+  readonly uploadIntervalMs: number;
   readonly spoolBytes: number;
 }
 
 const SNAPSHOT_INTERVAL_MS_MIN = 1_000;
+const UPLOAD_INTERVAL_MS_MIN = 100;
+const UPLOAD_INTERVAL_MS_MAX = 3_600_000;
 
 /** Returns undefined without `--backup-to`. Throws `ValueError`. */
 export function backupSettings(flags: FlagSet): BackupSettings | undefined {
@@ -34,6 +37,11 @@ export function backupSettings(flags: FlagSet): BackupSettings | undefined {
     const value = formatGoDuration(snapshotIntervalMs);
     throw new ValueError(`--backup-snapshot-interval must be at least 1s (set to ${value})`);
   }
+  const uploadIntervalMs = flags.get("backup-upload-interval", "duration");
+  if (uploadIntervalMs < UPLOAD_INTERVAL_MS_MIN || uploadIntervalMs > UPLOAD_INTERVAL_MS_MAX) {
+    const value = formatGoDuration(uploadIntervalMs);
+    throw new ValueError(`--backup-upload-interval must be between 100ms and 1h (set to ${value})`);
+  }
   if (url === "") return undefined;
   return {
     url: forFlag("backup-to", () => parseStoreUrl(url)),
@@ -41,6 +49,7 @@ export function backupSettings(flags: FlagSet): BackupSettings | undefined {
     retentionMs,
     retentionCount: flags.get("backup-retention-count", "uint"),
     snapshotIntervalMs,
+    uploadIntervalMs,
     spoolBytes: flags.get("backup-spool-bytes", "uint"),
   };
 }

@@ -13,6 +13,7 @@ export async function openBackupTarget(settings: BackupSettings, env: Env): Prom
     encryptor: await age?.createEncryptor(recipients),
     retention: { ageMs, count },
     snapshotIntervalMs: settings.snapshotIntervalMs,
+    uploadIntervalMs: settings.uploadIntervalMs,
     spoolBytesMax: settings.spoolBytes,
   };
 }

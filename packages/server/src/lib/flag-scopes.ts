@@ -19,7 +19,7 @@ export const SHARED_SINCE_0_2: readonly string[] = words(`
 const SHARED_NEWER = words(`
   member-cert-ttl share-ca-key
   backup-to backup-recipients backup-retention backup-retention-count backup-snapshot-interval
-  backup-spool-bytes
+  backup-upload-interval backup-spool-bytes
 `);
 
 /** A joining member receives these from the cluster. */

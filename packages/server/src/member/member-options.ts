@@ -128,6 +128,8 @@ export interface BackupTarget {
   readonly encryptor: Encryptor | undefined;
   readonly retention: RetentionPolicy;
   readonly snapshotIntervalMs: number;
+  /** The time between the starts of two log uploads, unless a full batch is waiting. */
+  readonly uploadIntervalMs: number;
   readonly spoolBytesMax: number;
 }
 

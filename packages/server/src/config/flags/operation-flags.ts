@@ -212,6 +212,13 @@ const BACKUP: FlagSection = {
       { extension: true },
     ),
     supported(
+      "backup-upload-interval",
+      "duration",
+      "500ms",
+      "Time between uploads of the log, from 100ms to 1h. A longer interval makes fewer requests, and loses more writes if the whole cluster is lost.",
+      { extension: true },
+    ),
+    supported(
       "backup-spool-bytes",
       "uint",
       "1GiB",
