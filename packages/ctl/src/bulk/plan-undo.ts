@@ -7,25 +7,9 @@ import { diffRanges, hasSameValue } from "../history/diff-ranges.ts";
 import type { History, HistoryPage } from "../history/history.ts";
 import { IncompleteRanges } from "../history/incomplete-ranges.ts";
 import { ConcurrentModificationError } from "./guarded-writer.ts";
+import { LiveLeases } from "./live-leases.ts";
 import { type Plan, putEdit } from "./plan.ts";
-import { formatKeyCount, formatKey } from "../printers/format-key.ts";
-
-/** Counts keys and retains the first, to summarize any number of keys in a message. */
-class KeySample {
-  count = 0;
-  #first = "";
-
-  add(key: Uint8Array): void {
-    if (this.count++ === 0) this.#first = formatKey(key);
-  }
-
-  /** Returns "/app/a", or "/app/a and 2 keys more". */
-  get text(): string {
-    return this.count > 1
-      ? `${this.#first} and ${formatKeyCount(this.count - 1)} more`
-      : this.#first;
-  }
-}
+import { SkippedKeys } from "./skipped-keys.ts";
 
 export interface UndoRequest {
   readonly history: History;
@@ -37,38 +21,8 @@ export interface UndoRequest {
   readonly withoutLease: boolean;
   /** Skips all keys that currently exist. */
   readonly onlyDeleted?: boolean;
-}
-
-/** The keys that are left unchanged although they differ, or may differ, from the target revision. */
-export interface SkippedKeys {
-  /** Keys whose historical version had a lease that has since expired or been revoked. */
-  readonly leaseExpired: KeySample;
-  /** Existing keys whose state at the target revision is unknown. */
-  readonly noHistory: KeySample;
-  /** The ranges that may have held keys that cannot be restored. */
-  readonly incomplete: IncompleteRanges;
-}
-
-export function formatExpiredLeases({ leaseExpired }: SkippedKeys): string {
-  return `${leaseExpired.text} had a lease that no longer exists, so nothing is restored there; use --without-lease to restore the values without a lease`;
-}
-
-class LeaseCache {
-  readonly #store: Store;
-  readonly #alive = new Map<bigint, boolean>([[0n, true]]);
-
-  constructor(store: Store) {
-    this.#store = store;
-  }
-
-  async isAlive(ID: bigint): Promise<boolean> {
-    const { client, call } = this.#store;
-    if (!this.#alive.has(ID)) {
-      const { TTL } = await call((options) => client.lease.timeToLive({ ID }, options));
-      this.#alive.set(ID, TTL > 0);
-    }
-    return this.#alive.get(ID) === true;
-  }
+  /** Also changes the keys of live leases, which can break a lock that a client holds or has released. */
+  readonly includeLeased?: boolean;
 }
 
 const hasSameValueAndLease = (a: KeyValue, b: KeyValue): boolean =>
@@ -98,10 +52,11 @@ export async function planWriteBack(
   request: WriteBackRequest,
   bar?: ProgressBar,
 ): Promise<SkippedKeys> {
-  const { pages, range, modRevision, withoutLease, onlyDeleted } = request;
+  const { pages, range, modRevision, withoutLease, onlyDeleted, includeLeased } = request;
   const { incomplete = new IncompleteRanges(0) } = request;
-  const leases = new LeaseCache(store);
-  const skipped = { leaseExpired: new KeySample(), noHistory: new KeySample(), incomplete };
+  const leases = new LiveLeases(store);
+  const skipped = new SkippedKeys(incomplete);
+  plan.skipped = skipped;
   const currentPages = readPages(store, range);
   const historicalPages = incomplete.track(pages);
   for await (const difference of diffRanges(currentPages, historicalPages, hasSameValueAndLease)) {
@@ -109,12 +64,19 @@ export async function planWriteBack(
     if (modRevision !== undefined && modRevision !== (current?.modRevision ?? 0)) {
       throw new ConcurrentModificationError([key]);
     }
-    if (onlyDeleted === true && current !== undefined) continue;
-    if (target === undefined) {
+    if (onlyDeleted === true && current !== undefined) {
+      skipped.newer.add(key);
+      continue;
+    }
+    const isLeased = await leases.areAffectedBy(difference);
+    if (isLeased && includeLeased === true) skipped.leasedChanges++;
+    if (isLeased && includeLeased !== true) {
+      skipped.liveLease.add(key);
+    } else if (target === undefined) {
       const { modRevision: guard, value: previous } = current!;
       if (incomplete.mayHaveExisted(current!)) skipped.noHistory.add(key);
       else await plan.add({ action: "delete", key, modRevision: guard, previous });
-    } else if (await leases.isAlive(target.lease)) {
+    } else if (target.lease === 0n || (await leases.has(target.lease))) {
       await plan.add(putEdit(target, current));
     } else if (!withoutLease) {
       skipped.leaseExpired.add(key);

@@ -6,6 +6,7 @@ import { ExitCode } from "../exit-codes.ts";
 import { Spool } from "../input/spool.ts";
 import { formatKey } from "../printers/format-key.ts";
 import type { Step } from "./guarded-writer.ts";
+import type { SkippedKeys } from "./skipped-keys.ts";
 
 /** A "keep" edit writes nothing. It only guards that the key has not changed. */
 const ACTIONS = ["create", "change", "delete", "keep"] as const;
@@ -98,6 +99,8 @@ export class Plan {
   length = 0;
   /** The number of keys that need no change. */
   unchanged = 0;
+  /** Set by planners that leave some differences in place. */
+  skipped: SkippedKeys | undefined;
   readonly counts: Record<Action, number> = { create: 0, change: 0, delete: 0, keep: 0 };
   /** The change that needs the largest request. */
   largest: { readonly change: Change; readonly bytes: number } | undefined;

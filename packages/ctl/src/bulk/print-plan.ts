@@ -54,16 +54,20 @@ function toRow({ action = "", key, keyBase64 = "" }: Fields): string[] {
 }
 
 /** "1 created, 2 deleted, 997 unchanged", or "1 to create, 2 to delete, 997 unchanged". */
-function formatSummary({ counts, unchanged }: Plan, isDryRun: boolean): string {
+function formatSummary({ counts, unchanged, skipped }: Plan, isDryRun: boolean): string {
   const parts = ACTIONS.filter((action) => counts[action] > 0).map(
     (action) => `${counts[action]} ${isDryRun ? `to ${action}` : `${action}d`}`,
   );
   if (parts.length === 0) parts.push(isDryRun ? "nothing to change" : "nothing changed");
-  return unchanged === 0 ? parts.join(", ") : `${parts.join(", ")}, ${unchanged} unchanged`;
+  if (unchanged > 0) parts.push(`${unchanged} unchanged`);
+  if (skipped?.newer.count) parts.push(`${skipped.newer.count} newer kept`);
+  if (skipped?.liveLease.count) parts.push(`${skipped.liveLease.count} skipped (live lease)`);
+  return parts.join(", ");
 }
 
 /** `revision` is the revision of the last change, 0 if there was none, or undefined in a dry run. */
-function getTotals({ counts, unchanged }: Plan, revision: number | undefined) {
+function getTotals({ counts, unchanged, skipped }: Plan, revision: number | undefined) {
+  const skippedFields = skipped?.fields;
   return {
     ...(revision ? { revision } : {}),
     dryRun: revision === undefined,
@@ -71,6 +75,7 @@ function getTotals({ counts, unchanged }: Plan, revision: number | undefined) {
     changed: counts.change,
     deleted: counts.delete,
     unchanged,
+    ...(skippedFields && { skipped: skippedFields }),
   };
 }
 

@@ -1,5 +1,5 @@
 import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
-import { NOOP_PREFIX_FLAG, BULK_CHANGE_FLAGS, WITHOUT_LEASE_FLAG } from "../shared/flags.ts";
+import { NOOP_PREFIX_FLAG, BULK_CHANGE_FLAGS, WRITE_BACK_FLAGS } from "../shared/flags.ts";
 
 const group = "Key-value commands";
 const TIME_SYNTAX_HELP = `Times can be written as '10 min ago', 2h, 'yesterday 14:00' or ISO 8601 (2026-12-31T14:00). A plain number
@@ -127,7 +127,12 @@ export const undo: CommandSpec = {
   completes: ["key"],
   short: "Revert keys to an earlier state",
   long: `Revert the last change to a key. With --to, restore a key or prefix to its state at that time or revision:
-keys deleted since then are recreated, and keys created since then are deleted.
+keys deleted since then are recreated, and keys created since then are deleted. --only-deleted
+recreates the deleted keys and changes nothing else.
+
+--prefix skips keys that have a live lease, or had one at that time that is still live. They may be locks:
+deleting a held lock admits a second holder, and recreating a released one blocks everyone. --include-leased
+restores them too.
 
 Keys that are modified concurrently are not overwritten. Up to 128 keys are restored in one transaction;
 more keys take several. If the command is interrupted, rerun it with the same revision.
@@ -138,14 +143,17 @@ ${TIME_SYNTAX_HELP}`,
 
   # Preview the changes, then apply them
   kvorumctl undo --prefix /app/ --to '10 min ago' --dry-run
-  kvorumctl undo --prefix /app/ --to '10 min ago'`,
+  kvorumctl undo --prefix /app/ --to '10 min ago'
+
+  # Bring back deleted keys, and keep everything written since
+  kvorumctl undo --prefix /app/ --to '10 min ago' --only-deleted`,
   group,
   extension: true,
   flags: [
     PREFIX,
     { name: "to", kind: "string", usage: "time or revision to restore" },
     ...BULK_CHANGE_FLAGS,
-    WITHOUT_LEASE_FLAG,
+    ...WRITE_BACK_FLAGS,
   ],
   load: async () => (await import("./undo.ts")).undo,
 };

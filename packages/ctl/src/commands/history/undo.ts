@@ -1,11 +1,7 @@
 /** `undo`: reverts a key, or all keys under a prefix, to an earlier state. */
-import {
-  formatExpiredLeases,
-  planUndo,
-  type SkippedKeys,
-  type UndoRequest,
-} from "../../bulk/plan-undo.ts";
+import { planUndo, type UndoRequest } from "../../bulk/plan-undo.ts";
 import { checkPreviewFlags, runBulkChange } from "../../bulk/run-bulk-change.ts";
+import type { SkippedKeys } from "../../bulk/skipped-keys.ts";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -19,6 +15,9 @@ import type { TimeSpec } from "../../history/time-spec.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { keyRangeArgument } from "./key-range-argument.ts";
 import { optionalTimeFlag } from "../shared/time-flag.ts";
+
+const LEASE_WARNING =
+  "Warning: the key has a live lease; if it is a lock, this change bypasses the lease's holder";
 
 /** Throws if two versions of the key have the timestamp `time`, which makes `--to` ambiguous. */
 async function rejectAmbiguousTime(
@@ -52,9 +51,7 @@ async function resolveTarget(
 }
 
 function skipNotes(skipped: SkippedKeys, isOneKey: boolean): string[] {
-  const { leaseExpired, noHistory, incomplete } = skipped;
-  const notes: string[] = [];
-  if (leaseExpired.count > 0) notes.push(formatExpiredLeases(skipped));
+  const { leaseNotes: notes, noHistory, incomplete } = skipped;
   if (noHistory.count > 0) {
     notes.push(
       `${noHistory.text} had a value that is no longer in the history, so nothing is changed there`,
@@ -80,13 +77,24 @@ export const undo: Command = async (context) => {
   const openSession = await session();
   const history = await openHistory(openSession, range);
   const target = await resolveTarget(openSession, { history, range }, to);
-  const request = { history, range, ...target, withoutLease: flags.bool("without-lease") };
+  const request = {
+    history,
+    range,
+    ...target,
+    withoutLease: flags.bool("without-lease"),
+    onlyDeleted: flags.bool("only-deleted"),
+    // A user who names one key means that key, as with `put` and `del`.
+    includeLeased: isOneKey || flags.bool("include-leased"),
+  };
   let notes: string[] = [];
   await runBulkChange(context, {
     plan: async (plan, store, bar) => {
       const skipped = await planUndo(plan, store, request, bar);
       notes = isOneKey && plan.length > 0 ? [] : skipNotes(skipped, isOneKey);
-      if (plan.length > 0) return;
+      if (plan.length > 0) {
+        if (skipped.leasedChanges > 0 && !flags.bool("include-leased")) notes.push(LEASE_WARNING);
+        return;
+      }
       const isUnknown = skipped.noHistory.count > 0 || skipped.incomplete.warning !== undefined;
       if (notes.length > 0 && (isOneKey || isUnknown)) {
         throw new CtlError(ExitCode.error, notes.join("; "));

@@ -19,11 +19,24 @@ export const BULK_CHANGE_FLAGS: readonly FlagSpec[] = [
   { name: "yes", shorthand: "y", kind: "bool", usage: "skip the confirmation prompt" },
 ];
 
-export const WITHOUT_LEASE_FLAG: FlagSpec = {
-  name: "without-lease",
-  kind: "bool",
-  usage: "if a key's lease has expired or been revoked, restore the key with no lease",
-};
+/** The flags of commands that write an earlier state back. */
+export const WRITE_BACK_FLAGS: readonly FlagSpec[] = [
+  {
+    name: "only-deleted",
+    kind: "bool",
+    usage: "only recreate keys that have been deleted since, and keep all newer writes",
+  },
+  {
+    name: "include-leased",
+    kind: "bool",
+    usage: "also change keys that have a live lease, which can break locks and elections",
+  },
+  {
+    name: "without-lease",
+    kind: "bool",
+    usage: "if a key's lease has expired or been revoked, restore the key with no lease",
+  },
+];
 
 export const CONSISTENCY_FLAG: FlagSpec = {
   name: "consistency",

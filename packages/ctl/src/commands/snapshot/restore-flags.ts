@@ -1,7 +1,7 @@
 /** The flags and help that `snapshot restore` and `backup restore` share. */
 import { STORAGE_ENGINES } from "@kvorum/proto";
 import type { FlagSpec } from "../../grammar/command-spec.ts";
-import { BULK_CHANGE_FLAGS, WITHOUT_LEASE_FLAG } from "../shared/flags.ts";
+import { BULK_CHANGE_FLAGS, WRITE_BACK_FLAGS } from "../shared/flags.ts";
 
 const DEFAULT_MMAP_BYTES = 10_737_418_240n;
 
@@ -72,7 +72,7 @@ export const LIVE_FLAGS: readonly FlagSpec[] = [
     usage: "with --live, write back only the keys with this prefix",
     completes: "key",
   },
-  WITHOUT_LEASE_FLAG,
+  ...WRITE_BACK_FLAGS,
   ...BULK_CHANGE_FLAGS,
 ];
 
@@ -83,5 +83,6 @@ roles come from the backup, unless --keep-users is set. The key history is clear
 and watches end as compacted. An interruption leaves either the old state or the new one.
 
 --live --prefix writes back one prefix with ordinary transactions, as "undo" does: keys that the backup lacks
-are deleted, and keys that are modified concurrently are not overwritten. It requires read and write
-permission for the prefix, and also works on etcd servers.`;
+are deleted, and keys that are modified concurrently are not overwritten. Keys with a live lease may be locks,
+and are skipped unless --include-leased is set. --only-deleted recreates missing keys and changes nothing
+else. It requires read and write permission for the prefix, and also works on etcd servers.`;

@@ -3,6 +3,7 @@ import { STORAGE_ENGINES, type StorageEngine } from "@kvorum/proto";
 import type { RestoreOptions } from "@kvorum/server/offline";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { badArguments } from "../shared/arguments.ts";
+import { WRITE_BACK_FLAGS } from "../shared/flags.ts";
 import { DATA_DIR_FLAGS } from "./restore-flags.ts";
 
 export type DataDirTarget = Omit<
@@ -12,7 +13,7 @@ export type DataDirTarget = Omit<
 
 export const DATA_DIR_FLAG_NAMES: readonly string[] = DATA_DIR_FLAGS.map(({ name }) => name);
 const WHOLE_STORE_FLAG_NAMES = ["keep-users", "save-previous", "no-save-previous"];
-const PREFIX_FLAG_NAMES = ["diff", "without-lease"];
+const PREFIX_FLAG_NAMES = ["diff", ...WRITE_BACK_FLAGS.map(({ name }) => name)];
 
 /** Leaves room for revisions that clients saw and the backup lacks. */
 export const DEFAULT_BUMP = 1_000_000_000;

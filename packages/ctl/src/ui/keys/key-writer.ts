@@ -12,6 +12,7 @@ import {
 } from "../../bulk/guarded-writer.ts";
 import { Plan } from "../../bulk/plan.ts";
 import { planUndo, type UndoRequest } from "../../bulk/plan-undo.ts";
+import type { SkippedKeys } from "../../bulk/skipped-keys.ts";
 import { writePlan } from "../../bulk/write-plan.ts";
 import type { Store } from "../../keyspace/pages.ts";
 import { findUndoTarget } from "../../history/undo-target.ts";
@@ -37,6 +38,18 @@ export interface Deletion {
 /** Opens a key's value in the user's editor. Resolves to a status message. */
 export type EditKey = (key: string) => Promise<string>;
 
+function leaseWarning({ leasedChanges }: SkippedKeys): string {
+  return leasedChanges > 0 ? " (live lease, may be a lock)" : "";
+}
+
+function skipReason({ liveLease, leaseExpired, newer }: SkippedKeys): string {
+  if (liveLease.count === 0) {
+    return leaseExpired.count > 0 ? "lease expired or key rewritten" : "rewritten since";
+  }
+  const others = leaseExpired.count + newer.count > 0 ? ", expired or rewritten" : "";
+  return `possible locks with a live lease${others}`;
+}
+
 export class KeyWriter {
   readonly #store: Store;
   readonly #editKey: EditKey;
@@ -59,7 +72,12 @@ export class KeyWriter {
     const range = singleKeyRange(fromBytes(name));
     const history = await openHistory(this.#store, range);
     const target = await findUndoTarget(this.#store, history, range);
-    const { plan, skipped } = await this.#planUndo({ history, range, ...target });
+    const { plan, skipped } = await this.#planUndo({
+      history,
+      range,
+      ...target,
+      includeLeased: true,
+    });
     const [edit] = plan.largest?.change ?? [];
     if (skipped.leaseExpired.count > 0) {
       throw new Error("the previous version's lease no longer exists");
@@ -76,7 +94,7 @@ export class KeyWriter {
         ? `undo the creation: delete ${formatKey(name)}`
         : `revert ${formatKey(name)} to ${summarizeValue(value)}`;
     return {
-      question: `${effect}?`,
+      question: `${effect}${leaseWarning(skipped)}?`,
       run: async () => {
         await this.#write(plan);
         return `${formatKey(name)} reverted`;
@@ -86,24 +104,30 @@ export class KeyWriter {
 
   /**
    * Prepares to restore the keys that one deletion removed. Keys that have been written since, and all other keys in
-   * the directory, are left unchanged.
+   * the directory, are left unchanged. So are a directory's keys with a live lease: another client may have taken a
+   * deleted lock.
    */
   async prepareRestore({ target, revision, count }: Deletion): Promise<PendingWrite> {
     const { name, isDirectory } = target;
     const range = (isDirectory ? prefixRange : singleKeyRange)(fromBytes(name));
     const history = await openHistory(this.#store, range);
-    const undoRequest = { history, range, revision: revision - 1, onlyDeleted: true };
+    const undoRequest = {
+      history,
+      range,
+      revision: revision - 1,
+      onlyDeleted: true,
+      includeLeased: !isDirectory,
+    };
     const { plan, skipped } = await this.#planUndo(undoRequest);
     const { length } = plan;
-    const reason =
-      skipped.leaseExpired.count > 0 ? "lease expired or key rewritten" : "rewritten since";
+    const reason = skipReason(skipped);
     if (length === 0) throw new Error(`nothing to restore (${reason}): ${formatKey(name)}`);
     const description = isDirectory
       ? `${formatKeyCount(length)} in ${formatKey(name)}`
       : formatKey(name);
     const skippedNote = length < count ? `, skipping ${count - length} (${reason})` : "";
     return {
-      question: `undo the deletion: restore ${description}${skippedNote}?`,
+      question: `undo the deletion: restore ${description}${skippedNote}${leaseWarning(skipped)}?`,
       run: async () => {
         try {
           await this.#write(plan);

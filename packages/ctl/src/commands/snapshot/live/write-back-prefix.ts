@@ -1,6 +1,6 @@
 /** `--live --prefix`: makes the keys under a prefix equal to those of a restored state, as `undo` does. */
 import type { RestoredState } from "@kvorum/server/offline";
-import { formatExpiredLeases, planWriteBack } from "../../../bulk/plan-undo.ts";
+import { planWriteBack } from "../../../bulk/plan-undo.ts";
 import { runBulkChange } from "../../../bulk/run-bulk-change.ts";
 import type { CommandContext } from "../../../command.ts";
 import { type KeyRange, prefixRange } from "../../../input/key-range.ts";
@@ -18,15 +18,19 @@ export async function writeBackPrefix(
 ): Promise<void> {
   const { flags, io } = context;
   const range = prefixRange(flags.string("prefix"));
-  const withoutLease = flags.bool("without-lease");
-  let note: string | undefined;
+  const options = {
+    withoutLease: flags.bool("without-lease"),
+    onlyDeleted: flags.bool("only-deleted"),
+    includeLeased: flags.bool("include-leased"),
+  };
+  let notes: string[] = [];
   await runBulkChange(context, {
     plan: async (plan, store, bar) => {
       const pages = readPages(state, range);
-      const skipped = await planWriteBack(plan, store, { range, pages, withoutLease }, bar);
-      note = skipped.leaseExpired.count > 0 ? formatExpiredLeases(skipped) : undefined;
+      const skipped = await planWriteBack(plan, store, { range, pages, ...options }, bar);
+      notes = skipped.leaseNotes;
     },
     resumeHint: () => resumeHint,
   });
-  if (note !== undefined) io.err(`${note}\n`);
+  for (const note of notes) io.err(`${note}\n`);
 }
