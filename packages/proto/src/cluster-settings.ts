@@ -8,6 +8,23 @@ export const CLUSTER_SETTINGS = [
   "max-txn-ops",
 ] as const;
 
+/** The flags of continuous backup that can be set cluster-wide. Unlike the others, a restored cluster does not inherit them. */
+export const BACKUP_SETTINGS = [
+  "backup-to",
+  "backup-recipients",
+  "backup-retention",
+  "backup-retention-count",
+  "backup-snapshot-interval",
+  "backup-upload-interval",
+] as const;
+
+export type BackupSetting = (typeof BACKUP_SETTINGS)[number];
+
+/** Also true for the backup settings of a later release. */
+export function isBackupSetting(name: string): boolean {
+  return name.startsWith("backup-");
+}
+
 const FLAG_ONLY_SETTINGS = [
   "heartbeat-interval",
   "election-timeout",

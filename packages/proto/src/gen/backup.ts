@@ -3,6 +3,7 @@
 import type { MessageType, MethodDefinition } from "../wire/message-type.ts";
 import { type BinaryReader, decodeWith } from "../wire/reader.ts";
 import { type BinaryWriter, encodeWith } from "../wire/writer.ts";
+import { Setting } from "./invitation.ts";
 import { RestoreRequest, RestoreResponse } from "./restore.ts";
 import { ResponseHeader } from "./rpc.ts";
 
@@ -108,7 +109,7 @@ function readBackupStatusResponse(r: BinaryReader, end: number, target?: BackupS
 }
 
 export interface BackupStatus {
-  /** True if the cluster has an archiver, or the responding member has --backup-to. */
+  /** True if the cluster has an archiver, or the responding member has a backup location. */
   enabled: boolean;
   /** The archiver's name; empty if there is none. */
   archiver: string;
@@ -121,6 +122,11 @@ export interface BackupStatus {
   spoolBytes: number;
   /** Kept after backup is disabled. */
   progress: BackupProgress | undefined;
+  state: BackupState;
+  /** The lag above which the state is LAGGING. It grows with the upload interval. */
+  lagLimitMs: number;
+  /** Absent if the responding member has no backup location. */
+  member: BackupMember | undefined;
 }
 
 export const BackupStatus: MessageType<BackupStatus> = {
@@ -138,6 +144,9 @@ export const BackupStatus: MessageType<BackupStatus> = {
     { name: "lag_ms", localName: "lagMs", number: 5, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "spool_bytes", localName: "spoolBytes", number: 6, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "progress", localName: "progress", number: 7, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: BackupProgress as MessageType<unknown>, enumType: undefined },
+    { name: "state", localName: "state", number: 8, kind: "enum", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: BackupState },
+    { name: "lag_limit_ms", localName: "lagLimitMs", number: 9, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "member", localName: "member", number: 10, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: BackupMember as MessageType<unknown>, enumType: undefined },
   ],
 };
 
@@ -150,6 +159,9 @@ function emptyBackupStatus(): BackupStatus {
     lagMs: 0,
     spoolBytes: 0,
     progress: undefined,
+    state: 0,
+    lagLimitMs: 0,
+    member: undefined,
   };
 }
 
@@ -165,6 +177,9 @@ function createBackupStatus(init?: Partial<BackupStatus>): BackupStatus {
     lagMs: init.lagMs ?? 0,
     spoolBytes: init.spoolBytes ?? 0,
     progress: init.progress,
+    state: init.state ?? 0,
+    lagLimitMs: init.lagLimitMs ?? 0,
+    member: init.member,
   };
 }
 
@@ -199,6 +214,20 @@ function writeBackupStatus(m: BackupStatus, w: BinaryWriter): void {
     writeBackupProgress(m.progress, w);
     w.join(mark);
   }
+  if (m.state !== 0) {
+    w.byte(64);
+    w.int32(m.state);
+  }
+  if (m.lagLimitMs !== 0) {
+    w.byte(72);
+    w.uint64Number(m.lagLimitMs);
+  }
+  if (m.member !== undefined) {
+    w.byte(82);
+    const mark = w.fork(m.member.recipients.length * 32 + 24);
+    writeBackupMember(m.member, w);
+    w.join(mark);
+  }
 }
 
 function readBackupStatus(r: BinaryReader, end: number, target?: BackupStatus): BackupStatus {
@@ -227,6 +256,258 @@ function readBackupStatus(r: BinaryReader, end: number, target?: BackupStatus): 
       case 58:
         m.progress = readBackupProgress(r, r.enter(), m.progress);
         r.leave();
+        break;
+      case 64:
+        m.state = r.int32();
+        break;
+      case 72:
+        m.lagLimitMs = r.uint64Number();
+        break;
+      case 82:
+        m.member = readBackupMember(r, r.enter(), m.member);
+        r.leave();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+/** The responding member's assessment. If several apply, the first is given. */
+export type BackupState = number;
+export const BackupState = {
+  /** The responding member or the archiver runs release 0.3.0, which does not report its checks. */
+  UNREPORTED: 0,
+  DISABLED: 1,
+  /** The responding member is not in contact with a quorum, so the rest of its status may be stale. */
+  NO_QUORUM: 2,
+  /** Archiving cannot start yet. BackupProgress.error says why. */
+  WAITING: 3,
+  NO_ARCHIVER: 4,
+  /** The archiver's report is overdue. */
+  SILENT: 5,
+  /** BackupProgress.error says why. */
+  FAILING: 6,
+  /** The timeline has no full snapshot yet, or none since a gap. */
+  NO_SNAPSHOT: 7,
+  /** The archiver has not compared the archive with the cluster's history since it started, or has found a difference. */
+  UNCHECKED: 8,
+  LAGGING: 9,
+  RESTORABLE: 10,
+} as const;
+
+/** The settings with which a member would archive, and the results of its own tests of the location. */
+export interface BackupMember {
+  url: string;
+  /** Abbreviated and sorted. */
+  recipients: string[];
+  retentionMs: number;
+  retentionCount: number;
+  snapshotIntervalMs: number;
+  uploadIntervalMs: number;
+  isArchiver: boolean;
+  /** Whether the member can list, read, write and delete objects. */
+  access: BackupCheck | undefined;
+  /** Whether the location holds the cluster's newest snapshot, which shows that it is the archiver's location. */
+  snapshot: BackupCheck | undefined;
+}
+
+export const BackupMember: MessageType<BackupMember> = {
+  typeName: "kvorumpb.BackupMember",
+  create: createBackupMember,
+  write: writeBackupMember,
+  read: readBackupMember,
+  encode: (message) => encodeWith(message, writeBackupMember),
+  decode: (bytes) => decodeWith(bytes, readBackupMember),
+  fields: () => [
+    { name: "url", localName: "url", number: 1, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "recipients", localName: "recipients", number: 2, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "retention_ms", localName: "retentionMs", number: 3, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "retention_count", localName: "retentionCount", number: 4, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "snapshot_interval_ms", localName: "snapshotIntervalMs", number: 5, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "upload_interval_ms", localName: "uploadIntervalMs", number: 6, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "is_archiver", localName: "isArchiver", number: 7, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "access", localName: "access", number: 8, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: BackupCheck as MessageType<unknown>, enumType: undefined },
+    { name: "snapshot", localName: "snapshot", number: 9, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: BackupCheck as MessageType<unknown>, enumType: undefined },
+  ],
+};
+
+function emptyBackupMember(): BackupMember {
+  return {
+    url: "",
+    recipients: [],
+    retentionMs: 0,
+    retentionCount: 0,
+    snapshotIntervalMs: 0,
+    uploadIntervalMs: 0,
+    isArchiver: false,
+    access: undefined,
+    snapshot: undefined,
+  };
+}
+
+function createBackupMember(init?: Partial<BackupMember>): BackupMember {
+  if (init === undefined) {
+    return emptyBackupMember();
+  }
+  return {
+    url: init.url ?? "",
+    recipients: init.recipients ?? [],
+    retentionMs: init.retentionMs ?? 0,
+    retentionCount: init.retentionCount ?? 0,
+    snapshotIntervalMs: init.snapshotIntervalMs ?? 0,
+    uploadIntervalMs: init.uploadIntervalMs ?? 0,
+    isArchiver: init.isArchiver ?? false,
+    access: init.access,
+    snapshot: init.snapshot,
+  };
+}
+
+function writeBackupMember(m: BackupMember, w: BinaryWriter): void {
+  if (m.url.length !== 0) {
+    w.byte(10);
+    w.string(m.url);
+  }
+  for (let i = 0; i < m.recipients.length; i++) {
+    const value = m.recipients[i] as string;
+    w.byte(18);
+    w.string(value);
+  }
+  if (m.retentionMs !== 0) {
+    w.byte(24);
+    w.uint64Number(m.retentionMs);
+  }
+  if (m.retentionCount !== 0) {
+    w.byte(32);
+    w.uint64Number(m.retentionCount);
+  }
+  if (m.snapshotIntervalMs !== 0) {
+    w.byte(40);
+    w.uint64Number(m.snapshotIntervalMs);
+  }
+  if (m.uploadIntervalMs !== 0) {
+    w.byte(48);
+    w.uint64Number(m.uploadIntervalMs);
+  }
+  if (m.isArchiver) {
+    w.byte(56);
+    w.bool(m.isArchiver);
+  }
+  if (m.access !== undefined) {
+    w.byte(66);
+    const mark = w.fork(0);
+    writeBackupCheck(m.access, w);
+    w.join(mark);
+  }
+  if (m.snapshot !== undefined) {
+    w.byte(74);
+    const mark = w.fork(0);
+    writeBackupCheck(m.snapshot, w);
+    w.join(mark);
+  }
+}
+
+function readBackupMember(r: BinaryReader, end: number, target?: BackupMember): BackupMember {
+  const m = target ?? emptyBackupMember();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10:
+        m.url = r.string();
+        break;
+      case 18:
+        m.recipients.push(r.string());
+        break;
+      case 24:
+        m.retentionMs = r.uint64Number();
+        break;
+      case 32:
+        m.retentionCount = r.uint64Number();
+        break;
+      case 40:
+        m.snapshotIntervalMs = r.uint64Number();
+        break;
+      case 48:
+        m.uploadIntervalMs = r.uint64Number();
+        break;
+      case 56:
+        m.isArchiver = r.bool();
+        break;
+      case 66:
+        m.access = readBackupCheck(r, r.enter(), m.access);
+        r.leave();
+        break;
+      case 74:
+        m.snapshot = readBackupCheck(r, r.enter(), m.snapshot);
+        r.leave();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+/** Neither field is set until the check has run. */
+export interface BackupCheck {
+  passed: boolean;
+  error: string;
+}
+
+export const BackupCheck: MessageType<BackupCheck> = {
+  typeName: "kvorumpb.BackupCheck",
+  create: createBackupCheck,
+  write: writeBackupCheck,
+  read: readBackupCheck,
+  encode: (message) => encodeWith(message, writeBackupCheck),
+  decode: (bytes) => decodeWith(bytes, readBackupCheck),
+  fields: () => [
+    { name: "passed", localName: "passed", number: 1, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "error", localName: "error", number: 2, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyBackupCheck(): BackupCheck {
+  return {
+    passed: false,
+    error: "",
+  };
+}
+
+function createBackupCheck(init?: Partial<BackupCheck>): BackupCheck {
+  if (init === undefined) {
+    return emptyBackupCheck();
+  }
+  return {
+    passed: init.passed ?? false,
+    error: init.error ?? "",
+  };
+}
+
+function writeBackupCheck(m: BackupCheck, w: BinaryWriter): void {
+  if (m.passed) {
+    w.byte(8);
+    w.bool(m.passed);
+  }
+  if (m.error.length !== 0) {
+    w.byte(18);
+    w.string(m.error);
+  }
+}
+
+function readBackupCheck(r: BinaryReader, end: number, target?: BackupCheck): BackupCheck {
+  const m = target ?? emptyBackupCheck();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8:
+        m.passed = r.bool();
+        break;
+      case 18:
+        m.error = r.string();
         break;
       default:
         r.skip(tag);
@@ -266,6 +547,12 @@ export interface BackupProgress {
   spoolOverflowed: boolean;
   /** True if the error stops uploads, as opposed to merging or pruning. Another member may then take over. */
   blocked: boolean;
+  /** The archiver's setting, from which all members derive when a report is late. 0 from release 0.3.0. */
+  uploadIntervalMs: number;
+  /** True if the archiver has found, since it started, that the archive holds this cluster's newest chain. */
+  checked: boolean;
+  /** Missing or corrupt objects in the timeline, with a remedy; empty if there are none. */
+  damage: string;
 }
 
 export const BackupProgress: MessageType<BackupProgress> = {
@@ -294,6 +581,9 @@ export const BackupProgress: MessageType<BackupProgress> = {
     { name: "error_since", localName: "errorSince", number: 16, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "spool_overflowed", localName: "spoolOverflowed", number: 17, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "blocked", localName: "blocked", number: 18, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "upload_interval_ms", localName: "uploadIntervalMs", number: 19, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "checked", localName: "checked", number: 20, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "damage", localName: "damage", number: 21, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -317,6 +607,9 @@ function emptyBackupProgress(): BackupProgress {
     errorSince: 0,
     spoolOverflowed: false,
     blocked: false,
+    uploadIntervalMs: 0,
+    checked: false,
+    damage: "",
   };
 }
 
@@ -343,6 +636,9 @@ function createBackupProgress(init?: Partial<BackupProgress>): BackupProgress {
     errorSince: init.errorSince ?? 0,
     spoolOverflowed: init.spoolOverflowed ?? false,
     blocked: init.blocked ?? false,
+    uploadIntervalMs: init.uploadIntervalMs ?? 0,
+    checked: init.checked ?? false,
+    damage: init.damage ?? "",
   };
 }
 
@@ -421,6 +717,18 @@ function writeBackupProgress(m: BackupProgress, w: BinaryWriter): void {
     w.uint32(144);
     w.bool(m.blocked);
   }
+  if (m.uploadIntervalMs !== 0) {
+    w.uint32(152);
+    w.uint64Number(m.uploadIntervalMs);
+  }
+  if (m.checked) {
+    w.uint32(160);
+    w.bool(m.checked);
+  }
+  if (m.damage.length !== 0) {
+    w.uint32(170);
+    w.string(m.damage);
+  }
 }
 
 function readBackupProgress(r: BinaryReader, end: number, target?: BackupProgress): BackupProgress {
@@ -483,6 +791,15 @@ function readBackupProgress(r: BinaryReader, end: number, target?: BackupProgres
       case 144:
         m.blocked = r.bool();
         break;
+      case 152:
+        m.uploadIntervalMs = r.uint64Number();
+        break;
+      case 160:
+        m.checked = r.bool();
+        break;
+      case 170:
+        m.damage = r.string();
+        break;
       default:
         r.skip(tag);
     }
@@ -493,7 +810,7 @@ function readBackupProgress(r: BinaryReader, end: number, target?: BackupProgres
 
 /** A period that cannot be restored. */
 export interface BackupGap {
-  /** The last restorable point before the gap. */
+  /** The last restorable point before the gap; 0 if nothing before it is restorable. */
   afterRevision: number;
   afterTime: number;
   detectedTime: number;
@@ -885,6 +1202,10 @@ export interface BackupRecord {
   progress: BackupProgress | undefined;
   /** The entry at which the archiver was chosen. */
   claimIndex: number;
+  /** The cluster-wide backup settings. They are stored here because snapshot files omit this record. */
+  settings: Setting[];
+  /** True from a rescue until the location in `settings` is set again, or a new timeline starts. */
+  rescued: boolean;
 }
 
 export const BackupRecord: MessageType<BackupRecord> = {
@@ -901,6 +1222,8 @@ export const BackupRecord: MessageType<BackupRecord> = {
     { name: "requested_snapshot_index", localName: "requestedSnapshotIndex", number: 4, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "progress", localName: "progress", number: 5, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: BackupProgress as MessageType<unknown>, enumType: undefined },
     { name: "claim_index", localName: "claimIndex", number: 6, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "settings", localName: "settings", number: 7, kind: "message", repeated: true, bigint: false, oneof: undefined, messageType: Setting as MessageType<unknown>, enumType: undefined },
+    { name: "rescued", localName: "rescued", number: 8, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -912,6 +1235,8 @@ function emptyBackupRecord(): BackupRecord {
     requestedSnapshotIndex: 0,
     progress: undefined,
     claimIndex: 0,
+    settings: [],
+    rescued: false,
   };
 }
 
@@ -926,6 +1251,8 @@ function createBackupRecord(init?: Partial<BackupRecord>): BackupRecord {
     requestedSnapshotIndex: init.requestedSnapshotIndex ?? 0,
     progress: init.progress,
     claimIndex: init.claimIndex ?? 0,
+    settings: init.settings ?? [],
+    rescued: init.rescued ?? false,
   };
 }
 
@@ -959,6 +1286,17 @@ function writeBackupRecord(m: BackupRecord, w: BinaryWriter): void {
     w.byte(48);
     w.uint64Number(m.claimIndex);
   }
+  for (let i = 0; i < m.settings.length; i++) {
+    const value = m.settings[i] as Setting;
+    w.byte(58);
+    const mark = w.fork(0);
+    Setting.write(value, w);
+    w.join(mark);
+  }
+  if (m.rescued) {
+    w.byte(64);
+    w.bool(m.rescued);
+  }
 }
 
 function readBackupRecord(r: BinaryReader, end: number, target?: BackupRecord): BackupRecord {
@@ -985,6 +1323,13 @@ function readBackupRecord(r: BinaryReader, end: number, target?: BackupRecord): 
         break;
       case 48:
         m.claimIndex = r.uint64Number();
+        break;
+      case 58:
+        m.settings.push(Setting.read(r, r.enter()));
+        r.leave();
+        break;
+      case 64:
+        m.rescued = r.bool();
         break;
       default:
         r.skip(tag);
