@@ -6,7 +6,7 @@
 import type { Prng } from "../lib/prng.ts";
 import type { Clock } from "./env.ts";
 import type { File, FileStat, FileSystem, OpenOptions } from "./file-system.ts";
-import { DirectoryNode, FileNode, type CrashOutcome, type Node } from "./memory-inode.ts";
+import { copyTree, DirectoryNode, FileNode, type CrashOutcome, type Node } from "./memory-inode.ts";
 
 export interface MemoryFileSystemOptions {
   readonly clock: Clock;
@@ -32,7 +32,7 @@ export class MemoryFileSystem implements FileSystem {
   readonly uid: number;
   readonly #clock: Clock;
   readonly #latencyMs: (() => number) | undefined;
-  readonly #root = new DirectoryNode(0o755);
+  #root = new DirectoryNode(0o755);
   /** Incremented by every crash. Operations and handles from an earlier generation never complete. */
   #generation = 0;
 
@@ -51,6 +51,17 @@ export class MemoryFileSystem implements FileSystem {
   /** Simulates a process crash: all writes, synced or not, remain in the page cache. */
   kill(): void {
     this.#generation += 1;
+  }
+
+  /** Returns a copy of all files at this instant, like a snapshot of a volume. */
+  saveImage(): DirectoryNode {
+    return copyTree(this.#root);
+  }
+
+  /** Replaces all files with those of an image. As in a crash, in-flight calls never settle. */
+  loadImage(image: DirectoryNode): void {
+    this.#generation += 1;
+    this.#root = copyTree(image);
   }
 
   async open(path: string, options: OpenOptions = {}): Promise<File> {

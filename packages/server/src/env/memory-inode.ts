@@ -179,6 +179,26 @@ export class DirectoryNode {
   }
 }
 
+/** Returns a durable copy of the content that the process sees. Hard links stay linked. */
+export function copyTree(source: DirectoryNode, copies = new Map<Node, Node>()): DirectoryNode {
+  const directory = new DirectoryNode(source.mode);
+  for (const [name, node] of source.entries) {
+    const copy =
+      copies.get(node) ?? (node.kind === "file" ? copyFile(node) : copyTree(node, copies));
+    copies.set(node, copy);
+    directory.change([[name, copy]]);
+  }
+  directory.beginSync()();
+  return directory;
+}
+
+function copyFile({ mode, content, size }: FileNode): FileNode {
+  const file = new FileNode(mode);
+  file.write(content.subarray(0, size), 0);
+  file.beginSync()();
+  return file;
+}
+
 function applyChange(entries: Map<string, Node>, change: DirectoryChange): void {
   for (const [name, node] of change) {
     if (node === undefined) {

@@ -41,6 +41,7 @@ export class ContinuousBackup {
       encryptor: undefined,
       retention: { ageMs: 0, count: prng.chance(0.5) ? 0 : 1 + prng.nextInt(3) },
       snapshotIntervalMs: prng.chance(0.5) ? 3_000 + prng.nextInt(10_000) : 3_600_000,
+      uploadIntervalMs: 500,
       spoolBytesMax: SPOOL_BYTES[prng.nextInt(SPOOL_BYTES.length)]!,
     };
     options.report(`backup ${JSON.stringify({ ...this.#config, all: this.#isOnAllMembers })}`);

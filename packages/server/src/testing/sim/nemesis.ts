@@ -15,6 +15,8 @@ export interface NemesisOptions {
   readonly report: (event: string) => void;
   /** Adds, promotes or removes a member. The cluster may reject the change. */
   readonly changeMembership: (() => Promise<void>) | undefined;
+  /** The longest time between two faults. */
+  readonly intervalMsMax?: number;
 }
 
 const FAULT_INTERVAL_MS_MAX = 1_500;
@@ -29,11 +31,16 @@ export class Nemesis {
   }
 
   async run(): Promise<void> {
-    const { clock, prng } = this.#options;
+    const { clock, prng, intervalMsMax = FAULT_INTERVAL_MS_MAX } = this.#options;
     while (this.#running) {
-      await clock.sleep(prng.nextFloat() * FAULT_INTERVAL_MS_MAX);
+      await clock.sleep(prng.nextFloat() * intervalMsMax);
       if (this.#running) await this.#injectFault();
     }
+  }
+
+  /** Stops injecting faults, and leaves the existing ones. */
+  halt(): void {
+    this.#running = false;
   }
 
   /** Stops injecting faults and repairs the existing ones. */

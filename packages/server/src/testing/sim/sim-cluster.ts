@@ -14,7 +14,7 @@ import { createDeferred } from "../../lib/deferred.ts";
 import { Prng } from "../../lib/prng.ts";
 import type { ObjectStore } from "../../object-store/object-store.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
-import type { BackupTarget, MemberSettings } from "../../member/member-options.ts";
+import type { BackupTarget, MemberDeps, MemberSettings } from "../../member/member-options.ts";
 import { CLUSTER_TOKEN, initialMember, randomSettings } from "./cluster-config.ts";
 import { CommitRecorder } from "./commit-record.ts";
 import { splitFile } from "./restore-operator.ts";
@@ -29,6 +29,7 @@ export interface Flags {
   /** Changes the member's view of the archive. */
   readonly store?: Partial<ObjectStore>;
   readonly settings?: Partial<MemberSettings>;
+  readonly deps?: (clock: SimClock) => Partial<MemberDeps>;
 }
 
 const POLL_MS = 50;
@@ -38,6 +39,7 @@ const DEFAULT_TARGET = {
   encryptor: undefined,
   retention: { ageMs: 0, count: 0 },
   snapshotIntervalMs: SCENARIO_MS,
+  uploadIntervalMs: 500,
   spoolBytesMax: 2 ** 20,
 };
 
@@ -161,6 +163,7 @@ export class SimCluster {
         const store = { ...archive.connect(name, clock), ...changed };
         return backup && { ...DEFAULT_TARGET, ...backup, store };
       },
+      deps: (clock) => flags[position]!.deps?.(clock) ?? {},
       bootstrap: {
         name,
         initialCluster: flags.map((_flags, other) => initialMember(other)),

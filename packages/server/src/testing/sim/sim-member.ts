@@ -23,13 +23,14 @@ import { openStoreDir } from "../../storage/store-dir.ts";
 import type { CommitRecorder } from "./commit-record.ts";
 import type { SimClock, SimTime } from "./sim-clock.ts";
 import { NoWalSyncFileSystem, SimDisk } from "./sim-disk.ts";
+import { withReadDelay } from "./sim-engines.ts";
 import type { SimNetwork } from "./sim-network.ts";
 
 export interface SimMemberOptions {
   readonly name: string;
   readonly time: SimTime;
   readonly network: SimNetwork;
-  readonly record: CommitRecorder;
+  readonly record: Pick<CommitRecorder, "recordApplied" | "recordLeader">;
   readonly prng: Prng;
   readonly settings: MemberSettings;
   readonly bootstrap: BootstrapOptions;
@@ -37,6 +38,8 @@ export interface SimMemberOptions {
   readonly backup?: ((clock: SimClock) => BackupTarget | undefined) | undefined;
   /** The maximum latency of a disk write. */
   readonly diskLatencyMs: number;
+  /** The maximum latency of an asynchronous read from the storage engine. Default 0. */
+  readonly readLatencyMs?: number;
   /** See `SimTime.createClock`. */
   readonly clockReadMs: number;
   /** The maximum time that applying an entry takes. */
@@ -45,6 +48,12 @@ export interface SimMemberOptions {
   readonly skipsWalSync: boolean;
   /** Injects a bug: discarding a staged store does nothing. */
   readonly keepsStagedStores?: boolean;
+  /** The disk of an earlier member on the same machine. By default the member gets an empty one. */
+  readonly files?: MemoryFileSystem;
+  /** Called at each start, to replace some of the dependencies of the new process. */
+  readonly deps?: (clock: SimClock, defaults: MemberDeps) => Partial<MemberDeps>;
+  /** Called when the member retires by itself: it was removed, or refuses to start with this error. */
+  readonly onRetired?: (refusal: StartError | undefined) => void;
   readonly report: (event: string) => void;
   /** Called for a violation, which ends the run. */
   readonly onViolation: (error: Error) => void;
@@ -80,10 +89,12 @@ export class SimMember {
     this.#options = options;
     this.name = options.name;
     const { prng, diskLatencyMs, time } = options;
-    this.#disk = new MemoryFileSystem({
-      clock: time.createClock(),
-      latencyMs: () => prng.nextFloat() * diskLatencyMs,
-    });
+    this.#disk =
+      options.files ??
+      new MemoryFileSystem({
+        clock: time.createClock(),
+        latencyMs: () => prng.nextFloat() * diskLatencyMs,
+      });
   }
 
   /** The member's client API, or undefined while it is not running. */
@@ -133,7 +144,9 @@ export class SimMember {
     const incarnation: Incarnation = { clock, disk, member: undefined, isStopping: false };
     this.#incarnation = incarnation;
     report(`${this.name} starts`);
-    Member.start(this.#options.settings, this.#createDeps(incarnation)).then(
+    const defaults = this.#createDeps(incarnation);
+    const deps = { ...defaults, ...this.#options.deps?.(clock, defaults) };
+    Member.start(this.#options.settings, deps).then(
       (member) => {
         incarnation.member = member;
       },
@@ -142,7 +155,8 @@ export class SimMember {
         report(`${this.name} fails to start: ${String(error)}`);
         if (disk.hasFailed) return this.#restartAfter(incarnation, REPAIR_DELAY_MS);
         const reportsCorruption = String(error).includes("found data inconsistency");
-        if (error instanceof StartError && !reportsCorruption) return this.#giveUp(incarnation);
+        if (error instanceof StartError && !reportsCorruption)
+          return this.#giveUp(incarnation, error);
         onViolation(error instanceof Error ? error : new Error(String(error)));
       },
     );
@@ -277,7 +291,11 @@ export class SimMember {
     const blobOptions = { clock: env.clock, fs, fileBytes: 2048, batchBytesMin: 256 };
     // Every second member keeps all of its blocks in blob files, as members on RocksDB do.
     const holdsAllBlocks = /[02468]$/.test(this.name);
-    const engines = withBlobFiles(new MemoryEngines(fs), { ...blobOptions, holdsAllBlocks });
+    const { readLatencyMs = 0 } = this.#options;
+    const inner = withReadDelay(new MemoryEngines(fs), async () => {
+      if (readLatencyMs > 0) await incarnation.clock.sleep(prng.nextFloat() * readLatencyMs);
+    });
+    const engines = withBlobFiles(inner, { ...blobOptions, holdsAllBlocks });
     const diskMonitor = new DiskSpaceMonitor({ env, directory: "/data" });
     let id = 0n;
     const guard = (action: () => void): void => {
@@ -322,10 +340,11 @@ export class SimMember {
    * Abandons a member that cannot start because the membership has changed since it was added. An operator
    * would start over.
    */
-  #giveUp(incarnation: Incarnation): void {
+  #giveUp(incarnation: Incarnation, refusal: StartError): void {
     this.#incarnation = undefined;
     this.#isRetired = true;
     incarnation.clock.kill();
+    this.#options.onRetired?.(refusal);
   }
 
   #onStopped(incarnation: Incarnation, failure: Error | undefined): void {
@@ -338,8 +357,9 @@ export class SimMember {
     this.#incarnation = undefined;
     incarnation.clock.kill();
     if (incarnation.member !== undefined) network.detach(incarnation.member.identity.memberId);
-    if (failure === undefined) this.#isRetired = true;
-    else onViolation(failure);
+    if (failure !== undefined) return onViolation(failure);
+    this.#isRetired = true;
+    this.#options.onRetired?.(undefined);
   }
 }
 
