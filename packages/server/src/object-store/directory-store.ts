@@ -74,10 +74,10 @@ export class DirectoryStore implements ObjectStore {
     }
   }
 
-  async list(directory: string): Promise<ObjectInfo[]> {
+  async list(directory: string, startAfter = ""): Promise<ObjectInfo[]> {
     const objects: ObjectInfo[] = [];
-    for await (const { name, bytes, uploadStartMs } of this.#walk(directory)) {
-      if (uploadStartMs === undefined) objects.push({ name, bytes });
+    for await (const { name, bytes, uploadStartMs } of this.#walk(directory, startAfter)) {
+      if (uploadStartMs === undefined && name > startAfter) objects.push({ name, bytes });
     }
     return sortByName(objects);
   }
@@ -192,12 +192,14 @@ export class DirectoryStore implements ObjectStore {
     }
   }
 
-  async *#walk(directory: string): AsyncGenerator<Entry> {
+  async *#walk(directory: string, startAfter = ""): AsyncGenerator<Entry> {
     for (const entry of await this.#readDirectory(directory)) {
       if (NFS_NAME.test(entry)) continue;
       const name = directory + entry;
+      // "0" follows "/", so this also bounds every name below a directory.
+      if (`${name}0` <= startAfter) continue;
       const stat = await this.#stat(name);
-      if (stat?.kind === "directory") yield* this.#walk(`${name}/`);
+      if (stat?.kind === "directory") yield* this.#walk(`${name}/`, startAfter);
       if (stat?.kind !== "file") continue;
       const start = TEMPORARY_NAME.exec(entry)?.[1];
       yield { name, bytes: stat.size, uploadStartMs: start === undefined ? start : Number(start) };

@@ -24,9 +24,10 @@ export interface ObjectStore {
   get(name: string): AsyncIterable<Uint8Array>;
   /**
    * Returns all complete objects below a directory, at any depth, sorted by name. `directory` is empty or ends with
-   * `/`. A directory that does not exist has no objects.
+   * `/`. A directory that does not exist has no objects. With `startAfter`, an object name that need not exist, only
+   * greater names are returned.
    */
-  list(directory: string): Promise<ObjectInfo[]>;
+  list(directory: string, startAfter?: string): Promise<ObjectInfo[]>;
   /** Returns the sorted names of the immediate subdirectories, without the parent and the trailing `/`. */
   listDirectories(directory: string): Promise<string[]>;
   /** Deletes objects. Missing ones are ignored. */

@@ -13,7 +13,7 @@ import { upload } from "./upload.ts";
 import { xmlElements, xmlText } from "./xml.ts";
 
 /** Objects are deleted one by one, because not every server has batch deletes. */
-const CONCURRENT_DELETES = 8;
+const CONCURRENT_DELETES = 32;
 
 interface Listing {
   readonly query: Readonly<Record<string, string>>;
@@ -65,14 +65,15 @@ export class S3Store implements ObjectStore {
     }
   }
 
-  list(directory: string): Promise<ObjectInfo[]> {
+  list(directory: string, startAfter = ""): Promise<ObjectInfo[]> {
     return this.#run("list", directory, async () => {
       const sizes = new Map<string, number>();
-      for await (const page of this.#pages(OBJECTS, directory)) {
+      const start = startAfter === "" ? {} : { "start-after": this.#prefix + startAfter };
+      for await (const page of this.#pages(OBJECTS, directory, start)) {
         for (const entry of xmlElements(page, "Contents")) {
           const name = this.#nameOf(xmlText(entry, "Key"), directory);
           // Web consoles represent a folder by an empty object whose key ends with a slash.
-          if (name === undefined || name.endsWith("/")) continue;
+          if (name === undefined || name.endsWith("/") || name <= startAfter) continue;
           sizes.set(name, Number(xmlText(entry, "Size") ?? 0));
         }
       }
@@ -138,10 +139,14 @@ export class S3Store implements ObjectStore {
   }
 
   /** A page may be short or empty, so only `IsTruncated` ends the listing. */
-  async *#pages({ query, element, markers }: Listing, directory: string): AsyncGenerator<string> {
+  async *#pages(
+    { query, element, markers }: Listing,
+    directory: string,
+    start: Record<string, string> = {},
+  ): AsyncGenerator<string> {
     const prefix = this.#prefix + directory;
     const seen = new Set<string>();
-    for (let next: Record<string, string> = {}; ; ) {
+    for (let next = start; ; ) {
       const request = {
         method: "GET",
         key: "",
