@@ -102,6 +102,8 @@ export interface RejectedMember {
   readonly release: string;
   /** The minimum release that the cluster accepts. */
   readonly needed: string;
+  /** Present if the member advertises capabilities, and lacks these. */
+  readonly missingCapabilities?: readonly string[];
 }
 
 export interface CertificateValidity {

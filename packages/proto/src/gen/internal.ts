@@ -491,7 +491,7 @@ function writeInternalRaftRequest(m: InternalRaftRequest, w: BinaryWriter): void
   }
   if (m.clusterMemberAttrSet !== undefined) {
     w.uint32(10410);
-    const mark = w.fork(0);
+    const mark = w.fork(m.clusterMemberAttrSet.capabilities.length * 32 + 24);
     ClusterMemberAttrSetRequest.write(m.clusterMemberAttrSet, w);
     w.join(mark);
   }

@@ -127,10 +127,14 @@ function readClusterVersionSetRequest(r: BinaryReader, end: number, target?: Clu
 
 export interface ClusterMemberAttrSetRequest {
   memberID: bigint;
-  /** Unset if the request only publishes the release. */
+  /** Unset if the request only publishes the release and the capabilities. */
   memberAttributes: Attributes | undefined;
   /** Not in etcd: the release of Kvorum that the member runs. Release 0.1.0 neither reads nor sets it. */
   release: string;
+  /** Not in etcd, and unknown before release 0.4.0. */
+  capabilities: string[];
+  /** Set by a member that does not know the hash of the log. All members restart the hash with this entry. */
+  restartsLogHash: boolean;
 }
 
 export const ClusterMemberAttrSetRequest: MessageType<ClusterMemberAttrSetRequest> = {
@@ -144,6 +148,8 @@ export const ClusterMemberAttrSetRequest: MessageType<ClusterMemberAttrSetReques
     { name: "member_ID", localName: "memberID", number: 1, kind: "uint64", repeated: false, bigint: true, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "member_attributes", localName: "memberAttributes", number: 2, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: Attributes as MessageType<unknown>, enumType: undefined },
     { name: "release", localName: "release", number: 3, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "capabilities", localName: "capabilities", number: 4, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "restarts_log_hash", localName: "restartsLogHash", number: 5, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -152,6 +158,8 @@ function emptyClusterMemberAttrSetRequest(): ClusterMemberAttrSetRequest {
     memberID: 0n,
     memberAttributes: undefined,
     release: "",
+    capabilities: [],
+    restartsLogHash: false,
   };
 }
 
@@ -163,6 +171,8 @@ function createClusterMemberAttrSetRequest(init?: Partial<ClusterMemberAttrSetRe
     memberID: init.memberID ?? 0n,
     memberAttributes: init.memberAttributes,
     release: init.release ?? "",
+    capabilities: init.capabilities ?? [],
+    restartsLogHash: init.restartsLogHash ?? false,
   };
 }
 
@@ -181,6 +191,15 @@ function writeClusterMemberAttrSetRequest(m: ClusterMemberAttrSetRequest, w: Bin
     w.byte(26);
     w.string(m.release);
   }
+  for (let i = 0; i < m.capabilities.length; i++) {
+    const value = m.capabilities[i] as string;
+    w.byte(34);
+    w.string(value);
+  }
+  if (m.restartsLogHash) {
+    w.byte(40);
+    w.bool(m.restartsLogHash);
+  }
 }
 
 function readClusterMemberAttrSetRequest(r: BinaryReader, end: number, target?: ClusterMemberAttrSetRequest): ClusterMemberAttrSetRequest {
@@ -197,6 +216,12 @@ function readClusterMemberAttrSetRequest(r: BinaryReader, end: number, target?: 
         break;
       case 26:
         m.release = r.string();
+        break;
+      case 34:
+        m.capabilities.push(r.string());
+        break;
+      case 40:
+        m.restartsLogHash = r.bool();
         break;
       default:
         r.skip(tag);

@@ -14,7 +14,7 @@ export function backupMethods(member: MemberInterface): MethodRegistration[] {
       return scoped.continuousBackup.snapshot();
     }),
     handle(Backup.restore, async (scoped, request) => {
-      await requireClusterSupport("liveRestore", "live restore", scoped);
+      await requireClusterSupport("live-restore", "live restore", scoped);
       return scoped.continuousBackup.restore(request);
     }),
   ];

@@ -1,26 +1,21 @@
 import { EtcdError, GrpcCode } from "@kvorum/proto";
+import { type Capability, CAPABILITY_SINCE, supports } from "../lib/capabilities.ts";
 import { quote } from "../lib/value-error.ts";
-import { isReleaseBefore } from "../lib/version.ts";
-import {
-  SUPPORTED_SINCE,
-  type MemberInterface,
-  type MemberRelease,
-  type NewRequestKind,
-} from "../member/interfaces.ts";
+import type { MemberInterface, MemberRelease } from "../member/interfaces.ts";
 
 /**
- * Rejects a request if any member, connected or not, runs a release that would ignore its log entry.
+ * Rejects a request if any member, connected or not, lacks the capability that its log entry needs.
  * `feature` names the missing feature in the error.
  */
 export async function requireClusterSupport(
-  kind: NewRequestKind,
+  capability: Capability,
   feature: string,
   member: Pick<MemberInterface, "releases">,
 ): Promise<void> {
-  const minRelease = SUPPORTED_SINCE[kind];
-  const old = (await member.releases()).find(({ release }) => isReleaseBefore(release, minRelease));
+  const old = (await member.releases()).find((build) => !supports(build, capability));
   if (old === undefined) return;
-  throw new EtcdError(GrpcCode.FailedPrecondition, formatReason(old, minRelease, feature));
+  const reason = formatReason(old, CAPABILITY_SINCE[capability], feature);
+  throw new EtcdError(GrpcCode.FailedPrecondition, reason);
 }
 
 function formatReason(member: MemberRelease, minRelease: string, feature: string): string {

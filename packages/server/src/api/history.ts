@@ -21,7 +21,7 @@ export function historyMethods(member: MemberInterface): MethodRegistration[] {
     handle(History.revisionAt, (scoped, request) => scoped.history.revisionAt(request)),
     handle(History.purge, async (scoped, request) => {
       // A member on an older release would skip the purge and, once upgraded, retain the purged versions.
-      await requireClusterSupport("historyPurge", "history", scoped);
+      await requireClusterSupport("history", "history", scoped);
       return scoped.history.purge(request);
     }),
     scopedServerStream(member, History.erase, async (scoped, request, { call, sink }) => {

@@ -118,7 +118,7 @@ export function joinerMethods(
 }
 
 function requireSupport(member: MemberInterface): Promise<void> {
-  return requireClusterSupport("invitation", "invitations", member);
+  return requireClusterSupport("invitations", "invitations", member);
 }
 
 /** A member refuses to start with a saved flag that its release does not know. */

@@ -9,7 +9,7 @@ export function settingsMethods(member: MemberInterface): MethodRegistration[] {
   const handle = unaryWithHeader(member);
   return [
     handle(Settings.change, async (scoped, request) => {
-      await requireClusterSupport("settingsChange", "cluster settings", scoped);
+      await requireClusterSupport("settings", "cluster settings", scoped);
       return scoped.settings.change(request);
     }),
     handle(Settings.list, (scoped) => scoped.settings.list()),

@@ -15,6 +15,8 @@ export interface Position {
   readonly revision: number;
   /** By the archiving member's clock. The entry was committed no later than this. */
   readonly timeMs: number;
+  /** Identifies the history up to the entry by its content. Absent before 0.4.0, and while the log hash is unknown. */
+  readonly stamp?: string;
 }
 
 export interface TimelineManifest {

@@ -40,7 +40,7 @@ export interface RestorePlan {
 
 /** The target, as a value of one field of `Position`. */
 interface Goal {
-  readonly field: keyof Position;
+  readonly field: "index" | "revision" | "timeMs";
   readonly value: number;
 }
 

@@ -67,6 +67,7 @@ import type {
 } from "@kvorum/proto";
 import type { Position } from "../backup-archive/layout.ts";
 import type { OfferedSegment } from "../history/archive/backfill.ts";
+import type { Build } from "../lib/capabilities.ts";
 import type { JoinToken } from "../lib/join-token.ts";
 import type { LongMessage } from "../lib/long-message.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
@@ -79,7 +80,7 @@ import type { AuthChangeKind, AuthChanges, EmptyResponse } from "./raft-request.
 
 export type { OfferedSegment } from "../history/archive/backfill.ts";
 export type { HeaderFields } from "../mvcc/watch/watch-response.ts";
-export { SUPPORTED_SINCE, type NewRequestKind } from "./supported-since.ts";
+export { getRequiredCapability } from "./entry-kinds.ts";
 export type { AuthChangeKind, AuthChanges } from "./raft-request.ts";
 
 /** A large range response whose `kvs` are still encoded, so that it can be sent without decoding them. */
@@ -246,8 +247,8 @@ export interface ContinuousBackupInterface {
   restore(request: RestoreRequest): Promise<RestoreResponse>;
 }
 
-/** The release of another member that holds cluster data. */
-export interface MemberRelease {
+/** The build of another member that holds cluster data. */
+export interface MemberRelease extends Build {
   readonly id: bigint;
   readonly name: string;
   /** The Kvorum release that the member runs or last ran. `FIRST_VERSION` if it has never reported one. */
@@ -358,6 +359,7 @@ export interface PeerHandler extends PeerRequests, TransportReceiver {
   readonly clusterVersion: string | undefined;
   /** The oldest release that supports every request in the log. Older members would ignore some of them. */
   readonly neededRelease: string;
+  readonly neededCapabilities: readonly string[];
   /** Called when the peer `reporterId` reports that this member was removed from the cluster. */
   removedFromCluster(reporterId: bigint): void;
   /** Called when a member of another cluster responds at the URL of member `id`, once per such member. */
@@ -395,8 +397,8 @@ export interface Transport {
   activeSince(id: NodeId): number | undefined;
   /** The peer's `--leader-priority`, or 0 if it has not reported one (older releases do not). */
   leaderPriority(id: NodeId): number;
-  /** The Kvorum release that a peer runs, or undefined if it is not connected. */
-  release(id: NodeId): string | undefined;
+  /** The build that a peer runs, or undefined if it is not connected. */
+  build(id: NodeId): Build | undefined;
   peer(id: NodeId): PeerRequests | undefined;
   close(): Promise<void>;
 }

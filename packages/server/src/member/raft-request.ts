@@ -3,112 +3,17 @@
  * is a kind plus a message, because an object with a field for every kind would dominate the cost of a put.
  */
 import {
-  type AlarmRequest,
-  type AlarmResponse,
-  type AuthDisableRequest,
-  type AuthEnableRequest,
-  type AuthRoleAddRequest,
-  type AuthRoleDeleteRequest,
-  type AuthRoleGrantPermissionRequest,
-  type AuthRoleRevokePermissionRequest,
-  type AuthUserAddRequest,
-  type AuthUserChangePasswordRequest,
-  type AuthUserDeleteRequest,
-  type AuthUserGrantRoleRequest,
-  type AuthUserRevokeRoleRequest,
-  type BackupChange,
   BinaryReader,
   BinaryWriter,
-  type ClusterMemberAttrSetRequest,
-  type ClusterVersionSetRequest,
-  type CompactionRequest,
-  type DeleteRangeRequest,
-  type DeleteRangeResponse,
-  type InternalAuthenticateRequest,
   InternalRaftRequest,
-  type InvitationChange,
-  type LeaseCheckpointRequest,
-  type LeaseGrantRequest,
-  type LeaseGrantResponse,
-  type LeaseRevokeRequest,
-  type LeaseRevokeResponse,
   type MessageType,
-  type PurgeRequest,
-  type PutRequest,
-  type PutResponse,
   RequestHeader,
-  type ResponseHeader,
-  type RestoreRequest,
-  type RestoreResponse,
-  type SettingsChangeRequest,
-  type TxnRequest,
-  type TxnResponse,
 } from "@kvorum/proto";
 import { ANONYMOUS, type Caller } from "../auth/caller.ts";
-import type { Purge } from "../history/archive/purges.ts";
 import { assert } from "../lib/assert.ts";
-import type { BackupChangeResult } from "./apply/backup-store.ts";
+import { ENTRY_KINDS, type RaftRequestKind, type RaftRequestKinds } from "./entry-kinds.ts";
 
-export interface EmptyResponse {
-  readonly header: ResponseHeader;
-}
-
-/** The result of a compaction, which is returned before the revisions are removed in the background. */
-export interface CompactionResult {
-  readonly header: ResponseHeader;
-  /** Resolves when the compacted revisions are removed from the store. */
-  readonly removed: Promise<void>;
-}
-
-/** The result of a purge. The member responds once `removed` has resolved. */
-export interface PurgeResult {
-  readonly header: ResponseHeader;
-  /** Resolves to the number of removed versions, once they are gone from this member's disk. */
-  readonly removed: Promise<number>;
-  readonly purge: Purge;
-  /** Earlier purges, which had already hidden some versions. */
-  readonly earlier: readonly Purge[];
-}
-
-/** Requests that change users and roles, or enable or disable authentication. */
-export interface AuthChanges {
-  authEnable: { message: AuthEnableRequest; response: EmptyResponse };
-  authDisable: { message: AuthDisableRequest; response: EmptyResponse };
-  authUserAdd: { message: AuthUserAddRequest; response: EmptyResponse };
-  authUserDelete: { message: AuthUserDeleteRequest; response: EmptyResponse };
-  authUserChangePassword: { message: AuthUserChangePasswordRequest; response: EmptyResponse };
-  authUserGrantRole: { message: AuthUserGrantRoleRequest; response: EmptyResponse };
-  authUserRevokeRole: { message: AuthUserRevokeRoleRequest; response: EmptyResponse };
-  authRoleAdd: { message: AuthRoleAddRequest; response: EmptyResponse };
-  authRoleDelete: { message: AuthRoleDeleteRequest; response: EmptyResponse };
-  authRoleGrantPermission: { message: AuthRoleGrantPermissionRequest; response: EmptyResponse };
-  authRoleRevokePermission: { message: AuthRoleRevokePermissionRequest; response: EmptyResponse };
-}
-
-export type AuthChangeKind = keyof AuthChanges;
-
-/** The requests that can be proposed, each with the response that applying it produces. */
-export interface RaftRequestKinds extends AuthChanges {
-  put: { message: PutRequest; response: PutResponse };
-  deleteRange: { message: DeleteRangeRequest; response: DeleteRangeResponse };
-  txn: { message: TxnRequest; response: TxnResponse };
-  compaction: { message: CompactionRequest; response: CompactionResult };
-  leaseGrant: { message: LeaseGrantRequest; response: LeaseGrantResponse };
-  leaseRevoke: { message: LeaseRevokeRequest; response: LeaseRevokeResponse };
-  leaseCheckpoint: { message: LeaseCheckpointRequest; response: undefined };
-  alarm: { message: AlarmRequest; response: AlarmResponse };
-  clusterVersionSet: { message: ClusterVersionSetRequest; response: undefined };
-  clusterMemberAttrSet: { message: ClusterMemberAttrSetRequest; response: undefined };
-  authenticate: { message: InternalAuthenticateRequest; response: EmptyResponse };
-  historyPurge: { message: PurgeRequest; response: PurgeResult };
-  invitation: { message: InvitationChange; response: EmptyResponse };
-  settingsChange: { message: SettingsChangeRequest; response: EmptyResponse };
-  backup: { message: BackupChange; response: BackupChangeResult };
-  liveRestore: { message: RestoreRequest; response: RestoreResponse };
-}
-
-export type RaftRequestKind = keyof RaftRequestKinds;
-export type ApplyResponse = RaftRequestKinds[RaftRequestKind]["response"];
+export type * from "./entry-kinds.ts";
 
 export type RaftRequest = {
   [K in RaftRequestKind]: {
@@ -124,7 +29,7 @@ export type RaftRequest = {
 /** The decoded data of an entry. */
 export interface LoggedRequest {
   readonly id: bigint;
-  /** Undefined for a request that this release does not support. Applying it is a no-op. */
+  /** Undefined for a request that this build does not support. */
   readonly request: RaftRequest | undefined;
 }
 
@@ -134,35 +39,6 @@ interface RequestField {
   readonly tag: number;
 }
 
-const KINDS: ReadonlySet<string> = new Set<RaftRequestKind>([
-  "put",
-  "deleteRange",
-  "txn",
-  "compaction",
-  "leaseGrant",
-  "leaseRevoke",
-  "leaseCheckpoint",
-  "alarm",
-  "clusterVersionSet",
-  "clusterMemberAttrSet",
-  "authenticate",
-  "historyPurge",
-  "invitation",
-  "settingsChange",
-  "backup",
-  "liveRestore",
-  "authEnable",
-  "authDisable",
-  "authUserAdd",
-  "authUserDelete",
-  "authUserChangePassword",
-  "authUserGrantRole",
-  "authUserRevokeRole",
-  "authRoleAdd",
-  "authRoleDelete",
-  "authRoleGrantPermission",
-  "authRoleRevokePermission",
-]);
 const LENGTH_DELIMITED = 2;
 
 function makeTag(number: number, wireType: number): number {
@@ -172,7 +48,7 @@ function makeTag(number: number, wireType: number): number {
 const fields = InternalRaftRequest.fields();
 const requestFields: readonly RequestField[] = fields.flatMap(
   ({ localName, number, messageType: type }) =>
-    KINDS.has(localName) && type !== undefined
+    Object.hasOwn(ENTRY_KINDS, localName) && type !== undefined
       ? [{ kind: localName as RaftRequestKind, type, tag: makeTag(number, LENGTH_DELIMITED) }]
       : [],
 );

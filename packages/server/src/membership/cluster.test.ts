@@ -72,8 +72,8 @@ test("changes, names, removed IDs and the version survive a restart", async () =
   cluster.apply("add", change(createMember(5n, true)));
   const five = { name: "five", clientURLs: ["http://five:2379"], release: "0.2.0" };
   cluster.setAttributes(5n, five);
-  cluster.setAttributes(99n, { name: "nobody", clientURLs: [], release: "" });
-  cluster.setRelease(2n, "0.3.0");
+  cluster.setAttributes(99n, { name: "nobody", clientURLs: [] });
+  cluster.setAttributes(2n, { release: "0.3.0", capabilities: ["backup"] });
   cluster.apply("add", change({ ...createMember(5n), name: "not this" }, true));
   cluster.apply(
     "update",
@@ -86,7 +86,8 @@ test("changes, names, removed IDs and the version survive a restart", async () =
   assert.deepEqual(reloaded.members(), cluster.members());
   assert.deepEqual(reloaded.member(5n), { ...createMember(5n), ...five });
   assert.equal(reloaded.member(2n)?.release, "0.3.0");
-  reloaded.setAttributes(5n, { ...five, release: "" });
+  assert.deepEqual(reloaded.member(2n)?.capabilities, ["backup"]);
+  reloaded.setAttributes(5n, { name: "five" });
   assert.equal(reloaded.member(5n)?.release, undefined);
   assert.deepEqual(reloaded.member(2n)?.peerURLs, ["http://b:1"]);
   assert.equal(reloaded.member(2n)?.name, "");

@@ -7,6 +7,7 @@
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { assert } from "../lib/assert.ts";
+import { type Capability, CAPABILITY_SINCE, supports } from "../lib/capabilities.ts";
 import { FIRST_VERSION, isReleaseBefore } from "../lib/version.ts";
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
@@ -17,11 +18,8 @@ import { formatId, type Member } from "./member.ts";
 
 export type MemberChangeKind = "add" | "remove" | "update";
 
-/** The attributes that a member publishes about itself. */
-export type Attributes = Pick<Member, "name" | "clientURLs"> & {
-  /** Empty if the member reports no release. */
-  readonly release: string;
-};
+/** The attributes that a member publishes about itself. A peer publishes only the build. */
+export type Attributes = Partial<Pick<Member, "name" | "clientURLs" | "release" | "capabilities">>;
 
 const VERSION_KEY = Buffer.from("clusterVersion");
 /**
@@ -31,8 +29,13 @@ const VERSION_KEY = Buffer.from("clusterVersion");
 const DOWNGRADE_KEY = Buffer.from("downgrade");
 const ORIGIN_KEY = Buffer.from("clusterOrigin");
 const NEEDED_RELEASE_KEY = Buffer.from("neededRelease");
+const NEEDED_CAPABILITIES_KEY = Buffer.from("neededCapabilities");
 /** The records of the cluster in the `meta` bucket. */
-export const CLUSTER_META_KEYS: readonly Buffer[] = [ORIGIN_KEY, NEEDED_RELEASE_KEY];
+export const CLUSTER_META_KEYS: readonly Buffer[] = [
+  ORIGIN_KEY,
+  NEEDED_RELEASE_KEY,
+  NEEDED_CAPABILITIES_KEY,
+];
 const REMOVED = Buffer.from("removed");
 
 export class Cluster {
@@ -42,6 +45,7 @@ export class Cluster {
   #version: string | undefined;
   #originId: bigint | undefined;
   #neededRelease = FIRST_VERSION;
+  #neededCapabilities: readonly string[] = [];
 
   private constructor(backend: Backend) {
     this.#backend = backend;
@@ -64,6 +68,8 @@ export class Cluster {
     if (origin !== undefined) cluster.#originId = Buffer.from(origin).readBigUInt64BE();
     const needed = backend.get(buckets.meta, NEEDED_RELEASE_KEY);
     if (needed !== undefined) cluster.#neededRelease = Buffer.from(needed).toString();
+    const names = backend.get(buckets.meta, NEEDED_CAPABILITIES_KEY);
+    if (names !== undefined) cluster.#neededCapabilities = Buffer.from(names).toString().split(",");
     return cluster;
   }
 
@@ -120,14 +126,23 @@ export class Cluster {
     return this.#neededRelease;
   }
 
-  /** True if there are members, and each has published that it runs `release` or a later one. */
-  allRun(release: string): boolean {
-    const releases = this.members().map((member) => member.release ?? FIRST_VERSION);
-    return releases.length > 0 && !releases.some((other) => isReleaseBefore(other, release));
+  /** The capabilities needed by the requests that have been in the log since 0.4.0. Replaced when it changes. */
+  get neededCapabilities(): readonly string[] {
+    return this.#neededCapabilities;
   }
 
-  /** Raises `neededRelease` if necessary. Call for each request, with the oldest release that supports it. */
-  requireRelease(release: string): void {
+  /** True if there are members, and each has published a build with the capability. */
+  allSupport(capability: Capability): boolean {
+    return this.size > 0 && this.members().every((member) => supports(member, capability));
+  }
+
+  /** Call for each request that needs a capability. The release is recorded too, for members that advertise none. */
+  requireCapability(capability: Capability): void {
+    if (this.#neededCapabilities.includes(capability)) return;
+    this.#neededCapabilities = [...this.#neededCapabilities, capability];
+    const names = Buffer.from(this.#neededCapabilities.join());
+    this.#backend.put(buckets.meta, NEEDED_CAPABILITIES_KEY, names);
+    const release = CAPABILITY_SINCE[capability];
     if (!isReleaseBefore(this.#neededRelease, release)) return;
     this.#neededRelease = release;
     this.#backend.put(buckets.meta, NEEDED_RELEASE_KEY, Buffer.from(release));
@@ -169,22 +184,12 @@ export class Cluster {
     this.#put({ ...existing, isLearner: false });
   }
 
-  /**
-   * Stores the attributes that a member publishes at startup. An empty release means the first release, and
-   * replaces any previously recorded one. A no-op for a removed member.
-   */
-  setAttributes(id: bigint, { name, clientURLs, release }: Attributes): void {
+  /** Replaces the recorded build, even with none, because the member may have been rolled back. A no-op for a removed member. */
+  setAttributes(id: bigint, attributes: Attributes): void {
     const existing = this.#members.get(id);
     if (existing === undefined) return;
-    const { peerURLs, isLearner } = existing;
-    const updated = { id, name, peerURLs, clientURLs, isLearner };
-    this.#put(release === "" ? updated : { ...updated, release });
-  }
-
-  /** Stores the release that a member reported to a peer. A no-op for a removed member. */
-  setRelease(id: bigint, release: string): void {
-    const existing = this.#members.get(id);
-    if (existing !== undefined) this.#put({ ...existing, release });
+    const { name, peerURLs, clientURLs, isLearner } = existing;
+    this.#put({ id, name, peerURLs, clientURLs, isLearner, ...attributes });
   }
 
   #validateLearners(learnersMax: number): void {

@@ -1,6 +1,6 @@
 /**
  * Encodes a member as JSON, in the format of etcd's `members` bucket, `/members` response and membership
- * entry context. Kvorum adds the release, which etcd and Kvorum 0.1.0 ignore. IDs are unsigned 64-bit decimal
+ * entry context. Kvorum adds the release and the capabilities, which etcd ignores. IDs are unsigned 64-bit decimal
  * numbers, which JSON.parse cannot represent exactly, so decoding quotes them first.
  */
 import type { Member } from "./member.ts";
@@ -11,6 +11,7 @@ export function encodeMember(member: Member): string {
   if (member.name !== "") parts.push(`"name":${JSON.stringify(member.name)}`);
   if (member.clientURLs.length > 0) parts.push(`"clientURLs":${JSON.stringify(member.clientURLs)}`);
   if (member.release !== undefined) parts.push(`"release":${JSON.stringify(member.release)}`);
+  if (member.capabilities) parts.push(`"capabilities":${JSON.stringify(member.capabilities)}`);
   return `{${parts.join(",")}}`;
 }
 
@@ -29,6 +30,7 @@ function toMember(value: unknown): Member {
     clientURLs: stringList(fields["clientURLs"]),
     isLearner: fields["isLearner"] === true,
     ...(typeof fields["release"] === "string" && { release: fields["release"] }),
+    ...("capabilities" in fields && { capabilities: stringList(fields["capabilities"]) }),
   };
 }
 
@@ -47,8 +49,10 @@ export function decodeMember(text: string): Member {
 
 /** Strips Kvorum-specific fields from a record. */
 export function toEtcdRecord(record: Uint8Array): Uint8Array {
-  const { release: _, ...member } = decodeMember(Buffer.from(record).toString());
-  return Buffer.from(encodeMember(member));
+  const { id, name, peerURLs, clientURLs, isLearner } = decodeMember(
+    Buffer.from(record).toString(),
+  );
+  return Buffer.from(encodeMember({ id, name, peerURLs, clientURLs, isLearner }));
 }
 
 /** Throws SyntaxError if the text is not a list of members. */

@@ -16,6 +16,8 @@ export interface Member {
   readonly isLearner: boolean;
   /** The Kvorum release that the member runs or last ran. The first release does not report it. */
   readonly release?: string;
+  /** The capabilities of that build. Releases before 0.4.0 advertise none. */
+  readonly capabilities?: readonly string[];
 }
 
 function hashToId(parts: readonly (string | Uint8Array)[]): bigint {

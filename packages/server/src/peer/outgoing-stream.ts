@@ -8,6 +8,7 @@ import type { ClientRequest, IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { OTHER_CLUSTER_ERROR } from "@kvorum/proto";
 import type { Clock, Timer } from "../env/env.ts";
+import { LOCAL_BUILD } from "../lib/capabilities.ts";
 import { KVORUM_VERSION } from "../lib/version.ts";
 import type { Message } from "../raft/messages.ts";
 import type { Dialer } from "./dialer.ts";
@@ -65,6 +66,9 @@ export interface OutgoingStreamOptions {
 
 function rejectionReason({ statusCode, headers }: IncomingMessage): string {
   if (statusCode !== STATUS_TOO_OLD) return `peer rejected the stream with status ${statusCode}`;
+  const missing = headers[HEADERS.missingCapabilities];
+  if (missing)
+    return `this member's build lacks ${String(missing)}, which its cluster needs: upgrade it`;
   const requiredVersion = String(headers[HEADERS.neededVersion]);
   return `this member runs Kvorum ${KVORUM_VERSION}, but its cluster needs ${requiredVersion} or newer: upgrade it`;
 }
@@ -146,6 +150,7 @@ export class OutgoingStream {
         [HEADERS.from]: formatHex(identity.memberId),
         [HEADERS.to]: formatHex(peerId),
         [HEADERS.version]: KVORUM_VERSION,
+        [HEADERS.capabilities]: LOCAL_BUILD.capabilities.join(),
         [HEADERS.leaderPriority]: String(leaderPriority),
         [HEADERS.peerUrls]: localUrls.join(","),
       },

@@ -1,5 +1,6 @@
 /** Parses the headers with which a peer describes itself when it opens a stream. Older releases send fewer of them. */
 import type { IncomingMessage } from "node:http";
+import type { Build } from "../lib/capabilities.ts";
 import { FIRST_VERSION } from "../lib/version.ts";
 import { HEADERS } from "./protocol.ts";
 
@@ -20,6 +21,13 @@ export function parseRelease({ headers }: HasHeaders): string {
   const isVersion =
     typeof version === "string" && /^\d{1,9}(\.\d{1,9}){2}(-[\w.]{1,20})?$/.test(version);
   return isVersion ? version : FIRST_VERSION;
+}
+
+/** The capabilities are stored in the log, so their length and characters are limited. */
+export function parseBuild(request: HasHeaders): Build {
+  const names = request.headers[HEADERS.capabilities];
+  const isList = typeof names === "string" && /^[a-z0-9,-]{1,4096}$/.test(names);
+  return { release: parseRelease(request), ...(isList && { capabilities: names.split(",") }) };
 }
 
 export function parseLeaderPriority({ headers }: HasHeaders): number {

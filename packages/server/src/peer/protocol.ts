@@ -32,6 +32,10 @@ export const HEADERS = {
   to: "x-raft-to",
   /** The sender's Kvorum release. Not sent by 0.1.0. */
   version: "x-kvorum-version",
+  /** The sender's capabilities, comma-separated. Not sent before 0.4.0. */
+  capabilities: "x-kvorum-capabilities",
+  /** Sent with a rejection: the needed capabilities that the sender lacks. */
+  missingCapabilities: "x-kvorum-missing-capabilities",
   /** Sent with a rejection: the earliest release that the cluster accepts. */
   neededVersion: "x-kvorum-needed-version",
   /** The sender's `--leader-priority`. Not sent by 0.1.0. */
@@ -44,7 +48,7 @@ export const HEADERS = {
 export const STATUS_REMOVED = 410;
 /** The receiver belongs to a different cluster, or is not the intended member. */
 export const STATUS_MISMATCH = 412;
-/** The sender's release does not support every request type in the cluster's log. */
+/** The sender's build does not support every request type in the cluster's log. */
 export const STATUS_TOO_OLD = 426;
 
 export const LINK_HEARTBEAT_INTERVAL_MS = 1_000;

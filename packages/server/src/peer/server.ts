@@ -6,7 +6,6 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Socket } from "node:net";
 import type { Clock, Log, Timer } from "../env/env.ts";
 import type { PeerHandler } from "../member/interfaces.ts";
-import { isReleaseBefore } from "../lib/version.ts";
 import { trackRequest, getConnectionUsage } from "../rpc/connection-limit.ts";
 import { listen, type ListenAddress, type Listener } from "../rpc/listener.ts";
 import { getClientPurpose } from "../rpc/tls.ts";
@@ -30,10 +29,11 @@ import {
   STATUS_TOO_OLD,
   STREAM_PROTOCOL,
 } from "./protocol.ts";
+import { canApplyLog, missingCapabilities } from "./peer-builds.ts";
 import { PeerRejectionLog } from "./peer-rejection-log.ts";
 import { isRescueExchange, type RescueResponder, serveRescueExchange } from "./rescue-exchange.ts";
 import { type CertificateHandler, handlePeerRequest } from "./server-routes.ts";
-import { parseLeaderPriority, parsePeerUrls, parseRelease } from "./peer-headers.ts";
+import { parseBuild, parseLeaderPriority, parsePeerUrls } from "./peer-headers.ts";
 import type { PeerTransport } from "./transport.ts";
 
 export interface PeerServerOptions {
@@ -67,7 +67,7 @@ function rejectionStatus(request: IncomingMessage, options: PeerServerOptions): 
   return undefined;
 }
 
-/** Like `rejectionStatus`, for a Raft stream. Also rejects a member whose release is too old to apply the log. */
+/** Like `rejectionStatus`, for a Raft stream. Also rejects a member whose build cannot apply the log. */
 function streamRejectionStatus(
   request: IncomingMessage,
   options: PeerServerOptions,
@@ -75,7 +75,7 @@ function streamRejectionStatus(
   const hasClusterId = parseHex(request.headers[HEADERS.clusterId]) !== undefined;
   const isMember = hasClusterId && parseHex(request.headers[HEADERS.from]) !== undefined;
   if (request.headers.upgrade !== STREAM_PROTOCOL || !isMember) return STATUS_MISMATCH;
-  const isTooOld = isReleaseBefore(parseRelease(request), options.host.neededRelease);
+  const isTooOld = !canApplyLog(parseBuild(request), options.host);
   return rejectionStatus(request, options) ?? (isTooOld ? STATUS_TOO_OLD : undefined);
 }
 
@@ -97,11 +97,16 @@ function acceptStream(
 ): void {
   const from = parseHex(request.headers[HEADERS.from]);
   const status = streamRejectionStatus(request, options);
+  const build = parseBuild(request);
   if (from === undefined || status !== undefined) {
     const { identity, host, rejections } = options;
     rejections.add(request, status ?? STATUS_MISMATCH);
-    if (status === STATUS_TOO_OLD) options.transport.recordRejection(from!, parseRelease(request));
-    const fields = { ...clusterHeaders(identity), [HEADERS.neededVersion]: host.neededRelease };
+    if (status === STATUS_TOO_OLD) options.transport.recordRejection(from!, build);
+    const fields = {
+      ...clusterHeaders(identity),
+      [HEADERS.neededVersion]: host.neededRelease,
+      [HEADERS.missingCapabilities]: missingCapabilities(build, host).join(),
+    };
     return rejectUpgrade(socket, status ?? STATUS_MISMATCH, fields);
   }
   socket.write(
@@ -109,7 +114,7 @@ function acceptStream(
   );
   getConnectionUsage(socket).isEssential = true;
   options.transport.addIncoming(from, parsePeerUrls(request), socket);
-  options.transport.recordRelease(from, parseRelease(request));
+  options.transport.recordBuild(from, build);
   options.transport.recordLeaderPriority(from, parseLeaderPriority(request));
   readIncomingStream(socket, head, {
     clock: options.clock,

@@ -48,3 +48,11 @@ test("a member that is too old receives neither entries nor snapshots until it i
   await snapshot();
   assert.equal(await other.host.snapshots.next(), "all of it");
 });
+
+test("a member of the same release is rejected if it lacks a capability that the log needs", async () => {
+  const { port, host } = await startPeer({ id: 1n });
+  host.neededCapabilities = ["backup", "live-restore"];
+  const build = [`x-kvorum-version: ${KVORUM_VERSION}`, "x-kvorum-capabilities: backup"];
+  const response = await sendRaw(port, streamRequest(...build));
+  assert.match(response, /^HTTP\/1\.1 426 [^]*\r\nx-kvorum-missing-capabilities: live-restore\r\n/);
+});

@@ -349,9 +349,9 @@ test("a connected peer's release is tracked, and defaults to the first release",
     const socket = connect(one.port, "127.0.0.1");
     socket.write(streamRequest(...version.map((text) => `${HEADERS.version}: ${text}`)));
     assert.match(String((await once(socket, "data"))[0]), /^HTTP\/1\.1 101 /);
-    const release = one.transport.release(2n);
+    const release = one.transport.build(2n)?.release;
     socket.destroy();
-    while (one.transport.release(2n) !== undefined) await new Promise(setImmediate);
+    while (one.transport.build(2n) !== undefined) await new Promise(setImmediate);
     return release;
   };
   assert.equal(await connectWithRelease("999.0.0"), "999.0.0");

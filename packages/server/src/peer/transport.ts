@@ -2,7 +2,7 @@
 import type { Socket } from "node:net";
 import type { PeerLink, RejectedMember } from "@kvorum/proto";
 import type { Clock, Env } from "../env/env.ts";
-import { FIRST_VERSION, isReleaseBefore } from "../lib/version.ts";
+import type { Build } from "../lib/capabilities.ts";
 import type { PeerHandler, PeerRequests, Transport } from "../member/interfaces.ts";
 import { encodeMessage } from "../raft/codec.ts";
 import type { MetricFamily } from "../metrics/metric-family.ts";
@@ -11,6 +11,7 @@ import type { Dialer } from "./dialer.ts";
 import { frameHeader } from "./framing.ts";
 import { formatHex, type PeerIdentity } from "./identity.ts";
 import { isRecent } from "./idle-detector.ts";
+import { type LogRequirements, PeerBuilds } from "./peer-builds.ts";
 import { uploadToPeer } from "./peer-client.ts";
 import { bodyOrThrow } from "./peer-error.ts";
 import { Peer } from "./peer.ts";
@@ -34,7 +35,7 @@ export interface PeerTransportOptions {
   readonly requestTimeoutMs: number;
   /** An outgoing stream is considered dead if nothing is received for this long. */
   readonly streamIdleTimeoutMs: number;
-  readonly receiver: Pick<PeerHandler, "reportUnreachable" | "neededRelease">;
+  readonly receiver: Pick<PeerHandler, "reportUnreachable"> & LogRequirements;
   /** Called when a peer reports that this member was removed from the cluster. */
   readonly onRemoved: (reporter: NodeId) => void;
   /** Called when a member of a different cluster responds at the URL of peer `id`. */
@@ -48,7 +49,7 @@ export class PeerTransport implements Transport {
   readonly #mismatchedClusters = new Map<NodeId, bigint>();
   /** Peers that are not in the local membership and are known only because they dialed us. */
   readonly #unknownPeers = new Set<NodeId>();
-  readonly #releases: PeerReleases;
+  readonly #builds: PeerBuilds;
   /** The leader priority that each peer reported when it last connected. */
   readonly #priorities = new Map<NodeId, number>();
   readonly #incoming: IncomingStreams;
@@ -56,7 +57,7 @@ export class PeerTransport implements Transport {
 
   constructor(options: PeerTransportOptions) {
     this.#options = options;
-    this.#releases = new PeerReleases(() => options.receiver.neededRelease);
+    this.#builds = new PeerBuilds(options.receiver);
     this.#incoming = new IncomingStreams(options.env.clock);
   }
 
@@ -139,17 +140,17 @@ export class PeerTransport implements Transport {
     this.#unknownPeers.add(id);
   }
 
-  recordRelease(id: NodeId, release: string): void {
-    this.#releases.recordAccepted(id, release);
+  recordBuild(id: NodeId, build: Build): void {
+    this.#builds.recordAccepted(id, build);
   }
 
-  /** Call when a peer was rejected because its `release` is too old. */
-  recordRejection(id: NodeId, release: string): void {
-    if (this.#peers.has(id)) this.#releases.recordRejected(id, release);
+  /** Call when a peer was rejected because its build cannot apply the log. */
+  recordRejection(id: NodeId, build: Build): void {
+    if (this.#peers.has(id)) this.#builds.recordRejected(id, build);
   }
 
   get rejectedMembers(): RejectedMember[] {
-    return this.#releases.rejectedMembers;
+    return this.#builds.rejectedMembers;
   }
 
   get links(): PeerLink[] {
@@ -169,8 +170,8 @@ export class PeerTransport implements Transport {
     this.#priorities.set(id, priority);
   }
 
-  release(id: NodeId): string | undefined {
-    return this.activeSince(id) === undefined ? undefined : this.#releases.get(id);
+  build(id: NodeId): Build | undefined {
+    return this.activeSince(id) === undefined ? undefined : this.#builds.get(id);
   }
 
   removeIncoming(id: NodeId, socket: Socket): void {
@@ -197,11 +198,11 @@ export class PeerTransport implements Transport {
   }
 
   /**
-   * True if the peer's release supports every request type in the log. Waiting for the peer to report its release does
-   * not delay replication, because the release arrives on the connection that also carries its Raft responses.
+   * True if the peer's build supports every request type in the log. Waiting for the peer to report its build does
+   * not delay replication, because the build arrives on the connection that also carries its Raft responses.
    */
   #supportsLog(id: NodeId): boolean {
-    return this.#releases.supportsLog(this.release(id));
+    return this.#builds.supportsLog(this.build(id));
   }
 
   #reportClusterMismatch(id: NodeId, clusterId: bigint): void {
@@ -215,7 +216,7 @@ export class PeerTransport implements Transport {
     this.#peers.delete(id);
     this.#unknownPeers.delete(id);
     this.#mismatchedClusters.delete(id);
-    this.#releases.remove(id);
+    this.#builds.remove(id);
     this.#priorities.delete(id);
   }
 
@@ -308,58 +309,5 @@ class IncomingStreams {
 
   closeAll(): void {
     for (const id of this.#streams.keys()) this.close(id);
-  }
-}
-
-/** Tracks the release of each peer, and whether it supports every request type in the Raft log. */
-class PeerReleases {
-  /** The release that each peer reported when it last connected. */
-  readonly #reported = new Map<NodeId, string>();
-  /** The releases of the peers whose last connection attempt was rejected. */
-  readonly #rejected = new Map<NodeId, string>();
-  readonly #getRequiredRelease: () => string;
-  /** Caches the last successful comparison in `supportsLog`. */
-  #lastSupported = { needed: "", release: "" };
-
-  /** `needed` returns the earliest release that supports every request type in the log. */
-  constructor(needed: () => string) {
-    this.#getRequiredRelease = needed;
-  }
-
-  recordAccepted(id: NodeId, release: string): void {
-    this.#reported.set(id, release);
-    this.#rejected.delete(id);
-  }
-
-  /** Records that a peer was rejected because its release is too old. */
-  recordRejected(id: NodeId, release: string): void {
-    this.#rejected.set(id, release);
-  }
-
-  remove(id: NodeId): void {
-    this.#reported.delete(id);
-    this.#rejected.delete(id);
-  }
-
-  get(id: NodeId): string | undefined {
-    return this.#reported.get(id);
-  }
-
-  /** An unknown release counts as too old, because the peer may have been downgraded. */
-  supportsLog(release: string | undefined): boolean {
-    const needed = this.#getRequiredRelease();
-    if (needed === FIRST_VERSION) return true;
-    if (release === undefined) return false;
-    // This runs for every message, and comparing releases takes a microsecond.
-    if (this.#lastSupported.needed !== needed || this.#lastSupported.release !== release) {
-      if (isReleaseBefore(release, needed)) return false;
-      this.#lastSupported = { needed, release };
-    }
-    return true;
-  }
-
-  get rejectedMembers(): RejectedMember[] {
-    const needed = this.#getRequiredRelease();
-    return [...this.#rejected].map(([id, release]) => ({ id: formatHex(id), release, needed }));
   }
 }

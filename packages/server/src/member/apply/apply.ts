@@ -27,9 +27,14 @@ import { applyDeleteRange, applyPut } from "../../mvcc/txn/apply-kv.ts";
 import { applyTxn } from "../../mvcc/txn/apply-txn.ts";
 import { toKeyInterval } from "../../mvcc/key-interval.ts";
 import { IncrementalDelete } from "../../mvcc/txn/incremental-delete.ts";
-import type { ApplyResponse, CompactionResult, PurgeResult, RaftRequest } from "../raft-request.ts";
+import {
+  type ApplyResponse,
+  authorize,
+  type CompactionResult,
+  type PurgeResult,
+} from "../entry-kinds.ts";
+import type { RaftRequest } from "../raft-request.ts";
 import { applyAuthChange } from "./apply-auth.ts";
-import { authorize } from "./authorize.ts";
 import { hasPut } from "./quota.ts";
 import type { AcceptedCommit } from "./restore-store.ts";
 import type { StateMachine } from "./state-machine.ts";
@@ -90,16 +95,18 @@ export function applyRequest(
   }
 }
 
-function setAttributes(
-  state: StateMachine,
-  { memberID, memberAttributes, release }: ClusterMemberAttrSetRequest,
-): undefined {
-  if (memberAttributes === undefined) {
-    state.cluster.setRelease(memberID, release);
-    return;
-  }
-  const { name, clientUrls: clientURLs } = memberAttributes;
-  state.cluster.setAttributes(memberID, { name, clientURLs, release });
+function setAttributes(state: StateMachine, request: ClusterMemberAttrSetRequest): undefined {
+  const { memberID, memberAttributes, release, capabilities, restartsLogHash } = request;
+  const build = {
+    ...(release !== "" && { release }),
+    ...(capabilities.length > 0 && { capabilities }),
+  };
+  const attributes = memberAttributes && {
+    name: memberAttributes.name,
+    clientURLs: memberAttributes.clientUrls,
+  };
+  state.cluster.setAttributes(memberID, { ...attributes, ...build });
+  if (restartsLogHash) state.logHash.restart(state.applied.index + 1);
 }
 
 function checkpointLeases(state: StateMachine, { checkpoints }: LeaseCheckpointRequest): undefined {

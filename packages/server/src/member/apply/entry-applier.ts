@@ -14,9 +14,9 @@ import { IncrementalDelete } from "../../mvcc/txn/incremental-delete.ts";
 import { decodeConfChangeV1 } from "../../raft/codec.ts";
 import type { ConfChange, ConfState, Entry, SnapshotMetadata } from "../../raft/messages.ts";
 import type { PendingProposal, Proposals } from "../log/proposals.ts";
+import { getRequiredCapability } from "../entry-kinds.ts";
 import type { Transport } from "../interfaces.ts";
 import { type ApplyResponse, decodeRaftRequest, type RaftRequest } from "../raft-request.ts";
-import { getMinRelease } from "../supported-since.ts";
 import { type LongApply, afterFinish } from "./apply-queue.ts";
 import { applyRequest } from "./apply.ts";
 import { CannotApplyError } from "./cannot-apply-error.ts";
@@ -60,13 +60,13 @@ export class EntryApplier {
     assert(entry.type !== "EntryConfChangeV2", `entry ${index} is a joint membership change`);
     const applied = { index, term, confState };
     if (longApply === undefined) {
-      state.setApplied(applied);
+      state.setApplied(applied, entry);
       return undefined;
     }
-    return afterFinish(longApply, () => state.setApplied(applied));
+    return afterFinish(longApply, () => state.setApplied(applied, entry));
   }
 
-  #applyNormal({ data, term }: Entry): LongApply | undefined {
+  #applyNormal({ index, data, term }: Entry): LongApply | undefined {
     const { proposals } = this.#options;
     // Skip decoding if the entry was proposed locally and still has the same data buffer.
     const pending = proposals.findByData(data);
@@ -74,7 +74,7 @@ export class EntryApplier {
       return this.#applyRequest(pending.id, pending.request, pending, term);
     }
     const { id, request } = decodeRaftRequest(data);
-    if (request === undefined) return undefined;
+    if (request === undefined) throw CannotApplyError.unknownKind(index);
     return this.#applyRequest(id, request, proposals.findById(id, data), term);
   }
 
@@ -87,8 +87,8 @@ export class EntryApplier {
   ): LongApply | undefined {
     const { state, proposals } = this.#options;
     if (request.kind === "clusterVersionSet") state.cluster.initOriginId(id);
-    const minRelease = getMinRelease(request.kind);
-    if (minRelease !== undefined) state.cluster.requireRelease(minRelease);
+    const capability = getRequiredCapability(request);
+    if (capability !== undefined) state.cluster.requireCapability(capability);
     const revisionBefore = state.store.currentRevision;
     let response: ApplyResponse | IncrementalDelete | AcceptedCommit;
     try {
@@ -135,7 +135,7 @@ export class EntryApplier {
     const { index, confState } = state.applied;
     const corrupt = formatVersions(versions);
     if (confState.voters.length + confState.learners.length > 1) {
-      throw new CannotApplyError(index + 1, corrupt);
+      throw CannotApplyError.corruptData(index + 1, corrupt);
     }
     log.error("rejected a request that needs a corrupt record", {
       index: index + 1,

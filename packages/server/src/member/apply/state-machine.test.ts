@@ -52,7 +52,7 @@ test("a checkpoint of a replaced backend is never attributed to the snapshot tha
       onFatal: (error) => errors.push(error),
     }),
   );
-  state.setApplied(appliedAt(7));
+  state.setApplied(appliedAt(7), { index: 7, term: 1, type: "EntryNormal", data: Buffer.of() });
   const staged = await runUntilSettled(time, openStore(clock));
   await runUntilSettled(
     time,

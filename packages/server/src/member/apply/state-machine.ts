@@ -29,15 +29,15 @@ import type { IndexImageOptions } from "../../mvcc/index/image-policy.ts";
 import { INCREMENTAL_DELETE_KEYS_MIN } from "../../mvcc/txn/incremental-delete.ts";
 import { Store } from "../../mvcc/store.ts";
 import { Foreground } from "../../mvcc/time-slicer.ts";
-import { createConfState, type SnapshotMetadata } from "../../raft/messages.ts";
+import { createConfState, type Entry, type SnapshotMetadata } from "../../raft/messages.ts";
 import type { AppliedState, Backend, FrozenView } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
-import { BLOB_FILES_SINCE, SUPPORTED_SINCE } from "../supported-since.ts";
 import { ClusterSettings } from "../settings/cluster-settings.ts";
 import { AlarmStore } from "./alarm-store.ts";
 import { decodeApplied, encodeApplied } from "./applied.ts";
 import { BackupStore } from "./backup-store.ts";
 import { writeCheckpointPosition } from "./checkpoint-position.ts";
+import { LogHash } from "./log-hash.ts";
 import { RestoreStore } from "./restore-store.ts";
 import { YieldingView } from "./yielding-view.ts";
 
@@ -76,6 +76,7 @@ interface LiveBackend {
 export class StateMachine {
   /** Counts pending client writes on this member. Background tasks yield to them. */
   readonly foreground: Foreground = new Foreground();
+  readonly logHash: LogHash = new LogHash();
   readonly lessor: Lessor;
   readonly leaseClock: LeaseClock;
   /** Tokens of authenticated users. They are replicated through the log but not included in snapshots. */
@@ -212,7 +213,9 @@ export class StateMachine {
   /** The applied index with its revision, and the current time. */
   get position(): Position {
     const timeMs = Math.floor(this.clock.wallMs());
-    return { index: this.applied.index, revision: this.#store.currentRevision, timeMs };
+    const { index } = this.applied;
+    const stamp = this.logHash.covers(index) ? this.logHash.stamp : undefined;
+    return { index, revision: this.#store.currentRevision, timeMs, ...(stamp && { stamp }) };
   }
 
   get applied(): SnapshotMetadata {
@@ -226,7 +229,8 @@ export class StateMachine {
   }
 
   /** Call after applying each entry. */
-  setApplied(applied: SnapshotMetadata): void {
+  setApplied(applied: SnapshotMetadata, entry: Entry): void {
+    this.logHash.append(entry);
     this.#live.applied = applied;
   }
 
@@ -255,11 +259,12 @@ export class StateMachine {
     const isCurrent = live === this.#live && !this.#isReplacing;
     saveRecordCounts(live.backend, isCurrent ? this : undefined);
     if (isCurrent) this.#revisionMeta.save();
+    if (isCurrent) this.logHash.save(live.backend);
     if (isCurrent && this.#backup.timeline !== undefined) {
       writeCheckpointPosition(live.backend, this.position);
     }
     // A member can be rolled back for as long as another one runs an older release.
-    live.backend.mayUseBlobFiles = isCurrent && this.#cluster.allRun(BLOB_FILES_SINCE);
+    live.backend.mayUseBlobFiles = isCurrent && this.#cluster.allSupport("blob-files");
     return encodeApplied(live.applied);
   }
 
@@ -303,10 +308,8 @@ export class StateMachine {
    * invitations, because a member that does not support those would diverge.
    */
   #inferMinRelease(): void {
-    if (this.#settings.rawValues.size > 0) {
-      this.#cluster.requireRelease(SUPPORTED_SINCE.settingsChange);
-    }
-    if (this.#invitations.all.length > 0) this.#cluster.requireRelease(SUPPORTED_SINCE.invitation);
+    if (this.#settings.rawValues.size > 0) this.#cluster.requireCapability("settings");
+    if (this.#invitations.all.length > 0) this.#cluster.requireCapability("invitations");
   }
 
   #loadRecords(backend: Backend): void {
@@ -325,6 +328,7 @@ export class StateMachine {
 
   #attachBackend(backend: Backend): LiveBackend {
     const live = { backend, applied: loadAppliedPosition(backend) };
+    this.logHash.load(backend, live.applied.index);
     backend.onFatal((error) => {
       // Ignore errors from a replaced backend, which may fail while it waits for free disk space.
       if (live === this.#live) this.#options.onFatal(error);

@@ -5,27 +5,12 @@
 import { BackupChange } from "@kvorum/proto";
 import type { ArchivedEntry } from "../../backup-archive/log-frame.ts";
 import type { Entry } from "../../raft/messages.ts";
-import {
-  decodeRaftRequest,
-  encodeRaftRequest,
-  peekRequestKind,
-  type RaftRequestKind,
-} from "../raft-request.ts";
-
-/** These change nothing that a snapshot file holds. Some contain secrets. */
-const OMITTED: ReadonlySet<RaftRequestKind | undefined> = new Set([
-  undefined,
-  "authenticate",
-  "clusterMemberAttrSet",
-  "clusterVersionSet",
-  "historyPurge",
-  "invitation",
-  "liveRestore",
-] as const);
+import { ENTRY_KINDS } from "../entry-kinds.ts";
+import { decodeRaftRequest, encodeRaftRequest, peekRequestKind } from "../raft-request.ts";
 
 export function toArchivedEntry({ index, type, data }: Entry): ArchivedEntry | undefined {
   const kind = type === "EntryNormal" ? peekRequestKind(data) : undefined;
-  if (OMITTED.has(kind)) return undefined;
+  if (kind === undefined || !ENTRY_KINDS[kind].isArchived) return undefined;
   if (kind !== "backup") return { index, data };
   // Only the hash and the time of an archiver's report matter. The time bounds that of writes from a slow clock.
   const { id, request } = decodeRaftRequest(data);

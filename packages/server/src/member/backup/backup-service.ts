@@ -17,7 +17,7 @@ import {
 import { type GetCaller, MEMBER } from "../../auth/caller.ts";
 import { deriveTimelineId } from "../../backup-archive/layout.ts";
 import { sleep } from "../../env/sleep.ts";
-import { isReleaseBefore } from "../../lib/version.ts";
+import { CAPABILITY_SINCE } from "../../lib/capabilities.ts";
 import { formatId } from "../../membership/member.ts";
 import { DirectoryStore } from "../../object-store/directory-store.ts";
 import { NONE } from "../../raft/messages.ts";
@@ -25,8 +25,8 @@ import type { BackupStore } from "../apply/backup-store.ts";
 import type { BackupStream } from "../interfaces.ts";
 import type { BackupTarget } from "../member-options.ts";
 import type { MemberComponents } from "../member-services.ts";
+import type { ReleaseTracker } from "../routines/release-tracker.ts";
 import { LOG_BYTES_MAX } from "../snapshots/checkpointer.ts";
-import { SUPPORTED_SINCE } from "../supported-since.ts";
 import { readReplayTimes } from "./archive-maintenance.ts";
 import { Archiver } from "./archiver.ts";
 import { checkArchive } from "./check-archive.ts";
@@ -37,7 +37,7 @@ export interface BackupServiceOptions extends MemberComponents {
   /** Not used during construction. */
   readonly member: {
     readonly maintenance: { backup(): Promise<BackupStream> };
-    readonly releases: { readonly lowestRelease: string };
+    readonly releases: Pick<ReleaseTracker, "lacking">;
   };
 }
 
@@ -146,7 +146,7 @@ export class BackupService {
     const waiting = this.#target &&
       !this.#isSupported && {
         url: this.#target.store.url,
-        error: `a member runs a release older than ${SUPPORTED_SINCE.backup}; upgrade it`,
+        error: `a member runs a release older than ${CAPABILITY_SINCE.backup}; upgrade it`,
       };
     return BackupStatus.create({
       enabled,
@@ -227,7 +227,7 @@ export class BackupService {
   }
 
   get #isSupported(): boolean {
-    return !isReleaseBefore(this.#options.member.releases.lowestRelease, SUPPORTED_SINCE.backup);
+    return this.#options.member.releases.lacking("backup").length === 0;
   }
 
   /** True if something is not restorable yet. All members agree on this, so they agree on when a report is late. */

@@ -1,11 +1,12 @@
 /**
- * Publishes a member's name, client URLs and release through the log on every start. On the leader, also sets
+ * Publishes a member's name, client URLs and build through the log on every start. On the leader, also sets
  * the cluster version if it is unset or older. Retries until it succeeds.
  */
 import { MEMBER } from "../../auth/caller.ts";
 import type { Clock, Log } from "../../env/env.ts";
+import { LOCAL_BUILD } from "../../lib/capabilities.ts";
 import { createDeferred } from "../../lib/deferred.ts";
-import { CLUSTER_VERSION, isOlderVersion, KVORUM_VERSION } from "../../lib/version.ts";
+import { CLUSTER_VERSION, isOlderVersion } from "../../lib/version.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
 
@@ -41,11 +42,14 @@ export class Publisher {
   }
 
   start(): void {
-    const { memberId: memberID, name, clientURLs, proposals, log, clock } = this.#options;
+    const { memberId: memberID, name, clientURLs, state, proposals, log, clock } = this.#options;
     if (this.#isStopped) return;
     const attempt = ++this.#attempt;
     const memberAttributes = { name, clientUrls: [...clientURLs] };
-    const request = { memberID, memberAttributes, release: KVORUM_VERSION };
+    const { release, capabilities } = LOCAL_BUILD;
+    const restartsLogHash = !state.logHash.covers(state.applied.index);
+    const build = { release, capabilities: [...capabilities] };
+    const request = { memberID, memberAttributes, ...build, restartsLogHash };
     proposals.submit("clusterMemberAttrSet", request, MEMBER).then(
       () => {
         this.#isPublished = true;
@@ -55,7 +59,7 @@ export class Publisher {
         this.#published.resolve();
       },
       (error: unknown) => {
-        if (this.#isPublished || attempt !== this.#attempt) return;
+        if (!this.#isDue || attempt !== this.#attempt) return;
         log.warn("failed to publish local member to cluster through raft, will retry", { error });
         clock.setTimer(RETRY_MS, () => {
           if (attempt === this.#attempt) this.start();
@@ -66,10 +70,16 @@ export class Publisher {
 
   /**
    * Call after applying a snapshot. The snapshot may cover the awaited entry, so propose again instead of
-   * waiting for the timeout. Whichever attempt succeeds first completes the publication.
+   * waiting for the timeout. Whichever attempt succeeds first completes the publication. A snapshot from an older
+   * release also lacks the log hash, which a publication restarts.
    */
   onSnapshotApplied(): void {
-    if (!this.#isPublished) this.start();
+    if (this.#isDue) this.start();
+  }
+
+  get #isDue(): boolean {
+    const { logHash, applied } = this.#options.state;
+    return !this.#isPublished || !logHash.covers(applied.index);
   }
 
   /** Call on every tick. */

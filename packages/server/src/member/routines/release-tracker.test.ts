@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ClusterMemberAttrSetRequest } from "@kvorum/proto";
+import { ClusterMemberAttrSetRequest } from "@kvorum/proto";
 import { silentLog } from "../../env/testing/silent-log.ts";
 import { Reply } from "../../lib/reply.ts";
 import { KVORUM_VERSION } from "../../lib/version.ts";
@@ -22,7 +22,7 @@ function createTracker(
   const releases = new ReleaseTracker({
     memberId: 1n,
     state: { cluster: { members: () => members } } as unknown as ReleaseTrackerOptions["state"],
-    transport: { release: (id) => reported.get(id) },
+    transport: { build: (id) => (reported.has(id) ? { release: reported.get(id) } : undefined) },
     proposals: {
       submit: (_kind, message) => {
         published.push(message as ClusterMemberAttrSetRequest);
@@ -68,7 +68,7 @@ test("a peer's reported release is published if it differs from the log, one pro
   releases.tick(0);
   releases.tick(1);
   assert.deepEqual(published, [
-    { memberID: 3n, memberAttributes: undefined, release: KVORUM_VERSION },
+    ClusterMemberAttrSetRequest.create({ memberID: 3n, release: KVORUM_VERSION }),
   ]);
 });
 
@@ -84,4 +84,20 @@ test("a failed publication is retried after one second", async () => {
     counts.push(published.length);
   }
   assert.deepEqual(counts, [1, 1, 1, 2]);
+});
+
+test("advertised capabilities decide, and a version string counts only for releases that advertise none", () => {
+  const members = [
+    createMember(1n, ["http://m1"]),
+    { ...createMember(2n, ["http://m2"], KVORUM_VERSION), capabilities: ["backup"] },
+    createMember(3n, ["http://m3"], "0.3.0"),
+    createMember(4n, ["http://m4"], "999.0.0"),
+    createMember(5n, ["http://m5"], "0.2.0"),
+  ];
+  const { releases } = createTracker(members, new Map());
+  const names = (found: { name: string }[]): string => found.map(({ name }) => name).join();
+  assert.equal(names(releases.lacking("backup")), "m5");
+  assert.equal(names(releases.lacking("live-restore")), "m2,m5");
+  assert.equal(names(releases.unproven("live-restore")), "m3");
+  assert.equal(names(releases.lacking("backup-settings")), "m2,m3,m4,m5");
 });

@@ -1,13 +1,21 @@
 /**
- * Tracks the Kvorum release that every other member runs or last ran, so that the log never gets an entry that one of
- * them would ignore.
+ * Tracks the build that every other member runs or last ran, so that the log never gets an entry that one of them
+ * cannot apply.
  *
- * Each member publishes its release through the log at startup. Members on the first release neither publish theirs nor
- * record the others', so that information is missing even after they upgrade. Each member therefore also publishes the
- * release that a peer reported on connecting, if it differs from the recorded one.
+ * Each member publishes its build through the log at startup. Older releases do not record all of it, so that
+ * information is missing even after they upgrade. Each member therefore also publishes the build that a peer reported on
+ * connecting, if it differs from the recorded one.
  */
+import { ClusterMemberAttrSetRequest } from "@kvorum/proto";
 import { MEMBER } from "../../auth/caller.ts";
 import type { Log } from "../../env/env.ts";
+import {
+  type Build,
+  type Capability,
+  isSameBuild,
+  isUnproven,
+  supports,
+} from "../../lib/capabilities.ts";
 import { FIRST_VERSION, KVORUM_VERSION, lowestVersion } from "../../lib/version.ts";
 import { formatId } from "../../membership/member.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
@@ -17,7 +25,7 @@ import type { MemberRelease, Transport } from "../interfaces.ts";
 export interface ReleaseTrackerOptions {
   readonly memberId: bigint;
   readonly state: Pick<StateMachine, "cluster">;
-  readonly transport: Pick<Transport, "release">;
+  readonly transport: Pick<Transport, "build">;
   readonly proposals: Pick<Proposals, "submit">;
   readonly hasLeader: () => boolean;
   readonly log: Log;
@@ -41,12 +49,23 @@ export class ReleaseTracker {
    */
   list(): MemberRelease[] {
     const { memberId, state, transport } = this.#options;
-    return state.cluster.members().flatMap(({ id, name, clientURLs, release = FIRST_VERSION }) => {
-      const reported = transport.release(id);
+    return state.cluster.members().flatMap((member) => {
+      const { id, name, clientURLs } = member;
+      const reported = transport.build(id);
       const isConnected = reported !== undefined;
       if (id === memberId || (clientURLs.length === 0 && !isConnected)) return [];
-      return [{ id, name, release: reported ?? release, isConnected }];
+      const { release = FIRST_VERSION, capabilities } = reported ?? member;
+      return [{ id, name, release, capabilities, isConnected }];
     });
+  }
+
+  lacking(capability: Capability): MemberRelease[] {
+    return this.list().filter((member) => !supports(member, capability));
+  }
+
+  /** Returns the members for which only a version string suggests the capability. */
+  unproven(capability: Capability): MemberRelease[] {
+    return this.list().filter((member) => isUnproven(member, capability));
   }
 
   /** The lowest release among the members. */
@@ -58,17 +77,24 @@ export class ReleaseTracker {
   tick(nowMs: number): void {
     const { state, transport, hasLeader } = this.#options;
     if (nowMs < this.#backoffUntilMs || !hasLeader()) return;
-    for (const { id, clientURLs, release = FIRST_VERSION } of state.cluster.members()) {
-      const reported = transport.release(id);
+    for (const member of state.cluster.members()) {
+      const { id, clientURLs } = member;
+      const reported = transport.build(id);
       // Skip a member without client URLs: it is starting for the first time and is about to publish its own release.
-      const hasChanged = reported !== undefined && reported !== release && clientURLs.length > 0;
+      const hasChanged =
+        reported !== undefined && !isSameBuild(reported, member) && clientURLs.length > 0;
       if (hasChanged && !this.#publishing.has(id)) this.#publish(id, reported, nowMs);
     }
   }
 
-  #publish(memberID: bigint, release: string, nowMs: number): void {
+  #publish(memberID: bigint, build: Build, nowMs: number): void {
     const { proposals, log } = this.#options;
-    const request = { memberID, memberAttributes: undefined, release };
+    const { release = FIRST_VERSION, capabilities = [] } = build;
+    const request = ClusterMemberAttrSetRequest.create({
+      memberID,
+      release,
+      capabilities: [...capabilities],
+    });
     this.#publishing.add(memberID);
     proposals
       .submit("clusterMemberAttrSet", request, MEMBER)

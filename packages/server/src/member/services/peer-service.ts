@@ -119,6 +119,10 @@ export class PeerService implements PeerHandler {
     return this.#options.state.cluster.neededRelease;
   }
 
+  get neededCapabilities(): readonly string[] {
+    return this.#options.state.cluster.neededCapabilities;
+  }
+
   members(): ClusterMember[] {
     return this.#options.state.cluster.members();
   }

@@ -10,6 +10,7 @@ import type { Prng } from "../../lib/prng.ts";
 import { HistoryReader } from "../../history/query/history-reader.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openBackend } from "../../storage/open-backend.ts";
+import type { LongApply } from "../apply/apply-queue.ts";
 import { EntryApplier, type EntryApplierOptions } from "../apply/entry-applier.ts";
 import { StateMachine } from "../apply/state-machine.ts";
 import { encodeRaftRequest, type RaftRequest } from "../raft-request.ts";
@@ -56,14 +57,17 @@ export class Replica {
   /** Applies the log entries after the applied index. */
   async catchUp(log: readonly RaftRequest[]): Promise<void> {
     for (let { index } = this.state.applied; index < log.length; index++) {
-      const data = encodeRaftRequest(1n, log[index]!);
-      const entry = { index: index + 1, term: 1, type: "EntryNormal", data } as const;
-      const longApply = this.#applier.apply(entry);
+      const longApply = this.apply(encodeRaftRequest(1n, log[index]!));
       if (longApply !== undefined) {
         await longApply.run();
         longApply.finish();
       }
     }
+  }
+
+  apply(data: Uint8Array): LongApply | undefined {
+    const index = this.state.applied.index + 1;
+    return this.#applier.apply({ index, term: 1, type: "EntryNormal", data });
   }
 
   /** Ticks the archive, as a running member does. */

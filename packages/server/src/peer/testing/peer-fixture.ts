@@ -42,6 +42,7 @@ export class RecordingHost implements PeerHandler {
   readonly clusterVersion = "3.7.0";
   originId: bigint | undefined;
   neededRelease = FIRST_VERSION;
+  neededCapabilities: readonly string[] = [];
   readonly messages = new AsyncQueue<Message>();
   /** The outcome of each snapshot: its contents, or a marker if it was aborted. */
   readonly snapshots = new AsyncQueue<string>();

@@ -8,8 +8,8 @@ import type {
   HashKVRequest,
   HashKVResponse,
 } from "@kvorum/proto";
+import { type Build, LOCAL_BUILD } from "../../lib/capabilities.ts";
 import type { Prng } from "../../lib/prng.ts";
-import { KVORUM_VERSION } from "../../lib/version.ts";
 import type { PeerHandler, PeerRequests, Transport } from "../../member/interfaces.ts";
 import { decodeMessage, encodeMessage } from "../../raft/codec.ts";
 import type { Message, NodeId } from "../../raft/messages.ts";
@@ -229,9 +229,10 @@ export class SimTransport implements Transport {
     return this.#network.leaderPriority(id);
   }
 
-  release(id: NodeId): string | undefined {
+  build(id: NodeId): Build | undefined {
     if (this.activeSince(id) === undefined) return undefined;
-    return this.#network.releases.get(id) ?? KVORUM_VERSION;
+    const release = this.#network.releases.get(id);
+    return release === undefined ? LOCAL_BUILD : { release };
   }
 
   /** Call this for everything received from a peer. A peer that has dialed this member becomes reachable from it. */

@@ -4,7 +4,7 @@ import { type PasswordHasher, Passwords } from "../../../auth/passwords.ts";
 import { MemoryFileSystem } from "../../../env/memory-file-system.ts";
 import { nodeClock, nodeRandom } from "../../../env/node-env.ts";
 import { applyAuthChange } from "../../../member/apply/apply-auth.ts";
-import { authorize } from "../../../member/apply/authorize.ts";
+import { authorize } from "../../../member/entry-kinds.ts";
 import { StateMachine } from "../../../member/apply/state-machine.ts";
 import { MemberApi } from "../../../member/member-api.ts";
 import type { Member } from "../../../member/member.ts";

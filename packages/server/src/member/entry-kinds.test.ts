@@ -9,15 +9,16 @@ import {
   SettingsChangeRequest,
 } from "@kvorum/proto";
 import { ANONYMOUS as caller } from "../auth/caller.ts";
+import { CAPABILITY_SINCE } from "../lib/capabilities.ts";
 import { FIRST_VERSION } from "../lib/version.ts";
 import { buckets } from "../storage/buckets.ts";
-import { getMinRelease, type NewRequestKind } from "./supported-since.ts";
+import { getRequiredCapability } from "./entry-kinds.ts";
 import type { RaftRequest } from "./raft-request.ts";
 import { Replica } from "./testing/replica.ts";
 
 const key = Buffer.from("a");
 const put: RaftRequest = { kind: "put", message: PutRequest.create({ key }), caller };
-const added: Record<NewRequestKind, RaftRequest> = {
+const added = {
   historyPurge: { kind: "historyPurge", message: PurgeRequest.create({ key }), caller },
   invitation: { kind: "invitation", message: InvitationChange.create(), caller },
   settingsChange: { kind: "settingsChange", message: SettingsChangeRequest.create(), caller },
@@ -27,7 +28,7 @@ const added: Record<NewRequestKind, RaftRequest> = {
     message: RestoreRequest.create({ id: "0".repeat(16) }),
     caller,
   },
-};
+} satisfies Record<string, RaftRequest>;
 
 const setting: RaftRequest = {
   kind: "settingsChange",
@@ -41,9 +42,10 @@ for (const request of Object.values(added)) {
     await replica.catchUp([put]);
     assert.equal(replica.state.cluster.neededRelease, FIRST_VERSION);
     await replica.catchUp([put, request, put]);
-    assert.equal(replica.state.cluster.neededRelease, getMinRelease(request.kind));
     await replica.restart();
-    assert.equal(replica.state.cluster.neededRelease, getMinRelease(request.kind));
+    const capability = getRequiredCapability(request)!;
+    assert.deepEqual(replica.state.cluster.neededCapabilities, [capability]);
+    assert.equal(replica.state.cluster.neededRelease, CAPABILITY_SINCE[capability]);
     await replica.close();
   });
 }
@@ -57,4 +59,12 @@ test("settings or invitations written by an earlier build raise the minimum rele
     assert.equal(replica.state.cluster.neededRelease, "0.2.0");
     await replica.close();
   }
+});
+
+test("an entry of an unknown kind stops the member, and is not counted as applied", async () => {
+  const replica = await Replica.open({ wallMs: () => 1 });
+  const field2999 = Buffer.of(0xba, 0xbb, 0x01, 0x00);
+  assert.throws(() => replica.apply(field2999), /log entry 1 is of a kind that this build/);
+  assert.equal(replica.state.applied.index, 0);
+  await replica.close();
 });
