@@ -54,6 +54,11 @@ interface Promotion {
   readonly spread: ExpirySpread | undefined;
 }
 
+export interface LoadedLeases extends Pick<Lessor, "attach" | "detach"> {
+  /** Discards the lessor's leases in favor of these. */
+  adopt(): void;
+}
+
 export class Lessor {
   /** Totals since startup. */
   readonly counts: LeaseCounts = { granted: 0, renewed: 0, revoked: 0 };
@@ -84,12 +89,12 @@ export class Lessor {
    */
   static async open(options: LessorOptions): Promise<Lessor> {
     const lessor = new Lessor(options);
-    await lessor.recover(options.backend);
+    (await lessor.load(options.backend)).adopt();
     return lessor;
   }
 
-  /** Discards all leases and loads those in `backend`, for example after installing a snapshot. */
-  async recover(backend: Backend): Promise<void> {
+  /** Reads the leases in `backend`, for example a received snapshot. The current leases stay in use until `adopt`. */
+  async load(backend: Backend): Promise<LoadedLeases> {
     const leases = new Map<bigint, Lease>();
     for await (const entries of entryBatches(backend.iterate(buckets.lease))) {
       for (const [, value] of entries) {
@@ -97,11 +102,17 @@ export class Lessor {
         leases.set(lease.id, lease);
       }
     }
-    this.#backend = backend;
-    this.#leases = leases;
-    this.#expiryQueue.clear();
-    this.#checkpointQueue.clear();
-    if (this.#isPrimary) this.promote(0);
+    return {
+      attach: (id, key) => leases.get(id)?.attach(key),
+      detach: (id, key) => leases.get(id)?.detach(key),
+      adopt: () => {
+        this.#backend = backend;
+        this.#leases = leases;
+        this.#expiryQueue.clear();
+        this.#checkpointQueue.clear();
+        if (this.#isPrimary) this.promote(0);
+      },
+    };
   }
 
   get isPrimary(): boolean {

@@ -181,7 +181,7 @@ export class MemberCore {
       checkpoint: async () => {
         const written = await timed(clock, measurements.checkpoint, () => state.checkpoint());
         // The log must not be released while a crash would still lead back to the store before a live restore.
-        await this.restorer.activated;
+        await state.activated;
         return written;
       },
       retainedAfter: this.#context.retainedAfter,

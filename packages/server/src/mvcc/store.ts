@@ -56,8 +56,8 @@ export interface StoreOptions {
   /** The foreground requests that large reads and compactions yield to. */
   readonly foreground?: Foreground;
   readonly leases: LeaseHooks;
-  /** Takes a checkpoint and returns a read-only view of it (see `backend.frozenView`). */
-  readonly freeze: () => Promise<FrozenView>;
+  /** Takes a checkpoint of this backend and returns a read-only view of it (see `backend.frozenView`). */
+  readonly freeze: (backend: Backend) => Promise<FrozenView>;
   readonly log?: Log | undefined;
   /** Called when background work fails because of an engine error or a bug. The process must exit. */
   readonly onFatal: (error: Error) => void;
@@ -300,8 +300,6 @@ export class Store {
       await this.repairPages();
       return this.#computeHash(state, scope);
     });
-    // If a restore happened in the meantime, the view may have shown the new contents.
-    if (state !== this.#state) return this.hashByRevision(revision, forPeerCheck);
     return { ...hash, currentRevision };
   }
 
@@ -319,13 +317,14 @@ export class Store {
 
   /**
    * Replaces all state with the contents of `backend`, for example after installing a snapshot. The old state
-   * serves reads until the new one is loaded. The lessor must have loaded the new leases, and nothing may be
-   * applied meanwhile.
+   * serves reads until the new one is loaded, and nothing may be applied meanwhile. The new keys are attached to
+   * `leases`. `onSwitch` is called synchronously with the switch.
    */
-  async restore(backend: Backend): Promise<void> {
-    const restored = await load(this.#options, backend);
-    // No await after this point: the caller swaps the backend in the same event-loop iteration.
+  async restore(backend: Backend, leases?: LeaseHooks, onSwitch?: () => void): Promise<void> {
+    const restored = await load({ ...this.#options, ...(leases && { leases }) }, backend);
     this.#state = restored.state;
+    this.#hashes.length = 0;
+    onSwitch?.();
     this.#startBackgroundWork(restored);
     this.#onRestore?.();
   }
@@ -400,15 +399,8 @@ export class Store {
   }
 
   #imageContext(state: StoreState): ImageContext {
-    const { clock, foreground, freeze } = this.#options;
-    const isWriting = (): boolean => this.incrementalWrite !== undefined;
-    return {
-      clock,
-      foreground,
-      freeze,
-      isCanceled: () => this.#isStale(state),
-      isIncrementalWriteOpen: isWriting,
-    };
+    const isIncrementalWriteOpen = (): boolean => this.incrementalWrite !== undefined;
+    return { ...this.#compactionContext(state), isIncrementalWriteOpen };
   }
 
   /** True if the store is closed or `state` has been replaced. */
@@ -443,7 +435,8 @@ export class Store {
   }
 
   #compactionContext(state: StoreState): CompactionContext {
-    const { clock, foreground, freeze, archive } = this.#options;
+    const { clock, foreground, archive } = this.#options;
+    const freeze = (): Promise<FrozenView> => this.#options.freeze(state.backend);
     const isCanceled = (): boolean => this.#isStale(state);
     const images = this.#images;
     const beforeRemoval = async (revision: number, maxKeyRevision: number): Promise<void> => {
@@ -477,7 +470,7 @@ export class Store {
     const { compactRevision } = scope;
     state.pins.pin(compactRevision);
     try {
-      const view = await this.#options.freeze();
+      const view = await this.#options.freeze(state.backend);
       try {
         return await hashKeyValues(state, view, scope, this.#options);
       } finally {

@@ -1,5 +1,7 @@
 /** Queries the retained history: earlier contents of the store, and who changed them. */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { StoreReplacedError } from "../../mvcc/replaceable-backend.ts";
+import type { StoreState } from "../../mvcc/store-state.ts";
 import type { Purge } from "../archive/purges.ts";
 import type { KeyInterval } from "../archive/segment-reader.ts";
 import type { TimedRevision } from "../revision-meta/revision-meta-store.ts";
@@ -27,12 +29,17 @@ export interface ResultBatch<T> {
 
 export class HistoryReader {
   readonly #sources: () => HistorySources;
+  readonly #state: StoreState;
   /** Cached between batches, because a new view rereads all segment directories. */
   #view: HistoryView | undefined = undefined;
 
-  /** Create one per request. The sources change when another member's snapshot replaces the store. */
+  /**
+   * Create one per request. It fails with `StoreReplacedError` once the store has been replaced, because the rest of
+   * its result would come from another history.
+   */
   constructor(sources: () => HistorySources) {
     this.#sources = sources;
+    this.#state = sources().store.state;
   }
 
   /** Returns the oldest readable revision and its timestamp (0 if unknown). */
@@ -137,8 +144,8 @@ export class HistoryReader {
   #currentView(): HistoryView {
     const sources = this.#sources();
     const { archive, store } = sources;
-    const isValid = this.#view?.version === archive.version && this.#view.state === store.state;
-    if (!isValid) this.#view = new HistoryView(sources);
-    return this.#view!;
+    if (store.state !== this.#state) throw new StoreReplacedError();
+    if (this.#view?.version !== archive.version) this.#view = new HistoryView(sources);
+    return this.#view;
   }
 }

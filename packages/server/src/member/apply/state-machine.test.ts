@@ -2,12 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { hashToken } from "../../auth/simple-tokens.ts";
 import { MemoryFileSystem } from "../../env/memory-file-system.ts";
+import { StoreReplacedError } from "../../mvcc/replaceable-backend.ts";
 import { createConfState, type SnapshotMetadata } from "../../raft/messages.ts";
 import type { Backend } from "../../storage/backend.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openBackend } from "../../storage/open-backend.ts";
 import { type SimClock, SimTime } from "../../testing/sim/sim-clock.ts";
-import { decodeApplied, encodeApplied } from "./applied.ts";
+import { encodeApplied } from "./applied.ts";
 import { StateMachine } from "./state-machine.ts";
 
 function appliedAt(index: number): SnapshotMetadata {
@@ -61,7 +62,7 @@ test("a checkpoint of a replaced backend is never attributed to the snapshot tha
 
   // The snapshot is installed while one checkpoint is in flight and two more are queued.
   const first = state.checkpoint();
-  const view = state.freeze();
+  const view = assert.rejects(state.freeze(), StoreReplacedError);
   const second = state.checkpoint();
   await runUntilSettled(time, state.replace(staged));
   assert.equal(state.applied.index, 100);
@@ -71,9 +72,7 @@ test("a checkpoint of a replaced backend is never attributed to the snapshot tha
     "the checkpoint belongs to the replaced backend",
   );
   assert.equal(await runUntilSettled(time, second), undefined);
-  const { applied } = await runUntilSettled(time, view);
-  assert.equal(decodeApplied(applied).index, 7);
-  await (await view).close();
+  await runUntilSettled(time, view);
 
   // The new backend accepts checkpoints, and the old one closes without error.
   assert.equal((await runUntilSettled(time, state.checkpoint()))?.index, 100);
@@ -121,7 +120,7 @@ test("a checkpoint of a replaced and closed backend is not treated as a failure"
   ];
   const options = { backend: old, clock, leaseTtlSecondsMin: 1, onFatal: assert.ifError };
   const state = await runUntilSettled(time, StateMachine.load(options));
-  const first = state.freeze().then((view) => view.close());
+  const first = assert.rejects(state.freeze(), StoreReplacedError);
   const closing = first.then(() => old.close());
   const waiting = state.checkpoint();
   await runUntilSettled(time, state.replace(staged));

@@ -1,6 +1,7 @@
 /**
  * All replicated state (keys, leases, users, membership, alarms), held in memory and backed by one store. It
- * changes only when log entries are applied, and is replaced entirely when a snapshot is installed.
+ * changes only when log entries are applied, and is replaced entirely by a Raft snapshot or a live restore. It owns
+ * that replacement: it hands out the backend only as a `ReplaceableBackend`, and switches all state at once.
  */
 import { AuthStore } from "../../auth/auth-store.ts";
 import { RequestPermissions } from "../../auth/request-permissions.ts";
@@ -27,11 +28,13 @@ import {
 } from "../../mvcc/compaction/compact-marks.ts";
 import type { IndexImageOptions } from "../../mvcc/index/image-policy.ts";
 import { INCREMENTAL_DELETE_KEYS_MIN } from "../../mvcc/txn/incremental-delete.ts";
+import { ReplaceableBackend, StoreReplacedError } from "../../mvcc/replaceable-backend.ts";
 import { Store } from "../../mvcc/store.ts";
 import { Foreground } from "../../mvcc/time-slicer.ts";
 import { createConfState, type Entry, type SnapshotMetadata } from "../../raft/messages.ts";
 import type { AppliedState, Backend, FrozenView } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
+import type { StagedStore } from "../../storage/store-dir.ts";
 import { ClusterSettings } from "../settings/cluster-settings.ts";
 import { AlarmStore } from "./alarm-store.ts";
 import { decodeApplied, encodeApplied } from "./applied.ts";
@@ -68,7 +71,7 @@ const TOKEN_TTL_MS = 5 * 60 * 1000;
  * position of another.
  */
 interface LiveBackend {
-  readonly backend: Backend;
+  readonly backend: ReplaceableBackend;
   /** The last entry applied, and the membership after it. */
   applied: SnapshotMetadata;
 }
@@ -84,8 +87,7 @@ export class StateMachine {
   readonly archive: Archive | undefined;
   readonly #options: StateMachineOptions;
   #live: LiveBackend;
-  /** True while `replace` loads another backend. The in-memory state is then a mix of both. */
-  #isReplacing = false;
+  #activation: Promise<void> = Promise.resolve();
   #store!: Store;
   #cluster!: Cluster;
   #alarms!: AlarmStore;
@@ -98,13 +100,18 @@ export class StateMachine {
   #backup!: BackupStore;
   #restores!: RestoreStore;
 
-  private constructor(options: StateMachineOptions, lessor: Lessor, leaseClock: LeaseClock) {
+  private constructor(
+    options: StateMachineOptions,
+    backend: ReplaceableBackend,
+    lessor: Lessor,
+    leaseClock: LeaseClock,
+  ) {
     this.#options = options;
     this.lessor = lessor;
     this.leaseClock = leaseClock;
     const { clock, tokenTtlMs: ttlMs = TOKEN_TTL_MS } = options;
     this.tokens = new SimpleTokens({ clock, ttlMs });
-    this.#live = this.#attachBackend(options.backend);
+    this.#live = this.#attachBackend(backend);
     this.archive = this.#createArchive(options);
   }
 
@@ -124,11 +131,12 @@ export class StateMachine {
 
   /** Loads the state of the backend's last checkpoint. */
   static async load(options: StateMachineOptions): Promise<StateMachine> {
-    const { backend, clock, leaseTtlSecondsMin: minTtlSeconds } = options;
+    const backend = new ReplaceableBackend(options.backend);
+    const { clock, leaseTtlSecondsMin: minTtlSeconds } = options;
     const { leaseCheckpoints: checkpoints = false } = options;
     const leaseClock = new LeaseClock({ clock, minTtlSeconds });
     const lessor = await Lessor.open({ backend, clock: leaseClock, minTtlSeconds, checkpoints });
-    const state = new StateMachine(options, lessor, leaseClock);
+    const state = new StateMachine(options, backend, lessor, leaseClock);
     state.#cluster = await Cluster.load(backend);
     state.#alarms = await AlarmStore.load(backend);
     state.#setAuth(await AuthStore.load(backend));
@@ -143,7 +151,7 @@ export class StateMachine {
       leases: lessor,
       archive: state.archive,
       ...(options.images !== undefined && { images: options.images }),
-      freeze: () => state.freeze(),
+      freeze: (of) => state.#freeze(of),
       log: options.log,
       onFatal: options.onFatal,
     });
@@ -159,7 +167,7 @@ export class StateMachine {
     return this.#options.longDeleteKeysMin ?? INCREMENTAL_DELETE_KEYS_MIN;
   }
 
-  get backend(): Backend {
+  get backend(): ReplaceableBackend {
     return this.#live.backend;
   }
 
@@ -244,63 +252,81 @@ export class StateMachine {
     try {
       await live.backend.checkpoint(() => {
         written = live.applied;
-        return this.#onCheckpointStart(live);
+        return this.#onCheckpointStart();
       });
     } catch (error) {
-      // A replaced backend is closed, so its checkpoint errors can be ignored.
-      if (live === this.#live) throw error;
+      if (!(error instanceof StoreReplacedError)) throw error;
     }
     return live === this.#live ? written : undefined;
   }
 
-  /** Called synchronously when a checkpoint starts. Records written here are included in it. */
-  #onCheckpointStart(live: LiveBackend): AppliedState {
-    // During a replacement the in-memory state does not match the backend, so the counts are unknown.
-    const isCurrent = live === this.#live && !this.#isReplacing;
-    saveRecordCounts(live.backend, isCurrent ? this : undefined);
-    if (isCurrent) this.#revisionMeta.save();
-    if (isCurrent) this.logHash.save(live.backend);
-    if (isCurrent && this.#backup.timeline !== undefined) {
-      writeCheckpointPosition(live.backend, this.position);
-    }
+  /** Called synchronously when a checkpoint of the live backend starts. Records written here are included in it. */
+  #onCheckpointStart(): AppliedState {
+    const { backend, applied } = this.#live;
+    saveRecordCounts(backend, this);
+    this.#revisionMeta.save();
+    this.logHash.save(backend);
+    if (this.#backup.timeline !== undefined) writeCheckpointPosition(backend, this.position);
     // A member can be rolled back for as long as another one runs an older release.
-    live.backend.mayUseBlobFiles = isCurrent && this.#cluster.allSupport("blob-files");
-    return encodeApplied(live.applied);
+    backend.mayUseBlobFiles = this.#cluster.allSupport("blob-files");
+    return encodeApplied(applied);
   }
 
   /**
    * Takes a checkpoint and returns a view of exactly that state, to be read in time slices. The caller must close it.
    */
-  async freeze(): Promise<FrozenView> {
-    const live = this.#live;
-    const view = await live.backend.frozenView(() => this.#onCheckpointStart(live));
+  freeze(): Promise<FrozenView> {
+    return this.#freeze(this.backend);
+  }
+
+  async #freeze(backend: Backend): Promise<FrozenView> {
+    const view = await backend.frozenView(() => this.#onCheckpointStart());
     return new YieldingView(view, this.clock, this.foreground);
   }
 
+  /** Resolves when the store in use is also the one that a restart would open. Rejects if a switch failed. */
+  get activated(): Promise<void> {
+    return this.#activation;
+  }
+
   /**
-   * Replaces the state with the contents of another backend. No entries may be applied in the meantime. The
-   * old backend stays open.
+   * Replaces the state with the contents of a staged store, and removes the old store. No entries may be applied in the
+   * meantime. `onReplaced` is called as soon as the new state is in use.
    */
-  async replace(backend: Backend): Promise<void> {
-    this.#isReplacing = true;
+  switchTo(staged: Pick<StagedStore, "activate">, onReplaced?: () => void): Promise<void> {
+    this.#activation = staged.activate((backend) => this.replace(backend, onReplaced));
+    return this.#activation;
+  }
+
+  /**
+   * The in-memory part of `switchTo`. Readers see the old state until everything is loaded. Resolves when the old
+   * backend has no readers, and leaves it open.
+   */
+  async replace(replacement: Backend, onReplaced?: () => void): Promise<void> {
+    const backend = new ReplaceableBackend(replacement);
     const cluster = await Cluster.load(backend);
     const alarms = await AlarmStore.load(backend);
     const auth = await AuthStore.load(backend);
     const revisionMeta = await RevisionMetaStore.load(backend);
-    await this.lessor.recover(backend);
-    await this.#store.restore(backend);
-    this.archive?.reset(backend, compactionMarks(backend));
-    this.#cluster = cluster;
-    this.#alarms = alarms;
-    this.#setAuth(auth);
-    this.#revisionMeta = revisionMeta;
-    this.#loadRecords(backend);
-    this.#inferMinRelease();
-    checkRecordCounts(backend, this);
-    // The entries covered by the snapshot may have deleted users or changed passwords.
-    this.tokens.invalidateAll();
-    this.#live = this.#attachBackend(backend);
-    this.#isReplacing = false;
+    const leases = await this.lessor.load(backend);
+    let retired: Promise<void> | undefined;
+    await this.#store.restore(backend, leases, () => {
+      retired = this.#live.backend.retire();
+      this.#live = this.#attachBackend(backend);
+      leases.adopt();
+      this.archive?.reset(backend, compactionMarks(backend));
+      this.#cluster = cluster;
+      this.#alarms = alarms;
+      this.#setAuth(auth);
+      this.#revisionMeta = revisionMeta;
+      this.#loadRecords(backend);
+      this.#inferMinRelease();
+      checkRecordCounts(backend, this);
+      // The entries covered by the snapshot may have deleted users or changed passwords.
+      this.tokens.invalidateAll();
+      onReplaced?.();
+    });
+    await retired;
   }
 
   /**
@@ -326,14 +352,11 @@ export class StateMachine {
     this.#permissions = new RequestPermissions({ auth, getLeaseKeys: keysOf });
   }
 
-  #attachBackend(backend: Backend): LiveBackend {
-    const live = { backend, applied: loadAppliedPosition(backend) };
-    this.logHash.load(backend, live.applied.index);
-    backend.onFatal((error) => {
-      // Ignore errors from a replaced backend, which may fail while it waits for free disk space.
-      if (live === this.#live) this.#options.onFatal(error);
-    });
-    return live;
+  #attachBackend(backend: ReplaceableBackend): LiveBackend {
+    backend.onFatal(this.#options.onFatal);
+    const applied = loadAppliedPosition(backend);
+    this.logHash.load(backend, applied.index);
+    return { backend, applied };
   }
 }
 

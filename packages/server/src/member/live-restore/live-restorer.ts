@@ -54,7 +54,6 @@ export class LiveRestorer {
   #build: Build | undefined;
   /** Settles when the discarded stores are gone and no switch is running. */
   #settled: Promise<unknown> = Promise.resolve();
-  #activation: Promise<void> = Promise.resolve();
   #isSwitching = false;
   #isReporting = false;
   #isStopped = false;
@@ -67,11 +66,6 @@ export class LiveRestorer {
   /** True while a second store exists. */
   get isStaging(): boolean {
     return this.#build !== undefined || this.#isSwitching;
-  }
-
-  /** Resolves when the store in use is also the one that a restart would open. Rejects if the switch failed. */
-  get activated(): Promise<void> {
-    return this.#activation;
   }
 
   /** Call on every tick. A quota of 0 means none. */
@@ -116,32 +110,27 @@ export class LiveRestorer {
     request: RaftRequest,
     applied: SnapshotMetadata,
   ): Promise<void> {
-    const { state, log } = this.#options;
+    const { state, electionTimeoutMs, log } = this.#options;
     const previousRevision = state.store.currentRevision;
-    for (;;) {
+    let staged: StagedStore | undefined;
+    while (staged === undefined) {
       try {
-        const staged = await this.#complete(accepted, request, applied);
-        this.#activation = staged.activate((backend) => this.#adopt(backend));
-        break;
+        staged = await this.#complete(accepted, request, applied);
       } catch (error) {
         if (!isOutOfSpace(error) || this.#isStopped) throw error;
         log.warn("a live restore is waiting for free disk space", { error });
         await sleep(state.clock, RETRY_MS);
       }
     }
-    await this.#activation;
+    await state.switchTo(staged, () => {
+      // The restored leases could not be renewed until now.
+      if (state.lessor.isPrimary) state.lessor.promote(electionTimeoutMs);
+    });
     log.warn("replaced the cluster's contents with a restored snapshot", {
       user: request.caller.user,
       "previous-revision": previousRevision,
       revision: state.store.currentRevision,
     });
-  }
-
-  async #adopt(backend: Backend): Promise<void> {
-    const { state, electionTimeoutMs } = this.#options;
-    await state.replace(backend);
-    // The leases could not be renewed while the key index was loading.
-    if (state.lessor.isPrimary) state.lessor.promote(electionTimeoutMs);
   }
 
   async #complete(

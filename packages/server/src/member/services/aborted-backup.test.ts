@@ -1,16 +1,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nodeClock } from "../../env/node-env.ts";
+import { ReplaceableBackend } from "../../mvcc/replaceable-backend.ts";
 import { TestStore } from "../../mvcc/testing/test-store.ts";
 import { yieldToEventLoop } from "../../mvcc/time-slicer.ts";
 import { MaintenanceService, type MaintenanceServiceOptions } from "./maintenance-service.ts";
 
 test("an aborted backup closes without waiting for its reader, and the next read fails", async (t) => {
-  const state = await TestStore.open();
+  const { store, backend } = await TestStore.open();
+  const state = { store, backend: new ReplaceableBackend(backend) };
   async function* endless() {
     for (;;) yield Buffer.alloc(1);
   }
-  const file = { chunks: endless(), omitted: [], close: t.mock.fn() };
+  const file = { chunks: endless(), omitted: [], close: t.mock.fn(async () => {}) };
   const measurements = { backup: { observe: () => undefined } };
   const options = { state, measurements, clock: nodeClock, openSnapshotFile: async () => file };
   const service = new MaintenanceService(options as unknown as MaintenanceServiceOptions);

@@ -32,6 +32,7 @@ import type { RaftDriver } from "../log/raft-driver.ts";
 import { type Measurements, timed } from "../measurements.ts";
 import type { SnapshotFile } from "../member-options.ts";
 import type { BackupStream } from "../interfaces.ts";
+import { openBoundSnapshotFile } from "../snapshots/bound-snapshot-file.ts";
 import { etcdBuckets, hashBuckets } from "../snapshots/etcd-buckets.ts";
 import type { LowDiskMonitor } from "../space/low-disk-monitor.ts";
 import type { SpaceGuard } from "../space/space-guard.ts";
@@ -228,7 +229,9 @@ export class MaintenanceService {
   async #openFile(isPartial: boolean): Promise<SnapshotFile> {
     const { openSnapshotFile, state } = this.#options;
     await this.#reopening;
-    return openSnapshotFile(() => state.checkpoint(), isPartial) ?? this.#openFileInline(isPartial);
+    const open = (): Promise<SnapshotFile> =>
+      openSnapshotFile(() => state.checkpoint(), isPartial) ?? this.#openFileInline(isPartial);
+    return openBoundSnapshotFile(state, open);
   }
 
   /** Creates the backup in time slices on the event loop. */

@@ -168,7 +168,7 @@ export async function installSnapshot(
   const staged = snapshots.take(metadata);
   assert(staged !== undefined, `snapshot at ${metadata.index} was never received`);
   const { index, term } = metadata;
-  await staged.activate((backend) => state.replace(backend));
+  await state.switchTo(staged);
   const stored = stableLog.initialState().hardState;
   const hardState =
     message.term === 0

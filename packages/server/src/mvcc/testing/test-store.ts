@@ -6,7 +6,7 @@ import { MemoryFileSystem } from "../../env/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
 import type { Prng } from "../../lib/prng.ts";
-import type { AppliedState, Backend } from "../../storage/backend.ts";
+import type { AppliedState, Backend, FrozenView } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { type Engine, ListBatch } from "../../storage/engine.ts";
 import { entryBatches } from "../../storage/entry-batches.ts";
@@ -16,7 +16,7 @@ import type { IndexImageOptions } from "../index/image-policy.ts";
 import { toKeyInterval } from "../key-interval.ts";
 import type { HistoryTarget } from "../records/etcd-records.ts";
 import { encodeRevision, REVISION_BYTES } from "../revision.ts";
-import { Store, type StoreOptions } from "../store.ts";
+import { Store } from "../store.ts";
 
 export const DIRECTORY = "/store";
 
@@ -144,7 +144,7 @@ export class TestStore {
   }
 
   /** Takes a checkpoint and returns a view of it, as a member does. */
-  get freeze(): StoreOptions["freeze"] {
+  get freeze(): () => Promise<FrozenView> {
     return () => this.backend.frozenView(this.#nextApplied);
   }
 

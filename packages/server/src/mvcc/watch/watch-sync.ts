@@ -7,6 +7,7 @@ import { toError } from "../../lib/error-code.ts";
 import { FifoQueue } from "../../lib/fifo-queue.ts";
 import type { Change } from "../change.ts";
 import { CorruptRecordError } from "../records/corrupt-records.ts";
+import { StoreReplacedError } from "../replaceable-backend.ts";
 import type { Store } from "../store.ts";
 import { TimeSlicer, yieldToEventLoop } from "../time-slicer.ts";
 import type { ChangeWindow } from "./change-window.ts";
@@ -88,7 +89,10 @@ export class WatchSync {
   async #run(): Promise<void> {
     try {
       while (this.#unsynced.size > 0 && !this.#options.store.isClosed) {
-        await this.#runRound();
+        await this.#runRound().catch((error: unknown) => {
+          // The watchers have kept their positions, from which the next round reads the new store.
+          if (!(error instanceof StoreReplacedError)) throw error;
+        });
         await yieldToEventLoop(this.#options.clock);
       }
     } catch (error) {
@@ -191,11 +195,14 @@ export class WatchSync {
     if (first === undefined) return;
     const from = Math.min(...ready.map(({ nextRevision }) => nextRevision));
     const withPrevious = ready.some((watcher) => watcher.withPrevious);
-    const batches = readHistory(store.state, first, from, { clock, withPrevious });
+    const { state } = store;
+    const batches = readHistory(state, first, from, { clock, withPrevious });
     const slicer = new TimeSlicer(clock);
     let remaining = ready;
     for await (const { changes, throughRevision } of batches) {
       for (const watcher of remaining) {
+        // The header and the previous versions would come from the new store.
+        if (state !== store.state) return;
         const accepted = changes.filter((change) => watcher.accepts(change));
         this.#deliver([watcher], accepted, throughRevision);
         await slicer.pause();
