@@ -12,6 +12,8 @@ import { PermanentError, waitFor } from "./wait-for.ts";
 export const S3_SERVER_KINDS = ["minio", "rclone"] as const;
 export type S3ServerKind = (typeof S3_SERVER_KINDS)[number];
 
+export const MINIO_KMS_KEY_ID = "test-key";
+
 const PACKAGES = { minio: "minio-server", rclone: "rclone", age: "age", "age-keygen": "age" };
 const ACCESS_KEY = "kvorum-test-access-key";
 const SECRET_KEY = "kvorum-test/secret+key";
@@ -93,6 +95,7 @@ export class S3Server {
       HOME: this.#directory,
       MINIO_ROOT_USER: ACCESS_KEY,
       MINIO_ROOT_PASSWORD: SECRET_KEY,
+      MINIO_KMS_SECRET_KEY: `${MINIO_KMS_KEY_ID}:${Buffer.alloc(32, 1).toString("base64")}`,
       MINIO_UPDATE: "off",
       MINIO_BROWSER: "off",
       // Otherwise MinIO rejects a directory on the root file system.

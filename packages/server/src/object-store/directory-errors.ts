@@ -1,7 +1,17 @@
+import { constants } from "node:os";
 import { isOutOfSpace } from "../env/out-of-space.ts";
 import { errorCode, toError } from "../lib/error-code.ts";
 import { DISK_TIMEOUT_MS, DiskTimeoutError } from "./disk-calls.ts";
 import { ObjectStoreError, type ObjectStoreErrorKind } from "./object-store.ts";
+
+/**
+ * NFS reports ESTALE for a cached file or directory that another host has removed or replaced. libuv has no name for
+ * that error, so Node gives only its number.
+ */
+export function isStaleHandle(error: unknown): boolean {
+  if (errorCode(error) === "ESTALE") return true;
+  return error instanceof Error && "errno" in error && error.errno === -constants.errno.ESTALE;
+}
 
 /** Explains a file system error. `action` is a verb with a location, and `uid` is the current user. */
 export function directoryError(action: string, cause: unknown, uid: number): ObjectStoreError {
@@ -16,6 +26,12 @@ function explain(error: Error, uid: number): [ObjectStoreErrorKind, string] {
     return ["unavailable", `the file system has not responded for ${seconds}s; check its mount`];
   }
   if (isOutOfSpace(error)) return ["unavailable", "no space left on device; free some space"];
+  if (isStaleHandle(error)) {
+    return [
+      "unavailable",
+      "stale file handle (ESTALE); if it persists, mount the file system again",
+    ];
+  }
   switch (error.name === "DirectoryAccessError" ? "ENOTDIR" : errorCode(error)) {
     case "EACCES":
     case "EPERM":

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { chownSync, mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
 import { rmdir } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { constants, tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
@@ -11,6 +12,7 @@ import { NodeFileSystem } from "../env/node-file-system.ts";
 import { FaultFileSystem, faultAt } from "../env/testing/fault-file-system.ts";
 import { ManualClock } from "../env/testing/manual-clock.ts";
 import { Prng } from "../lib/prng.ts";
+import { isStaleHandle } from "./directory-errors.ts";
 import { DirectoryStore } from "./directory-store.ts";
 import { DISK_TIMEOUT_MS } from "./disk-calls.ts";
 import { readObject } from "./object-store.ts";
@@ -82,6 +84,40 @@ describe("a directory store in memory", () => {
     assert.equal((await fs.readdir("/x/archive/d")).length, 1);
     await store.removeAbandonedUploads("", clock.wallMs() + 1);
     assert.deepEqual(await fs.readdir("/x/archive/d"), []);
+  });
+
+  test("a stale NFS handle is retried, and never passes for absence", async () => {
+    const stale = { kind: "error", code: "ESTALE" } as const;
+    const data = randomBytes(SIZES.largeBytes);
+    const { fs, store } = inMemory();
+    const operations = [
+      () => store.put("d/a", data),
+      async () => assert.ok(data.equals(await readObject(store, "d/a"))),
+      async () => assert.equal((await store.list("")).length, 1),
+      () => store.delete(["d/missing"]),
+    ];
+    for (const operation of operations) {
+      for (let index = 0; index < 10; index++) {
+        fs.decide = faultAt(index, stale, () => true);
+        await operation();
+      }
+      fs.decide = () => stale;
+      await assert.rejects(operation(), { kind: "unavailable", message: /ESTALE.*mount/ });
+    }
+    const unnamed = { code: "Unknown system error", errno: -constants.errno.ESTALE };
+    assert.ok(isStaleHandle(Object.assign(new Error(), unnamed)));
+  });
+
+  test("a file that another host deletes or replaces during a read is reported as such", async () => {
+    for (const isDeleted of [true, false]) {
+      const { fs, store } = inMemory();
+      await store.put("a", randomBytes(SIZES.largeBytes));
+      const chunks = store.get("a");
+      await chunks.next();
+      await (isDeleted ? store.delete(["a"]) : store.put("a", randomBytes(SIZES.largeBytes)));
+      fs.decide = faultAt(0, { kind: "error", code: "ESTALE" }, ({ kind }) => kind === "read");
+      await assert.rejects(chunks.next(), isDeleted ? { kind: "not-found" } : /was replaced/);
+    }
   });
 
   test("a listing skips a file that vanishes", async () => {

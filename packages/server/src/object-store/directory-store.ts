@@ -3,8 +3,9 @@ import type { Env } from "../env/env.ts";
 import { readFully, writeFully } from "../env/file-io.ts";
 import type { File, FileStat, FileSystem, OpenOptions } from "../env/file-system.ts";
 import { ensurePrivateDirectory } from "../env/private-directory.ts";
-import { errorCode } from "../lib/error-code.ts";
-import { directoryError } from "./directory-errors.ts";
+import { crc32c } from "../lib/crc32c.ts";
+import { errorCode, toError } from "../lib/error-code.ts";
+import { directoryError, isStaleHandle } from "./directory-errors.ts";
 import { DiskCalls } from "./disk-calls.ts";
 import { checkObjectName, closedError, sortByName } from "./object-names.ts";
 import { type ObjectInfo, type ObjectStore, ObjectStoreError } from "./object-store.ts";
@@ -14,6 +15,7 @@ const READ_BYTES = 256 * 1024;
 /** Syncing as the file grows keeps each sync short, for the timeout and for a WAL on the same disk. */
 const SYNC_BYTES = 16 * 1024 * 1024;
 const CREATE_ATTEMPTS = 5;
+const STALE_ATTEMPTS = 3;
 /** The name holds the upload's start time, because file times are not reliable. */
 const TEMPORARY_NAME = /^\.upload-(\d+)-[0-9a-f]+\.tmp$/;
 /** NFS renames a file to such a name if it is deleted while open. */
@@ -47,30 +49,41 @@ export class DirectoryStore implements ObjectStore {
     return this.#pathOf(name);
   }
 
-  put(name: string, data: Uint8Array): Promise<void> {
-    return this.#write(name, [data]);
+  async put(name: string, data: Uint8Array): Promise<void> {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await this.#write(name, [data]);
+      } catch (error) {
+        if (!isStaleHandle(toError(error).cause) || attempt === STALE_ATTEMPTS) throw error;
+      }
+    }
   }
 
   putStream(name: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     return this.#write(name, chunks);
   }
 
+  /** After a stale handle, the file is opened again. It may have been replaced, so what was read must match. */
   async *get(name: string): AsyncGenerator<Uint8Array> {
-    let file: File | undefined;
-    try {
-      const opened = (file = await this.#open(this.localPath(name)));
-      const { size } = await this.#call(() => opened.stat());
-      for (let position = 0; position < size; position += READ_BYTES) {
-        const chunk = Buffer.allocUnsafeSlow(Math.min(READ_BYTES, size - position));
-        const count = await this.#call(() => readFully(opened, chunk, position));
-        if (count < chunk.length) throw new Error("the file was truncated during the read");
-        yield chunk;
+    const checksums: number[] = [];
+    for (let attempt = 1; ; attempt++) {
+      try {
+        let index = 0;
+        for await (const chunk of this.#read(name)) {
+          const checksum = crc32c(chunk);
+          if (index === checksums.length) {
+            checksums.push(checksum);
+            yield chunk;
+          } else if (checksums[index] !== checksum) break;
+          index++;
+        }
+        if (index < checksums.length) throw new Error("the file was replaced during the read");
+        return;
+      } catch (error) {
+        if (isStaleHandle(error) && attempt < STALE_ATTEMPTS) continue;
+        if (errorCode(error) !== "ENOENT") throw this.#error("read", name, error);
+        throw new ObjectStoreError("not-found", `${objectUrl(this.url, name)} does not exist`);
       }
-    } catch (error) {
-      if (errorCode(error) !== "ENOENT") throw this.#error("read", name, error);
-      throw new ObjectStoreError("not-found", `${objectUrl(this.url, name)} does not exist`);
-    } finally {
-      if (file !== undefined) await this.#calls.cleanUp(file.close.bind(file));
     }
   }
 
@@ -120,6 +133,21 @@ export class DirectoryStore implements ObjectStore {
     this.#calls.abortAll(closedError(this.url));
   }
 
+  async *#read(name: string): AsyncGenerator<Uint8Array> {
+    const file = await this.#open(this.localPath(name));
+    try {
+      const { size } = await this.#call(() => file.stat());
+      for (let position = 0; position < size; position += READ_BYTES) {
+        const chunk = Buffer.allocUnsafeSlow(Math.min(READ_BYTES, size - position));
+        const count = await this.#call(() => readFully(file, chunk, position));
+        if (count < chunk.length) throw new Error("the file was truncated during the read");
+        yield chunk;
+      }
+    } finally {
+      await this.#calls.cleanUp(file.close.bind(file));
+    }
+  }
+
   async #write(
     name: string,
     chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
@@ -165,7 +193,8 @@ export class DirectoryStore implements ObjectStore {
         return await this.#open(path, { access: "read-write", create: "exclusive" });
       } catch (error) {
         // Another process may have removed the directory because it was empty.
-        if (errorCode(error) !== "ENOENT" || attempt === CREATE_ATTEMPTS) throw error;
+        const isGone = errorCode(error) === "ENOENT" || isStaleHandle(error);
+        if (!isGone || attempt === CREATE_ATTEMPTS) throw error;
         this.#durableDirectories.clear();
       }
     }
@@ -219,11 +248,15 @@ export class DirectoryStore implements ObjectStore {
     name: string,
     call: (path: string) => Promise<T>,
   ): Promise<T | undefined> {
-    try {
-      return await this.#call(() => call(this.#pathOf(name)));
-    } catch (error) {
-      if (errorCode(error) === "ENOENT") return undefined;
-      throw this.#error(verb, name, error);
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await this.#call(() => call(this.#pathOf(name)));
+      } catch (error) {
+        if (errorCode(error) === "ENOENT") return undefined;
+        // A stale handle does not prove absence: the whole mount may be stale. The retry looks the path up again.
+        if (!isStaleHandle(error) || attempt === STALE_ATTEMPTS)
+          throw this.#error(verb, name, error);
+      }
     }
   }
 

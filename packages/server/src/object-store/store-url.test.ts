@@ -8,6 +8,11 @@ test("store URLs are normalized", () => {
     ["FILE://localhost/a/./b", "file:///a/b", "/a/b"],
     ["file:///C:\\data\\x", "file:///C:/data/x", "C:/data/x"],
     ["file://C:/data", "file:///C:/data", "C:/data"],
+    [
+      "s3://b?sse-kms-key-id=arn:aws:kms:r:1:key/k",
+      "s3://b?sse-kms-key-id=arn:aws:kms:r:1:key/k",
+      "",
+    ],
     ["s3://bucket/", "s3://bucket", ""],
     ["s3://bucket/a%3Fb//c@d/", "s3://bucket/a%3Fb/c@d", "a?b/c@d/"],
     [
@@ -35,6 +40,9 @@ test("invalid store URLs are explained without being quoted", () => {
     ["s3://bucket?region=a&region=b", /sets region twice/],
     ["s3://bucket?endpoint=host:9000", /not an HTTP URL/],
     ["s3://bucket?path-style=yes", /true or false/],
+    ["s3://bucket?sse=kms", /one of AES256, aws:kms/],
+    ["s3://bucket?sse=AES256&sse-kms-key-id=k", /uses no KMS key/],
+    ["s3://bucket?kms-key-id=k", /unknown URL parameter.*sse-kms-key-id/],
     ["s3://host:9000/bucket", /no valid bucket name/],
     ["s3://bucket/100%", /invalid percent escape/],
     ["s3://bucket/a/../b", /contains "\.\."/],

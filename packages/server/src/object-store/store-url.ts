@@ -20,11 +20,15 @@ export interface S3Url {
   readonly region: string | undefined;
   readonly profile: string | undefined;
   readonly isPathStyle: boolean | undefined;
+  /** The server-side encryption to request, as S3 names it. Undefined leaves it to the bucket. */
+  readonly sse: string | undefined;
+  readonly sseKmsKeyId: string | undefined;
 }
 
 export type StoreUrl = DirectoryUrl | S3Url;
 
-const PARAMETERS = ["endpoint", "region", "profile", "path-style"];
+const PARAMETERS = ["endpoint", "region", "profile", "path-style", "sse", "sse-kms-key-id"];
+const SSE_ALGORITHMS = ["AES256", "aws:kms", "aws:kms:dsse"];
 const CREDENTIAL_PARAMETER = /key|secret|token|pass|credential|signature/i;
 const NO_CREDENTIALS =
   "must not contain credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use an AWS profile";
@@ -106,6 +110,11 @@ function parseS3Url(location: string, query: string): S3Url {
     .map((name) => `${name}=${encodePath(parameters.get(name)!)}`)
     .join("&");
   const pathStyle = parameters.get("path-style");
+  const sseKmsKeyId = parameters.get("sse-kms-key-id");
+  const sse = parameters.get("sse") ?? (sseKmsKeyId === undefined ? undefined : "aws:kms");
+  if (sse === "AES256" && sseKmsKeyId !== undefined) {
+    throw new ValueError("sse=AES256 uses no KMS key; set sse=aws:kms or remove sse-kms-key-id");
+  }
   return {
     scheme: "s3",
     text: `s3://${encodePath([bucket, ...segments].join("/"))}${search && `?${search}`}`,
@@ -115,6 +124,8 @@ function parseS3Url(location: string, query: string): S3Url {
     region: parameters.get("region"),
     profile: parameters.get("profile"),
     isPathStyle: pathStyle === undefined ? undefined : pathStyle === "true",
+    sse,
+    sseKmsKeyId,
   };
 }
 
@@ -122,8 +133,10 @@ function parseParameters(query: string): Map<string, string> {
   const parameters = new Map<string, string>();
   for (const pair of query.split("&").filter((part) => part !== "")) {
     const [name = "", ...rest] = pair.split("=");
-    if (CREDENTIAL_PARAMETER.test(name)) throw new ValueError(`the URL ${NO_CREDENTIALS}`);
     if (!PARAMETERS.includes(name)) {
+      if (CREDENTIAL_PARAMETER.test(name) && !/kms/i.test(name)) {
+        throw new ValueError(`the URL ${NO_CREDENTIALS}`);
+      }
       const shown = /^[a-z][a-zA-Z_-]{0,19}$/.test(name) ? ` ${quote(name)}` : "";
       throw new ValueError(`unknown URL parameter${shown}; use ${PARAMETERS.join(", ")}`);
     }
@@ -140,6 +153,12 @@ function parseParameter(name: string, value: string): string {
   if (name === "region") return parseRegion(value, source);
   if (name === "path-style" && value !== "true" && value !== "false") {
     throw new ValueError(`${source} must be true or false`);
+  }
+  if (name === "sse" && !SSE_ALGORITHMS.includes(value)) {
+    throw new ValueError(`${source} must be one of ${SSE_ALGORITHMS.join(", ")}`);
+  }
+  if (name === "sse-kms-key-id" && !/^[!-~]+$/.test(value)) {
+    throw new ValueError(`${source} is not a KMS key's ID, alias or ARN; copy it again`);
   }
   return value;
 }

@@ -1,9 +1,18 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { Attempts, type OpenResponse, type S3Client } from "./s3-client.ts";
-import { notS3Failure, S3Failure } from "./s3-failure.ts";
+import { hasCode, notS3Failure, S3Failure } from "./s3-failure.ts";
 
-/** Streams an object. After an interruption it continues where it stopped, unless the object was replaced. */
-export async function* download(client: S3Client, key: string): AsyncGenerator<Uint8Array> {
+/**
+ * Streams an object. After an interruption it continues where it stopped, unless the object was replaced.
+ *
+ * S3 denies access to a missing key unless the caller may list the whole bucket, which a policy for one prefix does not
+ * allow. `isAbsent` tells the two cases apart.
+ */
+export async function* download(
+  client: S3Client,
+  key: string,
+  isAbsent?: () => Promise<boolean>,
+): AsyncGenerator<Uint8Array> {
   let offset = 0;
   let version: string | undefined;
   let totalBytes = Number.NaN;
@@ -33,6 +42,9 @@ export async function* download(client: S3Client, key: string): AsyncGenerator<U
         `the server sent ${offset} of ${totalBytes} bytes; try again`,
       );
     } catch (error) {
+      if (hasCode(error, "AccessDenied") && (await isAbsent?.()) === true) {
+        throw new S3Failure("not-found", "the object does not exist");
+      }
       await client.prepareRetry(error, attempts);
     } finally {
       response?.release();

@@ -5,34 +5,50 @@ import {
   type IncomingMessage,
   request,
 } from "node:http";
-import type { RequestOptions } from "node:https";
 import type { Clock } from "../../env/env.ts";
 import { createDeferred } from "../../lib/deferred.ts";
-import { networkFailure, notS3Failure, S3Failure, TIMEOUT } from "./s3-failure.ts";
+import type { Route } from "./connections.ts";
+import {
+  FINAL_TIMEOUT,
+  networkFailure,
+  notS3Failure,
+  S3Failure,
+  timeoutFailure,
+} from "./s3-failure.ts";
 
+const INACTIVITY_MS = 10_000;
+const SLOW_REQUEST_MS = 300_000;
 const WRITE_BYTES = 128 * 1024;
 /** A server that rejects a larger body may reset the connection before its response can be read. */
 const EXPECT_CONTINUE_BYTES = 1024 * 1024;
 const CONTINUE_WAIT_MS = 1_000;
 const TEXT_BYTES_MAX = 16 * 1024 * 1024;
 
+export interface ExchangeOptions extends Route {
+  readonly method: string;
+  /**
+   * Given for a request that the server may work on for minutes. After each period of silence, it tests whether the
+   * server still responds to other requests.
+   */
+  readonly isServerAlive: (() => Promise<boolean>) | undefined;
+}
+
 export class HttpExchange {
   status = 0;
   headers: IncomingHttpHeaders = {};
   readonly #clock: Clock;
   readonly #origin: string;
-  readonly #timeoutMs: number;
+  readonly #isServerAlive: ExchangeOptions["isServerAlive"];
   readonly #request: ClientRequest;
   readonly #response = createDeferred<IncomingMessage>();
   #chunks: AsyncIterator<Buffer> | undefined;
   #failure: S3Failure | undefined;
 
-  /** `options.agent` must match the URL's scheme. */
-  constructor(clock: Clock, url: URL, options: RequestOptions, timeoutMs: number) {
+  constructor(clock: Clock, url: URL, { method, options, proxy, isServerAlive }: ExchangeOptions) {
     this.#clock = clock;
-    this.#origin = url.origin;
-    this.#timeoutMs = timeoutMs;
-    this.#request = request(url, options);
+    this.#origin = proxy?.name ?? url.origin;
+    this.#isServerAlive = isServerAlive;
+    this.#request = request(url, { ...options, method });
     this.#request.on("error", this.#response.reject);
     this.#request.on("response", (response) => {
       // `read` gets the error. This listener prevents a crash if nothing is reading.
@@ -88,19 +104,38 @@ export class HttpExchange {
   close(failure?: S3Failure): void {
     this.#failure ??= failure;
     this.#request.destroy();
+    // A request that is still waiting for its connection reports no error.
+    if (failure !== undefined) this.#response.reject(failure);
   }
 
   async #wait<T>(progress: Promise<T>): Promise<T> {
-    const timer = this.#clock.setTimer(this.#timeoutMs, () => {
-      const text = `${this.#origin} has not responded for ${this.#timeoutMs / 1000}s; check the server and the network`;
-      this.close(new S3Failure("unavailable", text, TIMEOUT));
-    });
+    let isWaiting = true;
+    let silentMs = 0;
+    const onSilence = (): void => {
+      silentMs += INACTIVITY_MS;
+      if (this.#isServerAlive === undefined) {
+        return this.close(timeoutFailure(this.#origin, silentMs));
+      }
+      if (silentMs >= SLOW_REQUEST_MS) return this.close(tooSlowFailure(this.#origin));
+      void this.#isServerAlive().then((isAlive) => {
+        if (!isWaiting) return;
+        if (isAlive) timer = this.#clock.setTimer(INACTIVITY_MS, onSilence);
+        else this.close(timeoutFailure(this.#origin, silentMs, FINAL_TIMEOUT));
+      });
+    };
+    let timer = this.#clock.setTimer(INACTIVITY_MS, onSilence);
     try {
       return await progress;
     } catch (error) {
       throw this.#failure ?? networkFailure(error, this.#origin);
     } finally {
+      isWaiting = false;
       timer.cancel();
     }
   }
+}
+
+function tooSlowFailure(origin: string): S3Failure {
+  const text = `${origin} is up, but has not finished the request in ${SLOW_REQUEST_MS / 1000}s; check its load, and in a versioned bucket, expire noncurrent versions and delete markers`;
+  return new S3Failure("unavailable", text, FINAL_TIMEOUT);
 }

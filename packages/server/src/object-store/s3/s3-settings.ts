@@ -11,6 +11,8 @@ import {
   unreadableFile,
   variable,
 } from "./aws-profile.ts";
+import type { Connections } from "./connections.ts";
+import { loadProxySettings } from "./proxy-settings.ts";
 import { S3Failure, safeDetail } from "./s3-failure.ts";
 
 export const DEFAULT_REGION = "us-east-1";
@@ -38,7 +40,6 @@ export interface S3Settings {
   /** Undefined for AWS. */
   readonly endpoint: string | undefined;
   readonly region: string | undefined;
-  readonly ca: Buffer | undefined;
   readonly credentialSource: string;
   /** Renews temporary credentials before they expire. */
   readonly credentials: () => Promise<Credentials>;
@@ -61,9 +62,11 @@ export function givenSettings(url: S3Url, environment: Environment): GivenSettin
   };
 }
 
+/** Also gives `connections` its CA bundle and proxies. */
 export async function resolveSettings(
   given: GivenSettings,
   env: Pick<Env, "fs" | "clock">,
+  connections: Connections,
 ): Promise<S3Settings> {
   const name = given.profile ?? "default";
   const source = `the AWS profile ${quote(name)}`;
@@ -85,16 +88,14 @@ export async function resolveSettings(
     parsed("endpoint_url", parseEndpoint);
   const region = given.region ?? parsed("region", parseRegion);
   const ca = await readCa(env, variable(given.environment, "AWS_CA_BUNDLE") ?? get("ca_bundle"));
+  connections.configure(ca, await loadProxySettings(given.environment));
   const keys = given.keys ?? (get("role_arn") === undefined ? staticKeys(get, source) : undefined);
   if (keys !== undefined) {
     const credentialSource = keys === given.keys ? "the environment" : source;
-    return { endpoint, region, ca, credentialSource, credentials: () => Promise.resolve(keys) };
+    return { endpoint, region, credentialSource, credentials: () => Promise.resolve(keys) };
   }
   const { defaultProvider } = await import("./provider-library.ts");
-  const requestHandler = {
-    socketTimeout: ROLE_TIMEOUT_MS,
-    ...(ca === undefined ? {} : { httpsAgent: { ca } }),
-  };
+  const requestHandler = { socketTimeout: ROLE_TIMEOUT_MS, httpsAgent: connections.https };
   const provider = defaultProvider({
     profile: name,
     configFilepath: profile.configFile,
@@ -105,7 +106,7 @@ export async function resolveSettings(
     parentClientConfig: { region: region ?? DEFAULT_REGION },
   });
   const credentials = (): Promise<Credentials> => callProvider(provider, profile, env);
-  return { endpoint, region, ca, credentialSource: "the AWS role or profile", credentials };
+  return { endpoint, region, credentialSource: "the AWS role or profile", credentials };
 }
 
 function staticKeys(

@@ -1,80 +1,17 @@
 import assert from "node:assert/strict";
-import { createHash } from "node:crypto";
-import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { buffer } from "node:stream/consumers";
-import { test, type TestContext } from "node:test";
+import { createHash, randomBytes } from "node:crypto";
+import { writeFileSync } from "node:fs";
+import { test } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { inspect } from "node:util";
-import type { Clock } from "../../env/env.ts";
-import { nodeClock, nodeRandom } from "../../env/node-env.ts";
-import { NodeFileSystem } from "../../env/node-file-system.ts";
-import { ManualClock } from "../../env/testing/manual-clock.ts";
 import { readObject } from "../object-store.ts";
-import { openObjectStore } from "../open-store.ts";
 import { parseStoreUrl, type S3Url } from "../store-url.ts";
 import { reusedChunks } from "../testing/store-conformance.ts";
 import { bucketUrl } from "./s3-client.ts";
+import { accept, fail, KEYS, mock, page } from "./testing/mock-s3.ts";
 import { partBytes } from "./upload.ts";
 
-const KEYS = { AWS_ACCESS_KEY_ID: "HUSH-ID", AWS_SECRET_ACCESS_KEY: "HUSH-SECRET" };
 const MIB = 1024 * 1024;
-
-type Handler = (request: IncomingMessage, response: ServerResponse, count: number) => unknown;
-
-/** Starts a scripted server. Backoffs end at once, and timeouts only when the test advances `timeouts`. */
-async function mock(t: TestContext, handler: Handler) {
-  const requests: { line: string; headers: IncomingMessage["headers"]; body: Buffer }[] = [];
-  const server = createServer((request, response) => {
-    const onBody = (body: Buffer): void => {
-      requests.push({ line: `${request.method} ${request.url}`, headers: request.headers, body });
-      handler(request, response, requests.length);
-    };
-    buffer(request).then(onBody, () => undefined);
-  });
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const home = mkdtempSync(join(tmpdir(), "kvorum-aws-"));
-  t.after(async () => {
-    rmSync(home, { recursive: true });
-    server.closeAllConnections();
-    await once(server.close(), "close");
-  });
-  const timeouts = new ManualClock();
-  const clock: Clock = {
-    ...nodeClock,
-    setTimer: (ms, done) =>
-      ms < 5_000 ? nodeClock.setTimer(0, done) : timeouts.setTimer(ms, done),
-  };
-  const files = {
-    AWS_CONFIG_FILE: join(home, "config"),
-    AWS_SHARED_CREDENTIALS_FILE: join(home, "credentials"),
-  };
-  const open = async (query: string, environment: Record<string, string>) => {
-    const env = { fs: new NodeFileSystem(), random: nodeRandom, clock };
-    const url = parseStoreUrl(`s3://bucket/p?${query}`);
-    const store = await openObjectStore(url, env, { ...files, ...environment });
-    t.after(() => store.close());
-    return store;
-  };
-  const store = await open(`endpoint=${endpoint}`, KEYS);
-  return { store, open, endpoint, files, requests, timeouts };
-}
-
-function fail(response: ServerResponse, status: number, code: string, more = ""): void {
-  response.writeHead(status).end(`<Error><Code>${code}</Code>${more}</Error>`);
-}
-
-const accept: Handler = (_, response) => response.writeHead(200, { etag: '"1"' }).end();
-
-function page(keys: string[], token?: string): string {
-  const contents = keys.map((key) => `<Contents><Key>${key}</Key><Size>1</Size></Contents>`);
-  const next = `<IsTruncated>true</IsTruncated><NextContinuationToken>${token}</NextContinuationToken>`;
-  return `<ListBucketResult>${token === undefined ? "" : next}${contents.join("")}</ListBucketResult>`;
-}
 
 test("a listing follows short and empty pages, and is sorted", async (t) => {
   const pages = [
@@ -139,7 +76,12 @@ test("part sizes keep an object within 10,000 parts", () => {
 test("a stalled request times out", async (t) => {
   const { store, timeouts, requests } = await mock(t, () => timeouts.advance(10_000));
   await assert.rejects(store.list(""), { kind: "unavailable", message: /has not responded/ });
-  assert.equal(requests.length, 2);
+  assert.deepEqual(
+    requests.map(({ line }) => line.split(" ")[0]),
+    ["GET", "HEAD"],
+  );
+  await assert.rejects(store.put("a", Buffer.of(1)), /has not responded for 10s/);
+  assert.equal(requests.length, 4);
 });
 
 test("an interrupted download resumes, unless the object has changed", async (t) => {
@@ -256,4 +198,129 @@ test("only uploads that started before the limit are aborted", async (t) => {
     requests.map(({ line }) => line),
     ["GET /bucket/?uploads=&prefix=p%2F", "DELETE /bucket/p/a?uploadId=u1"],
   );
+});
+
+test("a listing may take minutes while the server responds to probes, but not forever", async (t) => {
+  for (const probes of [20, Infinity]) {
+    let finish = (): void => undefined;
+    const { store, timeouts, timers, requests } = await mock(t, (request, response, count) => {
+      if (request.method === "GET") {
+        finish = () => void response.end(page(["p/a"]));
+        return timeouts.advance(10_000);
+      }
+      if (count > probes) return finish();
+      response.writeHead(404).end();
+      return advanceOnceArmed();
+    });
+    // The probe's response leads to two timers: one for its body, and the listing's next one.
+    const advanceOnceArmed = async (): Promise<void> => {
+      for (const armed = timers.length + 2; timers.length < armed; ) await nextTurn();
+      timeouts.advance(10_000);
+    };
+    if (probes === Infinity)
+      await assert.rejects(store.list(""), /is up, but has not finished the request in 300s/);
+    else assert.deepEqual(await store.list(""), [{ name: "a", bytes: 1 }]);
+    assert.equal(requests.filter(({ line }) => line.startsWith("GET")).length, 1);
+  }
+});
+
+test("a denied read is a missing object only if a listing proves it", async (t) => {
+  for (const [listing, kind] of [
+    [page(["p/a-longer"]), "not-found"],
+    [page(["p/a"]), "denied"],
+    [403, "denied"],
+    [500, "unavailable"],
+  ] as const) {
+    const { store } = await mock(t, (request, response) => {
+      if (!request.url!.includes("prefix=p%2Fa")) fail(response, 403, "AccessDenied");
+      else if (typeof listing === "string") response.end(listing);
+      else fail(response, listing, listing === 403 ? "AccessDenied" : "InternalError");
+    });
+    await assert.rejects(readObject(store, "a"), { kind });
+  }
+});
+
+test("uploads that may not be listed are left alone, but a denied abort is reported", async (t) => {
+  const upload = "<Key>p/a</Key><UploadId>u</UploadId><Initiated>2020-01-01T00:00:00Z</Initiated>";
+  let mayList = false;
+  const { store } = await mock(t, (request, response) =>
+    mayList && request.method === "GET"
+      ? response.end(
+          `<ListMultipartUploadsResult><Upload>${upload}</Upload></ListMultipartUploadsResult>`,
+        )
+      : fail(response, 403, "AccessDenied"),
+  );
+  await store.removeAbandonedUploads("", Date.parse("2030-01-01"));
+  mayList = true;
+  await assert.rejects(store.removeAbandonedUploads("", Date.parse("2030-01-01")), {
+    kind: "denied",
+  });
+});
+
+test("Retry-After delays the retry and later operations, up to a minute", async (t) => {
+  const date = "Tue, 01 Jan 2030 00:00:00 GMT";
+  for (const retryAfter of ["40", "Tue, 01 Jan 2030 00:00:40 GMT", "3600"]) {
+    const { store, timers, requests } = await mock(t, (request, response, count) => {
+      if (count > 1) return accept(request, response, count);
+      response.setHeader("date", date).setHeader("retry-after", retryAfter);
+      return fail(response, 503, "SlowDown");
+    });
+    const put = () => store.put("a", Buffer.of(1));
+    if (retryAfter === "3600") await assert.rejects(put(), /is limiting requests \(SlowDown\)/);
+    await put();
+    assert.equal(Math.ceil(Math.max(...timers) / 20_000) * 20, retryAfter === "3600" ? 60 : 40);
+    assert.equal(requests.length, 2);
+  }
+});
+
+test("a lost response to a completed upload is told from an aborted upload", async (t) => {
+  const data = randomBytes(8 * MIB + 5);
+  const older = Buffer.concat([data.subarray(0, -1), Buffer.of(~data.at(-1)!)]);
+  for (const stored of [data, older, data.subarray(0, 8 * MIB), undefined]) {
+    let completions = 0;
+    const { store } = await mock(t, (request, response, count) => {
+      if (request.method === "GET")
+        return stored ? response.end(stored) : fail(response, 404, "NoSuchKey");
+      if (request.method !== "POST") return accept(request, response, count);
+      if (count === 1) return response.end("<R><UploadId>u</UploadId></R>");
+      return completions++ === 0 ? request.socket.destroy() : fail(response, 404, "NoSuchUpload");
+    });
+    const upload = store.putStream("a", reusedChunks(data), 0);
+    await (stored === data ? upload : assert.rejects(upload, /NoSuchUpload/));
+  }
+});
+
+test("server-side encryption is requested when an object is created", async (t) => {
+  const { open, endpoint, requests } = await mock(t, (request, response, count) =>
+    request.method === "POST"
+      ? response.end(
+          "<CompleteMultipartUploadResult><UploadId>u</UploadId></CompleteMultipartUploadResult>",
+        )
+      : accept(request, response, count),
+  );
+  await (await open(`endpoint=${endpoint}&sse=AES256`, KEYS)).put("a", Buffer.of(1));
+  const store = await open(`endpoint=${endpoint}&sse-kms-key-id=alias/k`, KEYS);
+  await store.putStream("a", reusedChunks(Buffer.of(1)), 0);
+  await store.putStream("a", reusedChunks(Buffer.alloc(8 * MIB + 1)), 0);
+  await readObject(store, "a");
+  const name = "x-amz-server-side-encryption";
+  assert.deepEqual(
+    requests.map(({ headers }) => [headers[name], headers[`${name}-aws-kms-key-id`]].join()),
+    ["AES256,", "aws:kms,alias/k", "aws:kms,alias/k", ",", ",", ",", ","],
+  );
+  assert.match(requests[0]!.headers.authorization!, /SignedHeaders=\S*server-side-encryption/);
+});
+
+test("encryption errors name their remedy", async (t) => {
+  const user = `User: ${"u".repeat(200)} is not authorized to perform: kms:GenerateDataKey`;
+  for (const [status, code, text, message] of [
+    [403, "AccessDenied", user, /KMS key is denied.*allow kms:GenerateDataKey and kms:Decrypt/],
+    [400, "KMS.DisabledException", "", /cannot use the encryption key.*is enabled/],
+    [403, "AccessDenied", "explicit deny", /set sse in the URL/],
+  ] as const) {
+    const { store } = await mock(t, (_, response) =>
+      fail(response, status, code, `<Message>${text}</Message>`),
+    );
+    await assert.rejects(store.put("a", Buffer.of(1)), { message });
+  }
 });

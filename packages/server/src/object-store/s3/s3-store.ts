@@ -7,7 +7,7 @@ import { objectUrl, type S3Url } from "../store-url.ts";
 import type { Environment } from "./aws-profile.ts";
 import { download } from "./download.ts";
 import { S3Client } from "./s3-client.ts";
-import { notS3Failure, S3Failure } from "./s3-failure.ts";
+import { hasCode, notS3Failure, S3Failure } from "./s3-failure.ts";
 import { givenSettings } from "./s3-settings.ts";
 import { upload } from "./upload.ts";
 import { xmlElements, xmlText } from "./xml.ts";
@@ -47,7 +47,7 @@ export class S3Store implements ObjectStore {
 
   put(name: string, body: Uint8Array): Promise<void> {
     return this.#run("write", name, async () => {
-      await this.#client.call({ method: "PUT", key: this.#key(name), body });
+      await this.#client.call({ method: "PUT", key: this.#key(name), body, createsObject: true });
     });
   }
 
@@ -59,7 +59,7 @@ export class S3Store implements ObjectStore {
 
   async *get(name: string): AsyncGenerator<Uint8Array> {
     try {
-      yield* download(this.#client, this.#key(name));
+      yield* download(this.#client, this.#key(name), () => this.#isAbsent(name));
     } catch (error) {
       throw this.#locate("read", name, error);
     }
@@ -116,10 +116,12 @@ export class S3Store implements ObjectStore {
   removeAbandonedUploads(directory: string, beforeMs: number): Promise<void> {
     // A server responds with NoSuchUpload if an upload has just ended, or if it has never had one.
     const ignoreMissing = (error: unknown): void => {
-      if (!hasCode(error, "NoSuchUpload") && !hasCode(error, "NotImplemented")) throw error;
+      if (!hasCode(error, "NoSuchUpload", "NotImplemented")) throw error;
     };
+    let hasListed = false;
     const remove = async (): Promise<void> => {
       for await (const page of this.#pages(UPLOADS, directory)) {
+        hasListed = true;
         for (const entry of xmlElements(page, "Upload")) {
           const name = this.#nameOf(xmlText(entry, "Key"), directory);
           const uploadId = xmlText(entry, "UploadId");
@@ -131,11 +133,30 @@ export class S3Store implements ObjectStore {
         }
       }
     };
-    return this.#run("remove abandoned uploads in", directory, () => remove().catch(ignoreMissing));
+    return this.#run("remove abandoned uploads in", directory, () =>
+      remove().catch((error: unknown) => {
+        // The right to list uploads covers the whole bucket, so a policy for one prefix leaves them to a lifecycle rule.
+        if (hasListed || !hasCode(error, "AccessDenied")) ignoreMissing(error);
+      }),
+    );
   }
 
   close(): void {
     this.#client.close();
+  }
+
+  /** Only a listing proves that an object is absent. If that is denied too, nothing is known. */
+  async #isAbsent(name: string): Promise<boolean> {
+    try {
+      for await (const page of this.#pages(OBJECTS, name)) {
+        const keys = xmlElements(page, "Contents").map((entry) => xmlText(entry, "Key"));
+        if (keys.includes(this.#key(name))) return false;
+      }
+      return true;
+    } catch (error) {
+      if (error instanceof S3Failure && error.kind === "denied") return false;
+      throw error;
+    }
   }
 
   /** A page may be short or empty, so only `IsTruncated` ends the listing. */
@@ -152,6 +173,8 @@ export class S3Store implements ObjectStore {
         key: "",
         query: { ...query, prefix, ...next },
         element,
+        // A versioned bucket scans its delete markers to fill a page.
+        isSlow: true,
       } as const;
       const { body } = await this.#client.call(request);
       yield body;
@@ -192,10 +215,6 @@ export class S3Store implements ObjectStore {
         : `cannot ${verb} ${location}: ${error.message}`;
     return new ObjectStoreError(error.kind, message);
   }
-}
-
-function hasCode(error: unknown, code: string): boolean {
-  return error instanceof S3Failure && error.code === code;
 }
 
 /** Compares whole seconds. ISO 8601 times in UTC sort as text. */

@@ -62,6 +62,19 @@ export function storeConformance(open: () => Promise<ObjectStore>, sizes: Confor
     assert.equal(String(await readObject(store, "a/b/c")), "again");
   });
 
+  storeTest("a listing can start after any name", async (store) => {
+    const all = ["d/a", "d/b-1", "d/b/x", "d/b/y", "d/c"];
+    for (const name of all.toReversed()) await store.put(name, Buffer.of(1));
+    for (const start of [...all, "c", "d/b", "d/b/xx", "e"]) {
+      const listed = (await store.list("d/", start)).map(({ name }) => name);
+      assert.deepEqual(
+        listed,
+        all.filter((name) => name > start),
+        start,
+      );
+    }
+  });
+
   storeTest("names may have any printable character, but cannot leave the store", async (store) => {
     const directory = "d &+é/";
     const odd = ["a b", "a+b", "a%20b", "a&amp;<b>", "q?x=1#y", "'(*)!~\"", "ключ😀"];
