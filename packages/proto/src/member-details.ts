@@ -29,6 +29,8 @@ export interface MemberDetails {
   readonly storageEngine?: string;
   /** Absent if the member knows of no rescue, and before 0.3.0. */
   readonly rescue?: RescueDetails | undefined;
+  /** Absent unless a member is known to hold another history, and before 0.4.0. */
+  readonly divergence?: DivergenceDetails | undefined;
   /** The peers that this member rejects; absent if there are none. */
   readonly refused?: readonly RejectedMember[];
   /** Absent without TLS, and before 0.3.0. */
@@ -43,6 +45,17 @@ export interface MemberDetails {
   readonly backup?: BackupStatus;
   /** Why the member cannot serve requests, if it knows. */
   readonly unavailable?: string;
+}
+
+export interface DivergenceDetails {
+  /** True if the member has stopped serving, because those that share its history cannot form a quorum. */
+  readonly isStopped: boolean;
+  /** The members with another history. IDs are hexadecimal. */
+  readonly peers: readonly {
+    readonly id: string;
+    readonly name: string;
+    readonly revision: number;
+  }[];
 }
 
 export interface ListenerDetails {

@@ -3,6 +3,7 @@ import type { Check, Finding, Gap } from "./finding.ts";
 import { certificates } from "./checks/certificates.ts";
 import { access } from "./checks/security.ts";
 import { archive, backups } from "./checks/backups.ts";
+import { divergence } from "./checks/divergence.ts";
 import { alarms, corruption, hashes } from "./checks/integrity.ts";
 import {
   applyLag,
@@ -16,13 +17,15 @@ import {
 import { clocks, diskSpace, diskLatency, fileLimit, memory, peers } from "./checks/host.ts";
 import { connections, links, reads } from "./checks/network.ts";
 import { compaction, fragmentation, growth, space } from "./checks/storage.ts";
-import { splitBrain, withoutUnsafeAdvice } from "./checks/split-brain.ts";
+import { splitBrain } from "./checks/split-brain.ts";
+import { withoutUnsafeAdvice } from "./unsafe-advice.ts";
 import { leases, watchers } from "./checks/workload.ts";
 import { settings, versions } from "./checks/configuration.ts";
 
 /** All checks, in the order in which their findings are displayed. */
 export const CHECKS: readonly Check[] = [
   splitBrain,
+  divergence,
   leader,
   membersDown,
   rejectedMembers,

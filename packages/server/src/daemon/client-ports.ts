@@ -11,6 +11,7 @@ export class ClientPorts {
   readonly #listeners: Listener[] = [];
   /** The held connections, each with the function that stops waiting for a diagnosis request on it. */
   readonly #waiting = new Map<Socket, (() => void) | undefined>();
+  readonly #open = new Set<Socket>();
   #prepared: ((socket: Socket) => void) | undefined;
   #serve: ((socket: Socket) => void) | undefined;
   readonly #isDiskFull: () => boolean;
@@ -48,6 +49,13 @@ export class ClientPorts {
     this.#waiting.clear();
   }
 
+  /** Closes all connections, and holds new ones as before `release`. */
+  suspend(): void {
+    if (this.#serve === undefined) return;
+    this.#serve = undefined;
+    for (const socket of this.#open) socket.destroy();
+  }
+
   /** Stops accepting connections and closes the waiting ones. */
   async close(): Promise<void> {
     for (const socket of this.#waiting.keys()) socket.destroy();
@@ -56,9 +64,13 @@ export class ClientPorts {
   }
 
   #accept(socket: Socket): void {
-    if (this.#serve !== undefined) return this.#serve(socket);
-    this.#hold(socket);
-    socket.once("close", () => this.#waiting.delete(socket));
+    this.#open.add(socket);
+    socket.once("close", () => {
+      this.#open.delete(socket);
+      this.#waiting.delete(socket);
+    });
+    if (this.#serve === undefined) this.#hold(socket);
+    else this.#serve(socket);
   }
 
   #hold(socket: Socket): void {

@@ -105,6 +105,12 @@ export class ClientServers {
     }
   }
 
+  /** Disconnects all clients, and returns to serving only the diagnosis. */
+  suspend(): void {
+    this.#isServing = false;
+    for (const { ports } of this.#portGroups) ports.suspend();
+  }
+
   /** Stops accepting connections and aborts long-running HTTP requests. */
   async close(): Promise<void> {
     for (const handler of this.#pathHandlers) handler.stop();

@@ -134,8 +134,9 @@ export class Daemon {
     });
     this.#metricsPorts.serve(createMonitoringHttp(service.http));
     this.#clients.prepare(service);
+    void member.divergence.halted.then(() => this.#clients.suspend());
     await member.ready;
-    if (this.#stopping !== undefined) return;
+    if (this.#stopping !== undefined || member.divergence.isHalted) return;
     const { log } = env;
     log.info("published local member to cluster through raft", {
       "local-member-id": formatId(member.identity.memberId),

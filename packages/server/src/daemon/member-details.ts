@@ -13,6 +13,7 @@ type DescribedMember = Pick<
   | "lastWriteMs"
   | "releases"
   | "rescues"
+  | "divergence"
   | "backup"
   | "storageEngine"
 >;
@@ -34,6 +35,7 @@ export function getMemberDetails(
     dataDir,
     storageEngine: member.storageEngine,
     rescue: rescues.details,
+    divergence: member.divergence.details,
     ...(refused.length > 0 && { refused }),
     ...(pki !== undefined && { pki: pki.details }),
     ...((backupStatus.enabled || backupStatus.timeline !== "") && { backup: backupStatus }),

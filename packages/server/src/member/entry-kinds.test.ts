@@ -54,7 +54,9 @@ test("settings or invitations written by an earlier build raise the minimum rele
   for (const request of [added.invitation, setting]) {
     const replica = await Replica.open({ wallMs: () => 1 });
     await replica.catchUp([request]);
-    replica.state.backend.delete(buckets.meta, Buffer.from("neededRelease"));
+    for (const name of ["neededRelease", "neededCapabilities"]) {
+      replica.state.backend.delete(buckets.meta, Buffer.from(name));
+    }
     await replica.restart();
     assert.equal(replica.state.cluster.neededRelease, "0.2.0");
     await replica.close();

@@ -326,6 +326,26 @@ export interface SegmentChunkRequest {
   readonly offset: number;
 }
 
+/** A member's description of its log, from which a peer can tell whether the two share one history. */
+export interface LogReport {
+  /** The member's ID, in hexadecimal. */
+  readonly id: string;
+  readonly term: number;
+  readonly applied: { readonly index: number; readonly term: number };
+  readonly lastIndex: number;
+  /** The log hash at the applied index. */
+  readonly stamp: string | undefined;
+  /** Some of the entries after the applied index. */
+  readonly probes: readonly {
+    readonly index: number;
+    readonly term: number;
+    readonly digest: number;
+  }[];
+  readonly revision: number;
+  /** True if the member has found that the recipient holds another history. */
+  readonly isConflict: boolean;
+}
+
 /** Requests between members other than Raft messages, sent over the peer port. */
 export interface PeerRequests {
   promoteMember(id: bigint): Promise<void>;
@@ -344,6 +364,8 @@ export interface PeerRequests {
   historySegments(index: number): Promise<OfferedSegment[]>;
   /** Returns the next chunk of a segment file. Rejects if the segment was deleted or has changed. */
   historyChunk(request: SegmentChunkRequest): Promise<Uint8Array>;
+  /** Exchanges reports. Requires the capability `log-hash`. */
+  compareLog(report: LogReport): Promise<LogReport>;
 }
 
 /** The member interface used by the peer server. */

@@ -2,7 +2,7 @@
  * A running member: the core, plus the services used by clients and peers. `start` returns once the member is
  * participating in Raft, and `ready` resolves once it can serve clients.
  */
-import { EtcdErrors } from "@kvorum/proto";
+import { EtcdErrors, type EtcdStatus } from "@kvorum/proto";
 import { isOutOfSpace } from "../env/out-of-space.ts";
 import { toError } from "../lib/error-code.ts";
 import { formatId } from "../membership/member.ts";
@@ -14,6 +14,7 @@ import { BackupService } from "./backup/backup-service.ts";
 import { StartError } from "./bootstrap/bootstrap.ts";
 import { describeLostEntries } from "./bootstrap/recovery-hints.ts";
 import { FENCED } from "./bootstrap/rescue-fence.ts";
+import { DIVERGED, DivergenceMonitor } from "./divergence/divergence-monitor.ts";
 import type { LogPosition } from "./log/stable-log.ts";
 import { MemberCore } from "./member-core.ts";
 import { memberMetrics } from "./member-metrics.ts";
@@ -93,6 +94,7 @@ export class Member {
   readonly disk: LowDiskMonitor;
   readonly releases: ReleaseTracker;
   readonly rescues: RescueMonitor;
+  readonly divergence: DivergenceMonitor;
   readonly #settings: MemberSettings;
   readonly #deps: MemberDeps;
   readonly #opened: OpenedMember;
@@ -194,6 +196,15 @@ export class Member {
     this.#publisher = this.#createPublisher();
     this.releases = this.#createReleases();
     this.rescues = createRescueMonitor(parts, this, () => this.#stopWith(undefined));
+    this.divergence = new DivergenceMonitor({
+      ...opened,
+      ...deps.env,
+      memberId: this.identity.memberId,
+      node: this.core.node,
+      transport,
+      deliver: (messages) => this.core.driver.receive(messages),
+      halt: () => this.halt(DIVERGED),
+    });
     this.#compactor = createAutoCompactor(parts);
     this.#corruptionCheck = createCorruptionCheck(parts, this.maintenance);
     this.#routines = createLeaderRoutines(parts, this.#corruptionCheck, this.membership);
@@ -288,11 +299,21 @@ export class Member {
   /** Why this member cannot currently serve linearizable requests, or undefined if no reason is known. */
   get unavailableReason(): string | undefined {
     if (this.rescues.isFenced) return FENCED.message;
+    if (this.divergence.isHalted) return DIVERGED.message;
     if (this.leaderLoss.isLost) return EtcdErrors.noLeader.message;
     if (this.disk.isFull) return "the disk is full: writes are waiting for free space";
     return this.leaderTransfer.isDiskStalled
       ? "disk stall: the write-ahead log is not syncing"
       : undefined;
+  }
+
+  /** Leaves Raft but keeps running, so that the member can report why. Requests that need a quorum fail with `reason`. */
+  halt(reason: EtcdStatus): void {
+    this.#publisher.stop();
+    this.core.proposals.stop(reason);
+    this.core.reads.stop(reason);
+    this.core.driver.halt();
+    this.leaderLoss.declareLost();
   }
 
   /**
@@ -341,6 +362,7 @@ export class Member {
     this.leaderTransfer.tick(nowMs);
     this.#publisher.tick();
     this.releases.tick(nowMs);
+    this.divergence.tick(nowMs);
     this.leaderLoss.tick(nowMs);
     this.#compactor.tick(nowMs);
     for (const routine of this.#routines) routine.tick(nowMs);

@@ -93,6 +93,15 @@ export async function loadSnapshot(
   return loadSnapshotFile(await createDeps("warn"), path, options);
 }
 
+/** Loads a stopped member's data into temporary files in an existing directory. Rejects if the member is running. */
+export async function loadDataDirectory(
+  location: DataLocation,
+  workDirectory: string,
+): Promise<RestoredState> {
+  const exported = await import("./export-data-dir.ts");
+  return exported.loadDataDirectory(await createDeps("error"), location, workDirectory);
+}
+
 /**
  * Reclaims the disk space of deleted data in a stopped member's data directory. Throws if it is not a
  * member's directory or is in use. Only root may defragment a directory owned by another user.

@@ -7,7 +7,7 @@ import {
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
 } from "@kvorum/proto";
-import type { OfferedSegment, PeerRequests } from "../member/interfaces.ts";
+import type { LogReport, OfferedSegment, PeerRequests } from "../member/interfaces.ts";
 import type { Dialer } from "./dialer.ts";
 import type { PeerIdentity } from "./identity.ts";
 import { callPeer, type PeerCall, type PeerReply } from "./peer-client.ts";
@@ -74,6 +74,8 @@ export function createPeerRequests(options: PeerRequestsOptions): PeerRequests {
     erase: async (step) => (await postJson(PATHS.erase, step)).toString() === "true",
     historySegments: async (index) =>
       JSON.parse((await postJson(PATHS.historySegments, { index })).toString()) as OfferedSegment[],
+    compareLog: async (report) =>
+      JSON.parse((await postJson(PATHS.compareLog, report)).toString()) as LogReport,
     historyChunk: (request) => postJson(PATHS.historyChunk, request),
   };
 }

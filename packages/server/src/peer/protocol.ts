@@ -5,6 +5,7 @@
 export const PATHS = {
   stream: "/raft/stream",
   snapshot: "/raft/snapshot",
+  compareLog: "/raft/compare",
   members: "/members",
   /** Followed by the decimal member id. */
   promote: "/members/promote/",

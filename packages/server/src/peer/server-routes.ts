@@ -11,7 +11,12 @@ import {
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
 } from "@kvorum/proto";
-import type { EraseStep, PeerHandler, SegmentChunkRequest } from "../member/interfaces.ts";
+import type {
+  EraseStep,
+  LogReport,
+  PeerHandler,
+  SegmentChunkRequest,
+} from "../member/interfaces.ts";
 import { encodeMember } from "../membership/member-codec.ts";
 import { decodeMessage } from "../raft/codec.ts";
 import type { Message } from "../raft/messages.ts";
@@ -76,6 +81,17 @@ const handlers: Record<string, Handler> = {
   },
   [`POST ${PATHS.historyChunk}`]: async (host, request) =>
     host.historyChunk((await readMemberRequest(host, request)) as SegmentChunkRequest),
+  // The sender need not be a known member: it may be the leader that has to catch this one up.
+  [`POST ${PATHS.compareLog}`]: async (host, request) => {
+    const report = JSON.parse((await readBody(request)).toString()) as LogReport;
+    if (
+      request.headers[HEADERS.clusterId] === undefined ||
+      report.id !== request.headers[HEADERS.from]
+    ) {
+      throw new Error("the report does not come from a member of this cluster");
+    }
+    return JSON.stringify(await host.compareLog(report));
+  },
   [`POST ${PATHS.snapshot}`]: async (host, request) => {
     const { message, chunks } = await readSnapshotUpload(request);
     await host.receiveSnapshot(message, chunks);

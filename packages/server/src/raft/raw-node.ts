@@ -254,6 +254,16 @@ export class RawNode {
     return this.raft.term;
   }
 
+  /** Includes entries that are not durable yet. */
+  get lastIndex(): number {
+    return this.raft.log.lastIndex();
+  }
+
+  /** Returns undefined if the entry is compacted or beyond the end of the log. */
+  termAt(index: number): number | undefined {
+    return this.raft.log.maybeTerm(index);
+  }
+
   basicStatus(): BasicStatus {
     return getBasicStatus(this.raft);
   }

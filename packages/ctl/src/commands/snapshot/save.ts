@@ -173,6 +173,10 @@ export const snapshotSave: Command = async (context) => {
   if (path === undefined || context.args.length !== 1) {
     throw badArguments("snapshot save expects one argument <filename>");
   }
+  if (context.flags.changed("data-dir") || context.flags.changed("wal-dir")) {
+    await (await import("./save-data-dir.ts")).saveDataDirectory(context, path);
+    return undefined;
+  }
   if (isObjectUrl(path)) {
     await saveToObject(context, path);
     return undefined;

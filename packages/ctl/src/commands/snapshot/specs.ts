@@ -71,6 +71,18 @@ export const snapshot: CommandSpec = {
           usage: "omit and report corrupt records instead of failing",
         },
         { name: "skip-damaged", extension: true, kind: "bool", usage: "alias of --skip-corrupt" },
+        {
+          name: "data-dir",
+          extension: true,
+          kind: "string",
+          usage: "read the data directory of a stopped member instead, without changing it",
+        },
+        {
+          name: "wal-dir",
+          extension: true,
+          kind: "string",
+          usage: "with --data-dir: the member's WAL directory, if it is elsewhere",
+        },
       ],
       load: async () => (await import("./save.ts")).snapshotSave,
     },

@@ -171,8 +171,9 @@ export const rejectedMembers: Check = {
     state.members.flatMap((member) => {
       const rejection = findRejection(member, state);
       if (rejection === undefined) return [];
-      const { release, needed } = rejection;
-      const problem = `runs Kvorum ${release}, so the other members reject it: it would miss part of the log`;
+      const { release, needed, missingCapabilities: missing } = rejection;
+      const lack = missing === undefined ? "" : ` without support for ${missing.join(", ")}`;
+      const problem = `runs Kvorum ${release}${lack}, so the other members reject it: it would miss part of the log`;
       const next = [`on its host: install Kvorum ${needed} or newer, and restart the member`];
       return [{ where: member.name, severity: "critical", problem, next }];
     }),

@@ -155,33 +155,3 @@ function describeLeaders(contested: readonly Responder[], state: ClusterState): 
     ],
   };
 }
-
-/** These checks assume that the members share one log and one member list. */
-const COMPARING_CHECKS: ReadonlySet<string> = new Set([
-  "leader",
-  "links",
-  "reads",
-  "endpoints",
-  "behind",
-  "hashes",
-]);
-const DESTRUCTIVE_STEP = /member (replace|remove)|cluster rescue|restore a snapshot/;
-
-/**
- * During split brain, the rescued member looks faulty from the old side. Drops the findings that compare the sides, and
- * every step that would discard a member or its data.
- */
-export function withoutUnsafeAdvice<T extends Finding & { readonly check: string }>(
-  findings: readonly T[],
-  state: ClusterState,
-): readonly T[] {
-  if (findSplitBrain(state) === undefined) return findings;
-  const isReported = findings.some(({ check }) => check === splitBrain.name);
-  return findings
-    .filter(({ check }) => !isReported || !COMPARING_CHECKS.has(check))
-    .map((finding) => {
-      const isUnsafe = finding.next.some((step) => DESTRUCTIVE_STEP.test(step));
-      if (finding.check === splitBrain.name || !isUnsafe) return finding;
-      return { ...finding, next: ["resolve the split brain first"] };
-    });
-}

@@ -1,13 +1,13 @@
 /** Connects the rescue monitor to a member, and defines what a fence does to a running member. */
+import type { EtcdStatus } from "@kvorum/proto";
 import { NONE } from "../../raft/messages.ts";
 import { FENCED } from "../bootstrap/rescue-fence.ts";
 import type { MemberComponents } from "../member-services.ts";
-import type { LeaderLossMonitor } from "../routines/leader-loss-monitor.ts";
 import { RescueMonitor } from "./rescue-monitor.ts";
 
 interface MonitoredMember {
   readonly ready: Promise<void>;
-  readonly leaderLoss: LeaderLossMonitor;
+  halt(reason: EtcdStatus): void;
 }
 
 /**
@@ -20,7 +20,7 @@ export function createRescueMonitor(
   member: MonitoredMember,
   stop: () => void,
 ): RescueMonitor {
-  const { driver, proposals, reads, transport } = core;
+  const { driver, transport } = core;
   const { exchangeRescueReports: exchange, env } = deps;
   const identity = { ...opened.identity, originId: () => opened.state.cluster.originId };
   let isReady = false;
@@ -35,12 +35,7 @@ export function createRescueMonitor(
     leaderSinceMs: () => (driver.leader === NONE ? undefined : driver.leaderKnownMs),
     isCaughtUp: () => isReady,
     exchange: exchange && ((url, report) => exchange(identity, url, report)),
-    halt: () => {
-      proposals.stop(FENCED);
-      reads.stop(FENCED);
-      driver.halt();
-      member.leaderLoss.declareLost();
-    },
+    halt: () => member.halt(FENCED),
     onFenced: () => {
       if (!isReady) stop();
     },

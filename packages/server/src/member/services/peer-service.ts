@@ -17,11 +17,18 @@ import {
   isOtherOrigin,
   isUnusedRestore,
 } from "../bootstrap/repeated-restore.ts";
+import type { DivergenceMonitor } from "../divergence/divergence-monitor.ts";
 import type { StableLog } from "../log/stable-log.ts";
 import { type Measurements, timed } from "../measurements.ts";
 import type { MemberCore } from "../member-core.ts";
 import type { Identity } from "../member-options.ts";
-import type { EraseStep, OfferedSegment, PeerHandler, SegmentChunkRequest } from "../interfaces.ts";
+import type {
+  EraseStep,
+  LogReport,
+  OfferedSegment,
+  PeerHandler,
+  SegmentChunkRequest,
+} from "../interfaces.ts";
 import type { RescueMonitor } from "../rescue/rescue-monitor.ts";
 import type { HistoryBackfill } from "../routines/history-backfill.ts";
 import type { LowDiskMonitor } from "../space/low-disk-monitor.ts";
@@ -42,6 +49,7 @@ interface PeerServiceMember {
   readonly disk: Pick<LowDiskMonitor, "isLow">;
   readonly erasure: Pick<ErasureService, "poll">;
   readonly backfill: Pick<HistoryBackfill, "offer" | "chunk">;
+  readonly divergence: Pick<DivergenceMonitor, "receive" | "requireSameHistory" | "respond">;
   readonly rescues: Pick<RescueMonitor, "isEnabled" | "isFenced" | "isExcluded" | "confirmRemoval">;
 }
 
@@ -194,7 +202,7 @@ export class PeerService implements PeerHandler {
 
   /** Ignores snapshot messages, which carry no data here. Snapshots arrive through `receiveSnapshot`. */
   receive(messages: Message[], originId?: bigint): void {
-    const { core, isLeader } = this.#options.member();
+    const { divergence, isLeader } = this.#options.member();
     const { state, stableLog: log } = this.#options;
     const local = { cluster: state.cluster, isLeader, log };
     if (originId !== undefined) {
@@ -203,12 +211,13 @@ export class PeerService implements PeerHandler {
         return;
       }
     }
-    core.driver.receive(messages.filter(({ type }) => type !== "MsgSnap"));
+    divergence.receive(messages.filter(({ type }) => type !== "MsgSnap"));
   }
 
   /** Rejects a snapshot that Raft would reject anyway, and any snapshot while another is being installed. */
   async receiveSnapshot(message: Message, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const { core } = this.#options.member();
+    const { core, divergence } = this.#options.member();
+    await divergence.requireSameHistory(message.from);
     const index = message.snapshot?.metadata.index ?? 0;
     if (index <= this.#options.state.applied.index) throw snapshotRejected(`${index} is not newer`);
     if (core.driver.isInstalling) throw snapshotRejected("another one is being installed");
@@ -243,6 +252,10 @@ export class PeerService implements PeerHandler {
 
   erase(step: EraseStep): Promise<boolean> {
     return this.#options.member().erasure.poll(step);
+  }
+
+  compareLog(report: LogReport): Promise<LogReport> {
+    return Promise.resolve(this.#options.member().divergence.respond(report));
   }
 
   historySegments(index: number): Promise<OfferedSegment[]> {

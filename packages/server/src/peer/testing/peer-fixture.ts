@@ -114,6 +114,10 @@ export class RecordingHost implements PeerHandler {
     return Promise.resolve([]);
   }
 
+  compareLog(): Promise<never> {
+    return Promise.reject(new Error("not implemented by the test host"));
+  }
+
   historyChunk(): Promise<never> {
     return Promise.reject(new Error("not implemented by the test host"));
   }

@@ -257,6 +257,7 @@ export class SimTransport implements Transport {
       hasFreeSpace: () => this.#request(id, (host) => host.hasFreeSpace()),
       erase: (step) => this.#request(id, (host) => host.erase(step)),
       historySegments: (index) => this.#request(id, (host) => host.historySegments(index)),
+      compareLog: (report) => this.#request(id, (host) => host.compareLog(report)),
       historyChunk: (request) => this.#request(id, (host) => host.historyChunk(request)),
     };
   }

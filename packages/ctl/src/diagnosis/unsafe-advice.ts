@@ -1,0 +1,40 @@
+/**
+ * While a cluster has two sides, each looks faulty from the other. Drops the findings that compare the sides, and every
+ * step that would discard a member or its data.
+ */
+import { divergence } from "./checks/divergence.ts";
+import { splitBrain } from "./checks/split-brain.ts";
+import type { Finding } from "./finding.ts";
+import type { ClusterState } from "./observations.ts";
+
+const SPLITS = [
+  { check: splitBrain, firstStep: "resolve the split brain first" },
+  { check: divergence, firstStep: "resolve the divergent histories first" },
+];
+
+/** These checks assume that the members share one log and one member list. */
+const COMPARING_CHECKS: ReadonlySet<string> = new Set([
+  "leader",
+  "links",
+  "reads",
+  "endpoints",
+  "behind",
+  "hashes",
+]);
+const DESTRUCTIVE_STEP = /member (replace|remove)|cluster rescue|restore a snapshot/;
+
+export function withoutUnsafeAdvice<T extends Finding & { readonly check: string }>(
+  findings: readonly T[],
+  state: ClusterState,
+): readonly T[] {
+  const split = SPLITS.find(({ check }) => check.examine(state).length > 0);
+  if (split === undefined) return findings;
+  const isReported = findings.some(({ check }) => check === split.check.name);
+  return findings
+    .filter(({ check }) => !isReported || !COMPARING_CHECKS.has(check))
+    .map((finding) => {
+      const isUnsafe = finding.next.some((step) => DESTRUCTIVE_STEP.test(step));
+      if (finding.check === split.check.name || !isUnsafe) return finding;
+      return { ...finding, next: [split.firstStep] };
+    });
+}

@@ -1,0 +1,84 @@
+/** Loads a stopped member's data into temporary files, without changing its directory. */
+import { openSnapshotStream } from "../backup/snapshot-stream.ts";
+import { writeFully } from "../env/file-io.ts";
+import { ValueError } from "../lib/value-error.ts";
+import { encodeApplied } from "../member/apply/applied.ts";
+import { checkStoreNotStale, reconcileLog } from "../member/continue-log.ts";
+import { ENTRY_KINDS } from "../member/entry-kinds.ts";
+import { decodeRaftRequest } from "../member/raft-request.ts";
+import { etcdBuckets } from "../member/snapshots/etcd-buckets.ts";
+import type { Entry } from "../raft/messages.ts";
+import { hasWal } from "../wal/open-wal.ts";
+import { readWal } from "../wal/wal-reader.ts";
+import type { RestoredState } from "./archive/api.ts";
+import { ReplayedStore } from "./archive/replayed-store.ts";
+import { createStoreDirectory, toRestoredState } from "./archive/restored-state.ts";
+import { type DataLocation, withDirectory } from "./rescue/opened-directory.ts";
+import { importFile, type RestoreDeps } from "./restore.ts";
+
+/** Includes the whole log, because the last entries may have been acknowledged without this member's knowledge. */
+export async function loadDataDirectory(
+  deps: RestoreDeps,
+  location: DataLocation,
+  workDirectory: string,
+): Promise<RestoredState> {
+  const checkpointFile = `${workDirectory}/checkpoint.db`;
+  const entries = await copyCheckpoint(deps, location, checkpointFile);
+  const directory = await createStoreDirectory(deps, workDirectory);
+  await importFile(deps, checkpointFile, directory);
+  await deps.env.fs.remove(checkpointFile);
+  const store = await ReplayedStore.open(deps, directory);
+  try {
+    for (const entry of entries) await replay(store, entry);
+  } catch (error) {
+    await store.close();
+    throw error;
+  }
+  const point = { timeline: "", revision: store.revision, timeMs: 0, keys: store.keys };
+  return toRestoredState(store, { ...point, replayedEntries: entries.length });
+}
+
+/** Writes the store as a snapshot file, and returns the entries that follow it. */
+function copyCheckpoint(deps: RestoreDeps, location: DataLocation, path: string): Promise<Entry[]> {
+  const { fs } = deps.env;
+  return withDirectory(deps, location, async ({ store, state: { applied } }) => {
+    if (!(await hasWal(fs, location.walDir))) {
+      throw new ValueError(`there is no write-ahead log in ${location.walDir}; specify --wal-dir`);
+    }
+    const { content } = await readWal(fs, location.walDir);
+    checkStoreNotStale(applied, content, { store, walDirectory: location.walDir });
+    const { stableLog } = reconcileLog(content, applied);
+    const view = await store.backend.frozenView(() => encodeApplied(applied));
+    try {
+      const { chunks } = await openSnapshotStream(await etcdBuckets(view));
+      const file = await fs.open(path, { access: "read-write", create: "exclusive" });
+      try {
+        let position = 0;
+        for await (const chunk of chunks) {
+          await writeFully(file, chunk, position);
+          position += chunk.length;
+        }
+      } finally {
+        await file.close();
+      }
+    } finally {
+      await view.close();
+    }
+    return stableLog.entries(applied.index + 1, stableLog.lastIndex() + 1, Infinity);
+  });
+}
+
+function replay(store: ReplayedStore, { index, type, data }: Entry): Promise<void> | undefined {
+  if (type !== "EntryNormal" || data.length === 0) return undefined;
+  const { request } = decodeRaftRequest(data);
+  if (request === undefined) {
+    throw new ValueError(`log entry ${index} was written by a later release; upgrade kvorumctl`);
+  }
+  if (request.kind === "liveRestore" && request.message.commit !== undefined) {
+    throw new ValueError(
+      "the member stopped during a live restore; start it once, so that it completes the restore",
+    );
+  }
+  const isContent = ENTRY_KINDS[request.kind].isArchived && request.kind !== "backup";
+  return isContent ? store.apply(request) : undefined;
+}
