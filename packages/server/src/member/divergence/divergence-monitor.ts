@@ -6,7 +6,13 @@
  * Divergent members ignore each other. One that cannot form a quorum with the rest stops serving. Nothing is written to
  * disk: the comparison is repeated after a restart, so it reflects whichever disks the operator has put in place.
  */
-import { type DivergenceDetails, EtcdError, GrpcCode, quorumSize } from "@kvorum/proto";
+import {
+  type DivergenceDetails,
+  EtcdError,
+  type EtcdStatus,
+  GrpcCode,
+  quorumSize,
+} from "@kvorum/proto";
 import type { Clock, Log } from "../../env/env.ts";
 import { supports } from "../../lib/capabilities.ts";
 import { createDeferred } from "../../lib/deferred.ts";
@@ -16,11 +22,11 @@ import type { StateMachine } from "../apply/state-machine.ts";
 import type { LogReport, Transport } from "../interfaces.ts";
 import { contradicts, type LocalLog, summarizeLog } from "./log-report.ts";
 
-export const DIVERGED = {
+export const DIVERGED: EtcdStatus = {
   code: GrpcCode.Unavailable,
   message:
     "etcdserver: this member has stopped serving, because its history differs from the cluster's",
-} as const;
+};
 
 export interface DivergenceMonitorOptions extends LocalLog {
   readonly memberId: bigint;

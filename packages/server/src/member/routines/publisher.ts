@@ -59,7 +59,7 @@ export class Publisher {
         this.#published.resolve();
       },
       (error: unknown) => {
-        if (!this.#isDue || attempt !== this.#attempt) return;
+        if (this.#isStopped || !this.#isDue || attempt !== this.#attempt) return;
         log.warn("failed to publish local member to cluster through raft, will retry", { error });
         clock.setTimer(RETRY_MS, () => {
           if (attempt === this.#attempt) this.start();
