@@ -51,6 +51,7 @@ const STRESS = [
   "e2e/blob-files.",
   "e2e/continuous-backup.",
   "e2e/corrupt-record.",
+  "e2e/divergence.",
   "e2e/force-new-cluster.",
   "e2e/invite.",
   "e2e/kill.",

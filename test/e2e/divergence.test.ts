@@ -21,7 +21,7 @@ for (const keepsRunning of [false, true]) {
     await cluster.startAll();
     await waitFor(() => cluster.clientOf(third).put("lost").value("precious"), "a write");
 
-    if (keepsRunning) third.signal("SIGSTOP");
+    if (keepsRunning) third.pause();
     else await third.kill();
     await Promise.all(reverted.map((member) => member.kill()));
     for (const { dataDir } of reverted) {
@@ -33,7 +33,7 @@ for (const keepsRunning of [false, true]) {
     for (let i = 0; i < 40; i++) {
       await waitFor(() => cluster.clientOf(first).put("new").value(`${i}`), "a write");
     }
-    if (keepsRunning) third.signal("SIGCONT");
+    if (keepsRunning) third.resume();
     else third.spawn();
 
     await waitFor(() => third.hasLogged("it has stopped serving"), "the member to stop serving");

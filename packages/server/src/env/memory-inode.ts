@@ -180,7 +180,10 @@ export class DirectoryNode {
 }
 
 /** Returns a durable copy of the content that the process sees. Hard links stay linked. */
-export function copyTree(source: DirectoryNode, copies = new Map<Node, Node>()): DirectoryNode {
+export function copyTree(
+  source: DirectoryNode,
+  copies: Map<Node, Node> = new Map(),
+): DirectoryNode {
   const directory = new DirectoryNode(source.mode);
   for (const [name, node] of source.entries) {
     const copy =
