@@ -18,7 +18,7 @@ const tools = await goTools("etcd");
 const HEALTHY: Readonly<Record<ServerKind, string>> = {
   kvorum:
     "All is well.\nNot checked on m0, m1, m2 (available six hours after the member starts): growth\n",
-  etcd: "No problems found, but not everything was checked.\nNot checked on m0, m1, m2 (only closed connections are reported): links\nNot checked on m0, m1, m2 (not in the metrics): damage, growth, memory\n",
+  etcd: "No problems found, but not everything was checked.\nNot checked on m0, m1, m2 (only closed connections are reported): links\nNot checked on m0, m1, m2 (no test of its disk and files is reported): faults\nNot checked on m0, m1, m2 (not in the metrics): damage, growth, memory\n",
 };
 
 for (const kind of ["kvorum", "etcd"] as const) {

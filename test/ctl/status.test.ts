@@ -16,6 +16,7 @@ const VERDICT =
     ? [
         "No problems found, but not everything was checked.",
         "Not checked on m0, m1, m2 (only closed connections are reported): links",
+        "Not checked on m0, m1, m2 (no test of its disk and files is reported): faults",
       ]
     : ["All is well."];
 

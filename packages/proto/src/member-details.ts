@@ -45,6 +45,38 @@ export interface MemberDetails {
   readonly backup?: BackupStatus;
   /** Why the member cannot serve requests, if it knows. */
   readonly unavailable?: string;
+  /** Absent before 0.4.0. */
+  readonly health?: MemberHealth;
+}
+
+/** The result of the checks that a member runs on itself when its details are requested. */
+export interface MemberHealth {
+  /** Empty only if its disks have just synced a write, its files are in place, and it can serve. */
+  readonly faults: readonly MemberFault[];
+  /** The cluster's active alarms. `member` is a hexadecimal ID, and `alarm` a name such as `NOSPACE`. */
+  readonly alarms: readonly { readonly member: string; readonly alarm: string }[];
+  /** The number of key-value records that have failed their checksum. */
+  readonly corruptRecords: number;
+  /** The free space, present only while the member is low on it. */
+  readonly lowDiskBytes?: number;
+}
+
+export interface MemberFault {
+  /** A later release may add kinds, which a client must treat as faults too. */
+  readonly kind:
+    | "fenced"
+    | "diverged"
+    | "noLeader"
+    | "diskFull"
+    | "diskStalled"
+    | "diskError"
+    | "applyStalled"
+    | "fileLost"
+    | "corrupt";
+  /** Contains no paths, because health checks show it without authentication. */
+  readonly message: string;
+  /** The files or the error concerned. */
+  readonly detail?: string;
 }
 
 export interface DivergenceDetails {

@@ -14,6 +14,7 @@ import {
   rejectedMembers,
   voters,
 } from "./checks/membership.ts";
+import { faults, revisions } from "./checks/faults.ts";
 import { clocks, diskSpace, diskLatency, fileLimit, memory, peers } from "./checks/host.ts";
 import { connections, links, reads } from "./checks/network.ts";
 import { compaction, fragmentation, growth, space } from "./checks/storage.ts";
@@ -30,7 +31,9 @@ export const CHECKS: readonly Check[] = [
   membersDown,
   rejectedMembers,
   links,
+  faults,
   reads,
+  revisions,
   connections,
   alarms,
   hashes,
@@ -65,6 +68,11 @@ export interface Diagnosis {
   /** Critical findings come first. */
   readonly findings: readonly (Finding & { readonly check: string })[];
   readonly gaps: readonly (Gap & { readonly check: string })[];
+}
+
+/** True if nothing was found, and every member was heard from. */
+export function isHealthy({ findings, gaps }: Diagnosis): boolean {
+  return findings.length === 0 && gaps.every(({ check }) => check !== membersDown.name);
 }
 
 export function diagnose(state: ClusterState, checks: readonly Check[]): Diagnosis {

@@ -5,7 +5,7 @@ import { formatTime } from "../printers/wall-time.ts";
 import { displayWidth } from "../printers/display-width.ts";
 import { TOO_EARLY } from "./finding.ts";
 import { groupBy } from "./group-by.ts";
-import type { Diagnosis } from "./diagnose.ts";
+import { type Diagnosis, isHealthy } from "./diagnose.ts";
 
 const COLUMNS = 80;
 const STEP_INDENT = "    ";
@@ -53,16 +53,16 @@ function gapLines({ gaps }: Diagnosis, { dim }: Style): readonly string[] {
 
 export function diagnosisLines(diagnosis: Diagnosis, style: Style): readonly string[] {
   const found = diagnosis.findings.flatMap((finding) => findingLines(finding, style));
-  const isHealthy = diagnosis.findings.length === 0;
   const verdict = diagnosis.gaps.every(({ reason }) => reason === TOO_EARLY)
     ? style.good("All is well.")
     : style.strong("No problems found, but not everything was checked.");
-  return [...(isHealthy ? [verdict] : found), ...gapLines(diagnosis, style)];
+  return [...(found.length === 0 ? [verdict] : found), ...gapLines(diagnosis, style)];
 }
 
-export function diagnosisJson({ findings, gaps }: Diagnosis): Readonly<Record<string, unknown>> {
+export function diagnosisJson(diagnosis: Diagnosis): Readonly<Record<string, unknown>> {
+  const { findings, gaps } = diagnosis;
   return {
-    healthy: findings.length === 0,
+    healthy: isHealthy(diagnosis),
     findings: findings.map(({ check, where, severity, problem, since, next }) => ({
       check,
       where,

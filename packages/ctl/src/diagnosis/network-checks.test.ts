@@ -11,6 +11,7 @@ import {
   cluster,
   deepObservations,
   down,
+  HEALTHY,
   member,
   memberStatus,
   metrics,
@@ -154,15 +155,14 @@ test("every kind of exposed listener is reported, and auth does not protect the 
 
 test("all is well only if every check ran", () => {
   const verdict = (state: ClusterState) => diagnosisLines(diagnose(state, CHECKS), unstyled)[0];
-  const young = member(1, { metrics: metrics({ kvorum_db_hourly_growth_in_bytes: undefined }) });
+  const young = {
+    ...reporting(1, { health: HEALTHY }),
+    metrics: metrics({ kvorum_db_hourly_growth_in_bytes: undefined }),
+  };
   assert.equal(verdict(cluster([young])), "All is well.");
-  const denied = member(1, { deep: deepObservations({ hash: { missing: "permission denied" } }) });
+  const denied = { ...young, deep: deepObservations({ hash: { missing: "permission denied" } }) };
   const etcd = cluster([1, 2, 3].map((id) => member(id, { about: undefined })));
-  for (const state of [
-    etcd,
-    cluster([denied]),
-    cluster([member(1)], { memberListError: "a proxy" }),
-  ]) {
+  for (const state of [etcd, cluster([denied]), cluster([young], { memberListError: "a proxy" })]) {
     assert.equal(verdict(state), "No problems found, but not everything was checked.");
   }
 });

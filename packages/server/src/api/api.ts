@@ -62,7 +62,7 @@ export function createApi(options: ApiOptions): Api {
       ...authMethods(member),
       ...lockMethods(member),
       ...electionMethods(member),
-      ...healthMethods(),
+      ...healthMethods(member, options.clock),
       ...historyMethods(member),
       ...invitationMethods(member, { joinConfig, clock: options.clock }),
       ...settingsMethods(member),

@@ -3,24 +3,44 @@ import {
   GrpcCode,
   Health,
   HealthCheckResponse,
-  HealthCheckResponse_ServingStatus,
+  HealthCheckResponse_ServingStatus as ServingStatus,
 } from "@kvorum/proto";
+import type { Clock } from "../env/env.ts";
+import { sleep } from "../env/sleep.ts";
+import type { MemberInterface } from "../member/interfaces.ts";
 import { type MethodRegistration, serverStream, unary } from "../rpc/service.ts";
 
 /** The service name that denotes overall server health. */
 const OVERALL_HEALTH = "";
+const WATCH_INTERVAL_MS = 1_000;
 
-/** The standard gRPC health service. The server is reported healthy whenever it can respond. */
-export function healthMethods(): MethodRegistration[] {
+/**
+ * The standard gRPC health service, which reports the member's own faults. As in etcd, a member without a leader or
+ * without space is serving: clients must still reach it for serializable reads, and to delete.
+ */
+export function healthMethods(member: MemberInterface, clock: Clock): MethodRegistration[] {
+  const check = async (): Promise<HealthCheckResponse> => {
+    const faults = await member.checkHealth();
+    const isServing = faults.every(({ kind }) => kind === "noLeader" || kind === "diskFull");
+    const status = isServing ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
+    return HealthCheckResponse.create({ status });
+  };
   return [
     unary(Health.check, ({ service }) => {
       if (service !== OVERALL_HEALTH) throw new EtcdError(GrpcCode.NotFound, "unknown service");
-      return HealthCheckResponse.create({ status: HealthCheckResponse_ServingStatus.SERVING });
+      return check();
     }),
-    serverStream(Health.watch, ({ service }, _call, sink) => {
-      const { SERVING, SERVICE_UNKNOWN } = HealthCheckResponse_ServingStatus;
-      const status = service === OVERALL_HEALTH ? SERVING : SERVICE_UNKNOWN;
-      sink.write(HealthCheckResponse.create({ status }));
+    serverStream(Health.watch, async ({ service }, call, sink) => {
+      if (service !== OVERALL_HEALTH) {
+        sink.write(HealthCheckResponse.create({ status: ServingStatus.SERVICE_UNKNOWN }));
+        return;
+      }
+      for (let sent: number | undefined; !call.isCanceled; await sleep(clock, WATCH_INTERVAL_MS)) {
+        const response = await check();
+        if (response.status === sent || !sink.isWritable) continue;
+        sink.write(response);
+        sent = response.status;
+      }
     }),
   ];
 }

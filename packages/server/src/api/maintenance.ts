@@ -1,4 +1,7 @@
 import {
+  type AlarmRequest,
+  AlarmRequest_AlarmAction,
+  type AlarmResponse,
   DETAILS_REQUEST,
   DETAILS_RESPONSE,
   type MemberDetails,
@@ -32,12 +35,15 @@ export function maintenanceMethods(
 ): MethodRegistration[] {
   const handle = unaryWithHeader(member);
   return [
-    handle(Maintenance.alarm, (scoped, request) => scoped.alarm(request)),
+    handle(Maintenance.alarm, alarm),
     handle(Maintenance.status, (scoped, _request, call) => {
-      if (call.get(DETAILS_REQUEST) === "true") {
+      // This also authorizes the caller.
+      const status = scoped.status();
+      if (call.get(DETAILS_REQUEST) !== "true") return status;
+      return scoped.checkHealth().then(() => {
         call.setHeader(DETAILS_RESPONSE, Buffer.from(JSON.stringify(getDetails())));
-      }
-      return scoped.status();
+        return scoped.status();
+      });
     }),
     scopedUnary(member, Maintenance.defragment, (scoped) => defragment(scoped, log)),
     handle(Maintenance.hash, (scoped, _request, call) => admitScan(call).then(() => scoped.hash())),
@@ -54,6 +60,20 @@ export function maintenanceMethods(
     }),
     handle(Maintenance.downgrade, downgrade),
   ];
+}
+
+/**
+ * etcd lists alarms through its log, so the call times out if the disk does not sync. `etcdctl endpoint health` relies
+ * on that.
+ */
+async function alarm(member: MemberInterface, request: AlarmRequest): Promise<AlarmResponse> {
+  const response = await member.alarm(request);
+  if (request.action !== AlarmRequest_AlarmAction.GET) return response;
+  const faults = await member.checkHealth();
+  if (faults.some(({ kind }) => kind === "diskStalled" || kind === "diskError")) {
+    throw EtcdError.from(EtcdErrors.timeout);
+  }
+  return response;
 }
 
 async function defragment(member: MemberInterface, log: Log): Promise<DefragmentResponse> {

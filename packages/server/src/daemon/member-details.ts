@@ -9,6 +9,7 @@ import type { TlsConfigs } from "./tls-configs.ts";
 type DescribedMember = Pick<
   Member,
   | "dataDirectory"
+  | "health"
   | "lastEntry"
   | "lastWriteMs"
   | "releases"
@@ -36,6 +37,7 @@ export function getMemberDetails(
     storageEngine: member.storageEngine,
     rescue: rescues.details,
     divergence: member.divergence.details,
+    health: member.health.details,
     ...(refused.length > 0 && { refused }),
     ...(pki !== undefined && { pki: pki.details }),
     ...((backupStatus.enabled || backupStatus.timeline !== "") && { backup: backupStatus }),
@@ -63,6 +65,11 @@ export function memberDetailsMetrics(details: MemberDetails, pki: Pki | undefine
       "kvorum_storage_engine",
       "The storage engine of this member, as a label with the value 1.",
       [[labels({ engine: storageEngine }), 1]],
+    ),
+    gauge(
+      "kvorum_member_faults",
+      "The number of faults that fail this member's health checks, such as a stalled disk or a deleted data file.",
+      [[labels({}), details.health?.faults.length ?? 0]],
     ),
     gauge(
       "kvorum_certificate_days_left",

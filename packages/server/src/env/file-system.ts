@@ -13,6 +13,8 @@ export interface FileStat {
   readonly mode: number;
   /** The owner's user id. */
   readonly uid: number;
+  /** Identifies the file within its file system. Undefined if that has no such number. */
+  readonly inode?: number;
 }
 
 export interface OpenOptions {

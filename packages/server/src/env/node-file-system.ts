@@ -47,7 +47,7 @@ function callVoid(start: (done: (error: FsError) => void) => void): Promise<void
 
 function toFileStat(stats: fs.Stats): FileStat {
   const kind = stats.isFile() ? "file" : stats.isDirectory() ? "directory" : "other";
-  return { kind, size: stats.size, mode: stats.mode & MODE_BITS, uid: stats.uid };
+  return { kind, size: stats.size, mode: stats.mode & MODE_BITS, uid: stats.uid, inode: stats.ino };
 }
 
 function toFlags(options: OpenOptions): number {

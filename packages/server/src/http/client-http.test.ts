@@ -8,6 +8,7 @@ import {
   AlarmType,
   EtcdError,
   EtcdErrors,
+  type MemberFault,
   RangeResponse,
 } from "@kvorum/proto";
 import { JsonLog } from "../env/json-log.ts";
@@ -21,7 +22,7 @@ interface State {
   isLearner?: boolean;
   alarm?: number;
   readFails?: boolean;
-  unavailableReason?: string;
+  fault?: MemberFault;
 }
 
 /** A stub with only the parts of a member that health checks use. */
@@ -30,7 +31,7 @@ function stubMember(state: State): MemberInterface {
   return {
     leaderId: state.leaderId ?? 1n,
     isLearner: state.isLearner ?? false,
-    unavailableReason: state.unavailableReason,
+    checkHealth: () => Promise.resolve(state.fault === undefined ? [] : [state.fault]),
     alarm: () => Promise.resolve(AlarmResponse.create({ alarms })),
     range: ({ serializable }: { serializable: boolean }) =>
       state.readFails === true && !serializable
@@ -116,7 +117,7 @@ test("livez and readyz list failed checks, or all checks with verbose", async ()
 });
 
 test("readyz fails at once with the reason for unavailability, and livez ignores it", async () => {
-  const state = { unavailableReason: "the disk is slow" };
+  const state = { fault: { kind: "diskStalled", message: "the disk is slow" } } as const;
   const { status, body } = await sendRequest(state, "/readyz?verbose");
   assert.equal(status, 503);
   assert.match(
@@ -193,4 +194,19 @@ test("monitoring ports serve only health and metrics", async () => {
     statuses.set(path, (await sendRequest({}, path, "GET", options)).status);
   }
   assert.deepEqual([...statuses.values()], [200, 200, 200, 200, 404]);
+});
+
+test("a fault fails /health, unless it is a liveness probe or excludes the fault's alarm", async () => {
+  const paths = ["", "?exclude=CORRUPT", "?exclude=NOSPACE", "?serializable=true"];
+  for (const [kind, expected] of [
+    ["diskStalled", [503, 503, 503, 200]],
+    ["diskFull", [503, 503, 200, 200]],
+    ["fileLost", [503, 200, 503, 200]],
+    ["corrupt", [503, 200, 503, 200]],
+  ] as const) {
+    const state = { fault: { kind, message: "a fault" } };
+    const status = async (path: string) => (await sendRequest(state, path)).status;
+    assert.deepEqual(await Promise.all(paths.map((query) => status(`/health${query}`))), expected);
+    assert.deepEqual([await status("/readyz"), await status("/livez")], [503, 200]);
+  }
 });

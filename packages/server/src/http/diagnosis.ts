@@ -85,7 +85,8 @@ export class DiagnosisHandler implements PathHandler {
   /** Reads first, so that the links in the report reflect a fault that made the read time out. */
   async #report(shouldRead: boolean): Promise<LocalReport> {
     const { member, getDetails, isReady } = this.#options;
-    const readError = shouldRead ? await this.#read() : undefined;
+    const read = shouldRead ? this.#read() : Promise.resolve(undefined);
+    const [readError] = await Promise.all([read, member.checkHealth()]);
     const members = await member.memberList(false);
     const { clusterId, memberId, raftTerm } = member.headerFields();
     const revision = member.currentRevision;

@@ -2,7 +2,7 @@
  * Member health in etcd's format: `/health` for load balancers, and `/livez` and `/readyz` with individual
  * checks for orchestrators. Every check queries the member; results are never cached.
  */
-import { AlarmRequest, AlarmType, RangeRequest } from "@kvorum/proto";
+import { AlarmRequest, AlarmType, type MemberFault, RangeRequest } from "@kvorum/proto";
 import type { MemberInterface } from "../member/interfaces.ts";
 
 export interface HealthReport {
@@ -32,15 +32,22 @@ async function probeRead(member: MemberInterface, serializable: boolean): Promis
   await member.range(RangeRequest.create({ key, keysOnly: true, limit: 1, serializable }));
 }
 
-/**
- * Fails immediately if the member is known to be unable to serve, so that a probe does not wait for the read to fail.
- */
-async function checkLinearizableRead(member: MemberInterface): Promise<void> {
-  if (member.unavailableReason !== undefined) throw new Error(member.unavailableReason);
+/** True for damage to the data, as opposed to an inability to serve it. */
+function isDamage({ kind }: MemberFault): boolean {
+  return kind === "fileLost" || kind === "corrupt";
+}
+
+/** A read alone would succeed from memory on a stalled disk, and would be slow to fail without a leader. */
+async function checkLinearizableRead(member: MemberInterface, faults: Faults): Promise<void> {
+  const fault = (await faults()).find((fault) => !isDamage(fault));
+  if (fault !== undefined) throw new Error(fault.message);
   await probeRead(member, false);
 }
 
-/** `/health`: healthy if no alarm is active (other than excluded ones), there is a leader, and a read succeeds. */
+/**
+ * `/health`: healthy if no alarm is active (other than excluded ones), there is a leader, the member has no fault, and a
+ * read succeeds. The serializable form is a liveness probe, and a restart cures no fault.
+ */
 export async function checkHealth(
   member: MemberInterface,
   options: { readonly serializable: boolean; readonly excludedAlarms: readonly string[] },
@@ -49,6 +56,11 @@ export async function checkHealth(
   const alarm = (await activeAlarms(member)).find((name) => !excludedAlarms.includes(name));
   if (alarm !== undefined) return unhealthy(`ALARM ${alarm}`);
   if (!serializable && member.leaderId === 0n) return unhealthy("RAFT NO LEADER");
+  const isExcluded = (fault: MemberFault): boolean =>
+    (isDamage(fault) && excludedAlarms.includes("CORRUPT")) ||
+    (fault.kind === "diskFull" && excludedAlarms.includes("NOSPACE"));
+  const fault = (serializable ? [] : await member.checkHealth()).find((item) => !isExcluded(item));
+  if (fault !== undefined) return unhealthy(`FAULT:${fault.message}`);
   try {
     await probeRead(member, serializable);
   } catch (error) {
@@ -57,13 +69,18 @@ export async function checkHealth(
   return HEALTHY;
 }
 
+/** Tests the member's storage, once for all checks of a request. */
+type Faults = () => Promise<readonly MemberFault[]>;
+
 /** A single check. Rejects with the reason if it fails. */
-export type Check = (member: MemberInterface) => Promise<void>;
+export type Check = (member: MemberInterface, faults: Faults) => Promise<void>;
 
 export type Checks = Readonly<Record<string, Check>>;
 
-async function checkNoCorruption(member: MemberInterface): Promise<void> {
+async function checkNoCorruption(member: MemberInterface, faults: Faults): Promise<void> {
   if ((await activeAlarms(member)).includes("CORRUPT")) throw new Error("alarm activated: CORRUPT");
+  const damage = (await faults()).find(isDamage);
+  if (damage !== undefined) throw new Error(damage.message);
 }
 
 async function checkNotLearner(member: MemberInterface): Promise<void> {
@@ -94,9 +111,10 @@ export async function runChecks(
 ): Promise<CheckReport> {
   let ok = true;
   let lines = "";
+  let faults: ReturnType<Faults> | undefined;
   for (const [name, check] of Object.entries(checks)) {
     try {
-      await check(member);
+      await check(member, () => (faults ??= member.checkHealth()));
       lines += `[+]${name} ok\n`;
       onResult(name, true);
     } catch (error) {

@@ -46,6 +46,7 @@ import type {
   Member as MemberMessage,
   PurgeRequest,
   PurgeResponse,
+  MemberFault,
   PutRequest,
   PutResponse,
   RangeAtRequest,
@@ -299,8 +300,8 @@ export interface MemberInterface
   /** 0n when no leader is known. */
   readonly leaderId: bigint;
   readonly isLearner: boolean;
-  /** Why the member cannot currently serve linearizable requests, or undefined if no reason is known. */
-  readonly unavailableReason: string | undefined;
+  /** Tests the member's disks and files, and resolves to all of its faults. Never rejects. */
+  checkHealth(): Promise<readonly MemberFault[]>;
   /**
    * Calls `listener` whenever there has been no leader for three election timeouts. The returned function
    * removes the listener.

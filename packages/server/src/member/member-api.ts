@@ -27,6 +27,7 @@ import type {
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
   Member as MemberMessage,
+  MemberFault,
   PutRequest,
   PutResponse,
   RangeRequest,
@@ -199,8 +200,8 @@ export class MemberApi implements MemberInterface {
     return this.#member.isLearner;
   }
 
-  get unavailableReason(): string | undefined {
-    return this.#member.unavailableReason;
+  checkHealth(): Promise<readonly MemberFault[]> {
+    return this.#member.health.check();
   }
 
   get currentRevision(): number {

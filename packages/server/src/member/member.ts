@@ -2,7 +2,7 @@
  * A running member: the core, plus the services used by clients and peers. `start` returns once the member is
  * participating in Raft, and `ready` resolves once it can serve clients.
  */
-import { EtcdErrors, type EtcdStatus } from "@kvorum/proto";
+import { EtcdErrors, type EtcdStatus, type MemberFault } from "@kvorum/proto";
 import { isOutOfSpace } from "../env/out-of-space.ts";
 import { toError } from "../lib/error-code.ts";
 import { formatId } from "../membership/member.ts";
@@ -15,6 +15,7 @@ import { StartError } from "./bootstrap/bootstrap.ts";
 import { describeLostEntries } from "./bootstrap/recovery-hints.ts";
 import { FENCED } from "./bootstrap/rescue-fence.ts";
 import { DIVERGED, DivergenceMonitor } from "./divergence/divergence-monitor.ts";
+import { HealthMonitor } from "./health/health-monitor.ts";
 import type { LogPosition } from "./log/stable-log.ts";
 import { MemberCore } from "./member-core.ts";
 import { memberMetrics } from "./member-metrics.ts";
@@ -92,6 +93,7 @@ export class Member {
   readonly leaderLoss: LeaderLossMonitor;
   readonly leaderTransfer: LeaderTransfer;
   readonly disk: LowDiskMonitor;
+  readonly health: HealthMonitor;
   readonly releases: ReleaseTracker;
   readonly rescues: RescueMonitor;
   readonly divergence: DivergenceMonitor;
@@ -166,6 +168,7 @@ export class Member {
     this.#space = this.#createSpaceGuard();
     const components = { core: this.core, space: this.#space, disk: this.disk };
     const parts = { settings, deps, opened, ...components };
+    this.health = new HealthMonitor(parts, () => this.#knownFaults());
     this.kv = createKv(parts);
     this.#leaseExpiry = createLeaseExpiry(parts);
     this.leases = createLeases(parts, this.#leaseExpiry);
@@ -298,13 +301,24 @@ export class Member {
 
   /** Why this member cannot currently serve linearizable requests, or undefined if no reason is known. */
   get unavailableReason(): string | undefined {
-    if (this.rescues.isFenced) return FENCED.message;
-    if (this.divergence.isHalted) return DIVERGED.message;
-    if (this.leaderLoss.isLost) return EtcdErrors.noLeader.message;
-    if (this.disk.isFull) return "the disk is full: writes are waiting for free space";
-    return this.leaderTransfer.isDiskStalled
-      ? "disk stall: the write-ahead log is not syncing"
-      : undefined;
+    return this.#knownFaults()[0]?.message;
+  }
+
+  #knownFaults(): MemberFault[] {
+    if (this.rescues.isFenced) return [{ kind: "fenced", message: FENCED.message }];
+    if (this.divergence.isHalted) return [{ kind: "diverged", message: DIVERGED.message }];
+    const faults: MemberFault[] = [];
+    if (this.leaderLoss.isLost) {
+      faults.push({ kind: "noLeader", message: EtcdErrors.noLeader.message });
+    }
+    if (this.disk.isFull) {
+      const message = "the disk is full: writes are waiting for free space";
+      faults.push({ kind: "diskFull", message });
+    } else if (this.leaderTransfer.isDiskStalled) {
+      const message = "disk stall: the write-ahead log is not syncing";
+      faults.push({ kind: "diskStalled", message });
+    }
+    return faults;
   }
 
   /** Leaves Raft but keeps running, so that the member can report why. Requests that need a quorum fail with `reason`. */
@@ -328,6 +342,7 @@ export class Member {
   async #shutDown(): Promise<void> {
     const { proposals, reads, driver, applyQueue, checkpointer, snapshots, transport } = this.core;
     this.disk.stopWaiting();
+    this.health.stop();
     this.#publisher.stop();
     this.backfill.stop();
     const backupStopped = this.backup.stop();
@@ -355,6 +370,7 @@ export class Member {
   #tick(nowMs: number): void {
     this.#opened.state.leaseClock.tick();
     this.disk.tick(nowMs);
+    this.health.tick(nowMs);
     this.#space.tick(nowMs);
     this.#reclaimer.tick(nowMs);
     this.core.checkpointer.tick();

@@ -1,4 +1,5 @@
 /** The interface of the write-behind store that persists the state machine. */
+import type { FileDamage } from "../env/file-damage.ts";
 import type { EntrySlice } from "../lib/entry-slice.ts";
 import type { SlabArena } from "../lib/slab-arena.ts";
 import type { Bucket } from "./buckets.ts";
@@ -127,6 +128,8 @@ export interface Backend {
   checkpoint(applied: AppliedSource): Promise<void>;
   /** Writes a checkpoint, and returns a view of exactly that checkpoint. */
   frozenView(applied: AppliedSource): Promise<FrozenView>;
+  /** Returns a view of the last checkpoint without writing, or undefined if there are later changes. */
+  idleView(): FrozenView | undefined;
   /** Registers a callback for each durable checkpoint. Log entries up to `applied.index` are then obsolete. */
   onDurable(callback: (applied: AppliedState) => void): void;
   /** Registers a callback for the first failed engine write. No further writes happen, and the process must exit. */
@@ -141,7 +144,10 @@ export interface Backend {
   sizeBytes(): Promise<number>;
   /** Approximate on-disk size of a span as of the last `flush`, including garbage. */
   spanBytes(span: BucketSpan): Promise<number>;
-  /** This member and the next five are documented in `Engine`. */
+  /** Adds to the result of `findDamage` if `error`, which another handle of the engine threw, is about corruption. */
+  noteError(error: unknown): void;
+  /** This member and the next six are documented in `Engine`. */
+  findDamage(): Promise<FileDamage[]>;
   snapshotsClosed(): Promise<void>;
   expunge(): Promise<void>;
   obsoleteFiles(): Promise<string[]>;

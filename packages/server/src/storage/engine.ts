@@ -7,6 +7,7 @@
  */
 
 import type { Clock, Log } from "../env/env.ts";
+import type { FileDamage } from "../env/file-damage.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import type { SlabArena } from "../lib/slab-arena.ts";
 
@@ -165,6 +166,8 @@ export interface Engine {
    * still being written.
    */
   obsoleteFiles?(): Promise<string[]>;
+  /** Returns the files that were lost while the engine was open, and the corruption that it has come across. */
+  findDamage?(): Promise<FileDamage[]>;
   /** On-disk size of all entries, including garbage. */
   sizeBytes(): Promise<number>;
   /** Approximate on-disk size of a range's flushed entries, including garbage. */

@@ -6,6 +6,7 @@
  * `reopen` uses the same mechanism.
  */
 import type { DiskSpaceMonitor } from "../env/disk-space-monitor.ts";
+import type { FileDamage } from "../env/file-damage.ts";
 import { createDeferred } from "../lib/deferred.ts";
 import { Mutex } from "../lib/mutex.ts";
 import type { SlabArena } from "../lib/slab-arena.ts";
@@ -218,6 +219,13 @@ export class ReopeningEngine implements Engine {
       if (this.#isClosed || this.#hasWriteFailed || this.#options.status() !== "live") return;
       this.#canReopen = await this.#replace();
     });
+  }
+
+  async findDamage(): Promise<FileDamage[]> {
+    const generation = this.#generation;
+    const damage = (await generation.engine.findDamage?.()) ?? [];
+    // A replaced engine's files are removed.
+    return generation === this.#generation ? damage : this.findDamage();
   }
 
   sizeBytes(): Promise<number> {

@@ -104,10 +104,12 @@ export async function openWal(
   await env.fs.remove(`${directory}/${PREALLOCATED_NAME}`);
   await env.fs.syncDirectory(directory);
   const file = await withPathInError(path, "written", openDurably(env.fs, current, lastBytes));
+  const { inode } = await env.fs.stat(path);
+  const { end } = current.content;
   const chain = new SegmentChain(
     chainOptions(env, directory, content.metadata, options),
     segments.map((segment) => ({ ...segment, previousIndex: segment.header.previous.index })),
-    { file, position: current.content.end, capacity: current.size, zeroedEnd: current.content.end },
+    { file, inode, position: end, capacity: current.size, zeroedEnd: end },
   );
   return { ...content, wal: toWal(env, chain, toLogHead(readResult), options) };
 }

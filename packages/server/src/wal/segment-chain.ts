@@ -1,7 +1,8 @@
 /** Manages the segment files of an open log: the active segment, the earlier ones, and the preallocated next one. */
 import type { Env } from "../env/env.ts";
 import type { File } from "../env/file-system.ts";
-import { writeFully } from "../env/file-io.ts";
+import { checkFile, type FileDamage, lostFile } from "../env/file-damage.ts";
+import { tryStat, writeFully } from "../env/file-io.ts";
 import type { LogHead } from "./write-group.ts";
 import { SegmentAllocator } from "./segment-allocator.ts";
 import { BROKEN_SUFFIX } from "./segment-files.ts";
@@ -26,10 +27,13 @@ export interface SegmentInfo {
   readonly path: string;
   /** The index of the last entry before this segment. */
   readonly previousIndex: number;
+  /** The least size of the file. The active segment is truncated when it is cut. */
+  readonly size: number;
 }
 
 export interface OpenSegment {
   readonly file: File;
+  readonly inode: number | undefined;
   /** The offset of the next group. */
   readonly position: number;
   /** Size of the file in bytes. */
@@ -55,12 +59,15 @@ export class SegmentChain {
   /** Bytes of large groups in the active segment. */
   #largeBytes = 0;
   #next: SegmentAllocator;
+  /** The inode of the active segment, if the file system has them. */
+  #inode: number | undefined;
 
   /** `segments` lists the segments on disk, and `open` is the last of them. */
   constructor(options: SegmentChainOptions, segments: readonly SegmentInfo[], open: OpenSegment) {
     this.#options = options;
     this.#segments = [...segments];
     this.#file = open.file;
+    this.#inode = open.inode;
     this.#position = open.position;
     this.#capacity = open.capacity;
     this.#zeroedEnd = open.zeroedEnd;
@@ -105,9 +112,29 @@ export class SegmentChain {
     const { fs } = this.#options.env;
     while (this.#segments.length > 1 && this.#segments[1]!.previousIndex <= index) {
       const { path } = this.#segments.shift()!;
-      await fs.unlink(path);
+      await fs.remove(path);
       await fs.syncDirectory(this.#options.directory);
     }
+  }
+
+  /** Finds the segments that the next start would miss. Writes to a deleted file still succeed. */
+  async findDamage(): Promise<FileDamage[]> {
+    const { fs } = this.#options.env;
+    const damage: FileDamage[] = [];
+    for (const segment of this.#segments.slice()) {
+      const found =
+        (await checkFile(fs, segment.path, segment.size)) ?? (await this.#checkIdentity(segment));
+      // The segment may have been cut or released meanwhile.
+      if (found !== undefined && this.#segments.includes(segment)) damage.push(found);
+    }
+    return damage;
+  }
+
+  async #checkIdentity(segment: SegmentInfo): Promise<FileDamage | undefined> {
+    if (segment !== this.#segments.at(-1)) return undefined;
+    const inode = this.#inode;
+    const stat = await tryStat(this.#options.env.fs, segment.path);
+    return stat?.inode === inode ? undefined : lostFile(segment.path, "replaced");
   }
 
   async close(): Promise<void> {
@@ -136,19 +163,21 @@ export class SegmentChain {
    */
   async cut(head: LogHead, growth = 1): Promise<void> {
     if (this.#position <= HEADER_BYTES) return;
-    const sequence = this.#segments.at(-1)!.sequence + 1;
+    const active = this.#segments.pop()!;
+    this.#segments.push({ ...active, size: this.#position });
     await this.#next.take();
     await this.#file.truncate(this.#position);
     await this.#file.datasync();
-    const { info, file, position, capacity, zeroedEnd } = await installSegment(
+    const { info, file, inode, position, capacity, zeroedEnd } = await installSegment(
       this.#options,
       this.#next,
-      sequence,
+      active.sequence + 1,
       head,
     );
     await this.#file.close();
     this.#segments.push(info);
     this.#file = file;
+    this.#inode = inode;
     this.#position = position;
     this.#capacity = capacity;
     this.#zeroedEnd = zeroedEnd;
@@ -192,7 +221,8 @@ async function installSegment(
   const path = `${directory}/${segmentName(sequence, previous.index + 1)}`;
   await env.fs.rename(allocator.path, path);
   await env.fs.syncDirectory(directory);
-  const info = { sequence, path, previousIndex: previous.index };
   const { size: capacity, zeroedBytes: zeroedEnd } = allocator;
-  return { info, file, position: HEADER_BYTES, capacity, zeroedEnd };
+  const info = { sequence, path, previousIndex: previous.index, size: capacity };
+  const { inode } = await env.fs.stat(path);
+  return { info, file, inode, position: HEADER_BYTES, capacity, zeroedEnd };
 }

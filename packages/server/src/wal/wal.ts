@@ -10,6 +10,7 @@
  * report success for the next sync, so nothing written afterward could be trusted.
  */
 import type { Clock, Log } from "../env/env.ts";
+import type { FileDamage } from "../env/file-damage.ts";
 import { assert, fail } from "../lib/assert.ts";
 import { createDeferred } from "../lib/deferred.ts";
 import { toError } from "../lib/error-code.ts";
@@ -151,6 +152,11 @@ export class Wal {
   /** Removes the copies of torn segments that were kept at startup. The log never reads them. */
   removeBroken(): Promise<void> {
     return this.#deps.chain.removeBroken();
+  }
+
+  /** Finds segments that were deleted, truncated or replaced while the log was open. */
+  findDamage(): Promise<FileDamage[]> {
+    return this.#deps.chain.findDamage();
   }
 
   /** Flushes pending records and closes the files. Idempotent. Later appends are rejected. */

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { HEALTHY } from "../../diagnosis/testing/observations.ts";
 import { MemberWaiter } from "./member-wait.ts";
 import type { MemberInfo } from "./replacement/cluster-view.ts";
 import { reply, voter } from "./testing/members.ts";
@@ -17,6 +18,11 @@ test("a member is ready once it has joined, votes, runs and has caught up", () =
   assert.match(reason(voter(2, { isLearner: true })), /^it is a learner/);
   assert.match(reason(voter(2, { isRunning: false })), /not connected/);
   assert.match(reason(voter(2, { isRunning: undefined })), /cannot confirm/);
+  assert.match(reason(voter(2)), /still applying its log/);
+  const health = { ...HEALTHY, faults: [{ kind: "applyStalled", message: "stalled" }] } as const;
+  const details = { version: "0.4.0", clusterVersion: "0.4.0", certificates: [], health };
+  const response = reply({ raftIndex: 100, raftAppliedIndex: 100 }, details);
+  assert.equal(reason(voter(2, { response })), "stalled");
   assert.match(reason(at(2, 99)), /catching up/);
   // Under load, the leader is always slightly ahead.
   assert.deepEqual(waiter.check([at(1, 200), at(2, 190)]), at(2, 190));

@@ -2,6 +2,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
+import { LAG_ENTRIES_MAX } from "../../diagnosis/checks/membership.ts";
+import { formatFault } from "../../diagnosis/checks/faults.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { formatDuration, MILLISECOND } from "../../go/duration.ts";
@@ -31,7 +33,7 @@ export class MemberWaiter {
   check(members: readonly MemberInfo[]): MemberInfo | string {
     const indexes = members.map(({ response }) => response?.status.raftIndex ?? 0);
     const targetIndex = this.#targetIndex ?? Math.max(...indexes);
-    this.#targetIndex = Math.max(...indexes);
+    this.#targetIndex = Math.max(...indexes) || undefined;
     const member = this.#find(members);
     if (member === undefined) return describeAbsent(members);
     if (member.name === "") return "it has been added, but has not started";
@@ -42,8 +44,15 @@ export class MemberWaiter {
     if (member.isRunning === undefined) {
       return "this host cannot confirm that the leader is connected to it";
     }
-    const applied = member.response?.status.raftAppliedIndex ?? targetIndex;
-    return applied < targetIndex ? "it is catching up" : member;
+    // A member exchanges Raft messages long before it has applied its log, and serves no clients until then.
+    if (member.response === undefined) {
+      return "it does not respond to this host: it is still applying its log, or --endpoints lacks an address that reaches it";
+    }
+    const { status, details } = member.response;
+    const [fault] = details?.health?.faults ?? [];
+    if (fault !== undefined) return sanitize(formatFault(fault));
+    const isFarBehind = Math.max(...indexes) - status.raftAppliedIndex > LAG_ENTRIES_MAX;
+    return status.raftAppliedIndex < targetIndex || isFarBehind ? "it is catching up" : member;
   }
 
   #find(members: readonly MemberInfo[]): MemberInfo | undefined {
@@ -116,11 +125,8 @@ export const memberWait: Command = async ({ args, flags, io, session }) => {
   const member = await Promise.race(timeout === 0 ? [ready] : [ready, expire()]).finally(() =>
     stop.abort(),
   );
-  const { name, peerUrls, clientUrls, response } = member;
+  const { name, peerUrls, clientUrls } = member;
   const id = hexId(member.id);
-  if (response === undefined) {
-    io.err(`Warning: this host cannot reach ${label}, so its log position was not checked\n`);
-  }
   return {
     kind: "listing",
     lines: () => [`${sanitize(name)} (${id}) is a running voter.`],

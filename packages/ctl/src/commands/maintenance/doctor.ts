@@ -3,7 +3,7 @@ import type { Command } from "../../command.ts";
 import { SilentExit } from "../../ctl-error.ts";
 import type { ClusterState } from "../../diagnosis/observations.ts";
 import { diagnosisJson, diagnosisLines } from "../../diagnosis/format-findings.ts";
-import { CHECKS, diagnose, type Diagnosis } from "../../diagnosis/diagnose.ts";
+import { CHECKS, diagnose, type Diagnosis, isHealthy } from "../../diagnosis/diagnose.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { openSpinner } from "../../io/progress.ts";
 import { badArguments } from "../shared/arguments.ts";
@@ -53,6 +53,6 @@ export const doctor: Command = async (context) => {
     }),
     json: () => diagnosisJson(diagnosis),
   });
-  if (diagnosis.findings.length > 0) throw new SilentExit(ExitCode.attention);
+  if (!isHealthy(diagnosis)) throw new SilentExit(ExitCode.attention);
   return undefined;
 };

@@ -1,6 +1,7 @@
 import { type MemberDetails, AlarmType, EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError, SilentExit } from "../../ctl-error.ts";
+import { formatFault } from "../../diagnosis/checks/faults.ts";
 import { formatError } from "../../format-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { EndpointHealth } from "../../report.ts";
@@ -9,6 +10,7 @@ import { clusterEndpoints } from "./cluster-endpoints.ts";
 import { elapsedSince } from "../shared/print-result.ts";
 
 const HEALTH_KEY = Buffer.from("health");
+const ALARMS_UNKNOWN = "Unable to fetch the alarm list";
 
 async function describeAlarms({ client, call }: Session, endpoint: string): Promise<string> {
   try {
@@ -22,12 +24,26 @@ async function describeAlarms({ client, call }: Session, endpoint: string): Prom
     });
     return `Active Alarm(s): ${names.join("")}`;
   } catch {
-    return "Unable to fetch the alarm list";
+    return ALARMS_UNKNOWN;
   }
 }
 
+/** Returns the faults that a Kvorum member finds in itself. A caller that may not ask for them gets none. */
+async function describeFaults({ client, call }: Session, endpoint: string): Promise<string> {
+  let details: MemberDetails | undefined;
+  const onAbout = (about: MemberDetails): void => void (details = about);
+  try {
+    await call((options) => client.maintenance.status(endpoint, { ...options, onAbout }));
+  } catch (error) {
+    const refusals = [EtcdErrors.permissionDenied, EtcdErrors.userEmpty];
+    const isDenied = error instanceof EtcdError && refusals.some((status) => error.is(status));
+    if (!isDenied) return formatError(error);
+  }
+  return (details?.health?.faults ?? []).map(formatFault).join("; ");
+}
+
 /**
- * An endpoint is healthy if a linearizable read through it succeeds and no alarm is active. Permission denied
+ * An endpoint is healthy if a linearizable read through it succeeds, it has no fault and no alarm is active. Permission denied
  * counts as success, because the cluster responded.
  */
 async function checkHealth(
@@ -47,7 +63,12 @@ async function checkHealth(
     await explain(thrown);
   }
   const took = elapsedSince(start);
-  if (error === "") error = await describeAlarms(session, endpoint);
+  if (error === "") {
+    const checks = [describeAlarms(session, endpoint), describeFaults(session, endpoint)] as const;
+    const [alarms, faults] = await Promise.all(checks);
+    // An active alarm keeps etcdctl's message. A stalled disk also fails the alarm list, and its fault says more.
+    error = alarms === ALARMS_UNKNOWN ? faults || alarms : alarms || faults;
+  }
   return { endpoint, health: error === "", took, error };
 }
 

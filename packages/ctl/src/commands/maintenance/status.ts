@@ -15,7 +15,7 @@ import {
   memberRows,
   rowCells,
 } from "../../diagnosis/member-rows.ts";
-import { QUICK_CHECKS, diagnose, type Diagnosis } from "../../diagnosis/diagnose.ts";
+import { QUICK_CHECKS, diagnose, type Diagnosis, isHealthy } from "../../diagnosis/diagnose.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Listing } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
@@ -84,6 +84,6 @@ export const status: Command = async (context) => {
   const state = await (await openCollector(await context.session())).collect();
   const diagnosis = diagnose(state, QUICK_CHECKS);
   await print(statusReport(state, diagnosis));
-  if (diagnosis.findings.length > 0) throw new SilentExit(ExitCode.attention);
+  if (!isHealthy(diagnosis)) throw new SilentExit(ExitCode.attention);
   return undefined;
 };

@@ -4,13 +4,18 @@ import { type Check, checkEachMember, type Finding, kvorumMetric } from "../find
 import { slowSeries, processStartTime, type Metrics } from "../metrics.ts";
 import { hexId } from "../../printers/table-data.ts";
 
+/** Releases before 0.4.0 report low disk space only as text. */
 const LOW_DISK_PATTERN = /^disk nearly full: (.*) left$/;
 
 export const FREE_DISK_STEP =
   "free up space on the disk that holds its data directory; the member then resumes automatically";
 
 /** Returns the free space of a member that is low on it, such as "12 MiB". Kvorum members report it in their status. */
-export function lowDiskSpace({ status }: MemberState): string | undefined {
+export function lowDiskSpace({ status, about }: MemberState): string | undefined {
+  if (about?.health !== undefined) {
+    const { lowDiskBytes } = about.health;
+    return lowDiskBytes === undefined ? undefined : `${Math.floor(lowDiskBytes / 2 ** 20)} MiB`;
+  }
   return valueOf(status)?.errors.flatMap((text) => LOW_DISK_PATTERN.exec(text)?.[1] ?? [])[0];
 }
 

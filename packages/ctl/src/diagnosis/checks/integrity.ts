@@ -21,21 +21,30 @@ import { FREE_DISK_STEP, lowDiskSpace } from "./host.ts";
 import { freeSpaceSteps } from "./storage.ts";
 import { shellQuote } from "../../io/shell-quote.ts";
 
-const ALARM = /memberID:(\d+)\s+alarm:(\w+)/;
+/** etcd and releases before 0.4.0 report alarms only as text, which omits a member ID of 0. */
+const ALARM = /(?:memberID:(\d+)\s+)?alarm:(\w+)/;
+
+function listAlarms({ about, status }: MemberState): { id: bigint; kind: string }[] {
+  if (about?.health !== undefined) {
+    return about.health.alarms.map(({ member, alarm }) => ({
+      id: BigInt(`0x${member}`),
+      kind: alarm,
+    }));
+  }
+  return (valueOf(status)?.errors ?? []).flatMap((text) => {
+    const [, id = 0, kind] = ALARM.exec(text) ?? [];
+    return kind === undefined ? [] : [{ id: BigInt(id), kind }];
+  });
+}
 
 /** Detects alarms, which block writes. Each member's status lists the alarms of the whole cluster. */
 export const alarms: Check = { name: "alarms", isQuick: true, examine: examineAlarms };
 
 function examineAlarms(state: ClusterState): readonly Finding[] {
-  const errorMessages = responsiveMembers(state).flatMap(([, { errors }]) => errors);
-  const raised = new Map(
-    errorMessages.flatMap((text) => {
-      const [, id, kind] = ALARM.exec(text) ?? [];
-      return id === undefined || kind === undefined ? [] : [[`${id} ${kind}`, { id, kind }]];
-    }),
-  );
+  const all = responsiveMembers(state).flatMap(([member]) => listAlarms(member));
+  const raised = new Map(all.map((alarm) => [`${alarm.id} ${alarm.kind}`, alarm]));
   return [...raised.values()].map(({ id, kind }) => {
-    const member = state.members.find((candidate) => candidate.id === BigInt(id));
+    const member = state.members.find((candidate) => candidate.id === id);
     const where = member?.name ?? CLUSTER;
     return { where, severity: "critical", ...describeAlarm(kind, state, member) };
   });
@@ -121,12 +130,14 @@ function mismatchFinding(where: string, count: number): Finding {
   };
 }
 
+/** Releases before 0.4.0 report the count only as text. */
 const CORRUPT_RECORDS_ERROR = /^damaged records: (\d+)$/m;
 
-function countCorruptRecords({ status, deep }: MemberState): Observation<number> {
+function countCorruptRecords({ status, deep, about }: MemberState): Observation<number> {
   if (deep.metricsAfterHash !== NOT_COLLECTED) {
     return kvorumMetric(deep.metricsAfterHash, "kvorum_damaged_records");
   }
+  if (about?.health !== undefined) return { value: about.health.corruptRecords };
   // Every responsive member has a status, whereas its metrics may be unreachable.
   const [, count = 0] = CORRUPT_RECORDS_ERROR.exec(valueOf(status)?.errors.join("\n") ?? "") ?? [];
   return { value: Number(count) };

@@ -200,7 +200,7 @@ export const endpoints: Check = {
 };
 
 /** A member whose applied index is this far behind the commit index rejects requests. */
-const LAG_ENTRIES_MAX = 5_000;
+export const LAG_ENTRIES_MAX = 5_000;
 
 /** Returns the number of log entries that each responsive member has yet to apply, keyed by member ID. */
 export function applyLagByMember(state: ClusterState): ReadonlyMap<bigint, number> {

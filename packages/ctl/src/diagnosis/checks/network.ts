@@ -2,6 +2,7 @@
 import { EtcdErrors, OTHER_CLUSTER_ERROR } from "@kvorum/proto";
 import { hexId } from "../../printers/table-data.ts";
 import { type Check, checkEachMember, type Finding } from "../finding.ts";
+import { CHECK_DISKS_STEP } from "./faults.ts";
 import { isPresumedRunning } from "../liveness.ts";
 import {
   type ClusterState,
@@ -89,10 +90,12 @@ function describeReadFailure(
     const problem = "has started, but serves no clients until it reaches a quorum and catches up";
     return { problem, next: ["if this lasts, resolve the other findings and check its log"] };
   }
-  const unavailable = about?.unavailable;
+  // The check `faults` names the cause.
+  if (about?.health?.faults.some(({ kind }) => kind !== "noLeader") === true) return undefined;
+  // Release 0.3.0 reports a fault only as text.
+  const unavailable = about?.health === undefined ? about?.unavailable : undefined;
   if (unavailable !== undefined && unavailable !== EtcdErrors.noLeader.message) {
-    const next = ["check the disks that hold its data directory and its WAL"];
-    return { problem: `cannot serve clients: ${unavailable}`, next };
+    return { problem: `cannot serve clients: ${unavailable}`, next: [CHECK_DISKS_STEP] };
   }
   if (readError === undefined || !hasLeader) return undefined;
   const next = ["check its links to the leader, its disk and its log"];

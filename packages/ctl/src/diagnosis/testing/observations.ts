@@ -1,10 +1,18 @@
 /** Test fixtures: observations of a healthy three-member cluster, with overrides. */
-import { ResponseHeader, StatusResponse } from "@kvorum/proto";
-import type { ClusterState, DeepObservations, Observation, MemberState } from "../observations.ts";
+import { type MemberHealth, ResponseHeader, StatusResponse } from "@kvorum/proto";
+import {
+  type ClusterState,
+  type DeepObservations,
+  type MemberState,
+  type Observation,
+  valueOf,
+} from "../observations.ts";
 import { Metrics } from "../metrics.ts";
 
 export const NOW: number = Date.parse("2026-12-21T12:00:00Z");
 const [MIB, GIB] = [1 << 20, 2 ** 30];
+
+export const HEALTHY: MemberHealth = { faults: [], alarms: [], corruptRecords: 0 };
 
 export function memberStatus(id: number, overrides: Partial<StatusResponse> = {}): StatusResponse {
   return StatusResponse.create({
@@ -51,8 +59,9 @@ export function deepObservations(overrides: Partial<DeepObservations> = {}): Dee
   };
 }
 
-/** Members are named m1, m2 and so on. */
+/** Members are named m1, m2 and so on. One whose status has errors reports them only as text, as older releases do. */
 export function member(id: number, overrides: Partial<MemberState> = {}): MemberState {
+  const hasErrorText = Boolean(overrides.status && valueOf(overrides.status)?.errors.length);
   return {
     id: BigInt(id),
     name: `m${id}`,
@@ -66,7 +75,12 @@ export function member(id: number, overrides: Partial<MemberState> = {}): Member
     links: { value: overrides.about?.peers ?? [] },
     endpoint: `127.0.0.1:${id}`,
     status: { value: memberStatus(id) },
-    about: { version: "0.2.0", clusterVersion: "0.2.0", certificates: [] },
+    about: {
+      version: "0.2.0",
+      clusterVersion: "0.2.0",
+      certificates: [],
+      ...(!hasErrorText && { health: HEALTHY }),
+    },
     metrics: metrics(),
     certificateExpiry: undefined,
     deep: deepObservations(),

@@ -73,7 +73,7 @@ export function createScriptedMember(script: Partial<ScriptedMember> = {}): Scri
     id: MEMBER_ID,
     leaderId: MEMBER_ID,
     isLearner: false,
-    unavailableReason: undefined,
+    checkHealth: () => Promise.resolve([]),
     currentRevision: 42,
     watchStreams,
     headerFields: () => ({ clusterId: CLUSTER_ID, memberId: MEMBER_ID, raftTerm: 7 }),

@@ -21,12 +21,13 @@ import { sleep } from "../../env/sleep.ts";
 import { ETCD_VERSION, STORAGE_VERSION } from "../../lib/version.ts";
 import {
   CorruptRecordError,
-  type CorruptRecords,
   formatVersions,
   type VersionId,
 } from "../../mvcc/records/corrupt-records.ts";
 import { NONE } from "../../raft/messages.ts";
+import type { FrozenView } from "../../storage/backend.ts";
 import { readCheckpointPosition } from "../apply/checkpoint-position.ts";
+import { YieldingView } from "../apply/yielding-view.ts";
 import type { ServiceOptions } from "../member-services.ts";
 import type { RaftDriver } from "../log/raft-driver.ts";
 import { type Measurements, timed } from "../measurements.ts";
@@ -206,13 +207,19 @@ export class MaintenanceService {
     await state.store.repairPages();
     const backup = new AbortController();
     this.#backups.add(backup);
+    const { backend } = state;
     const file = await this.#openFile(isPartial).catch((error: unknown) => {
+      backend.noteError(error);
       this.#backups.delete(backup);
       throw error;
     });
     const { corruptRecords: corrupt } = state.store;
     corrupt.add(file.omitted);
-    const read = trackCorruption(file.chunks, corrupt, () => {
+    const onError = (error: unknown): void => {
+      if (error instanceof CorruptRecordError) corrupt.add(error.versions);
+      else backend.noteError(error);
+    };
+    const read = trackOutcome(file.chunks, onError, () => {
       measurements.backupAtMs = clock.wallMs();
     });
     const chunks = withCleanup(read, backup.signal, async () => {
@@ -227,16 +234,31 @@ export class MaintenanceService {
   }
 
   async #openFile(isPartial: boolean): Promise<SnapshotFile> {
-    const { openSnapshotFile, state } = this.#options;
+    const { state } = this.#options;
     await this.#reopening;
-    const open = (): Promise<SnapshotFile> =>
-      openSnapshotFile(() => state.checkpoint(), isPartial) ?? this.#openFileInline(isPartial);
-    return openBoundSnapshotFile(state, open);
+    return openBoundSnapshotFile(state, () => this.#openCurrentFile(isPartial));
+  }
+
+  async #openCurrentFile(isPartial: boolean): Promise<SnapshotFile> {
+    const { openSnapshotFile, state } = this.#options;
+    // A thread opens the files by name, whereas the member can still read deleted ones through its descriptors.
+    if ((await state.backend.findDamage()).some(({ kind }) => kind === "lost")) {
+      return this.#openFileInline(await this.#viewDamagedStore(), isPartial);
+    }
+    const file = openSnapshotFile(() => state.checkpoint(), isPartial);
+    return file ?? this.#openFileInline(await state.freeze(), isPartial);
+  }
+
+  /** Avoids a checkpoint if it can, because one that fails terminates the member, which may hold the only copy. */
+  async #viewDamagedStore(): Promise<FrozenView> {
+    const { state, clock } = this.#options;
+    const isCurrent = state.backend.loadApplied()?.index === state.applied.index;
+    const view = isCurrent ? state.backend.idleView() : undefined;
+    return view === undefined ? state.freeze() : new YieldingView(view, clock, state.foreground);
   }
 
   /** Creates the backup in time slices on the event loop. */
-  async #openFileInline(isPartial: boolean): Promise<SnapshotFile> {
-    const view = await this.#options.state.freeze();
+  async #openFileInline(view: FrozenView, isPartial: boolean): Promise<SnapshotFile> {
     const omitted: VersionId[] = [];
     try {
       const buckets = await etcdBuckets(view, isPartial ? omitted : undefined);
@@ -274,17 +296,17 @@ function formatAlarm({ memberID, alarm }: AlarmMember): string {
   return [...member, ...(alarm === AlarmType.NONE ? [] : [`alarm:${name}`])].join(" ");
 }
 
-/** Forwards the chunks, and records any corruption found while reading them in `corrupt`. */
-async function* trackCorruption(
+/** Forwards the chunks, and reports how reading them ends. */
+async function* trackOutcome(
   chunks: AsyncGenerator<Buffer>,
-  corrupt: CorruptRecords,
+  onError: (error: unknown) => void,
   onComplete: () => void,
 ): AsyncGenerator<Buffer> {
   try {
     yield* chunks;
     onComplete();
   } catch (error) {
-    if (error instanceof CorruptRecordError) corrupt.add(error.versions);
+    onError(error);
     throw error;
   }
 }

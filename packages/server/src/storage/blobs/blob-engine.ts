@@ -8,6 +8,7 @@
  * unless `holdsAllBlocks` is set.
  */
 import type { Clock } from "../../env/env.ts";
+import type { FileDamage } from "../../env/file-damage.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { useNativeChecksums } from "../../env/native-checksums.ts";
 import { isOutOfSpace } from "../../env/out-of-space.ts";
@@ -251,6 +252,11 @@ class BlobEngine implements Engine {
     const unused = this.#state.files.all.filter(({ liveBytes }) => liveBytes === 0);
     await options.fs.syncDirectory(directory);
     return [...unused.map(({ name }) => name), ...((await this.#inner.obsoleteFiles?.()) ?? [])];
+  }
+
+  async findDamage(): Promise<FileDamage[]> {
+    const inner = (await this.#inner.findDamage?.()) ?? [];
+    return [...(await this.#state.files.findDamage()), ...inner];
   }
 
   async sizeBytes(): Promise<number> {

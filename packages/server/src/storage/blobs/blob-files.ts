@@ -5,6 +5,7 @@
  * Only the engine that created a file appends to it. A hard-link clone therefore never modifies the original's files.
  */
 import type { Clock } from "../../env/env.ts";
+import { checkFile, type FileDamage, lostFile } from "../../env/file-damage.ts";
 import { writevFully } from "../../env/file-io.ts";
 import type { File, FileSystem } from "../../env/file-system.ts";
 import { fail } from "../../lib/assert.ts";
@@ -28,6 +29,10 @@ export class BlobFile {
   readonly number: number;
   readonly name: string;
   size = 0;
+  /** The end of the last block that is known to be durable. */
+  durableBytes = 0;
+  /** Set if an append found the file too short. The append extends it again, so its size proves nothing afterward. */
+  wasTruncated = false;
   /** Bytes that the index references, or that an unfinished write is about to add to it. */
   liveBytes = 0;
   /** The zeros between appends. In a file from an earlier run they cannot be told from garbage, and count as such. */
@@ -102,10 +107,23 @@ export class BlobFiles {
       }
       file.handle = await this.#fs.open(path);
       file.size = (await file.handle.stat()).size;
-      if (file.size < ends.get(file.number)!) {
+      file.durableBytes = ends.get(file.number)!;
+      if (file.size < file.durableBytes) {
         throw new CorruptionError(path, file.size, `it is truncated; ${REPLACE_MEMBER}`);
       }
     }
+  }
+
+  /** Finds the files that the next `load` would reject. A deleted file is still readable through its descriptor. */
+  async findDamage(): Promise<FileDamage[]> {
+    const checks = this.all.map(async (file) => {
+      const path = this.#path(file);
+      const damage = file.wasTruncated
+        ? lostFile(path, "truncated")
+        : await checkFile(this.#fs, path, file.durableBytes);
+      return damage !== undefined && file.liveBytes > 0 ? [damage] : [];
+    });
+    return (await Promise.all(checks)).flat();
   }
 
   /** Adds the files that a crash left unreferenced, so that they are removed and their numbers are not reused. */
@@ -203,8 +221,10 @@ export class BlobAppender {
     const share = Math.min(FILE_BYTES_MAX, this.#files.bytes * STORE_FRACTION_PER_FILE);
     if (file.size >= Math.max(this.#fileBytes, share)) file.isSealed = true;
     try {
+      if ((await file.handle!.stat()).size < file.durableBytes) file.wasTruncated = true;
       await writevFully(file.handle!, blocks, start);
       await file.handle!.datasync();
+      file.durableBytes = file.size;
     } catch (error) {
       await this.#abandon(file, start);
       throw error;

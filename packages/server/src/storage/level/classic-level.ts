@@ -8,6 +8,7 @@
  */
 import { ClassicLevel, type Iterator as ClassicIterator } from "classic-level";
 import type { Clock } from "../../env/env.ts";
+import type { FileDamage } from "../../env/file-damage.ts";
 import { tryStat } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { isOutOfSpace } from "../../env/out-of-space.ts";
@@ -15,16 +16,15 @@ import { useNativeChecksums } from "../../env/native-checksums.ts";
 import { openFilesMax } from "../../env/process-usage.ts";
 import { EMPTY } from "../../lib/bytes.ts";
 import { createDeferred } from "../../lib/deferred.ts";
-import { errorCode, toError } from "../../lib/error-code.ts";
 import { Mutex } from "../../lib/mutex.ts";
 import type { SlabArena } from "../../lib/slab-arena.ts";
 import { buckets } from "../buckets.ts";
+import { CorruptionLatch } from "../corruption-latch.ts";
 import {
   EngineError,
   type Engine,
   type EngineBatch,
   type EngineEntry,
-  type EngineErrorCode,
   type EngineHost,
   type EngineIterator,
   type EngineOpener,
@@ -34,7 +34,9 @@ import {
   type KeyBounds,
 } from "../engine.ts";
 import { DirectorySize } from "../lsm/directory-size.ts";
-import { rejectIfPatched } from "../lsm/live-files.ts";
+import { LiveFileCheck } from "../lsm/live-file-check.ts";
+import { numberedName, rejectIfPatched } from "../lsm/live-files.ts";
+import { toEngineError } from "./errors.ts";
 import { compactionMarkers, expunge, findObsoleteFiles } from "./expunge.ts";
 import { HeldFiles, heldFilesMax } from "./held-files.ts";
 import { checkLevelFiles, ENOSPC_MARKER } from "./check.ts";
@@ -135,31 +137,6 @@ export async function writeEnospcMarker(fs: FileSystem, directory: string): Prom
   }
 }
 
-const ENGINE_ERROR_CODES: Readonly<Record<string, EngineErrorCode>> = {
-  LEVEL_LOCKED: "engine/locked",
-  LEVEL_CORRUPTION: "engine/corrupt",
-  LEVEL_DATABASE_NOT_OPEN: "engine/closed",
-  LEVEL_ITERATOR_NOT_OPEN: "engine/closed",
-  LEVEL_SNAPSHOT_NOT_OPEN: "engine/closed",
-  LEVEL_BATCH_NOT_OPEN: "engine/closed",
-};
-
-/** Converts a LevelDB error. For a failed open, the actual reason is in `cause`. */
-function toEngineError(thrown: unknown, directory: string): EngineError {
-  if (thrown instanceof EngineError) return thrown;
-  const error = toError(thrown);
-  const inner = error.cause === undefined ? error : toError(error.cause);
-  const code =
-    ENGINE_ERROR_CODES[errorCode(inner) ?? ""] ??
-    ENGINE_ERROR_CODES[errorCode(error) ?? ""] ??
-    "engine/io";
-  const message =
-    code === "engine/locked"
-      ? `data directory ${directory} is in use by another process`
-      : `storage engine in ${directory}: ${inner.message}`;
-  return new EngineError(code, message, error);
-}
-
 class ClassicLevelSnapshot implements EngineSnapshot {
   readonly inner: LevelSnapshot;
   readonly #onClosed: () => void;
@@ -182,13 +159,13 @@ class ClassicLevelSnapshot implements EngineSnapshot {
 
 class ClassicLevelIterator implements EngineIterator {
   readonly #inner: LevelIterator;
-  readonly #directory: string;
+  readonly #toEngineError: (thrown: unknown) => EngineError;
   /** True if keys or values are omitted. */
   readonly #isPartial: boolean;
 
-  constructor(inner: LevelIterator, directory: string, isPartial: boolean) {
+  constructor(inner: LevelIterator, convert: (thrown: unknown) => EngineError, isPartial: boolean) {
     this.#inner = inner;
-    this.#directory = directory;
+    this.#toEngineError = convert;
     this.#isPartial = isPartial;
   }
 
@@ -199,7 +176,7 @@ class ClassicLevelIterator implements EngineIterator {
         ? entries.map(([key = EMPTY, value = EMPTY]) => [key, value])
         : (entries as readonly EngineEntry[]);
     } catch (error) {
-      throw toEngineError(error, this.#directory);
+      throw this.#toEngineError(error);
     }
   }
 
@@ -223,6 +200,10 @@ class ClassicLevelEngine implements Engine {
   readonly #sharing: EngineSharing | undefined;
   readonly #writes = new Mutex();
   #failure: EngineError | undefined;
+  readonly #fileCheck: LiveFileCheck;
+  readonly #corruption = new CorruptionLatch();
+  readonly #toEngineError = (thrown: unknown): EngineError =>
+    this.#corruption.note(toEngineError(thrown, this.#directory));
 
   constructor(db: Level, directory: string, options: EngineHost) {
     this.#db = db;
@@ -235,13 +216,20 @@ class ClassicLevelEngine implements Engine {
     this.#tableReads = new TableReads(this.#heldFiles, firstRecord, options.clock);
     this.#manifest = new ManifestFollower(options.fs, directory);
     this.#sharing = options.sharing;
+    // The other follower waits for writes, which a health check must not.
+    const manifest = new ManifestFollower(options.fs, directory);
+    this.#fileCheck = new LiveFileCheck(options.fs, directory, async () => {
+      await manifest.advance();
+      const tables = [...manifest.tables];
+      return new Map(tables.map(([number, { bytes }]) => [numberedName(number, "ldb"), bytes]));
+    });
   }
 
   get(key: Uint8Array, snapshot?: EngineSnapshot): Uint8Array | undefined {
     try {
       return this.#db.getSync(key, snapshotOption(snapshot));
     } catch (error) {
-      throw toEngineError(error, this.#directory);
+      throw this.#toEngineError(error);
     }
   }
 
@@ -252,7 +240,7 @@ class ClassicLevelEngine implements Engine {
     try {
       return await this.#db.getMany([...keys], snapshotOption(snapshot));
     } catch (error) {
-      throw toEngineError(error, this.#directory);
+      throw this.#toEngineError(error);
     }
   }
 
@@ -273,7 +261,7 @@ class ClassicLevelEngine implements Engine {
     try {
       return new ClassicLevelSnapshot(this.#db.snapshot(), this.#openSnapshots);
     } catch (error) {
-      throw toEngineError(error, this.#directory);
+      throw this.#toEngineError(error);
     }
   }
 
@@ -295,9 +283,9 @@ class ClassicLevelEngine implements Engine {
         values: !withoutValues,
         highWaterMarkBytes: READ_AHEAD_BYTES,
       });
-      return new ClassicLevelIterator(inner, this.#directory, withoutKeys || withoutValues);
+      return new ClassicLevelIterator(inner, this.#toEngineError, withoutKeys || withoutValues);
     } catch (error) {
-      throw toEngineError(error, this.#directory);
+      throw this.#toEngineError(error);
     }
   }
 
@@ -341,7 +329,7 @@ class ClassicLevelEngine implements Engine {
     try {
       await this.#db.compactRange(first, last);
     } catch (error) {
-      throw toEngineError(error, this.#directory);
+      throw this.#toEngineError(error);
     }
   }
 
@@ -360,6 +348,10 @@ class ClassicLevelEngine implements Engine {
     return bytes > MANIFEST_BYTES_MAX + tables.size * MANIFEST_BYTES_PER_TABLE;
   }
 
+  async findDamage(): Promise<FileDamage[]> {
+    return [...(await this.#fileCheck.run()), ...this.#corruption.damage];
+  }
+
   async sizeBytes(): Promise<number> {
     const names = await this.#scanDirectory();
     return this.#size.measure(names);
@@ -369,7 +361,7 @@ class ClassicLevelEngine implements Engine {
     try {
       return await this.#db.approximateSize(gte, lt);
     } catch (error) {
-      throw toEngineError(error, this.#directory);
+      throw this.#toEngineError(error);
     }
   }
 
@@ -384,7 +376,7 @@ class ClassicLevelEngine implements Engine {
     try {
       await this.#db.close();
     } catch (error) {
-      throw toEngineError(error, this.#directory);
+      throw this.#toEngineError(error);
     }
   }
 
@@ -414,7 +406,7 @@ class ClassicLevelEngine implements Engine {
       // LevelDB may have switched to a new log file, and it does not sync the directory itself.
       await this.#fs.syncDirectory(this.#directory);
     } catch (error) {
-      this.#failure = toEngineError(error, this.#directory);
+      this.#failure = this.#toEngineError(error);
       if (isOutOfSpace(error)) await writeEnospcMarker(this.#fs, this.#directory);
       throw this.#failure;
     }

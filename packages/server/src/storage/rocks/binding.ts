@@ -57,6 +57,8 @@ export interface RocksDatabase extends RocksReader {
   estimateCount(options: RangeOptions): { readonly count: number };
   getDBProperty(name: string): string | undefined;
   getDBIntProperty(name: string): number | undefined;
+  /** The last error of a background flush or compaction. */
+  getLastError(): Error | null;
   close(): void;
   /** Closes the database even if it cannot be flushed, and removes its directory. */
   destroy(): void;

@@ -3,11 +3,13 @@
  * batch is a commit followed by a sync of the log. All reads run on the calling thread. That is acceptable because the
  * record blocks are in Kvorum's blob files (see `clone.ts`).
  */
+import type { FileDamage } from "../../env/file-damage.ts";
 import { tryStat } from "../../env/file-io.ts";
 import { asBuffer } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { createDeferred, type Deferred } from "../../lib/deferred.ts";
 import { Mutex } from "../../lib/mutex.ts";
+import { CorruptionLatch } from "../corruption-latch.ts";
 import {
   type Engine,
   type EngineBatch,
@@ -20,7 +22,8 @@ import {
 } from "../engine.ts";
 import { LOG, MANIFEST, TABLE } from "../lsm/current-file.ts";
 import { DirectorySize } from "../lsm/directory-size.ts";
-import { filesByNumber, rejectIfPatched } from "../lsm/live-files.ts";
+import { LiveFileCheck } from "../lsm/live-file-check.ts";
+import { filesByNumber, numberedName, rejectIfPatched } from "../lsm/live-files.ts";
 import {
   type Binding,
   loadBinding,
@@ -95,6 +98,8 @@ export class RocksEngine implements Engine {
   readonly #maintenance = new Mutex();
   readonly #snapshots = new Set<RocksSnapshot>();
   readonly #iterators = new Set<RocksIterator>();
+  readonly #fileCheck: LiveFileCheck;
+  readonly #corruption = new CorruptionLatch();
   #manifestBytes = 0;
   #hasWritten = false;
   #failure: EngineError | undefined;
@@ -106,6 +111,9 @@ export class RocksEngine implements Engine {
     this.#db = parts.db;
     this.#directory = parts.directory;
     this.#size = new DirectorySize(parts.host.fs, parts.directory, BLOB_FILE);
+    this.#fileCheck = new LiveFileCheck(parts.host.fs, parts.directory, async () =>
+      this.#isClosed ? new Map() : this.#liveFiles(),
+    );
   }
 
   get(key: Uint8Array, snapshot?: EngineSnapshot): Uint8Array | undefined {
@@ -210,6 +218,15 @@ export class RocksEngine implements Engine {
     return [...replaced, ...[...filesByNumber(names, LOG).values()].slice(0, -1)];
   }
 
+  async findDamage(): Promise<FileDamage[]> {
+    const lost = await this.#fileCheck.run();
+    const background = this.#isClosed ? null : this.#db.getLastError();
+    if (background !== null) {
+      this.#corruption.note(withRestartRemedy(toEngineError(background, this.#directory)));
+    }
+    return [...lost, ...this.#corruption.damage];
+  }
+
   /** True as of the last call to `sizeBytes`. */
   get needsReopen(): boolean {
     return this.#manifestBytes > MANIFEST_BYTES_MAX;
@@ -295,7 +312,7 @@ export class RocksEngine implements Engine {
     } catch (found) {
       if (found instanceof CorruptionError) detail = ` (${found.message})`;
     }
-    return withRestartRemedy(error, detail);
+    return this.#corruption.note(withRestartRemedy(error, detail));
   }
 
   #call<T>(use: () => T): T {
@@ -303,7 +320,7 @@ export class RocksEngine implements Engine {
     try {
       return use();
     } catch (error) {
-      throw withRestartRemedy(toEngineError(error, this.#directory));
+      throw this.#corruption.note(withRestartRemedy(toEngineError(error, this.#directory)));
     }
   }
 
@@ -317,10 +334,21 @@ export class RocksEngine implements Engine {
     return this.#db.getDBIntProperty(`rocksdb.${name}`) ?? 0;
   }
 
-  /** Returns the numbers of the live tables and blob files. */
-  #liveFileNumbers(): Set<number> {
+  /** Returns the names of the live tables and blob files, with a lower bound of each size. */
+  #liveFiles(): Map<string, number> {
     const listing = this.#db.getDBProperty("rocksdb.sstables") ?? "";
-    const matches = listing.matchAll(/^(?: |blob_file_number: )(\d+)/gm);
-    return new Set([...matches].map((match) => Number(match[1])));
+    const list = (pattern: RegExp, extension: string): [string, number][] =>
+      [...listing.matchAll(pattern)].map(([, number, bytes = 0]) => [
+        numberedName(Number(number), extension),
+        Number(bytes),
+      ]);
+    return new Map([
+      ...list(/^ (\d+):(\d+)/gm, "sst"),
+      ...list(/^blob_file_number: (\d+)(?:.*? total_blob_bytes: (\d+))?/gm, "blob"),
+    ]);
+  }
+
+  #liveFileNumbers(): Set<number> {
+    return new Set([...this.#liveFiles().keys()].map((name) => Number.parseInt(name, 10)));
   }
 }

@@ -7,6 +7,7 @@
  * At most one batch is in flight, and the next one is frozen only after it is durable. Each batch includes
  * the applied state at the time of the swap, so that a restart can resume the log from exactly there.
  */
+import type { FileDamage } from "../../env/file-damage.ts";
 import { assert } from "../../lib/assert.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
 import { toError } from "../../lib/error-code.ts";
@@ -26,6 +27,7 @@ import type { BlockStore } from "../blocks/block-store.ts";
 import { engineKey, engineRange, failPending, iterateBucket } from "../bucket-iterator.ts";
 import { buckets, type Bucket } from "../buckets.ts";
 import { sealValue, unsealValue } from "../checked-value.ts";
+import { CorruptionLatch } from "../corruption-latch.ts";
 import { EngineView, getChecked } from "../engine-view.ts";
 import { ConcatBatch, ListBatch, type Engine, type EngineBatch } from "../engine.ts";
 import {
@@ -77,6 +79,7 @@ export class WriteBehindBackend implements Backend {
   #writtenBytes = 0;
   #appendedBytes = 0;
   #failure: Error | undefined;
+  readonly #corruption = new CorruptionLatch();
   readonly #durableCallbacks: ((applied: AppliedState) => void)[] = [];
   readonly #fatalCallbacks: ((error: Error) => void)[] = [];
 
@@ -179,6 +182,11 @@ export class WriteBehindBackend implements Backend {
     return view;
   }
 
+  idleView(): FrozenView | undefined {
+    const isIdle = this.pendingBytes === 0 && !this.isCheckpointing && this.#stored !== undefined;
+    return isIdle ? new EngineView(this.#engine) : undefined;
+  }
+
   onDurable(callback: (applied: AppliedState) => void): void {
     this.#durableCallbacks.push(callback);
   }
@@ -210,6 +218,16 @@ export class WriteBehindBackend implements Backend {
   async obsoleteFiles(): Promise<string[]> {
     await this.#blocks.retireView();
     return (await this.#engine.obsoleteFiles?.()) ?? [];
+  }
+
+  noteError(error: unknown): void {
+    this.#corruption.note(error);
+  }
+
+  async findDamage(): Promise<FileDamage[]> {
+    const damage = (await this.#engine.findDamage?.()) ?? [];
+    // A closed store may have been replaced, and its files removed.
+    return this.#failure === undefined ? [...damage, ...this.#corruption.damage] : [];
   }
 
   sizeBytes(): Promise<number> {

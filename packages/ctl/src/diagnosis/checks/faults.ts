@@ -1,0 +1,103 @@
+/** Checks of the faults that members find in themselves, and of their agreement on the revision. */
+import type { MemberFault, StatusResponse } from "@kvorum/proto";
+import { shellQuote } from "../../io/shell-quote.ts";
+import { type Check, checkEachMember, type Finding } from "../finding.ts";
+import { type ClusterState, type MemberState, responsiveMembers } from "../observations.ts";
+import { FREE_DISK_STEP } from "./host.ts";
+
+/** Detects stalled and failing disks, lost files, corruption that the engine has found, and a stalled apply. */
+export const faults: Check = {
+  name: "faults",
+  isQuick: true,
+  examine: (state) =>
+    checkEachMember(
+      state,
+      ({ about }) =>
+        about?.health === undefined
+          ? { missing: "no test of its disk and files is reported" }
+          : { value: about.health.faults },
+      // The check `leader` covers a missing leader.
+      (all, member) =>
+        all
+          .filter(({ kind }) => kind !== "noLeader")
+          .map((fault) => ({
+            where: member.name,
+            severity: "critical",
+            ...describeFault(fault, member, state),
+          })),
+    ),
+};
+
+export function formatFault({ message, detail }: MemberFault): string {
+  return detail === undefined ? message : `${message}: ${detail}`;
+}
+
+function describeFault(
+  fault: MemberFault,
+  { name, endpoint }: MemberState,
+  { members }: ClusterState,
+): Pick<Finding, "problem" | "next"> {
+  const problem = formatFault(fault);
+  if (fault.kind === "fileLost" || fault.kind === "corrupt") {
+    const save = `do not restart it yet: it may not start again; first: kvorumctl snapshot save FILE --endpoints=${endpoint}`;
+    const replace =
+      members.length === 1
+        ? "then stop it, and restore that file or a backup into a new data directory"
+        : `if the other members are healthy: kvorumctl member replace ${shellQuote(name)}`;
+    return { problem, next: [save, replace] };
+  }
+  const steps: Partial<Record<MemberFault["kind"], string>> = {
+    diskFull: FREE_DISK_STEP,
+    diskStalled: CHECK_DISKS_STEP,
+    diskError: CHECK_DISKS_STEP,
+  };
+  const next = [steps[fault.kind] ?? "resolve the other findings, and check its log"];
+  return { problem: `cannot serve clients: ${problem}`, next };
+}
+
+export const CHECK_DISKS_STEP = "check the disks that hold its data directory and its WAL";
+
+/** An entry adds one revision at most. Only a live restore adds more, and the members apply it within moments. */
+const REVISIONS_PER_ENTRY_MAX = 1_000;
+/** etcd reads its revision and its applied index at different moments. */
+const ETCD_REVISION_SLACK = 10_000;
+
+type Sample = readonly [MemberState, StatusResponse];
+
+/** Reports whether one log cannot have produced both samples. They need not be at the same index, as under load. */
+function isConflict(a: Sample, b: Sample): boolean {
+  const entries = b[1].raftAppliedIndex - a[1].raftAppliedIndex;
+  if (entries < 0) return isConflict(b, a);
+  const revisions = (b[1].header?.revision ?? 0) - (a[1].header?.revision ?? 0);
+  const slack = a[0].about === undefined || b[0].about === undefined ? ETCD_REVISION_SLACK : 0;
+  return revisions < -slack || revisions > entries * REVISIONS_PER_ENTRY_MAX + slack;
+}
+
+/** Detects members whose revisions do not fit their applied indexes, and which therefore hold different data. */
+export const revisions: Check = {
+  name: "revisions",
+  isQuick: true,
+  examine: (state) => {
+    // Without a member list, the endpoints may belong to different clusters.
+    if (state.memberListError !== undefined) return [];
+    // The check `divergence` covers the members that know of a difference.
+    const all = responsiveMembers(state).filter(
+      ([{ isReady, about }]) => isReady && about?.divergence?.isStopped !== true,
+    );
+    const conflicts = all
+      .map((sample) => ({ sample, others: all.filter((other) => isConflict(sample, other)) }))
+      .filter(({ others }) => others.length > 0);
+    const minority = conflicts.filter(({ others }) => others.length * 2 >= all.length);
+    const position = ([, { header, raftAppliedIndex }]: Sample): string =>
+      `revision ${header?.revision ?? 0} at log index ${raftAppliedIndex}`;
+    return (minority.length > 0 ? minority : conflicts).map(({ sample, others: [other] }) => ({
+      where: sample[0].name,
+      severity: "critical",
+      problem: `disagrees with ${other![0].name}: it has ${position(sample)}, and ${other![0].name} has ${position(other!)}`,
+      next: [
+        "during a live restore, wait for it to finish; otherwise their data differs, so keep a copy of each:",
+        `kvorumctl snapshot save FILE --endpoints=${sample[0].endpoint}`,
+      ],
+    }));
+  },
+};

@@ -1,0 +1,94 @@
+/** Collects the faults of a member, for health checks and `kvorumctl status`. */
+import { AlarmType, type MemberFault, type MemberHealth } from "@kvorum/proto";
+import { checkFile } from "../../env/file-damage.ts";
+import { formatId } from "../../membership/member.ts";
+import { POINTER } from "../../storage/store-pointer.ts";
+import type { MemberCore } from "../member-core.ts";
+import { electionTimeoutMs, type MemberDeps, type MemberSettings } from "../member-options.ts";
+import type { OpenedMember } from "../open-member.ts";
+import type { LowDiskMonitor } from "../space/low-disk-monitor.ts";
+import { ApplyStallDetector } from "./apply-stall-detector.ts";
+import { StorageMonitor } from "./storage-monitor.ts";
+
+export interface HealthMonitorOptions {
+  readonly settings: MemberSettings;
+  readonly deps: MemberDeps;
+  readonly opened: OpenedMember;
+  readonly core: MemberCore;
+  readonly disk: LowDiskMonitor;
+}
+
+/** A busy disk can take a second for one sync, however short the election timeout is. */
+const DISK_STALL_MS_MIN = 2_000;
+const APPLY_STALL_MS_MIN = 5_000;
+
+const APPLY_STALLED: MemberFault = {
+  kind: "applyStalled",
+  message: "committed log entries are not being applied",
+};
+
+export class HealthMonitor {
+  readonly #options: HealthMonitorOptions;
+  /** The faults that the member's other components know of. */
+  readonly #knownFaults: () => readonly MemberFault[];
+  readonly #storage: StorageMonitor;
+  readonly #apply: ApplyStallDetector;
+
+  constructor(options: HealthMonitorOptions, knownFaults: () => readonly MemberFault[]) {
+    this.#options = options;
+    this.#knownFaults = knownFaults;
+    const { settings, deps, opened } = options;
+    const { dataDirectory } = opened.store;
+    const timeoutMs = electionTimeoutMs(settings);
+    this.#storage = new StorageMonitor({
+      env: deps.env,
+      dataDirectory,
+      walDirectory: settings.walDirectory,
+      stallMs: Math.max(DISK_STALL_MS_MIN, timeoutMs),
+      findDamage: async () => {
+        const pointer = await checkFile(deps.env.fs, `${dataDirectory}/member/${POINTER}`, 1);
+        const store = await opened.state.backend.findDamage();
+        return [...store, ...(await opened.wal.findDamage()), ...(pointer ? [pointer] : [])];
+      },
+    });
+    this.#apply = new ApplyStallDetector(Math.max(APPLY_STALL_MS_MIN, timeoutMs) / settings.tickMs);
+  }
+
+  /** The faults that are known without a check, most significant first. */
+  get faults(): MemberFault[] {
+    const apply = this.#apply.isStalled ? [APPLY_STALLED] : [];
+    return [...this.#knownFaults(), ...this.#storage.faults, ...apply];
+  }
+
+  /** Checks the storage, and resolves to all faults. Never rejects. */
+  async check(): Promise<MemberFault[]> {
+    const isStalled = this.#knownFaults().some(({ kind }) => kind === "diskStalled");
+    if (!isStalled) await this.#storage.check();
+    return this.faults;
+  }
+
+  /** Call `check` first. */
+  get details(): MemberHealth {
+    const { opened, disk } = this.#options;
+    const { alarms, store } = opened.state;
+    return {
+      faults: this.faults,
+      alarms: alarms.list(AlarmType.NONE).map(({ memberID, alarm }) => ({
+        member: formatId(memberID),
+        alarm: Object.entries(AlarmType).find(([, type]) => type === alarm)?.[0] ?? String(alarm),
+      })),
+      corruptRecords: store.corruptRecords.size,
+      ...(disk.isLow && { lowDiskBytes: disk.freeBytes ?? 0 }),
+    };
+  }
+
+  tick(nowMs: number): void {
+    const { core, opened } = this.#options;
+    this.#storage.tick(nowMs);
+    this.#apply.tick(core.driver.basicStatus().commit, opened.state.applied.index);
+  }
+
+  stop(): void {
+    this.#storage.stop();
+  }
+}
