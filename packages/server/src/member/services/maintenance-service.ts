@@ -204,11 +204,13 @@ export class MaintenanceService {
   async backup(isPartial = false): Promise<BackupStream> {
     const { clock, measurements, state } = this.#options;
     const startMs = clock.monotonicMs();
-    await state.store.repairPages();
+    const hasLostFiles = (await state.backend.findDamage()).some(({ kind }) => kind === "lost");
+    // This writes a checkpoint.
+    if (!hasLostFiles) await state.store.repairPages();
     const backup = new AbortController();
     this.#backups.add(backup);
     const { backend } = state;
-    const file = await this.#openFile(isPartial).catch((error: unknown) => {
+    const file = await this.#openFile(isPartial, hasLostFiles).catch((error: unknown) => {
       backend.noteError(error);
       this.#backups.delete(backup);
       throw error;
@@ -233,18 +235,16 @@ export class MaintenanceService {
     return { totalBytes, version: STORAGE_VERSION, omitted, position, chunks, release };
   }
 
-  async #openFile(isPartial: boolean): Promise<SnapshotFile> {
+  async #openFile(isPartial: boolean, hasLostFiles: boolean): Promise<SnapshotFile> {
     const { state } = this.#options;
     await this.#reopening;
-    return openBoundSnapshotFile(state, () => this.#openCurrentFile(isPartial));
+    return openBoundSnapshotFile(state, () => this.#openCurrentFile(isPartial, hasLostFiles));
   }
 
-  async #openCurrentFile(isPartial: boolean): Promise<SnapshotFile> {
+  async #openCurrentFile(isPartial: boolean, hasLostFiles: boolean): Promise<SnapshotFile> {
     const { openSnapshotFile, state } = this.#options;
     // A thread opens the files by name, whereas the member can still read deleted ones through its descriptors.
-    if ((await state.backend.findDamage()).some(({ kind }) => kind === "lost")) {
-      return this.#openFileInline(await this.#viewDamagedStore(), isPartial);
-    }
+    if (hasLostFiles) return this.#openFileInline(await this.#viewDamagedStore(), isPartial);
     const file = openSnapshotFile(() => state.checkpoint(), isPartial);
     return file ?? this.#openFileInline(await state.freeze(), isPartial);
   }
