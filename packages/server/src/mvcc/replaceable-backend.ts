@@ -6,6 +6,7 @@
  * therefore needs no check of its own: it never reaches a closed engine, and never continues in the new store.
  */
 import { EtcdError, GrpcCode } from "@kvorum/proto";
+import type { FileDamage } from "../env/file-damage.ts";
 import type { SlabArena } from "../lib/slab-arena.ts";
 import type {
   AppliedSource,
@@ -151,7 +152,15 @@ export class ReplaceableBackend implements Backend {
   }
 
   async frozenView(applied: AppliedSource): Promise<FrozenView> {
-    const opened = await this.open(() => this.#inner.frozenView(this.#whileLive(applied)));
+    return this.#view(await this.open(() => this.#inner.frozenView(this.#whileLive(applied))));
+  }
+
+  idleView(): FrozenView | undefined {
+    const resource = this.#live.idleView();
+    return resource && this.#view({ resource, close: this.#own(resource) });
+  }
+
+  #view(opened: { readonly resource: FrozenView } & Closeable): FrozenView {
     const view = (): FrozenView => {
       this.#check();
       return opened.resource;
@@ -184,6 +193,16 @@ export class ReplaceableBackend implements Backend {
 
   defragment(span?: BucketSpan): Promise<void> {
     return this.run(() => this.#inner.defragment(span));
+  }
+
+  noteError(error: unknown): void {
+    this.#inner.noteError(error);
+  }
+
+  /** The files of a retired backend are about to be removed, so damage to them does not count. */
+  async findDamage(): Promise<FileDamage[]> {
+    const damage = this.#isRetired ? [] : await this.#inner.findDamage();
+    return this.#isRetired ? [] : damage;
   }
 
   sizeBytes(): Promise<number> {
