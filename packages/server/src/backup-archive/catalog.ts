@@ -9,15 +9,18 @@ import { ArchiveError, BadObjectError } from "./archive-error.ts";
 import {
   ARCHIVE_FORMAT,
   decodeDocument,
+  type Findings,
   type GapObject,
   isSnapshotManifestName,
   type LogObject,
   parseGapName,
   parseLogName,
+  parseSnapshotIndex,
   parseVerificationName,
   snapshotDirectory,
   type SnapshotManifest,
   type SnapshotObject,
+  snapshotPrefix,
   timelineDirectory,
   type TimelineManifest,
   timelineManifestName,
@@ -37,8 +40,16 @@ export interface Timeline {
   readonly verifications: readonly VerificationObject[];
   /** Everything in the timeline's directory. */
   readonly objects: readonly ObjectInfo[];
-  /** Corrupt manifests, and snapshots whose data is missing or truncated. */
+  /** Corrupt manifests, and published snapshots of which a part is missing or truncated. */
   readonly problems: readonly BadObjectError[];
+  /** The objects that a verification found corrupt. They stay in the lists above, in case they have been repaired. */
+  readonly corrupt: ReadonlySet<string>;
+}
+
+/** The objects up to a name, from an earlier listing. */
+export interface ListedPart {
+  readonly objects: readonly ObjectInfo[];
+  readonly through: string;
 }
 
 const TIMELINE_ID = /^[0-9a-f]{16}$/;
@@ -65,8 +76,9 @@ export class Catalog {
       .sort((a, b) => (a.manifest?.startMs ?? 0) - (b.manifest?.startMs ?? 0));
   }
 
-  async timeline(id: string): Promise<Timeline> {
-    const timeline = await this.#load(id);
+  /** With `known`, only the rest is listed, unless something seems to be missing. */
+  async timeline(id: string, known?: ListedPart): Promise<Timeline> {
+    const timeline = await this.#load(id, known);
     // A listing is not atomic. During a merge it can miss both the new object and the ones that it replaces.
     const isSuspect =
       timeline.problems.length > 0 || findHoles(timeline).some(({ cause }) => cause === "missing");
@@ -79,15 +91,25 @@ export class Catalog {
     return document instanceof BadObjectError ? undefined : this.#checkFormat(id, document);
   }
 
-  async #load(id: string): Promise<Timeline> {
-    const objects = await this.#store.list(timelineDirectory(id));
+  async #list(id: string, known: ListedPart | undefined): Promise<ObjectInfo[]> {
+    const listed = await this.#store.list(timelineDirectory(id), known?.through);
+    if (known === undefined) return listed;
+    const isKnown = ({ name }: ObjectInfo): boolean => name <= known.through;
+    return [...known.objects.filter(isKnown), ...listed.filter((object) => !isKnown(object))];
+  }
+
+  async #load(id: string, known?: ListedPart): Promise<Timeline> {
+    const objects = await this.#list(id, known);
     const sizes = new Map(objects.map(({ name, bytes }) => [name, bytes]));
     const manifestName = timelineManifestName(id);
     const names = [...sizes.keys()];
     const snapshotNames = names.filter(isSnapshotManifestName);
+    const verifications = names.flatMap((name) => parseVerificationName(name) ?? []);
+    const failures = verifications.filter(({ hasPassed }) => !hasPassed).map(({ name }) => name);
     const { documents, problems } = await this.#readAll(id, [
       ...(sizes.has(manifestName) ? [manifestName] : []),
       ...snapshotNames,
+      ...failures,
     ]);
     if (objects.length > 0 && !sizes.has(manifestName)) {
       problems.push(new BadObjectError(manifestName, "is missing"));
@@ -105,10 +127,25 @@ export class Catalog {
         problems.push(new BadObjectError(dataName, problem));
       }
     }
-    const logs = objects.flatMap(({ name, bytes }) => parseLogName(name, bytes) ?? []);
-    const gaps = names.flatMap((name) => parseGapName(name) ?? []);
-    const verifications = names.flatMap((name) => parseVerificationName(name) ?? []);
-    return { id, manifest, snapshots, logs, gaps, verifications, objects, problems };
+    const findingsOf = ({ name }: VerificationObject): Findings => documents.get(name) ?? {};
+    // The archiver verifies every snapshot, and pruning deletes that record before the snapshot.
+    const published = verifications.filter(
+      (each) => each.method === "checksums" && (each.hasPassed || findingsOf(each).isSnapshotLost),
+    );
+    for (const index of new Set(published.map(({ snapshotIndex }) => snapshotIndex))) {
+      const prefix = snapshotPrefix(id, index);
+      if (snapshotNames.some((name) => name.startsWith(prefix))) continue;
+      const data = names.find((name) => name.startsWith(prefix));
+      problems.push(
+        new BadObjectError(data?.replace(/\.db(\.age)?$/, ".json") ?? `${prefix}*`, "is missing"),
+      );
+    }
+    const corrupt = verifications
+      .filter((each) => !verifications.some((later) => refutes(later, each)))
+      .flatMap((each) => findingsOf(each).corrupt ?? [])
+      .filter((name) => sizes.has(name));
+    const parts = { snapshots, verifications, objects, problems, corrupt: new Set(corrupt) };
+    return { id, manifest, ...parts, ...findLog(objects) };
   }
 
   /** Skips a document that was deleted after it was listed. */
@@ -146,6 +183,30 @@ export class Catalog {
         `and this release reads format ${ARCHIVE_FORMAT}; upgrade Kvorum`,
     );
   }
+}
+
+function refutes(later: VerificationObject, earlier: VerificationObject): boolean {
+  return later.method === "replay" && later.hasPassed && later.timeMs > earlier.timeMs;
+}
+
+/** Leaves out the objects within a conflict, whose gap then starts with the first of them. */
+function findLog(objects: readonly ObjectInfo[]): Pick<Timeline, "logs" | "gaps"> {
+  let logs = objects.flatMap(({ name, bytes }) => parseLogName(name, bytes) ?? []);
+  const gaps: GapObject[] = [];
+  for (const gap of objects.flatMap(({ name }) => parseGapName(name) ?? [])) {
+    const { conflictEnd = -1 } = gap;
+    const isWithin = ({ first, index }: LogObject): boolean =>
+      first <= conflictEnd && index >= gap.first;
+    gaps.push({ ...gap, first: Math.min(gap.first, logs.find(isWithin)?.first ?? Infinity) });
+    logs = logs.filter((object) => !isWithin(object));
+  }
+  return { logs, gaps: gaps.sort((a, b) => a.first - b.first) };
+}
+
+/** Returns the indexes of the published snapshots that are missing or corrupt. */
+export function findLostSnapshots({ problems, corrupt }: Timeline): number[] {
+  const names = [...problems.map(({ objectName }) => objectName), ...corrupt];
+  return names.flatMap((name) => parseSnapshotIndex(name) ?? []);
 }
 
 /** Returns the timeline as it would be without these objects. */

@@ -15,10 +15,17 @@ export interface Position {
   readonly revision: number;
   /** By the archiving member's clock. The entry was committed no later than this. */
   readonly timeMs: number;
-  /** Identifies the history up to the entry by its content. Absent before 0.4.0, and while the log hash is unknown. */
-  readonly stamp?: string;
+  /** Identifies the history up to the entry. Absent if the member did not know it, and from release 0.3.0. */
+  readonly stamp?: string | undefined;
 }
 
+/** A reading of the wall clock, and of the running time that retention goes by. Release 0.3.0 wrote only the first. */
+export interface Moment {
+  readonly timeMs: number;
+  readonly runningMs?: number | undefined;
+}
+
+/** Release 0.3.0 wrote none of the optional fields. */
 export interface TimelineManifest {
   readonly format: number;
   readonly id: string;
@@ -30,10 +37,20 @@ export interface TimelineManifest {
   /** The cluster's ID and member names, which help an operator to tell timelines apart. */
   readonly clusterId: string;
   readonly members: readonly string[];
+  /** The members, as in `--initial-cluster`. */
+  readonly peers?: readonly string[] | undefined;
+  /** The timeline's log starts after this entry. */
+  readonly startIndex?: number | undefined;
+  readonly runningMs?: number | undefined;
+  /** The start of the cluster's first timeline, which retention may have removed. */
+  readonly branchStartMs?: number | undefined;
+  /** The parent's revision that `backup restore` restored, and its last archived entry when this was written. */
+  readonly parentRevision?: number | undefined;
+  readonly parentIndex?: number | undefined;
 }
 
 /** Written after the snapshot's data, which does not count as a backup without it. */
-export interface SnapshotManifest extends Position {
+export interface SnapshotManifest extends Position, Moment {
   /** The data object's name, without its directory. */
   readonly file: string;
   /** The size and SHA-256 of the stored bytes. */
@@ -42,6 +59,8 @@ export interface SnapshotManifest extends Position {
   /** Empty if the snapshot is not encrypted. */
   readonly recipients: readonly string[];
   readonly release: string;
+  /** True if only the wall clock made the snapshot due. It then does not count toward a retention limit. */
+  readonly isEarly?: boolean | undefined;
 }
 
 export interface SnapshotObject extends SnapshotManifest {
@@ -65,6 +84,8 @@ export interface GapObject {
   readonly name: string;
   readonly first: number;
   readonly cause: GapCause;
+  /** Set if two copies of the cluster both wrote the entries up to here, so that no log object of them is usable. */
+  readonly conflictEnd?: number;
 }
 
 /** The archiver compares checksums. `kvorumctl backup verify` replays the log. */
@@ -77,6 +98,15 @@ export interface Verification {
   readonly snapshotIndex: number;
   readonly lastIndex: number;
   readonly hasPassed: boolean;
+}
+
+/** What the document of a failed verification holds besides the fields of its name. */
+export interface Findings {
+  readonly problems?: readonly string[];
+  /** The names of the corrupt objects. */
+  readonly corrupt?: readonly string[];
+  /** True if the snapshot was published, and is gone. */
+  readonly isSnapshotLost?: boolean;
 }
 
 export interface VerificationObject extends Verification {
@@ -128,6 +158,22 @@ export function parseSnapshotDataName(name: string): number | undefined {
   return match === null ? undefined : Number(match[1]);
 }
 
+/** Returns the index in the name of a snapshot's data or manifest, or undefined for any other name. */
+export function parseSnapshotIndex(name: string): number | undefined {
+  const match = /\/snapshots\/(\d+)-/.exec(name);
+  return match === null ? undefined : Number(match[1]);
+}
+
+/** The start of the names of all snapshot objects at this index. */
+export function snapshotPrefix(timeline: string, index: number): string {
+  return `${snapshotDirectory(timeline)}${joinNumbers(index)}-`;
+}
+
+/** Sorts before the log objects that start at `first` or later, and after the others. */
+export function logPrefix(timeline: string, first: number): string {
+  return logDirectory(timeline) + joinNumbers(first);
+}
+
 export function isSnapshotManifestName(name: string): boolean {
   return /\/snapshots\/\d+-\d+-[0-9a-f]+\.json$/.test(name);
 }
@@ -147,7 +193,15 @@ export function gapName(timeline: string, first: number, cause: GapCause): strin
   return `${timelineDirectory(timeline)}gaps/${joinNumbers(first)}-${cause}.json`;
 }
 
+export function conflictName(timeline: string, first: number, last: number): string {
+  return `${timelineDirectory(timeline)}gaps/${joinNumbers(first, last)}-conflict.json`;
+}
+
 export function parseGapName(name: string): GapObject | undefined {
+  const [, first, last] = /\/gaps\/(\d+)-(\d+)-conflict\.json$/.exec(name) ?? [];
+  if (last !== undefined) {
+    return { name, first: Number(first), cause: "unavailable", conflictEnd: Number(last) };
+  }
   const match = /\/gaps\/(\d+)-(unavailable|pruned)\.json$/.exec(name);
   if (match === null) return undefined;
   return { name, first: Number(match[1]), cause: match[2] as GapCause };

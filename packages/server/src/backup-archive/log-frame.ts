@@ -15,7 +15,7 @@ import { readVarint, varintEnd, writeVarint } from "../lib/varint.ts";
 import { KVORUM_VERSION } from "../lib/version.ts";
 import { BadObjectError, missingIdentityError } from "./archive-error.ts";
 import { DecryptionError, type Decryptor, type Encryptor } from "./cipher.ts";
-import type { Position } from "./layout.ts";
+import type { Moment, Position } from "./layout.ts";
 
 export interface ArchivedEntry {
   readonly index: number;
@@ -23,14 +23,18 @@ export interface ArchivedEntry {
   readonly data: Uint8Array;
 }
 
-/** The entries from `first` to `index`. Those that do not affect a restore are omitted. */
-export interface LogBatch extends Position {
+interface FrameRange extends Position, Moment {
   readonly first: number;
+  /** The stamp of the entry before `first`, if the archiver knew it. */
+  readonly previousStamp?: string | undefined;
+}
+
+/** The entries from `first` to `index`. Those that do not affect a restore are omitted. */
+export interface LogBatch extends FrameRange {
   readonly entries: readonly ArchivedEntry[];
 }
 
-interface FrameHeader extends Position {
-  readonly first: number;
+interface FrameHeader extends FrameRange {
   readonly timeline: string;
   readonly release: string;
   /** The encrypted data key, in base64. */
@@ -63,10 +67,11 @@ export class FrameEncoder {
   }
 
   async encode(timeline: string, batch: LogBatch): Promise<Buffer> {
-    const { first, index, revision, timeMs } = batch;
+    const { first, index, revision, timeMs, runningMs, stamp, previousStamp } = batch;
     const key = await this.#nextKey();
     const fields = { timeline, first, index, revision, timeMs, release: KVORUM_VERSION };
-    const header = Buffer.from(JSON.stringify({ ...fields, key: key?.wrapped }));
+    const optional = { runningMs, stamp, previousStamp, key: key?.wrapped };
+    const header = Buffer.from(JSON.stringify({ ...fields, ...optional }));
     const plaintext = encodeEntries(batch);
     const payload = key === undefined ? [plaintext] : this.#encrypt(key, header, plaintext);
     const payloadBytes = payload.reduce((sum, part) => sum + part.length, 0);
@@ -94,7 +99,7 @@ export class FrameEncoder {
   }
 }
 
-function encodeEntries({ first, entries }: LogBatch): Buffer {
+export function encodeEntries({ first, entries }: Pick<LogBatch, "first" | "entries">): Buffer {
   let bytes = 0;
   for (const { index, data } of entries) {
     bytes += varintLength(index - first) + varintLength(data.length) + data.length;
@@ -107,6 +112,32 @@ function encodeEntries({ first, entries }: LogBatch): Buffer {
     offset += data.length;
   }
   return payload;
+}
+
+/** A frame as it is stored, which can be examined without a key. */
+export interface StoredFrame {
+  readonly header: FrameHeader;
+  readonly headerBytes: Buffer;
+  readonly payload: Buffer;
+  /** The size of the payload before encryption. */
+  readonly plaintextBytes: number;
+}
+
+/** The object's digest must have been verified. The frames alias `object`. */
+export function* splitFrames(name: string, object: Buffer): Generator<StoredFrame> {
+  for (let offset = 0; offset < object.length; ) {
+    if (!MAGIC.equals(object.subarray(offset, offset + MAGIC.length))) {
+      throw new BadObjectError(name, "has an unknown format; use a newer kvorumctl");
+    }
+    const payloadStart = offset + PREFIX_BYTES + object.readUInt32LE(offset + 4);
+    const end = payloadStart + object.readUInt32LE(offset + 8);
+    const headerBytes = object.subarray(offset + PREFIX_BYTES, payloadStart);
+    const header = JSON.parse(headerBytes.toString()) as FrameHeader;
+    const payload = object.subarray(payloadStart, end);
+    const overhead = header.key === undefined ? 0 : NONCE_BYTES + TAG_BYTES;
+    yield { header, headerBytes, payload, plaintextBytes: payload.length - overhead };
+    offset = end;
+  }
 }
 
 export interface DecodedFrame extends LogBatch {
@@ -125,19 +156,12 @@ export class FrameDecoder {
 
   /** The object's digest must have been verified. The entries alias `object`. */
   async *decode(name: string, object: Buffer): AsyncGenerator<DecodedFrame> {
-    for (let offset = 0; offset < object.length; ) {
-      if (!MAGIC.equals(object.subarray(offset, offset + MAGIC.length))) {
-        throw new BadObjectError(name, "has an unknown format; use a newer kvorumctl");
-      }
-      const payloadStart = offset + PREFIX_BYTES + object.readUInt32LE(offset + 4);
-      const end = payloadStart + object.readUInt32LE(offset + 8);
-      const headerBytes = object.subarray(offset + PREFIX_BYTES, payloadStart);
-      const { key, ...header } = JSON.parse(headerBytes.toString()) as FrameHeader;
-      const stored = object.subarray(payloadStart, end);
+    for (const frame of splitFrames(name, object)) {
+      const { headerBytes, payload: stored } = frame;
+      const { key, ...header } = frame.header;
       const payload =
         key === undefined ? stored : decrypt(name, await this.#unwrap(key), headerBytes, stored);
       yield { ...header, entries: decodeEntries(header.first, payload) };
-      offset = end;
     }
   }
 

@@ -5,10 +5,19 @@ import { BadObjectError } from "./archive-error.ts";
 import { type LogObject, logDigest, logFileName, parseLogName, type Position } from "./layout.ts";
 
 /** Objects below this size are merged, into objects of at most `MERGED_BYTES_MAX`. */
-const SMALL_BYTES = 2 * 1024 * 1024;
+export const SMALL_BYTES: number = 2 * 1024 * 1024;
 const MERGED_BYTES_MAX = 8 * 1024 * 1024;
 /** Bounds the duration of one merge. */
 const MERGED_OBJECTS_MAX = 512;
+
+/** Limits on the downloads that run at once. They hide the latency of many small objects. */
+const CONCURRENT_READS = 16;
+const CONCURRENT_BYTES = 16 * 1024 * 1024;
+
+export interface LoadedObject {
+  readonly object: LogObject;
+  readonly frames: Buffer;
+}
 
 export function isMissingObject(error: BadObjectError): boolean {
   return isNotFound(error.cause);
@@ -51,14 +60,44 @@ export class LogObjects {
     throw new BadObjectError(name, "is corrupt (checksum mismatch)");
   }
 
+  /** Yields the objects in order, and downloads a few ahead. `held` returns those that need no download. */
+  async *readAll(
+    objects: readonly LogObject[],
+    held?: (object: LogObject) => Buffer | undefined,
+  ): AsyncGenerator<LoadedObject> {
+    const downloads: Promise<Buffer>[] = [];
+    let [next, bytes] = [0, 0];
+    for (const object of objects) {
+      while (
+        next < objects.length &&
+        downloads.length < CONCURRENT_READS &&
+        bytes < CONCURRENT_BYTES
+      ) {
+        const ahead = objects[next++]!;
+        const download = Promise.resolve(held?.(ahead) ?? this.read(ahead));
+        // The error surfaces when the object's turn comes, which it never does if the reader stops early.
+        download.catch(() => undefined);
+        downloads.push(download);
+        bytes += ahead.bytes;
+      }
+      const frames = await downloads.shift()!;
+      bytes -= object.bytes;
+      yield { object, frames };
+    }
+  }
+
   /** Replaces adjacent objects with their concatenation. An interruption leaves an overlap, which readers accept. */
-  async merge(group: readonly LogObject[]): Promise<void> {
+  async merge(
+    group: readonly LogObject[],
+    held?: (object: LogObject) => Buffer | undefined,
+  ): Promise<LoadedObject> {
     const parts: Buffer[] = [];
-    for (const object of group) parts.push(await this.read(object));
-    const merged = await this.write(group[0]!.first, group.at(-1)!, Buffer.concat(parts));
+    for await (const { frames } of this.readAll(group, held)) parts.push(frames);
+    const object = await this.write(group[0]!.first, group.at(-1)!, Buffer.concat(parts));
     // The originals are the only other copy.
-    await this.read(merged);
+    const frames = await this.read(object);
     await this.#store.delete(group.map(({ name }) => name));
+    return { object, frames };
   }
 }
 

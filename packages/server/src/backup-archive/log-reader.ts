@@ -15,6 +15,8 @@ export interface LogRange {
   /** The range starts after `afterIndex` and includes `lastIndex`. */
   readonly afterIndex: number;
   readonly lastIndex: number;
+  /** The stamp at `afterIndex`, if it is known. */
+  readonly afterStamp?: string | undefined;
   /** Objects that are known to be corrupt. */
   readonly excluded: ReadonlySet<string>;
   readonly onRead: (bytes: number) => void;
@@ -22,21 +24,18 @@ export interface LogRange {
   readonly isNeeded?: (object: LogObject) => boolean;
 }
 
-/** Limits on the downloads that run ahead of the replay. They hide the latency of many small objects. */
-const PREFETCH_OBJECTS = 16;
-const PREFETCH_BYTES = 16 * 1024 * 1024;
-
 /**
  * Yields frames whose entries continue one another. A frame's `index` may exceed `lastIndex`, but its entries do not.
- * Entries that two archivers both wrote are compared and yielded once; a difference is an error.
+ * Entries that two archivers both wrote are compared and yielded once; a difference is an error, and so is a
+ * frame whose stamps show that it continues another history.
  */
 export async function* readLog(range: LogRange): AsyncGenerator<DecodedFrame> {
   const { objects, lastIndex, excluded } = range;
-  let { logs, afterIndex } = range;
+  let { logs, afterIndex, afterStamp } = range;
   for (;;) {
     try {
-      for await (const frame of readObjects({ ...range, logs, afterIndex })) {
-        afterIndex = frame.index;
+      for await (const frame of readObjects({ ...range, logs, afterIndex, afterStamp })) {
+        [afterIndex, afterStamp] = [frame.index, frame.stamp];
         yield frame;
       }
       return;
@@ -51,52 +50,40 @@ export async function* readLog(range: LogRange): AsyncGenerator<DecodedFrame> {
 }
 
 async function* readObjects(range: LogRange): AsyncGenerator<DecodedFrame> {
-  const { timeline, decoder, logs, afterIndex, lastIndex, onRead } = range;
+  const { timeline, decoder, logs, afterIndex, lastIndex, onRead, isNeeded } = range;
   const overlap = new OverlapCheck(timeline, afterIndex);
-  let reached = afterIndex;
+  let [reached, stamp] = [afterIndex, range.afterStamp];
   let position = 0;
-  for await (const { object, frames } of prefetch(range)) {
+  for await (const { object, frames } of range.objects.readAll(logs)) {
     const nextFirst = logs[++position]?.first ?? Infinity;
     let expected = object.first;
     for await (const frame of decoder.decode(object.name, frames)) {
       if (frame.timeline !== timeline || frame.first !== expected) throw misnamedError(object);
       expected = frame.index + 1;
       overlap.check(frame, reached, nextFirst);
+      if (frame.index === reached && differ(frame.stamp, stamp))
+        throw new DisagreementError(timeline, reached);
       if (frame.index <= reached || reached >= lastIndex) continue;
+      if (frame.first === reached + 1 && differ(frame.previousStamp, stamp)) {
+        throw new DisagreementError(timeline, frame.first);
+      }
       const from = reached;
       const entries = frame.entries.filter(({ index }) => index > from && index <= lastIndex);
-      reached = frame.index;
+      [reached, stamp] = [frame.index, frame.stamp];
       yield { ...frame, entries };
     }
     if (expected !== object.index + 1) throw misnamedError(object);
     onRead(frames.length);
+    if (position < logs.length && isNeeded?.(logs[position]!) === false) return;
   }
+}
+
+function differ(a: string | undefined, b: string | undefined): boolean {
+  return a !== undefined && b !== undefined && a !== b;
 }
 
 function misnamedError({ name }: LogObject): BadObjectError {
   return new BadObjectError(name, "does not hold the entries that its name states");
-}
-
-async function* prefetch({
-  objects,
-  logs,
-  isNeeded,
-}: LogRange): AsyncGenerator<{ object: LogObject; frames: Buffer }> {
-  const downloads: Promise<Buffer>[] = [];
-  let [next, bytes] = [0, 0];
-  for (const object of logs) {
-    if (isNeeded?.(object) === false) return;
-    while (next < logs.length && downloads.length < PREFETCH_OBJECTS && bytes < PREFETCH_BYTES) {
-      const download = objects.read(logs[next]!);
-      // The error surfaces when the object's turn comes, which it never does if the reader stops early.
-      download.catch(() => undefined);
-      downloads.push(download);
-      bytes += logs[next++]!.bytes;
-    }
-    const frames = await downloads.shift()!;
-    bytes -= object.bytes;
-    yield { object, frames };
-  }
 }
 
 /** Remembers the checksums of the entries that a later object also covers. */

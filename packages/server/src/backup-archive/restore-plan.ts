@@ -1,6 +1,6 @@
 /** Chooses the timeline, the snapshot and the log objects for a restore, or explains why there are none. */
-import { formatTimestamp } from "../env/timestamp.ts";
 import { ArchiveError } from "./archive-error.ts";
+import { ambiguityError, Branches, formatTime, ranSideBySide } from "./branches.ts";
 import { findTimeline, type Timeline } from "./catalog.ts";
 import type { LogObject, Position, SnapshotObject } from "./layout.ts";
 import {
@@ -11,7 +11,6 @@ import {
   latest,
   type Span,
 } from "./spans.ts";
-import { endMs, isCurrent } from "./summary.ts";
 
 /** Without a revision or a time, the target is the end of the current timeline. */
 export interface RestoreTarget {
@@ -55,7 +54,8 @@ export function planRestore(
   target: RestoreTarget,
   cause?: string,
 ): RestorePlan {
-  const searched = selectTimelines(timelines, target);
+  const branches = new Branches(timelines);
+  const searched = selectTimelines(timelines, branches, target);
   const goal = toGoal(target, searched[0]!);
   const { field, value } = goal;
   const candidates = searched.flatMap((timeline) =>
@@ -71,20 +71,31 @@ export function planRestore(
     const problem = cause ?? explainUnreachable(goal, searched);
     throw new ArchiveError(`${problem}; ${describeNearest(goal, timelines, searched)}`);
   }
-  const rivals = searched.filter((other) => hasStartedBeside(chosen.timeline, other));
+  const rivals = findRivals(chosen.timeline, searched, branches, target);
   if (rivals.length > 0) {
-    const predicate = `ran side by side, and only the last contains ${describeGoal(goal)}`;
+    const own = branches.of(chosen.timeline.id)!;
+    const isConcurrent = rivals.every(({ id }) => ranSideBySide(own, branches.of(id)!));
+    const predicate = `${isConcurrent ? "ran side by side" : "may be meant"}, and only the last contains ${describeGoal(goal)}`;
     throw ambiguityError(predicate, [...rivals, chosen.timeline]);
   }
   const pinned = { ...target, timeline: chosen.timeline.id };
   return planInSpan(chosen, goal, field === "index" ? { ...pinned, index: value } : pinned);
 }
 
-/** True if `timeline` may be a trial, because an offline restore started it while `other` kept running. */
-function hasStartedBeside({ manifest }: Timeline, other: Timeline): boolean {
-  if (manifest === undefined || manifest.replaces !== "") return false;
-  const { startMs } = manifest;
-  return (other.manifest?.startMs ?? Infinity) < startMs && startMs <= endMs(other);
+/** A point that only one timeline contains may still be that of a trial copy, where the original's was meant. */
+function findRivals(
+  chosen: Timeline,
+  searched: readonly Timeline[],
+  branches: Branches,
+  { clusterTimeline }: RestoreTarget,
+): Timeline[] {
+  const branch = branches.of(chosen.id)!;
+  const isOwn = branch === branches.of(clusterTimeline);
+  return branches
+    .possibleOriginals(branch)
+    .filter((other) => other.timelines.some((timeline) => searched.includes(timeline)))
+    .filter((other) => !isOwn || ranSideBySide(branch, other))
+    .map(({ head }) => head);
 }
 
 /** Returns all timelines if the archive lacks the one with this ID. */
@@ -98,11 +109,23 @@ function withAncestors(all: readonly Timeline[], id: string | undefined): readon
   return related.length === 0 ? all : related;
 }
 
-function selectTimelines(all: readonly Timeline[], target: RestoreTarget): Timeline[] {
+function selectTimelines(
+  all: readonly Timeline[],
+  branches: Branches,
+  target: RestoreTarget,
+): Timeline[] {
   if (target.timeline !== undefined) return [findTimeline(all, target.timeline)];
   const timelines = withAncestors(all, target.clusterTimeline);
   if (target.revision !== undefined || target.timeMs !== undefined) return [...timelines];
-  const current = timelines.filter((timeline) => isCurrent(timeline, timelines));
+  const own = branches.of(target.clusterTimeline);
+  const current = branches.all
+    .filter((branch) => branch.timelines.some((timeline) => timelines.includes(timeline)))
+    .filter((branch) =>
+      own === undefined
+        ? branches.current.includes(branch)
+        : branch === own || ranSideBySide(branch, own),
+    )
+    .map(({ head }) => head);
   if (current.length === 1) return current;
   throw ambiguityError("are current", current.length === 0 ? timelines : current);
 }
@@ -129,16 +152,6 @@ function planInSpan(
     if (object[field] <= value && object.index <= after.index) before = latest(before, [object]);
   }
   return { timeline, target, snapshot, logs, before, after };
-}
-
-function ambiguityError(predicate: string, timelines: readonly Timeline[]): ArchiveError {
-  const described = timelines.map((timeline) => {
-    const members = timeline.manifest?.members.join(", ") ?? "unknown";
-    return `${timeline.id} (members ${members}; last written ${formatTime(endMs(timeline))})`;
-  });
-  return new ArchiveError(
-    `${timelines.length} timelines ${predicate}: ${described.join(" and ")}; choose one with --timeline`,
-  );
 }
 
 function explainUnreachable(goal: Goal, timelines: readonly Timeline[]): string {
@@ -199,9 +212,4 @@ function findBoundaries(timelines: readonly Timeline[]): Boundary[] {
 function describeGoal({ field, value }: Goal): string {
   if (field === "index") return "the latest state";
   return field === "revision" ? `revision ${value}` : formatTime(value);
-}
-
-/** ISO 8601 with milliseconds, which `--to` accepts. */
-function formatTime(timeMs: number): string {
-  return formatTimestamp(timeMs).replace(/\d{3}Z$/, "Z");
 }

@@ -7,23 +7,21 @@ import { planRestore } from "./restore-plan.ts";
 import {
   executePruning,
   planRetention,
+  type Pruning,
   type RetentionPolicy,
   UPLOAD_AGE_MS_MAX,
 } from "./retention.ts";
 import { publishSnapshot } from "./snapshot-objects.ts";
 import { findHoles, findSpans } from "./spans.ts";
-import { summarize } from "./summary.ts";
-import {
-  archiveOf,
-  at,
-  DAY_MS,
-  FIRST_ID,
-  SECOND_ID,
-  type TestArchive,
-} from "./testing/test-archive.ts";
+import { archiveOf, at, DAY_MS, type TestArchive } from "./testing/test-archive.ts";
 
 const STRICTEST = { ageMs: 1, count: 1 };
 const LATER_MS = at(1000).timeMs;
+
+/** Plans as an archiver that has been running until `nowMs`. */
+function plan(head: Timeline, policy: RetentionPolicy, nowMs: number): Pruning {
+  return planRetention({ timelines: [head], head, end: { timeMs: nowMs } }, policy, nowMs)[0]!;
+}
 
 /** Resolves to the remaining spans of each timeline. */
 async function prune(
@@ -31,9 +29,8 @@ async function prune(
   policy: RetentionPolicy,
   nowMs = LATER_MS,
 ): Promise<string[]> {
-  const all = await archive.timelines();
-  for (const timeline of all) {
-    await executePruning(archive.store, planRetention(timeline, all, policy, nowMs));
+  for (const timeline of await archive.timelines()) {
+    await executePruning(archive.store, plan(timeline, policy, nowMs));
   }
   return (await archive.timelines()).map((timeline) =>
     findSpans(timeline)
@@ -87,7 +84,7 @@ test("any policy keeps the last verified chains and every point within its age l
         chains.some(([first, last]) => first! <= index && index <= last!),
     );
     const planFor = (timeline: Timeline) =>
-      planRetention(timeline, [timeline], { ageMs: 1000 * seconds, count }, at(lastIndex).timeMs);
+      plan(timeline, { ageMs: 1000 * seconds, count }, at(lastIndex).timeMs);
     const check = async (): Promise<Timeline> => {
       const timeline = await writer.load();
       for (const index of needed) planRestore([timeline], { timeMs: at(index).timeMs });
@@ -162,42 +159,31 @@ test("an upload in progress survives pruning, and an abandoned one does not", as
   await prune(archive, STRICTEST);
   await publishSnapshot(archive.store, running);
   assert.ok((await archive.names()).includes(abandoned.name));
-  await prune(archive, STRICTEST, LATER_MS + UPLOAD_AGE_MS_MAX);
+  const laterMs = LATER_MS + UPLOAD_AGE_MS_MAX;
+  await prune(archive, STRICTEST, laterMs);
+  assert.ok((await archive.names()).includes(abandoned.name), "the clock alone deletes nothing");
+  await writer.write("s20");
+  await prune(archive, STRICTEST, laterMs);
   const { snapshots, problems } = await writer.load();
-  assert.deepEqual([snapshots.map(({ index }) => index), problems], [[10, 15], []]);
+  assert.deepEqual([snapshots.map(({ index }) => index), problems], [[10, 15, 20], []]);
   assert.ok(!(await archive.names()).includes(abandoned.name));
 });
 
-test("a new timeline with lower indexes and other member names outlives its expired parent", async () => {
-  const { archive } = await archiveOf("s500 501-510 v500-510");
-  const startMs = at(600).timeMs;
-  const child = await archive.addTimeline({ id: SECOND_ID, startMs, members: ["renamed"] });
-  await child.snapshot({ ...at(3), timeMs: startMs });
-  assert.deepEqual(await prune(archive, STRICTEST), ["500-510", "3-3"]);
-  await child.write("v3");
-  assert.deepEqual(await prune(archive, { ageMs: DAY_MS, count: 1 }), ["500-510", "3-3"]);
-  assert.deepEqual(await prune(archive, STRICTEST), ["3-3"]);
-  assert.ok((await archive.names()).every((name) => !name.includes(FIRST_ID)));
+test("a snapshot that only a step of the clock caused does not count toward the limit", async () => {
+  const { archive, writer } = await archiveOf("s1 2-10 s10 11-30");
+  for (const index of [20, 30]) await writer.snapshot({ ...at(index), isEarly: true });
+  await writer.write("v30");
+  assert.deepEqual(await prune(archive, { ageMs: 0, count: 2 }), ["1-30"]);
+  assert.deepEqual(await prune(archive, { ageMs: 0, count: 1 }), ["10-30"]);
 });
 
-test("pruning keeps both of two current timelines, and those of another lineage", async () => {
-  const { archive } = await archiveOf("s1 2-30 v1-30");
-  await (await archive.addTimeline({ id: SECOND_ID, startMs: at(20).timeMs })).write(
-    "s20 v20 21-40",
-  );
-  const id = "3".repeat(16);
-  await (await archive.addTimeline({ id, lineage: id, startMs: at(50).timeMs })).write("s50 v50");
-  assert.deepEqual(await prune(archive, STRICTEST), ["1-30", "20-40", "50-50"]);
-  assert.ok(summarize(await archive.timelines()).every(({ isCurrent }) => isCurrent));
-});
-
-test("an expired timeline that was replayed outlives a successor that was only read back", async () => {
-  const { archive } = await archiveOf("s500 501-510 r500-510");
-  const startMs = at(600).timeMs;
-  const child = await archive.addTimeline({ id: SECOND_ID, startMs });
-  await child.snapshot({ ...at(3), timeMs: startMs });
-  await child.write("v3");
-  assert.deepEqual(await prune(archive, STRICTEST), ["500-510", "3-3"]);
-  await child.write("r3");
-  assert.deepEqual(await prune(archive, STRICTEST), ["3-3"]);
+test("the remains of a lost snapshot stay until it would have expired", async () => {
+  const { archive, writer } = await archiveOf("s1 v1 2-10 s10 11-20 v10-20");
+  await archive.store.delete([(await writer.load()).snapshots[0]!.manifestName]);
+  const names = await archive.names();
+  await prune(archive, { ageMs: 7 * DAY_MS, count: 0 }, LATER_MS + 2 * DAY_MS);
+  assert.deepEqual(await archive.names(), names);
+  assert.equal((await writer.load()).problems.length, 1);
+  assert.deepEqual(await prune(archive, { ageMs: 0, count: 1 }), ["10-20"]);
+  assert.deepEqual((await writer.load()).problems, []);
 });

@@ -16,7 +16,7 @@ import { toBadObject } from "./log-objects.ts";
 
 export interface SnapshotUpload {
   readonly timeline: string;
-  readonly position: Position;
+  readonly position: Position & Pick<SnapshotManifest, "runningMs" | "isEarly">;
   readonly nonce: string;
   readonly totalBytes: number;
   /** Each chunk is valid only until the next one is requested. */

@@ -55,7 +55,8 @@ const verify: CommandSpec = {
   short: "Replay the archive and compare hashes",
   long: `Restore the archive into temporary files, replay its log, and compare the result with later snapshots and with
 hashes from the running cluster. Fails if an object is missing or corrupt, or if a hash differs. Recorded gaps
-are warnings. The outcome is recorded in the archive. $TMPDIR needs room for twice the database.
+are warnings. The outcome is recorded in the archive. $TMPDIR needs room for twice the database; if it is not
+writable, /var/tmp or the current directory is used.
 
 ${FROM_HELP}`,
   example: `  kvorumctl backup verify
@@ -78,6 +79,9 @@ const prune: CommandSpec = {
   long: `Delete what is beyond a retention limit, or a whole timeline. The last verified chain is always kept. Requires
 confirmation. The archiver prunes by itself, according to --backup-retention and --backup-retention-count.
 
+A limit applies to one cluster's timelines. If the archive has several current ones, choose with --timeline.
+Ages count back from the end of the backup, and only while the cluster was running.
+
 ${FROM_HELP}`,
   example: `  # Show what would stay restorable with a retention of two days
   kvorumctl backup prune --retention 2d --dry-run
@@ -88,6 +92,11 @@ ${FROM_HELP}`,
     FROM,
     { name: "retention", kind: "duration", usage: "keep every point of this period restorable" },
     { name: "retention-count", kind: "int", usage: "keep this many full snapshots per timeline" },
+    {
+      name: "timeline",
+      kind: "string",
+      usage: "apply the limit to the cluster of this timeline (an ID or its prefix)",
+    },
     { name: "drop-timeline", kind: "string", usage: "delete this timeline (an ID or its prefix)" },
     { name: "dry-run", kind: "bool", usage: "show what would be deleted without deleting it" },
     { name: "yes", shorthand: "y", kind: "bool", usage: "skip the confirmation prompt" },

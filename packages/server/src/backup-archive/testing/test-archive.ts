@@ -25,7 +25,7 @@ import {
 } from "../layout.ts";
 import { FrameEncoder, type LogBatch } from "../log-frame.ts";
 import { LogObjects } from "../log-objects.ts";
-import { publishSnapshot, uploadSnapshot } from "../snapshot-objects.ts";
+import { publishSnapshot, type SnapshotUpload, uploadSnapshot } from "../snapshot-objects.ts";
 
 export const FIRST_ID = "1111111111111111";
 export const SECOND_ID = "2222222222222222";
@@ -117,7 +117,10 @@ export class TimelineWriter {
   }
 
   /** Writes the data without its manifest, like an upload that is still running. */
-  upload(position: Position, data: Buffer = Buffer.from("snapshot")): Promise<SnapshotObject> {
+  upload(
+    position: SnapshotUpload["position"],
+    data: Buffer = Buffer.from("snapshot"),
+  ): Promise<SnapshotObject> {
     async function* chunks(): AsyncGenerator<Buffer> {
       yield await Promise.resolve(data);
     }
@@ -126,7 +129,7 @@ export class TimelineWriter {
     return uploadSnapshot(this.#archive.store, { ...place, ...content });
   }
 
-  async snapshot(position: Position, data?: Buffer): Promise<SnapshotObject> {
+  async snapshot(position: SnapshotUpload["position"], data?: Buffer): Promise<SnapshotObject> {
     const snapshot = await this.upload(position, data);
     await publishSnapshot(this.#archive.store, snapshot);
     return snapshot;

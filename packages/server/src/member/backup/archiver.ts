@@ -3,6 +3,7 @@
  * entries, so an archiver that has not heard of its replacement yet does no harm.
  */
 import { BackupHash, BackupProgress, type BackupTimeline } from "@kvorum/proto";
+import { endIndex } from "../../backup-archive/branches.ts";
 import { Catalog, type Timeline } from "../../backup-archive/catalog.ts";
 import {
   encodeDocument,
@@ -36,7 +37,6 @@ export interface ArchiverOptions {
   readonly catchUp: () => Promise<unknown>;
 }
 
-const UPLOAD_INTERVAL_MS = 500;
 /** A snapshot is due once the log since the last one exceeds both its size and this, which bounds the replay time. */
 const SNAPSHOT_LOG_BYTES_MIN = 256 * 1024 * 1024;
 const SNAPSHOT_BACKOFF_MS_MAX = 60_000;
@@ -47,6 +47,14 @@ const HASH_TIME_FRACTION = 1 / 200;
 /** A hash is due when writes have paused for the first duration, or have continued for the second. */
 const HASH_IDLE_MS = 2_000;
 const HASH_BUSY_MS = 60_000;
+
+/** True if the location holds what the cluster has archived last. During a gap, that may be only the snapshot. */
+function holdsProgress(timelines: readonly Timeline[], progress: BackupProgress): boolean {
+  const { archivedIndex, snapshotIndex, requiredSnapshotIndex } = progress;
+  const neededIndex =
+    snapshotIndex > 0 && requiredSnapshotIndex > snapshotIndex ? snapshotIndex : archivedIndex;
+  return timelines.some((timeline) => endIndex(timeline) >= neededIndex);
+}
 
 export class Archiver {
   /** Ahead of the replicated copy. The fields about errors are left to the report. */
@@ -62,7 +70,12 @@ export class Archiver {
   readonly #hashTask: RetryingTask;
   /** The log up to here is uploaded even if it holds only reports. */
   #flushIndex = 0;
+  /** The log up to here is uploaded at the usual interval even if it holds only reports. */
+  #includedIndex = 0;
   #nextUploadMs = 0;
+  #lastUpload: Position | undefined;
+  /** The running time of the last snapshot that was not early. */
+  #countedSnapshotMs = 0;
   #hashing = { revision: 0, lastMs: 0, notBeforeMs: 0, seenRevision: 0, seenMs: 0 };
   /** The previous archiver's error stands until this one has caught up, so that an alert does not flap. */
   #inheritedError: string;
@@ -85,15 +98,24 @@ export class Archiver {
       ...options,
       timeline: this.#timeline,
       progress: this.progress,
-      onConnected: (timeline) => this.#adoptTarget(timeline),
+      onConnected: (timelines) => this.#adoptTarget(timelines),
       isChainWhole: () => this.#isChainWhole,
-      onChainBroken: (reason) => this.#onGap(reason),
+      onChainBroken: (reason, end) => {
+        this.progress.restorableRevision = end?.revision ?? 0;
+        this.progress.restorableTime = end?.timeMs ?? 0;
+        this.#onGap(reason);
+      },
     });
   }
 
   /** Why uploads fail, if they do. */
   get uploadError(): string | undefined {
     return this.maintenance.checkError ?? this.#logTask.error ?? this.#snapshotTask.error;
+  }
+
+  /** True if a listing has shown this archiver that the archive holds its history, and that it is restorable. */
+  get isChecked(): boolean {
+    return this.maintenance.isChecked && this.#isChainWhole;
   }
 
   /** Empty if there is none. */
@@ -126,6 +148,11 @@ export class Archiver {
     this.#flushIndex = Math.max(this.#flushIndex, index);
   }
 
+  /** Has the next regular upload include the reports up to `index`, which alone would not cause one. */
+  include(index: number): void {
+    this.#includedIndex = Math.max(this.#includedIndex, index);
+  }
+
   /** Resolves when the running uploads have ended, which closing the store speeds up. Never rejects. */
   async stop(): Promise<void> {
     this.#isStopped = true;
@@ -135,15 +162,18 @@ export class Archiver {
 
   /**
    * Switches to this member's location once it is known to be usable. Until then the members retain the log, so a
-   * mistyped URL loses nothing.
+   * mistyped URL loses nothing. Many URLs lead to one archive, so its content decides whether it is the same.
    */
-  async #adoptTarget(timeline: Timeline): Promise<void> {
+  async #adoptTarget(timelines: readonly Timeline[]): Promise<void> {
     const { store, encryptor } = this.#options.target;
     const { progress } = this;
+    const timeline = timelines.at(-1)!;
+    const isSame = progress.url === store.url || holdsProgress(timelines, progress);
+    this.#countedSnapshotMs =
+      timeline.snapshots.findLast(({ isEarly }) => !isEarly)?.runningMs ?? 0;
     // An archive stays marked as encrypted, so that a member without recipients cannot add plaintext to it.
-    progress.encrypted =
-      encryptor !== undefined || (progress.encrypted && progress.url === store.url);
-    if (progress.url === store.url) return;
+    progress.encrypted = encryptor !== undefined || (progress.encrypted && isSame);
+    if (isSame) return void (progress.url = store.url);
     const end = findSpans(timeline).at(-1)?.end;
     if (end !== undefined) {
       await this.#writeGap(timeline.id, end.index + 1);
@@ -180,22 +210,36 @@ export class Archiver {
     const { state, unarchived } = this.#options;
     const { archivedIndex } = this.progress;
     if (this.#flushIndex > archivedIndex) return true;
-    if (state.backup.lastWriteIndex(state.applied.index) <= archivedIndex) return false;
+    const lastWriteIndex = state.backup.lastWriteIndex(state.applied.index);
+    if (Math.max(lastWriteIndex, this.#includedIndex) <= archivedIndex) return false;
     return nowMs >= this.#nextUploadMs || unarchived.bytesAfter(archivedIndex) >= BATCH_BYTES;
   }
 
   async #uploadLog(): Promise<void> {
     const { env, target, unarchived } = this.#options;
-    const { progress } = this;
+    const { progress, maintenance } = this;
     do {
-      this.#nextUploadMs = env.clock.monotonicMs() + UPLOAD_INTERVAL_MS;
+      this.#nextUploadMs = env.clock.monotonicMs() + target.uploadIntervalMs;
       const batch = await unarchived.read(progress.archivedIndex);
-      if (batch === undefined || !this.#isCurrent) return;
+      if (batch === undefined) return;
       const { id } = this.#timelineAfter(batch.first - 1);
-      const frame = await this.#encoder.encode(id, batch);
+      const { runningMs } = maintenance.running.now;
+      const previous = this.#lastUpload?.index === batch.first - 1 ? this.#lastUpload : undefined;
+      const frames = await this.#encoder.encode(id, {
+        ...batch,
+        runningMs,
+        previousStamp: previous?.stamp,
+      });
+      if (!this.#isCurrent) return;
+      maintenance.attemptedIndex = batch.index;
       const objects = new LogObjects(target.store, logDirectory(id), env.clock);
-      await objects.write(batch.first, batch, frame);
-      this.maintenance.logBytes += frame.length;
+      const object = await objects.write(batch.first, batch, frames).catch((error: unknown) => {
+        // A long interval must not delay the retry.
+        this.#nextUploadMs = 0;
+        throw error;
+      });
+      maintenance.onLogObject({ object, frames });
+      this.#lastUpload = { ...object, stamp: batch.stamp };
       this.#onArchived(batch.first, batch);
       // After a failure, the run ends with its first success, which clears the error.
     } while (this.#logTask.error === undefined && this.#isUploadDue(env.clock.monotonicMs()));
@@ -206,13 +250,15 @@ export class Archiver {
     const { startIndex } = this.#timelineAfter(first - 1);
     progress.archivedIndex = end.index;
     if (progress.snapshotIndex < Math.max(startIndex, progress.requiredSnapshotIndex)) return;
+    if (!this.maintenance.isConnected) return;
     progress.restorableRevision = end.revision;
     progress.restorableTime = end.timeMs;
   }
 
-  /** False once a restore or a rescue has started another timeline, even before `stop` is called. */
+  /** False once a restore, a rescue or a divergence has ended the timeline, even before `stop` is called. */
   get #isCurrent(): boolean {
-    return !this.#isStopped && this.#options.state.backup.timeline?.id === this.#timeline.id;
+    const { timeline } = this.#options.state.backup;
+    return !this.#isStopped && this.maintenance.isConnected && timeline?.id === this.#timeline.id;
   }
 
   async #skipLostEntries(): Promise<void> {
@@ -260,17 +306,24 @@ export class Archiver {
 
   get #isSnapshotDue(): boolean {
     const { state, target, env } = this.#options;
-    const { snapshotIndex, snapshotTime, requiredSnapshotIndex } = this.progress;
-    const { logBytes, snapshotBytes, wantedSnapshotIndex } = this.maintenance;
-    const { requestedSnapshotIndex } = state.backup.record;
-    const needed = [requiredSnapshotIndex, requestedSnapshotIndex, wantedSnapshotIndex];
-    const neededIndex = Math.max(this.#timeline.startIndex, ...needed);
+    const { snapshotIndex, snapshotTime } = this.progress;
     // A snapshot must differ from the last one, which the next report ensures.
     if (state.applied.index <= snapshotIndex) return false;
+    // After a step of the clock, a restore by time needs a snapshot with the new time.
     return (
-      snapshotIndex < neededIndex ||
-      logBytes > Math.max(snapshotBytes, SNAPSHOT_LOG_BYTES_MIN) ||
+      this.#isSnapshotNeeded ||
       Math.abs(env.clock.wallMs() - snapshotTime) > target.snapshotIntervalMs
+    );
+  }
+
+  get #isSnapshotNeeded(): boolean {
+    const { snapshotIndex, requiredSnapshotIndex } = this.progress;
+    const { logBytes, snapshotBytes, wantedSnapshotIndex } = this.maintenance;
+    const { requestedSnapshotIndex } = this.#options.state.backup.record;
+    const needed = [requiredSnapshotIndex, requestedSnapshotIndex, wantedSnapshotIndex];
+    return (
+      snapshotIndex < Math.max(this.#timeline.startIndex, ...needed) ||
+      logBytes > Math.max(snapshotBytes, SNAPSHOT_LOG_BYTES_MIN)
     );
   }
 
@@ -278,14 +331,17 @@ export class Archiver {
     const { env, target, openSnapshot } = this.#options;
     const { progress, maintenance } = this;
     const { logBytes } = maintenance;
+    const sinceMs = maintenance.running.now.runningMs - this.#countedSnapshotMs;
+    const isEarly = !this.#isSnapshotNeeded && sinceMs < target.snapshotIntervalMs / 2;
     const stream = await openSnapshot();
+    const { runningMs } = maintenance.running.now;
     const iterator = stream.chunks[Symbol.asyncIterator]();
     const { position, totalBytes } = stream;
     try {
       if (position === undefined || !this.#isCurrent) return;
       const snapshot = await uploadSnapshot(target.store, {
         timeline: this.#timeline.id,
-        position,
+        position: { ...position, runningMs, isEarly: isEarly || undefined },
         nonce: formatId(env.random.nextUint64()),
         totalBytes,
         chunks: this.#releasing(stream, iterator),
@@ -305,7 +361,8 @@ export class Archiver {
       progress.restorableTime = Math.max(progress.restorableTime, timeMs);
       // The next upload then reports the end of the chain that this snapshot has made restorable.
       this.flush(progress.archivedIndex + 1);
-      maintenance.onSnapshot(snapshot.bytes, logBytes);
+      if (!isEarly) this.#countedSnapshotMs = runningMs;
+      maintenance.onSnapshot(snapshot, logBytes);
       env.log.info("archived a full snapshot", { revision, bytes: snapshot.bytes });
     } finally {
       await iterator.return?.();

@@ -180,6 +180,7 @@ export class UnarchivedLog {
       index: end.index,
       revision: end.revision,
       timeMs: end.timeMs,
+      stamp: end.stamp,
       entries,
     };
   }

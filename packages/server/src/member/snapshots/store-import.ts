@@ -20,6 +20,7 @@ import { type HistoryTarget, importEtcdRecord } from "../../mvcc/records/etcd-re
 import { checkRevisionKey, revisionMain } from "../../mvcc/revision.ts";
 import { type Bucket, buckets } from "../../storage/buckets.ts";
 import { backupOriginKey } from "../apply/backup-store.ts";
+import { restoredPointKey } from "../backup/restored-point.ts";
 import { clusterSettingsKey } from "../settings/cluster-settings.ts";
 
 /** The bytes buffered before each write to the engine, sized to fit in the CPU cache. */
@@ -38,7 +39,7 @@ const COMPACT_MARKS: ReadonlySet<string> = new Set(
   [finishedCompactKey, scheduledCompactKey].map((key) => Buffer.from(key).toString()),
 );
 
-const CLUSTER_KEYS = [clusterSettingsKey, backupOriginKey];
+const CLUSTER_KEYS = [clusterSettingsKey, backupOriginKey, restoredPointKey];
 
 /** The store that an import fills. The bytes passed to it are valid only during the call. */
 export interface ImportTarget extends HistoryTarget {

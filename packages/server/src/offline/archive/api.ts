@@ -101,6 +101,13 @@ export interface PruneOptions {
   readonly policy: RetentionPolicy;
   /** Deletes this timeline instead of applying the policy. Rejects if it is in use, or no other is verified. */
   readonly dropTimeline?: string | undefined;
+  /**
+   * Selects the cluster whose backups the policy applies to, by an ID or a unique prefix of one. Without it or
+   * `clusterTimeline`, only one timeline may be current.
+   */
+  readonly timeline?: string | undefined;
+  /** The timeline of the running cluster through which the archive was found. */
+  readonly clusterTimeline?: string | undefined;
 }
 
 export interface PlannedPrune {
@@ -112,6 +119,8 @@ export interface PlannedPrune {
     readonly objects: number;
     readonly bytes: number;
   }[];
+  /** True if backups are kept that have expired by this host's clock, but not by the archive's running time. */
+  readonly isHeldBack: boolean;
   /** The archive as it will be afterward. */
   readonly remaining: readonly TimelineSummary[];
   readonly execute: () => Promise<void>;

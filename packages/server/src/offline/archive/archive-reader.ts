@@ -1,33 +1,23 @@
 /** Implements the CLI's operations on an archive. */
 import { createHash } from "node:crypto";
 import { ArchiveError, BadObjectError } from "../../backup-archive/archive-error.ts";
+import { Branches } from "../../backup-archive/branches.ts";
 import {
   Catalog,
   findTimeline,
   type Timeline,
   withoutObjects,
 } from "../../backup-archive/catalog.ts";
-import {
-  encodeDocument,
-  timelineDirectory,
-  verificationName,
-} from "../../backup-archive/layout.ts";
+import type { Findings } from "../../backup-archive/layout.ts";
 import {
   planRestore,
   type RestorePlan,
   type RestoreTarget,
 } from "../../backup-archive/restore-plan.ts";
-import {
-  executePruning,
-  findVerifiedSnapshot,
-  planDrop,
-  planRetention,
-  type Pruning,
-  UPLOAD_AGE_MS_MAX,
-} from "../../backup-archive/retention.ts";
 import { checkIdentity } from "../../backup-archive/snapshot-objects.ts";
 import { contiguousLogs, latest } from "../../backup-archive/spans.ts";
-import { endMs, isCurrent, summarize, type TimelineSummary } from "../../backup-archive/summary.ts";
+import { summarize, type TimelineSummary } from "../../backup-archive/summary.ts";
+import { recordVerification } from "../../backup-archive/verifications.ts";
 import { stayAlive } from "../../env/stay-alive.ts";
 import { createDeferred } from "../../lib/deferred.ts";
 import { toError } from "../../lib/error-code.ts";
@@ -47,13 +37,11 @@ import type {
   VerifyOptions,
 } from "./api.ts";
 import { ClockCheck } from "./clock-check.ts";
+import { planPrune } from "./plan-prune.ts";
 import { type ArchiveSource, openArchivedSnapshot, replayLog } from "./replay.ts";
 import type { ReplayedStore } from "./replayed-store.ts";
 import { createStoreDirectory, toRestoredState } from "./restored-state.ts";
 import { type Chain, findChains, verifyTimeline } from "./verify-timeline.ts";
-
-/** Even an idle cluster writes twice in this time. */
-const IN_USE_MS = 60_000;
 
 interface Replayed {
   readonly store: ReplayedStore;
@@ -149,9 +137,10 @@ export class ArchiveReader implements BackupArchive {
   async verify(options: VerifyOptions): Promise<TimelineVerification[]> {
     const { timeline: id, isLatestOnly, workDirectory } = options;
     const all = await this.#list();
+    const branches = new Branches(all);
     const selected =
       id === undefined
-        ? all.filter((timeline) => !isLatestOnly || isCurrent(timeline, all))
+        ? all.filter((timeline) => !isLatestOnly || branches.isCurrent(timeline))
         : [findTimeline(all, id)];
     const selectChains = (timeline: Timeline): Chain[] =>
       findChains(timeline).slice(isLatestOnly ? -1 : 0);
@@ -161,11 +150,12 @@ export class ArchiveReader implements BackupArchive {
     const onRead = countProgress(options, totalBytes(objects));
     const results: TimelineVerification[] = [];
     for (const listed of selected) {
+      const corrupt = new Set<string>();
       const check = async (
         timeline: Timeline,
       ): Promise<[TimelineVerification, Chain | undefined]> => {
         const chains = selectChains(timeline);
-        const parts = { timeline, chains, isLatestOnly, workDirectory, onRead };
+        const parts = { timeline, chains, isLatestOnly, workDirectory, onRead, corrupt };
         return [await verifyTimeline(this.#source, parts), chains.at(-1)];
       };
       let [result, last] = await check(listed);
@@ -175,40 +165,23 @@ export class ArchiveReader implements BackupArchive {
         const isPruned = relisted.snapshots[0]?.name !== listed.snapshots[0]?.name;
         if (isPruned) [result, last] = await check(relisted);
       }
-      if (last === undefined && (id !== undefined || isCurrent(listed, all))) {
+      if (last === undefined && (id !== undefined || branches.isCurrent(listed))) {
         result = { ...result, problems: [...result.problems, "there is no full snapshot"] };
       }
-      if (last !== undefined) await this.#record(result, last, options);
+      if (last !== undefined)
+        await this.#record(
+          listed,
+          last,
+          { problems: result.problems, corrupt: [...corrupt] },
+          options,
+        );
       results.push(result);
     }
     return results;
   }
 
-  async planPrune({ policy, dropTimeline }: PruneOptions): Promise<PlannedPrune> {
-    const { store, deps } = this.#source;
-    const all = await this.#list();
-    const nowMs = deps.env.clock.wallMs();
-    const dropped =
-      dropTimeline === undefined ? undefined : findDroppable(all, dropTimeline, nowMs);
-    const prunings = all.map((timeline): Pruning => {
-      if (dropped === undefined) return planRetention(timeline, all, policy, nowMs);
-      return timeline === dropped
-        ? planDrop(timeline)
-        : { stages: [], gaps: [], remaining: timeline };
-    });
-    return {
-      timelines: all
-        .map((timeline, position) => describePruning(timeline, prunings[position]!))
-        .filter(({ objects }) => objects > 0),
-      remaining: summarize(prunings.flatMap(({ remaining }) => remaining ?? [])),
-      execute: async () => {
-        for (const pruning of prunings) await executePruning(store, pruning);
-        for (const { id } of all) {
-          const beforeMs = id === dropped?.id ? nowMs : nowMs - UPLOAD_AGE_MS_MAX;
-          await store.removeAbandonedUploads(timelineDirectory(id), beforeMs);
-        }
-      },
-    };
+  async planPrune(options: PruneOptions): Promise<PlannedPrune> {
+    return planPrune(this.#source, await this.#list(), options);
   }
 
   close(): void {
@@ -266,6 +239,7 @@ export class ArchiveReader implements BackupArchive {
       const result = await replayLog(this.#source, store, {
         ...target,
         ...range,
+        afterStamp: snapshot.stamp,
         timeline: timeline.id,
       });
       const skewMs = clocks?.measureSkewMs() ?? 0;
@@ -275,6 +249,7 @@ export class ArchiveReader implements BackupArchive {
             "check the result, or restore to a revision",
         );
       }
+      store.recordSource(timeline.id);
       const { revision, keys } = store;
       const timeMs = result.timeMs || snapshot.timeMs;
       const point = {
@@ -292,52 +267,21 @@ export class ArchiveReader implements BackupArchive {
   }
 
   async #record(
-    { timeline, problems }: TimelineVerification,
+    timeline: Timeline,
     { snapshot, lastIndex }: Chain,
+    findings: Required<Pick<Findings, "problems" | "corrupt">>,
     { warn }: ArchiveProgress,
   ): Promise<void> {
     const { store, deps } = this.#source;
     const timeMs = Math.floor(deps.env.clock.wallMs());
-    const outcome = { timeMs, method: "replay", hasPassed: problems.length === 0 } as const;
+    const outcome = {
+      timeMs,
+      method: "replay",
+      hasPassed: findings.problems.length === 0,
+    } as const;
     const verification = { ...outcome, snapshotIndex: snapshot.index, lastIndex };
-    await store
-      .put(verificationName(timeline, verification), encodeDocument({ ...verification, problems }))
-      .catch((error: unknown) => warn(`the result was not recorded: ${toError(error).message}`));
-  }
-}
-
-function findDroppable(all: readonly Timeline[], prefix: string, nowMs: number): Timeline {
-  const timeline = findTimeline(all, prefix);
-  if (isCurrent(timeline, all) && Math.abs(nowMs - endMs(timeline)) < IN_USE_MS) {
-    throw new ArchiveError(
-      `timeline ${timeline.id} was written within the last minute, so it was not dropped; ` +
-        "check that it is not production's, stop its cluster, and retry after a minute",
+    await recordVerification(store, timeline, verification, findings).catch((error: unknown) =>
+      warn(`the result was not recorded: ${toError(error).message}`),
     );
   }
-  const isVerified = (other: Timeline): boolean => findVerifiedSnapshot(other) !== undefined;
-  if (
-    timeline.snapshots.length === 0 ||
-    all.some((other) => other !== timeline && isVerified(other))
-  ) {
-    return timeline;
-  }
-  throw new ArchiveError(
-    `no timeline besides ${timeline.id} has a verified backup, so it was not dropped; ` +
-      'run "kvorumctl backup verify" on another one first',
-  );
-}
-
-function describePruning(
-  { id, objects, snapshots }: Timeline,
-  { stages, remaining }: Pruning,
-): PlannedPrune["timelines"][number] {
-  const names = new Set(stages.flat());
-  const deleted = objects.filter(({ name }) => names.has(name));
-  return {
-    id,
-    isDropped: remaining === undefined,
-    snapshots: snapshots.length - (remaining?.snapshots.length ?? 0),
-    objects: deleted.length,
-    bytes: totalBytes(deleted),
-  };
 }

@@ -92,6 +92,7 @@ export interface ReplayRange {
   readonly timeline: string;
   readonly logs: readonly LogObject[];
   readonly afterIndex: number;
+  readonly afterStamp?: string | undefined;
   readonly lastIndex: number;
   /** Replay stops at this revision, or before the first request that was received after this time. */
   readonly revision?: number | undefined;

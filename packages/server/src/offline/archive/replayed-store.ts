@@ -12,6 +12,7 @@ import { toError } from "../../lib/error-code.ts";
 import { encodeApplied } from "../../member/apply/applied.ts";
 import { applyRequest } from "../../member/apply/apply.ts";
 import { saveRecordCounts, StateMachine } from "../../member/apply/state-machine.ts";
+import { writeRestoredPoint } from "../../member/backup/restored-point.ts";
 import type { RaftRequest } from "../../member/raft-request.ts";
 import { etcdBuckets } from "../../member/snapshots/etcd-buckets.ts";
 import { bumpRevision } from "../../mvcc/compaction/compact-marks.ts";
@@ -117,6 +118,11 @@ export class ReplayedStore {
   async *range(key: Uint8Array, rangeEnd: Uint8Array): AsyncGenerator<readonly KeyValue[]> {
     const request = RangeRequest.create({ key, rangeEnd });
     for await (const { kvs } of rangeStream(this.#state.store, request, PAGE_BYTES)) yield kvs;
+  }
+
+  /** Records that the state was restored from this timeline. */
+  recordSource(timeline: string): void {
+    writeRestoredPoint(this.#state.backend, { timeline, revision: this.revision });
   }
 
   /** Makes the state durable as the contents of a new cluster. Nothing can be applied or read afterward. */

@@ -8,6 +8,7 @@ import {
   decodeDocument,
   logDirectory,
   type LogObject,
+  parseSnapshotIndex,
   type SnapshotObject,
 } from "../../backup-archive/layout.ts";
 import { isMissingObject, LogObjects } from "../../backup-archive/log-objects.ts";
@@ -31,6 +32,8 @@ export interface TimelineCheck {
   readonly isLatestOnly: boolean;
   readonly workDirectory: string;
   readonly onRead: (bytes: number) => void;
+  /** Receives the names of the objects that a restore cannot use. */
+  readonly corrupt: Set<string>;
 }
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
@@ -75,6 +78,7 @@ export async function verifyTimeline(
     } catch (error) {
       if (!(error instanceof ArchiveError)) throw error;
       problems.push(error.message);
+      if (error instanceof BadObjectError) check.corrupt.add(error.objectName);
       expectedHash = undefined;
     }
   }
@@ -87,7 +91,7 @@ function findListedProblems({ timeline, chains, isLatestOnly }: TimelineCheck): 
     .filter(({ cause, after }) => cause === "missing" && after.index >= fromIndex)
     .map(({ after }) => `log objects are missing after revision ${after.revision}`);
   const isChecked = ({ objectName }: BadObjectError): boolean =>
-    Number(/\/snapshots\/(\d+)-/.exec(objectName)?.[1] ?? Infinity) >= fromIndex;
+    (parseSnapshotIndex(objectName) ?? Infinity) >= fromIndex;
   const objects = timeline.problems.filter(isChecked).map(({ message }) => message);
   return [...objects, ...holes];
 }
@@ -149,7 +153,13 @@ async function verifyChain(
           problems.push(`${snapshot.name} differs from the result of replaying the log before it`);
         }
       }
-      const range = { timeline: timeline.id, logs, afterIndex: snapshot.index, lastIndex };
+      const range = {
+        timeline: timeline.id,
+        logs,
+        afterIndex: snapshot.index,
+        afterStamp: snapshot.stamp,
+        lastIndex,
+      };
       const options = { excluded: new Set<string>(), onRead, comparesHashes: true };
       const { entries, comparedHashes } = await replayLog(source, store, { ...range, ...options });
       result.replayedEntries += entries;

@@ -19,8 +19,13 @@ const HOLE_STATES: Readonly<Record<Hole["cause"], string>> = {
   missing: "gap: objects are missing",
 };
 
-function periodRows({ spans, holes }: TimelineSummary): string[][] {
-  return spans.flatMap(({ start, end, snapshots }) => [
+function periodRows({ spans, holes, isStartLost }: TimelineSummary): string[][] {
+  const first = spans[0]?.start;
+  const lost =
+    isStartLost && first !== undefined
+      ? [["-", formatTimestamp(first.timeMs), "-", HOLE_STATES.missing]]
+      : [];
+  const rows = spans.flatMap(({ start, end, snapshots }) => [
     [
       formatTimestamp(start.timeMs),
       formatTimestamp(end.timeMs),
@@ -36,6 +41,7 @@ function periodRows({ spans, holes }: TimelineSummary): string[][] {
         HOLE_STATES[cause],
       ]),
   ]);
+  return [...lost, ...rows];
 }
 
 function formatVerification(verification: Verification): string {
@@ -104,6 +110,11 @@ export function holeJson({ after, before, cause }: Hole): object {
   };
 }
 
+function lostStartJson({ isStartLost, spans }: TimelineSummary): object[] {
+  const before = spans[0] === undefined ? null : pointJson(spans[0].start);
+  return isStartLost ? [{ after: null, before, cause: "missing" }] : [];
+}
+
 export function timelineJson(timeline: TimelineSummary): object {
   return {
     id: timeline.id,
@@ -119,7 +130,7 @@ export function timelineJson(timeline: TimelineSummary): object {
       end: pointJson(end),
       snapshots,
     })),
-    gaps: timeline.holes.map(holeJson),
+    gaps: [...lostStartJson(timeline), ...timeline.holes.map(holeJson)],
     lastVerification: verificationJson(timeline.lastVerification),
     lastReplay: verificationJson(timeline.lastReplay),
     problems: timeline.problems,

@@ -19,10 +19,10 @@ const LIMITS = ["retention", "retention-count"];
 
 /** There is no default limit, because it could delete what the members' flags keep. */
 function readOptions(flags: FlagValues): PruneOptions {
-  rejectEmptyFlags(flags, ["drop-timeline"]);
+  rejectEmptyFlags(flags, ["drop-timeline", "timeline"]);
   const dropTimeline = flags.string("drop-timeline") || undefined;
   if (dropTimeline !== undefined) {
-    rejectFlags(flags, LIMITS, "cannot be combined with --drop-timeline");
+    rejectFlags(flags, [...LIMITS, "timeline"], "cannot be combined with --drop-timeline");
   } else if (!LIMITS.some((name) => flags.changed(name))) {
     throw badArguments("backup prune requires --retention, --retention-count or --drop-timeline");
   }
@@ -31,7 +31,8 @@ function readOptions(flags: FlagValues): PruneOptions {
     throw badArguments(`--${invalid} must be positive; omit it for no limit`);
   }
   const ageMs = Math.ceil(flags.number("retention") / MILLISECOND);
-  return { policy: { ageMs, count: flags.number("retention-count") }, dropTimeline };
+  const timeline = flags.string("timeline") || undefined;
+  return { policy: { ageMs, count: flags.number("retention-count") }, dropTimeline, timeline };
 }
 
 function pruneLines(
@@ -69,8 +70,14 @@ export const backupPrune: Command = async (context) => {
   const isDryRun = flags.bool("dry-run");
   // A read-only context also protects the archive that is found through it.
   if (!isDryRun && !flags.changed("from")) await (await context.session()).checkWritable();
-  return withArchive(context, async (archive) => {
-    const plan = await archive.planPrune(options);
+  return withArchive(context, async (archive, clusterTimeline) => {
+    const plan = await archive.planPrune({ ...options, clusterTimeline });
+    if (plan.isHeldBack) {
+      io.err(
+        "Warning: some backups have expired by this host's clock, but not by the cluster's running time, so they are kept; " +
+          "check the clock, or use --retention-count\n",
+      );
+    }
     if (!isDryRun && plan.timelines.length > 0) {
       await confirm(context, plan);
       const spinner = await openSpinner(io, `pruning ${archive.url}`);

@@ -12,6 +12,9 @@ import { formatPoint } from "../result-listing.ts";
 import { holeJson } from "./format-timelines.ts";
 import { withArchive, withReplayProgress } from "./with-archive.ts";
 
+/** For a read-only /tmp, as in many containers and hardened services. */
+const FALLBACK_DIRECTORIES = ["/var/tmp", "."];
+
 interface Result extends TimelineVerification {
   /** The gaps that the archiver recorded. Other holes are problems, or the result of pruning. */
   readonly gaps: TimelineSummary["holes"];
@@ -76,7 +79,7 @@ export const backupVerify: Command = async (context) => {
   };
   return withArchive(context, async (archive) => {
     const summaries = await archive.timelines();
-    const verified = await withWorkDirectory([], (workDirectory) =>
+    const verified = await withWorkDirectory(FALLBACK_DIRECTORIES, (workDirectory) =>
       withReplayProgress(io, `verifying ${archive.url}`, (progress) =>
         archive.verify({ ...progress, ...scope, workDirectory }),
       ),

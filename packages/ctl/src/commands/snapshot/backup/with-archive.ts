@@ -38,11 +38,21 @@ async function readIdentities({ flags, io }: CommandContext): Promise<string | u
   return text;
 }
 
-async function findClusterArchive(context: CommandContext): Promise<string> {
+interface Location {
+  readonly url: string;
+  /** Set if the archive was found through a cluster that is archiving to it. */
+  readonly clusterTimeline?: string | undefined;
+}
+
+async function findClusterArchive(context: CommandContext): Promise<Location> {
   const session = await context.session();
   await checkFormat(context, session.printer);
   const remedy = "name the archive with --from";
-  const { archiver, progress } = await readBackupStatus(session, "looking up the archive", remedy);
+  const { archiver, progress, timeline } = await readBackupStatus(
+    session,
+    "looking up the archive",
+    remedy,
+  );
   const url = progress?.url;
   if (!url) throw new CtlError(ExitCode.error, `the cluster has no backup archive; ${remedy}`);
   if (url.startsWith("file:") && (await tryStat(fileURLToPath(url))) === undefined) {
@@ -50,25 +60,28 @@ async function findClusterArchive(context: CommandContext): Promise<string> {
     const text = `the cluster's archive, ${url}, is not accessible from here; run this command on the host of ${host}, or ${remedy}`;
     throw new CtlError(ExitCode.error, text);
   }
-  return url;
+  return { url, clusterTimeline: (archiver !== "" && timeline) || undefined };
 }
 
 export async function withArchive<T>(
   context: CommandContext,
-  work: (archive: BackupArchive) => Promise<T>,
+  work: (archive: BackupArchive, clusterTimeline: string | undefined) => Promise<T>,
 ): Promise<T> {
   const { flags, io } = context;
   rejectEmptyFlags(flags, ["from"]);
   await checkFormat(context);
   const storageEngine = flags.has("storage-engine") ? readStorageEngine(flags) : undefined;
   const identities = await readIdentities(context);
-  const location = flags.string("from") || (await findClusterArchive(context));
+  const from = flags.string("from");
+  const { url: location, clusterTimeline }: Location = from
+    ? { url: from }
+    : await findClusterArchive(context);
   const url = HAS_SCHEME.test(location) ? location : pathToFileURL(resolve(location)).href;
   const archive = await withOffline((offline) =>
     offline.openArchive(url, { identities, environment: io.env, storageEngine }),
   );
   try {
-    return await work(archive);
+    return await work(archive, clusterTimeline);
   } finally {
     archive.close();
   }
