@@ -5,8 +5,13 @@ import { MemoryFileSystem } from "../../env/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { encodeMemberChange } from "../../membership/member-change.ts";
 import type { Member } from "../../membership/member.ts";
-import { encodeConfChange } from "../../raft/codec.ts";
-import { createConfState, type Entry, type HardState } from "../../raft/messages.ts";
+import { decodeConfChangeV1, encodeConfChange } from "../../raft/codec.ts";
+import {
+  type ConfChangeType,
+  createConfState,
+  type Entry,
+  type HardState,
+} from "../../raft/messages.ts";
 import type { Wal } from "../../wal/wal.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import { StableLog } from "../log/stable-log.ts";
@@ -18,14 +23,28 @@ function createMember(id: bigint): Member {
   return { id, name: `m${id}`, peerURLs: [`http://m${id}`], clientURLs: [], isLearner: false };
 }
 
+function changeEntry(index: number, type: ConfChangeType, member: Member): Entry {
+  const context = encodeMemberChange({ requestId: 1n, isPromote: false, member });
+  return { term: 2, index, ...encodeConfChange({ type, nodeId: member.id, context, id: 0n }) };
+}
+
+/** Describes the entries after the last applied one. */
+function describeTail(stableLog: StableLog): string[] {
+  return stableLog.entries(6, stableLog.lastIndex() + 1, Infinity).map(({ term, type, data }) => {
+    if (type === "EntryNormal") return `${term} [${data.join()}]`;
+    const change = decodeConfChangeV1(data);
+    return `${term} ${change.type} ${change.nodeId}`;
+  });
+}
+
 /** Member 1 of two, whose log has `entries` after the last applied one. */
-async function setUp(entries: readonly Entry[]) {
-  const members = [createMember(1n), createMember(2n)];
+async function setUp(entries: readonly Entry[], { commit = 5, isLearner = false } = {}) {
+  const members = [{ ...createMember(1n), isLearner }, createMember(2n)];
   const applied = { index: 5, term: 2, confState: { ...createConfState(), voters: [1n, 2n] } };
   const stableLog = new StableLog({
     previous: applied,
     entries,
-    hardState: { term: 2, vote: 1n, commit: 5 },
+    hardState: { term: 2, vote: 1n, commit },
     checkpoint: applied,
   });
   const saved: (HardState | undefined)[] = [];
@@ -60,6 +79,28 @@ test("a pending removal that lacks quorum is committed", async () => {
   assert.deepEqual(saved, [stableLog.initialState().hardState]);
   await force();
   assert.equal(saved.length, 1);
+});
+
+test("the member's own removal is canceled unless it is committed, and later entries are kept", async () => {
+  const write: Entry = { term: 2, index: 7, type: "EntryNormal", data: Uint8Array.of(8, 1) };
+  const entries = [changeEntry(6, "ConfChangeRemoveNode", createMember(1n)), write];
+  const { force, stableLog } = await setUp(entries);
+  await force();
+  assert.deepEqual(describeTail(stableLog), ["3 []", "3 [8,1]", "3 ConfChangeRemoveNode 2"]);
+  assert.equal(stableLog.initialState().hardState.commit, 8);
+  const removed = await setUp(entries, { commit: 6 });
+  await assert.rejects(removed.force(), { message: "member 1 was removed from its cluster" });
+});
+
+test("a learner is promoted although a pending update of its URLs does not mark it as one", async () => {
+  const update = changeEntry(6, "ConfChangeUpdateNode", { ...createMember(1n), name: "" });
+  const { force, member, stableLog } = await setUp([update], { isLearner: true });
+  await force();
+  assert.deepEqual(describeTail(stableLog).slice(1), [
+    "3 ConfChangeAddNode 1",
+    "3 ConfChangeRemoveNode 2",
+  ]);
+  assert.equal((await loadRescueRecord(member)).rescues[0]?.name, "m1");
 });
 
 test("members that still respond are not removed, and responses from another cluster are ignored", async () => {

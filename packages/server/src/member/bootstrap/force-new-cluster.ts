@@ -2,7 +2,8 @@
  * Turns the surviving member into a single-member cluster with all its data. Used by `--force-new-cluster`
  * and `kvorumctl cluster rescue` after permanent quorum loss. Entries committed without this member are lost.
  * Every entry in its log is treated as committed, as if it had been elected, because clients may have seen
- * them acknowledged. (etcd drops entries that it does not know to be committed.)
+ * them acknowledged. (etcd drops entries that it does not know to be committed.) The exception is its own
+ * removal, which would leave no member.
  *
  * Entries that remove all other members are appended to the log. They use the next term, to distinguish them
  * from entries that the last leader may have replicated to others at the same indexes. This member then
@@ -10,15 +11,21 @@
  */
 import type { Env } from "../../env/env.ts";
 import { replaceFile, tryStat } from "../../env/file-io.ts";
-import { decodeMemberChange, encodeMemberChange } from "../../membership/member-change.ts";
+import { encodeMemberChange } from "../../membership/member-change.ts";
 import { formatId, type Member } from "../../membership/member.ts";
-import { decodeConfChangeV1, encodeConfChange } from "../../raft/codec.ts";
-import type { ConfChange, Entry } from "../../raft/messages.ts";
+import { encodeConfChange } from "../../raft/codec.ts";
+import { type ConfChange, EMPTY_BYTES, type Entry } from "../../raft/messages.ts";
 import type { Wal } from "../../wal/wal.ts";
-import type { StateMachine } from "../apply/state-machine.ts";
 import type { StableLog } from "../log/stable-log.ts";
 import type { Identity } from "../member-options.ts";
 import { type BootstrapOptions, StartError } from "./bootstrap.ts";
+import {
+  committedMembers,
+  latestMembers,
+  removedBy,
+  type ReplicatedMembers,
+  uncommittedEntries,
+} from "./logged-members.ts";
 import { readRescueRecord, type RescueRecord, writeRescueRecord } from "./rescue-record.ts";
 
 const PROBE_TIMEOUT_MS = 1_000;
@@ -35,9 +42,6 @@ export interface SurvivingMember {
   readonly env: Pick<Env, "log">;
 }
 
-/** The membership in the store, and the applied position that it reflects. */
-export type ReplicatedMembers = Pick<StateMachine, "cluster" | "applied">;
-
 export interface RescuedMember extends SurvivingMember {
   readonly dataDir: string;
   readonly env: Env;
@@ -53,7 +57,7 @@ export interface ForcedMember extends RescuedMember {
  */
 export async function forceNewCluster(member: ForcedMember): Promise<void> {
   const { identity, state, log } = member;
-  const members = membersAfter(state, log.stableLog);
+  const members = latestMembers(state, log.stableLog, identity.memberId);
   const isMember = members.delete(identity.memberId);
   if (isMember) await checkOthersAreDown(member, [...members.values()]);
   await recordRescue(member, { isForced: true });
@@ -69,7 +73,7 @@ export async function recordRescue(
   { isForced }: { readonly isForced: boolean },
 ): Promise<void> {
   const { identity, state, log, env, dataDir } = member;
-  const latest = membersAfter(state, log.stableLog);
+  const latest = latestMembers(state, log.stableLog, identity.memberId);
   const others = new Map([...committedMembers(state, log.stableLog), ...latest]);
   others.delete(identity.memberId);
   const local = latest.get(identity.memberId);
@@ -104,18 +108,14 @@ export async function loadRescueRecord(member: RescuedMember): Promise<RescueRec
   return { ...record, rescues };
 }
 
-function committedMembers(state: ReplicatedMembers, stableLog: StableLog): Map<bigint, Member> {
-  return membersAfter(state, stableLog, stableLog.initialState().hardState.commit);
-}
-
 /**
  * Durably removes all other members from the cluster. Idempotent. Rejects with StartError if this member was
- * itself removed.
+ * itself removed by a committed entry.
  */
 export async function removeOthers({ identity, state, log, env }: SurvivingMember): Promise<void> {
   const { memberId } = identity;
   const { wal, stableLog } = log;
-  const members = membersAfter(state, stableLog);
+  const members = latestMembers(state, stableLog, memberId);
   const local = members.get(memberId);
   if (local === undefined) {
     throw new StartError(`member ${formatId(memberId)} was removed from its cluster`);
@@ -131,15 +131,13 @@ export async function removeOthers({ identity, state, log, env }: SurvivingMembe
   // uncommitted for lack of quorum. That happens if an operator requested them after the members were lost, or if an
   // earlier forced start was interrupted.
   if (changes.length === 0 && stored.commit === last) return;
-  const term = stored.term + 1;
-  const entries = changes.map(
-    (change, offset): Entry => ({
-      term,
-      index: last + 1 + offset,
-      ...encodeConfChange(change),
-    }),
+  const term = Math.max(stored.term, stableLog.term(last)) + 1;
+  const rewritten = cancelRemoval(uncommittedEntries(stableLog), memberId);
+  const first = rewritten[0]?.index ?? last + 1;
+  const entries = [...rewritten, ...changes.map(encodeConfChange)].map(
+    ({ type, data }, offset): Entry => ({ term, index: first + offset, type, data }),
   );
-  const hardState = { term, vote: memberId, commit: last + entries.length };
+  const hardState = { term, vote: memberId, commit: first + entries.length - 1 };
   await wal.append({ entries, hardState }, { sync: true });
   stableLog.append(entries);
   stableLog.setHardState(hardState);
@@ -147,6 +145,15 @@ export async function removeOthers({ identity, state, log, env }: SurvivingMembe
   env.log.warn("forced a new single-member cluster", {
     "removed-member-ids": [...members.keys()].map(formatId),
   });
+}
+
+/** Returns the entries from the member's removal on, with an empty entry in place of the removal. */
+function cancelRemoval(entries: readonly Entry[], memberId: bigint): Entry[] {
+  const isRemoval = (entry: Entry): boolean => removedBy(entry) === memberId;
+  const first = entries.findIndex(isRemoval);
+  return (first < 0 ? [] : entries.slice(first)).map((entry) =>
+    isRemoval(entry) ? { ...entry, type: "EntryNormal", data: EMPTY_BYTES } : entry,
+  );
 }
 
 async function checkOthersAreDown(
@@ -166,24 +173,6 @@ async function checkOthersAreDown(
     `--force-new-cluster would remove members that are still responding (${responding.join(", ")}): ` +
       "start without it if the cluster is healthy, or stop them first if it has lost quorum",
   );
-}
-
-/** Returns the membership after applying the log up to `last`, which defaults to the whole log. */
-export function membersAfter(
-  state: ReplicatedMembers,
-  stableLog: Pick<StableLog, "entries" | "lastIndex">,
-  last: number = stableLog.lastIndex(),
-): Map<bigint, Member> {
-  const members = new Map(state.cluster.members().map((member) => [member.id, member]));
-  const { index } = state.applied;
-  for (const { type, data } of stableLog.entries(index + 1, last + 1, Infinity)) {
-    if (type !== "EntryConfChange") continue;
-    const change = decodeConfChangeV1(data);
-    const { member, isPromote } = decodeMemberChange(change.context);
-    if (change.type === "ConfChangeRemoveNode") members.delete(member.id);
-    else members.set(member.id, isPromote ? { ...member, isLearner: false } : member);
-  }
-  return members;
 }
 
 function createConfChange(

@@ -4,7 +4,7 @@ import { CorruptionError } from "../../lib/corruption-error.ts";
 import { toError } from "../../lib/error-code.ts";
 import { ValueError } from "../../lib/value-error.ts";
 import { reconcileLog, checkStoreNotStale } from "../../member/continue-log.ts";
-import { membersAfter } from "../../member/bootstrap/force-new-cluster.ts";
+import { committedMembers, latestMembers } from "../../member/bootstrap/logged-members.ts";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
 import { readFence } from "../../member/bootstrap/rescue-fence.ts";
 import type { LogPosition } from "../../member/log/stable-log.ts";
@@ -81,9 +81,9 @@ async function buildSurvivor(
   const { applied, cluster, revisionMeta } = state;
   checkStoreNotStale(applied, content, { store, walDirectory: location.walDir });
   const { stableLog } = reconcileLog(content, applied);
-  const latest = membersAfter(state, stableLog);
-  const committed = membersAfter(state, stableLog, stableLog.initialState().hardState.commit);
   const { nodeId, clusterId } = content.metadata;
+  const latest = latestMembers(state, stableLog, nodeId);
+  const committed = committedMembers(state, stableLog);
   const self = latest.get(nodeId);
   const index = stableLog.lastIndex();
   if (self === undefined) {
