@@ -32,6 +32,11 @@ export function markerId(recordId: string, marker: Marker): string {
   return `${recordId}/${marker}`;
 }
 
+/** True for the record of an invitation or of a further attempt, as opposed to a marker or an uninvited join. */
+export function isAttemptId(recordId: string): boolean {
+  return !recordId.startsWith(UNINVITED_ID_PREFIX) && /^[^/]+(?:\/\d+)?$/.test(recordId);
+}
+
 /** Returns undefined if `id` is not the ID of a retained invitation. */
 export function getStatus(
   records: Records,

@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { InvitationChange } from "@kvorum/proto";
+import { MEMBER } from "../../auth/caller.ts";
 import type { Log, Random } from "../../env/env.ts";
 import { MemoryFileSystem } from "../../env/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
+import { listStatuses } from "../../invitation/invitation-status.ts";
+import { Invitations } from "../../invitation/invitations.ts";
 import { encodeMemberChange } from "../../membership/member-change.ts";
 import type { Member } from "../../membership/member.ts";
 import { decodeConfChangeV1, encodeConfChange } from "../../raft/codec.ts";
@@ -12,9 +16,11 @@ import {
   type Entry,
   type HardState,
 } from "../../raft/messages.ts";
+import type { Backend } from "../../storage/backend.ts";
 import type { Wal } from "../../wal/wal.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import { StableLog } from "../log/stable-log.ts";
+import { decodeRaftRequest, encodeRaftRequest } from "../raft-request.ts";
 import { forceNewCluster, loadRescueRecord, recordRescue } from "./force-new-cluster.ts";
 
 const log = { warn() {} } as unknown as Log;
@@ -51,9 +57,15 @@ async function setUp(entries: readonly Entry[], { commit = 5, isLearner = false 
   const append: Wal["append"] = async ({ hardState }) => void saved.push(hardState);
   const fs = new MemoryFileSystem({ clock: nodeClock });
   await fs.mkdir("/member", 0o700);
+  const invitations = new Invitations({ get() {}, put() {} } as unknown as Backend);
+  const cluster = {
+    members: () => members,
+    member: (id: bigint) => members.find((candidate) => candidate.id === id),
+    isRemoved: () => false,
+  };
   const member = {
     identity: { memberId: 1n, clusterId: 7n },
-    state: { applied, cluster: { members: () => members } } as unknown as StateMachine,
+    state: { applied, cluster, invitations } as unknown as StateMachine,
     log: { wal: { append } as Wal, stableLog },
     env: { log, fs, clock: nodeClock, random: { nextUint64: () => 9n } as Random },
     dataDir: "",
@@ -101,6 +113,25 @@ test("a learner is promoted although a pending update of its URLs does not mark 
     "3 ConfChangeRemoveNode 2",
   ]);
   assert.equal((await loadRescueRecord(member)).rescues[0]?.name, "m1");
+});
+
+test("a rescue revokes the unused invitations, including those that are not applied yet", async () => {
+  const invite = (id: string, memberId = 0n): InvitationChange =>
+    InvitationChange.create({ id, memberId, expires: 1000 });
+  const data = encodeRaftRequest(1n, { kind: "invitation", message: invite("c"), caller: MEMBER });
+  const { force, member, stableLog } = await setUp([
+    { term: 2, index: 6, type: "EntryNormal", data },
+  ]);
+  const { invitations } = member.state;
+  for (const change of [invite("a"), invite("b", 2n)]) invitations.change(change, () => false);
+  await force();
+  for (const entry of stableLog.entries(6, stableLog.lastIndex(), Infinity)) {
+    const { request } = decodeRaftRequest(entry.data);
+    assert.equal(request?.kind, "invitation");
+    invitations.change(request.message, () => false);
+  }
+  const states = listStatuses(invitations, 0).map(({ id, state }) => `${id} ${state}`);
+  assert.deepEqual(states.sort(), ["a revoked", "b used", "c revoked"]);
 });
 
 test("members that still respond are not removed, and responses from another cluster are ignored", async () => {

@@ -16,17 +16,19 @@ import { formatId, type Member } from "../../membership/member.ts";
 import { encodeConfChange } from "../../raft/codec.ts";
 import { type ConfChange, EMPTY_BYTES, type Entry } from "../../raft/messages.ts";
 import type { Wal } from "../../wal/wal.ts";
+import type { StateMachine } from "../apply/state-machine.ts";
 import type { StableLog } from "../log/stable-log.ts";
 import type { Identity } from "../member-options.ts";
 import { type BootstrapOptions, StartError } from "./bootstrap.ts";
 import {
   committedMembers,
+  entriesAfter,
   latestMembers,
   removedBy,
-  type ReplicatedMembers,
   uncommittedEntries,
 } from "./logged-members.ts";
 import { readRescueRecord, type RescueRecord, writeRescueRecord } from "./rescue-record.ts";
+import { revokeInvitations } from "./revoke-invitations.ts";
 
 const PROBE_TIMEOUT_MS = 1_000;
 
@@ -37,7 +39,7 @@ export interface LoadedLog {
 
 export interface SurvivingMember {
   readonly identity: Identity;
-  readonly state: ReplicatedMembers;
+  readonly state: Pick<StateMachine, "cluster" | "applied" | "invitations">;
   readonly log: LoadedLog;
   readonly env: Pick<Env, "log">;
 }
@@ -109,7 +111,7 @@ export async function loadRescueRecord(member: RescuedMember): Promise<RescueRec
 }
 
 /**
- * Durably removes all other members from the cluster. Idempotent. Rejects with StartError if this member was
+ * Durably removes all other members from the cluster, and revokes its invitations. Idempotent. Rejects with StartError if this member was
  * itself removed by a committed entry.
  */
 export async function removeOthers({ identity, state, log, env }: SurvivingMember): Promise<void> {
@@ -134,7 +136,10 @@ export async function removeOthers({ identity, state, log, env }: SurvivingMembe
   const term = Math.max(stored.term, stableLog.term(last)) + 1;
   const rewritten = cancelRemoval(uncommittedEntries(stableLog), memberId);
   const first = rewritten[0]?.index ?? last + 1;
-  const entries = [...rewritten, ...changes.map(encodeConfChange)].map(
+  const unapplied = entriesAfter(stableLog, state.applied.index);
+  const isAlone = changes.length === 0 && committedMembers(state, stableLog).size === 1;
+  const revocations = isAlone ? [] : revokeInvitations(state, unapplied, memberId);
+  const entries = [...rewritten, ...revocations, ...changes.map(encodeConfChange)].map(
     ({ type, data }, offset): Entry => ({ term, index: first + offset, type, data }),
   );
   const hardState = { term, vote: memberId, commit: first + entries.length - 1 };

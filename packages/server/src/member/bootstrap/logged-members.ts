@@ -7,7 +7,7 @@ import type { StateMachine } from "../apply/state-machine.ts";
 import type { StableLog } from "../log/stable-log.ts";
 
 /** The membership in the store, and the applied position that it reflects. */
-export type ReplicatedMembers = Pick<StateMachine, "cluster" | "applied">;
+type ReplicatedMembers = Pick<StateMachine, "cluster" | "applied">;
 
 type ReadableLog = Pick<StableLog, "entries" | "lastIndex" | "initialState">;
 
