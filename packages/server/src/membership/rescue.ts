@@ -2,7 +2,7 @@
  * The record of a rescue, and the report in which members exchange such records. Both are stored or sent as JSON, so
  * IDs are hexadecimal strings. Times are in milliseconds since the Unix epoch.
  */
-import type { RescueSummary } from "@kvorum/proto";
+import { quorumSize, type RescueSummary } from "@kvorum/proto";
 
 export interface ExcludedMember {
   readonly id: string;
@@ -14,6 +14,8 @@ export interface Rescue extends RescueSummary {
   /** True for `--force-new-cluster`, which takes effect without an operator's confirmation. */
   readonly isForced: boolean;
   readonly excluded: readonly ExcludedMember[];
+  /** True if the member's log held its own removal, which the old cluster may have committed. */
+  readonly wasLeaving?: boolean | undefined;
 }
 
 export interface RescueReport {
@@ -24,6 +26,10 @@ export interface RescueReport {
   readonly originId: string;
   /** The IDs in its membership. */
   readonly members: readonly string[];
+  /** The members whose removal is in its log but not applied. Releases before 0.4.0 omit this and `removed`. */
+  readonly leaving?: readonly string[] | undefined;
+  /** In a response: the requester's members that it has removed, other than by a rescue. */
+  readonly removed?: readonly string[] | undefined;
   /** The rescues that its side descends from, oldest first. */
   readonly rescues: readonly Rescue[];
   readonly fencedBy?: Rescue | undefined;
@@ -46,9 +52,15 @@ export function excludes({ excluded }: Rescue, memberId: string): boolean {
   return excluded.some(({ id }) => id === memberId);
 }
 
+/** True if so many voters lack an entry that no quorum can have it. */
+export function isUncommitted(voters: number, votersWithout: number): boolean {
+  return voters - votersWithout < quorumSize(voters);
+}
+
 type Guard = (value: unknown) => boolean;
 
 const isString: Guard = (value) => typeof value === "string";
+const isBoolean: Guard = (value) => typeof value === "boolean";
 const isId: Guard = (value) => typeof value === "string" && /^[0-9a-f]{1,16}$/.test(value);
 const isTime: Guard = (value) => typeof value === "number" && value >= 0 && value < 8e15;
 const listOf = (isItem: Guard): Guard => {
@@ -69,7 +81,8 @@ export function isRescue(value: unknown): value is Rescue {
     memberId: isId,
     name: isString,
     timeMs: isTime,
-    isForced: (flag) => typeof flag === "boolean",
+    isForced: isBoolean,
+    wasLeaving: optional(isBoolean),
     excluded: listOf((member) =>
       hasFields(member, { id: isId, name: isString, peerURLs: listOf(isString) }),
     ),
@@ -82,6 +95,8 @@ function isRescueReport(value: unknown): value is RescueReport {
     name: isString,
     originId: isString,
     members: listOf(isId),
+    leaving: optional(listOf(isId)),
+    removed: optional(listOf(isId)),
     rescues: listOf(isRescue),
     fencedBy: optional(isRescue),
     dismissed: listOf(isId),

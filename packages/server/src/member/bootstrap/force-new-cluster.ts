@@ -86,6 +86,7 @@ export async function recordRescue(
     name: local.name,
     timeMs: Math.floor(env.clock.wallMs()),
     isForced,
+    wasLeaving: uncommittedEntries(log.stableLog).some((entry) => removedBy(entry) === local.id),
     excluded: [...others.values()].map(({ id, name, peerURLs }) => {
       return { id: formatId(id), name, peerURLs };
     }),

@@ -3,6 +3,7 @@ import type { EtcdStatus } from "@kvorum/proto";
 import { NONE } from "../../raft/messages.ts";
 import { FENCED } from "../bootstrap/rescue-fence.ts";
 import type { MemberComponents } from "../member-services.ts";
+import { PendingRemovals } from "./pending-removals.ts";
 import { RescueMonitor } from "./rescue-monitor.ts";
 
 interface MonitoredMember {
@@ -23,6 +24,7 @@ export function createRescueMonitor(
   const { driver, transport } = core;
   const { exchangeRescueReports: exchange, env } = deps;
   const identity = { ...opened.identity, originId: () => opened.state.cluster.originId };
+  const removals = new PendingRemovals(opened.stableLog);
   let isReady = false;
   void member.ready.then(() => (isReady = true));
   return new RescueMonitor({
@@ -31,6 +33,7 @@ export function createRescueMonitor(
     dataDir: opened.store.dataDirectory,
     record: opened.rescueRecord,
     cluster: () => opened.state.cluster,
+    leaving: () => removals.after(opened.state.applied.index),
     transport,
     leaderSinceMs: () => (driver.leader === NONE ? undefined : driver.leaderKnownMs),
     isCaughtUp: () => isReady,

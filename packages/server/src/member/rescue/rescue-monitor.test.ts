@@ -21,6 +21,7 @@ interface NodeOptions {
   readonly url?: string;
   readonly members?: readonly number[];
   readonly removed?: readonly number[];
+  readonly leaving?: readonly bigint[];
   readonly rescues?: readonly Rescue[];
   readonly dismissed?: readonly string[];
   readonly originId?: bigint;
@@ -66,6 +67,7 @@ class Network {
         isRemoved: (other) => removed.includes(Number(other)),
         originId: options.originId ?? 7n,
       }),
+      leaving: () => options.leaving ?? [],
       transport: {
         activeSince: (peer) => (this.isConnected(peer) ? 0 : undefined),
         removePeer() {},
@@ -154,6 +156,50 @@ for (const [name, prepare] of Object.entries(HARMLESS)) {
     assert.equal(old.details?.rivals[0]?.rescue?.name, "m1");
   });
 }
+
+const REMOVED: NodeOptions = { members: [2, 3], removed: [1] };
+
+const LAGGING: Record<string, (network: Network) => void> = {
+  "its peer has applied the removal": (network) => {
+    network.canDial = (from, to) => from !== "moved1" || to === "url3";
+    network.startRescued(network.rescue(1));
+    network.start(2, REMOVED);
+    network.start(3);
+  },
+  "only the removed member can reach a peer that has": (network) => {
+    network.canDial = (from) => from === "moved1";
+    network.startRescued(network.rescue(1));
+    network.start(2, REMOVED);
+    network.start(3);
+  },
+  "the removal is in its own log": (network) => {
+    network.startRescued(network.rescue(1));
+    network.start(3, { leaving: [1n] });
+  },
+  "the removal was in the rescued log": (network) => {
+    network.startRescued(network.rescue(1, { wasLeaving: true }));
+    network.start(3);
+  },
+  "the members that are down form a quorum": (network) => {
+    network.startRescued(network.rescue(1));
+    network.start(3, { members: [1, 2, 3, 4, 5] });
+  },
+};
+
+for (const [name, start] of Object.entries(LAGGING)) {
+  test(`a removed member does not fence one that lags, if ${name}`, async () => {
+    const network = new Network();
+    start(network);
+    assert.deepEqual(await network.run(), []);
+  });
+}
+
+test("a member whose removal was never committed fences the others", async () => {
+  const network = new Network();
+  network.startRescued(network.rescue(1, { wasLeaving: true }));
+  for (const id of [2, 3]) network.start(id);
+  assert.deepEqual(await network.run(), ["url2", "url3"]);
+});
 
 for (const [connectedMs, expected] of [
   [20_000, []],

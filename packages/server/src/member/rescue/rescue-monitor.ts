@@ -19,7 +19,13 @@ import { type RescueRecord, writeRescueRecord } from "../bootstrap/rescue-record
 import type { Transport } from "../interfaces.ts";
 import { LinkHistory } from "./link-history.ts";
 import { Rivals, summarize } from "./rivals.ts";
-import { descendsFrom, describeOriginal, findObjection, isLeftBehind } from "./verdict.ts";
+import {
+  descendsFrom,
+  describeOriginal,
+  findObjection,
+  isLeftBehind,
+  mayBeRemoved,
+} from "./verdict.ts";
 
 const POLL_MS = 1_000;
 /** After a start, the original of a rescued copy gets this long to appear, in case all members are starting. */
@@ -31,6 +37,8 @@ export interface RescueMonitorOptions {
   readonly dataDir: string;
   readonly record: RescueRecord;
   readonly cluster: () => Pick<Cluster, "members" | "isRemoved" | "originId">;
+  /** The members whose removal is in the log but not applied. */
+  readonly leaving: () => readonly bigint[];
   readonly transport: Pick<Transport, "activeSince" | "removePeer">;
   /** The monotonic time since which the member has had its current leader, if it has one. */
   readonly leaderSinceMs: () => number | undefined;
@@ -119,7 +127,11 @@ export class RescueMonitor {
    */
   respond(report: RescueReport, isRemoved: boolean): RescueReport {
     this.#receive(report, isRemoved);
-    return this.#report();
+    const removed = report.members.filter((text) => {
+      const id = BigInt(`0x${text}`);
+      return this.#options.cluster().isRemoved(id) && !this.isExcluded(id);
+    });
+    return { ...this.#report(), removed };
   }
 
   /**
@@ -212,15 +224,28 @@ export class RescueMonitor {
       this.#recordRival({ id, name, isFenced, ...(latest && { rescue: summarize(latest) }) });
     }
     const local = this.#report();
+    if (isExcluded && report.originId === local.originId) this.#withdrawIfRemoved(report);
     if (!isTrusted || this.isFenced || report.originId !== local.originId) return;
     const rescue = [...foreign, ...(report.fencedBy ? [report.fencedBy] : [])].find(
       (item) =>
         !local.dismissed.includes(item.id) && isLeftBehind(local, item, this.#options.isCaughtUp()),
     );
     if (rescue === undefined) return;
-    this.#deciding ??= this.#decide(rescue).finally(() => {
+    this.#deciding ??= this.#decide(rescue, report).finally(() => {
       this.#deciding = undefined;
     });
+  }
+
+  /** Voids this member's rescue if the old cluster had removed it, for the sake of members that do not know yet. */
+  #withdrawIfRemoved({ removed }: RescueReport): void {
+    const { rescues, dismissed } = this.#record;
+    const own = rescues.findLast(({ memberId }) => memberId === this.#id);
+    if (own === undefined || dismissed.includes(own.id) || !removed?.includes(this.#id)) return;
+    this.#options.env.log.error("this member was rescued after its cluster had removed it", {
+      remedy: 'the old cluster keeps serving: stop one of the two; "kvorumctl status" shows them',
+    });
+    this.#record = { rescues, dismissed: [...dismissed, own.id] };
+    void this.#save();
   }
 
   /** Takes over the rescues of this side from a peer, so that they outlive the rescued member. */
@@ -237,7 +262,7 @@ export class RescueMonitor {
     void this.#save();
   }
 
-  async #decide(rescue: Rescue): Promise<void> {
+  async #decide(rescue: Rescue, sender: RescueReport): Promise<void> {
     const peers = this.#peers();
     const replies = await Promise.all(peers.map(({ peerURLs }) => this.#exchange(peerURLs)));
     if (this.#isStopped) return;
@@ -248,6 +273,9 @@ export class RescueMonitor {
         ? describeOriginal(rescue)
         : findObjection(rescue, this.#report(), reports);
     if (objection !== undefined) return this.#dismiss(rescue, objection);
+    const voters = this.#members().flatMap(({ id, isLearner }) => (isLearner ? [] : formatId(id)));
+    const witnesses = [...reports, sender];
+    if (mayBeRemoved(rescue, this.#report(), witnesses, voters)) return;
     const isStarting = this.#options.env.clock.monotonicMs() - this.#startMs < START_GRACE_MS;
     const isSettled = fromOriginal !== undefined || reports.some(({ fencedBy }) => fencedBy);
     if (isStarting && !isSettled) return;
@@ -333,6 +361,7 @@ export class RescueMonitor {
       name,
       originId: cluster().originId?.toString(16) ?? "",
       members: this.#members().map(({ id }) => formatId(id)),
+      leaving: this.#options.leaving().map(formatId),
       ...this.#record,
       fencedBy: this.#fencedBy,
       connected: this.#links.connected,

@@ -2,7 +2,12 @@
  * Decides whether a member stops for a rescue that it has heard of. Fencing a healthy cluster is an outage, so any
  * evidence that the rescue did not replace this cluster prevents it.
  */
-import { excludes, type Rescue, type RescueReport } from "../../membership/rescue.ts";
+import {
+  excludes,
+  isUncommitted,
+  type Rescue,
+  type RescueReport,
+} from "../../membership/rescue.ts";
 
 export function descendsFrom({ rescues }: Pick<RescueReport, "rescues">, rescue: Rescue): boolean {
   return rescues.some(({ id }) => id === rescue.id);
@@ -38,6 +43,28 @@ export function findObjection(
   }
   const objector = side.find(({ dismissed }) => dismissed.includes(rescue.id));
   return objector && `${objector.name} has decided to continue`;
+}
+
+/**
+ * True while the cluster may have removed the rescued member before the rescue, unknown to this member. A removed
+ * member has no authority, so the decision waits until enough voters lack the removal. They are never more than the
+ * old side needs to elect a leader.
+ */
+export function mayBeRemoved(
+  rescue: Rescue,
+  local: RescueReport,
+  replies: readonly RescueReport[],
+  voters: readonly string[],
+): boolean {
+  const { id: rescueId, memberId, wasLeaving = false } = rescue;
+  const own = replies.filter(({ id }) => id === memberId);
+  if (own.some(({ dismissed }) => dismissed.includes(rescueId))) return true;
+  const side = [local, ...replies.filter(({ members }) => members.includes(local.id))];
+  if (side.some(({ members }) => !members.includes(memberId))) return true;
+  if (side.some(({ fencedBy }) => fencedBy?.id === rescueId)) return false;
+  const without = side.filter(({ leaving }) => leaving?.includes(memberId) !== true);
+  const ids = new Set([...without.map(({ id }) => id), ...(wasLeaving ? [] : [memberId])]);
+  return !isUncommitted(voters.length, voters.filter((id) => ids.has(id)).length);
 }
 
 export function describeOriginal({ name }: Rescue): string {

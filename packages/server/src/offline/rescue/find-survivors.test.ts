@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Member } from "../../membership/member.ts";
-import { rankSurvivors } from "./find-survivors.ts";
+import { mayBeRemoved, rankSurvivors } from "./find-survivors.ts";
 import type { Survivor } from "./survivor.ts";
 
 function createMember(id: number): Member {
@@ -18,6 +18,8 @@ function survivor(id: number, size: number, [term, index]: [number, number]): Su
     originId: 1n,
     members: Array.from({ length: size }, (_, i) => createMember(i + 1)),
     hasRemoved: () => false,
+    hasExcluded: () => false,
+    leaving: [],
     lastEntry: { term, index },
     appliedIndex: index,
     revision: index,
@@ -44,6 +46,26 @@ test("a member that removed another one ranks higher, regardless of the other's 
   const rescued = { ...survivor(1, 1, [5, 900]), hasRemoved: (id: bigint) => id === 2n };
   const { survivors, lost } = rankSurvivors([left, rescued]);
   assert.deepEqual([survivors[0].self.name, lost], ["m1", []]);
+});
+
+test("a removed member ranks last, even after it was rescued", () => {
+  const isOther = (id: bigint): boolean => id !== 1n;
+  const removed = { ...survivor(1, 1, [9, 50]), hasRemoved: isOther, hasExcluded: isOther };
+  const current = { ...survivor(2, 3, [4, 60]), hasRemoved: (id: bigint) => id === 1n };
+  const { survivors } = rankSurvivors([removed, current, survivor(3, 3, [4, 40])]);
+  assert.deepEqual(
+    survivors.map(({ self }) => self.name),
+    ["m2", "m3", "m1"],
+  );
+});
+
+test("a pending removal counts if a quorum holds it, and is in doubt until enough members lack it", () => {
+  const leaving = { ...survivor(1, 3, [4, 61]), leaving: [1n] };
+  const [two, three] = [survivor(2, 3, [4, 59]), survivor(3, 3, [4, 59])];
+  assert.equal(rankSurvivors([leaving, { ...two, leaving: [1n] }]).survivors[0].self.name, "m2");
+  assert.equal(rankSurvivors([leaving, two]).survivors[0].self.name, "m1");
+  assert.equal(mayBeRemoved(leaving, [leaving, two]), true);
+  assert.equal(mayBeRemoved(leaving, [leaving, two, three]), false);
 });
 
 test("writes may be missing if the lost members form a quorum", () => {

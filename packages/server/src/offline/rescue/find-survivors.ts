@@ -3,6 +3,7 @@ import { quorumSize } from "@kvorum/proto";
 import { ValueError } from "../../lib/value-error.ts";
 import type { LogPosition } from "../../member/log/stable-log.ts";
 import type { Member } from "../../membership/member.ts";
+import { isUncommitted } from "../../membership/rescue.ts";
 import type { DataLocation, RescueDeps } from "./opened-directory.ts";
 import { type ProbePeer, requireMembersStopped } from "./require-members-stopped.ts";
 import { type CorruptDirectory, readSurvivor, type Survivor } from "./survivor.ts";
@@ -21,13 +22,16 @@ export interface SurvivorRanking {
 /** Throws `ValueError` unless the directories belong to distinct members of one cluster. */
 export function rankSurvivors(candidates: readonly [Survivor, ...Survivor[]]): SurvivorRanking {
   requireDistinctMembersOfOneCluster(candidates);
+  const current = candidates.filter((survivor) => !isRemoved(survivor, candidates));
+  const rank = (survivor: Survivor): number =>
+    current.includes(survivor) ? Number(isSuperseded(survivor, current)) : 2;
+  const isLeaving = ({ self, leaving }: Survivor): number => Number(leaving.includes(self.id));
   const survivors = [...candidates].sort(
     (a, b) =>
-      Number(isSuperseded(a, candidates)) - Number(isSuperseded(b, candidates)) ||
-      newestFirst(a.lastEntry, b.lastEntry),
+      rank(a) - rank(b) || newestFirst(a.lastEntry, b.lastEntry) || isLeaving(a) - isLeaving(b),
   );
   const newest = survivors[0]!;
-  const voters = newest.members.filter(({ isLearner }) => !isLearner);
+  const voters = getVoters(newest);
   const lost = voters.filter(({ id }) => !candidates.some(({ self }) => self.id === id));
   const quorum = quorumSize(voters.length);
   return {
@@ -38,8 +42,32 @@ export function rankSurvivors(candidates: readonly [Survivor, ...Survivor[]]): S
   };
 }
 
+function getVoters({ members }: Survivor): Member[] {
+  return members.filter(({ isLearner }) => !isLearner);
+}
+
 /**
- * True if another survivor has removed this member and continued without it, for example in an earlier rescue. The
+ * True if the cluster has removed this member by a request: another survivor has committed the removal, or a quorum
+ * holds it. That stands even if the member was then rescued, and so has removed all others.
+ */
+function isRemoved(survivor: Survivor, survivors: readonly Survivor[]): boolean {
+  const { id } = survivor.self;
+  if (survivors.some((other) => other.hasRemoved(id) && !other.hasExcluded(id))) return true;
+  const voters = getVoters(survivor);
+  const holders = survivors.filter(({ self, leaving }) => !self.isLearner && leaving.includes(id));
+  return holders.length >= quorumSize(voters.length);
+}
+
+/** True if the member's log holds its removal, and too few survivors lack it to show that it was not committed. */
+export function mayBeRemoved(survivor: Survivor, survivors: readonly Survivor[]): boolean {
+  const { id } = survivor.self;
+  const without = survivors.filter(({ self, leaving }) => !self.isLearner && !leaving.includes(id));
+  const voters = getVoters(survivor).length;
+  return survivor.leaving.includes(id) && !isUncommitted(voters, without.length);
+}
+
+/**
+ * True if another survivor has continued without this member after an earlier rescue. The
  * removed member's log may still end in a later term, so comparing logs is not enough.
  */
 function isSuperseded({ self, hasRemoved }: Survivor, survivors: readonly Survivor[]): boolean {

@@ -13,7 +13,7 @@ import { formatId } from "../../membership/member.ts";
 import { openWal } from "../../wal/open-wal.ts";
 import type { WalContent } from "../../wal/wal-reader.ts";
 import { type ProbePeer, requireMembersStopped } from "./require-members-stopped.ts";
-import type { SurvivorRanking } from "./find-survivors.ts";
+import { mayBeRemoved, type SurvivorRanking } from "./find-survivors.ts";
 import { type OpenedDirectory, type RescueDeps, withDirectory } from "./opened-directory.ts";
 import type { Survivor } from "./survivor.ts";
 
@@ -22,7 +22,9 @@ export async function rescueNewest(
   { survivors }: SurvivorRanking,
   probe: ProbePeer,
 ): Promise<void> {
-  const [newest, ...others] = survivors;
+  const [newest, ...rest] = survivors;
+  // A removed member must not fence anyone. The others then decide when they start, with the help of their peers.
+  const others = mayBeRemoved(newest, survivors) ? [] : rest;
   // Check again, because time has passed since the operator confirmed.
   await requireMembersStopped(survivors, probe);
   await withDirectory(deps, newest, (opened) => forceSingleMember(deps, newest, others, opened));

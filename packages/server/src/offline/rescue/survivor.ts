@@ -4,11 +4,18 @@ import { CorruptionError } from "../../lib/corruption-error.ts";
 import { toError } from "../../lib/error-code.ts";
 import { ValueError } from "../../lib/value-error.ts";
 import { reconcileLog, checkStoreNotStale } from "../../member/continue-log.ts";
-import { committedMembers, latestMembers } from "../../member/bootstrap/logged-members.ts";
+import {
+  committedMembers,
+  latestMembers,
+  removedBy,
+  uncommittedEntries,
+} from "../../member/bootstrap/logged-members.ts";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
 import { readFence } from "../../member/bootstrap/rescue-fence.ts";
+import { readRescueRecord } from "../../member/bootstrap/rescue-record.ts";
 import type { LogPosition } from "../../member/log/stable-log.ts";
 import { formatId, type Member } from "../../membership/member.ts";
+import { excludes } from "../../membership/rescue.ts";
 import { EngineError } from "../../storage/engine.ts";
 import { WalError } from "../../wal/errors.ts";
 import { hasWal } from "../../wal/open-wal.ts";
@@ -32,6 +39,10 @@ export interface Survivor extends DataLocation {
   readonly members: readonly Member[];
   /** Reports whether, according to this survivor's data, the cluster has removed the given member. */
   readonly hasRemoved: (id: bigint) => boolean;
+  /** Reports whether a rescue that this survivor descends from excluded the given member. */
+  readonly hasExcluded: (id: bigint) => boolean;
+  /** The members whose removal is in its log, but not known to be committed. */
+  readonly leaving: readonly bigint[];
   /** The last entry of its log. */
   readonly lastEntry: LogPosition;
   /** The index of the last applied entry, which `revision` corresponds to. */
@@ -90,6 +101,7 @@ async function buildSurvivor(
     const problem = index === 0 ? "has received no data yet" : "was removed from its cluster";
     throw new StartError(`member ${formatId(nodeId)} ${problem}`);
   }
+  const { rescues } = await readRescueRecord(env.fs, location.dataDir);
   return {
     ...location,
     self,
@@ -98,6 +110,8 @@ async function buildSurvivor(
     members: [...new Map([...committed, ...latest]).values()],
     hasRemoved: (id) =>
       cluster.isRemoved(id) || (cluster.member(id) !== undefined && !committed.has(id)),
+    hasExcluded: (id) => rescues.some((rescue) => excludes(rescue, formatId(id))),
+    leaving: uncommittedEntries(stableLog).flatMap((entry) => removedBy(entry) ?? []),
     lastEntry: { index, term: stableLog.term(index) },
     appliedIndex: applied.index,
     revision: state.store.currentRevision,
