@@ -10,7 +10,12 @@ import { shellQuote } from "../../io/shell-quote.ts";
 import type { Fields } from "../../plain-json.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { checkPeerUrls } from "./peer-urls.ts";
-import { adviseRotation, checkCanHandOver, checkCanIssue } from "./replacement/ca-key.ts";
+import {
+  adviseRotation,
+  checkCanHandOver,
+  checkCanIssue,
+  type FormerHolder,
+} from "./replacement/ca-key.ts";
 import { ClusterView, type MemberInfo } from "./replacement/cluster-view.ts";
 import {
   displayName,
@@ -42,6 +47,22 @@ function parseReplacement({ args, flags }: CommandContext): Replacement {
 function resumeCommand({ old, name, peerUrls }: Replacement): string {
   const words = [old, `--name=${name}`, `--peer-urls=${peerUrls.join(",")}`];
   return sanitize(`kvorumctl member replace ${words.map(shellQuote).join(" ")}`);
+}
+
+/** A later run can find a removed signer only by name, and so cannot tell that the new member replaces it. */
+function describeWithheldKey(
+  members: readonly MemberInfo[],
+  replacement: Replacement,
+  holder: FormerHolder,
+): string | undefined {
+  const byId = { ...replacement, old: holder.id };
+  const { joiner } = findOldAndNew(members, replacement);
+  if (replacement.needsKey === true || joiner?.isSigner === true) return undefined;
+  if (resolveReplacement(members, byId).needsKey !== true) return undefined;
+  return (
+    `Warning: a removed member named ${sanitize(holder.name)} (${holder.id}) was a signer, but a name does not ` +
+    `identify it, so ${sanitize(replacement.name)} does not get the CA key; if it replaces that member, run: ${resumeCommand(byId)}`
+  );
 }
 
 /** Treats the old member as down unless it is known to be running. */
@@ -147,6 +168,10 @@ export const memberReplace: Command = async (context) => {
     else io.err(text);
   };
   const notify = (line: string): void => io.err(`${line}\n`);
+  const withheld = holder && describeWithheldKey(members, replacement, holder);
+  if (withheld !== undefined) notify(withheld);
+  const isSigner = holder !== undefined && replacement.needsKey === true;
+  const resume = resumeCommand(isSigner ? { ...replacement, old: holder.id } : replacement);
   if (plan.steps.length === 0) {
     if (!isText) await printPlan({ changed: false, done: true });
     const { joiner } = findOldAndNew(members, replacement);
@@ -166,7 +191,7 @@ export const memberReplace: Command = async (context) => {
   if (!(await promptYesNo(io, "Continue?"))) {
     throw new CtlError(ExitCode.interrupted, "nothing was changed");
   }
-  report("", "If interrupted, resume with:", `  ${resumeCommand(replacement)}`, "");
+  report("", "If interrupted, resume with:", `  ${resume}`, "");
   const options = { session, view, readMembers, waits, isForced, report, notify };
   // The token must not reach stderr, which scripts log, if stdout carries it.
   const printCommand = printsResult ? (): void => undefined : report;
@@ -174,10 +199,11 @@ export const memberReplace: Command = async (context) => {
   const wasRemoved = findOldAndNew(members, replacement).old === undefined;
   if (wasRemoved && rotateCa !== undefined) notify(`Warning: ${rotateCa.message}`);
   if (printsResult) await printPlan(resultFields(result));
+  const finish = isSigner ? `finish with: ${resume}` : "rerun the command to finish.";
   report(
     result.isDone
       ? `${sanitize(replacement.old)} is replaced.`
-      : `Once ${sanitize(replacement.name)} has started and caught up, rerun the command to finish.`,
+      : `Once ${sanitize(replacement.name)} has started and caught up, ${finish}`,
   );
   return undefined;
 };

@@ -178,7 +178,18 @@ test("the replacement of a signer receives the CA key, also in a later run", () 
   assert.deepEqual(planSteps(running, requested).slice(3), ["add-signer 4 3 4", "remove 3 2 3"]);
   const keyHolders = [{ id: "1", name: "m1", ca: "ca", isRemoved: true }];
   const others = [managedVoter(2, { isSigner: true, keyHolders }), managedVoter(3)];
-  assert.deepEqual(planSteps([...others, managedVoter(4)], requested), ["add-signer 3 2 3"]);
-  assert.deepEqual(planSteps([...others, managedVoter(4, { isSigner: true })], requested), []);
+  const byId = replaceArgs("1", "m4", memberUrl(4));
+  assert.deepEqual(planSteps([...others, managedVoter(4)], byId), ["add-signer 3 2 3"]);
+  assert.deepEqual(planSteps([...others, managedVoter(4, { isSigner: true })], byId), []);
   assert.equal(planSteps(running, replaceArgs("m2", "m4", memberUrl(4))).length, 4);
+});
+
+test("a member that reuses the name of a removed signer does not pass for it", () => {
+  const keyHolders = [{ id: "1", name: "m1", ca: "ca", isRemoved: true }];
+  const others = [managedVoter(2, { isSigner: true, keyHolders }), managedVoter(3)];
+  const namesake = { ...managedVoter(4), name: "m1" };
+  assert.deepEqual(planSteps([...others, namesake], replaceArgs("m1")), []);
+  // The namesake has since been replaced by m5, and the command is run again.
+  const rerun = replaceArgs("m1", "m5", memberUrl(5));
+  assert.deepEqual(planSteps([...others, managedVoter(5)], rerun), []);
 });

@@ -23,7 +23,8 @@ export function resolveReplacement(
   const name = requested.name || defaultName(members, old, peerUrls);
   const replacement = { old, name, peerUrls };
   const { old: oldMember } = findOldAndNew(members, replacement);
-  const wasSigner = oldMember?.isSigner ?? findRemovedHolder(members, old) !== undefined;
+  // Names are reused, so only its ID shows that a removed signer is the member being replaced.
+  const wasSigner = oldMember?.isSigner ?? findRemovedHolder(members, old)?.id === old;
   const hasSigner = members.some(
     ({ isSigner, isRunning }) => isSigner === true && isRunning !== false,
   );
