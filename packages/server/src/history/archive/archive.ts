@@ -36,6 +36,7 @@ import {
 } from "./backfill.ts";
 import { CompactionArchiver, readRemovalMark, writeRemovalMark } from "./compaction-archiver.ts";
 import type { Purge, Purges } from "./purges.ts";
+import { RevisionAges } from "./revision-ages.ts";
 import { mergeSegments, type NextChange } from "./rewrite-segments.ts";
 import { SegmentFiles } from "./segment-files.ts";
 import { type Segment, SegmentReader } from "./segment-reader.ts";
@@ -67,6 +68,7 @@ export class Archive implements VersionArchive {
   readonly #options: ArchiveOptions;
   readonly #files: SegmentFiles;
   readonly #segments: Segments;
+  readonly #ages: RevisionAges;
   /** Ensures that readers see each version exactly once, either in the index or in a segment. */
   readonly #lock = new UpgradableLock();
   readonly #started = createDeferred<void>();
@@ -84,10 +86,15 @@ export class Archive implements VersionArchive {
   #purgeCount = 0;
 
   constructor(options: ArchiveOptions) {
-    const { fs, directory } = options;
+    const { fs, clock, directory, limits } = options;
     this.#options = options;
     this.#files = new SegmentFiles(fs, directory);
-    this.#segments = new Segments({ ...options, files: this.#files });
+    // The ages must outlast the history's directory, which is removed whenever the history restarts.
+    const parent = directory.slice(0, directory.lastIndexOf("/"));
+    const retentionMs = (): number => limits().retentionMs;
+    this.#ages = new RevisionAges({ fs, clock, directory: parent, retentionMs });
+    const expiredRevision = (): number => this.#ages.expiredRevision;
+    this.#segments = new Segments({ ...options, files: this.#files, expiredRevision });
   }
 
   /** Changes whenever an existing `HistoryView` becomes stale. */
@@ -155,6 +162,7 @@ export class Archive implements VersionArchive {
       if (scheduled > finished && lacksRevisionMeta) writeRemovalMark(backend, scheduled);
       // Holding the lock makes a concurrently received snapshot wait before it removes the files.
       await this.#lock.write(async () => {
+        await this.#ages.load();
         await this.#segments.load(finished);
         for (const purge of this.#options.purges().all) {
           await this.#segments.purge(purge, createNextChange(index));
@@ -184,11 +192,12 @@ export class Archive implements VersionArchive {
 
   /** Removes expired segments and merges small ones. Call it periodically. Never rejects. */
   async tick(foreground: Foreground): Promise<void> {
-    const nowMs = this.#options.clock.wallMs();
-    if (Math.abs(nowMs - this.#lastTickMs) < TICK_MS) return;
+    const nowMs = this.#options.clock.monotonicMs();
+    if (nowMs - this.#lastTickMs < Math.min(TICK_MS, this.#ages.intervalMs)) return;
     this.#lastTickMs = nowMs;
     await this.#started.promise;
     await this.#lock.write(() => this.#trim());
+    await this.#ages.saveIfDue();
     if (this.#rewriting !== undefined || this.#purging !== undefined) return;
     const small = mergeCandidates(this.#segments.all, this.#options.limits().retentionMs);
     if (small.length === 0) return;
@@ -357,6 +366,7 @@ export class Archive implements VersionArchive {
   }
 
   async #trim(): Promise<void> {
+    this.#ages.observe(Math.max(this.#options.revisionMeta().lastRevision, this.#compactedTo));
     try {
       await this.#segments.drop(await this.#segments.countExpired());
     } catch (error) {

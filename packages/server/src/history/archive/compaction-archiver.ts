@@ -109,8 +109,7 @@ export class CompactionArchiver implements DroppedRevisionSink {
       revisionMeta,
     } = this.#options;
     const { revision } = job;
-    // Cap at the current time: a future timestamp would keep this segment, and all later ones, past the retention
-    // period.
+    // Cap at the current time: a future timestamp would put all later segments in one merge window.
     const timeMs = Math.min(
       revisionMeta.highWaterFrom(revision) ?? Infinity,
       Math.floor(clock.wallMs()),

@@ -32,6 +32,8 @@ export interface SegmentsOptions {
   readonly clock: Clock;
   readonly log?: Log | undefined;
   readonly limits: () => ArchiveLimits;
+  /** The newest revision that is older than the retention period. */
+  readonly expiredRevision: () => number;
 }
 
 export class Segments {
@@ -131,13 +133,12 @@ export class Segments {
    * True if a peer's older segment fits the limits. A segment that exceeds them would be fetched and dropped
    * repeatedly.
    */
-  async canAccept({ timeMs, bytes }: OfferedSegment): Promise<boolean> {
-    const { files, clock, limits } = this.#options;
+  async canAccept({ revision, timeMs, bytes }: OfferedSegment): Promise<boolean> {
+    const { files, clock, limits, expiredRevision } = this.#options;
     const { retentionMs, bytesMax } = limits();
     const total = this.#all.reduce((sum, segment) => sum + segment.bytes, bytes);
-    if (this.#pending.length > 0 || timeMs < clock.wallMs() - retentionMs || total > bytesMax) {
-      return false;
-    }
+    const isExpired = revision <= expiredRevision() || timeMs < clock.wallMs() - retentionMs;
+    if (this.#pending.length > 0 || isExpired || total > bytesMax) return false;
     // Measuring free space requires the directory to exist. A merge needs space for the fetched bytes twice.
     await files.createDirectory();
     return (await bytesToFree(files, 2 * bytes)) === 0;
@@ -172,12 +173,12 @@ export class Segments {
 
   /** Counts the segments to drop because of their age, the size limit or low disk space. */
   async countExpired(): Promise<number> {
-    const { files, clock, limits } = this.#options;
-    const { retentionMs, bytesMax } = limits();
+    const { files, limits, expiredRevision } = this.#options;
+    const { bytesMax } = limits();
     const bytes = this.#all.reduce((sum, segment) => sum + segment.bytes, 0);
     const toFree = bytes === 0 ? 0 : await bytesToFree(files);
     return countExpired(this.#all, {
-      oldestMs: clock.wallMs() - retentionMs,
+      expiredRevision: expiredRevision(),
       bytesMax: Math.min(bytesMax, bytes - toFree),
     });
   }
@@ -273,12 +274,12 @@ function findChain(segments: readonly Segment[], revision: number): Segment[] {
 /** Returns how many of the oldest segments must be removed to satisfy the age and size limits. */
 function countExpired(
   segments: readonly Segment[],
-  { oldestMs, bytesMax }: { readonly oldestMs: number; readonly bytesMax: number },
+  { expiredRevision, bytesMax }: { readonly expiredRevision: number; readonly bytesMax: number },
 ): number {
   let remaining = segments.reduce((sum, { bytes }) => sum + bytes, 0);
   let count = 0;
-  for (const { timeMs, bytes } of segments) {
-    if (timeMs >= oldestMs && remaining <= bytesMax) break;
+  for (const { revision, bytes } of segments) {
+    if (revision > expiredRevision && remaining <= bytesMax) break;
     remaining -= bytes;
     count++;
   }

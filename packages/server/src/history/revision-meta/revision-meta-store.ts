@@ -103,6 +103,12 @@ export class RevisionMetaStore {
     }
   }
 
+  /** The newest revision that has metadata; 0 if there is none. */
+  get lastRevision(): number {
+    const { length } = this.#openPage;
+    return length === 0 ? 0 : this.#openPage.mainAt(length - 1);
+  }
+
   /** Timestamp of the newest known write. */
   get lastWriteMs(): number | undefined {
     const { length } = this.#openPage;

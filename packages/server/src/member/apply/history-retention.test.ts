@@ -17,12 +17,20 @@ const MINUTE_MS = 60_000;
 /** A replica and its log, with a manual clock. */
 class Fixture {
   nowMs = 1_800_000_000_000;
+  /** The errors of the member's wall clock, and of the clock of the peer that proposes the entries. */
+  skewMs = 0;
+  peerSkewMs = 0;
   replica!: Replica;
   readonly #log: RaftRequest[] = [];
 
   static async open(options: Omit<ReplicaOptions, "wallMs"> = {}): Promise<Fixture> {
     const fixture = new Fixture();
-    fixture.replica = await Replica.open({ ...options, wallMs: () => fixture.nowMs });
+    const startMs = fixture.nowMs;
+    fixture.replica = await Replica.open({
+      ...options,
+      wallMs: () => fixture.nowMs + fixture.skewMs,
+      elapsedMs: () => fixture.nowMs - startMs,
+    });
     closeAfterTest(() => fixture.replica.close());
     return fixture;
   }
@@ -75,7 +83,7 @@ class Fixture {
 
   async #apply(request: Pick<RaftRequest, "kind" | "message">): Promise<number> {
     const caller = { user: "ann", authRevision: 1 };
-    this.#log.push({ ...request, caller, timeMs: this.nowMs } as RaftRequest);
+    this.#log.push({ ...request, caller, timeMs: this.nowMs + this.peerSkewMs } as RaftRequest);
     await this.replica.catchUp(this.#log);
     return this.revision;
   }
@@ -106,6 +114,52 @@ test("a prefix deleted yesterday survives many compactions and expires two days 
   await assert.rejects(stateAt(fixture.replica, before), /compacted/);
   const { revision } = await fixture.replica.history.oldestRevision();
   assert.equal(revision, fixture.revision);
+});
+
+const WRONG_CLOCKS: Record<string, Partial<Pick<Fixture, "skewMs" | "peerSkewMs">>> = {
+  "the clock is ahead": { skewMs: 30 * DAY_MS, peerSkewMs: 30 * DAY_MS },
+  "the clock is behind": { skewMs: -30 * DAY_MS, peerSkewMs: -30 * DAY_MS },
+  "a peer's clock is behind": { peerSkewMs: -30 * DAY_MS },
+};
+
+for (const [name, skews] of Object.entries(WRONG_CLOCKS)) {
+  test(`history lasts for the retention period if ${name} for a while`, async () => {
+    const fixture = await Fixture.open();
+    const pass = async (ms: number): Promise<void> => {
+      fixture.nowMs += ms;
+      await fixture.replica.tick();
+    };
+    Object.assign(fixture, skews);
+    const first = await fixture.put("key", "1");
+    await fixture.put("key", "2");
+    await fixture.compact();
+    await pass(MINUTE_MS);
+    for (const skewMs of [0, 60 * DAY_MS, 0]) {
+      fixture.skewMs = skewMs;
+      await pass(MINUTE_MS);
+      fixture.skewMs += 30 * DAY_MS;
+      await fixture.replica.restart();
+      await pass(MINUTE_MS);
+    }
+    fixture.skewMs = 0;
+    assert.deepEqual((await stateAt(fixture.replica, first)).found, ["key=1@1"]);
+    await pass(DAY_MS);
+    assert.deepEqual(await fixture.files, []);
+  });
+}
+
+test("history expires on a member that restarts more often than it saves the ages", async () => {
+  const fixture = await Fixture.open({ retentionMs: 10 * MINUTE_MS });
+  await fixture.put("key", "1");
+  await fixture.put("key", "2");
+  await fixture.compact();
+  for (let restarts = 0; restarts < 22; restarts++) {
+    if (restarts === 18) assert.equal((await fixture.files).length, 1);
+    await fixture.replica.tick();
+    fixture.nowMs += MINUTE_MS / 2;
+    await fixture.replica.restart();
+  }
+  assert.deepEqual(await fixture.files, []);
 });
 
 test("a reader gets an error if the changes it depends on expire before it reads them", async () => {

@@ -18,6 +18,8 @@ import { encodeRaftRequest, type RaftRequest } from "../raft-request.ts";
 export interface ReplicaOptions {
   /** The wall clock, in ms since the Unix epoch. */
   readonly wallMs: () => number;
+  /** Time that is added to the monotonic clock. */
+  readonly elapsedMs?: () => number;
   readonly retentionMs?: number;
   readonly bytesMax?: number;
   /** Wraps the history's file system, to inject faults. */
@@ -36,7 +38,9 @@ export class Replica {
 
   private constructor(options: ReplicaOptions) {
     this.#options = options;
-    this.#clock = { ...nodeClock, wallMs: options.wallMs };
+    const { wallMs, elapsedMs = () => 0 } = options;
+    const monotonicMs = (): number => nodeClock.monotonicMs() + elapsedMs();
+    this.#clock = { ...nodeClock, wallMs, monotonicMs };
     this.fs = new MemoryFileSystem({ clock: this.#clock });
   }
 

@@ -1,0 +1,117 @@
+/**
+ * Measures the age of revisions in the member's own running time, by the monotonic clock. Neither its wall clock nor
+ * the timestamps of its peers can therefore expire history early, or keep it too long. The ages are saved in a file,
+ * so that they add up across restarts. Losing the file only prolongs the history.
+ */
+import type { Clock } from "../../env/env.ts";
+import { readFile, replaceFile } from "../../env/file-io.ts";
+import type { FileSystem } from "../../env/file-system.ts";
+import { crc32c } from "../../lib/crc32c.ts";
+
+const FILE = "history-ages";
+const SAVE_MS_MIN = 1_000;
+const SAVE_MS_MAX = 60_000;
+/** A revision's age is underestimated by at most this fraction. */
+const PRECISION = 1 / 24;
+
+/** The member had reached `revision` at this monotonic time, which is negative for an earlier process. */
+interface Sample {
+  readonly revision: number;
+  readonly atMs: number;
+}
+
+interface SavedAges {
+  readonly wallMs: number;
+  readonly ages: readonly (readonly [revision: number, ageMs: number])[];
+}
+
+export interface RevisionAgesOptions {
+  readonly fs: FileSystem;
+  readonly clock: Clock;
+  readonly directory: string;
+  readonly retentionMs: () => number;
+}
+
+export class RevisionAges {
+  readonly #options: RevisionAgesOptions;
+  /** Oldest first. */
+  #samples: Sample[] = [];
+  #savedMs = -Infinity;
+  #isSaving = false;
+
+  constructor(options: RevisionAgesOptions) {
+    this.#options = options;
+  }
+
+  /** The newest revision that is older than the retention period; 0 if there is none. */
+  get expiredRevision(): number {
+    const { clock, retentionMs } = this.#options;
+    if (retentionMs() === 0) return Infinity;
+    const oldestMs = clock.monotonicMs() - retentionMs();
+    return this.#samples.findLast(({ atMs }) => atMs < oldestMs)?.revision ?? 0;
+  }
+
+  get intervalMs(): number {
+    return Math.max(SAVE_MS_MIN, Math.min(SAVE_MS_MAX, this.#options.retentionMs() / 10));
+  }
+
+  /** Never rejects. */
+  async load(): Promise<void> {
+    const { fs, clock, directory } = this.#options;
+    const bytes = await readFile(fs, `${directory}/${FILE}`).catch(() => undefined);
+    const saved = bytes && decode(Buffer.from(bytes));
+    if (saved === undefined) return;
+    // Only the wall clock covers the time from the last save to this start, so it is trusted for two intervals.
+    const gapMs = Math.max(0, Math.min(clock.wallMs() - saved.wallMs, 2 * this.intervalMs));
+    const savedMs = clock.monotonicMs() - gapMs;
+    this.#samples = saved.ages.map(([revision, ageMs]) => ({ revision, atMs: savedMs - ageMs }));
+  }
+
+  /** Records that the member has reached `revision`. */
+  observe(revision: number): void {
+    if (revision <= (this.#samples.at(-1)?.revision ?? 0)) return;
+    const nowMs = this.#options.clock.monotonicMs();
+    const expired = this.expiredRevision;
+    const all = this.#samples.filter((sample) => sample.revision >= expired);
+    all.push({ revision, atMs: nowMs });
+    // The revisions of a dropped sample count from the next one. The number of samples grows logarithmically.
+    this.#samples = [];
+    for (const [position, sample] of all.entries()) {
+      const [previous, next] = [this.#samples.at(-1), all[position + 1]];
+      const isRedundant =
+        previous && next && next.atMs - previous.atMs <= (nowMs - next.atMs) * PRECISION;
+      if (isRedundant !== true) this.#samples.push(sample);
+    }
+  }
+
+  /** Never rejects: after a failure, the file holds lower ages, which is safe. */
+  async saveIfDue(): Promise<void> {
+    const { fs, clock, directory, retentionMs } = this.#options;
+    const nowMs = clock.monotonicMs();
+    if (this.#isSaving || retentionMs() === 0 || nowMs - this.#savedMs < this.intervalMs) return;
+    this.#isSaving = true;
+    this.#savedMs = nowMs;
+    const ages = this.#samples.map(
+      ({ revision, atMs }) => [revision, Math.floor(nowMs - atMs)] as const,
+    );
+    const bytes = encode({ wallMs: Math.floor(clock.wallMs()), ages });
+    await replaceFile(fs, directory, FILE, bytes).catch(() => undefined);
+    this.#isSaving = false;
+  }
+}
+
+/** Two lines: the JSON document, and its CRC-32C. */
+function withChecksum(line: string): Buffer {
+  return Buffer.from(`${line}\n${crc32c(Buffer.from(line))}\n`);
+}
+
+function encode(saved: SavedAges): Buffer {
+  return withChecksum(JSON.stringify(saved));
+}
+
+function decode(bytes: Buffer): SavedAges | undefined {
+  const [line = ""] = bytes.toString().split("\n");
+  return line !== "" && bytes.equals(withChecksum(line))
+    ? (JSON.parse(line) as SavedAges)
+    : undefined;
+}
