@@ -6,7 +6,7 @@
  * - A revoked invitation is redeemed in the name of an existing member, and has a `revoked` marker record.
  * - A withdrawn join reopens the invitation with a further record, `ID/2`, `ID/3` and so on, with the same secret.
  */
-import type { Invitation, Invitations } from "./invitations.ts";
+import { type Invitation, type Invitations, RETENTION_MS } from "./invitations.ts";
 
 /** The ID prefix for the record of a member that joined without an invitation. */
 export const UNINVITED_ID_PREFIX = "open-";
@@ -57,9 +57,11 @@ export function getStatus(
   }
 }
 
+/** Omits the invitations that expired more than a day ago. */
 export function listStatuses(records: Records, nowMs: number): InvitationStatus[] {
   return records.all
     .flatMap(({ id }) => getStatus(records, id, nowMs) ?? [])
+    .filter(({ record }) => record.expiresMs + RETENTION_MS > nowMs)
     .sort((a, b) => a.record.expiresMs - b.record.expiresMs);
 }
 

@@ -70,3 +70,13 @@ test("the state of an invitation follows its latest attempt", async () => {
   for (const id of ["a/2", markerId("a/2", "revoked")]) change({ id, memberId: 1n, expires: 10 });
   assert.deepEqual(states(5), ["revoked"]);
 });
+
+test("a clock that is ahead discards only the oldest records of a long list", async () => {
+  const { invitations, change } = await fixture();
+  const invite = (id: string, expires: number): void =>
+    change({ id, expires, time: invitations.discardTime(30 * DAY_MS) });
+  invite("b", 20);
+  assert.equal(invitations.get("a")?.name, "m2");
+  for (let n = 0; n < 600; n++) invite(`n${n}`, 100 + n);
+  assert.deepEqual([invitations.all.length, invitations.all[0]?.id], [251, "n349"]);
+});

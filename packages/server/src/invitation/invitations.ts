@@ -9,9 +9,11 @@ import { buckets } from "../storage/buckets.ts";
 
 export const invitationsKey: Buffer = Buffer.from("invitations");
 /** How long an expired invitation is retained, so that a late join fails with an expiry error. */
-const RETENTION_MS = 24 * 60 * 60 * 1000;
+export const RETENTION_MS: number = 24 * 60 * 60 * 1000;
 /** The list is bounded because every change rewrites all of it. */
 const COUNT_MAX = 500;
+/** This many of the records that expire last are kept whatever the time. */
+const COUNT_KEPT = 250;
 
 export interface Invitation {
   readonly id: string;
@@ -38,6 +40,16 @@ export class Invitations {
 
   get(id: string): Invitation | undefined {
     return this.#all.find((invitation) => invitation.id === id);
+  }
+
+  /**
+   * Returns the `time` for a change, at which applying it discards old records. It is held back so that a clock that is
+   * ahead cannot discard the current invitations.
+   */
+  discardTime(nowMs: number): number {
+    const expiries = this.#all.map(({ expiresMs }) => expiresMs).sort((a, b) => b - a);
+    const newestMs = expiries[COUNT_KEPT];
+    return newestMs === undefined ? 0 : Math.min(Math.floor(nowMs), newestMs + RETENTION_MS);
   }
 
   /**

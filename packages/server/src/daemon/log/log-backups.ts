@@ -1,4 +1,4 @@
-import { createReadStream, createWriteStream, existsSync } from "node:fs";
+import { createReadStream, createWriteStream, existsSync, statSync } from "node:fs";
 import { readdir, rm, stat } from "node:fs/promises";
 import { basename, dirname, extname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
@@ -11,7 +11,7 @@ const GZIP_SUFFIX = ".gz";
 const STAMP = /^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}$/;
 
 export interface LogFileEnv {
-  readonly clock: Pick<Clock, "wallMs">;
+  readonly clock: Pick<Clock, "wallMs" | "monotonicMs">;
   /** Logs problems with the log file. Must not write to that file. */
   readonly errorLog: Log;
 }
@@ -26,10 +26,14 @@ export class LogBackups {
   readonly #extension: string;
   readonly #rotation: LogRotation;
   readonly #env: LogFileEnv;
+  /** The time at which the monotonic clock read 0, judging by the last write of the previous process. */
+  readonly #originMs: number;
   #isCleaning = false;
   #isRequested = false;
 
   constructor(path: string, rotation: LogRotation, env: LogFileEnv) {
+    const writtenMs = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Infinity;
+    this.#originMs = Math.min(writtenMs, env.clock.wallMs()) - env.clock.monotonicMs();
     this.#directory = dirname(path);
     this.#extension = extname(path);
     this.#prefix = `${basename(path, this.#extension)}-`;
@@ -73,10 +77,13 @@ export class LogBackups {
     const names = await readdir(this.#directory);
     const backups = new Map(names.map((name) => [name, this.#parseStamp(name)]));
     const stamps = new Set([...backups.values()].filter((stamp) => stamp !== undefined));
+    // A clock that was ahead at startup, or has jumped since, must not expire recent files.
+    const { clock } = this.#env;
+    const nowMs = Math.min(clock.wallMs(), this.#originMs + clock.monotonicMs());
     const cutoffStamp =
       ageMsMax === Infinity
         ? ""
-        : formatFileStamp(this.#env.clock.wallMs() - ageMsMax, usesLocalTime);
+        : formatFileStamp(nowMs - ageMsMax, usesLocalTime);
     const newest = [...stamps].sort().reverse().slice(0, backupsMax);
     const retained = new Set(newest.filter((stamp) => stamp >= cutoffStamp));
     for (const [name, stamp] of backups) {

@@ -7,6 +7,7 @@ import {
   readFileSync,
   rmSync,
   statSync,
+  utimesSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
@@ -38,7 +39,7 @@ function fixture(overrides: Partial<LogRotation> = {}) {
   const directory = join(root, String(directories++));
   mkdirSync(directory);
   const warnings: string[] = [];
-  const clock = { wallMs: () => NOON };
+  const clock = { wallMs: () => NOON, monotonicMs: () => 0 };
   const write = (line: string): void => {
     warnings.push((JSON.parse(line) as { msg: string }).msg);
   };
@@ -121,6 +122,21 @@ test("rotated files are deleted based on the timestamp in their names", async ()
   put("a-2026-01-01T12-00-00.000.log");
   await new LogBackups(path, rotation, env).cleanUp();
   assert.deepEqual(names(), ["a-2026-01-01T12-00-00.000.log"]);
+});
+
+test("a clock that is ahead at startup, or jumps later, deletes no rotated file", async () => {
+  const { names, path, put, rotation, env } = fixture({ ageMsMax: DAY_MS });
+  put("a-2026-01-02T11-00-00.000.log");
+  put("a.log");
+  utimesSync(path, NOON / 1000, NOON / 1000);
+  const started = new LogBackups(path, rotation, env);
+  env.clock.wallMs = () => NOON + 30 * DAY_MS;
+  await started.cleanUp();
+  await new LogBackups(path, rotation, env).cleanUp();
+  assert.equal(names().length, 2);
+  env.clock.monotonicMs = () => DAY_MS;
+  await started.cleanUp();
+  assert.deepEqual(names(), ["a.log"]);
 });
 
 test("a call during a running cleanup triggers another pass", async () => {

@@ -166,8 +166,8 @@ export class AdmissionService {
   }
 
   async #submit(change: Partial<InvitationChange>): Promise<void> {
-    const { env, proposals } = this.#options;
-    const time = Math.floor(env.clock.wallMs());
+    const { env, proposals, state } = this.#options;
+    const time = state.invitations.discardTime(env.clock.wallMs());
     await proposals.submit("invitation", InvitationChange.create({ ...change, time }), MEMBER);
   }
 

@@ -50,11 +50,12 @@ export class InvitationService {
     await reads.wait();
     const name = requestedName === "" ? this.#nextUnusedName() : requestedName;
     checkName(name, this.#options.state);
-    const time = Math.floor(env.clock.wallMs());
-    const expires = time + (ttl === 0 ? TTL_SECONDS : ttl) * 1000;
+    const nowMs = Math.floor(env.clock.wallMs());
+    const expires = nowMs + (ttl === 0 ? TTL_SECONDS : ttl) * 1000;
     const id = Buffer.from(env.random.bytes(ID_BYTES)).toString("hex");
     const credentials = await issue({ id, expiresMs: expires });
     const secretHash = hashSecret(credentials.secret);
+    const time = this.#options.state.invitations.discardTime(nowMs);
     const change = InvitationChange.create({ id, name, expires, time, secretHash });
     const { header } = await proposals.submit("invitation", change, getCaller());
     const token = encodeJoinToken({
@@ -84,9 +85,10 @@ export class InvitationService {
   async revoke(ids: readonly string[], getCaller: GetCaller): Promise<string[]> {
     const { reads, state, env, identity, proposals } = this.#options;
     await reads.wait();
-    const time = Math.floor(env.clock.wallMs());
+    const nowMs = env.clock.wallMs();
+    const time = state.invitations.discardTime(nowMs);
     const statuses = [...new Set(ids)].map((id) => {
-      const status = getStatus(state.invitations, id, time);
+      const status = getStatus(state.invitations, id, nowMs);
       if (status !== undefined) return status;
       throw new EtcdError(
         GrpcCode.NotFound,
