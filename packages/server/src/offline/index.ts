@@ -12,6 +12,7 @@ import type { FileDifference } from "./compare-files.ts";
 import type { DefragmentResult } from "./defragment.ts";
 import type { FileHash } from "./hash-kv.ts";
 import type { IssueOptions } from "./issue-certificate.ts";
+import type { ArchiveComparison, ArchivedWrites } from "./rescue/compare-archive.ts";
 import type { RecoverableData } from "./rescue/find-survivors.ts";
 import type { DataLocation } from "./rescue/opened-directory.ts";
 import type { RestoreDeps, RestoreOptions } from "./restore.ts";
@@ -26,6 +27,7 @@ export type * from "./archive/api.ts";
 export type { FileDifference } from "./compare-files.ts";
 export type { DefragmentResult } from "./defragment.ts";
 export type { FileHash } from "./hash-kv.ts";
+export type { ArchiveComparison } from "./rescue/compare-archive.ts";
 export type { RecoverableData } from "./rescue/find-survivors.ts";
 export type { DataLocation } from "./rescue/opened-directory.ts";
 export type { Survivor } from "./rescue/survivor.ts";
@@ -137,6 +139,11 @@ export async function resetRootPassword(dataDir: string): Promise<string> {
 export interface Rescue {
   readonly recoverable: RecoverableData;
   /**
+   * Compares the most up-to-date survivor with a backup archive. If the result is `recoverable`, `execute` appends the
+   * missing writes. Rejects only if the URL or the identities are malformed.
+   */
+  readonly compareArchive: (url: string, options: ArchiveOptions) => Promise<ArchiveComparison>;
+  /**
    * Turns the most up-to-date surviving member into a single-member cluster, and prevents the others from restarting.
    * Can be rerun after an interruption. Rejects if a member is running again or the directory has changed.
    */
@@ -158,5 +165,12 @@ export async function openRescue(
   const { cert, key } = certificate;
   const probe = createPeerProbe(() => ({ cert, key }));
   const recoverable = await findSurvivors(deps, locations, probe);
-  return { recoverable, execute: () => rescueNewest(deps, recoverable, probe) };
+  let archived: ArchivedWrites | undefined;
+  const compareArchive: Rescue["compareArchive"] = async (url, options) => {
+    const { compareWithArchiveAt } = await import("./rescue/open-archive.ts");
+    archived = await compareWithArchiveAt(deps, url, options, recoverable.survivors[0]);
+    return archived.comparison;
+  };
+  const execute = (): Promise<void> => rescueNewest(deps, recoverable, probe, archived?.recovered);
+  return { recoverable, compareArchive, execute };
 }

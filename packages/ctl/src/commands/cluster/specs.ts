@@ -209,6 +209,9 @@ Stop all surviving members and pass their data directories. Nothing is written u
 are still running, pass their endpoints instead: the command then shows which one is most up to date and what
 to run on its host.
 
+If the cluster had continuous backup, the command also reads the archive, and recovers the acknowledged writes
+that the member lacks. If it finds writes that it cannot recover, --yes alone changes nothing.
+
 An interrupted recovery is safe to rerun. The excluded members stop serving when they hear of the rescue. To
 rehearse on a copy without affecting them, delete member/RESCUES in the rescued directory before starting it.`,
   example: `  # Compare the data directories, then recover from the most up-to-date one
@@ -229,6 +232,22 @@ rehearse on a copy without affecting them, delete member/RESCUES in the rescued 
       name: "wal-dir",
       kind: "string",
       usage: "the member's --wal-dir, if it used one (only with a single data directory)",
+    },
+    {
+      name: "from",
+      kind: "string",
+      usage:
+        "backup archive: s3://BUCKET/PATH, file:///PATH or a directory (default: the member's)",
+    },
+    {
+      name: "identity",
+      kind: "string",
+      usage: "age key file for an encrypted archive, or - for stdin (default: $KVORUMCTL_IDENTITY)",
+    },
+    {
+      name: "skip-archive",
+      kind: "bool",
+      usage: "do not read the backup archive, and go on without the writes that only it holds",
     },
   ],
   load: async () => (await import("./rescue/rescue.ts")).clusterRescue,

@@ -81,9 +81,7 @@ export class LogBackups {
     const { clock } = this.#env;
     const nowMs = Math.min(clock.wallMs(), this.#originMs + clock.monotonicMs());
     const cutoffStamp =
-      ageMsMax === Infinity
-        ? ""
-        : formatFileStamp(nowMs - ageMsMax, usesLocalTime);
+      ageMsMax === Infinity ? "" : formatFileStamp(nowMs - ageMsMax, usesLocalTime);
     const newest = [...stamps].sort().reverse().slice(0, backupsMax);
     const retained = new Set(newest.filter((stamp) => stamp >= cutoffStamp));
     for (const [name, stamp] of backups) {

@@ -18,6 +18,7 @@ import {
 } from "../../raft/messages.ts";
 import type { Backend } from "../../storage/backend.ts";
 import type { Wal } from "../../wal/wal.ts";
+import { BackupStore } from "../apply/backup-store.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import { StableLog } from "../log/stable-log.ts";
 import { decodeRaftRequest, encodeRaftRequest } from "../raft-request.ts";
@@ -57,7 +58,8 @@ async function setUp(entries: readonly Entry[], { commit = 5, isLearner = false 
   const append: Wal["append"] = async ({ hardState }) => void saved.push(hardState);
   const fs = new MemoryFileSystem({ clock: nodeClock });
   await fs.mkdir("/member", 0o700);
-  const invitations = new Invitations({ get() {}, put() {} } as unknown as Backend);
+  const backend = { get() {}, put() {} } as unknown as Backend;
+  const [invitations, backup] = [new Invitations(backend), new BackupStore(backend)];
   const cluster = {
     members: () => members,
     member: (id: bigint) => members.find((candidate) => candidate.id === id),
@@ -65,7 +67,7 @@ async function setUp(entries: readonly Entry[], { commit = 5, isLearner = false 
   };
   const member = {
     identity: { memberId: 1n, clusterId: 7n },
-    state: { applied, cluster, invitations } as unknown as StateMachine,
+    state: { applied, cluster, invitations, backup } as unknown as StateMachine,
     log: { wal: { append } as Wal, stableLog },
     env: { log, fs, clock: nodeClock, random: { nextUint64: () => 9n } as Random },
     dataDir: "",

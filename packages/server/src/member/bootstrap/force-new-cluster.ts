@@ -21,12 +21,14 @@ import type { StableLog } from "../log/stable-log.ts";
 import type { Identity } from "../member-options.ts";
 import { type BootstrapOptions, StartError } from "./bootstrap.ts";
 import {
+  applyChanges,
   committedMembers,
   entriesAfter,
   latestMembers,
   removedBy,
   uncommittedEntries,
 } from "./logged-members.ts";
+import { findRecordedArchive } from "./recorded-archive.ts";
 import { readRescueRecord, type RescueRecord, writeRescueRecord } from "./rescue-record.ts";
 import { revokeInvitations } from "./revoke-invitations.ts";
 
@@ -39,7 +41,7 @@ export interface LoadedLog {
 
 export interface SurvivingMember {
   readonly identity: Identity;
-  readonly state: Pick<StateMachine, "cluster" | "applied" | "invitations">;
+  readonly state: Pick<StateMachine, "cluster" | "applied" | "invitations" | "backup">;
   readonly log: LoadedLog;
   readonly env: Pick<Env, "log">;
 }
@@ -58,12 +60,21 @@ export interface ForcedMember extends RescuedMember {
  * member still responds. That member would either carry on under the same cluster ID or stop because it was removed.
  */
 export async function forceNewCluster(member: ForcedMember): Promise<void> {
-  const { identity, state, log } = member;
+  const { identity, state, log, env } = member;
   const members = latestMembers(state, log.stableLog, identity.memberId);
   const isMember = members.delete(identity.memberId);
   if (isMember) await checkOthersAreDown(member, [...members.values()]);
+  const archive = findRecordedArchive(state, entriesAfter(log.stableLog, state.applied.index));
   await recordRescue(member, { isForced: true });
   await removeOthers(member);
+  if (archive.url === "" || members.size === 0) return;
+  env.log.warn("the backup archive may hold acknowledged writes that this member lacks", {
+    url: archive.url,
+    timeline: archive.timeline,
+    remedy:
+      '--force-new-cluster does not read the archive, unlike "kvorumctl cluster rescue"; compare the revision with ' +
+      `"kvorumctl backup list", and if it is behind, run "kvorumctl backup restore --live --timeline ${archive.timeline}"`,
+  });
 }
 
 /**
@@ -111,14 +122,30 @@ export async function loadRescueRecord(member: RescuedMember): Promise<RescueRec
   return { ...record, rescues };
 }
 
+/** Committed requests that the member lacks. They replace its log from index `first` on, and may be empty. */
+export interface RecoveredEntries {
+  readonly first: number;
+  readonly entries: readonly Uint8Array[];
+}
+
 /**
- * Durably removes all other members from the cluster, and revokes its invitations. Idempotent. Rejects with StartError if this member was
- * itself removed by a committed entry.
+ * Durably removes all other members from the cluster, and revokes its invitations. Idempotent. Rejects with StartError
+ * if this member was itself removed by a committed entry.
  */
-export async function removeOthers({ identity, state, log, env }: SurvivingMember): Promise<void> {
+export async function removeOthers(
+  { identity, state, log, env }: SurvivingMember,
+  recovered?: RecoveredEntries,
+): Promise<void> {
   const { memberId } = identity;
   const { wal, stableLog } = log;
-  const members = latestMembers(state, stableLog, memberId);
+  const stored = stableLog.initialState().hardState;
+  const last = stableLog.lastIndex();
+  const end = recovered?.first ?? last + 1;
+  const kept = entriesAfter(stableLog, state.applied.index).filter(({ index }) => index < end);
+  const isCanceled = (entry: Entry): boolean =>
+    entry.index > stored.commit && removedBy(entry) === memberId;
+  const effective = kept.filter((entry) => !isCanceled(entry));
+  const members = applyChanges(state.cluster.members(), effective);
   const local = members.get(memberId);
   if (local === undefined) {
     throw new StartError(`member ${formatId(memberId)} was removed from its cluster`);
@@ -128,21 +155,21 @@ export async function removeOthers({ identity, state, log, env }: SurvivingMembe
     createConfChange("ConfChangeRemoveNode", other),
   );
   if (local.isLearner) changes.unshift(createConfChange("ConfChangeAddNode", local));
-  const stored = stableLog.initialState().hardState;
-  const last = stableLog.lastIndex();
   // Even without changes to append, the commit index may need to advance: the log may already contain the removals,
   // uncommitted for lack of quorum. That happens if an operator requested them after the members were lost, or if an
   // earlier forced start was interrupted.
-  if (changes.length === 0 && stored.commit === last) return;
+  if (changes.length === 0 && stored.commit === last && recovered === undefined) return;
   const term = Math.max(stored.term, stableLog.term(last)) + 1;
-  const rewritten = cancelRemoval(uncommittedEntries(stableLog), memberId);
-  const first = rewritten[0]?.index ?? last + 1;
-  const unapplied = entriesAfter(stableLog, state.applied.index);
+  const first = kept.find(isCanceled)?.index ?? end;
   const isAlone = changes.length === 0 && committedMembers(state, stableLog).size === 1;
-  const revocations = isAlone ? [] : revokeInvitations(state, unapplied, memberId);
-  const entries = [...rewritten, ...revocations, ...changes.map(encodeConfChange)].map(
-    ({ type, data }, offset): Entry => ({ term, index: first + offset, type, data }),
-  );
+  const entries = [
+    ...kept
+      .filter(({ index }) => index >= first)
+      .map((entry) => (isCanceled(entry) ? toNormalEntry(EMPTY_BYTES) : entry)),
+    ...(recovered?.entries ?? []).map(toNormalEntry),
+    ...(isAlone ? [] : revokeInvitations(state, kept, memberId).map(toNormalEntry)),
+    ...changes.map(encodeConfChange),
+  ].map(({ type, data }, offset): Entry => ({ term, index: first + offset, type, data }));
   const hardState = { term, vote: memberId, commit: first + entries.length - 1 };
   await wal.append({ entries, hardState }, { sync: true });
   stableLog.append(entries);
@@ -153,13 +180,8 @@ export async function removeOthers({ identity, state, log, env }: SurvivingMembe
   });
 }
 
-/** Returns the entries from the member's removal on, with an empty entry in place of the removal. */
-function cancelRemoval(entries: readonly Entry[], memberId: bigint): Entry[] {
-  const isRemoval = (entry: Entry): boolean => removedBy(entry) === memberId;
-  const first = entries.findIndex(isRemoval);
-  return (first < 0 ? [] : entries.slice(first)).map((entry) =>
-    isRemoval(entry) ? { ...entry, type: "EntryNormal", data: EMPTY_BYTES } : entry,
-  );
+function toNormalEntry(data: Uint8Array): Pick<Entry, "type" | "data"> {
+  return { type: "EntryNormal", data };
 }
 
 async function checkOthersAreDown(

@@ -9,12 +9,12 @@ import type { Entry } from "../../raft/messages.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import { decodeRaftRequest, encodeRaftRequest, peekRequestKind } from "../raft-request.ts";
 
-/** `unapplied` are the entries that will be applied before the returned ones. */
+/** Returns the requests to append after the `unapplied` entries. */
 export function revokeInvitations(
   { invitations, cluster }: Pick<StateMachine, "invitations" | "cluster">,
   unapplied: readonly Entry[],
   memberId: bigint,
-): Pick<Entry, "type" | "data">[] {
+): Uint8Array[] {
   const expiries = new Map<string, number>();
   for (const { id, expiresMs, memberId: redeemer = 0n } of invitations.all) {
     const isSpent = cluster.member(redeemer) !== undefined || cluster.isRemoved(redeemer);
@@ -33,8 +33,7 @@ export function revokeInvitations(
     .flatMap(([id, expires]) =>
       [id, markerId(id, "revoked")].map((recordId) => {
         const message = InvitationChange.create({ id: recordId, memberId, expires });
-        const data = encodeRaftRequest(0n, { kind: "invitation", message, caller: MEMBER });
-        return { type: "EntryNormal", data } as const;
+        return encodeRaftRequest(0n, { kind: "invitation", message, caller: MEMBER });
       }),
     );
 }

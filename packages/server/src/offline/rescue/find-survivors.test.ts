@@ -20,6 +20,10 @@ function survivor(id: number, size: number, [term, index]: [number, number]): Su
     hasRemoved: () => false,
     hasExcluded: () => false,
     leaving: [],
+    stamp: undefined,
+    compareStamp: () => "unknown",
+    archive: { url: "", timeline: "", startIndex: 0 },
+    log: {} as Survivor["log"],
     lastEntry: { term, index },
     appliedIndex: index,
     revision: index,
@@ -66,6 +70,19 @@ test("a pending removal counts if a quorum holds it, and is in doubt until enoug
   assert.equal(rankSurvivors([leaving, two]).survivors[0].self.name, "m1");
   assert.equal(mayBeRemoved(leaving, [leaving, two]), true);
   assert.equal(mayBeRemoved(leaving, [leaving, two, three]), false);
+});
+
+test("a survivor whose history contradicts that of the newest is reported", () => {
+  const compareStamp = (stamp?: string) => (stamp === "diverged" ? stamp : "same");
+  const { diverged } = rankSurvivors([
+    { ...survivor(1, 5, [4, 90]), compareStamp },
+    { ...survivor(2, 5, [4, 80]), stamp: "diverged" },
+    { ...survivor(3, 5, [4, 80]), stamp: "same" },
+  ]);
+  assert.deepEqual(
+    diverged.map(({ self }) => self.name),
+    ["m2"],
+  );
 });
 
 test("writes may be missing if the lost members form a quorum", () => {

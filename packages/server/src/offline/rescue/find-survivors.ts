@@ -15,6 +15,8 @@ export interface SurvivorRanking {
   readonly lost: readonly Member[];
   /** True if the lost members form a quorum, and so could have committed a write that no survivor has. */
   readonly mayLackWrites: boolean;
+  /** The survivors that applied other entries than the first one, so each may hold writes that the other lacks. */
+  readonly diverged: readonly Survivor[];
   /** True if the survivors form a quorum and could resume without a rescue. */
   readonly hasQuorum: boolean;
 }
@@ -38,8 +40,13 @@ export function rankSurvivors(candidates: readonly [Survivor, ...Survivor[]]): S
     survivors: [newest, ...survivors.slice(1)],
     lost,
     mayLackWrites: lost.length >= quorum,
+    diverged: survivors.filter((other) => contradicts(newest, other) || contradicts(other, newest)),
     hasQuorum: voters.length - lost.length >= quorum,
   };
+}
+
+function contradicts({ compareStamp }: Survivor, { stamp }: Survivor): boolean {
+  return stamp !== undefined && compareStamp(stamp) === "diverged";
 }
 
 function getVoters({ members }: Survivor): Member[] {

@@ -1,13 +1,17 @@
 /**
  * Turns the most up-to-date survivor into a single-member cluster. The other survivors are fenced first, so that they
  * cannot resume as the old cluster even if the rescue is interrupted. Then the entries that remove the other members
- * are appended to the survivor's log in one durable write; nothing else in the log changes. A record of the rescue lets
+ * are appended to the survivor's log in one durable write, after any entries recovered from the archive. A record of the rescue lets
  * it fence the remaining members if they return. Every step is idempotent, so rerunning an interrupted rescue
  * completes it.
  */
 import { ValueError } from "../../lib/value-error.ts";
 import { type ContinuedLog, continueLog, reconcileLog } from "../../member/continue-log.ts";
-import { recordRescue, removeOthers } from "../../member/bootstrap/force-new-cluster.ts";
+import {
+  recordRescue,
+  type RecoveredEntries,
+  removeOthers,
+} from "../../member/bootstrap/force-new-cluster.ts";
 import { describeRescue, fenceMember, unfenceMember } from "../../member/bootstrap/rescue-fence.ts";
 import { formatId } from "../../membership/member.ts";
 import { openWal } from "../../wal/open-wal.ts";
@@ -21,21 +25,24 @@ export async function rescueNewest(
   deps: RescueDeps,
   { survivors }: SurvivorRanking,
   probe: ProbePeer,
+  recovered?: RecoveredEntries,
 ): Promise<void> {
   const [newest, ...rest] = survivors;
   // A removed member must not fence anyone. The others then decide when they start, with the help of their peers.
   const others = mayBeRemoved(newest, survivors) ? [] : rest;
   // Check again, because time has passed since the operator confirmed.
   await requireMembersStopped(survivors, probe);
-  await withDirectory(deps, newest, (opened) => forceSingleMember(deps, newest, others, opened));
+  await withDirectory(deps, newest, (opened) =>
+    forceSingleMember(deps, newest, opened, { others, recovered }),
+  );
   if (newest.fenceReason !== undefined) await unfenceMember(deps.env.fs, newest.dataDir);
 }
 
 async function forceSingleMember(
   { env }: RescueDeps,
   survivor: Survivor,
-  others: readonly Survivor[],
   { state }: OpenedDirectory,
+  { others, recovered }: { others: readonly Survivor[]; recovered: RecoveredEntries | undefined },
 ): Promise<void> {
   const beforeWriting = async (content: WalContent): Promise<void> => {
     await requireUnchanged(survivor, reconcileLog(content, state.applied));
@@ -47,7 +54,7 @@ async function forceSingleMember(
     const stableLog = await continueLog(wal, content, state.applied);
     const member = { identity: { memberId, clusterId }, state, log: { wal, stableLog }, env };
     await recordRescue({ ...member, dataDir: survivor.dataDir }, { isForced: false });
-    await removeOthers(member);
+    await removeOthers(member, recovered);
   } finally {
     await wal.close();
   }

@@ -6,14 +6,20 @@ import { ValueError } from "../../lib/value-error.ts";
 import { reconcileLog, checkStoreNotStale } from "../../member/continue-log.ts";
 import {
   committedMembers,
+  entriesAfter,
   latestMembers,
   removedBy,
   uncommittedEntries,
 } from "../../member/bootstrap/logged-members.ts";
+import type { LogHash } from "../../member/apply/log-hash.ts";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
+import {
+  findRecordedArchive,
+  type RecordedArchive,
+} from "../../member/bootstrap/recorded-archive.ts";
 import { readFence } from "../../member/bootstrap/rescue-fence.ts";
 import { readRescueRecord } from "../../member/bootstrap/rescue-record.ts";
-import type { LogPosition } from "../../member/log/stable-log.ts";
+import type { LogPosition, StableLog } from "../../member/log/stable-log.ts";
 import { formatId, type Member } from "../../membership/member.ts";
 import { excludes } from "../../membership/rescue.ts";
 import { EngineError } from "../../storage/engine.ts";
@@ -43,6 +49,11 @@ export interface Survivor extends DataLocation {
   readonly hasExcluded: (id: bigint) => boolean;
   /** The members whose removal is in its log, but not known to be committed. */
   readonly leaving: readonly bigint[];
+  /** Identifies the applied history, if it is known. `compareStamp` compares another member's with it. */
+  readonly stamp: string | undefined;
+  readonly compareStamp: LogHash["compare"];
+  readonly archive: RecordedArchive;
+  readonly log: Pick<StableLog, "entries" | "firstIndex" | "lastIndex" | "initialState">;
   /** The last entry of its log. */
   readonly lastEntry: LogPosition;
   /** The index of the last applied entry, which `revision` corresponds to. */
@@ -89,7 +100,7 @@ async function buildSurvivor(
     );
   }
   const { content } = await readWal(env.fs, location.walDir);
-  const { applied, cluster, revisionMeta } = state;
+  const { applied, cluster, revisionMeta, logHash } = state;
   checkStoreNotStale(applied, content, { store, walDirectory: location.walDir });
   const { stableLog } = reconcileLog(content, applied);
   const { nodeId, clusterId } = content.metadata;
@@ -112,6 +123,10 @@ async function buildSurvivor(
       cluster.isRemoved(id) || (cluster.member(id) !== undefined && !committed.has(id)),
     hasExcluded: (id) => rescues.some((rescue) => excludes(rescue, formatId(id))),
     leaving: uncommittedEntries(stableLog).flatMap((entry) => removedBy(entry) ?? []),
+    stamp: logHash.stamp,
+    compareStamp: (stamp) => logHash.compare(stamp),
+    archive: findRecordedArchive(state, entriesAfter(stableLog, applied.index)),
+    log: stableLog,
     lastEntry: { index, term: stableLog.term(index) },
     appliedIndex: applied.index,
     revision: state.store.currentRevision,

@@ -27,7 +27,12 @@ const survivors: readonly SurvivingMember[] = [
 ];
 
 test("surviving members are listed in a table, followed by the possible data loss", () => {
-  const summary = { newest: survivors[0]!, lost: ["m3", "m4", "m5"], mayLackWrites: true };
+  const summary = {
+    newest: survivors[0]!,
+    lost: ["m3", "m4", "m5"],
+    mayLackWrites: true,
+    archive: { state: "none" },
+  } as const;
   const report = rescueReport(
     { survivors, lost: summary.lost, remarks: formatSummary(summary), details: { rescued: false } },
     NOW,
@@ -40,7 +45,8 @@ m1                   4   1207     1206       981      12m  /var/lib/kvorum/m1
 "old\\x1b[2Jname"     3  90190    90190        70        -  /mnt/m2
 
 m1 has the newest data. Lost: m3, m4 and m5.
-Writes after revision 981 may be missing if only the lost members had acknowledged them.`,
+Writes after revision 981 may be missing if only the lost members had acknowledged them.
+m1 knows of no backup archive. If the cluster had one, name it with --from.`,
   );
   const json = JSON.parse(JSON.stringify(report.json())) as { members: unknown[]; lost: unknown };
   assert.deepEqual(json.lost, ["m3", "m4", "m5"]);
@@ -57,8 +63,25 @@ Writes after revision 981 may be missing if only the lost members had acknowledg
 
 test("no write is missing when the lost members are fewer than a quorum", () => {
   const [newest] = survivors;
-  const lines = formatSummary({ newest: newest!, lost: ["m2"], mayLackWrites: false });
+  const lines = formatSummary({
+    newest: newest!,
+    lost: ["m2"],
+    mayLackWrites: false,
+    archive: { state: "none" },
+  });
   assert.deepEqual(lines, ["m1 has the newest data. Lost: m2.", "No committed write is missing."]);
+});
+
+test("a survivor has the newest data only if its archive has been found to hold no more", () => {
+  const claims = (
+    ["skipped", "unreachable", "current", "recoverable", "ahead", "diverged"] as const
+  ).filter((state) => {
+    const summary = { newest: survivors[0]!, lost: ["m2", "m3"], mayLackWrites: true };
+    return formatSummary({ ...summary, archive: { state } })
+      .join()
+      .includes("newest data");
+  });
+  assert.deepEqual(claims, ["current"]);
 });
 
 test("the follow-up commands can be pasted into a shell", () => {

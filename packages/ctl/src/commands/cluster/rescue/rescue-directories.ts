@@ -1,7 +1,7 @@
 /** Recovers a cluster from the data directories of stopped members. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import type { RecoverableData, Rescue, Survivor } from "@kvorum/server/offline";
+import type { ArchiveComparison, RecoverableData, Rescue, Survivor } from "@kvorum/server/offline";
 import type { CommandContext } from "../../../command.ts";
 import { CtlError } from "../../../ctl-error.ts";
 import { sanitize } from "../../../diagnosis/format-findings.ts";
@@ -11,6 +11,13 @@ import { withOffline } from "../../../offline.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import { choosePrinter } from "../../../session/choose-printer.ts";
 import { tlsOptions } from "../../../connection/client-options.ts";
+import {
+  compareStopped,
+  describeArchive,
+  formatWrites,
+  losesWrites,
+  restoreCommand,
+} from "./archive.ts";
 import { type SurvivingMember, rescueReport } from "./report.ts";
 import { formatNextSteps, formatSummary } from "./summary.ts";
 
@@ -35,12 +42,10 @@ function isAlreadyRecovered({ survivors: [newest, ...others] }: RecoverableData)
   return isSingleMember && others.every(({ fenceReason }) => fenceReason !== undefined);
 }
 
-function summarize({
-  survivors: [newest],
-  lost,
-  mayLackWrites,
-  hasQuorum,
-}: RecoverableData): readonly string[] {
+function summarize(
+  { survivors: [newest], lost, mayLackWrites, hasQuorum }: RecoverableData,
+  archive: ArchiveComparison,
+): readonly string[] {
   const name = displayName(newest.self);
   if (newest.members.length === 1) return [`${sanitize(name)} is a cluster of its own already.`];
   const { revision } = newest;
@@ -48,20 +53,30 @@ function summarize({
     newest: { name, revision },
     lost: lost.map(displayName).sort(),
     mayLackWrites,
+    archive,
   });
   const advice =
     "These members form a quorum: if all of them can be restarted, no recovery is needed.";
   return hasQuorum ? [...lines, advice] : lines;
 }
 
-function remarks(recoverable: RecoverableData): readonly string[] {
-  const { self, fenceReason } = recoverable.survivors[0];
-  const lines = [...summarize(recoverable)];
+function remarks(recoverable: RecoverableData, archive: ArchiveComparison): readonly string[] {
+  const { self, fenceReason, leaving } = recoverable.survivors[0];
+  const name = sanitize(displayName(self));
+  const lines = [...summarize(recoverable, archive)];
+  for (const other of recoverable.diverged) {
+    lines.push(
+      `${sanitize(displayName(other.self))} has diverged from ${name}, and may hold acknowledged writes that it lacks: keep ${sanitize(other.dataDir)}.`,
+    );
+  }
+  if (leaving.includes(self.id)) {
+    lines.push(
+      `The log of ${name} holds its own removal, which the rescue cancels. If the other members committed it, they are not fenced: keep them stopped.`,
+    );
+  }
   if (fenceReason !== undefined) {
     const warning = "Writes made since then are missing.";
-    lines.push(
-      `An earlier recovery excluded ${sanitize(displayName(self))}: ${sanitize(fenceReason)}. ${warning}`,
-    );
+    lines.push(`An earlier recovery excluded ${name}: ${sanitize(fenceReason)}. ${warning}`);
   }
   for (const { dataDir, reason } of recoverable.damaged) {
     lines.push(`${sanitize(dataDir)} is corrupt and is left untouched: ${sanitize(reason)}`);
@@ -84,13 +99,26 @@ function nextSteps(recoverable: RecoverableData): readonly string[] {
 async function confirmRecovery(
   { flags, io }: CommandContext,
   recoverable: RecoverableData,
+  archive: ArchiveComparison,
 ): Promise<void> {
+  if (flags.bool("yes") && losesWrites(archive)) {
+    throw new CtlError(
+      ExitCode.error,
+      "nothing was changed, because the backup archive holds writes that the rescue cannot recover " +
+        `(${sanitize(archive.reason ?? "")}): fix that, or pass --skip-archive to go on without them`,
+    );
+  }
   if (flags.bool("yes")) return;
   requireInteractive(io);
   const name = sanitize(displayName(recoverable.survivors[0].self));
-  if (await promptYesNo(io, `Continue with ${name} as the only member? All others must rejoin.`)) {
-    return;
-  }
+  const writes =
+    archive.state === "recoverable"
+      ? `, and recover ${formatWrites(archive.missingWrites ?? 0)}`
+      : losesWrites(archive)
+        ? ", without the archived writes"
+        : "";
+  const question = `Continue with ${name} as the only member${writes}? All others must rejoin.`;
+  if (await promptYesNo(io, question)) return;
   throw new CtlError(ExitCode.interrupted, "nothing was changed");
 }
 
@@ -111,9 +139,21 @@ export async function rescueDirectories(
     walDir: walDir || `${dataDir}/member/wal`,
   }));
   const tls = await tlsOptions(flags);
-  const { recoverable, execute }: Rescue = await withOffline((offline) =>
-    offline.openRescue(paths, tls),
-  );
+  const rescue: Rescue = await withOffline((offline) => offline.openRescue(paths, tls));
+  const { recoverable, execute } = rescue;
+  const archive = await compareStopped(context, rescue);
+  const recoveredWrites = archive.state === "recoverable" ? (archive.missingWrites ?? 0) : 0;
+  const restore = losesWrites(archive)
+    ? restoreCommand(archive, flags.string("identity"))
+    : undefined;
+  const restoreSteps =
+    restore === undefined
+      ? []
+      : [
+          "To continue from the archive's data instead, rescue with --skip-archive, start the member, and run this before",
+          "clients write to it:",
+          `  ${restore}`,
+        ];
   const isDryRun = flags.bool("dry-run");
   const printReport = (rescued: boolean): Promise<void> =>
     print(
@@ -121,10 +161,13 @@ export async function rescueDirectories(
         {
           survivors: recoverable.survivors.map(toSurvivingMember),
           lost: recoverable.lost.map(displayName).sort(),
-          remarks: remarks(recoverable),
+          remarks: [...remarks(recoverable, archive), ...restoreSteps],
           details: {
             mayLackWrites: recoverable.mayLackWrites,
             damaged: recoverable.damaged,
+            diverged: recoverable.diverged.map(({ self }) => displayName(self)),
+            archive: { ...archive, restoreCommand: restore },
+            recoveredWrites: rescued ? recoveredWrites : 0,
             rescued,
           },
         },
@@ -133,15 +176,22 @@ export async function rescueDirectories(
     );
   if (isText || isDryRun) await printReport(false);
   if (isDryRun) return undefined;
+  if (!isText && (losesWrites(archive) || archive.state === "unreachable")) {
+    const name = sanitize(displayName(recoverable.survivors[0].self));
+    const lines = [...describeArchive(archive, name), ...restoreSteps];
+    context.io.err(`Warning: ${lines.map((line) => line.trim()).join(" ")}\n`);
+  }
   if (!isAlreadyRecovered(recoverable)) {
-    await confirmRecovery(context, recoverable);
+    await confirmRecovery(context, recoverable, archive);
     await withOffline(() => execute());
   }
+  const recovered =
+    recoveredWrites === 0 ? [] : [`Recovered ${formatWrites(recoveredWrites)} from the archive.`];
   if (!isText) await printReport(true);
   else
     await print({
       kind: "listing",
-      lines: () => ["", ...nextSteps(recoverable)],
+      lines: () => ["", ...recovered, ...nextSteps(recoverable)],
       json: () => undefined,
     });
   return undefined;

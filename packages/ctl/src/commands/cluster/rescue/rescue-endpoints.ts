@@ -3,6 +3,7 @@
  * remotely: a member must be stopped and restarted from its data directory as a single-member cluster.
  */
 import { quorumSize } from "@kvorum/proto";
+import type { ArchiveComparison } from "@kvorum/server/offline";
 import type { CommandContext } from "../../../command.ts";
 import { CtlError, SilentExit } from "../../../ctl-error.ts";
 import { findSplitBrain } from "../../../diagnosis/checks/split-brain.ts";
@@ -13,6 +14,9 @@ import { ExitCode } from "../../../exit-codes.ts";
 import { shellQuote } from "../../../io/shell-quote.ts";
 import { tlsOptions } from "../../../connection/client-options.ts";
 import type { Session } from "../../../session/session.ts";
+import { hexId } from "../../../printers/table-data.ts";
+import { readArchiveUrl } from "../../shared/archive-flags.ts";
+import { compareRunning } from "./archive.ts";
 import { type SurvivingMember, rescueReport } from "./report.ts";
 import { joinNames, formatSummary } from "./summary.ts";
 
@@ -67,7 +71,11 @@ function checkRecoveryApplies(state: ClusterState, running: readonly SurvivingMe
   );
 }
 
-function formatRecoverySteps([newest, ...others]: readonly SurvivingMember[]): readonly string[] {
+function formatRecoverySteps(
+  [newest, ...others]: readonly SurvivingMember[],
+  { state }: ArchiveComparison,
+  from: string,
+): readonly string[] {
   if (newest === undefined) return [];
   const names = [newest, ...others].map(({ name }) => name);
   return [
@@ -75,7 +83,8 @@ function formatRecoverySteps([newest, ...others]: readonly SurvivingMember[]): r
     "Nothing was changed, because running members cannot be recovered remotely.",
     `1. Stop ${joinNames(names)}.`,
     `2. On the host of ${sanitize(newest.name)}:`,
-    `     kvorumctl cluster rescue ${shellQuote(newest.dataDir ?? "DATA_DIRECTORY")}`,
+    `     kvorumctl cluster rescue ${shellQuote(newest.dataDir ?? "DATA_DIRECTORY")}${from && ` --from ${shellQuote(from)}`}`,
+    ...(state === "ahead" ? ["   That command also recovers the archived writes."] : []),
   ];
 }
 
@@ -91,12 +100,20 @@ export async function rescueEndpoints(
   const voters = state.members.filter(({ isLearner }) => !isLearner);
   const lost = voters.filter(({ status }) => "missing" in status).map(({ name }) => name);
   const mayLackWrites = lost.length >= quorumSize(voters.length);
-  const summary = newest && formatSummary({ newest, lost, mayLackWrites });
+  const [member, status] = responsiveMembers(state).find(
+    ([{ endpoint }]) => endpoint === newest!.endpoint,
+  )!;
+  const archive = await compareRunning(context, {
+    revision: newest!.revision,
+    clusterId: hexId(status.header?.clusterId ?? 0n),
+    backup: member.about?.backup,
+  });
+  const summary = formatSummary({ newest: newest!, lost, mayLackWrites, archive });
   const report = {
     survivors: running,
     lost,
-    remarks: [...(summary ?? []), ...formatRecoverySteps(running)],
-    details: { mayLackWrites, rescued: false },
+    remarks: [...summary, ...formatRecoverySteps(running, archive, readArchiveUrl(context))],
+    details: { mayLackWrites, archive, rescued: false },
   };
   await context.print(rescueReport(report, Date.now()));
   throw new SilentExit(ExitCode.attention);

@@ -61,6 +61,9 @@ export const clusterRescue: Command = async (context) => {
   if (walDir !== "" && directories?.length !== 1) {
     throw badArguments("--wal-dir requires a single data directory");
   }
+  if (flags.bool("skip-archive") && (flags.changed("from") || flags.changed("identity"))) {
+    throw badArguments("--skip-archive reads no archive: omit it, or omit --from and --identity");
+  }
   if (directories === undefined) {
     return (await import("./rescue-endpoints.ts")).rescueEndpoints(context, args);
   }

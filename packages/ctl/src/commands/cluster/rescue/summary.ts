@@ -1,6 +1,8 @@
 /** Describes which member is most up to date, which writes may be missing, and what to do next. */
+import type { ArchiveComparison } from "@kvorum/server/offline";
 import { sanitize } from "../../../diagnosis/format-findings.ts";
 import { shellQuote } from "../../../io/shell-quote.ts";
+import { describeArchive, losesWrites } from "./archive.ts";
 
 /** "m1", "m1 and m2", "m1, m2 and m3". */
 export function joinNames(names: readonly string[]): string {
@@ -15,16 +17,34 @@ export interface RescueSummary {
   readonly lost: readonly string[];
   /** True if the lost members form a quorum, so they could have committed writes that no surviving member has. */
   readonly mayLackWrites: boolean;
+  readonly archive: ArchiveComparison;
 }
 
-export function formatSummary({ newest, lost, mayLackWrites }: RescueSummary): readonly string[] {
+export function formatSummary(summary: RescueSummary): readonly string[] {
+  const { newest, lost, mayLackWrites, archive } = summary;
   const name = sanitize(newest.name);
-  if (lost.length === 0) return [`${name} has the newest data, and no member is lost.`];
+  const isRecovered = archive.state === "recoverable";
+  const isBehind = isRecovered || losesWrites(archive);
+  const isUnchecked = archive.state === "skipped" || archive.state === "unreachable";
+  const rank =
+    isBehind || (isUnchecked && mayLackWrites)
+      ? `${name} is the most up-to-date survivor`
+      : `${name} has the newest data`;
+  const revision = (isRecovered ? archive.revision : undefined) ?? newest.revision;
+  const risk = mayLackWrites
+    ? [
+        `Writes after revision ${revision} may be missing if only the lost members had acknowledged them.`,
+      ]
+    : isBehind || lost.length === 0
+      ? []
+      : ["No committed write is missing."];
   return [
-    `${name} has the newest data. Lost: ${joinNames(lost)}.`,
-    mayLackWrites
-      ? `Writes after revision ${newest.revision} may be missing if only the lost members had acknowledged them.`
-      : "No committed write is missing.",
+    lost.length === 0 ? `${rank}, and no member is lost.` : `${rank}. Lost: ${joinNames(lost)}.`,
+    ...describeArchive(archive, name),
+    ...risk,
+    ...(mayLackWrites && archive.state === "none"
+      ? [`${name} knows of no backup archive. If the cluster had one, name it with --from.`]
+      : []),
   ];
 }
 

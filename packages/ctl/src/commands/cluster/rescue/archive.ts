@@ -1,0 +1,111 @@
+/** Compares the most up-to-date survivor with the backup archive, and describes the result. */
+import type { BackupStatus } from "@kvorum/proto";
+import type { ArchiveComparison, Rescue, TimelineSummary } from "@kvorum/server/offline";
+import type { CommandContext } from "../../../command.ts";
+import { sanitize } from "../../../diagnosis/format-findings.ts";
+import { shellQuote } from "../../../io/shell-quote.ts";
+import { withOffline } from "../../../offline.ts";
+import { readArchiveUrl, readIdentities } from "../../shared/archive-flags.ts";
+
+export async function compareStopped(
+  context: CommandContext,
+  { recoverable, compareArchive }: Rescue,
+): Promise<ArchiveComparison> {
+  const { archive, members } = recoverable.survivors[0];
+  const url = readArchiveUrl(context) || archive.url;
+  if (url === "") return { state: "none" };
+  // The log of a member that is already alone has left the archive's timeline, or is all of it.
+  if (context.flags.bool("skip-archive") || members.length === 1) return { state: "skipped", url };
+  const options = { identities: await readIdentities(context), environment: context.io.env };
+  return withOffline(() => compareArchive(url, options));
+}
+
+export interface RunningSurvivor {
+  readonly revision: number;
+  /** In hexadecimal. */
+  readonly clusterId: string;
+  readonly backup: BackupStatus | undefined;
+}
+
+/** A running member's log cannot be read, so this compares only revisions. */
+export async function compareRunning(
+  context: CommandContext,
+  { revision: ownRevision, clusterId, backup }: RunningSurvivor,
+): Promise<ArchiveComparison> {
+  const url = readArchiveUrl(context) || backup?.progress?.url;
+  if (!url) return { state: "none" };
+  if (context.flags.bool("skip-archive")) return { state: "skipped", url };
+  const timelines = await withOffline(async (offline): Promise<TimelineSummary[] | Error> => {
+    try {
+      const archive = await offline.openArchive(url, { environment: context.io.env });
+      return await archive.timelines().finally(() => archive.close());
+    } catch (error) {
+      return error as Error;
+    }
+  });
+  if (timelines instanceof Error) return { state: "unreachable", url, reason: timelines.message };
+  const [newest] = timelines
+    .filter(
+      (item) => item.id === backup?.timeline || (item.isCurrent && item.clusterId === clusterId),
+    )
+    .flatMap(({ id, spans }) => spans.map(({ end }) => ({ timeline: id, revision: end.revision })))
+    .toSorted((a, b) => b.revision - a.revision);
+  if (newest === undefined) {
+    return { state: "unreachable", url, reason: "it holds no backups of this cluster" };
+  }
+  const missingWrites = Math.max(0, newest.revision - ownRevision);
+  return { state: missingWrites === 0 ? "current" : "ahead", url, ...newest, missingWrites };
+}
+
+export function formatWrites(count: number): string {
+  return `${count} acknowledged ${count === 1 ? "write" : "writes"}`;
+}
+
+/** `name` must be sanitized. */
+export function describeArchive(comparison: ArchiveComparison, name: string): readonly string[] {
+  const { state, url = "", revision, missingWrites = 0, reason = "" } = comparison;
+  const archive = `The backup archive, ${sanitize(url)},`;
+  const writes = `${formatWrites(missingWrites)} that ${name} lacks, through revision ${revision}`;
+  const cause = sanitize(reason);
+  switch (state) {
+    case "none":
+      return [];
+    case "skipped":
+      return [`${archive} was not compared with ${name}.`];
+    case "unreachable":
+      return [
+        `${archive} cannot be read: ${cause}.`,
+        `It may hold acknowledged writes that ${name} lacks. To recover them, make it accessible, or name a copy with --from.`,
+      ];
+    case "current":
+      return cause === ""
+        ? [`${archive} holds no write that ${name} lacks.`]
+        : [`${archive} holds no later revision than ${name}. Its log was not compared: ${cause}.`];
+    case "recoverable":
+      return [`${archive} holds ${writes}. The rescue recovers them.`];
+    case "ahead":
+      return [
+        `${archive} holds up to ${writes}.`,
+        ...(cause === "" ? [] : [`The rescue cannot recover them: ${cause}.`]),
+      ];
+    case "diverged":
+      return [
+        `${archive} holds another history than ${name}, through revision ${revision} (${cause}).`,
+        "Each may hold acknowledged writes that the other lacks.",
+      ];
+  }
+}
+
+/** True if the rescue leaves out writes that the archive is known to hold. */
+export function losesWrites({ state }: ArchiveComparison): boolean {
+  return state === "ahead" || state === "diverged";
+}
+
+export function restoreCommand(
+  { url = "", timeline = "" }: ArchiveComparison,
+  identity: string,
+): string {
+  const words = ["--live", "--from", url, "--timeline", timeline];
+  if (identity !== "") words.push("--identity", identity);
+  return sanitize(`kvorumctl backup restore ${words.map(shellQuote).join(" ")}`);
+}

@@ -1,0 +1,109 @@
+/** Tests `kvorumctl cluster rescue` on a survivor that is behind the backup archive. */
+import assert from "node:assert/strict";
+import { cpSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test, type TestContext } from "node:test";
+import { waitUntilArchived } from "../backup/archive-commands.ts";
+import { directoryLocation } from "../backup/archive-location.ts";
+import { readPairs } from "../backup/contents.ts";
+import { TEST_KEY } from "../backup/test-key.ts";
+import { connect, startCluster } from "../client/connect.ts";
+import { kvorumctl } from "../harness/ctl.ts";
+import { waitFor } from "../harness/wait-for.ts";
+
+interface Report {
+  readonly archive: { state: string; missingWrites?: number; restoreCommand?: string };
+  readonly recoveredWrites: number;
+}
+
+/** Starts three members, and stops one once it knows the archive. `lose` kills the others. */
+async function setUp(t: TestContext, flags: Record<string, string> = {}) {
+  const location = directoryLocation();
+  const options = { size: 3, flags: { "backup-to": location.url, ...flags } };
+  const cluster = await startCluster(t, options);
+  const [survivor, others] = [cluster.member(0), cluster.members.slice(1)];
+  const client = connect(t, cluster);
+  await waitUntilArchived(client, 1);
+  await cluster.clientOf(survivor).put("before").value("1");
+  await survivor.stop();
+  client.setEndpoints(others.map(({ endpoint }) => endpoint));
+  const ctl = kvorumctl(survivor.endpoint);
+  const write = async (count: number): Promise<number> => {
+    let revision = 0;
+    for (let i = 0; i < count; i++) {
+      revision = (await client.kv.put({ key: `orders/${i}`, value: "paid" })).header!.revision;
+    }
+    await waitUntilArchived(client, revision);
+    return revision;
+  };
+  const lose = (): Promise<unknown> => Promise.all(others.map((member) => member.kill()));
+  const rescue = ["cluster", "rescue", survivor.dataDir];
+  return { location, cluster, survivor, others, client, ctl, write, lose, rescue };
+}
+
+test("archived writes are recovered with their revisions, and an invitation is revoked", async (t) => {
+  const { location, cluster, survivor, client, ctl, write, lose, rescue } = await setUp(t, {
+    "backup-recipients": TEST_KEY.recipient,
+  });
+  await survivor.start();
+  await ctl.out("member", "invite");
+  await survivor.stop();
+  await write(10);
+  const pairs = await readPairs(client);
+  await lose();
+
+  const refused = await ctl.run([...rescue, "--yes"]);
+  assert.equal(refused.code, 1);
+  assert.match(refused.stdout, /holds up to 10 acknowledged writes that m0 lacks/);
+  assert.match(refused.stderr, /^Error: nothing was changed.*--identity.*--skip-archive/);
+
+  const identity = join(cluster.dir, "identity.txt");
+  writeFileSync(identity, TEST_KEY.identity);
+  const moved = join(cluster.dir, "moved");
+  renameSync(location.path, moved);
+  assert.equal((await ctl.json<Report>(...rescue, "--dry-run")).archive.state, "unreachable");
+  const report = await ctl.json<Report>(
+    ...rescue,
+    "--yes",
+    "--from",
+    moved,
+    "--identity",
+    identity,
+  );
+  assert.deepEqual([report.archive.state, report.recoveredWrites], ["recoverable", 10]);
+  cpSync(moved, location.path, { recursive: true });
+  await survivor.start();
+  client.setEndpoints([survivor.endpoint]);
+  assert.deepEqual(await readPairs(client), pairs);
+  assert.match(await ctl.out("member", "invitation", "list"), /revoked/);
+});
+
+test("after a live restore that the survivor missed, the printed command brings back the data", async (t) => {
+  const { survivor, others, client, ctl, write, lose, rescue } = await setUp(t);
+  const revision = await write(2);
+  await write(3);
+  const running = ctl.withEndpoints(others[0]!.endpoint);
+  await running.out("backup", "restore", "--live", "--yes", `--to=${revision}`);
+  await write(1);
+  const pairs = await readPairs(client);
+  await lose();
+
+  survivor.spawn();
+  const isListening = (): Promise<boolean> =>
+    fetch(`${survivor.clientUrl}/version`).then(
+      ({ ok }) => ok,
+      () => false,
+    );
+  await waitFor(isListening, "the survivor to listen");
+  const remote = await ctl.run(["cluster", "rescue", survivor.endpoint, "-w", "json"]);
+  assert.equal((JSON.parse(remote.stdout) as Report).archive.state, "ahead");
+  await survivor.stop();
+
+  const { archive } = await ctl.json<Report>(...rescue, "--dry-run");
+  assert.equal(archive.state, "ahead");
+  await ctl.out(...rescue, "--yes", "--skip-archive");
+  await survivor.start();
+  await ctl.out(...archive.restoreCommand!.split(" ").slice(1), "--yes");
+  client.setEndpoints([survivor.endpoint]);
+  assert.deepEqual(await readPairs(client), pairs);
+});
