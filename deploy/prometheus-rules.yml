@@ -163,15 +163,25 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Continuous backup has no archiver"
-          description: New writes are not backed up. Start a member that has --backup-to.
+          description: New writes are not backed up. Start a member that has a backup location.
 
       - alert: KvorumBackupLagging
-        expr: max by (job) (kvorum_backup_lag_seconds{job="kvorum"}) > 60
+        expr: |
+          max by (job) (kvorum_backup_lag_seconds{job="kvorum"}) > 60
+          unless max by (job) (kvorum_backup_lag_seconds{job="kvorum"}) <= max by (job) (kvorum_backup_lag_limit_seconds{job="kvorum"})
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "The writes of the last {{ $value | humanizeDuration }} cannot be restored yet"
           description: Check the archiver's bandwidth to the archive.
+
+      - alert: KvorumBackupMemberUnfit
+        expr: kvorum_backup_member_unfit{job="kvorum"} == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} could not take over continuous backup"
+          description: It has no backup location or another one, or lacks access. Run `kvorumctl backup status` for the cause.
 
       - alert: KvorumBackupSpoolOverflowed
         expr: max by (job) (kvorum_backup_spool_overflowed{job="kvorum"}) == 1
@@ -181,7 +191,7 @@ groups:
           description: The archive will have a gap. Make it reachable, and consider raising --backup-spool-bytes.
 
       - alert: KvorumBackupGap
-        expr: time() - max by (job) (kvorum_backup_last_gap_time_seconds{job="kvorum"}) < 86400
+        expr: abs(time() - max by (job) (kvorum_backup_last_gap_time_seconds{job="kvorum"})) < 86400
         labels: { severity: warning }
         annotations:
           summary: "The backup has a recent gap"

@@ -191,12 +191,16 @@ tests:
         values: "0x3000 1x100"
       - series: 'kvorum_backup_verify_failed{job="kvorum",instance="m1"}'
         values: "0x3000 1x100"
+      - series: 'kvorum_backup_member_unfit{job="kvorum",instance="m1"}'
+        values: "0x3000 1x100"
       - series: 'kvorum_backup_is_archiver{job="kvorum",instance="m1"}'
         values: "1x3000 0x100"
       - series: 'kvorum_backup_is_archiver{job="kvorum",instance="m2"}'
         values: "0x3100"
       - series: 'kvorum_backup_lag_seconds{job="kvorum",instance="m1"}'
-        values: "1x3000 600x100"
+        values: "100x3000 600x100"
+      - series: 'kvorum_backup_lag_limit_seconds{job="kvorum",instance="m1"}'
+        values: "240x3100"
       - series: 'kvorum_backup_last_gap_time_seconds{job="kvorum",instance="m1"}'
         values: "0x3000 180000x100"
       - series: 'kvorum_backup_last_verified_time_seconds{job="kvorum",instance="m1"}'
@@ -213,6 +217,8 @@ tests:
           - labels: '{alertname="KvorumBackupNoArchiver"}'
             value: 1
           - labels: '{alertname="KvorumBackupLagging"}'
+            value: 1
+          - labels: '{alertname="KvorumBackupMemberUnfit"}'
             value: 1
           - labels: '{alertname="KvorumBackupSpoolOverflowed"}'
             value: 1

@@ -20,6 +20,13 @@ export const BACKUP_SETTINGS = [
 
 export type BackupSetting = (typeof BACKUP_SETTINGS)[number];
 
+/** The same for the flags and the settings. */
+export const BACKUP_INTERVAL_LIMITS = {
+  snapshotMsMin: 1_000,
+  uploadMsMin: 100,
+  uploadMsMax: 3_600_000,
+} as const;
+
 /** Also true for the backup settings of a later release. */
 export function isBackupSetting(name: string): boolean {
   return name.startsWith("backup-");

@@ -1,5 +1,5 @@
 /** Looks up the names of existing keys, members, leases, users, roles and contexts for completion. */
-import { Auth, CLUSTER_SETTINGS } from "@kvorum/proto";
+import { Auth, BACKUP_SETTINGS, CLUSTER_SETTINGS } from "@kvorum/proto";
 import { contextsPath, readContexts } from "../contexts/context-file.ts";
 import { fromBytes } from "../go/byte-string.ts";
 import type { ResourceKind } from "../grammar/command-spec.ts";
@@ -79,6 +79,6 @@ export async function lookUpNames(
   text: string,
   { io, open }: { readonly io: Io; readonly open: () => Promise<Session> },
 ): Promise<readonly string[]> {
-  if (resource === "setting") return CLUSTER_SETTINGS;
+  if (resource === "setting") return [...CLUSTER_SETTINGS, ...BACKUP_SETTINGS];
   return resource === "context" ? listContexts(io) : LOOKUPS[resource](await open(), text);
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { BackupGap, BackupProgress, BackupStatus } from "@kvorum/proto";
+import { BackupGap, BackupMember, BackupProgress, BackupState, BackupStatus } from "@kvorum/proto";
 import { archive, backups } from "./checks/backups.ts";
 import { diagnose } from "./diagnose.ts";
 import type { MemberState } from "./observations.ts";
@@ -77,4 +77,66 @@ test("continuous backup is recommended only to members that support it", () => {
   assert.equal(problems(disabled), "warning: no snapshot has been saved");
   assert.match(advice(disabled), /--backup-to/);
   assert.doesNotMatch(advice({ ...disabled, about: undefined }), /--backup-to/);
+});
+
+const PASSED = { passed: true, error: "" };
+const failed = (error: string) => ({ passed: false, error });
+
+/** A member that reports its state and its own settings. m1 is the archiver. `null` gives it no location. */
+function current(
+  id: number,
+  own: Partial<BackupMember> | null = {},
+  status: Partial<BackupStatus> = {},
+): MemberState {
+  const defaults = { url: "s3://b/p", isArchiver: id === 1, access: PASSED, snapshot: PASSED };
+  const backup = BackupStatus.create({
+    ...backedUp({ url: "s3://b/p" }).about!.backup,
+    state: BackupState.RESTORABLE,
+    lagLimitMs: 60_000,
+    member: own === null ? undefined : BackupMember.create({ ...defaults, ...own }),
+    ...status,
+  });
+  const about = { version: "0.4.0", clusterVersion: "0.4.0", certificates: [], backup };
+  return member(id, { about });
+}
+
+const gaps = (...members: MemberState[]): string[] =>
+  diagnose(cluster(members), [archive]).gaps.map(({ where }) => where);
+
+test("only the restorable state passes, and the archiver's own view decides", () => {
+  assert.deepEqual([problems(current(1), current(2)), gaps(current(1), current(2))], ["", []]);
+  const { RESTORABLE, UNREPORTED } = BackupState;
+  for (const state of [...Object.values(BackupState), 99]) {
+    if (state === RESTORABLE || state === UNREPORTED) continue;
+    assert.notEqual(problems(current(1, {}, { state })), "", `state ${state}`);
+  }
+  const restarted = current(1, {}, { state: BackupState.UNCHECKED });
+  assert.match(problems(current(2), restarted), /m1 has not confirmed yet/);
+  assert.match(problems({ ...current(1), readError: "timed out" }), /is unknown: no member/);
+  assert.equal(problems(current(1, {}, { lagMs: HOUR_MS, lagLimitMs: 2 * HOUR_MS })), "");
+});
+
+test("members that would back up differently are named", () => {
+  for (const [own, expected] of [
+    [null, /^warning: has no backup location/],
+    [{ recipients: ["age1x"] }, /^warning: --backup-recipients .*: none \(m1\), age1x \(m2\)$/],
+    [{ retentionMs: HOUR_MS }, /^warning: --backup-retention .*: 0 \(m1\), 1h \(m2\)$/],
+    [{ url: "s3://b/q", snapshot: failed("none") }, /is s3:..b.q, but the archive is in s3:..b.p$/],
+    [{ snapshot: failed("none") }, /differs from the archiver's despite the same URL/],
+    [{ access: failed("denied") }, /^warning: could not archive after a takeover: denied$/],
+    [{ url: "s3://b/p?region=eu-west-1" }, /^$/],
+  ] satisfies [Partial<BackupMember> | null, RegExp][]) {
+    assert.match(problems(current(1), current(2, own)), expected);
+  }
+});
+
+test("a member that is down, old or not yet tested is unknown", () => {
+  const down = { ...current(2), status: { missing: "connection refused" } };
+  const untested = current(3, { access: { passed: false, error: "" } });
+  const old = { ...backedUp(), name: "m4" };
+  assert.deepEqual(gaps(current(1), down, untested, old), ["m2", "m3", "m4"]);
+});
+
+test("a gap that a wrong clock dated in the future is not reported until then", () => {
+  assert.equal(problems(backedUp({ lastGap: gap(-30 * 24) })), "");
 });

@@ -1,5 +1,5 @@
 /** Formats the state of continuous backup for `status` and `backup status`. */
-import { BackupProgress, type BackupStatus } from "@kvorum/proto";
+import { BackupProgress, BackupState, type BackupStatus } from "@kvorum/proto";
 import { formatAge } from "../printers/format-age.ts";
 import { sanitize } from "./format-findings.ts";
 
@@ -15,6 +15,12 @@ export function formatAgo(timeMs: number, now: number): string {
 export function formatLag(lagMs: number): string {
   if (lagMs === 0) return "none";
   return lagMs < 1000 ? `${lagMs}ms` : formatAge(0, lagMs);
+}
+
+/** Such as "restorable" or "no-quorum". Undefined if the member's release does not report it. */
+export function formatState({ state }: BackupStatus): string | undefined {
+  const [name] = Object.entries(BackupState).find(([, value]) => value === state) ?? [];
+  return state ? name?.toLowerCase().replace("_", "-") : undefined;
 }
 
 export function backupLine({ lagMs, progress }: BackupStatus, now: number): string {
@@ -35,6 +41,7 @@ export function backupJson(status: BackupStatus): Readonly<Record<string, unknow
     revision === 0 ? null : { revision, time: isoTime(timeMs) };
   return {
     enabled: status.enabled,
+    state: formatState(status) ?? null,
     archiver: status.archiver || null,
     url: progress.url || null,
     encrypted: progress.encrypted,
@@ -42,6 +49,7 @@ export function backupJson(status: BackupStatus): Readonly<Record<string, unknow
     lineage: status.lineage || null,
     restorable: point(progress.restorableRevision, progress.restorableTime),
     lagMs: status.lagMs,
+    lagLimitMs: status.lagLimitMs || null,
     lastSnapshot: point(progress.snapshotRevision, progress.snapshotTime),
     lastVerified: isoTime(progress.verifiedTime),
     lastReplayed: isoTime(progress.replayedTime),
@@ -57,6 +65,7 @@ export function backupJson(status: BackupStatus): Readonly<Record<string, unknow
           },
     spoolBytes: status.spoolBytes,
     spoolOverflowed: progress.spoolOverflowed,
+    damage: progress.damage || null,
     error: progress.error || null,
     errorSince: isoTime(progress.errorSince),
   };

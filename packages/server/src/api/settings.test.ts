@@ -6,7 +6,7 @@ import { settingsMethods } from "./settings.ts";
 import { stubPeerRelease, createScriptedMember } from "./testing/scripted-member.ts";
 
 /** Changes a setting in a cluster where another member runs the given release. */
-async function change(release: string): Promise<unknown> {
+async function change(release: string, request = SettingsChangeRequest.create()): Promise<unknown> {
   const settings = {
     change: () => Promise.resolve(SettingsChangeResponse.create()),
     list: () => Promise.reject(new Error("not expected")),
@@ -17,7 +17,7 @@ async function change(release: string): Promise<unknown> {
   const found = methods.find(({ method }) => method.path.endsWith("/Change"));
   assert.ok(found?.kind === "unary");
   const handler = found.handler as UnaryHandler<SettingsChangeRequest, SettingsChangeResponse>;
-  return handler(SettingsChangeRequest.create(), { client: {} } as Call);
+  return handler(request, { client: {} } as Call);
 }
 
 test("a settings change is rejected while any member's release does not support it", async () => {
@@ -27,4 +27,14 @@ test("a settings change is rejected while any member's release does not support 
     return true;
   });
   assert.ok(await change("0.2.0"));
+});
+
+test("backup settings are rejected while a member runs 0.3.0", async () => {
+  const set = [{ flag: "backup-to", value: "none" }];
+  for (const fields of [{ set }, { unset: ["backup-to"] }]) {
+    await assert.rejects(
+      change("0.3.0", SettingsChangeRequest.create(fields)),
+      /does not support cluster-wide backup settings/,
+    );
+  }
 });

@@ -1,4 +1,4 @@
-import { Settings } from "@kvorum/proto";
+import { isBackupSetting, Settings } from "@kvorum/proto";
 import type { MemberInterface } from "../member/interfaces.ts";
 import type { MethodRegistration } from "../rpc/service.ts";
 import { unaryWithHeader } from "./caller-scope.ts";
@@ -10,6 +10,9 @@ export function settingsMethods(member: MemberInterface): MethodRegistration[] {
   return [
     handle(Settings.change, async (scoped, request) => {
       await requireClusterSupport("settings", "cluster settings", scoped);
+      if ([...request.set.map(({ flag }) => flag), ...request.unset].some(isBackupSetting)) {
+        await requireClusterSupport("backup-settings", "cluster-wide backup settings", scoped);
+      }
       return scoped.settings.change(request);
     }),
     handle(Settings.list, (scoped) => scoped.settings.list()),

@@ -1,3 +1,4 @@
+import { BACKUP_INTERVAL_LIMITS } from "@kvorum/proto";
 import { parseRecipients } from "../backup-archive/recipients.ts";
 import { formatGoDuration } from "../lib/go-duration.ts";
 import { ValueError } from "../lib/value-error.ts";
@@ -5,7 +6,8 @@ import { parseStoreUrl, type StoreUrl } from "../object-store/store-url.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
 
 export interface BackupSettings {
-  readonly url: StoreUrl;
+  /** Undefined without `--backup-to`. The other flags still apply if the cluster sets a location. */
+  readonly url: StoreUrl | undefined;
   /** Empty if backups are not encrypted. */
   readonly recipients: readonly string[];
   /** 0 disables either limit. */
@@ -16,12 +18,10 @@ export interface BackupSettings {
   readonly spoolBytes: number;
 }
 
-const SNAPSHOT_INTERVAL_MS_MIN = 1_000;
-const UPLOAD_INTERVAL_MS_MIN = 100;
-const UPLOAD_INTERVAL_MS_MAX = 3_600_000;
+const { snapshotMsMin, uploadMsMin, uploadMsMax } = BACKUP_INTERVAL_LIMITS;
 
-/** Returns undefined without `--backup-to`. Throws `ValueError`. */
-export function backupSettings(flags: FlagSet): BackupSettings | undefined {
+/** Throws `ValueError`. */
+export function backupSettings(flags: FlagSet): BackupSettings {
   const url = flags.get("backup-to", "string");
   const recipients = forFlag("backup-recipients", () =>
     parseRecipients(flags.get("backup-recipients", "strings")),
@@ -33,18 +33,17 @@ export function backupSettings(flags: FlagSet): BackupSettings | undefined {
       `--backup-retention must be >=0 (set to ${formatGoDuration(retentionMs)})`,
     );
   }
-  if (snapshotIntervalMs < SNAPSHOT_INTERVAL_MS_MIN) {
+  if (snapshotIntervalMs < snapshotMsMin) {
     const value = formatGoDuration(snapshotIntervalMs);
     throw new ValueError(`--backup-snapshot-interval must be at least 1s (set to ${value})`);
   }
   const uploadIntervalMs = flags.get("backup-upload-interval", "duration");
-  if (uploadIntervalMs < UPLOAD_INTERVAL_MS_MIN || uploadIntervalMs > UPLOAD_INTERVAL_MS_MAX) {
+  if (uploadIntervalMs < uploadMsMin || uploadIntervalMs > uploadMsMax) {
     const value = formatGoDuration(uploadIntervalMs);
     throw new ValueError(`--backup-upload-interval must be between 100ms and 1h (set to ${value})`);
   }
-  if (url === "") return undefined;
   return {
-    url: forFlag("backup-to", () => parseStoreUrl(url)),
+    url: url === "" ? undefined : forFlag("backup-to", () => parseStoreUrl(url)),
     recipients,
     retentionMs,
     retentionCount: flags.get("backup-retention-count", "uint"),

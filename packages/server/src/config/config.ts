@@ -120,8 +120,7 @@ export interface Config {
   /** How long compacted versions are retained in the history. 0 disables it. */
   readonly historyRetentionMs: number;
   readonly historyMaxBytes: number;
-  /** Undefined without continuous backup. */
-  readonly backup: BackupSettings | undefined;
+  readonly backup: BackupSettings;
 
   readonly logger: string;
   readonly logLevel: string;

@@ -28,7 +28,7 @@ import type { PkiCluster } from "../pki/peer-protocol.ts";
 import { createEngines } from "../storage/engines.ts";
 import { openStoreDir } from "../storage/store-dir.ts";
 import { getMemberDetails } from "./member-details.ts";
-import { openBackupTarget } from "./backup-target.ts";
+import { backupDeps } from "./backup-target.ts";
 import { BackupThreads } from "./backup-threads.ts";
 import { Bcrypt } from "./bcrypt.ts";
 import { ClientServers } from "./client-servers.ts";
@@ -210,7 +210,7 @@ export class Daemon {
       ),
       connect: (identity, host) => this.#connect(identity, host, requestTimeoutMs(settings)),
       exchangeRescueReports: (...call) => exchangeRescueReports(rescueDialer, ...call),
-      backup: config.backup && (await openBackupTarget(config.backup, env)),
+      ...(await backupDeps(config.backup, env)),
       openSnapshotFile: (...snapshot) => backups.open(...snapshot),
       onStopped,
     };

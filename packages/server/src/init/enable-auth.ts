@@ -39,7 +39,7 @@ export async function enableAuth(config: Config, admin: AdminCredentials, env: E
       listenMetricsUrls: [],
       listenPeerUrls: [],
       tracing: undefined,
-      backup: undefined,
+      backup: { ...config.backup, url: undefined },
     },
     env,
     onStopped: stopped.resolve,

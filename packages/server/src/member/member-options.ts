@@ -9,11 +9,13 @@ import type { Env } from "../env/env.ts";
 import type { RescueReply, RescueReport } from "../membership/rescue.ts";
 import type { VersionId } from "../mvcc/records/corrupt-records.ts";
 import type { ObjectStore } from "../object-store/object-store.ts";
+import type { StoreUrl } from "../object-store/store-url.ts";
 import type { Entry } from "../raft/messages.ts";
 import type { Backend } from "../storage/backend.ts";
 import type { StagedStore } from "../storage/store-dir.ts";
 import type { BootstrapOptions } from "./bootstrap/bootstrap.ts";
 import type { PeerHandler, Transport } from "./interfaces.ts";
+import type { BackupValues } from "./settings/backup-values.ts";
 import type { AutoCompaction } from "../config/auto-compaction.ts";
 
 export interface MemberSettings {
@@ -133,6 +135,14 @@ export interface BackupTarget {
   readonly spoolBytesMax: number;
 }
 
+/** Opens the targets that the cluster's backup settings call for. */
+export interface BackupSource {
+  /** This member's own values, which apply where the cluster sets none. */
+  readonly flags: BackupValues;
+  /** Does not contact the location. The caller closes the store. */
+  readonly open: (values: BackupValues & { readonly url: StoreUrl }) => Promise<BackupTarget>;
+}
+
 export interface MemberDeps {
   readonly env: Env;
   readonly openStore: () => Promise<MemberStore>;
@@ -163,6 +173,8 @@ export interface MemberDeps {
   ) => Promise<SnapshotFile> | undefined;
   /** Set by `--backup-to`. */
   readonly backup?: BackupTarget | undefined;
+  /** If unset, the member ignores the cluster's backup settings. */
+  readonly backupSource?: BackupSource | undefined;
   readonly observer?: MemberObserver;
   /**
    * Called when the member stops on its own, either because it was removed from the cluster (`failure` is

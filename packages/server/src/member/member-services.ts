@@ -111,7 +111,10 @@ export function createInvitations(
 }
 
 export function createSettings(parts: MemberComponents): SettingsService {
-  return new SettingsService({ ...serviceOptions(parts), flags: getFlagValues(parts.settings) });
+  const { env, backupSource } = parts.deps;
+  const backup = { backupSource, clock: env.clock, memberId: parts.opened.identity.memberId };
+  const flags = getFlagValues(parts.settings);
+  return new SettingsService({ ...serviceOptions(parts), ...backup, flags });
 }
 
 export function createRestores(parts: MemberComponents): RestoreService {

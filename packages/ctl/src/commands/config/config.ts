@@ -28,7 +28,10 @@ export const configSet: Command = async ({ args, session }) => {
   );
   return {
     kind: "listing",
-    lines: () => pairs.map(([name, value]) => `${name} is ${value} for all members`),
+    lines: () => [
+      ...pairs.map(([name, value]) => `${name} is ${value} for all members`),
+      ...("backup-to" in set ? ["To see the result on every member: kvorumctl backup status"] : []),
+    ],
     json: () => ({ set }),
   };
 };

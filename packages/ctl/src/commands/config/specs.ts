@@ -8,11 +8,19 @@ const set: CommandSpec = {
 flags and persist across restarts. Sizes accept a unit.
 
 Settings: quota-backend-bytes, auto-compaction-mode, auto-compaction-retention, history-retention,
-history-max-bytes, max-txn-ops.`,
+history-max-bytes, max-txn-ops.
+
+Continuous backup: backup-to, backup-recipients, backup-retention, backup-retention-count,
+backup-snapshot-interval, backup-upload-interval. The first two accept "none". A location is tested before
+it is set. Each member uses its own credentials, and a restored cluster does not inherit these settings.`,
   example: `  kvorumctl config set quota-backend-bytes 8GiB
 
   # Compact revisions that are older than one hour
-  kvorumctl config set auto-compaction-mode periodic auto-compaction-retention 1h`,
+  kvorumctl config set auto-compaction-mode periodic auto-compaction-retention 1h
+
+  # Turn continuous backup on, and off
+  kvorumctl config set backup-to s3://backups/prod backup-retention 7d
+  kvorumctl config set backup-to none`,
   extension: true,
   completes: ["setting"],
   load: async () => (await import("./config.ts")).configSet,

@@ -1,6 +1,7 @@
 /** Checks that the cluster is backed up, continuously or by saved snapshots. */
-import { BackupProgress, type BackupStatus } from "@kvorum/proto";
+import { BackupProgress, BackupState, type BackupStatus } from "@kvorum/proto";
 import { formatAge } from "../../printers/format-age.ts";
+import { examineMembers, findBackupView } from "../backup-members.ts";
 import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
 import { processStartTime } from "../metrics.ts";
 import {
@@ -12,35 +13,35 @@ import {
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
+/** For release 0.3.0, which does not report its limit. */
 const LAG_MS_MAX = 60_000;
 const VERIFICATION_AGE_MS_MAX = 2 * DAY_MS;
 
 export const ENABLE_STEP =
-  "enable continuous backup: restart the members one at a time with --backup-to s3://BUCKET/PATH or file:///PATH";
+  "enable continuous backup: kvorumctl config set backup-to s3://BUCKET/PATH (or file:///PATH), or start the members with --backup-to";
 const LOG_STEP = "look for backup errors in the archiver's log";
 
-/** Returns the view of the most up-to-date member, or undefined if continuous backup is disabled. */
+/** Returns undefined if continuous backup is disabled. */
 export function findBackupStatus(state: ClusterState): BackupStatus | undefined {
-  return responsiveMembers(state)
-    .toSorted(([, a], [, b]) => b.raftAppliedIndex - a.raftAppliedIndex)
-    .map(([{ about }]) => about?.backup)
-    .find((status) => status?.enabled === true);
+  return findBackupView(state)?.status;
 }
 
-/** Detects continuous backup that is failing, lagging, incomplete or unverified. */
+/** Detects continuous backup that is failing, lagging, incomplete or unverified, or that depends on who archives. */
 export const archive: Check = {
   name: "archive",
   isQuick: true,
   examine: (state) => {
     const status = findBackupStatus(state);
-    return status === undefined ? [] : examineArchive(status, state.now);
+    if (status === undefined) return [];
+    return [...examineArchive(status, state.now), ...examineMembers(state, status)];
   },
 };
 
-export function examineArchive(status: BackupStatus, now: number): readonly Finding[] {
+export function examineArchive(status: BackupStatus, now: number): readonly (Finding | Gap)[] {
   const progress = status.progress ?? BackupProgress.create({});
   return [
-    ...examineArchiver(status, progress, now),
+    ...examineState(status, progress, now),
+    ...examineDamage(progress),
     ...examineGaps(progress, now),
     ...examineVerification(progress, now),
   ].map((finding) => ({ where: CLUSTER, ...finding }));
@@ -48,32 +49,85 @@ export function examineArchive(status: BackupStatus, now: number): readonly Find
 
 type Problem = Omit<Finding, "where">;
 
-/** Each of these causes explains the ones after it, so only the first is reported. */
-function examineArchiver(
-  { archiver, lagMs }: BackupStatus,
+/** Only `RESTORABLE` passes. */
+function examineState(
+  status: BackupStatus,
   { error, errorSince, restorableRevision }: BackupProgress,
   now: number,
-): Problem[] {
-  if (archiver === "") {
-    const problem = "continuous backup has no archiver, so new writes are not backed up";
-    const next = [
-      "check that the cluster has a leader and that a member with --backup-to is running",
-    ];
-    return [{ severity: "critical", problem, next }];
+): (Problem | Omit<Gap, "where">)[] {
+  const { archiver, lagMs, member } = status;
+  const critical = (problem: string, ...next: string[]): Problem[] => [
+    { severity: "critical", problem, next },
+  ];
+  const warning = (problem: string, ...next: string[]): Problem[] => [
+    { severity: "warning", problem, next },
+  ];
+  switch (status.state || inferState(status)) {
+    case BackupState.RESTORABLE:
+      return [];
+    case BackupState.UNREPORTED:
+      return [{ reason: "release 0.3.0 does not report whether it has checked the archive" }];
+    case BackupState.NO_QUORUM:
+      return warning(
+        "the state of continuous backup is unknown: no member has confirmed it with a quorum",
+        "see which members are running: kvorumctl status",
+      );
+    case BackupState.WAITING:
+      return critical(`new writes are not backed up: ${error}`);
+    case BackupState.NO_ARCHIVER:
+      return critical(
+        "continuous backup has no archiver, so new writes are not backed up",
+        "check that the cluster has a leader and that a member with a backup location is running",
+      );
+    case BackupState.SILENT:
+      return critical(
+        `the archiver ${archiver} has stopped reporting, and no other member has taken over`,
+        `check that ${archiver} is running, and that the other members have a backup location`,
+      );
+    case BackupState.FAILING: {
+      const problem = `continuous backup is failing on ${archiver}: ${error}`;
+      const next = ["archiving resumes by itself once the cause is fixed"];
+      return [{ severity: "critical", problem, since: errorSince || undefined, next }];
+    }
+    case BackupState.NO_SNAPSHOT:
+      return warning(
+        restorableRevision === 0
+          ? "nothing can be restored yet: the first full snapshot is not archived"
+          : `the writes after revision ${restorableRevision} cannot be restored until a full snapshot is archived`,
+        "wait for it: kvorumctl backup now",
+      );
+    case BackupState.UNCHECKED:
+      return member?.snapshot?.error
+        ? critical(member.snapshot.error, "start a new chain: kvorumctl backup now")
+        : warning(
+            `${archiver} has not confirmed yet that the archive matches this cluster's history`,
+            `try again shortly; if it lasts, ${LOG_STEP}`,
+          );
+    case BackupState.LAGGING: {
+      const problem = `continuous backup lags: the writes of the last ${formatAge(0, lagMs)} cannot be restored yet`;
+      const next = [`check that ${archiver} is running, and its bandwidth to the archive`];
+      return [{ severity: "warning", problem, since: now - lagMs, next }];
+    }
+    default:
+      return warning(
+        `continuous backup is in a state that this kvorumctl does not know (${status.state})`,
+        "upgrade kvorumctl",
+      );
   }
-  if (error !== "") {
-    const problem = `continuous backup is failing on ${archiver}: ${error}`;
-    const next = ["archiving resumes by itself once the cause is fixed"];
-    return [{ severity: "critical", problem, since: errorSince || undefined, next }];
-  }
-  if (restorableRevision === 0) {
-    const problem = "nothing can be restored yet: the first full snapshot is not archived";
-    return [{ severity: "warning", problem, next: ["wait for it: kvorumctl backup now"] }];
-  }
-  if (lagMs <= LAG_MS_MAX) return [];
-  const problem = `continuous backup lags: the writes of the last ${formatAge(0, lagMs)} cannot be restored yet`;
-  const next = [`check that ${archiver} is running, and its bandwidth to the archive`];
-  return [{ severity: "warning", problem, since: now - lagMs, next }];
+}
+
+/** For release 0.3.0, which reports no state. */
+function inferState({ archiver, lagMs, lagLimitMs, progress }: BackupStatus): BackupState {
+  if (archiver === "") return BackupState.NO_ARCHIVER;
+  if (progress?.error) return BackupState.FAILING;
+  if (!progress?.restorableRevision) return BackupState.NO_SNAPSHOT;
+  return lagMs > (lagLimitMs || LAG_MS_MAX) ? BackupState.LAGGING : BackupState.UNREPORTED;
+}
+
+function examineDamage({ damage }: BackupProgress): Problem[] {
+  if (!damage) return [];
+  const next = ["see what can be restored: kvorumctl backup list"];
+  return [{ severity: "warning", problem: `the archive is damaged: ${damage}`, next }];
 }
 
 function examineGaps({ spoolOverflowed, lastGap }: BackupProgress, now: number): Problem[] {
@@ -85,10 +139,14 @@ function examineGaps({ spoolOverflowed, lastGap }: BackupProgress, now: number):
       next: ["make the archive reachable; to cover longer outages, raise --backup-spool-bytes"],
     });
   }
-  if (lastGap !== undefined && now - lastGap.detectedTime < DAY_MS) {
+  // A gap that was dated by a clock far ahead must not be reported until that date.
+  if (lastGap !== undefined && Math.abs(now - lastGap.detectedTime) < DAY_MS) {
     problems.push({
       severity: "warning",
-      problem: `the backup has a gap after revision ${lastGap.afterRevision}: ${lastGap.reason}`,
+      problem:
+        lastGap.afterRevision === 0
+          ? `earlier backups are lost: ${lastGap.reason}`
+          : `the backup has a gap after revision ${lastGap.afterRevision}: ${lastGap.reason}`,
       since: lastGap.detectedTime,
       next: ["see what can be restored: kvorumctl backup list"],
     });

@@ -75,6 +75,7 @@ export function applyRequest(
       return { header: header(state) };
     case "settingsChange":
       state.settings.change(request.message);
+      state.backup.changeSettings(request.message);
       return { header: header(state) };
     case "backup":
       return state.backup.change(request.message, state.applied.index + 1, request.timeMs ?? 0);

@@ -1,15 +1,18 @@
-/** The replicated state of continuous backup: which member archives, how far it has come, and on which timeline. */
+/** The replicated state of continuous backup: its settings, which member archives, how far it has come, and on which timeline. */
 import {
   type BackupChange,
   BackupProgress,
   BackupRecord,
   BackupTimeline,
+  isBackupSetting,
   ResponseHeader,
+  type Setting,
+  type SettingsChangeRequest,
 } from "@kvorum/proto";
 import type { Backend } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
 
-/** Snapshot files omit this record, so a restored cluster cannot continue the original's timeline. */
+/** Snapshot files omit this record, so a restored cluster cannot continue the original's timeline or inherit its location. */
 export const backupRecordKey: Buffer = Buffer.from("backup");
 /** Snapshot files include this one, in the `cluster` bucket. It makes a restored cluster's timeline a descendant. */
 export const backupOriginKey: Buffer = Buffer.from("kvorumBackupOrigin");
@@ -38,6 +41,15 @@ export interface LiveRestoreFork {
 export function readBackupOrigin(backend: Pick<Backend, "get">): BackupOrigin | undefined {
   const stored = backend.get(buckets.cluster, backupOriginKey);
   return stored && (JSON.parse(Buffer.from(stored).toString()) as BackupOrigin);
+}
+
+/** Returns the cluster's backup settings after a change, which may name other settings too. */
+export function withChange(
+  settings: readonly Setting[],
+  { set, unset }: SettingsChangeRequest,
+): Setting[] {
+  const kept = settings.filter(({ flag }) => !set.some((setting) => setting.flag === flag));
+  return [...kept, ...set].filter(({ flag }) => isBackupSetting(flag) && !unset.includes(flag));
 }
 
 /** Returns the progress with a new gap after its restorable point. */
@@ -70,6 +82,11 @@ export class BackupStore {
     return this.#record.progress ?? BackupProgress.create();
   }
 
+  /** The cluster-wide value of `backup-to`; undefined if each member goes by its flag. */
+  get location(): string | undefined {
+    return this.#record.settings.find(({ flag }) => flag === "backup-to")?.value;
+  }
+
   /** Undefined until the first archiver is chosen, and after a rescue. */
   get timeline(): BackupTimeline | undefined {
     return this.#record.timelines.at(-1);
@@ -98,6 +115,17 @@ export class BackupStore {
     return { header: ResponseHeader.create(), index, isAccepted };
   }
 
+  /** Applies the part of a settings change that concerns continuous backup. */
+  changeSettings(change: SettingsChangeRequest): void {
+    const names = [...change.set.map(({ flag }) => flag), ...change.unset];
+    if (!names.some(isBackupSetting)) return;
+    const { settings, rescued } = this.#record;
+    this.#save({
+      settings: withChange(settings, change),
+      rescued: rescued && !names.includes("backup-to"),
+    });
+  }
+
   #applyReport(change: BackupChange, index: number, timeMs: number): void {
     const { archiverId, progress = this.progress, newTimeline: id } = change;
     const previous = this.#record;
@@ -117,6 +145,7 @@ export class BackupStore {
    * rehearsal on a copy, so the survivor must not write to their timeline.
    */
   abandonTimelines(): void {
+    if (this.location !== undefined) this.#save({ rescued: true });
     if (this.timeline === undefined) return;
     this.#save({ sequence: this.#record.sequence + 1, timelines: [] });
   }
@@ -142,10 +171,10 @@ export class BackupStore {
   /** Starts a timeline, and gives up whatever the earlier ones have not archived. */
   #restart(start: Partial<BackupTimeline>): void {
     const timeline = BackupTimeline.create(start);
-    const { url, encrypted, snapshotTime, gapsTotal, lastGap } = this.progress;
-    const kept = { url, encrypted, snapshotTime, gapsTotal, lastGap };
+    const { url, encrypted, snapshotTime, gapsTotal, lastGap, uploadIntervalMs } = this.progress;
+    const kept = { url, encrypted, snapshotTime, gapsTotal, lastGap, uploadIntervalMs };
     const progress = BackupProgress.create({ ...kept, archivedIndex: timeline.startIndex });
-    this.#save({ timelines: [timeline], progress });
+    this.#save({ timelines: [timeline], progress, rescued: false });
     this.#setOrigin({ lineage: timeline.lineage, timeline: timeline.id });
   }
 

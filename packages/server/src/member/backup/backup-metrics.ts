@@ -1,9 +1,17 @@
 /** The metrics of continuous backup. Most are replicated, so every member reports them, also after a restart. */
-import { BackupProgress, type BackupStatus } from "@kvorum/proto";
+import { BackupProgress, BackupState, type BackupStatus } from "@kvorum/proto";
 import { counter, gauge, type MetricFamily } from "../../metrics/metric-family.ts";
 
 export function backupMetrics(status: BackupStatus, isArchiver: boolean): MetricFamily[] {
-  const { enabled, lagMs, spoolBytes, progress = BackupProgress.create() } = status;
+  const {
+    enabled,
+    state,
+    lagMs,
+    lagLimitMs,
+    member,
+    spoolBytes,
+    progress = BackupProgress.create(),
+  } = status;
   const isEnabled = gauge("kvorum_backup_enabled", "1 if continuous backup is enabled.", +enabled);
   if (!enabled) return [isEnabled];
   return [
@@ -13,6 +21,21 @@ export function backupMetrics(status: BackupStatus, isArchiver: boolean): Metric
       "kvorum_backup_lag_seconds",
       "How long there have been writes that cannot be restored from the archive yet.",
       lagMs / 1000,
+    ),
+    gauge(
+      "kvorum_backup_lag_limit_seconds",
+      "The lag above which the backup is late; it follows the upload interval.",
+      lagLimitMs / 1000,
+    ),
+    gauge(
+      "kvorum_backup_restorable",
+      "1 if this member has a quorum, and the archiver reports a checked archive that is up to date.",
+      +(state === BackupState.RESTORABLE),
+    ),
+    gauge(
+      "kvorum_backup_member_unfit",
+      "1 if this member could not continue the archive: it has no location or another one, or lacks access.",
+      +(member === undefined || member.access?.error !== "" || Boolean(member.snapshot?.error)),
     ),
     gauge(
       "kvorum_backup_failing",

@@ -1,14 +1,15 @@
 /**
  * Chooses the archiver through the log, runs it if it is this member, and reports the state of continuous backup.
  *
- * The archiver reports its progress as a log entry, at least once a second while it has work. Another member with
- * `--backup-to` takes over when the reports stop, or when they show an error that it does not get itself. A report or a
+ * The archiver reports its progress as a log entry, at the intervals in `report-timing.ts`. Another member with a
+ * backup location takes over when the reports stop, or when they show an error that it does not get itself. A report or a
  * claim takes effect only if no other came first.
  */
 import {
   BackupChange,
   BackupProgress,
   BackupSnapshotResponse,
+  BackupState,
   BackupStatus,
   BackupStatusResponse,
   EtcdError,
@@ -19,19 +20,21 @@ import { deriveTimelineId } from "../../backup-archive/layout.ts";
 import { sleep } from "../../env/sleep.ts";
 import { CAPABILITY_SINCE } from "../../lib/capabilities.ts";
 import { formatId } from "../../membership/member.ts";
-import { DirectoryStore } from "../../object-store/directory-store.ts";
 import { NONE } from "../../raft/messages.ts";
 import type { BackupStore } from "../apply/backup-store.ts";
 import type { BackupStream } from "../interfaces.ts";
 import type { BackupTarget } from "../member-options.ts";
 import type { MemberComponents } from "../member-services.ts";
 import type { ReleaseTracker } from "../routines/release-tracker.ts";
-import { LOG_BYTES_MAX } from "../snapshots/checkpointer.ts";
+import { NONE_VALUE } from "../settings/backup-values.ts";
 import { readReplayTimes } from "./archive-maintenance.ts";
 import { Archiver } from "./archiver.ts";
+import { BackupStandby } from "./backup-standby.ts";
+import { describeMember, toBackupState } from "./backup-status.ts";
 import { checkArchive } from "./check-archive.ts";
+import { LagTracker } from "./lag-tracker.ts";
+import { FIXED_TIMING, reportTiming } from "./report-timing.ts";
 import { RetryingTask } from "./retrying-task.ts";
-import { UnarchivedLog } from "./unarchived-log.ts";
 
 export interface BackupServiceOptions extends MemberComponents {
   /** Not used during construction. */
@@ -41,13 +44,13 @@ export interface BackupServiceOptions extends MemberComponents {
   };
 }
 
-const BUSY_REPORT_MS = 1_000;
-/** Each report of an idle cluster is archived, which extends the restorable time and detects an outage. */
-const IDLE_REPORT_MS = 30_000;
+const PROPOSAL_WAIT_MS = 1_000;
 /** How late a report must be before another member takes over. */
 const TAKEOVER_MS = 2_000;
 /** A follower has more spare capacity than the leader, so it gets to claim first. */
 const LEADER_DELAY_MS = 500;
+/** A member whose location has failed its checks lets the others claim first. */
+const UNFIT_DELAY_MS = 2_000;
 /** A member that lacks entries waits this long for one that has them. */
 const GIVE_UP_MS = 8_000;
 /** After the archiver has failed for this long, the others try the archive themselves. */
@@ -59,48 +62,37 @@ const POLL_MS = 10;
 
 export class BackupService {
   readonly #options: BackupServiceOptions;
-  readonly #target: BackupTarget | undefined;
-  readonly #unarchived: UnarchivedLog | undefined;
+  readonly #standby: BackupStandby;
+  readonly #lag = new LagTracker();
   readonly #proposing: RetryingTask;
   /** `key` identifies the claim and the timeline that the archiver was started for. */
-  #running: { readonly archiver: Archiver; readonly key: string } | undefined;
+  #running:
+    | { readonly archiver: Archiver; readonly key: string; readonly timeline: string }
+    | undefined;
   #stopping: Promise<unknown> = Promise.resolve();
+  /** The timeline of an archiver that has been stopped, until its requests have ended. */
+  #stoppingTimeline: string | undefined;
   #sequence = -1;
   /** Monotonic times since which: there was no report, no report despite work, an error, and missing entries. */
   readonly #since = { report: 0, work: 0, error: 0, lacking: 0 };
+  /** Like `#since.error`, but not reset by this member's own attempts, nor by a takeover. */
+  #failingSinceMs = 0;
   #idleReportMs = 0;
   #nextProbeMs = 0;
-  /** The last wall-clock time at which everything was restorable. */
-  #caughtUpMs = 0;
   /** False until this process has applied all that was committed when it started. */
   #hasCaughtUp = false;
   #isStopped = false;
 
   constructor(options: BackupServiceOptions) {
-    const { deps, opened, core, disk, settings } = options;
-    const { env, backup: target } = deps;
-    const spoolPath = `${opened.store.dataDirectory}/member/backup-spool`;
+    const { env } = options.deps;
     this.#options = options;
-    this.#target = target;
     this.#proposing = new RetryingTask({ name: "replicate the backup's progress", ...env });
-    this.#unarchived =
-      target &&
-      new UnarchivedLog({
-        ...opened,
-        env,
-        spool: new DirectoryStore(env, spoolPath),
-        spoolBytesMax: target.spoolBytesMax,
-        logBytesMax: settings.logBytesMax ?? LOG_BYTES_MAX,
-        isInstalling: () => core.driver.isInstalling,
-        isDiskLow: () => disk.isLow,
-      });
-    // A spool from an earlier run with `--backup-to` would otherwise stay forever.
-    if (target === undefined) this.#proposing.run(() => env.fs.remove(spoolPath));
+    this.#standby = new BackupStandby(options);
   }
 
   /** The Raft log must keep the entries after this index. */
   get retainedAfter(): number {
-    return this.#unarchived?.retainedAfter ?? Infinity;
+    return this.#standby.unarchived?.retainedAfter ?? Infinity;
   }
 
   get isArchiver(): boolean {
@@ -109,69 +101,103 @@ export class BackupService {
 
   /** True if this member holds no entry up to `index` for the archive's sake. */
   isArchived(index: number): boolean {
-    if (this.#unarchived === undefined || this.#backup.timeline === undefined) return true;
+    const { unarchived } = this.#standby;
+    if (unarchived === undefined || this.#backup.timeline === undefined) return true;
     this.#running?.archiver.flush(index);
     const needed = Math.min(index, this.#lastWriteIndex);
-    return this.#backup.progress.archivedIndex >= needed && this.#unarchived.isSpoolClear(needed);
+    return this.#backup.progress.archivedIndex >= needed && unarchived.isSpoolClear(needed);
   }
 
   tick(nowMs: number): void {
-    if (this.#isStopped || !this.#isEnabled) return;
-    this.#unarchived?.tick(nowMs);
+    if (this.#isStopped) return;
+    if (this.#standby.followSettings(nowMs, this.#running?.archiver)) {
+      this.#stopArchiver();
+      // The archiver gets the same settings, so its last report is no reason to replace it.
+      this.#nextProbeMs = nowMs + FAILING_TAKEOVER_MS;
+    }
+    if (!this.#isEnabled) return;
+    this.#standby.unarchived?.tick(nowMs);
     this.#observe(nowMs);
     this.#updateArchiver(nowMs);
     const { driver } = this.#options.core;
     const mayGiveUp = nowMs >= this.#since.lacking + GIVE_UP_MS || this.#isAlone;
     this.#running?.archiver.tick(nowMs, mayGiveUp);
     if (driver.leader === NONE || driver.isInstalling) return;
-    if (this.#target === undefined) return this.#resignIfOrphaned(nowMs);
+    if (!this.#hasCaughtUp) return this.#proposing.run(() => this.#catchUp());
+    if (!this.#standby.targets.isEnabled) return this.#resignIfOrphaned(nowMs);
+    const { target } = this.#standby.targets;
+    if (target === undefined) return;
+    this.#standby.checkLocation(nowMs);
     const isLacking = this.#since.lacking < nowMs && !this.#isAlone;
     const archiver = this.#running?.archiver;
-    if (archiver === undefined) return this.#claimIfDue(this.#target, nowMs, isLacking);
+    if (archiver === undefined) return this.#claimIfDue(target, nowMs, isLacking);
     // Silence lets a member that has the missing entries take over, once all know which entries those are.
     const isReported = archiver.progress.archivedIndex === this.#backup.progress.archivedIndex;
-    if (!isLacking || mayGiveUp || !isReported) this.#reportIfDue(archiver, nowMs);
+    if (!isLacking || mayGiveUp || !isReported) this.#reportIfDue(archiver, target, nowMs);
   }
 
-  status(): BackupStatus {
-    const { state } = this.#options.opened;
+  status(hasQuorum: boolean = this.#hasQuorum): BackupStatus {
+    const { opened, deps } = this.#options;
     const { record, timeline, lineage, progress } = this.#backup;
-    const enabled = this.#isEnabled;
-    const sinceMs = Math.max(
-      this.#caughtUpMs,
-      progress.restorableTime || (timeline?.startTime ?? 0),
-    );
-    const hasLag = enabled && sinceMs > 0 && this.#hasWork;
-    const name = state.cluster.member(record.archiverId)?.name;
-    const waiting = this.#target &&
-      !this.#isSupported && {
-        url: this.#target.store.url,
-        error: `a member runs a release older than ${CAPABILITY_SINCE.backup}; upgrade it`,
-      };
+    const nowMs = deps.env.clock.monotonicMs();
+    const [enabled, objection] = [this.#isEnabled, this.#objection];
+    const lagMs = enabled && this.#hasWork ? Math.max(1, this.#lag.lagMs(nowMs)) : 0;
+    const { lagLimitMs } = reportTiming(progress.uploadIntervalMs);
+    const member = describeMember(this.#standby, this.isArchiver);
+    const name = opened.state.cluster.member(record.archiverId)?.name;
+    const state = toBackupState({
+      progress,
+      hasQuorum,
+      isWaiting: objection !== undefined,
+      hasArchiver: record.archiverId !== NONE,
+      isReportLate: record.sequence === this.#sequence && this.#isReportLate(nowMs),
+      hasSnapshot: this.#hasSnapshot,
+      isChecked: this.#isChecked,
+      isLagging: lagMs > lagLimitMs,
+    });
     return BackupStatus.create({
       enabled,
+      state: enabled ? state : BackupState.DISABLED,
       archiver: record.archiverId === NONE ? "" : name || formatId(record.archiverId),
       timeline: timeline?.id ?? "",
       lineage,
-      lagMs: hasLag ? Math.max(0, state.position.timeMs - sinceMs) : 0,
-      spoolBytes: this.#unarchived?.spoolBytes ?? 0,
-      progress: { ...progress, ...waiting },
+      lagMs,
+      lagLimitMs,
+      spoolBytes: this.#standby.unarchived?.spoolBytes ?? 0,
+      progress: objection ? { ...progress, url: member!.url, error: objection } : progress,
+      member,
     });
   }
 
-  /** Includes a verification that the archiver has not noticed yet, if the archive responds quickly. */
+  /**
+   * Confirms the quorum, repeats the checks of the location, and includes a verification that the archiver has not
+   * noticed yet. It does not wait long for any of them.
+   */
   async refreshedStatus(): Promise<BackupStatusResponse> {
+    const { clock } = this.#options.deps.env;
+    const endMs = clock.monotonicMs() + ARCHIVE_WAIT_MS;
+    const timeout = sleep(clock, ARCHIVE_WAIT_MS);
+    const caughtUp = (): Promise<boolean> =>
+      this.#catchUp().then(
+        () => true,
+        () => false,
+      );
+    const hasLeader = this.#options.core.driver.leader !== NONE;
+    const hasQuorum = hasLeader && (await Promise.race([caughtUp(), timeout])) === true;
+    // A new archiver normally completes its first check within a moment.
+    const isStarting = (): boolean =>
+      this.#running?.archiver.isChecked === false && this.status().state === BackupState.UNCHECKED;
+    while (isStarting() && clock.monotonicMs() < endMs - ARCHIVE_WAIT_MS / 2)
+      await sleep(clock, POLL_MS);
     const { timeline, progress } = this.#backup;
-    const store = this.#target?.store;
+    const store = this.#standby.targets.target?.store;
     const reading =
-      timeline && store?.url === progress.url
-        ? readReplayTimes(store, timeline.id, progress).catch(() => undefined)
-        : undefined;
-    const times = await Promise.race([
-      reading,
-      sleep(this.#options.deps.env.clock, ARCHIVE_WAIT_MS),
+      timeline && store && readReplayTimes(store, timeline.id, progress).catch(() => undefined);
+    const [times] = await Promise.all([
+      Promise.race([reading, timeout]),
+      hasQuorum && Promise.race([this.#standby.checks?.refresh(), timeout]),
     ]);
-    const status = this.status();
+    const status = this.status(hasQuorum);
     return BackupStatusResponse.create({
       status: { ...status, progress: { ...status.progress!, ...times } },
     });
@@ -181,7 +207,7 @@ export class BackupService {
     if (!this.#isEnabled) {
       throw new EtcdError(
         GrpcCode.FailedPrecondition,
-        "continuous backup is not enabled; start the members with --backup-to",
+        "continuous backup is not enabled; run `kvorumctl config set backup-to URL`, or start the members with --backup-to",
       );
     }
     const change = BackupChange.create({ requestSnapshot: true });
@@ -206,8 +232,7 @@ export class BackupService {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#stopArchiver();
-    this.#target?.store.close();
-    await Promise.all([this.#stopping, this.#unarchived?.stop(), this.#proposing.stop()]);
+    await Promise.all([this.#stopping, this.#standby.stop(), this.#proposing.stop()]);
   }
 
   get #backup(): BackupStore {
@@ -215,7 +240,7 @@ export class BackupService {
   }
 
   get #isEnabled(): boolean {
-    return this.#target !== undefined || this.#backup.record.archiverId !== NONE;
+    return this.#standby.targets.isEnabled || this.#backup.record.archiverId !== NONE;
   }
 
   get #lastWriteIndex(): number {
@@ -230,11 +255,39 @@ export class BackupService {
     return this.#options.member.releases.lacking("backup").length === 0;
   }
 
-  /** True if something is not restorable yet. All members agree on this, so they agree on when a report is late. */
-  get #hasWork(): boolean {
+  get #hasOldMember(): boolean {
+    return this.#options.member.releases.lacking("backup-settings").length > 0;
+  }
+
+  get #hasQuorum(): boolean {
+    return this.#hasCaughtUp && this.#options.core.driver.leader !== NONE;
+  }
+
+  /** Why this member must not claim the role, with a remedy. */
+  get #objection(): string | undefined {
+    if (!this.#standby.targets.isEnabled) return undefined;
+    if (this.#isSupported) return this.#standby.objection;
+    return `a member runs a release older than ${CAPABILITY_SINCE.backup}; upgrade it`;
+  }
+
+  get #hasSnapshot(): boolean {
     const { timeline, progress } = this.#backup;
     const neededIndex = Math.max(timeline?.startIndex ?? Infinity, progress.requiredSnapshotIndex);
-    return progress.snapshotIndex < neededIndex || progress.archivedIndex < this.#lastWriteIndex;
+    return progress.snapshotIndex >= neededIndex;
+  }
+
+  /** True if something is not restorable yet. All members agree on this, so they agree on when a report is late. */
+  get #hasWork(): boolean {
+    return !this.#hasSnapshot || this.#backup.progress.archivedIndex < this.#lastWriteIndex;
+  }
+
+  /** A report may date from the archiver's previous run, so the archiver goes by what it knows itself. */
+  get #isChecked(): boolean | undefined {
+    const { url, checked, uploadIntervalMs } = this.#backup.progress;
+    const { checks } = this.#standby;
+    if (checks?.target.store.url === url && checks.snapshot.error !== "") return false;
+    if (this.isArchiver) return this.#running?.archiver.isChecked === true;
+    return uploadIntervalMs === 0 ? undefined : checked;
   }
 
   #observe(nowMs: number): void {
@@ -243,34 +296,43 @@ export class BackupService {
     const since = this.#since;
     // Nobody can report without a leader.
     if (record.sequence !== this.#sequence || core.driver.leader === NONE) since.report = nowMs;
+    // Only the wall clock knows how long the lag was before this process started.
+    const lastMs = this.#sequence < 0 && (progress.restorableTime || timeline?.startTime);
+    const earlierMs = lastMs ? Math.max(0, opened.state.position.timeMs - lastMs) : 0;
+    if (this.#hasSnapshot) this.#lag.release(progress.archivedIndex);
+    if (this.#hasWork) this.#lag.add(this.#lastWriteIndex, nowMs - earlierMs);
+    if (progress.error === "" || this.#sequence < 0) this.#failingSinceMs = nowMs;
     this.#sequence = record.sequence;
     const isSnapshotRequested = record.requestedSnapshotIndex > progress.snapshotIndex;
-    if (!this.#hasWork) this.#caughtUpMs = opened.state.position.timeMs;
     since.work = this.#hasWork || isSnapshotRequested ? Math.max(since.work, since.report) : nowMs;
     if (!progress.blocked || since.error === 0) since.error = nowMs;
     const { archivedIndex } = this.#running?.archiver.progress ?? progress;
-    const isLacking = timeline !== undefined && this.#unarchived?.has(archivedIndex) === false;
+    const isLacking =
+      timeline !== undefined && this.#standby.unarchived?.has(archivedIndex) === false;
     if (!isLacking || since.lacking === 0) since.lacking = nowMs;
   }
 
   #updateArchiver(nowMs: number): void {
-    const { deps, opened, core, member } = this.#options;
+    const { deps, opened, member } = this.#options;
     const { record, timeline } = this.#backup;
-    const [target, unarchived] = [this.#target, this.#unarchived];
+    const [target, unarchived] = [this.#standby.targets.target, this.#standby.unarchived];
     const key = this.isArchiver && timeline ? `${record.claimIndex} ${timeline.id}` : undefined;
     if (key === this.#running?.key) return;
     this.#stopArchiver();
     if (key === undefined || target === undefined || unarchived?.isReady !== true) return;
-    const catchUp = (): Promise<void> => this.#catchUp();
     // After a restart, the log may still hold reports that an archiver with the older progress would undo.
-    if (!this.#hasCaughtUp) {
-      if (core.driver.leader !== NONE) this.#proposing.run(catchUp);
-      return;
-    }
+    if (!this.#hasCaughtUp) return;
+    // A listing during the previous archiver's last merge could miss objects.
+    if (timeline?.id === this.#stoppingTimeline) return;
+    const catchUp = (): Promise<void> => this.#catchUp();
     const { env } = deps;
     const openSnapshot = (): Promise<BackupStream> => member.maintenance.backup();
     const parts = { env, state: opened.state, target, unarchived, openSnapshot, catchUp };
-    this.#running = { key, archiver: new Archiver({ ...parts, ...opened.identity }) };
+    this.#running = {
+      key,
+      timeline: timeline!.id,
+      archiver: new Archiver({ ...parts, ...opened.identity }),
+    };
     this.#idleReportMs = nowMs;
     env.log.info("archiving continuous backups", { url: target.store.url, timeline: timeline?.id });
   }
@@ -281,13 +343,16 @@ export class BackupService {
   }
 
   #stopArchiver(): void {
-    this.#stopping = Promise.all([this.#stopping, this.#running?.archiver.stop()]).then(
-      () => undefined,
-    );
+    const running = this.#running;
+    if (running === undefined) return;
     this.#running = undefined;
+    this.#stoppingTimeline = running.timeline;
+    this.#stopping = Promise.all([this.#stopping, running.archiver.stop()]).then(() => {
+      if (this.#stoppingTimeline === running.timeline) this.#stoppingTimeline = undefined;
+    });
   }
 
-  #reportIfDue(archiver: Archiver, nowMs: number): void {
+  #reportIfDue(archiver: Archiver, target: BackupTarget, nowMs: number): void {
     const reported = this.#backup.progress;
     const { error } = archiver;
     const blocked = archiver.uploadError !== undefined;
@@ -295,13 +360,18 @@ export class BackupService {
       ...archiver.progress,
       error,
       blocked,
+      checked: archiver.isChecked,
+      uploadIntervalMs: Math.ceil(target.uploadIntervalMs),
       errorSince:
         error === "" ? 0 : reported.errorSince || this.#options.opened.state.position.timeMs,
-      spoolOverflowed: blocked && reported.snapshotIndex > 0 && this.#unarchived!.hasLostEntries,
+      spoolOverflowed:
+        blocked && reported.snapshotIndex > 0 && this.#standby.unarchived!.hasLostEntries,
     };
     const { hash, maintenance } = archiver;
-    const isIdleReport = nowMs >= this.#idleReportMs + IDLE_REPORT_MS;
-    const isBusyReport = nowMs >= this.#since.work + BUSY_REPORT_MS;
+    // A member of release 0.3.0 would take slower reports for silence.
+    const timing = this.#hasOldMember ? FIXED_TIMING : reportTiming(target.uploadIntervalMs);
+    const isIdleReport = nowMs >= this.#idleReportMs + timing.idleMs;
+    const isBusyReport = nowMs >= this.#since.work + timing.busyMs;
     // Before the first snapshot, the index follows the reports themselves.
     const ignored = !maintenance.isConnected && { archivedIndex: reported.archivedIndex };
     const hasChanged = !isSameProgress({ ...progress, ...ignored }, reported);
@@ -312,39 +382,44 @@ export class BackupService {
       if (index === undefined) return;
       if (archiver.hash === hash) archiver.hash = undefined;
       if (isIdleReport) this.#idleReportMs = nowMs;
-      if (isIdleReport || hash !== undefined) archiver.flush(index);
+      if (isIdleReport || hash !== undefined) archiver.include(index);
     });
   }
 
   #claimIfDue(target: BackupTarget, nowMs: number, isLacking: boolean): void {
     const { opened, core } = this.#options;
-    const { record, timeline, progress } = this.#backup;
+    const { record, timeline, progress: reported } = this.#backup;
     const isVoter = opened.state.cluster.member(opened.identity.memberId)?.isLearner === false;
-    if (!isVoter || this.#unarchived?.isReady !== true || !this.#isSupported) return;
+    if (!isVoter || this.#standby.unarchived?.isReady !== true || this.#objection !== undefined)
+      return;
     const delayMs = core.driver.isLeader && !this.#isAlone ? LEADER_DELAY_MS : 0;
-    const sinceMs = nowMs - delayMs - (isLacking ? GIVE_UP_MS : 0);
+    const unfitMs = this.#standby.checks?.hasFailed === true && !this.#isAlone ? UNFIT_DELAY_MS : 0;
+    const sinceMs = nowMs - delayMs - unfitMs - (isLacking ? GIVE_UP_MS : 0);
     const isVacant = record.archiverId === NONE || timeline === undefined;
     const isDue = isVacant ? sinceMs >= this.#since.report : this.#isReportLate(sinceMs);
     const isBetter =
-      nowMs > this.#since.error + this.#failingTakeoverMs ||
-      (target.encryptor !== undefined && !progress.encrypted);
+      nowMs > this.#since.error + this.#failingTakeoverMs(nowMs) ||
+      (target.encryptor !== undefined && !reported.encrypted);
     if (!isDue && (!isBetter || isLacking || nowMs < this.#nextProbeMs)) return;
     this.#proposing.run(async () => {
       const { sequence } = record;
       if (!isDue && !(await this.#canUseArchive(target, nowMs))) return;
       // The member list must be current, or a member of an older release could be overlooked.
       await this.#catchUp();
+      if (this.#standby.targets.isOutdated || target !== this.#standby.targets.target) return;
       if (!this.#isSupported || (isDue && this.#backup.record.sequence !== sequence)) return;
       const current = this.#backup;
       const newTimeline = current.timeline === undefined ? this.#createTimelineId() : "";
       const url = current.progress.url || target.store.url;
-      await this.#propose({ progress: { ...current.progress, url, blocked: false }, newTimeline });
+      const own = { url, uploadIntervalMs: Math.ceil(target.uploadIntervalMs) };
+      const progress = { ...current.progress, ...own, blocked: false, checked: false };
+      await this.#propose({ progress, newTimeline });
     });
   }
 
   /** Grows with the error's age, because an error that all members get would otherwise rotate the role without pause. */
-  get #failingTakeoverMs(): number {
-    const ageMs = this.#options.deps.env.clock.wallMs() - this.#backup.progress.errorSince;
+  #failingTakeoverMs(nowMs: number): number {
+    const ageMs = nowMs - this.#failingSinceMs;
     return Math.min(Math.max(FAILING_TAKEOVER_MS, ageMs / 4), FAILING_TAKEOVER_MS_MAX);
   }
 
@@ -359,15 +434,16 @@ export class BackupService {
 
   #isReportLate(nowMs: number): boolean {
     const { report, work } = this.#since;
-    return nowMs > Math.min(work + BUSY_REPORT_MS, report + IDLE_REPORT_MS) + TAKEOVER_MS;
+    const { busyMs, idleMs } = reportTiming(this.#backup.progress.uploadIntervalMs);
+    return nowMs > Math.min(work + busyMs, report + idleMs) + TAKEOVER_MS;
   }
 
-  /** Ends continuous backup if the archiver has lost its flag or was removed, and no other member takes over. */
+  /** Ends continuous backup if the archiver has lost its location, or is gone and no other member takes over. */
   #resignIfOrphaned(nowMs: number): void {
     const { opened, core } = this.#options;
-    const { record, progress } = this.#backup;
-    const isRemoved = opened.state.cluster.isRemoved(record.archiverId);
-    const isOrphaned = isRemoved && core.driver.isLeader && this.#isReportLate(nowMs - GIVE_UP_MS);
+    const { record, progress, location } = this.#backup;
+    const isGone = opened.state.cluster.isRemoved(record.archiverId) || location === NONE_VALUE;
+    const isOrphaned = isGone && core.driver.isLeader && this.#isReportLate(nowMs - GIVE_UP_MS);
     if (!this.isArchiver && !isOrphaned) return;
     this.#proposing.run(async () => {
       await this.#propose({
@@ -396,7 +472,7 @@ export class BackupService {
       () => undefined,
     );
     // A proposal that was lost in a leader change would time out only after another member has taken over.
-    return Promise.race([submitted, sleep(deps.env.clock, BUSY_REPORT_MS).then(() => undefined)]);
+    return Promise.race([submitted, sleep(deps.env.clock, PROPOSAL_WAIT_MS).then(() => undefined)]);
   }
 }
 

@@ -1,6 +1,7 @@
 import { ArchiveError } from "../../backup-archive/archive-error.ts";
 import { Catalog } from "../../backup-archive/catalog.ts";
 import { snapshotDirectory } from "../../backup-archive/layout.ts";
+import { formatId } from "../../membership/member.ts";
 import type { BackupStore } from "../apply/backup-store.ts";
 import type { BackupTarget } from "../member-options.ts";
 
@@ -15,6 +16,7 @@ export async function checkArchive(target: BackupTarget, backup: BackupStore): P
   );
   let isEncrypted = backup.progress.encrypted && backup.progress.url === store.url;
   for (const id of ids) {
+    if (isRelated && (encryptor !== undefined || isEncrypted)) break;
     const manifest = await catalog.manifest(id);
     if (manifest !== undefined) owners.push(manifest.clusterId);
     isRelated ||= manifest !== undefined && manifest.lineage === backup.timeline?.lineage;
@@ -34,4 +36,17 @@ export async function checkArchive(target: BackupTarget, backup: BackupStore): P
         "set them, or set --backup-to to an empty location",
     );
   }
+}
+
+/** Like `checkArchive`, and also writes and deletes an object. */
+export async function checkAccess(
+  target: BackupTarget,
+  backup: BackupStore,
+  memberId: bigint,
+): Promise<void> {
+  await checkArchive(target, backup);
+  // With a fixed name, an interrupted check leaves at most one object behind.
+  const name = `probe-${formatId(memberId)}`;
+  await target.store.put(name, Buffer.from("A test of write access. It can be deleted.\n"));
+  await target.store.delete([name]);
 }

@@ -1,6 +1,8 @@
 /** Changes cluster-wide settings, and lists them alongside this member's own flag values. */
 import {
+  BACKUP_SETTINGS,
   CLUSTER_SETTINGS,
+  isBackupSetting,
   type SettingsChangeRequest,
   SettingsChangeResponse,
   SettingsListResponse,
@@ -8,10 +10,12 @@ import {
 } from "@kvorum/proto";
 import type { GetCaller } from "../../auth/caller.ts";
 import type { ServiceOptions } from "../member-services.ts";
+import { formatBackupValues } from "../settings/backup-values.ts";
+import { type BackupChangeDeps, checkBackupChange } from "../settings/check-backup-change.ts";
 import { checkChange } from "../settings/check-change.ts";
 import { type SettingValues, formatSettings } from "../settings/setting-values.ts";
 
-export interface SettingsServiceOptions extends ServiceOptions {
+export interface SettingsServiceOptions extends ServiceOptions, BackupChangeDeps {
   readonly flags: SettingValues;
 }
 
@@ -22,7 +26,7 @@ export class SettingsService {
     this.#options = options;
   }
 
-  /** The cluster-wide overrides, keyed by setting name. */
+  /** The cluster-wide overrides, keyed by setting name, without those of continuous backup. */
   get clusterValues(): Readonly<Record<string, string>> {
     return Object.fromEntries(this.#options.state.settings.rawValues);
   }
@@ -35,16 +39,20 @@ export class SettingsService {
     const { state, proposals, reads } = this.#options;
     await reads.wait();
     const change = checkChange(request, state.settings.rawValues);
+    await checkBackupChange(change, state.backup, this.#options);
     const { header } = await proposals.submit("settingsChange", change, getCaller());
     return SettingsChangeResponse.create({ header });
   }
 
   async list(): Promise<SettingsListResponse> {
-    const { state, reads, flags } = this.#options;
+    const { state, reads, flags, backupSource } = this.#options;
     await reads.wait();
-    const flagValues = formatSettings(flags);
-    const settings = CLUSTER_SETTINGS.map((name) => {
-      const cluster = state.settings.rawValues.get(name) ?? "";
+    const backupFlags = backupSource && formatBackupValues(backupSource.flags);
+    const flagValues = new Map([...formatSettings(flags), ...Object.entries(backupFlags ?? {})]);
+    const settings = [...CLUSTER_SETTINGS, ...BACKUP_SETTINGS].map((name) => {
+      const cluster = isBackupSetting(name)
+        ? (state.backup.record.settings.find(({ flag }) => flag === name)?.value ?? "")
+        : (state.settings.rawValues.get(name) ?? "");
       return SettingState.create({ name, cluster, own: flagValues.get(name) ?? "" });
     });
     return SettingsListResponse.create({ settings });

@@ -1,4 +1,6 @@
 import {
+  BACKUP_SETTINGS,
+  type BackupSetting,
   CLUSTER_SETTINGS,
   type ClusterSetting,
   EtcdError,
@@ -9,7 +11,8 @@ import {
 } from "@kvorum/proto";
 import { parseCompaction } from "../../config/auto-compaction.ts";
 import { nearestName } from "../../config/nearest-name.ts";
-import { quote } from "../../lib/value-error.ts";
+import { quote, ValueError } from "../../lib/value-error.ts";
+import { isKnownBackupSetting, normalizeBackupSetting } from "./backup-values.ts";
 import {
   formatSettings,
   parseCount,
@@ -19,6 +22,7 @@ import {
   type RawSettings,
 } from "./setting-values.ts";
 
+const ALL_SETTINGS: readonly string[] = [...CLUSTER_SETTINGS, ...BACKUP_SETTINGS];
 const MODE = "auto-compaction-mode";
 const RETENTION = "auto-compaction-retention";
 
@@ -71,10 +75,14 @@ export function checkChange(
   const names = [...set.map(({ flag }) => flag), ...unset];
   if (names.length === 0) throw invalidArgument("the request specifies no settings");
   for (const [position, name] of names.entries()) {
-    if (!isSetting(name)) throw unknownSettingError(name);
+    if (!ALL_SETTINGS.includes(name)) throw unknownSettingError(name);
     if (names.indexOf(name) !== position) throw invalidArgument(`${name} is specified twice`);
   }
+  const backup = set.flatMap(({ flag, value }) =>
+    isKnownBackupSetting(flag) ? [[flag, checkBackupValue(flag, value)] as const] : [],
+  );
   for (const { flag, value } of set) {
+    if (isKnownBackupSetting(flag)) continue;
     const { expected, accepts } = SETTING_RULES[flag as ClusterSetting];
     if (!accepts(value)) throw invalidArgument(`${flag} must be ${expected}, got ${quote(value)}`);
   }
@@ -83,7 +91,7 @@ export function checkChange(
   const next = completeCompactionPair(requested, isCompactionUnset ? new Map() : current);
   const removed = new Set([...unset, ...(isCompactionUnset ? [MODE, RETENTION] : [])]);
   return SettingsChangeRequest.create({
-    set: [...formatSettings(parseSettings(next))].map(([flag, value]) =>
+    set: [...formatSettings(parseSettings(next)), ...backup].map(([flag, value]) =>
       Setting.create({ flag, value }),
     ),
     unset: [...removed].filter((name) => !next.has(name)),
@@ -105,15 +113,19 @@ function completeCompactionPair(requested: RawSettings, current: RawSettings): R
   return new Map([...requested, [MODE, mode], [RETENTION, retention]]);
 }
 
-function isSetting(name: string): name is ClusterSetting {
-  return (CLUSTER_SETTINGS as readonly string[]).includes(name);
+function checkBackupValue(name: BackupSetting, text: string): string {
+  try {
+    return normalizeBackupSetting(name, text);
+  } catch (error) {
+    throw error instanceof ValueError ? invalidArgument(`${name}: ${error.message}`) : error;
+  }
 }
 
 function unknownSettingError(name: string): EtcdError {
-  const nearest = nearestName(name.replace(/^--/, ""), CLUSTER_SETTINGS);
+  const nearest = nearestName(name.replace(/^--/, ""), ALL_SETTINGS);
   const hint =
     nearest === undefined
-      ? `valid settings are ${CLUSTER_SETTINGS.join(", ")}`
+      ? `valid settings are ${ALL_SETTINGS.join(", ")}`
       : `did you mean ${nearest}?`;
   return invalidArgument(`unknown cluster setting ${quote(name)}: ${hint}`);
 }

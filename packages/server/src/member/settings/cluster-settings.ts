@@ -2,9 +2,10 @@
  * Cluster-wide settings that override each member's flags: a replicated map of names to strings, which
  * changes only when log entries are applied.
  *
- * It is stored in etcd's `cluster` bucket, so backups include it. etcd ignores unknown keys in that bucket.
+ * It is stored in etcd's `cluster` bucket, so backups include it. etcd ignores unknown keys in that bucket. The
+ * settings of continuous backup must stay out of backups, so `BackupStore` holds those.
  */
-import type { SettingsChangeRequest } from "@kvorum/proto";
+import { isBackupSetting, type SettingsChangeRequest } from "@kvorum/proto";
 import type { Backend } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { type PartialSettings, type RawSettings, parseSettings } from "./setting-values.ts";
@@ -36,7 +37,7 @@ export class ClusterSettings {
   /** Applies a log entry. */
   change({ set, unset }: SettingsChangeRequest): void {
     const rawValues = new Map(this.#rawValues);
-    for (const { flag, value } of set) rawValues.set(flag, value);
+    for (const { flag, value } of set) if (!isBackupSetting(flag)) rawValues.set(flag, value);
     for (const name of unset) rawValues.delete(name);
     this.#rawValues = rawValues;
     this.#values = parseSettings(rawValues);

@@ -1,6 +1,6 @@
 /** `backup now`: requests a full snapshot and waits until it is archived. */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { BackupProgress, BackupStatus } from "@kvorum/proto";
+import { type BackupProgress, BackupState, type BackupStatus } from "@kvorum/proto";
 import { isTransient } from "../../../bulk/run-bulk-change.ts";
 import type { Command } from "../../../command.ts";
 import { CtlError } from "../../../ctl-error.ts";
@@ -19,7 +19,7 @@ const POLL_MS = 200;
 const FAILURE_MS_MAX = 30_000;
 
 function findProblem({ archiver, progress }: BackupStatus): string | undefined {
-  if (archiver === "") return "the cluster has no archiver; start a member with --backup-to";
+  if (archiver === "") return "the cluster has no archiver; start a member that has a backup location";
   return progress?.error ? `the archiver ${archiver} is failing: ${progress.error}` : undefined;
 }
 
@@ -33,8 +33,11 @@ async function waitForSnapshot(session: Session, index: number): Promise<BackupP
     try {
       const status = await readBackupStatus(session, "continuous backup");
       const { progress } = status;
-      if (progress !== undefined && progress.snapshotIndex >= index) return progress;
       problem = findProblem(status);
+      if (progress !== undefined && progress.snapshotIndex >= index) {
+        if (status.state !== BackupState.UNCHECKED) return progress;
+        problem = "it has not been found in the archive";
+      }
     } catch (error) {
       if (!isTransient(error)) throw error;
       problem = formatError(error);
@@ -56,7 +59,7 @@ export const backupNow: Command = async (context) => {
   await session.checkWritable();
   if (!(await readBackupStatus(session, "continuous backup")).enabled) {
     const text =
-      'continuous backup is not enabled; start the members with --backup-to, or use "snapshot save"';
+      'continuous backup is not enabled; run "config set backup-to URL", start the members with --backup-to, or use "snapshot save"';
     throw new CtlError(ExitCode.error, text);
   }
   const { index } = await session.call((options) => session.client.backup.snapshot(options));
