@@ -22,6 +22,7 @@ import {
   type DeleteRangeResponse,
   type InternalAuthenticateRequest,
   type InvitationChange,
+  isBackupSetting,
   type LeaseCheckpointRequest,
   type LeaseGrantRequest,
   type LeaseGrantResponse,
@@ -180,7 +181,7 @@ export const ENTRY_KINDS: { readonly [K in RaftRequestKind]: EntryKind<Messages[
   invitation: { capability: "invitations", authorize: requireRoot, isArchived: false },
   settingsChange: {
     capability: ({ set }) =>
-      set.some(({ flag }) => flag.startsWith("backup-")) ? "backup-settings" : "settings",
+      set.some(({ flag }) => isBackupSetting(flag)) ? "backup-settings" : "settings",
     authorize: requireRoot,
     isArchived: true,
   },
