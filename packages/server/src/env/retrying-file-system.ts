@@ -1,5 +1,5 @@
 /** A file system whose mutations block and retry while the disk is full, instead of failing. */
-import type { File, FileStat, FileSystem, OpenOptions } from "./file-system.ts";
+import type { DiskSpace, File, FileStat, FileSystem, OpenOptions } from "./file-system.ts";
 
 /** Retries an operation as long as it fails because the disk is full. */
 export interface RetryPolicy {
@@ -12,6 +12,7 @@ export interface RetryPolicy {
  */
 export class RetryingFileSystem implements FileSystem {
   readonly uid: number;
+  readonly space?: (path: string) => Promise<DiskSpace>;
   readonly #inner: FileSystem;
   readonly #retryPolicy: RetryPolicy;
 
@@ -19,6 +20,7 @@ export class RetryingFileSystem implements FileSystem {
     this.#inner = inner;
     this.#retryPolicy = retryPolicy;
     this.uid = inner.uid;
+    if (inner.space !== undefined) this.space = inner.space.bind(inner);
   }
 
   async open(path: string, options: OpenOptions = {}): Promise<File> {

@@ -41,8 +41,9 @@ async function setUp() {
 test("large groups are written once, and a small group after them zeroes the space ahead", async () => {
   const { append } = await setUp();
   const written = (await append(41, 100_000)).reduce((sum, bytes) => sum + bytes, 0);
-  assert.ok(written < 1.01 * 41 * 100_000, `${written} bytes`);
-  assert.deepEqual(await append(3, 100), [512 + 128 * 1024, 512, 512]);
+  // Each group takes 25 pages, and each new segment one more.
+  assert.ok(written < 1.01 * 41 * 25 * 4096, `${written} bytes`);
+  assert.deepEqual(await append(3, 100), [4096 + 128 * 1024, 4096, 4096]);
 });
 
 test("a power failure in a sparse segment loses no acknowledged entry", async () => {

@@ -11,6 +11,9 @@
  *                checkpoint  index, term
  *                snapshot    index, term
  *
+ * A padding record is a hard state record with the entry type `PADDING_TYPE`. It repeats the current hard state, so
+ * releases that do not know the type can read it.
+ *
  * A record stores its predecessor's checksum, so that it can be verified on its own, and the start of its
  * group. A group is written only after the previous one is on disk, so an intact record proves that
  * everything before its group was durable. This distinguishes a torn tail from corruption.
@@ -25,6 +28,8 @@ export const RECORD_HEADER_BYTES = 16;
 export const ENTRY_PREFIX_BYTES = 40;
 
 export const recordKinds = { entry: 1, hardState: 2, checkpoint: 3, snapshot: 4 } as const;
+
+export const PADDING_TYPE = 1;
 
 const HARD_STATE_PAYLOAD = 32;
 const POSITION_PAYLOAD = 24;
@@ -85,6 +90,10 @@ export function readFrame(bytes: Uint8Array, offset: number): Frame {
   const groupStart = offset - getUint32(bytes, offset + 12);
   const payloadEnd = payloadStart + length;
   return { status: "intact", crc, previousCrc, groupStart, payloadStart, payloadEnd, end };
+}
+
+export function isPadding(bytes: Uint8Array, payloadStart: number): boolean {
+  return bytes[payloadStart] === recordKinds.hardState && bytes[payloadStart + 1] === PADDING_TYPE;
 }
 
 /** Decodes the payload of an intact record, copying its data. Returns `undefined` if its kind or shape is unknown. */

@@ -3,10 +3,16 @@ import type { Env } from "../env/env.ts";
 import type { File } from "../env/file-system.ts";
 import { checkFile, type FileDamage, lostFile } from "../env/file-damage.ts";
 import { tryStat, writeFully } from "../env/file-io.ts";
-import type { LogHead } from "./write-group.ts";
+import { type LogHead, paddingGroup } from "./write-group.ts";
 import { SegmentAllocator } from "./segment-allocator.ts";
 import { BROKEN_SUFFIX } from "./segment-files.ts";
-import { encodeHeader, HEADER_BYTES, segmentName, type WalMetadata } from "./segment-header.ts";
+import {
+  encodeHeader,
+  HEADER_BYTES,
+  PAGE_BYTES,
+  segmentName,
+  type WalMetadata,
+} from "./segment-header.ts";
 
 /**
  * A write into a hole must also sync the file's extents. That would dominate the latency of a small group, so those
@@ -40,6 +46,8 @@ export interface OpenSegment {
   readonly capacity: number;
   /** The file may have a hole from this offset on. */
   readonly zeroedEnd: number;
+  /** True if the segment holds no records but padding. */
+  readonly isEmpty: boolean;
 }
 
 export interface SegmentChainOptions {
@@ -56,6 +64,7 @@ export class SegmentChain {
   #position: number;
   #capacity: number;
   #zeroedEnd: number;
+  #isEmpty: boolean;
   /** Bytes of large groups in the active segment. */
   #largeBytes = 0;
   #next: SegmentAllocator;
@@ -71,6 +80,7 @@ export class SegmentChain {
     this.#position = open.position;
     this.#capacity = open.capacity;
     this.#zeroedEnd = open.zeroedEnd;
+    this.#isEmpty = open.isEmpty;
     this.#next = this.#prepareNext(2);
   }
 
@@ -79,17 +89,29 @@ export class SegmentChain {
   }
 
   /** Creates the first segment in a directory that has none. It is durable when the promise resolves. */
-  static async create(options: SegmentChainOptions, head: LogHead): Promise<SegmentChain> {
+  static async create(
+    options: SegmentChainOptions,
+    head: LogHead,
+  ): Promise<{ chain: SegmentChain; head: LogHead }> {
     const { env, directory, sizes } = options;
     const allocator = new SegmentAllocator(env.fs, env.clock, directory, sizes.firstSegmentBytes);
     await allocator.fill();
     const segment = await installSegment(options, allocator, 0, head);
-    return new SegmentChain(options, [segment.info], segment);
+    return { chain: new SegmentChain(options, [segment.info], segment), head: segment.head };
   }
 
-  /** Writes a group durably. `head` is the state of the log before the group. */
-  async write(bytes: Uint8Array, head: LogHead): Promise<void> {
-    if (this.#position + bytes.length > this.#capacity) await this.cut(head, 2);
+  /** The size of all segments, without the unused part of the active one. */
+  get bytes(): number {
+    return this.#segments.slice(0, -1).reduce((sum, { size }) => sum + size, this.#position);
+  }
+
+  /** Reports whether a group of this size needs a `cut` first. An empty segment is extended instead. */
+  isTooFullFor(bytes: number): boolean {
+    return !this.#isEmpty && this.#position + bytes > this.#capacity;
+  }
+
+  /** Writes a group of whole pages durably. */
+  async write(bytes: Uint8Array): Promise<void> {
     if (this.#position + bytes.length > this.#capacity) {
       await this.#extend(this.#position + bytes.length);
     }
@@ -103,6 +125,7 @@ export class SegmentChain {
     if (needsZeros) this.#zeroedEnd = this.#position + data.length;
     if (isLarge) this.#largeBytes += bytes.length;
     this.#position = end;
+    this.#isEmpty = false;
     // The next segment is likely to get the same mix of groups as this one.
     if (2 * this.#largeBytes < end) this.#next.advance(end / this.#capacity);
   }
@@ -153,27 +176,24 @@ export class SegmentChain {
 
   /** Creates the next segment's file, so that a cut blocks writes for less time. */
   async prepareCut(): Promise<void> {
-    if (this.#position > HEADER_BYTES) await this.#next.take();
+    if (!this.#isEmpty) await this.#next.take();
   }
 
   /**
    * Truncates the current segment after its last group and switches to the preallocated one. Does nothing if the
    * current segment is empty. The next segment to be preallocated is `growth` times as large. The default is 1, because
-   * an early cut is no sign that larger segments are needed.
+   * an early cut is no sign that larger segments are needed. Resolves to the state of the log after the new segment's
+   * padding.
    */
-  async cut(head: LogHead, growth = 1): Promise<void> {
-    if (this.#position <= HEADER_BYTES) return;
+  async cut(head: LogHead, growth = 1): Promise<LogHead> {
+    if (this.#isEmpty) return head;
     const active = this.#segments.pop()!;
     this.#segments.push({ ...active, size: this.#position });
     await this.#next.take();
     await this.#file.truncate(this.#position);
     await this.#file.datasync();
-    const { info, file, inode, position, capacity, zeroedEnd } = await installSegment(
-      this.#options,
-      this.#next,
-      active.sequence + 1,
-      head,
-    );
+    const installed = await installSegment(this.#options, this.#next, active.sequence + 1, head);
+    const { info, file, inode, position, capacity, zeroedEnd } = installed;
     await this.#file.close();
     this.#segments.push(info);
     this.#file = file;
@@ -182,7 +202,9 @@ export class SegmentChain {
     this.#capacity = capacity;
     this.#zeroedEnd = zeroedEnd;
     this.#largeBytes = 0;
+    this.#isEmpty = true;
     this.#next = this.#prepareNext(growth);
+    return installed.head;
   }
 
   /**
@@ -204,9 +226,10 @@ export class SegmentChain {
 
 interface InstalledSegment extends OpenSegment {
   readonly info: SegmentInfo;
+  readonly head: LogHead;
 }
 
-/** Writes the header to a preallocated file and renames it. Both are durable when the promise resolves. */
+/** Writes the header, padded to a page, to a preallocated file and renames it. Both are durable when the promise resolves. */
 async function installSegment(
   options: SegmentChainOptions,
   allocator: SegmentAllocator,
@@ -217,12 +240,14 @@ async function installSegment(
   const file = await allocator.take();
   const { last: previous, hardState, checkpoint, chain } = head;
   const header = encodeHeader({ metadata, sequence, previous, hardState, checkpoint, chain });
-  await writeFully(file, header, 0);
+  const padding = paddingGroup(head, PAGE_BYTES - HEADER_BYTES);
+  await writeFully(file, Buffer.concat([header, padding.bytes]), 0);
   const path = `${directory}/${segmentName(sequence, previous.index + 1)}`;
   await env.fs.rename(allocator.path, path);
   await env.fs.syncDirectory(directory);
   const { size: capacity, zeroedBytes: zeroedEnd } = allocator;
   const info = { sequence, path, previousIndex: previous.index, size: capacity };
   const { inode } = await env.fs.stat(path);
-  return { info, file, inode, position: HEADER_BYTES, capacity, zeroedEnd };
+  const open = { file, inode, position: PAGE_BYTES, capacity, zeroedEnd, isEmpty: true };
+  return { ...open, info, head: padding.head };
 }

@@ -24,8 +24,10 @@ import { CorruptionError } from "../lib/corruption-error.ts";
 import { crc32c } from "../lib/crc32c.ts";
 import type { HardState } from "../raft/messages.ts";
 
-/** The unit that a disk writes atomically. Groups and headers are aligned to it. */
+/** The smallest unit that a disk writes atomically, and the alignment that readers require of groups. */
 export const SECTOR_BYTES = 512;
+/** The largest such unit. A power failure can destroy all of one that is being written, so groups never share one. */
+export const PAGE_BYTES = 4096;
 export const HEADER_BYTES: number = SECTOR_BYTES;
 
 const MAGIC: Uint8Array = Buffer.from("KVRMWAL\n", "latin1");

@@ -1,7 +1,7 @@
 /** Reads the records of one segment, and validates how it ends. */
 import { CorruptionError } from "../lib/corruption-error.ts";
 import { readSeal } from "./header-seal.ts";
-import { decodePayload, readFrame, type WalRecord } from "./record.ts";
+import { decodePayload, isPadding, readFrame, type WalRecord } from "./record.ts";
 import { isZero } from "../lib/bytes.ts";
 import { HEADER_BYTES, SECTOR_BYTES } from "./segment-header.ts";
 import { classifyTail, type ReadStop } from "./tail.ts";
@@ -21,6 +21,8 @@ export interface SegmentContent {
   readonly end: number;
   /** Checksum of the last record. */
   readonly chain: number;
+  /** The end of the last record that is not padding, or of the header if there is none. */
+  readonly dataEnd: number;
   /** State of the space after `end`. */
   readonly tail: "clean" | "torn";
 }
@@ -34,6 +36,7 @@ class SegmentReader {
   /** The offset of the last good record. */
   #lastRecordOffset: number | undefined;
   groupStart: number = HEADER_BYTES;
+  dataEnd: number = HEADER_BYTES;
   #chain: number;
 
   constructor(bytes: Uint8Array, path: string, chain: number, visit: RecordVisitor) {
@@ -109,6 +112,8 @@ class SegmentReader {
     if (record === undefined) {
       throw new CorruptionError(this.#path, this.#offset, "a record of unknown kind or shape");
     }
+    if (isPadding(this.#bytes, payloadStart)) return;
+    this.dataEnd = payloadEnd;
     this.#visit(record, this.#offset);
   }
 }
@@ -135,11 +140,13 @@ export function readSegment(
   const stop = reader.read();
   const end = Math.ceil(stop.offset / SECTOR_BYTES) * SECTOR_BYTES;
   const maybeUnsyncedStart = reader.endsWithSeal ? reader.groupStart : HEADER_BYTES;
+  const { dataEnd } = reader;
+  const content = { maybeUnsyncedStart, goodEnd: stop.offset, end, dataEnd, chain: stop.chain };
   if (!isLast) {
     if (stop.offset !== bytes.length) throw new CorruptionError(path, stop.offset, stop.reason);
-    return { maybeUnsyncedStart, goodEnd: stop.offset, end, chain: stop.chain, tail: "clean" };
+    return { ...content, tail: "clean" };
   }
   const tail = classifyTail(bytes, stop);
   if (tail.kind === "corrupt") throw new CorruptionError(path, stop.offset, tail.reason);
-  return { maybeUnsyncedStart, goodEnd: stop.offset, end, chain: stop.chain, tail: tail.kind };
+  return { ...content, tail: tail.kind };
 }

@@ -85,7 +85,7 @@ async function countOperations(): Promise<number> {
 async function crashAt(
   env: TestEnv,
   n: number,
-  crashMode: "before" | CrashOutcome,
+  crashMode: "before" | "torn" | CrashOutcome,
   prng: Prng,
   body: (fs: FaultFileSystem) => Promise<void>,
 ): Promise<void> {
@@ -101,6 +101,7 @@ async function crashAt(
         crash("random");
         return { kind: "hang" };
       }
+      if (crashMode === "torn") return { kind: "torn", act: () => crash("random") };
       return { kind: "last", act: () => crash(crashMode) };
     });
     body(fs).then(resolve, reject);
@@ -138,7 +139,7 @@ async function verify(env: TestEnv, progress: Progress, where: string): Promise<
   await reopened.wal.close();
 }
 
-for (const crashMode of ["before", "random", "lost", "kept"] as const) {
+for (const crashMode of ["before", "torn", "random", "lost", "kept"] as const) {
   test(`nothing acknowledged is lost, whichever operation a crash interrupts (${crashMode})`, async () => {
     const operations = await countOperations();
     assert.ok(operations > 30, `only ${operations} operations`);
@@ -158,13 +159,13 @@ for (const crashMode of ["before", "random", "lost", "kept"] as const) {
 test("the log recovers from a crash during crash recovery", async () => {
   const operations = await countOperations();
   for (let n = 0; n < operations; n++) {
-    for (let second = 0; second < 4; second++) {
+    for (let second = 0; second < 10; second++) {
       const env = createTestEnv();
       const progress: Progress = { acked: [], inFlight: [] };
       const prng = new Prng(n * 100 + second);
       await crashAt(env, n, "random", prng, (fs) => runScript(env, fs, progress));
       if (!(await hasWal(env.fs, "wal"))) continue;
-      await crashAt(env, second, "random", prng, async (fs) => {
+      await crashAt(env, second, n % 2 === 0 ? "torn" : "random", prng, async (fs) => {
         await (await openWal({ ...env, fs }, "wal", sizes)).wal.close();
       });
       await verify(env, progress, `operation ${n}, then ${second}`);

@@ -304,7 +304,7 @@ test("a dump shows every record with its position", async () => {
   for await (const item of dumpWal(env.fs, "wal")) {
     items.push(item.kind === "record" ? `${item.record.kind}@${item.offset}` : item.kind);
   }
-  assert.deepEqual(items, ["segment", "entry@512", "entry@576", "hardState@640"]);
+  assert.deepEqual(items, ["segment", "entry@4096", "entry@4160", "hardState@4224"]);
 });
 
 test("random operations with random reopens match a simple model", async () => {

@@ -16,9 +16,9 @@ import { createDeferred } from "../lib/deferred.ts";
 import { toError } from "../lib/error-code.ts";
 import type { Entry, HardState } from "../raft/messages.ts";
 import { WalError } from "./errors.ts";
-import { WriteGroup, type LogHead } from "./write-group.ts";
+import { type LogHead, paddingGroup, WriteGroup } from "./write-group.ts";
 import type { SegmentChain } from "./segment-chain.ts";
-import type { LogPosition } from "./segment-header.ts";
+import { type LogPosition, PAGE_BYTES } from "./segment-header.ts";
 
 /** A sync that takes longer than this logs a warning. */
 const SLOW_WRITE_MS = 1000;
@@ -76,6 +76,7 @@ export class Wal {
   #failure: WalError | undefined;
   /** True if the next group must start a new segment. */
   #isCutDue = false;
+  #hasWritten = false;
   #closed = false;
 
   constructor(deps: WalDeps) {
@@ -92,6 +93,11 @@ export class Wal {
   /** The in-flight write, or `undefined` if there is none. Returns the same object until that write completes. */
   get inFlight(): WalWrite | undefined {
     return this.#inFlight;
+  }
+
+  /** The size of the log on disk. A small group takes a whole page, so this can far exceed the size of the entries. */
+  get bytes(): number {
+    return this.#deps.chain.bytes;
   }
 
   /** The error that poisoned the log, or `undefined` if it is healthy. */
@@ -167,7 +173,16 @@ export class Wal {
     this.#closed = true;
     await this.#writing;
     await this.#releasing;
-    if (this.#failure === undefined) await this.#deps.chain.close();
+    if (this.#failure !== undefined) return;
+    const { chain } = this.#deps;
+    try {
+      // The next start rewrites the last group. If that is only padding, it need not copy the segment to do so safely.
+      if (this.#hasWritten && !chain.isTooFullFor(PAGE_BYTES)) {
+        await chain.write(paddingGroup(this.#durable, PAGE_BYTES).bytes);
+      }
+    } finally {
+      await chain.close();
+    }
   }
 
   #checkWritable(): WalError | undefined {
@@ -208,8 +223,10 @@ export class Wal {
     // Let other appends from the current synchronous run join the first group.
     await Promise.resolve();
     while (this.#filling.waiters.length > 0) {
-      const group = this.#swap();
+      const group = this.#filling;
       try {
+        if (this.#isCutDue || this.#deps.chain.isTooFullFor(group.paddedLength)) await this.#cut();
+        this.#swap();
         await this.#writeGroup(group);
       } catch (error) {
         const failure = this.#fail(error);
@@ -225,29 +242,34 @@ export class Wal {
     this.#writing = undefined;
   }
 
+  /** Starts a new segment for the filling group, which keeps accepting records meanwhile. */
+  async #cut(): Promise<void> {
+    const growth = this.#isCutDue ? 1 : 2;
+    this.#isCutDue = false;
+    // A disk stall here blocks all appends, so it must be visible to the leader's stall detection.
+    this.#inFlight = { lastIndex: this.last.index };
+    this.#durable = await this.#deps.chain.cut(this.#durable, growth);
+    this.#inFlight = undefined;
+    this.#filling.rechain(this.#durable.chain);
+  }
+
   /** Closes the filling group and starts the next one. */
-  #swap(): WriteGroup {
+  #swap(): void {
     const group = this.#filling;
+    group.padTo(group.paddedLength);
     this.#filling = this.#spare;
     this.#filling.reset(group.head);
     this.#spare = group;
-    return group;
   }
 
   async #writeGroup(group: WriteGroup): Promise<void> {
     const bytes = group.toBytes();
     const { clock, chain, observe } = this.#deps;
-    if (this.#isCutDue) {
-      this.#isCutDue = false;
-      // A disk stall here blocks all appends, so it must be visible to the leader's stall detection.
-      this.#inFlight = { lastIndex: group.head.last.index };
-      await chain.cut(this.#durable);
-      this.#inFlight = undefined;
-    }
     if (bytes.length === 0) return;
     const start = clock.monotonicMs();
     this.#inFlight = { lastIndex: group.head.last.index };
-    await chain.write(bytes, this.#durable);
+    await chain.write(bytes);
+    this.#hasWritten = true;
     this.#inFlight = undefined;
     const durationMs = clock.monotonicMs() - start;
     observe?.({ bytes: bytes.length, durationSeconds: durationMs / 1000 });

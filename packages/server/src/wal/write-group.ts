@@ -1,11 +1,17 @@
 import { fail } from "../lib/assert.ts";
-import { putBigUint64, putUint32, putUint64 } from "../lib/bytes.ts";
+import { getUint32, putBigUint64, putUint32, putUint64 } from "../lib/bytes.ts";
 import { crc32c } from "../lib/crc32c.ts";
 import type { Deferred } from "../lib/deferred.ts";
 import { ENTRY_TYPES, type Entry, type HardState } from "../raft/messages.ts";
 import { sealHeader } from "./header-seal.ts";
-import { ENTRY_PREFIX_BYTES, alignTo8, RECORD_HEADER_BYTES, recordKinds } from "./record.ts";
-import { SECTOR_BYTES, type LogPosition } from "./segment-header.ts";
+import {
+  ENTRY_PREFIX_BYTES,
+  alignTo8,
+  PADDING_TYPE,
+  RECORD_HEADER_BYTES,
+  recordKinds,
+} from "./record.ts";
+import { PAGE_BYTES, SECTOR_BYTES, type LogPosition } from "./segment-header.ts";
 
 const INITIAL_BYTES = 64 * 1024;
 /** A buffer that has grown beyond this size is not reused for the next group. */
@@ -74,6 +80,34 @@ export class WriteGroup {
     return this.#buffer.subarray(0, end);
   }
 
+  /**
+   * Extends the group to `bytes`, a multiple of the sector size. Readers take an empty sector for the end of the log,
+   * so each gets a padding record.
+   */
+  padTo(bytes: number): void {
+    for (;;) {
+      this.#length = this.toBytes().length;
+      if (this.#length >= bytes) return;
+      this.#addHardState(this.#hardState, PADDING_TYPE);
+    }
+  }
+
+  /** The size of the group once it is padded to whole pages. */
+  get paddedLength(): number {
+    return Math.ceil(this.#length / PAGE_BYTES) * PAGE_BYTES;
+  }
+
+  /** Makes the records, which must not be padded yet, follow a record with the checksum `chain`. */
+  rechain(chain: number): void {
+    this.#chain = chain;
+    for (let offset = 0; offset < this.#length; ) {
+      const end = offset + RECORD_HEADER_BYTES + alignTo8(getUint32(this.#buffer, offset + 8));
+      putUint32(this.#buffer, offset + 4, this.#chain);
+      this.#sealRecord(offset, end);
+      offset = end;
+    }
+  }
+
   addEntry(entry: Entry): void {
     const { data } = entry;
     const offset = this.#beginRecord(
@@ -90,7 +124,12 @@ export class WriteGroup {
   }
 
   addHardState(hardState: HardState): void {
+    this.#addHardState(hardState, 0);
+  }
+
+  #addHardState(hardState: HardState, type: number): void {
     const offset = this.#beginRecord(recordKinds.hardState, 32);
+    this.#buffer[offset + 17] = type;
     putUint64(this.#buffer, offset + 24, hardState.term);
     putBigUint64(this.#buffer, offset + 32, hardState.vote);
     putUint64(this.#buffer, offset + 40, hardState.commit);
@@ -133,9 +172,9 @@ export class WriteGroup {
     return offset;
   }
 
-  #sealRecord(offset: number): void {
-    sealHeader(this.#buffer, offset, this.#length);
-    this.#chain = crc32c(this.#buffer, 0, offset + 4, this.#length);
+  #sealRecord(offset: number, end = this.#length): void {
+    sealHeader(this.#buffer, offset, end);
+    this.#chain = crc32c(this.#buffer, 0, offset + 4, end);
     putUint32(this.#buffer, offset, this.#chain);
   }
 
@@ -147,6 +186,13 @@ export class WriteGroup {
       this.#buffer = grown;
     }
   }
+}
+
+/** Returns a group of `bytes` bytes that holds only padding, and the state of the log after it. */
+export function paddingGroup(head: LogHead, bytes: number): { bytes: Uint8Array; head: LogHead } {
+  const group = new WriteGroup(head);
+  group.padTo(bytes);
+  return { bytes: group.toBytes(), head: group.head };
 }
 
 function encodeEntryType(entry: Entry): number {

@@ -5,6 +5,8 @@
 import type { File, FileStat, FileSystem, OpenOptions } from "../file-system.ts";
 import { FileSystemError, MemoryFile } from "../memory-file-system.ts";
 
+const SECTOR_BYTES = 4096;
+
 export type OperationKind =
   | "open"
   | "read"
@@ -55,6 +57,11 @@ export type Fault =
   | { readonly kind: "cached"; readonly code: string }
   /** Writes only the first `bytes` bytes and resolves to that count. */
   | { readonly kind: "short"; readonly bytes: number }
+  /**
+   * A power failure destroys the first 4 KiB sector of a write, including the bytes that the write does not change. Then
+   * `act` runs. The call never settles.
+   */
+  | { readonly kind: "torn"; readonly act: () => void }
   /** The operation is not performed, and the call never settles. */
   | { readonly kind: "hang" }
   /** Starts the operation and runs `act` before it completes. The call never settles. */
@@ -63,6 +70,7 @@ export type Fault =
 /** Per-operation hooks needed to inject some of the faults. */
 export interface FaultHooks<T> {
   readonly short?: (bytes: number) => Promise<T>;
+  readonly tear?: () => Promise<void>;
   readonly file?: File;
 }
 
@@ -151,6 +159,9 @@ export class FaultFileSystem implements FileSystem {
       }
       case "short":
         return hooks.short === undefined ? operation() : hooks.short(fault.bytes);
+      case "torn":
+        void (hooks.tear?.() ?? Promise.resolve()).then(fault.act);
+        return new Promise<T>(() => undefined);
       case "hang":
         return new Promise<T>(() => undefined);
       case "last":
@@ -185,6 +196,7 @@ class FaultFile implements File {
   write(data: Uint8Array, position: number): Promise<number> {
     return this.#fs.guard("write", this.path, () => this.#inner.write(data, position), {
       short: (bytes) => this.#inner.write(data.subarray(0, bytes), position),
+      tear: () => this.#destroySector(position),
       file: this.#inner,
     });
   }
@@ -192,8 +204,14 @@ class FaultFile implements File {
   writev(parts: readonly Uint8Array[], position: number): Promise<number> {
     return this.#fs.guard("write", this.path, () => this.#inner.writev(parts, position), {
       short: (bytes) => this.#inner.write(Buffer.concat(parts).subarray(0, bytes), position),
+      tear: () => this.#destroySector(position),
       file: this.#inner,
     });
+  }
+
+  async #destroySector(position: number): Promise<void> {
+    await this.#inner.write(new Uint8Array(SECTOR_BYTES), position - (position % SECTOR_BYTES));
+    await this.#inner.datasync();
   }
 
   datasync(): Promise<void> {

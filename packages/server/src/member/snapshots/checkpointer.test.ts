@@ -34,6 +34,7 @@ function setUp(entryBytes = 0, catchupEntries = 5, logBytesMax?: number): Fixtur
   const previous = { index: 0, term: 0 };
   const stableLog = new StableLog({ previous, entries, hardState, checkpoint: metadataAt(0) });
   const wal = {
+    bytes: 0,
     append: ({ checkpoint }: WalAppend) => {
       events.push(`note ${checkpoint?.index}`);
       return Promise.resolve();
@@ -63,7 +64,7 @@ function setUp(entryBytes = 0, catchupEntries = 5, logBytesMax?: number): Fixtur
     onCaughtUp: () => events.push("relieved"),
     onFatal: (error) => events.push(`fatal: ${(error as Error).message}`),
   });
-  return { time, checkpointer, stableLog, state, events };
+  return { time, checkpointer, stableLog, state, events, wal };
 }
 
 test("applied entries are checkpointed promptly, but the log is released only periodically", async () => {
@@ -79,6 +80,15 @@ test("applied entries are checkpointed promptly, but the log is released only pe
   await time.run(2_000);
   assert.deepEqual(events, ["checkpoint 30", "note 30", "relieved", "release 25"]);
   assert.equal(stableLog.firstIndex(), 26);
+});
+
+test("a large WAL is released before the entry count is reached", async () => {
+  const { time, checkpointer, state, events, wal } = setUp();
+  state.applied = 10;
+  wal.bytes = 300 * MIB;
+  checkpointer.onApplied();
+  await time.run(1_000);
+  assert.equal(events.at(-1), "release 5");
 });
 
 test("an oversized log retains its newest entries for followers", async () => {

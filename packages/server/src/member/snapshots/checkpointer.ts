@@ -15,7 +15,7 @@ export interface CheckpointerOptions {
   readonly clock: Clock;
   readonly backend: () => Pick<Backend, "pendingBytes">;
   readonly stableLog: StableLog;
-  readonly wal: Pick<Wal, "append" | "release">;
+  readonly wal: Pick<Wal, "append" | "bytes" | "release">;
   /** Writes a checkpoint and returns its position, or undefined if the state was replaced in the meantime. */
   readonly checkpoint: () => Promise<SnapshotMetadata | undefined>;
   /** `--snapshot-count`: the number of entries between log compactions. */
@@ -156,7 +156,9 @@ export class Checkpointer {
     const { index, term } = checkpoint;
     const { logBytesMax = LOG_BYTES_MAX } = this.#options;
     const isLarge = stableLog.bytes > logBytesMax;
-    if (index - this.#lastCompactionIndex < snapshotCount && !isLarge) return;
+    // An entry that is synced alone takes a whole page of the WAL.
+    const isDue = index - this.#lastCompactionIndex >= snapshotCount || wal.bytes > LOG_BYTES_MAX;
+    if (!isDue && !isLarge) return;
     this.#lastCompactionIndex = index;
     const bySize = isLarge
       ? Math.min(index, stableLog.indexRetaining(logBytesMax * RETAINED_FRACTION))

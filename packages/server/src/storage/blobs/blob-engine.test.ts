@@ -337,7 +337,24 @@ test("an append does not write to a sector that holds earlier blocks", async () 
   await engine.write(append(model, 4, 3));
   const [name] = await blobFiles();
   const content = Buffer.from(await readFile(memory, `store/${name}`));
-  assert.deepEqual([content.indexOf("block 3;"), content.indexOf("block 4;")], [200, 512]);
+  assert.deepEqual([content.indexOf("block 3;"), content.indexOf("block 4;")], [200, 4096]);
   assert.deepEqual(await scan(engine), model);
   await engine.close();
+});
+
+test("an append that destroys a 4 KiB sector leaves earlier blocks intact", async () => {
+  const { memory, fs, open } = await setUp({ fileBytes: 1 << 20 });
+  const model: Model = new Map();
+  const engine = await open();
+  await engine.write(append(model, 0, 5));
+  await new Promise<void>((act) => {
+    fs.decide = faultAt(
+      0,
+      { kind: "torn", act },
+      ({ kind, path }) => kind === "write" && path.endsWith(".blob"),
+    );
+    void engine.write(append(new Map(), 5, 5));
+  });
+  memory.crash("lost", new Prng(1));
+  await assertHolds(await open(), model);
 });

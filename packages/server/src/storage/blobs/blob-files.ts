@@ -23,7 +23,8 @@ const STORE_FRACTION_PER_FILE = 1 / 32;
 const FILE_BYTES_MAX = 1024 ** 3;
 
 /** A torn write can destroy any sector that it touches, so an append never shares one with durable blocks. */
-const SECTOR_BYTES = 512;
+const SECTOR_BYTES = 4096;
+const ZEROS = new Uint8Array(SECTOR_BYTES);
 
 export class BlobFile {
   readonly number: number;
@@ -222,7 +223,9 @@ export class BlobAppender {
     if (file.size >= Math.max(this.#fileBytes, share)) file.isSealed = true;
     try {
       if ((await file.handle!.stat()).size < file.durableBytes) file.wasTruncated = true;
-      await writevFully(file.handle!, blocks, start);
+      // Extending a file that ends within a sector could make the file system write that sector again.
+      const padding = ZEROS.subarray(0, (SECTOR_BYTES - (file.size % SECTOR_BYTES)) % SECTOR_BYTES);
+      await writevFully(file.handle!, [...blocks, padding], start);
       await file.handle!.datasync();
       file.durableBytes = file.size;
     } catch (error) {

@@ -6,7 +6,7 @@ import type { WalEnv } from "../open-wal.ts";
 
 export const metadata = { clusterId: 0xabcdn, nodeId: 0xffff_ffff_ffff_fff0n };
 /** Small segments, so that short tests span several. */
-export const sizes = { segmentBytes: 8192, firstSegmentBytes: 4096 };
+export const sizes = { segmentBytes: 16_384, firstSegmentBytes: 12_288 };
 export const sync = { sync: true };
 
 export interface TestEnv extends WalEnv {
