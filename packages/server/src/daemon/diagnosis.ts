@@ -18,7 +18,7 @@ import type { Member } from "../member/member.ts";
 import type { ResourceLimits } from "./resource-limits.ts";
 
 export function getHealthDetails(
-  { unavailableReason: unavailable }: Pick<Member, "unavailableReason">,
+  { health: { unavailableReason: unavailable } }: Pick<Member, "health">,
   peers: readonly PeerLink[],
   config: Config,
   limits: Pick<ResourceLimits, "connections">,

@@ -2,7 +2,7 @@
  * A running member: the core, plus the services used by clients and peers. `start` returns once the member is
  * participating in Raft, and `ready` resolves once it can serve clients.
  */
-import { EtcdErrors, type EtcdStatus, type MemberFault } from "@kvorum/proto";
+import type { EtcdStatus } from "@kvorum/proto";
 import { isOutOfSpace } from "../env/out-of-space.ts";
 import { toError } from "../lib/error-code.ts";
 import { formatId } from "../membership/member.ts";
@@ -13,8 +13,7 @@ import { NONE } from "../raft/messages.ts";
 import { BackupService } from "./backup/backup-service.ts";
 import { StartError } from "./bootstrap/bootstrap.ts";
 import { describeLostEntries } from "./bootstrap/recovery-hints.ts";
-import { FENCED } from "./bootstrap/rescue-fence.ts";
-import { DIVERGED, DivergenceMonitor } from "./divergence/divergence-monitor.ts";
+import { DivergenceMonitor } from "./divergence/divergence-monitor.ts";
 import { HealthMonitor } from "./health/health-monitor.ts";
 import type { LogPosition } from "./log/stable-log.ts";
 import { MemberCore } from "./member-core.ts";
@@ -168,7 +167,7 @@ export class Member {
     this.#space = this.#createSpaceGuard();
     const components = { core: this.core, space: this.#space, disk: this.disk };
     const parts = { settings, deps, opened, ...components };
-    this.health = new HealthMonitor(parts, () => this.#knownFaults());
+    this.health = new HealthMonitor(parts, this);
     this.kv = createKv(parts);
     this.#leaseExpiry = createLeaseExpiry(parts);
     this.leases = createLeases(parts, this.#leaseExpiry);
@@ -297,28 +296,6 @@ export class Member {
   /** Transfers leadership if this member is the leader and there is another voter. Never rejects. */
   async transferLeadership(): Promise<void> {
     if (!this.#hasFailed) await this.leaderTransfer.transferLeadership();
-  }
-
-  /** Why this member cannot currently serve linearizable requests, or undefined if no reason is known. */
-  get unavailableReason(): string | undefined {
-    return this.#knownFaults()[0]?.message;
-  }
-
-  #knownFaults(): MemberFault[] {
-    if (this.rescues.isFenced) return [{ kind: "fenced", message: FENCED.message }];
-    if (this.divergence.isHalted) return [{ kind: "diverged", message: DIVERGED.message }];
-    const faults: MemberFault[] = [];
-    if (this.leaderLoss.isLost) {
-      faults.push({ kind: "noLeader", message: EtcdErrors.noLeader.message });
-    }
-    if (this.disk.isFull) {
-      const message = "the disk is full: writes are waiting for free space";
-      faults.push({ kind: "diskFull", message });
-    } else if (this.leaderTransfer.isDiskStalled) {
-      const message = "disk stall: the write-ahead log is not syncing";
-      faults.push({ kind: "diskStalled", message });
-    }
-    return faults;
   }
 
   /** Leaves Raft but keeps running, so that the member can report why. Requests that need a quorum fail with `reason`. */

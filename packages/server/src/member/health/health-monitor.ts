@@ -1,8 +1,10 @@
 /** Collects the faults of a member, for health checks and `kvorumctl status`. */
-import { AlarmType, type MemberFault, type MemberHealth } from "@kvorum/proto";
+import { AlarmType, EtcdErrors, type MemberFault, type MemberHealth } from "@kvorum/proto";
 import { checkFile } from "../../env/file-damage.ts";
 import { formatId } from "../../membership/member.ts";
 import { POINTER } from "../../storage/store-pointer.ts";
+import { FENCED } from "../bootstrap/rescue-fence.ts";
+import { DIVERGED } from "../divergence/divergence-monitor.ts";
 import type { MemberCore } from "../member-core.ts";
 import { electionTimeoutMs, type MemberDeps, type MemberSettings } from "../member-options.ts";
 import type { OpenedMember } from "../open-member.ts";
@@ -18,6 +20,14 @@ export interface HealthMonitorOptions {
   readonly disk: LowDiskMonitor;
 }
 
+/** The components that detect faults as part of their own work. */
+export interface FaultSources {
+  readonly rescues: { readonly isFenced: boolean };
+  readonly divergence: { readonly isHalted: boolean };
+  readonly leaderLoss: { readonly isLost: boolean };
+  readonly leaderTransfer: { readonly isDiskStalled: boolean };
+}
+
 /** A busy disk can take a second for one sync, however short the election timeout is. */
 const DISK_STALL_MS_MIN = 2_000;
 const APPLY_STALL_MS_MIN = 5_000;
@@ -29,14 +39,13 @@ const APPLY_STALLED: MemberFault = {
 
 export class HealthMonitor {
   readonly #options: HealthMonitorOptions;
-  /** The faults that the member's other components know of. */
-  readonly #knownFaults: () => readonly MemberFault[];
+  readonly #sources: FaultSources;
   readonly #storage: StorageMonitor;
   readonly #apply: ApplyStallDetector;
 
-  constructor(options: HealthMonitorOptions, knownFaults: () => readonly MemberFault[]) {
+  constructor(options: HealthMonitorOptions, sources: FaultSources) {
     this.#options = options;
-    this.#knownFaults = knownFaults;
+    this.#sources = sources;
     const { settings, deps, opened } = options;
     const { dataDirectory } = opened.store;
     const timeoutMs = electionTimeoutMs(settings);
@@ -58,6 +67,27 @@ export class HealthMonitor {
   get faults(): MemberFault[] {
     const apply = this.#apply.isStalled ? [APPLY_STALLED] : [];
     return [...this.#knownFaults(), ...this.#storage.faults, ...apply];
+  }
+
+  /** Why the member cannot currently serve linearizable requests, or undefined if no reason is known. */
+  get unavailableReason(): string | undefined {
+    return this.#knownFaults()[0]?.message;
+  }
+
+  #knownFaults(): MemberFault[] {
+    const { rescues, divergence, leaderLoss, leaderTransfer } = this.#sources;
+    if (rescues.isFenced) return [{ kind: "fenced", message: FENCED.message }];
+    if (divergence.isHalted) return [{ kind: "diverged", message: DIVERGED.message }];
+    const faults: MemberFault[] = [];
+    if (leaderLoss.isLost) faults.push({ kind: "noLeader", message: EtcdErrors.noLeader.message });
+    if (this.#options.disk.isFull) {
+      const message = "the disk is full: writes are waiting for free space";
+      faults.push({ kind: "diskFull", message });
+    } else if (leaderTransfer.isDiskStalled) {
+      const message = "disk stall: the write-ahead log is not syncing";
+      faults.push({ kind: "diskStalled", message });
+    }
+    return faults;
   }
 
   /** Checks the storage, and resolves to all faults. Never rejects. */
