@@ -1,6 +1,6 @@
 /** Tests LevelDB compactions with open snapshots, and manifest rotation. */
 import assert from "node:assert/strict";
-import { mkdtemp, readdir, rm } from "node:fs/promises";
+import { cp, mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
@@ -16,6 +16,7 @@ import { entryBatches } from "../entry-batches.ts";
 import { openStoreDir } from "../store-dir.ts";
 import { createLevelEngines } from "./clone.ts";
 import { isTombstone, ManifestFollower, userKey } from "./manifest-follower.ts";
+import { findUnrepairedSplits } from "./unrepaired-splits.ts";
 
 const root = await mkdtemp(join(tmpdir(), "kvorum-compaction-"));
 after(() => rm(root, { recursive: true }));
@@ -96,8 +97,50 @@ test("a deleted key stays deleted when its tombstone and its value were split be
     engine.get(userKey(split.lastKey)),
     "LevelDB no longer has this bug; remove the workaround",
   );
+  // A crash at this point loses the engine's memory of the delete, and LevelDB has dropped the tombstone.
+  const [crashed, clone] = [join(root, "split-crashed"), join(root, "split-clone")];
+  await cp(directory, crashed, { recursive: true });
+  await mkdir(clone);
+  for (const reopen of [() => engines.openClone(crashed, clone), () => engines.open(crashed)]) {
+    const restarted = (await reopen())!;
+    const left = await restarted.iterate({ keysOnly: true }).next(10);
+    await restarted.close();
+    assert.deepEqual(left, []);
+  }
   await engine.compact();
   assert.deepEqual(await db.keys().all(), []);
+});
+
+test("a restart keeps the newest value of keys that were overwritten and split", async () => {
+  const directory = join(root, "overwritten");
+  await mkdir(directory);
+  // A bare handle repairs nothing.
+  const db = new ClassicLevel<Buffer, Buffer>(directory, {
+    keyEncoding: "buffer",
+    valueEncoding: "buffer",
+    compression: false,
+    maxFileSize: 1 << 20,
+  });
+  const putAll = (fill: number) =>
+    db.batch(
+      Array.from({ length: 9 }, (_, i) => ({
+        type: "put",
+        key: keyAt(i),
+        value: Buffer.alloc(400_000, fill),
+      })),
+    );
+  await putAll(1);
+  await db.compactRange(keyAt(0), keyAt(9));
+  const snapshot = db.snapshot();
+  await putAll(2);
+  await db.compactRange(keyAt(0), keyAt(9));
+  await snapshot.close();
+  await db.close();
+  assert.notDeepEqual(await findUnrepairedSplits(env.fs, directory), []);
+  const engine = await engines.open(directory);
+  const found = Array.from({ length: 9 }, (_, i) => engine.get(keyAt(i))?.[0]);
+  await engine.close();
+  assert.deepEqual(found, Array<number>(9).fill(2));
 });
 
 test("an oversized manifest is replaced while views and writes continue", async () => {

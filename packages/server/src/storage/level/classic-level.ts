@@ -42,8 +42,9 @@ import { HeldFiles, heldFilesMax } from "./held-files.ts";
 import { checkLevelFiles, ENOSPC_MARKER } from "./check.ts";
 import { ManifestFollower } from "./manifest-follower.ts";
 import { RenewingIterator } from "./renewing-iterator.ts";
-import { SplitKeys } from "./split-keys.ts";
+import { SplitKeys, type UnrepairedSplit } from "./split-keys.ts";
 import { TableReads } from "./table-reads.ts";
+import { findUnrepairedSplits } from "./unrepaired-splits.ts";
 
 type Level = ClassicLevel<Uint8Array, Uint8Array>;
 type LevelSnapshot = ReturnType<Level["snapshot"]>;
@@ -73,7 +74,7 @@ const MANIFEST_BYTES_PER_TABLE = 512;
 
 /** Rejects a database with corrupt files (see `check.ts`), even if they could be repaired in a clone. */
 export function classicLevelOpener(options: EngineHost): EngineOpener {
-  const open = checkedLevelOpener(options);
+  const open = repairingLevelOpener(options);
   return async (directory) => {
     if ((await tryStat(options.fs, directory)) !== undefined) {
       rejectIfPatched(directory, await checkLevelFiles(options.fs, directory));
@@ -82,8 +83,28 @@ export function classicLevelOpener(options: EngineHost): EngineOpener {
   };
 }
 
-/** Opens databases whose files have been verified, or that another thread has open. */
+/** Opens databases whose files have been verified, and repairs the split keys that their last user left. */
+export function repairingLevelOpener(options: EngineHost): EngineOpener {
+  const open = createOpener(options);
+  return async (directory) => {
+    const splits = await findUnrepairedSplits(options.fs, directory);
+    const engine = await open(directory);
+    try {
+      await engine.repair(splits);
+    } catch (error) {
+      await engine.close();
+      throw error;
+    }
+    return engine;
+  };
+}
+
+/** Opens databases that another thread has open. */
 export function checkedLevelOpener(options: EngineHost): EngineOpener {
+  return createOpener(options);
+}
+
+function createOpener(options: EngineHost): (directory: string) => Promise<ClassicLevelEngine> {
   return async (directory) => {
     await disableInfoLog(options.fs, directory);
     const db: Level = new ClassicLevel<Uint8Array, Uint8Array>(directory, {
@@ -340,6 +361,13 @@ class ClassicLevelEngine implements Engine {
       for (const tables of await this.#manifest.advance()) this.#splitKeys.detectSplits(tables);
       const repairs = await this.#splitKeys.buildRepairBatch();
       if (repairs.size > 0) await this.#write(repairs);
+    });
+  }
+
+  repair(splits: readonly UnrepairedSplit[]): Promise<void> {
+    return this.#writes.run(async () => {
+      for (const split of splits) this.#splitKeys.adopt(split);
+      if (splits.length > 0) await this.#write(await this.#splitKeys.buildRepairBatch());
     });
   }
 

@@ -17,7 +17,7 @@ import {
 import { createLockFile, inUseError, linkFiles, truncateTornTails } from "../lsm/live-files.ts";
 import { LevelBulkLoader } from "./bulk-loader.ts";
 import { isLevelFileName, checkLevelFiles } from "./check.ts";
-import { classicLevelOpener, checkedLevelOpener, writeEnospcMarker } from "./classic-level.ts";
+import { classicLevelOpener, repairingLevelOpener, writeEnospcMarker } from "./classic-level.ts";
 
 /** LevelDB locks this file, and thereby all hard links to it. */
 const LOCK = "LOCK";
@@ -25,7 +25,7 @@ const LOCK = "LOCK";
 export function createLevelEngines(options: EngineHost): Engines {
   const { fs } = options;
   const open = (directory: string): Promise<Engine> => openInPlace(options, directory);
-  const openVerified = checkedLevelOpener(options);
+  const openVerified = repairingLevelOpener(options);
   const openClone: EngineCloneOpener = async (from, into) => {
     await createLockFile(fs, `${from}/${LOCK}`);
     const names = await fs.readdir(from);

@@ -18,8 +18,11 @@ const KIND = { deletion: 0, value: 1 } as const;
 const RESTART_BYTES = 4;
 const BATCH_HEADER_BYTES = 12;
 
-/** Decodes a table block, given without its trailer (see `block-builder.ts`). */
-export function decodeBlockEntries(block: Buffer): LevelEntry[] | undefined {
+/** Decodes a table block, given without its trailer (see `block-builder.ts`). `visit` gets each internal key. */
+export function decodeBlockEntries(
+  block: Buffer,
+  visit?: (internalKey: Buffer) => void,
+): LevelEntry[] | undefined {
   const restarts = decodeRestarts(block);
   if (restarts === undefined) return undefined;
   const end = block.length - RESTART_BYTES * (restarts.length + 1);
@@ -45,6 +48,7 @@ export function decodeBlockEntries(block: Buffer): LevelEntry[] | undefined {
     const entry = toEntry(key.at(-KEY_TRAILER_BYTES)!, key.subarray(0, -KEY_TRAILER_BYTES), value);
     if (entry === undefined) return undefined;
     entries.push(entry);
+    visit?.(key);
     previous = key;
     reader.pos = valueStart + valueBytes;
   }

@@ -11,6 +11,10 @@ export function userKey(internalKey: Uint8Array): Buffer {
   return Buffer.from(internalKey.subarray(0, -TRAILER_BYTES));
 }
 
+export function sequenceNumber(internalKey: Uint8Array): bigint {
+  return Buffer.from(internalKey.subarray(-TRAILER_BYTES)).readBigUInt64LE() >> 8n;
+}
+
 export function isTombstone(internalKey: Uint8Array): boolean {
   return internalKey.at(-TRAILER_BYTES) === 0;
 }

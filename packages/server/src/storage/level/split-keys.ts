@@ -4,7 +4,8 @@
  * move the first table down without the second. The older version then shadows the newer one, or reappears
  * permanently because its tombstone is dropped.
  *
- * Every such split is visible in the manifest. Rewriting the key's current state shadows both versions.
+ * Every such split is visible in the manifest. Rewriting the key's current state shadows both versions. The splits
+ * that a crash leaves unrepaired are found by `unrepaired-splits.ts`.
  */
 import { bytesToKey } from "../../lib/bytes.ts";
 import { type Engine, type EngineBatch, ListBatch } from "../engine.ts";
@@ -13,6 +14,19 @@ import { userKey } from "./manifest-follower.ts";
 
 /** With two generations, between 32,768 and 65,536 of the most recent deletes are tracked. */
 const DELETIONS_PER_GENERATION = 32_768;
+
+export interface UnrepairedSplit {
+  readonly key: Buffer;
+  readonly isDeleted: boolean;
+}
+
+/** Returns the internal keys that end a table and whose user key continues in the next. */
+export function findSplits(tables: readonly TableFile[]): Uint8Array[] {
+  return tables.flatMap(({ lastKey }, index) => {
+    const next = tables[index + 1];
+    return next !== undefined && userKey(lastKey).equals(userKey(next.firstKey)) ? [lastKey] : [];
+  });
+}
 
 export class SplitKeys {
   readonly #engine: Pick<Engine, "iterate">;
@@ -40,12 +54,13 @@ export class SplitKeys {
 
   /** Checks the output tables of one compaction, in order, for split keys. */
   detectSplits(tables: readonly TableFile[]): void {
-    for (const [index, { firstKey }] of tables.entries()) {
-      const previousLastKey = tables[index - 1]?.lastKey;
-      if (previousLastKey && userKey(previousLastKey).equals(userKey(firstKey))) {
-        this.#splits.push(userKey(previousLastKey));
-      }
-    }
+    this.#splits.push(...findSplits(tables).map(userKey));
+  }
+
+  /** Adds a split from before the database was opened. */
+  adopt({ key, isDeleted }: UnrepairedSplit): void {
+    if (isDeleted) this.trackDelete(key);
+    this.#splits.push(key);
   }
 
   /** Returns the batch that repairs all detected splits. The caller must allow no other writes until it is written. */
