@@ -13,7 +13,7 @@ import { NONE } from "../raft/messages.ts";
 import { BackupService } from "./backup/backup-service.ts";
 import { StartError } from "./bootstrap/bootstrap.ts";
 import { describeLostEntries } from "./bootstrap/recovery-hints.ts";
-import { DivergenceMonitor } from "./divergence/divergence-monitor.ts";
+import { DIVERGED, DivergenceMonitor } from "./divergence/divergence-monitor.ts";
 import { HealthMonitor } from "./health/health-monitor.ts";
 import type { LogPosition } from "./log/stable-log.ts";
 import { MemberCore } from "./member-core.ts";

@@ -9,7 +9,7 @@ export const status: CommandSpec = {
   long: `Show one line per member, including unreachable members, followed by any problems and the commands that fix
 them. One reachable endpoint is enough to discover all members.
 
-The exit status is 0 if the cluster is healthy and 7 if a problem was found.`,
+The exit status is 0 if the cluster is healthy, and 7 if a problem was found or a member could not be queried.`,
   example: `  kvorumctl status
 
   # Refresh continuously; press q to quit

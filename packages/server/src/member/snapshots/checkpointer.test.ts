@@ -13,6 +13,7 @@ function metadataAt(index: number): SnapshotMetadata {
 }
 
 interface Fixture {
+  readonly wal: { bytes: number };
   readonly time: SimTime;
   readonly checkpointer: Checkpointer;
   readonly stableLog: StableLog;
