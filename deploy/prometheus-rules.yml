@@ -97,6 +97,14 @@ groups:
           summary: "{{ $labels.instance }} has {{ $value }} corrupt records"
           description: Stored records failed their checksum. See docs/recovery.md#data-corruption.
 
+      - alert: KvorumMemberFault
+        expr: kvorum_member_faults{job="kvorum"} > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} fails its health checks"
+          description: Its disk may be stalled, or a data file lost. Run kvorumctl status before you restart it.
+
       - alert: KvorumFewFilesLeft
         expr: process_open_fds{job="kvorum"} / process_max_fds{job="kvorum"} > 0.8
         for: 10m

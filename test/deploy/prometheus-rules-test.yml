@@ -37,6 +37,8 @@ tests:
         values: "0+59x40"
       - series: 'kvorum_damaged_records{job="kvorum",instance="m1"}'
         values: "1x40"
+      - series: 'kvorum_member_faults{job="kvorum",instance="m1"}'
+        values: "1x40"
       - series: 'kvorum_overload_rejections_total{job="kvorum",instance="m1"}'
         values: "0+5x40"
       - series: 'process_open_fds{job="kvorum",instance="m1"}'
@@ -68,6 +70,8 @@ tests:
           - labels: '{alertname="KvorumLeaderChanges"}'
             value: 1
           - labels: '{alertname="KvorumMemberDown"}'
+            value: 1
+          - labels: '{alertname="KvorumMemberFault"}'
             value: 1
           - labels: '{alertname="KvorumNoLeader"}'
             value: 1
@@ -128,6 +132,8 @@ tests:
       - series: 'nodejs_eventloop_active_seconds_total{job="kvorum",instance="m1"}'
         values: "0+30x40"
       - series: 'kvorum_damaged_records{job="kvorum",instance="m1"}'
+        values: "0x40"
+      - series: 'kvorum_member_faults{job="kvorum",instance="m1"}'
         values: "0x40"
       - series: 'process_open_fds{job="kvorum",instance="m1"}'
         values: "100x40"
