@@ -119,6 +119,12 @@ test("verify names a corrupt object, and a restore from it writes nothing", asyn
   assert.deepEqual(readdirSync(env.TMPDIR), []);
 });
 
+test("verify works without a writable temporary directory", async () => {
+  const env = { TMPDIR: join(directory, "missing") };
+  const verified = await kvorumctl("").run(["backup", "verify", "--from", archive], { env });
+  assert.equal(verified.code, 0, verified.stderr);
+});
+
 test("restore --output writes a private snapshot file, or the same bytes to stdout", async () => {
   const file = join(directory, "early.db");
   const line = `backup restore ${FROM} --to ${early} --bump-revision 0`;

@@ -27,7 +27,13 @@ async function choose(
   const archive = new TestArchive();
   for (const [position, { on, from, to, parent, replaces, ...fields }] of runs.entries()) {
     const ancestry = { id: id(position + 1), parent: id(parent), replaces: id(replaces) };
-    const manifest = { ...ancestry, members: [on], startMs: at(from).timeMs, ...fields };
+    const manifest = {
+      ...ancestry,
+      members: [on],
+      clusterId: on,
+      startMs: at(from).timeMs,
+      ...fields,
+    };
     await (await archive.addTimeline(manifest)).write(`s${from} ${from + 1}-${to}`);
   }
   try {
@@ -71,7 +77,7 @@ test("a later copy on other members that lacks production's last writes is not t
   assert.deepEqual(await choose([PRODUCTION, trial]), [1, 2]);
   assert.deepEqual(await choose([PRODUCTION, { ...trial, parentRevision: 129 }]), [1, 2]);
   assert.equal(await choose([PRODUCTION, trial], { clusterTimeline: id(2) }), 2);
-  const elsewhere = { ...trial, on: "prod", peers: ["prod=http://b:2380"] };
+  const elsewhere = { ...trial, on: "prod", clusterId: "b", peers: ["prod=http://b:2380"] };
   assert.deepEqual(
     await choose([{ ...PRODUCTION, peers: ["prod=http://a:2380"] }, elsewhere]),
     [1, 2],
@@ -82,6 +88,13 @@ test("a trial that is rebuilt or rescued after production has stopped replaces o
   const rebuilt = { on: "staging", from: 50, to: 60 };
   assert.deepEqual(await choose([PRODUCTION, STAGING, { ...rebuilt, ...ALL_WRITES }]), [1, 3]);
   assert.deepEqual(await choose([PRODUCTION, STAGING, { ...rebuilt, parent: 2 }]), [1, 3]);
+});
+
+test("a rescue on a member that joined later takes over", async () => {
+  assert.equal(
+    await choose([PRODUCTION, { on: "joined", clusterId: "prod", from: 40, to: 50, parent: 1 }]),
+    2,
+  );
 });
 
 test("a copy whose clock is ahead is known by its parent's growth", async () => {

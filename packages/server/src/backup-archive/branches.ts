@@ -55,11 +55,12 @@ function isRestoredFrom({ timelines }: Branch, source: Branch): boolean {
   return contains(source, timelines[0]!.manifest?.parent);
 }
 
-/** Copies often reuse the original's member names, so peer URLs are compared too if both manifests have them. */
+/** A rescue keeps the cluster's ID. Copies often reuse the original's member names, so peer URLs are compared too if both manifests have them. */
 export function sharesMember(a: Branch, b: Branch): boolean {
   return a.timelines.some(({ manifest: first }) =>
     b.timelines.some(({ manifest: second }) => {
       if (first === undefined || second === undefined) return false;
+      if (first.clusterId === second.clusterId) return true;
       const [some, others] =
         first.peers === undefined || second.peers === undefined
           ? [first.members, second.members]

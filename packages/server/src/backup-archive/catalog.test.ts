@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Catalog, findTimeline } from "./catalog.ts";
-import { ARCHIVE_FORMAT } from "./layout.ts";
+import { ARCHIVE_FORMAT, logPrefix } from "./layout.ts";
 import { summarize } from "./summary.ts";
 import { archiveOf, at, SECOND_ID, TestArchive } from "./testing/test-archive.ts";
 
@@ -99,4 +99,22 @@ test("a timeline is found by a unique prefix of its ID", async () => {
   assert.equal(findTimeline(timelines, "22").id, SECOND_ID);
   assert.throws(() => findTimeline(timelines, "3"), /no timeline matches "3"; the archive has 1+,/);
   assert.throws(() => findTimeline(timelines, ""), /more than one timeline matches/);
+});
+
+test("a listing that continues a known part asks only for the rest", async (t) => {
+  const { archive, writer } = await archiveOf("s1 2-4 5-6 7-8");
+  const { objects, logs } = await writer.load();
+  await writer.write("9-10");
+  await writer.logs.merge((await writer.logs.list()).slice(1));
+  const whole = await writer.load();
+  const list = t.mock.method(archive.store, "list");
+  const through = logPrefix(writer.id, logs[1]!.first);
+  assert.deepEqual(
+    await new Catalog(archive.store).timeline(writer.id, { objects, through }),
+    whole,
+  );
+  assert.deepEqual(
+    list.mock.calls.map((call) => call.arguments[1]),
+    [through],
+  );
 });

@@ -135,3 +135,12 @@ test("merging a day of small objects leaves few, and uploads each byte only a fe
   assert.ok(logs.length < 30, `${logs.length} objects remain`);
   assert.ok(uploaded < 12 * index * BYTES, `${uploaded / (index * BYTES)} uploads per byte`);
 });
+
+test("a frame that continues another history is an error, although no entries overlap", async () => {
+  const { writer } = await archiveOf("1-2");
+  await writer.log({ ...batchOf(3, 4), previousStamp: "a", stamp: "b" });
+  await writer.log({ ...batchOf(5, 6), previousStamp: "b", stamp: "c" });
+  await writer.log({ ...batchOf(7, 8), previousStamp: "other", stamp: "d" });
+  await assert.rejects(read(writer, [0, 8]), /disagree on log entry 7/);
+  assert.deepEqual(await read(writer, [0, 6]), textsOf(1, 6));
+});

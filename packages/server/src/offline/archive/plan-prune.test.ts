@@ -35,7 +35,7 @@ async function prune(
 async function createRecovery(script: string) {
   const { archive } = await archiveOf(script);
   const startMs = at(600).timeMs;
-  const origin = { parent: FIRST_ID, parentRevision: at(510).revision };
+  const origin = { clusterId: "c2", parent: FIRST_ID, parentRevision: at(510).revision };
   const child = await archive.addTimeline({ id: SECOND_ID, startMs, members: ["new"], ...origin });
   await child.snapshot({ ...at(3), timeMs: startMs + 1000 });
   return { archive, child };
@@ -77,7 +77,7 @@ test("pruning through a copy's cluster leaves the stopped original alone", async
 
 test("with two current timelines, a limit needs --timeline and applies to that cluster only", async () => {
   const { archive } = await archiveOf("s1 2-30 s30 v30");
-  const staging = { parent: FIRST_ID, members: ["staging"] };
+  const staging = { clusterId: "c2", parent: FIRST_ID, members: ["staging"] };
   await (await archive.addTimeline({ ...staging, id: SECOND_ID, startMs: at(20).timeMs })).write(
     "s20 21-40",
   );

@@ -131,3 +131,41 @@ test("the only timeline with a verified chain cannot be dropped", async () => {
   await (await drop("2")).execute();
   assert.ok((await archive.names()).every((name) => name.includes(FIRST_ID)));
 });
+
+test("a deleted part of any snapshot fails verification, and is not listed as restorable", async () => {
+  for (const [position, start] of [
+    [0, 3],
+    [1, 1],
+  ] as const) {
+    for (const parts of [["name"], ["manifestName"], ["name", "manifestName"]] as const) {
+      const cluster = await ArchivedCluster.start();
+      await cluster.fill(1);
+      await cluster.snapshot();
+      const { snapshots } = await cluster.writer.load();
+      for (const { index } of snapshots) await cluster.writer.verification(index, index);
+      await cluster.archive.store.delete(parts.map((part) => snapshots[position]![part]));
+      const test = new TestReader(cluster.archive);
+      assert.match((await test.verify()).join(), /^\S+\/snapshots\/\S+ is missing$/);
+      const { spans, isStartLost } = (await test.reader.timelines())[0]!;
+      assert.deepEqual([spans[0]!.start.revision, isStartLost], [start, position === 0]);
+      assert.equal((await test.restore({ revision: start })).revision, start);
+    }
+  }
+});
+
+test("what verification finds corrupt is not listed as restorable until it passes again, on any clock", async () => {
+  const cluster = await ArchivedCluster.start();
+  const { archive } = cluster;
+  const { name } = (await cluster.fill(3))[1]!;
+  const test = new TestReader(archive);
+  const check = async (): Promise<unknown[]> => {
+    await archive.flipByte(name);
+    await test.verify();
+    const { spans, lastReplay } = (await test.reader.timelines())[0]!;
+    return [spans[0]!.end.revision, lastReplay!.hasPassed];
+  };
+  archive.nowMs += 1e9;
+  assert.deepEqual(await check(), [3, false]);
+  archive.nowMs -= 1e9;
+  assert.deepEqual(await check(), [7, true]);
+});

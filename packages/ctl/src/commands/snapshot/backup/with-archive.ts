@@ -1,6 +1,5 @@
 /** Opens the archive that `--from` names, or else the cluster's, and reports the progress of reading it. */
-import { resolve } from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { fileURLToPath } from "node:url";
 import type { BackupArchive, ReplayOptions } from "@kvorum/server/offline";
 import type { CommandContext } from "../../../command.ts";
 import { CtlError } from "../../../ctl-error.ts";
@@ -8,35 +7,11 @@ import { ExitCode } from "../../../exit-codes.ts";
 import { tryStat } from "../../../io/file-identity.ts";
 import type { Io } from "../../../io/io.ts";
 import { openProgress, type Progress } from "../../../io/progress.ts";
-import { readInputBytes } from "../../../keyspace/files/source.ts";
 import { withOffline } from "../../../offline.ts";
-import { badArguments } from "../../shared/arguments.ts";
+import { readArchiveUrl, readIdentities } from "../../shared/archive-flags.ts";
 import { readBackupStatus } from "../read-backup-status.ts";
-import { readStorageEngine, rejectEmptyFlags } from "../restore-options.ts";
+import { readStorageEngine } from "../restore-options.ts";
 import { checkFormat } from "../result-listing.ts";
-
-const HAS_SCHEME = /^[a-z][a-z0-9+.-]+:\/\//i;
-const IDENTITY_BYTES_MAX = 1024 * 1024;
-
-async function readIdentities({ flags, io }: CommandContext): Promise<string | undefined> {
-  if (!flags.has("identity")) return undefined;
-  rejectEmptyFlags(flags, ["identity"]);
-  const path =
-    flags.string("identity") || io.env["KVORUMCTL_IDENTITY"] || io.env["ETCDCTL_IDENTITY"];
-  if (!path) return undefined;
-  // The error for a missing file would print the key.
-  if (/AGE-SECRET-KEY-/i.test(path)) {
-    throw badArguments("--identity takes a file name, not a key; to pipe the key in, pass -");
-  }
-  let text = "";
-  for await (const chunk of readInputBytes(path, io)) {
-    text += chunk.toString("latin1");
-    if (text.length > IDENTITY_BYTES_MAX) {
-      throw badArguments(`--identity: ${path} is too large for a key file from age-keygen`);
-    }
-  }
-  return text;
-}
 
 interface Location {
   readonly url: string;
@@ -68,15 +43,13 @@ export async function withArchive<T>(
   work: (archive: BackupArchive, clusterTimeline: string | undefined) => Promise<T>,
 ): Promise<T> {
   const { flags, io } = context;
-  rejectEmptyFlags(flags, ["from"]);
+  const from = readArchiveUrl(context);
   await checkFormat(context);
   const storageEngine = flags.has("storage-engine") ? readStorageEngine(flags) : undefined;
   const identities = await readIdentities(context);
-  const from = flags.string("from");
-  const { url: location, clusterTimeline }: Location = from
+  const { url, clusterTimeline }: Location = from
     ? { url: from }
     : await findClusterArchive(context);
-  const url = HAS_SCHEME.test(location) ? location : pathToFileURL(resolve(location)).href;
   const archive = await withOffline((offline) =>
     offline.openArchive(url, { identities, environment: io.env, storageEngine }),
   );
