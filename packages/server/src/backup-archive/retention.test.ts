@@ -187,3 +187,10 @@ test("the remains of a lost snapshot stay until it would have expired", async ()
   assert.deepEqual(await prune(archive, { ageMs: 0, count: 1 }), ["10-20"]);
   assert.deepEqual((await writer.load()).problems, []);
 });
+
+test("a corrupt snapshot does not count toward a limit", async () => {
+  const timeline = await (await archiveOf("s1 2-10 s10 11-20 s20 v20")).writer.load();
+  const corrupt = new Set([timeline.snapshots[1]!.name]);
+  const { stages } = plan({ ...timeline, corrupt }, { ageMs: 0, count: 2 }, LATER_MS);
+  assert.deepEqual(stages.flat(), []);
+});

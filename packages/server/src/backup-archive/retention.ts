@@ -135,8 +135,9 @@ function findKeptIndex(
   nowMs: number,
   hasRunOut: (snapshot: SnapshotObject) => boolean,
 ): number {
-  const { snapshots } = timeline;
-  const verified = findVerifiedSnapshot(timeline);
+  const usable = withoutObjects(timeline, timeline.corrupt);
+  const { snapshots } = usable;
+  const verified = findVerifiedSnapshot(usable);
   if (verified === undefined) return 0;
   // The start of the period needs the last snapshot before it. One that follows a recent snapshot has a wrong time.
   const isOld = ({ timeMs }: SnapshotObject): boolean => timeMs <= nowMs - ageMs;
