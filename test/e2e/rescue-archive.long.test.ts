@@ -89,14 +89,11 @@ test("after a live restore that the survivor missed, the printed command brings 
   await lose();
 
   survivor.spawn();
-  const isListening = (): Promise<boolean> =>
-    fetch(`${survivor.clientUrl}/version`).then(
-      ({ ok }) => ok,
-      () => false,
-    );
-  await waitFor(isListening, "the survivor to listen");
-  const remote = await ctl.run(["cluster", "rescue", survivor.endpoint, "-w", "json"]);
-  assert.equal((JSON.parse(remote.stdout) as Report).archive.state, "ahead");
+  const compareRunning = async (): Promise<string | undefined> => {
+    const { stdout } = await ctl.run(["cluster", "rescue", survivor.endpoint, "-w", "json"]);
+    return stdout === "" ? undefined : (JSON.parse(stdout) as Report).archive.state;
+  };
+  await waitFor(async () => (await compareRunning()) === "ahead", "the comparison by endpoint");
   await survivor.stop();
 
   const { archive } = await ctl.json<Report>(...rescue, "--dry-run");

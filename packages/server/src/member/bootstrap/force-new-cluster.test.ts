@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { InvitationChange } from "@kvorum/proto";
+import { BackupChange, BackupProgress, InvitationChange } from "@kvorum/proto";
 import { MEMBER } from "../../auth/caller.ts";
 import type { Log, Random } from "../../env/env.ts";
 import { MemoryFileSystem } from "../../env/memory-file-system.ts";
@@ -104,6 +104,25 @@ test("the member's own removal is canceled unless it is committed, and later ent
   assert.equal(stableLog.initialState().hardState.commit, 8);
   const removed = await setUp(entries, { commit: 6 });
   await assert.rejects(removed.force(), { message: "member 1 was removed from its cluster" });
+});
+
+test("a pending request that removes the last other member is repeated as part of the rescue", async () => {
+  const { force, stableLog } = await setUp([
+    changeEntry(6, "ConfChangeRemoveNode", createMember(2n)),
+  ]);
+  await force();
+  assert.deepEqual(describeTail(stableLog), ["3 []", "3 ConfChangeRemoveNode 2"]);
+});
+
+test("a forced start warns that the backup archive may hold more writes", async (t) => {
+  const warn = t.mock.method(log, "warn");
+  const { force, member } = await setUp([]);
+  const progress = BackupProgress.create({ url: "file:///archive" });
+  member.state.backup.change(BackupChange.create({ progress, newTimeline: "t" }), 4, 0);
+  await force();
+  const [message, fields] = warn.mock.calls.at(-1)!.arguments;
+  assert.match(message, /archive may hold acknowledged writes/);
+  assert.deepEqual([fields?.["url"], fields?.["timeline"]], ["file:///archive", "t"]);
 });
 
 test("a learner is promoted although a pending update of its URLs does not mark it as one", async () => {

@@ -11,9 +11,9 @@
  */
 import type { Env } from "../../env/env.ts";
 import { replaceFile, tryStat } from "../../env/file-io.ts";
-import { encodeMemberChange } from "../../membership/member-change.ts";
+import { decodeMemberChange, encodeMemberChange } from "../../membership/member-change.ts";
 import { formatId, type Member } from "../../membership/member.ts";
-import { encodeConfChange } from "../../raft/codec.ts";
+import { decodeConfChangeV1, encodeConfChange } from "../../raft/codec.ts";
 import { type ConfChange, EMPTY_BYTES, type Entry } from "../../raft/messages.ts";
 import type { Wal } from "../../wal/wal.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
@@ -65,9 +65,10 @@ export async function forceNewCluster(member: ForcedMember): Promise<void> {
   const isMember = members.delete(identity.memberId);
   if (isMember) await checkOthersAreDown(member, [...members.values()]);
   const archive = findRecordedArchive(state, entriesAfter(log.stableLog, state.applied.index));
+  const isAlone = committedMembers(state, log.stableLog).size === 1;
   await recordRescue(member, { isForced: true });
   await removeOthers(member);
-  if (archive.url === "" || members.size === 0) return;
+  if (archive.url === "" || isAlone) return;
   env.log.warn("the backup archive may hold acknowledged writes that this member lacks", {
     url: archive.url,
     timeline: archive.timeline,
@@ -142,8 +143,11 @@ export async function removeOthers(
   const last = stableLog.lastIndex();
   const end = recovered?.first ?? last + 1;
   const kept = entriesAfter(stableLog, state.applied.index).filter(({ index }) => index < end);
+  const isLast = latestMembers(state, stableLog, memberId).size === 1;
+  // If pending requests remove all others, they are repeated as the rescue's own, which end the backup timeline.
   const isCanceled = (entry: Entry): boolean =>
-    entry.index > stored.commit && removedBy(entry) === memberId;
+    entry.index > stored.commit &&
+    (removedBy(entry) === memberId || (isLast && isRequestedRemoval(entry)));
   const effective = kept.filter((entry) => !isCanceled(entry));
   const members = applyChanges(state.cluster.members(), effective);
   const local = members.get(memberId);
@@ -156,8 +160,7 @@ export async function removeOthers(
   );
   if (local.isLearner) changes.unshift(createConfChange("ConfChangeAddNode", local));
   // Even without changes to append, the commit index may need to advance: the log may already contain the removals,
-  // uncommitted for lack of quorum. That happens if an operator requested them after the members were lost, or if an
-  // earlier forced start was interrupted.
+  // uncommitted, if an earlier rescue was interrupted.
   if (changes.length === 0 && stored.commit === last && recovered === undefined) return;
   const term = Math.max(stored.term, stableLog.term(last)) + 1;
   const first = kept.find(isCanceled)?.index ?? end;
@@ -178,6 +181,11 @@ export async function removeOthers(
   env.log.warn("forced a new single-member cluster", {
     "removed-member-ids": [...members.keys()].map(formatId),
   });
+}
+
+function isRequestedRemoval(entry: Entry): boolean {
+  if (removedBy(entry) === undefined) return false;
+  return decodeMemberChange(decodeConfChangeV1(entry.data).context).requestId !== 0n;
 }
 
 function toNormalEntry(data: Uint8Array): Pick<Entry, "type" | "data"> {
