@@ -20,6 +20,7 @@ import {
   loadRescueRecord,
 } from "./bootstrap/force-new-cluster.ts";
 import { bootstrap, StartError } from "./bootstrap/bootstrap.ts";
+import { saveArchiveFlag } from "./bootstrap/recorded-archive.ts";
 import { checkNotFenced } from "./bootstrap/rescue-fence.ts";
 import { NO_RESCUES, type RescueRecord } from "./bootstrap/rescue-record.ts";
 import { isUnusedRestore, checkNoEarlierRestore } from "./bootstrap/repeated-restore.ts";
@@ -68,9 +69,13 @@ export async function openMember(
   const opening = openExistingWal(settings, deps, { measurements, store, loading });
   try {
     const [state, log] = await Promise.all([loading, opening]);
-    return log === undefined
-      ? await start(settings, deps, { measurements, store, state })
-      : await restart(settings, deps, { measurements, store, state }, log);
+    const opened =
+      log === undefined
+        ? await start(settings, deps, { measurements, store, state })
+        : await restart(settings, deps, { measurements, store, state }, log);
+    const archiveUrl = deps.backupSource?.flags.url?.text ?? "";
+    await saveArchiveFlag(deps.env.fs, store.dataDirectory, archiveUrl);
+    return opened;
   } catch (error) {
     isAborted = true;
     const [loaded] = await Promise.allSettled([loading, opening]);

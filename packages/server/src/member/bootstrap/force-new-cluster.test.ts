@@ -23,6 +23,7 @@ import type { StateMachine } from "../apply/state-machine.ts";
 import { StableLog } from "../log/stable-log.ts";
 import { decodeRaftRequest, encodeRaftRequest } from "../raft-request.ts";
 import { forceNewCluster, loadRescueRecord, recordRescue } from "./force-new-cluster.ts";
+import { saveArchiveFlag } from "./recorded-archive.ts";
 
 const log = { warn() {} } as unknown as Log;
 
@@ -123,6 +124,14 @@ test("a forced start warns that the backup archive may hold more writes", async 
   const [message, fields] = warn.mock.calls.at(-1)!.arguments;
   assert.match(message, /archive may hold acknowledged writes/);
   assert.deepEqual([fields?.["url"], fields?.["timeline"]], ["file:///archive", "t"]);
+});
+
+test("a member that stopped before an archiver was chosen names the archive of its flag", async (t) => {
+  const warn = t.mock.method(log, "warn");
+  const { force, member } = await setUp([]);
+  await saveArchiveFlag(member.env.fs, member.dataDir, "file:///flag");
+  await force();
+  assert.equal(warn.mock.calls.at(-1)!.arguments[1]?.["url"], "file:///flag");
 });
 
 test("a learner is promoted although a pending update of its URLs does not mark it as one", async () => {

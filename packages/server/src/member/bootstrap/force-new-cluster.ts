@@ -28,7 +28,7 @@ import {
   removedBy,
   uncommittedEntries,
 } from "./logged-members.ts";
-import { findRecordedArchive } from "./recorded-archive.ts";
+import { findRecordedArchive, readArchiveFlag } from "./recorded-archive.ts";
 import { readRescueRecord, type RescueRecord, writeRescueRecord } from "./rescue-record.ts";
 import { revokeInvitations } from "./revoke-invitations.ts";
 
@@ -64,7 +64,12 @@ export async function forceNewCluster(member: ForcedMember): Promise<void> {
   const members = latestMembers(state, log.stableLog, identity.memberId);
   const isMember = members.delete(identity.memberId);
   if (isMember) await checkOthersAreDown(member, [...members.values()]);
-  const archive = findRecordedArchive(state, entriesAfter(log.stableLog, state.applied.index));
+  const unapplied = entriesAfter(log.stableLog, state.applied.index);
+  const archive = findRecordedArchive(
+    state,
+    unapplied,
+    await readArchiveFlag(env.fs, member.dataDir),
+  );
   const isAlone = committedMembers(state, log.stableLog).size === 1;
   await recordRescue(member, { isForced: true });
   await removeOthers(member);
@@ -74,7 +79,7 @@ export async function forceNewCluster(member: ForcedMember): Promise<void> {
     timeline: archive.timeline,
     remedy:
       '--force-new-cluster does not read the archive, unlike "kvorumctl cluster rescue"; compare the revision with ' +
-      `"kvorumctl backup list", and if it is behind, run "kvorumctl backup restore --live --timeline ${archive.timeline}"`,
+      `"kvorumctl backup list", and if it is behind, run "kvorumctl backup restore --live --timeline ${archive.timeline || "ID"}"`,
   });
 }
 

@@ -15,6 +15,7 @@ import type { LogHash } from "../../member/apply/log-hash.ts";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
 import {
   findRecordedArchive,
+  readArchiveFlag,
   type RecordedArchive,
 } from "../../member/bootstrap/recorded-archive.ts";
 import { readFence } from "../../member/bootstrap/rescue-fence.ts";
@@ -112,6 +113,7 @@ async function buildSurvivor(
     const problem = index === 0 ? "has received no data yet" : "was removed from its cluster";
     throw new StartError(`member ${formatId(nodeId)} ${problem}`);
   }
+  const flagUrl = await readArchiveFlag(env.fs, location.dataDir);
   const { rescues } = await readRescueRecord(env.fs, location.dataDir);
   return {
     ...location,
@@ -125,7 +127,7 @@ async function buildSurvivor(
     leaving: uncommittedEntries(stableLog).flatMap((entry) => removedBy(entry) ?? []),
     stamp: logHash.stamp,
     compareStamp: (stamp) => logHash.compare(stamp),
-    archive: findRecordedArchive(state, entriesAfter(stableLog, applied.index)),
+    archive: findRecordedArchive(state, entriesAfter(stableLog, applied.index), flagUrl),
     log: stableLog,
     lastEntry: { index, term: stableLog.term(index) },
     appliedIndex: applied.index,
