@@ -1,9 +1,12 @@
-/** Three members made by `kvorum init` and joins, each on a disk that can fill up, and the users who query them. */
+/** Three members made by `kvorum init` and joins, with continuous backup and disks that can fill up, and the users who query them. */
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { type Client, createClient } from "@kvorum/client";
 import { SmallDisk } from "../harness/small-disk.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { Host, type Workstation } from "./network.ts";
+import { Host, LONG_WAIT, type Workstation } from "./network.ts";
 import { addApplication, addMember, initCluster, useEndpoints } from "./secure-setup.ts";
+import { SharedArchive } from "./shared-archive.ts";
 
 const DISK_MIB = 400;
 export const PASSWORD = "confidential-password";
@@ -21,32 +24,60 @@ export const CALLERS = {
   password: ["admin", "dev"].map((user) => ({ user, usesPassword: true, certificate: "guest" })),
 } as const;
 
-export class FaultCluster {
-  readonly hosts: readonly Host[];
-  readonly operator: Workstation;
+/** Four hosts can be members, so that a member can move. The fifth runs trial copies. */
+export interface Machines {
   readonly disks: ReadonlyMap<Host, SmallDisk>;
+  readonly trialHost: Host;
+}
+
+export async function createMachines(): Promise<Machines> {
+  const disks = new Map<Host, SmallDisk>();
+  for (const number of [1, 2, 3, 4]) {
+    const disk = SmallDisk.create(DISK_MIB);
+    if (typeof disk === "string") throw new Error(disk);
+    disks.set(await Host.create(number, disk.dir), disk);
+  }
+  return { disks, trialHost: await Host.create(5) };
+}
+
+export class FaultCluster {
+  readonly operator: Workstation;
+  readonly archive: SharedArchive;
+  readonly disks: ReadonlyMap<Host, SmallDisk>;
+  readonly trialHost: Host;
+  /** The hosts whose data is given up. `start` ignores them, so that healing a fault does not bring them back. */
+  readonly abandoned = new Set<Host>();
+  readonly trialTimelines = new Set<string>();
+  /** The hosts of the members. */
+  hosts: readonly Host[];
+  /** The members that the operator and the applications connect to. */
+  endpoints: readonly Host[] = [];
   /** The only member that holds the CA key. */
   signer: Host;
+  /** The timeline that the members last reported. */
+  timeline = "";
 
-  private constructor(disks: ReadonlyMap<Host, SmallDisk>, operator: Workstation) {
-    this.hosts = [...disks.keys()];
+  private constructor(machines: Machines, operator: Workstation, archive: SharedArchive) {
+    this.hosts = [...machines.disks.keys()].slice(0, 3);
     this.operator = operator;
-    this.disks = disks;
+    this.archive = archive;
+    this.disks = machines.disks;
+    this.trialHost = machines.trialHost;
     this.signer = this.hosts[0]!;
   }
 
-  static async create(): Promise<FaultCluster> {
-    const disks = new Map<Host, SmallDisk>();
-    for (const number of [1, 2, 3]) {
-      const disk = SmallDisk.create(DISK_MIB);
-      if (typeof disk === "string") throw new Error(disk);
-      disks.set(await Host.create(number, disk.dir), disk);
+  /** Erases the machines, and installs `daemon` on those that can be members. */
+  static async create(machines: Machines, daemon: readonly string[]): Promise<FaultCluster> {
+    for (const host of machines.disks.keys()) {
+      await host.erase();
+      host.daemon = daemon;
     }
-    const [first, ...others] = disks.keys();
-    const operator = await initCluster(first!);
-    for (const host of others) await addMember(operator, host);
-    const cluster = new FaultCluster(disks, operator);
-    await useEndpoints(operator, cluster.hosts);
+    const [first] = machines.disks.keys();
+    const archive = new SharedArchive();
+    const operator = await initCluster(first!, [], [archive.setting]);
+    const cluster = new FaultCluster(machines, operator, archive);
+    for (const host of cluster.others(first!)) await addMember(operator, host);
+    await cluster.useEndpoints(cluster.hosts);
     await addApplication(operator);
     await operator.out("user", "add", "guest", "--no-password");
     for (const [user, role] of Object.entries({ admin: "root", dev: "app" })) {
@@ -62,35 +93,81 @@ export class FaultCluster {
     return join(this.operator.dir, "callers");
   }
 
+  /** The host that has no member. */
+  get spare(): Host {
+    return [...this.disks.keys()].find((host) => !this.hosts.includes(host))!;
+  }
+
   async issueCertificates(...flags: string[]): Promise<void> {
     for (const user of ["root", "app", "guest"]) {
       const output = `--output-dir=${this.tlsDir}`;
-      await this.operator.out("cert", "issue", user, output, "--force", ...flags);
+      await this.operator.retry("cert", "issue", user, output, "--force", ...flags);
     }
+  }
+
+  async useEndpoints(hosts: readonly Host[]): Promise<void> {
+    this.endpoints = hosts;
+    await useEndpoints(this.operator, hosts);
+  }
+
+  readRootFiles(): { ca: Buffer; cert: Buffer; key: Buffer } {
+    const read = (name: string): Buffer => readFileSync(join(this.tlsDir, `${name}.pem`));
+    return { ca: read("ca"), cert: read("root"), key: read("root-key") };
+  }
+
+  /** Connects as root. */
+  connect(hosts: readonly Host[]): Client {
+    const endpoints = hosts.map(({ clientUrl }) => clientUrl);
+    return createClient({ endpoints, tls: this.readRootFiles(), commandTimeoutMs: 10_000 });
+  }
+
+  async withClient<T>(hosts: readonly Host[], work: (client: Client) => Promise<T>): Promise<T> {
+    const client = this.connect(hosts);
+    try {
+      return await work(client);
+    } finally {
+      client.close();
+    }
+  }
+
+  /** Repeats `work` until it succeeds, so it must be idempotent. */
+  async retry<T>(hosts: readonly Host[], work: (client: Client) => Promise<T>): Promise<T> {
+    const attempt = async () => ({ result: await this.withClient(hosts, work) });
+    const names = hosts.map(({ name }) => name).join(", ");
+    return (await waitFor(attempt, `a response from ${names}`, LONG_WAIT)).result;
+  }
+
+  /** Waits until each of `hosts` serves and has applied every acknowledged write. Resolves to the lowest revision. */
+  async catchUp(hosts: readonly Host[] = this.endpoints): Promise<number> {
+    const read = (host: Host) => this.retry([host], ({ kv }) => kv.range({ key: "/" }));
+    const responses = await Promise.all(hosts.map(read));
+    return Math.min(...responses.map(({ header }) => header!.revision));
   }
 
   others(host: Host): Host[] {
     return this.hosts.filter((other) => other !== host);
   }
 
-  /** Starts a member from its data directory, without waiting. */
+  /** Starts a member from its data directory unless it is running, without waiting. */
   start(host: Host, ...flags: string[]): void {
-    host.start([`--data-dir=${host.dataDir}`, ...flags]);
+    if (host.isRunning || this.abandoned.has(host)) return;
+    host.checkNotExited();
+    host.start([`--data-dir=${host.dataDir}`, this.archive.flag, ...flags]);
   }
 
   async restart(host: Host, ...flags: string[]): Promise<void> {
-    await host.member!.stop();
+    await host.stop("SIGTERM");
     this.start(host, ...flags);
-    await host.member!.ready(60_000);
+    await host.member!.ready(LONG_WAIT.timeoutMs);
   }
 
   leader(): Promise<Host> {
-    const find = async (): Promise<Host | undefined> => {
-      type Status = { members: { name: string; role?: string }[] };
-      const { members } = await this.operator.json<Status>("status");
-      const name = members.find(({ role }) => role === "leader")?.name;
-      return this.hosts.find((host) => host.name === name);
-    };
-    return waitFor(find, "a leader", { timeoutMs: 60_000 });
+    return this.retry(this.hosts, async ({ maintenance }) => {
+      for (const host of this.hosts) {
+        const { header, leader } = await maintenance.status(host.clientUrl);
+        if (header!.memberId === leader) return host;
+      }
+      throw new Error("no member is the leader");
+    });
   }
 }

@@ -4,17 +4,17 @@ import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { waitFor } from "../harness/wait-for.ts";
 import type { FaultCluster } from "./fault-cluster.ts";
-import { type Host, OPERATOR_ADDRESS, succeeded } from "./network.ts";
-import { addMember, useEndpoints } from "./secure-setup.ts";
+import { type Host, LONG_WAIT, OPERATOR_ADDRESS } from "./network.ts";
+import { rejoin, rescueFrom } from "./repairs.ts";
+import type { Round } from "./round.ts";
 import type { Cause, Effect } from "./verdict.ts";
 
-export interface Target {
-  readonly cluster: FaultCluster;
+export interface Target extends Round {
   readonly host: Host;
   /** Another member. */
   readonly peer: Host;
   readonly leader: Host;
-  readonly action: "drop" | "reject";
+  readonly verdict: "drop" | "reject";
 }
 
 export interface Fault extends Effect {
@@ -24,23 +24,22 @@ export interface Fault extends Effect {
   readonly reset?: () => Promise<void>;
 }
 
-type Inject = (target: Target) => Fault | Promise<Fault>;
+export type Inject = (target: Target) => Fault | Promise<Fault>;
 
-const LONG_WAIT = { timeoutMs: 120_000 };
-const REFUSED = /connection refused/;
+export const REFUSED = /connection refused/;
 const PADDING_BYTES = 64 * 1024;
 const SHORT_TTL_SECONDS = 30;
 
-function block(host: Host, match: string, action: Target["action"]): Promise<void> {
+function block(host: Host, match: string, verdict: Target["verdict"]): Promise<void> {
   // The resets that the other host's rule sends must get through.
-  const verdict = action === "drop" ? "drop" : "tcp flags & rst == 0 reject with tcp reset";
+  const statement = verdict === "drop" ? "drop" : "tcp flags & rst == 0 reject with tcp reset";
   const chain = "add chain inet faults input { type filter hook input priority 0; }";
-  const rule = `add rule inet faults input meta l4proto tcp ${match} ${verdict}`;
+  const rule = `add rule inet faults input meta l4proto tcp ${match} ${statement}`;
   return host.shell(`nft 'add table inet faults; ${chain}; ${rule}'`);
 }
 
 export async function unblock({ hosts }: FaultCluster): Promise<void> {
-  for (const host of hosts) await host.shell("nft flush ruleset");
+  await Promise.all(hosts.map((host) => host.shell("nft flush ruleset")));
 }
 
 const link = (from: Host, to: Host): string => `${from.name} -> ${to.name}`;
@@ -55,10 +54,14 @@ const brokenLink = (from: Host, to: Host): Cause => ({
 });
 
 /** Blocks all traffic between `host` and each of `peers`. */
-async function cut(host: Host, peers: readonly Host[], action: Target["action"]): Promise<Effect> {
+async function cut(
+  host: Host,
+  peers: readonly Host[],
+  verdict: Target["verdict"],
+): Promise<Effect> {
   for (const peer of peers) {
-    await block(host, `ip saddr ${peer.address}`, action);
-    await block(peer, `ip saddr ${host.address}`, action);
+    await block(host, `ip saddr ${peer.address}`, verdict);
+    await block(peer, `ip saddr ${host.address}`, verdict);
   }
   return {
     causes: peers.flatMap((peer) => [brokenLink(host, peer), brokenLink(peer, host)]),
@@ -67,7 +70,7 @@ async function cut(host: Host, peers: readonly Host[], action: Target["action"])
 }
 
 async function kill(cluster: FaultCluster, hosts: readonly Host[]): Promise<Fault> {
-  for (const host of hosts) await host.member!.kill();
+  for (const host of hosts) await host.stop("SIGKILL");
   return {
     hidden: hosts.map((node) => ({ node, reason: REFUSED })),
     stopped: hosts,
@@ -96,7 +99,7 @@ async function fillDisks(
 
 /** Kills the member, and starts it while it cannot reach a quorum. */
 async function restartUnready(cluster: FaultCluster, host: Host): Promise<Cause> {
-  await host.member!.kill();
+  await host.stop("SIGKILL");
   cluster.start(host);
   const isListening = () => host.shell("ss -Hltn 'sport = 2379' | grep -q .").then(() => true);
   await waitFor(isListening, `${host.name} to listen`, LONG_WAIT);
@@ -145,67 +148,50 @@ async function expireMembers(
 }
 
 /** Rescues `host`, and lets the other members return and form a quorum while they cannot reach it. */
-async function splitBrain({ cluster, host, action }: Target): Promise<Fault> {
+async function splitBrain(target: Target): Promise<Fault> {
+  const { cluster, host, verdict } = target;
   const old = cluster.others(host);
-  for (const { member } of [...old, host]) await member!.kill();
-  succeeded(await host.run("kvorumctl", ["cluster", "rescue", host.dataDir, "--yes"]), "rescue");
-  await cut(host, old, action);
-  for (const each of cluster.hosts) cluster.start(each);
-  for (const { member } of cluster.hosts) await member!.ready(LONG_WAIT.timeoutMs);
+  await target.workload.stop();
+  for (const each of cluster.hosts) await each.stop("SIGKILL");
+  await cut(host, old, verdict);
+  await rescueFrom(target, host);
+  for (const each of old) cluster.start(each);
+  for (const { member } of old) await member!.ready(LONG_WAIT.timeoutMs);
   const pattern = new RegExp(`^cluster: split brain: the cluster was rescued from ${host.name}`);
   return { causes: [{ pattern, needs: [] }], heal: () => rejoin(cluster, host) };
 }
 
-/** Follows "Split brain" in docs/recovery.md. This is the only fault that needs an operator. */
-async function rejoin(cluster: FaultCluster, rescued: Host): Promise<void> {
-  const { operator } = cluster;
-  const old = cluster.others(rescued);
-  for (const { member, dataDir } of old) {
-    if (member!.running) await member!.stop();
-    rmSync(dataDir, { recursive: true });
-  }
-  await useEndpoints(operator, [rescued]);
-  if (cluster.signer !== rescued) {
-    await operator.out("cert", "rotate-ca");
-    await cluster.issueCertificates();
-    await operator.out("cert", "rotate-ca", "--finish", "--force");
-    cluster.signer = rescued;
-  }
-  for (const host of old) await addMember(operator, host);
-  await useEndpoints(operator, cluster.hosts);
-}
-
 /** Any two of these can be injected together, on different members. */
 export const SIMPLE_FAULTS: Readonly<Record<string, Inject>> = {
-  isolated: ({ cluster, host, action }) => cut(host, cluster.others(host), action),
-  link: ({ host, peer, action }) => cut(host, [peer], action),
-  "follower-link": ({ cluster, leader, action }) => {
+  isolated: ({ cluster, host, verdict }) => cut(host, cluster.others(host), verdict),
+  link: ({ host, peer, verdict }) => cut(host, [peer], verdict),
+  "follower-link": ({ cluster, leader, verdict }) => {
     const [a, b] = cluster.others(leader);
-    return cut(a!, [b!], action);
+    return cut(a!, [b!], verdict);
   },
-  "one-way-dial": async ({ host, peer, action }) => {
-    await block(peer, `ip saddr ${host.address} tcp dport 2380`, action);
+  "one-way-dial": async ({ host, peer, verdict }) => {
+    await block(peer, `ip saddr ${host.address} tcp dport 2380`, verdict);
     return { causes: [brokenLink(host, peer)], links: [link(host, peer)] };
   },
   // TCP needs both directions, so this also breaks the connections that the member dials.
-  "one-way-packets": async ({ cluster, host, action }) => {
+  "one-way-packets": async ({ cluster, host, verdict }) => {
     const peers = cluster.others(host);
-    for (const peer of peers) await block(host, `ip saddr ${peer.address}`, action);
+    for (const peer of peers) await block(host, `ip saddr ${peer.address}`, verdict);
     const links = peers.flatMap((peer) => bothLinks(host, peer));
     return { causes: peers.map((peer) => brokenLink(peer, host)), links };
   },
-  "client-port": async ({ host, action }) => {
-    await block(host, `ip saddr ${OPERATOR_ADDRESS} tcp dport 2379`, action);
+  "client-port": async ({ host, verdict }) => {
+    await block(host, `ip saddr ${OPERATOR_ADDRESS} tcp dport 2379`, verdict);
     return { hidden: [{ node: host, reason: /unreachable from this host|is not responding/ }] };
   },
   paused: ({ host }) => {
     host.member!.pause();
     const hidden = [{ node: host, reason: /accepts connections but does not respond/ }];
-    return { hidden, stopped: [host], heal: () => host.member!.resume() };
+    return { hidden, stopped: [host], heal: () => void (host.isRunning && host.member!.resume()) };
   },
   killed: ({ cluster, host }) => kill(cluster, [host]),
-  "restarted-isolated": async ({ cluster, host, action }) => {
-    const effect = await cut(host, cluster.others(host), action);
+  "restarted-isolated": async ({ cluster, host, verdict }) => {
+    const effect = await cut(host, cluster.others(host), verdict);
     return { ...effect, causes: [...effect.causes!, await restartUnready(cluster, host)] };
   },
   "full-disk": ({ cluster, host }) => fillDisks(cluster, [host]),
@@ -219,21 +205,31 @@ export const COMPOUND_FAULTS: Readonly<Record<string, Inject>> = {
   },
   "restarted-full-disk": async ({ cluster, host }) => {
     const fault = await fillDisks(cluster, [host]);
-    await host.member!.kill();
+    await host.stop("SIGKILL");
     cluster.start(host);
     await host.member!.waitForLog("the disk is full", LONG_WAIT.timeoutMs);
     return { ...fault, hidden: [{ node: host, reason: /its disk is full/ }], stopped: [host] };
   },
+  "power-loss": ({ cluster }) => kill(cluster, cluster.hosts),
+  "archive-outage": ({ cluster: { archive } }) => {
+    archive.unmount();
+    const pattern = /^\w+: .*(continuous backup is failing|the archive)/;
+    return { causes: [{ pattern, needs: [] }], heal: () => archive.mount() };
+  },
   "full-disks": ({ cluster, host, peer }) => fillDisks(cluster, [host, peer]),
+};
+
+/** Each of these takes several steps or needs an operator, so no other member may be stopped meanwhile. */
+export const STAGED_FAULTS: Readonly<Record<string, Inject>> = {
   "expired-signer-stopped": ({ cluster }) =>
     expireMembers(cluster, cluster.others(cluster.signer), () => kill(cluster, [cluster.signer])),
-  "expired-signer-cut-off": ({ cluster, action }) => {
+  "expired-signer-cut-off": ({ cluster, verdict }) => {
     const victims = cluster.others(cluster.signer);
-    return expireMembers(cluster, victims, () => cut(cluster.signer, victims, action));
+    return expireMembers(cluster, victims, () => cut(cluster.signer, victims, verdict));
   },
-  "expired-member": ({ cluster, host, peer, action }) => {
+  "expired-member": ({ cluster, host, peer, verdict }) => {
     const victims = [host === cluster.signer ? peer : host];
-    return expireMembers(cluster, victims, () => cut(cluster.signer, victims, action));
+    return expireMembers(cluster, victims, () => cut(cluster.signer, victims, verdict));
   },
   "expired-caller": async ({ cluster }) => {
     await cluster.issueCertificates("--ttl=2s");

@@ -1,137 +1,215 @@
-/** Injects seeded random faults, and checks `kvorumctl status` against what clients experience. */
-import { join } from "node:path";
+/**
+ * Combines random operator actions with random faults under load, and checks these invariants:
+ *
+ * - No member exits unexpectedly.
+ * - No acknowledged write is lost unless a command said so.
+ * - Whatever is reported restorable restores, and matches the trace.
+ * - `status` names each fault, and exits 0 only if all members agree and serve.
+ * - A lock never has two holders, and only signers hold the CA key.
+ */
+import assert from "node:assert/strict";
+import { setTimeout as pause } from "node:timers/promises";
 import { Random } from "../diff/random.ts";
-import { minimalEnv, runCommand } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
-import { PermanentError, waitFor } from "../harness/wait-for.ts";
-import { type Caller, CALLERS, FaultCluster, PASSWORD } from "./fault-cluster.ts";
-import { COMPOUND_FAULTS, type Fault, SIMPLE_FAULTS, unblock } from "./fault-kinds.ts";
+import { ArchiveChecks, waitUntilArchived } from "./archive-checks.ts";
+import { CALLERS, createMachines, FaultCluster, type Machines } from "./fault-cluster.ts";
+import { type Fault, unblock } from "./fault-kinds.ts";
 import type { Host } from "./network.ts";
-import { probeMember, SECRET } from "./oracle.ts";
-import { type Effect, judge } from "./verdict.ts";
+import { holdsCaKey } from "./repairs.ts";
+import type { Log, Round } from "./round.ts";
+import { ACTIONS, describeDraw, type Draw, FAULTS, shuffle } from "./schedule.ts";
+import { checkStatus, describeQuery } from "./status-check.ts";
+import { Trace } from "./trace.ts";
+import type { Effect } from "./verdict.ts";
+import { readState, Workload } from "./workload.ts";
 
-/** These limits only turn a hang into a failure. */
-const STATUS_TIMEOUT_MS = 60_000;
-const SETTLE_TIMEOUT_MS = 90_000;
-
-const FAULTS = { ...SIMPLE_FAULTS, ...COMPOUND_FAULTS };
-export const FAULT_KINDS: readonly string[] = Object.keys(FAULTS);
+const INTERRUPT_MS_MAX = 2000;
 
 export interface FaultOptions {
   readonly seed: number;
-  /** Each kind occurs once before any is repeated. */
-  readonly rounds: number;
-  readonly kinds: readonly string[];
+  readonly draws: readonly Draw[];
+  /** No round starts after this time. */
+  readonly minutes: number;
+  /** The daemon of the last release. Required if an upgrade is drawn. */
+  readonly released: readonly string[] | undefined;
   /** Prints every output of `status`. */
   readonly isVerbose: boolean;
 }
 
-interface Query {
-  readonly caller: Caller;
-  readonly endpoints: readonly Host[];
+/** A cluster and everything that is known about it. It lasts until an upgrade needs a cluster of the last release. */
+interface Deployment {
+  readonly cluster: FaultCluster;
+  readonly trace: Trace;
+  readonly workload: Workload;
+  readonly archiveChecks: ArchiveChecks;
 }
 
-type Log = (line: string) => void;
-
-function describeQuery({ caller, endpoints }: Query): string {
-  const names = endpoints.map(({ name }) => name).join(",");
-  return `${caller.user} (${caller.usesPassword ? "password" : "certificate"}) at ${names}`;
+async function deploy(machines: Machines, daemon: readonly string[]): Promise<Deployment> {
+  const cluster = await FaultCluster.create(machines, daemon);
+  const trace = new Trace();
+  const workload = new Workload(cluster, trace);
+  await workload.writeBulk();
+  await workload.start();
+  await waitUntilArchived(cluster, await cluster.catchUp());
+  return { cluster, trace, workload, archiveChecks: new ArchiveChecks() };
 }
 
-async function runStatus({ tlsDir }: FaultCluster, { caller, endpoints }: Query) {
-  const [program = "", ...args] = [
-    ...launcher("kvorumctl"),
-    "status",
-    `--endpoints=${endpoints.map(({ clientUrl }) => clientUrl).join(",")}`,
-    "--cacert=ca.pem",
-    `--cert=${caller.certificate}.pem`,
-    `--key=${caller.certificate}-key.pem`,
-    ...(caller.usesPassword ? [`--user=${caller.user}:${PASSWORD}`] : []),
-  ];
-  const env = minimalEnv({ KVORUMCTL_CONTEXTS: join(tlsDir, "no-contexts.json") });
-  const options = { env, cwd: tlsDir, timeoutMs: STATUS_TIMEOUT_MS };
-  const { code, stdout, stderr } = await runCommand(program, args, options).catch((error: Error) =>
-    Promise.reject(new PermanentError(error.message)),
-  );
-  return { code, output: stdout + stderr };
-}
+const allHosts = ({ disks, trialHost }: Machines): Host[] => [...disks.keys(), trialHost];
 
-/** Samples until the diagnosis is complete, and fails at the first violation. Resolves to the last sample's text. */
-function check(cluster: FaultCluster, effects: readonly Effect[], query: Query): Promise<string> {
-  const { hosts, tlsDir } = cluster;
-  const probe = () => Promise.all(hosts.map((host) => probeMember(host, query.caller, tlsDir)));
-  const sample = async (): Promise<string> => {
-    const before = await probe();
-    const { code, output } = await runStatus(cluster, query);
-    const after = await probe();
-    const isFailing = hosts.some((_, i) => before[i] !== undefined && after[i] !== undefined);
-    const observed = { nodes: hosts, endpoints: query.endpoints, code, output, isFailing };
-    const { violations, pending } = judge(effects, observed, SECRET);
-    const clients = hosts.map(
-      ({ name }, i) => `client of ${name}: ${before[i] ?? "ok"}, then ${after[i] ?? "ok"}`,
-    );
-    const text = [`${describeQuery(query)}: exit ${code}`, ...clients, output].join("\n");
-    if (violations.length > 0) throw new PermanentError(`status ${violations.join("; ")}\n${text}`);
-    if (pending.length > 0) throw new Error(`status ${pending.join("; ")}\n${text}`);
-    if (effects.length === 0 && after.some(Boolean)) throw new Error(`a client fails\n${text}`);
-    return text;
-  };
-  const description = effects.length === 0 ? "recovery" : "the diagnosis";
-  return waitFor(sample, description, { timeoutMs: SETTLE_TIMEOUT_MS });
-}
-
-function shuffle<T>(items: readonly T[], random: Random): T[] {
-  const left = [...items];
-  return items.map(() => left.splice(left.indexOf(random.pick(left)), 1)[0]!);
+/** Fails as soon as a member exits or an application sees a violation, which would otherwise show as a timeout. */
+async function monitor({ cluster, workload }: Deployment, work: Promise<void>): Promise<void> {
+  for (let isDone = false; !isDone; ) {
+    isDone = await Promise.race([work.then(() => true), pause(200, false)]);
+    for (const host of allHosts(cluster)) host.checkNotExited();
+    if (workload.violations.length > 0) throw new Error(workload.violations.join("\n"));
+  }
 }
 
 /** The seed picks members by role, because it does not determine who wins an election. */
-async function inject(cluster: FaultCluster, kind: string, random: Random, log: Log) {
+async function inject(round: Round, names: readonly string[]) {
+  const { cluster, random, log } = round;
   const leader = await cluster.leader();
-  const [a, b, c] = shuffle([leader, ...cluster.others(leader)], random) as [Host, Host, Host];
-  const isPair = kind in SIMPLE_FAULTS && random.pick([true, false]);
-  const second = random.pick(Object.keys(SIMPLE_FAULTS));
-  const steps = [
-    { name: kind, host: a, peer: random.pick([b, c]) },
-    ...(isPair ? [{ name: second, host: b, peer: random.pick([a, c]) }] : []),
-  ];
+  const hosts = shuffle([leader, ...cluster.others(leader)], random);
   const faults: Fault[] = [];
-  for (const { name, host, peer } of steps) {
-    const action = random.pick(["drop", "reject"] as const);
+  for (const [i, name] of names.entries()) {
+    const host = hosts[i]!;
+    const peer = random.pick(hosts.filter((other) => other !== host));
+    const verdict = random.pick(["drop", "reject"] as const);
     const roles = `leader ${leader.name}, signer ${cluster.signer.name}`;
-    log(`  ${name}: member ${host.name}, peer ${peer.name}, ${action} (${roles})`);
-    faults.push(await FAULTS[name]!({ cluster, host, peer, leader, action }));
+    log(`  ${name}: member ${host.name}, peer ${peer.name}, ${verdict} (${roles})`);
+    faults.push(await FAULTS[name]!({ ...round, host, peer, leader, verdict }));
   }
-  return faults;
+  return { faults, faulty: hosts[0]! };
 }
 
-export async function runFaults(options: FaultOptions, log: Log): Promise<void> {
-  const { seed, rounds, kinds, isVerbose } = options;
-  const random = new Random(seed);
-  const cluster = await FaultCluster.create();
-  const deck: string[] = [];
-  for (let round = 1; round <= rounds; round++) {
-    if (deck.length === 0) deck.push(...shuffle(kinds, random));
-    const kind = deck.pop()!;
+/** Every member must have the same keys at the same revision, including all acknowledged writes. */
+async function checkMembers({ cluster, trace }: Round): Promise<void> {
+  const acknowledged = Math.max(...trace.current.writes.values());
+  const revision = await cluster.catchUp();
+  assert.ok(revision >= acknowledged, `the revision fell from ${acknowledged} to ${revision}`);
+  for (const host of cluster.hosts) {
+    const { pairs } = await cluster.retry([host], (client) => readState(client, revision));
+    assert.deepEqual(trace.read(revision, pairs), [], `${host.name} is wrong at ${revision}`);
+  }
+  const holders = cluster.hosts.filter(holdsCaKey).map(({ name }) => name);
+  const { name } = cluster.signer;
+  assert.deepEqual(
+    holders,
+    [name],
+    `only ${name} is a signer, but ${holders.join(", ")} hold the CA key`,
+  );
+}
+
+async function runRound(deployment: Deployment, draw: Draw, isVerbose: boolean, log: Log) {
+  const { cluster, workload, archiveChecks } = deployment;
+  // Separate generators keep the choices reproducible when an action and a fault run concurrently.
+  const roundOf = (part: number): Round => ({
+    ...deployment,
+    random: new Random(draw.seed * 4 + part),
+    log,
+  });
+  const round = roundOf(0);
+  const { random } = round;
+  const checkAll = async (effects: readonly Effect[]): Promise<void> => {
     const queries = [CALLERS.certificate, CALLERS.password].map((callers) => ({
       caller: random.pick(callers),
       endpoints: random.pick([cluster.hosts, [random.pick(cluster.hosts)]]),
     }));
-    const checkAll = (effects: readonly Effect[]) =>
-      Promise.all(queries.map((query) => check(cluster, effects, query)));
-    log(`seed ${seed}, round ${round}: ${queries.map(describeQuery).join(" and ")}`);
-    try {
-      const faults = await inject(cluster, kind, random, log);
-      const samples = await checkAll(faults);
-      if (isVerbose) log(samples.join("\n"));
-      await unblock(cluster);
-      for (const { heal } of faults) await heal?.();
-      await checkAll([]);
-      for (const { reset } of faults) await reset?.();
-    } catch (error) {
-      for (const { name, member } of cluster.hosts) log(`--- ${name}\n${member?.logTail(25)}`);
-      throw new Error(`seed ${seed}, round ${round} (${kind}) failed`, { cause: error });
-    }
+    log(`  status as ${queries.map(describeQuery).join(" and ")}`);
+    const samples = await Promise.all(queries.map((query) => checkStatus(cluster, effects, query)));
+    if (isVerbose) log(samples.join("\n"));
+  };
+  const { timing } = draw;
+  const action = await ACTIONS[draw.action]!(roundOf(1));
+  const finish = async (): Promise<void> => {
+    await action.finish();
+    await workload.start();
+  };
+  if (timing === "before") await action.attempt().then(finish);
+  const delayMs = timing === "interrupted by" ? random.below(INTERRUPT_MS_MAX) : 0;
+  const [{ faults, faulty }] = await Promise.all([
+    pause(delayMs).then(() => inject(roundOf(2), draw.faults)),
+    timing === "interrupted by" && action.attempt(),
+  ]);
+  await checkAll(faults);
+  if (timing === "during") await action.attempt(faulty);
+  await archiveChecks.checkDuringFault(round);
+  log("  healing");
+  await unblock(cluster);
+  for (const { heal } of faults) await heal?.();
+  if (timing === "after" || faults.some(({ reset }) => reset !== undefined)) {
+    await cluster.catchUp();
+    for (const { reset } of faults) await reset?.();
   }
-  log(`seed ${seed}: status was right in all ${rounds} rounds`);
+  if (timing === "after") await workload.start().then(() => action.attempt());
+  if (timing !== "before") await action.finish();
+  await workload.start();
+  await checkAll([]);
+  await Promise.all([
+    workload.waitForWrites(1),
+    workload.waitForLockTurn(),
+    checkMembers(round),
+    archiveChecks.checkAll(round),
+  ]);
+}
+
+function tally(names: readonly string[]): string {
+  const counts = new Map<string, number>();
+  for (const name of names.toSorted()) counts.set(name, (counts.get(name) ?? 0) + 1);
+  return [...counts].map(([name, count]) => `${name} ${count}`).join(", ") || "none";
+}
+
+function summarize(passed: readonly Draw[], deployments: readonly Deployment[]): string[] {
+  const sum = (count: (deployment: Deployment) => number): number =>
+    deployments.reduce((total, deployment) => total + count(deployment), 0);
+  const [actions, faults] = [passed.map(({ action }) => action), passed.flatMap((d) => d.faults)];
+  const drawn = [...actions, ...faults];
+  const missing = Object.keys({ ...ACTIONS, ...FAULTS }).filter((name) => !drawn.includes(name));
+  const checked = [
+    `${sum(({ trace }) => trace.acknowledged)} writes`,
+    `${sum(({ workload }) => workload.counts.reads)} long reads`,
+    `${sum(({ workload }) => workload.counts.watchEvents)} watch events`,
+    `${sum(({ workload }) => workload.counts.lockTurns)} lock turns`,
+    `${sum(({ archiveChecks }) => archiveChecks.restores)} restores`,
+  ];
+  return [
+    `actions: ${tally(actions)}`,
+    `faults: ${tally(faults)}`,
+    `not covered: ${missing.join(", ") || "nothing"}`,
+    `checked: ${checked.join(", ")}`,
+  ];
+}
+
+export async function runFaults(options: FaultOptions, log: Log): Promise<void> {
+  const { seed, draws, minutes, released, isVerbose } = options;
+  const deadlineMs = performance.now() + minutes * 60_000;
+  const machines = await createMachines();
+  const deployments: Deployment[] = [];
+  const passed: Draw[] = [];
+  try {
+    for (const draw of draws) {
+      if (performance.now() > deadlineMs) break;
+      log(`seed ${seed}, round ${passed.length + 1}: ${describeDraw(draw)}`);
+      const isUpgrade = draw.action === "upgrade";
+      if (isUpgrade || deployments.length === 0) {
+        await deployments.at(-1)?.workload.stop();
+        deployments.push(await deploy(machines, isUpgrade ? released! : launcher("kvorum")));
+      }
+      const deployment = deployments.at(-1)!;
+      await monitor(deployment, runRound(deployment, draw, isVerbose, log));
+      passed.push(draw);
+    }
+  } catch (error) {
+    for (const { name, member } of allHosts(machines)) {
+      const lines = member?.log.filter((line) => !line.includes('"msg":"request stats"')) ?? [];
+      if (lines.length > 0)
+        log([`--- ${name}`, ...(isVerbose ? lines : lines.slice(-40))].join("\n"));
+    }
+    const round = `round ${passed.length + 1} (${describeDraw(draws[passed.length]!)})`;
+    throw new Error(`seed ${seed}, ${round} failed`, { cause: error });
+  } finally {
+    await deployments.at(-1)?.workload.stop();
+    log(`seed ${seed}: ${passed.length} of ${draws.length} rounds passed`);
+    for (const line of summarize(passed, deployments)) log(line);
+  }
 }

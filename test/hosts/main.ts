@@ -1,14 +1,24 @@
 /**
- * Runs a scenario on hosts in network namespaces. Needs Linux, root, iproute2 and nftables.
+ * Runs a scenario on hosts in network namespaces. Needs Linux, root and iproute2. `faults` also needs nftables, and
+ * libfaketime for clock jumps.
  *
- * Usage: `pnpm test:hosts lifecycle`, or `pnpm test:hosts faults [--seed N] [--rounds N] [--kind FAULT]... [--verbose]`
+ * Usage: `pnpm test:hosts lifecycle`, or
+ * `pnpm test:hosts faults [--seed N] [--rounds N] [--minutes N] [--action NAME,...] [--fault NAME,...] [--verbose]`
+ *
+ * By default there are enough rounds to draw every selected action and fault. No round starts after
+ * `--minutes`, and `--dry-run` only prints the rounds.
  */
 import { spawnSync } from "node:child_process";
 import { parseArgs } from "node:util";
+import { bundlePrograms } from "../harness/bundled-programs.ts";
 import { netnsSkipReason, UNSHARE_FLAGS } from "../harness/netns.ts";
-import { FAULT_KINDS, runFaults } from "./faults.ts";
+import { releasedBuild } from "../upgrade/released-build.ts";
+import { LAST_RELEASE } from "../upgrade/releases.ts";
+import { CLOCK_JUMPS, findFaketime } from "./clock-jumps.ts";
+import { runFaults } from "./faults.ts";
 import { runLifecycle } from "./lifecycle.ts";
 import { createBridge } from "./network.ts";
+import { ACTIONS, describeDraw, drawRounds, FAULTS } from "./schedule.ts";
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -16,42 +26,78 @@ const { values, positionals } = parseArgs({
     isolated: { type: "boolean", default: false },
     seed: { type: "string", default: "1" },
     rounds: { type: "string" },
-    kind: { type: "string", multiple: true },
+    minutes: { type: "string", default: "Infinity" },
+    action: { type: "string", multiple: true },
+    fault: { type: "string", multiple: true },
+    "dry-run": { type: "boolean", default: false },
     verbose: { type: "boolean", default: false },
   },
 });
-const kinds = values.kind ?? FAULT_KINDS;
-const [seed, rounds] = [Number(values.seed), Number(values.rounds ?? kinds.length)];
-if (!Number.isInteger(seed) || !Number.isInteger(rounds) || rounds < 1) {
-  console.error("--seed must be an integer, and --rounds a positive integer");
-  process.exit(2);
-}
-if (!kinds.every((kind) => FAULT_KINDS.includes(kind))) {
-  console.error(`--kind must be one of: ${FAULT_KINDS.join(", ")}`);
-  process.exit(2);
-}
-const log = (line: string): void => console.log(line);
-const scenarios = new Map([
-  ["lifecycle", () => runLifecycle(log)],
-  ["faults", () => runFaults({ seed, rounds, kinds, isVerbose: values.verbose }, log)],
-]);
-const scenario = scenarios.get(positionals[0] ?? "");
-if (scenario === undefined) {
-  console.error(`name a scenario: ${[...scenarios.keys()].join(", ")}`);
+
+function fail(message: string): never {
+  console.error(message);
   process.exit(2);
 }
 
-if (!values.isolated) {
+function select(option: "action" | "fault", table: object): string[] {
+  const known = Object.keys(table);
+  const names = values[option]?.flatMap((list) => list.split(",")) ?? known;
+  if (names.every((name) => known.includes(name))) return names;
+  return fail(`--${option} must be one of: ${known.join(", ")}`);
+}
+
+function log(line: string): void {
+  console.log(`${process.uptime().toFixed(0).padStart(4)}s ${line}`);
+}
+
+/** In namespaces of its own, the scenario reaches no other network and leaves no process or mount behind. */
+async function isolate(): Promise<void> {
+  if (values.isolated) return createBridge();
   const reason = await netnsSkipReason();
-  if (reason !== false) {
-    console.error(`skipped: ${reason}`);
-    process.exit(2);
-  }
-  // In namespaces of its own, the scenario reaches no other network and leaves no process or mount behind.
+  if (reason !== false) fail(`skipped: ${reason}`);
+  process.env["KVORUM_TEST_PROGRAMS"] ??= await bundlePrograms();
   const self = [process.execPath, ...process.execArgv, ...process.argv.slice(1), "--isolated"];
   process.exit(spawnSync("unshare", [...UNSHARE_FLAGS, ...self], { stdio: "inherit" }).status ?? 1);
 }
 
-await createBridge();
+async function faults(): Promise<void> {
+  const [actions, faults] = [select("action", ACTIONS), select("fault", FAULTS)];
+  const seed = Number(values.seed);
+  const rounds = Number(values.rounds ?? Math.max(actions.length, faults.length));
+  if (!Number.isInteger(seed) || !Number.isInteger(rounds) || rounds < 1) {
+    fail("--seed must be an integer, and --rounds a positive integer");
+  }
+  const minutes = Number(values.minutes);
+  if (!(minutes > 0)) fail("--minutes must be a positive number");
+  const drawn = drawRounds({ seed, rounds, actions, faults });
+  if (values["dry-run"]) return console.log(drawn.map(describeDraw).join("\n"));
+  if (spawnSync("nft", ["--version"]).status !== 0) fail("skipped: nftables is not installed");
+  // The first call may have to install packages, so it comes before the isolation.
+  const isUpgraded = drawn.some(({ action }) => action === "upgrade");
+  const build = isUpgraded ? await releasedBuild(LAST_RELEASE) : undefined;
+  await isolate();
+  const skipped: string[] = [];
+  const draws = drawn.filter((draw) => {
+    const lacksLibrary = draw.faults[0]! in CLOCK_JUMPS && findFaketime() === undefined;
+    const lacksRelease = draw.action === "upgrade" && build!.skip;
+    const reason = lacksLibrary ? "libfaketime is not installed" : lacksRelease;
+    if (reason !== false) skipped.push(`skipped: ${describeDraw(draw)}: ${reason}`);
+    return reason === false;
+  });
+  if (draws.length === 0) fail(skipped.join("\n"));
+  const released = build?.skip === false ? build.command : undefined;
+  try {
+    await runFaults({ seed, draws, minutes, released, isVerbose: values.verbose }, log);
+  } finally {
+    skipped.forEach(log);
+  }
+}
+
+const scenarios = new Map([
+  ["lifecycle", () => isolate().then(() => runLifecycle(log))],
+  ["faults", faults],
+]);
+const scenario = scenarios.get(positionals[0] ?? "");
+if (scenario === undefined) fail(`name a scenario: ${[...scenarios.keys()].join(", ")}`);
 await scenario();
 process.exit(0);

@@ -3,16 +3,18 @@
  * a private network namespace (see main.ts).
  */
 import assert from "node:assert/strict";
-import { readlinkSync } from "node:fs";
+import { readdirSync, readlinkSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { Member } from "../harness/member.ts";
 import { minimalEnv, runCommand, type RunResult, startCommand } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
-import { waitFor } from "../harness/wait-for.ts";
+import { PermanentError, waitFor } from "../harness/wait-for.ts";
 
 export const OPERATOR_ADDRESS = "10.0.0.254";
 const COMMAND_TIMEOUT_MS = 180_000;
+const RETRY_TIMEOUT_MS = 90_000;
+export const LONG_WAIT = { timeoutMs: 120_000, intervalMs: 200 };
 
 /** Returns the stdout of a command that must have succeeded. */
 export function succeeded({ code, stdout, stderr }: RunResult, what: string): string {
@@ -40,6 +42,12 @@ export class Host {
   readonly contextsFile: string;
   /** The daemon, once `start` has been called. */
   member: Member | undefined;
+  /** The installed release, as the daemon's command line without flags. */
+  daemon: readonly string[] = launcher("kvorum");
+  /** Extra environment variables for every start of the daemon. */
+  env: Readonly<Record<string, string>> = {};
+  /** False from `start` until the test stops the daemon, or does something that is documented to stop it. */
+  mayExit = true;
   readonly #enter: readonly string[];
 
   private constructor(number: number, pid: number, dir: string) {
@@ -75,7 +83,8 @@ export class Host {
   }
 
   run(name: "kvorum" | "kvorumctl", args: readonly string[]): Promise<RunResult> {
-    const [program = "", ...rest] = [...this.#enter, ...launcher(name), ...args];
+    const command = name === "kvorum" ? this.daemon : launcher(name);
+    const [program = "", ...rest] = [...this.#enter, ...command, ...args];
     const env = minimalEnv({ KVORUMCTL_CONTEXTS: this.contextsFile });
     return runCommand(program, rest, { env, cwd: this.dir, timeoutMs: COMMAND_TIMEOUT_MS });
   }
@@ -83,7 +92,7 @@ export class Host {
   /** Starts the daemon without waiting for it. `member.ready()` waits until it serves. */
   start(args: readonly string[], env: Record<string, string> = {}): Member {
     const { name, dataDir, dir: cwd } = this;
-    const command = [...this.#enter, ...launcher("kvorum"), ...args];
+    const command = [...this.#enter, ...this.daemon, ...args];
     this.member = new Member({
       name,
       command,
@@ -93,9 +102,41 @@ export class Host {
       dataDir,
       cwd,
     });
-    Object.assign(this.member.env, env);
+    Object.assign(this.member.env, this.env, env);
     this.member.spawn();
+    this.mayExit = false;
     return this.member;
+  }
+
+  get isRunning(): boolean {
+    return this.member?.running === true;
+  }
+
+  /** Throws if the daemon has exited without a reason. */
+  checkNotExited(): void {
+    if (!this.mayExit && !this.isRunning)
+      throw new PermanentError(`${this.name} exited unexpectedly`);
+  }
+
+  /** Ends the daemon if it is running. */
+  async stop(signal: "SIGKILL" | "SIGTERM"): Promise<void> {
+    this.checkNotExited();
+    this.mayExit = true;
+    if (!this.isRunning) return;
+    process.kill(this.member!.pid, signal);
+    await this.member!.exited(COMMAND_TIMEOUT_MS);
+  }
+
+  /** Kills the daemon and deletes its data directory. */
+  async wipe(): Promise<void> {
+    await this.stop("SIGKILL");
+    rmSync(this.dataDir, { recursive: true, force: true });
+  }
+
+  /** Like `wipe`, and also deletes what `kvorum init` has written. */
+  async erase(): Promise<void> {
+    await this.wipe();
+    for (const name of readdirSync(this.dir)) rmSync(join(this.dir, name), { recursive: true });
   }
 }
 
@@ -112,6 +153,13 @@ export class Workstation {
   /** Runs kvorumctl, which must succeed. */
   async out(...args: string[]): Promise<string> {
     return succeeded(await this.run(args), `kvorumctl ${args.join(" ")}`);
+  }
+
+  /** Reruns kvorumctl until it succeeds, as an operator does while the cluster recovers. */
+  async retry(...args: string[]): Promise<string> {
+    const attempt = async () => ({ stdout: await this.out(...args) });
+    const options = { timeoutMs: RETRY_TIMEOUT_MS, intervalMs: 1000 };
+    return (await waitFor(attempt, `kvorumctl ${args.join(" ")}`, options)).stdout;
   }
 
   async json<T>(...args: string[]): Promise<T> {

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Client, createClient, passwordToken } from "@kvorum/client";
-import { type Caller, PASSWORD } from "./fault-cluster.ts";
+import { type Caller, type FaultCluster, PASSWORD } from "./fault-cluster.ts";
 import type { Host } from "./network.ts";
 
 const TIMEOUT_MS = 5_000;
@@ -37,4 +37,25 @@ export async function probeMember(
   } finally {
     client.close();
   }
+}
+
+/** Compares the members that respond, at the highest revision that all of them have. */
+export function haveDifferentHashes(cluster: FaultCluster): Promise<boolean> {
+  return cluster.withClient(cluster.hosts, async ({ maintenance }) => {
+    const hashAll = async (revision: number) => {
+      const results = await Promise.allSettled(
+        cluster.hosts.map(({ clientUrl }) =>
+          maintenance.hashKV(clientUrl, revision, { timeoutMs: TIMEOUT_MS }),
+        ),
+      );
+      return results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
+    };
+    const revisions = (await hashAll(0)).map(({ header }) => header!.revision);
+    if (revisions.length < 2) return false;
+    const hashes = await hashAll(Math.min(...revisions));
+    // A hash covers only the versions since the member's last compaction.
+    return hashes.some((a) =>
+      hashes.some((b) => a.compactRevision === b.compactRevision && a.hash !== b.hash),
+    );
+  });
 }

@@ -1,7 +1,7 @@
 /** Sets up a cluster with the commands of docs/secure-cluster.md, without systemd. */
-import { cpSync } from "node:fs";
+import { appendFileSync, cpSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { type Host, succeeded, Workstation } from "./network.ts";
+import { type Host, LONG_WAIT, succeeded, Workstation } from "./network.ts";
 
 /** Starts a member with only the token of its join line. */
 export function joinWith(host: Host, token: string): void {
@@ -15,12 +15,31 @@ export async function useEndpoints(operator: Workstation, hosts: readonly Host[]
   await operator.out("context", "use", "kvorum");
 }
 
-/** Runs `kvorum init`, and returns a workstation that is connected as root. */
-export async function initCluster(host: Host, flags: readonly string[] = []): Promise<Workstation> {
-  const configFile = `--config-file=${join(host.dir, "kvorum.conf.yml")}`;
-  const args = ["init", `--name=${host.name}`, `--data-dir=${host.dataDir}`, configFile, ...flags];
-  succeeded(await host.run("kvorum", args), "kvorum init");
-  await host.start([configFile]).ready();
+/** Runs `kvorum init`, adds `settings` to the configuration file, and starts the member. */
+export async function initMember(
+  host: Host,
+  flags: readonly string[],
+  settings: readonly string[],
+): Promise<void> {
+  const file = join(host.dir, "kvorum.conf.yml");
+  const args = [
+    "init",
+    `--name=${host.name}`,
+    `--data-dir=${host.dataDir}`,
+    `--config-file=${file}`,
+  ];
+  succeeded(await host.run("kvorum", [...args, ...flags]), "kvorum init");
+  for (const line of settings) appendFileSync(file, `${line}\n`);
+  await host.start([`--config-file=${file}`]).ready(LONG_WAIT.timeoutMs);
+}
+
+/** Starts the first member, and returns a workstation that is connected as root. */
+export async function initCluster(
+  host: Host,
+  flags: readonly string[] = [],
+  settings: readonly string[] = [],
+): Promise<Workstation> {
+  await initMember(host, flags, settings);
   const operator = new Workstation();
   cpSync(join(dirname(host.contextsFile), "kvorum"), join(operator.dir, "kvorum"), {
     recursive: true,
@@ -30,12 +49,8 @@ export async function initCluster(host: Host, flags: readonly string[] = []): Pr
 }
 
 export async function addMember(operator: Workstation, host: Host): Promise<void> {
-  const { token } = await operator.json<{ token: string }>(
-    "member",
-    "invite",
-    `--name=${host.name}`,
-  );
-  joinWith(host, token);
+  const invitation = await operator.retry("member", "invite", `--name=${host.name}`, "-o", "json");
+  joinWith(host, (JSON.parse(invitation) as { token: string }).token);
   await operator.out("member", "wait", host.name);
 }
 

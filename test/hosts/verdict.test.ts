@@ -40,3 +40,9 @@ test("rejects the wrong member, link or kind of fault", () => {
   const link = "m2: cannot send (the link m2 -> m3 is broken)";
   assert.match(complaints([killed], `${DOWN}\n${link}`), /wrongly reported "m2/);
 });
+
+test("rejects exit code 0 while members disagree, or while a fault without a known symptom fails a client", () => {
+  const divergent = { code: 0, isFailing: false, isDivergent: true };
+  assert.match(complaints([], "All is well.", divergent), /members disagree/);
+  assert.match(complaints([{}], "All is well.", { code: 0 }), /exited 0 while a client fails/);
+});

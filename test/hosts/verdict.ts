@@ -24,6 +24,8 @@ export interface Effect {
   readonly links?: readonly string[];
   /** If set, `status` can observe the fault only if it is given more than this endpoint. */
   readonly blindEndpoint?: Node;
+  /** The members that must be replaced although their processes may be running. */
+  readonly unusable?: readonly Node[];
 }
 
 export interface Sample {
@@ -33,6 +35,8 @@ export interface Sample {
   readonly output: string;
   /** True if a client failed through one member both before and after `status`. */
   readonly isFailing: boolean;
+  /** True if two members have different contents at the same revision. */
+  readonly isDivergent?: boolean;
 }
 
 export interface Verdict {
@@ -78,8 +82,10 @@ const stoppedNames = (effects: readonly Effect[]): string[] =>
 /** Returns the suggested commands that would discard a running member. */
 function unsafeAdvice(effects: readonly Effect[], { output, nodes }: Sample): string[] {
   const stopped = stoppedNames(effects);
+  const unusable = effects.flatMap((effect) => effect.unusable ?? []).map(({ name }) => name);
+  const replaceable = [...stopped, ...unusable];
   const commands = [
-    ...nodes.flatMap(({ name }) => (stopped.includes(name) ? [] : [`member replace ${name}`])),
+    ...nodes.flatMap(({ name }) => (replaceable.includes(name) ? [] : [`member replace ${name}`])),
     ...(stopped.length > nodes.length / 2 ? [] : ["cluster rescue"]),
   ];
   return commands.filter((command) => output.replaceAll(/\s+/g, " ").includes(command));
@@ -107,13 +113,15 @@ export function judge(effects: readonly Effect[], sample: Sample, secret: string
   const isWell = output.includes(ALL_IS_WELL);
   const failed = (checks: Record<string, boolean>): string[] =>
     Object.keys(checks).filter((text) => checks[text]);
-  const isBlind = effects.length > 0 && causes.length === 0;
+  const hasSymptoms = ({ causes = [], hidden = [] }: Effect) => causes.length + hidden.length > 0;
+  const isBlind = effects.some(hasSymptoms) && causes.length === 0;
   return {
     violations: failed({
       "printed a key, a value or a password": output.includes(secret),
       "gave no diagnosis": code !== 0 && code !== ATTENTION,
       "its exit code contradicts its verdict": isWell && code !== 0,
       "exited 0 while a client fails": isFailing && code === 0 && !isBlind,
+      "exited 0 while members disagree": sample.isDivergent === true && code === 0 && !isBlind,
       "named no injected cause while a client fails":
         isFailing && causes.length > 0 && unnamed.length === causes.length,
     }),

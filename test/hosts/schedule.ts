@@ -1,0 +1,70 @@
+/** Draws the rounds of a run from its seed. Actions and faults are drawn independently. */
+import { Random } from "../diff/random.ts";
+import { CLOCK_JUMPS } from "./clock-jumps.ts";
+import { MEMBER_ACTIONS, ONLINE_ACTIONS } from "./cluster-actions.ts";
+import { DATA_ACTIONS } from "./data-actions.ts";
+import { COMPOUND_FAULTS, SIMPLE_FAULTS, STAGED_FAULTS } from "./fault-kinds.ts";
+import { REVERTED_DISKS } from "./reverted-disks.ts";
+
+export const ACTIONS = { ...DATA_ACTIONS, ...ONLINE_ACTIONS, ...MEMBER_ACTIONS };
+const STAGED = { ...STAGED_FAULTS, ...REVERTED_DISKS, ...CLOCK_JUMPS };
+export const FAULTS = { ...SIMPLE_FAULTS, ...COMPOUND_FAULTS, ...STAGED };
+
+/** When the action runs, relative to the fault. */
+export type Timing = "before" | "interrupted by" | "during" | "after";
+
+export interface Draw {
+  readonly action: string;
+  readonly timing: Timing;
+  /** The second fault, if any, is aimed at another member. */
+  readonly faults: readonly string[];
+  /** Seeds the choices within the round, so that they do not shift the later rounds. */
+  readonly seed: number;
+}
+
+export interface Selection {
+  readonly seed: number;
+  readonly rounds: number;
+  readonly actions: readonly string[];
+  readonly faults: readonly string[];
+}
+
+export function shuffle<T>(items: readonly T[], random: Random): T[] {
+  const left = [...items];
+  return items.map(() => left.splice(random.below(left.length), 1)[0]!);
+}
+
+/** Returns a function that draws each item once before it repeats any. */
+function deck(items: readonly string[], random: Random): () => string {
+  const left: string[] = [];
+  return () => {
+    if (left.length === 0) left.push(...shuffle(items, random));
+    return left.pop()!;
+  };
+}
+
+function possibleTimings(action: string, fault: string): readonly Timing[] {
+  if (!(fault in STAGED)) {
+    const overlapping = action in MEMBER_ACTIONS ? "during" : "interrupted by";
+    return ["during", "during", overlapping, overlapping, "after"];
+  }
+  // The last release does not withstand all of these faults.
+  if (action === "upgrade") return ["before"];
+  return action in MEMBER_ACTIONS ? ["before", "after"] : ["before", "during", "during", "after"];
+}
+
+export function drawRounds({ seed, rounds, actions, faults }: Selection): Draw[] {
+  const random = new Random(seed);
+  const [nextAction, nextFault] = [deck(actions, random), deck(faults, random)];
+  const simple = faults.filter((name) => name in SIMPLE_FAULTS);
+  return random.list(rounds, () => {
+    const [action, fault] = [nextAction(), nextFault()];
+    const second = fault in SIMPLE_FAULTS && random.chance(0.5) ? [random.pick(simple)] : [];
+    const timing = random.pick(possibleTimings(action, fault));
+    return { action, timing, faults: [fault, ...second], seed: random.below(2 ** 20) };
+  });
+}
+
+export function describeDraw({ action, timing, faults }: Draw): string {
+  return `${action} ${timing} ${faults.join(" and ")}`;
+}
