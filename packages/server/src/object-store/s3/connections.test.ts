@@ -83,6 +83,34 @@ test("HTTPS is tunneled through the proxy, and the server's certificate is verif
   }
 });
 
+test("a role is assumed through the proxy", async (t) => {
+  const keys =
+    "<AccessKeyId>role</AccessKeyId><SecretAccessKey>s</SecretAccessKey><SessionToken>t</SessionToken>";
+  const result = `<AssumeRoleResult><Credentials>${keys}</Credentials></AssumeRoleResult>`;
+  const s3 = await mockWithTls(t, (request, response, count) =>
+    request.method === "POST"
+      ? response.end(`<AssumeRoleResponse>${result}</AssumeRoleResponse>`)
+      : accept(request, response, count),
+  );
+  const proxy = await mock(t, accept);
+  proxy.server.on("connect", (_, socket: Duplex) => {
+    socket.write("HTTP/1.1 200 OK\r\n\r\n");
+    pipeline(socket, connect(s3.port, "127.0.0.1"), socket, () => undefined);
+  });
+  writeFileSync(
+    s3.files.AWS_CONFIG_FILE,
+    "[profile role]\nrole_arn=arn:aws:iam::1:role/r\nsource_profile=user\n[profile user]\naws_access_key_id=user\naws_secret_access_key=s\n",
+  );
+  // The SDK reads these variables from the process.
+  const variables = { AWS_ENDPOINT_URL_STS: "https://s3.test", AWS_EC2_METADATA_DISABLED: "true" };
+  const original = process.env;
+  process.env = { ...original, ...variables };
+  t.after(() => void (process.env = original));
+  const environment = { ...s3.environment, HTTPS_PROXY: proxy.endpoint };
+  await (await s3.open("endpoint=https://s3.test&profile=role", environment)).put("a", DATA);
+  assert.match(s3.requests.at(-1)!.headers.authorization!, /Credential=role\//);
+});
+
 test("plain HTTP is forwarded by the proxy", async (t) => {
   const proxy = await mock(t, (request, response, count) =>
     count === 1 ? accept(request, response, count) : response.writeHead(403).end("<html>"),

@@ -68,7 +68,10 @@ export class S3Store implements ObjectStore {
   list(directory: string, startAfter = ""): Promise<ObjectInfo[]> {
     return this.#run("list", directory, async () => {
       const sizes = new Map<string, number>();
-      const start = startAfter === "" ? {} : { "start-after": this.#prefix + startAfter };
+      // rclone lists by age, and given an existing key, omits all older objects. The marker therefore sorts just
+      // before `startAfter` and names no object.
+      const marker = this.#prefix + startAfter.replace(/.$/u, " ");
+      const start = startAfter === "" ? {} : { "start-after": marker };
       for await (const page of this.#pages(OBJECTS, directory, start)) {
         for (const entry of xmlElements(page, "Contents")) {
           const name = this.#nameOf(xmlText(entry, "Key"), directory);
