@@ -20,3 +20,8 @@ export function formatFileStamp(wallMs: number, usesLocalTime: boolean): string 
 export function parseOpensslTime(text: string): number {
   return Date.parse(text);
 }
+
+/** Parses an HTTP date (`Mon, 02 Jan 2006 15:04:05 GMT`) into milliseconds since the Unix epoch, or NaN. */
+export function parseHttpDate(text: string): number {
+  return Date.parse(text);
+}

@@ -254,8 +254,9 @@ export class DirectoryStore implements ObjectStore {
       } catch (error) {
         if (errorCode(error) === "ENOENT") return undefined;
         // A stale handle does not prove absence: the whole mount may be stale. The retry looks the path up again.
-        if (!isStaleHandle(error) || attempt === STALE_ATTEMPTS)
+        if (!isStaleHandle(error) || attempt === STALE_ATTEMPTS) {
           throw this.#error(verb, name, error);
+        }
       }
     }
   }

@@ -27,8 +27,9 @@ async function mockWithTls(t: TestContext, handler: Handler) {
 
 test("connections are reused, and the CA bundle is parsed once, even after failures", async (t) => {
   const s3 = await mockWithTls(t, (request, response, count) => {
-    if (request.method === "DELETE")
+    if (request.method === "DELETE") {
       return fail(response.setHeader("connection", "close"), 403, "AccessDenied");
+    }
     if (request.method === "PUT") return accept(request, response, count);
     return response.end(page([]));
   });
@@ -155,8 +156,9 @@ test("each scheme has its own proxy, and a malformed one is not bypassed", async
   });
   assert.equal(choose("https", "s3.test", 443)?.name, "the proxy http://proxy.test:3128");
   assert.equal(choose("http", "s3.test", 80), undefined);
-  for (const host of ["s3.near.test", "127.0.0.1"])
+  for (const host of ["s3.near.test", "127.0.0.1"]) {
     assert.equal(choose("https", host, 443), undefined);
+  }
   for (const HTTPS_PROXY of ["socks5://proxy.test", "http://me:100%@proxy.test", "http://a b"]) {
     const malformed = await loadProxySettings({ HTTPS_PROXY });
     assert.throws(

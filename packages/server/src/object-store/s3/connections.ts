@@ -4,8 +4,8 @@ import { Agent as HttpsAgent, type RequestOptions } from "node:https";
 import { isIP } from "node:net";
 import type { Duplex } from "node:stream";
 import { createSecureContext, type SecureContext } from "node:tls";
+import { callbackify } from "node:util";
 import type { Clock } from "../../env/env.ts";
-import { toError } from "../../lib/error-code.ts";
 import type { ChooseProxy, HttpProxy } from "./proxy-settings.ts";
 import { networkFailure, proxyFailure, timeoutFailure } from "./s3-failure.ts";
 
@@ -32,13 +32,9 @@ class TlsAgent extends HttpsAgent {
   }
 
   override createConnection(options: RequestOptions, done: OnConnection): undefined {
-    this.#prepare(options)
-      .then((more) => super.createConnection({ ...options, ...more })!)
-      .then(
-        (socket) => done(null, socket),
-        // Node ignores the socket if there is an error.
-        (error: unknown) => done(toError(error), undefined as never),
-      );
+    const connect = async (): Promise<Duplex> =>
+      super.createConnection({ ...options, ...(await this.#prepare(options)) })!;
+    callbackify(connect)(done);
   }
 }
 

@@ -1,5 +1,6 @@
 /** Classifies and explains the failures of S3 requests. */
 import type { IncomingHttpHeaders } from "node:http";
+import { parseHttpDate } from "../../env/timestamp.ts";
 import { errorCode } from "../../lib/error-code.ts";
 import { ValueError } from "../../lib/value-error.ts";
 import type { ObjectStoreErrorKind } from "../object-store.ts";
@@ -99,8 +100,30 @@ function parseRetryAfter({
   date = "",
 }: IncomingHttpHeaders): number | undefined {
   if (text === undefined) return undefined;
-  const ms = /^\d+$/.test(text) ? Number(text) * 1000 : Date.parse(text) - Date.parse(date);
+  const ms = /^\d+$/.test(text) ? Number(text) * 1000 : parseHttpDate(text) - parseHttpDate(date);
   return ms > 0 ? ms : 0;
+}
+
+function kmsFailure(
+  { status, body, code, detail }: ErrorResponse & { code: string; detail: string },
+  context: RequestContext,
+): S3Failure | undefined {
+  // AWS names the KMS action at the end of a long message, beyond `detail`.
+  const kmsAction = /\bkms:(?:Decrypt|GenerateDataKey\w*)/.exec(body)?.[0];
+  if (kmsAction !== undefined || /^kms[.:](?:AccessDenied|NotAuthorized)/i.test(code)) {
+    return new S3Failure(
+      "denied",
+      `access to the KMS key is denied (${kmsAction ?? code}); allow kms:GenerateDataKey and kms:Decrypt for the credentials from ${context.credentialSource}, in their policy and the key's`,
+      "KmsAccessDenied",
+    );
+  }
+  if (status < 500 ? /^kms[.:]/i.test(code) : status === 501 && detail.includes("KMS")) {
+    return new S3Failure(
+      "misconfigured",
+      `the server cannot use the encryption key (${detail}); check sse and sse-kms-key-id in the URL, and that the key is enabled and in the bucket's region`,
+    );
+  }
+  return undefined;
 }
 
 export function responseFailure(response: ErrorResponse, context: RequestContext): S3Failure {
@@ -129,21 +152,8 @@ export function responseFailure(response: ErrorResponse, context: RequestContext
     const text = `the server is limiting requests (${detail}); reduce the load on the bucket, or raise its limits`;
     return failure("unavailable", text, { retryAfterMs: parseRetryAfter(headers) ?? 0 });
   }
-  // AWS names the KMS action at the end of a long message, beyond `detail`.
-  const kmsAction = /\bkms:(?:Decrypt|GenerateDataKey\w*)/.exec(body)?.[0];
-  if (kmsAction !== undefined || /^kms[.:](?:AccessDenied|NotAuthorized)/i.test(code)) {
-    return new S3Failure(
-      "denied",
-      `access to the KMS key is denied (${kmsAction ?? code}); allow kms:GenerateDataKey and kms:Decrypt for the credentials from ${context.credentialSource}, in their policy and the key's`,
-      "KmsAccessDenied",
-    );
-  }
-  if (status < 500 ? /^kms[.:]/i.test(code) : status === 501 && message.includes("KMS")) {
-    return failure(
-      "misconfigured",
-      `the server cannot use the encryption key (${detail}); check sse and sse-kms-key-id in the URL, and that the key is enabled and in the bucket's region`,
-    );
-  }
+  const kms = kmsFailure({ ...response, code, detail }, context);
+  if (kms !== undefined) return kms;
   if (status >= 500 || [200, 408].includes(status) || TRANSIENT_CODES.test(code)) {
     // MinIO asks for a minute or more even while it starts, which takes a moment.
     const retryAfterMs =

@@ -217,9 +217,9 @@ test("a listing may take minutes while the server responds to probes, but not fo
       for (const armed = timers.length + 2; timers.length < armed; ) await nextTurn();
       timeouts.advance(10_000);
     };
-    if (probes === Infinity)
+    if (probes === Infinity) {
       await assert.rejects(store.list(""), /is up, but has not finished the request in 300s/);
-    else assert.deepEqual(await store.list(""), [{ name: "a", bytes: 1 }]);
+    } else assert.deepEqual(await store.list(""), [{ name: "a", bytes: 1 }]);
     assert.equal(requests.filter(({ line }) => line.startsWith("GET")).length, 1);
   }
 });
@@ -279,8 +279,9 @@ test("a lost response to a completed upload is told from an aborted upload", asy
   for (const stored of [data, older, data.subarray(0, 8 * MIB), undefined]) {
     let completions = 0;
     const { store } = await mock(t, (request, response, count) => {
-      if (request.method === "GET")
+      if (request.method === "GET") {
         return stored ? response.end(stored) : fail(response, 404, "NoSuchKey");
+      }
       if (request.method !== "POST") return accept(request, response, count);
       if (count === 1) return response.end("<R><UploadId>u</UploadId></R>");
       return completions++ === 0 ? request.socket.destroy() : fail(response, 404, "NoSuchUpload");
