@@ -189,10 +189,9 @@ test("a read-only context allows only previews", async () => {
   ]) {
     await guarded.assertRejects(`backup ${line}`, READ_ONLY);
   }
-  assert.match(
-    await guarded.out("backup restore --live --dry-run --no-save-previous"),
-    /^Would replace/,
-  );
+  const preview = await guarded.run("backup restore --live --dry-run --no-save-previous");
+  assert.equal(preview.code, 0, preview.stderr);
+  assert.match(preview.stdout, /^Would replace/);
 });
 
 test("prune needs confirmation, and keeps the latest state restorable", async () => {

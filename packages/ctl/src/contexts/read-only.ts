@@ -17,6 +17,7 @@ import {
   Lease,
   Maintenance,
   type RequestOp,
+  type RestoreRequest,
   Settings,
   type TxnRequest,
 } from "@kvorum/proto";
@@ -69,6 +70,9 @@ export function isMutation(method: string, request: object): boolean {
       return hasWrites(request as TxnRequest);
     case Maintenance.alarm.path:
       return (request as AlarmRequest).action !== AlarmRequest_AlarmAction.GET;
+    case Backup.restore.path:
+      // A member rejects a preview that has a step.
+      return (request as RestoreRequest).preview === undefined;
     case Maintenance.downgrade.path:
       return (request as DowngradeRequest).action !== DowngradeRequest_DowngradeAction.VALIDATE;
     default:

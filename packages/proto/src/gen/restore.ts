@@ -20,6 +20,10 @@ export interface RestoreRequest {
   abort: boolean;
   /** Only members send this. */
   prepared: RestorePrepared | undefined;
+  /** Only members send this, with `abort`. Release 0.3.0 ignores it. */
+  abortReason: string;
+  /** Not a step. Release 0.3.0 ignores it. */
+  preview: RestorePreview | undefined;
 }
 
 export const RestoreRequest: MessageType<RestoreRequest> = {
@@ -37,6 +41,8 @@ export const RestoreRequest: MessageType<RestoreRequest> = {
     { name: "commit", localName: "commit", number: 5, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: RestoreCommit as MessageType<unknown>, enumType: undefined },
     { name: "abort", localName: "abort", number: 6, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "prepared", localName: "prepared", number: 7, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: RestorePrepared as MessageType<unknown>, enumType: undefined },
+    { name: "abort_reason", localName: "abortReason", number: 8, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "preview", localName: "preview", number: 9, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: RestorePreview as MessageType<unknown>, enumType: undefined },
   ],
 };
 
@@ -49,6 +55,8 @@ function emptyRestoreRequest(): RestoreRequest {
     commit: undefined,
     abort: false,
     prepared: undefined,
+    abortReason: "",
+    preview: undefined,
   };
 }
 
@@ -64,6 +72,8 @@ function createRestoreRequest(init?: Partial<RestoreRequest>): RestoreRequest {
     commit: init.commit,
     abort: init.abort ?? false,
     prepared: init.prepared,
+    abortReason: init.abortReason ?? "",
+    preview: init.preview,
   };
 }
 
@@ -104,6 +114,16 @@ function writeRestoreRequest(m: RestoreRequest, w: BinaryWriter): void {
     writeRestorePrepared(m.prepared, w);
     w.join(mark);
   }
+  if (m.abortReason.length !== 0) {
+    w.byte(66);
+    w.string(m.abortReason);
+  }
+  if (m.preview !== undefined) {
+    w.byte(74);
+    const mark = w.fork(0);
+    writeRestorePreview(m.preview, w);
+    w.join(mark);
+  }
 }
 
 function readRestoreRequest(r: BinaryReader, end: number, target?: RestoreRequest): RestoreRequest {
@@ -135,6 +155,69 @@ function readRestoreRequest(r: BinaryReader, end: number, target?: RestoreReques
       case 58:
         m.prepared = readRestorePrepared(r, r.enter(), m.prepared);
         r.leave();
+        break;
+      case 66:
+        m.abortReason = r.string();
+        break;
+      case 74:
+        m.preview = readRestorePreview(r, r.enter(), m.preview);
+        r.leave();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+/** Asks for RestoreResponse.contents. */
+export interface RestorePreview {
+  /** Unless this is 0, the members' disks are checked as for RestoreBegin. */
+  totalBytes: number;
+}
+
+export const RestorePreview: MessageType<RestorePreview> = {
+  typeName: "kvorumpb.RestorePreview",
+  create: createRestorePreview,
+  write: writeRestorePreview,
+  read: readRestorePreview,
+  encode: (message) => encodeWith(message, writeRestorePreview),
+  decode: (bytes) => decodeWith(bytes, readRestorePreview),
+  fields: () => [
+    { name: "total_bytes", localName: "totalBytes", number: 1, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyRestorePreview(): RestorePreview {
+  return {
+    totalBytes: 0,
+  };
+}
+
+function createRestorePreview(init?: Partial<RestorePreview>): RestorePreview {
+  if (init === undefined) {
+    return emptyRestorePreview();
+  }
+  return {
+    totalBytes: init.totalBytes ?? 0,
+  };
+}
+
+function writeRestorePreview(m: RestorePreview, w: BinaryWriter): void {
+  if (m.totalBytes !== 0) {
+    w.byte(8);
+    w.uint64Number(m.totalBytes);
+  }
+}
+
+function readRestorePreview(r: BinaryReader, end: number, target?: RestorePreview): RestorePreview {
+  const m = target ?? emptyRestorePreview();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8:
+        m.totalBytes = r.uint64Number();
         break;
       default:
         r.skip(tag);
@@ -437,6 +520,14 @@ export interface RestoreResponse {
   /** The revisions immediately before and after the commit. */
   previousRevision: number;
   revision: number;
+  /** Why a member aborted the restore. Only with the phase NONE. */
+  abortReason: string;
+  /** Set in response to `begin`, and to a preview with a size. */
+  space: RestoreSpace | undefined;
+  /** Set in response to a preview. */
+  contents: RestoreContents | undefined;
+  /** The members that may be unable to apply a restore. The commit is refused until they have prepared it. */
+  unprovenMemberIds: bigint[];
 }
 
 export const RestoreResponse: MessageType<RestoreResponse> = {
@@ -454,6 +545,10 @@ export const RestoreResponse: MessageType<RestoreResponse> = {
     { name: "pending_member_ids", localName: "pendingMemberIds", number: 5, kind: "uint64", repeated: true, bigint: true, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "previous_revision", localName: "previousRevision", number: 6, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "revision", localName: "revision", number: 7, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "abort_reason", localName: "abortReason", number: 8, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "space", localName: "space", number: 9, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: RestoreSpace as MessageType<unknown>, enumType: undefined },
+    { name: "contents", localName: "contents", number: 10, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: RestoreContents as MessageType<unknown>, enumType: undefined },
+    { name: "unproven_member_ids", localName: "unprovenMemberIds", number: 11, kind: "uint64", repeated: true, bigint: true, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -466,6 +561,10 @@ function emptyRestoreResponse(): RestoreResponse {
     pendingMemberIds: [],
     previousRevision: 0,
     revision: 0,
+    abortReason: "",
+    space: undefined,
+    contents: undefined,
+    unprovenMemberIds: [],
   };
 }
 
@@ -481,6 +580,10 @@ function createRestoreResponse(init?: Partial<RestoreResponse>): RestoreResponse
     pendingMemberIds: init.pendingMemberIds ?? [],
     previousRevision: init.previousRevision ?? 0,
     revision: init.revision ?? 0,
+    abortReason: init.abortReason ?? "",
+    space: init.space,
+    contents: init.contents,
+    unprovenMemberIds: init.unprovenMemberIds ?? [],
   };
 }
 
@@ -522,6 +625,30 @@ function writeRestoreResponse(m: RestoreResponse, w: BinaryWriter): void {
     w.byte(56);
     w.uint64Number(m.revision);
   }
+  if (m.abortReason.length !== 0) {
+    w.byte(66);
+    w.string(m.abortReason);
+  }
+  if (m.space !== undefined) {
+    w.byte(74);
+    const mark = w.fork(m.space.unmeasuredMemberIds.length * 32 + m.space.unreachableMemberIds.length * 32 + 24);
+    writeRestoreSpace(m.space, w);
+    w.join(mark);
+  }
+  if (m.contents !== undefined) {
+    w.byte(82);
+    const mark = w.fork(m.contents.users.length * 32 + m.contents.roles.length * 32 + m.contents.keptUsers.length * 32 + m.contents.keptRoles.length * 32 + m.contents.purges.length * 32 + 24);
+    writeRestoreContents(m.contents, w);
+    w.join(mark);
+  }
+  if (m.unprovenMemberIds.length !== 0) {
+    w.byte(90);
+    const mark = w.fork(m.unprovenMemberIds.length);
+    for (const value of m.unprovenMemberIds) {
+      w.bigint(value);
+    }
+    w.join(mark);
+  }
 }
 
 function readRestoreResponse(r: BinaryReader, end: number, target?: RestoreResponse): RestoreResponse {
@@ -560,6 +687,28 @@ function readRestoreResponse(r: BinaryReader, end: number, target?: RestoreRespo
       case 56:
         m.revision = r.uint64Number();
         break;
+      case 66:
+        m.abortReason = r.string();
+        break;
+      case 74:
+        m.space = readRestoreSpace(r, r.enter(), m.space);
+        r.leave();
+        break;
+      case 82:
+        m.contents = readRestoreContents(r, r.enter(), m.contents);
+        r.leave();
+        break;
+      case 88:
+        m.unprovenMemberIds.push(r.uint64());
+        break;
+      case 90: {
+        const last = r.packedEnd();
+        while (r.pos < last) {
+          m.unprovenMemberIds.push(r.uint64());
+        }
+        r.expectEnd(last);
+        break;
+      }
       default:
         r.skip(tag);
     }
@@ -577,6 +726,368 @@ export const RestoreResponse_Phase = {
   COMMITTED: 3,
 } as const;
 
+/** The members that a successful check of the disks did not cover. */
+export interface RestoreSpace {
+  /** These report only whether their disk is nearly full, as release 0.3.0 does. */
+  unmeasuredMemberIds: bigint[];
+  unreachableMemberIds: bigint[];
+}
+
+export const RestoreSpace: MessageType<RestoreSpace> = {
+  typeName: "kvorumpb.RestoreSpace",
+  create: createRestoreSpace,
+  write: writeRestoreSpace,
+  read: readRestoreSpace,
+  encode: (message) => encodeWith(message, writeRestoreSpace),
+  decode: (bytes) => decodeWith(bytes, readRestoreSpace),
+  fields: () => [
+    { name: "unmeasured_member_ids", localName: "unmeasuredMemberIds", number: 1, kind: "uint64", repeated: true, bigint: true, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "unreachable_member_ids", localName: "unreachableMemberIds", number: 2, kind: "uint64", repeated: true, bigint: true, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyRestoreSpace(): RestoreSpace {
+  return {
+    unmeasuredMemberIds: [],
+    unreachableMemberIds: [],
+  };
+}
+
+function createRestoreSpace(init?: Partial<RestoreSpace>): RestoreSpace {
+  if (init === undefined) {
+    return emptyRestoreSpace();
+  }
+  return {
+    unmeasuredMemberIds: init.unmeasuredMemberIds ?? [],
+    unreachableMemberIds: init.unreachableMemberIds ?? [],
+  };
+}
+
+function writeRestoreSpace(m: RestoreSpace, w: BinaryWriter): void {
+  if (m.unmeasuredMemberIds.length !== 0) {
+    w.byte(10);
+    const mark = w.fork(m.unmeasuredMemberIds.length);
+    for (const value of m.unmeasuredMemberIds) {
+      w.bigint(value);
+    }
+    w.join(mark);
+  }
+  if (m.unreachableMemberIds.length !== 0) {
+    w.byte(18);
+    const mark = w.fork(m.unreachableMemberIds.length);
+    for (const value of m.unreachableMemberIds) {
+      w.bigint(value);
+    }
+    w.join(mark);
+  }
+}
+
+function readRestoreSpace(r: BinaryReader, end: number, target?: RestoreSpace): RestoreSpace {
+  const m = target ?? emptyRestoreSpace();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8:
+        m.unmeasuredMemberIds.push(r.uint64());
+        break;
+      case 10: {
+        const last = r.packedEnd();
+        while (r.pos < last) {
+          m.unmeasuredMemberIds.push(r.uint64());
+        }
+        r.expectEnd(last);
+        break;
+      }
+      case 16:
+        m.unreachableMemberIds.push(r.uint64());
+        break;
+      case 18: {
+        const last = r.packedEnd();
+        while (r.pos < last) {
+          m.unreachableMemberIds.push(r.uint64());
+        }
+        r.expectEnd(last);
+        break;
+      }
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+/** What a client compares a snapshot with, to show what restoring it would revert. */
+export interface RestoreContents {
+  users: RestoreAccount[];
+  roles: RestoreAccount[];
+  /** The users and roles among those that a restore by this caller leaves unchanged. */
+  keptUsers: string[];
+  keptRoles: string[];
+  /** The most recent purges, including those that have been erased. */
+  purges: RestorePurge[];
+}
+
+export const RestoreContents: MessageType<RestoreContents> = {
+  typeName: "kvorumpb.RestoreContents",
+  create: createRestoreContents,
+  write: writeRestoreContents,
+  read: readRestoreContents,
+  encode: (message) => encodeWith(message, writeRestoreContents),
+  decode: (bytes) => decodeWith(bytes, readRestoreContents),
+  fields: () => [
+    { name: "users", localName: "users", number: 1, kind: "message", repeated: true, bigint: false, oneof: undefined, messageType: RestoreAccount as MessageType<unknown>, enumType: undefined },
+    { name: "roles", localName: "roles", number: 2, kind: "message", repeated: true, bigint: false, oneof: undefined, messageType: RestoreAccount as MessageType<unknown>, enumType: undefined },
+    { name: "kept_users", localName: "keptUsers", number: 3, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "kept_roles", localName: "keptRoles", number: 4, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "purges", localName: "purges", number: 5, kind: "message", repeated: true, bigint: false, oneof: undefined, messageType: RestorePurge as MessageType<unknown>, enumType: undefined },
+  ],
+};
+
+function emptyRestoreContents(): RestoreContents {
+  return {
+    users: [],
+    roles: [],
+    keptUsers: [],
+    keptRoles: [],
+    purges: [],
+  };
+}
+
+function createRestoreContents(init?: Partial<RestoreContents>): RestoreContents {
+  if (init === undefined) {
+    return emptyRestoreContents();
+  }
+  return {
+    users: init.users ?? [],
+    roles: init.roles ?? [],
+    keptUsers: init.keptUsers ?? [],
+    keptRoles: init.keptRoles ?? [],
+    purges: init.purges ?? [],
+  };
+}
+
+function writeRestoreContents(m: RestoreContents, w: BinaryWriter): void {
+  for (let i = 0; i < m.users.length; i++) {
+    const value = m.users[i] as RestoreAccount;
+    w.byte(10);
+    const mark = w.fork(0);
+    writeRestoreAccount(value, w);
+    w.join(mark);
+  }
+  for (let i = 0; i < m.roles.length; i++) {
+    const value = m.roles[i] as RestoreAccount;
+    w.byte(18);
+    const mark = w.fork(0);
+    writeRestoreAccount(value, w);
+    w.join(mark);
+  }
+  for (let i = 0; i < m.keptUsers.length; i++) {
+    const value = m.keptUsers[i] as string;
+    w.byte(26);
+    w.string(value);
+  }
+  for (let i = 0; i < m.keptRoles.length; i++) {
+    const value = m.keptRoles[i] as string;
+    w.byte(34);
+    w.string(value);
+  }
+  for (let i = 0; i < m.purges.length; i++) {
+    const value = m.purges[i] as RestorePurge;
+    w.byte(42);
+    const mark = w.fork(value.key.length + value.rangeEnd.length + 24);
+    writeRestorePurge(value, w);
+    w.join(mark);
+  }
+}
+
+function readRestoreContents(r: BinaryReader, end: number, target?: RestoreContents): RestoreContents {
+  const m = target ?? emptyRestoreContents();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10:
+        m.users.push(readRestoreAccount(r, r.enter()));
+        r.leave();
+        break;
+      case 18:
+        m.roles.push(readRestoreAccount(r, r.enter()));
+        r.leave();
+        break;
+      case 26:
+        m.keptUsers.push(r.string());
+        break;
+      case 34:
+        m.keptRoles.push(r.string());
+        break;
+      case 42:
+        m.purges.push(readRestorePurge(r, r.enter()));
+        r.leave();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+/** A user or a role. */
+export interface RestoreAccount {
+  name: string;
+  /** A digest of a user's password hash. */
+  passwordDigest: string;
+  /** A digest of a user's roles, or of a role's permissions. */
+  grantsDigest: string;
+}
+
+export const RestoreAccount: MessageType<RestoreAccount> = {
+  typeName: "kvorumpb.RestoreAccount",
+  create: createRestoreAccount,
+  write: writeRestoreAccount,
+  read: readRestoreAccount,
+  encode: (message) => encodeWith(message, writeRestoreAccount),
+  decode: (bytes) => decodeWith(bytes, readRestoreAccount),
+  fields: () => [
+    { name: "name", localName: "name", number: 1, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "password_digest", localName: "passwordDigest", number: 2, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "grants_digest", localName: "grantsDigest", number: 3, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyRestoreAccount(): RestoreAccount {
+  return {
+    name: "",
+    passwordDigest: "",
+    grantsDigest: "",
+  };
+}
+
+function createRestoreAccount(init?: Partial<RestoreAccount>): RestoreAccount {
+  if (init === undefined) {
+    return emptyRestoreAccount();
+  }
+  return {
+    name: init.name ?? "",
+    passwordDigest: init.passwordDigest ?? "",
+    grantsDigest: init.grantsDigest ?? "",
+  };
+}
+
+function writeRestoreAccount(m: RestoreAccount, w: BinaryWriter): void {
+  if (m.name.length !== 0) {
+    w.byte(10);
+    w.string(m.name);
+  }
+  if (m.passwordDigest.length !== 0) {
+    w.byte(18);
+    w.string(m.passwordDigest);
+  }
+  if (m.grantsDigest.length !== 0) {
+    w.byte(26);
+    w.string(m.grantsDigest);
+  }
+}
+
+function readRestoreAccount(r: BinaryReader, end: number, target?: RestoreAccount): RestoreAccount {
+  const m = target ?? emptyRestoreAccount();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10:
+        m.name = r.string();
+        break;
+      case 18:
+        m.passwordDigest = r.string();
+        break;
+      case 26:
+        m.grantsDigest = r.string();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+export interface RestorePurge {
+  key: Uint8Array;
+  rangeEnd: Uint8Array;
+  /** The versions that were overwritten or deleted up to this revision were purged. */
+  revision: number;
+}
+
+export const RestorePurge: MessageType<RestorePurge> = {
+  typeName: "kvorumpb.RestorePurge",
+  create: createRestorePurge,
+  write: writeRestorePurge,
+  read: readRestorePurge,
+  encode: (message) => encodeWith(message, writeRestorePurge),
+  decode: (bytes) => decodeWith(bytes, readRestorePurge),
+  fields: () => [
+    { name: "key", localName: "key", number: 1, kind: "bytes", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "range_end", localName: "rangeEnd", number: 2, kind: "bytes", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "revision", localName: "revision", number: 3, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyRestorePurge(): RestorePurge {
+  return {
+    key: EMPTY_BYTES,
+    rangeEnd: EMPTY_BYTES,
+    revision: 0,
+  };
+}
+
+function createRestorePurge(init?: Partial<RestorePurge>): RestorePurge {
+  if (init === undefined) {
+    return emptyRestorePurge();
+  }
+  return {
+    key: init.key ?? EMPTY_BYTES,
+    rangeEnd: init.rangeEnd ?? EMPTY_BYTES,
+    revision: init.revision ?? 0,
+  };
+}
+
+function writeRestorePurge(m: RestorePurge, w: BinaryWriter): void {
+  if (m.key.length !== 0) {
+    w.byte(10);
+    w.bytes(m.key);
+  }
+  if (m.rangeEnd.length !== 0) {
+    w.byte(18);
+    w.bytes(m.rangeEnd);
+  }
+  if (m.revision !== 0) {
+    w.byte(24);
+    w.uint64Number(m.revision);
+  }
+}
+
+function readRestorePurge(r: BinaryReader, end: number, target?: RestorePurge): RestorePurge {
+  const m = target ?? emptyRestorePurge();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10:
+        m.key = r.bytes();
+        break;
+      case 18:
+        m.rangeEnd = r.bytes();
+        break;
+      case 24:
+        m.revision = r.uint64Number();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
 /** Stored in the store, and not part of the API. */
 export interface RestoreRecord {
   /** The restore in progress; empty if there is none. */
@@ -593,6 +1104,9 @@ export interface RestoreRecord {
   revision: number;
   /** Counts the restores that have begun, because a client may reuse an ID for another file. */
   generation: number;
+  /** The last restore that a member aborted, and why. */
+  abortedId: string;
+  abortReason: string;
 }
 
 export const RestoreRecord: MessageType<RestoreRecord> = {
@@ -613,6 +1127,8 @@ export const RestoreRecord: MessageType<RestoreRecord> = {
     { name: "previous_revision", localName: "previousRevision", number: 8, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "revision", localName: "revision", number: 9, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "generation", localName: "generation", number: 10, kind: "uint32", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "aborted_id", localName: "abortedId", number: 11, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "abort_reason", localName: "abortReason", number: 12, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -628,6 +1144,8 @@ function emptyRestoreRecord(): RestoreRecord {
     previousRevision: 0,
     revision: 0,
     generation: 0,
+    abortedId: "",
+    abortReason: "",
   };
 }
 
@@ -646,6 +1164,8 @@ function createRestoreRecord(init?: Partial<RestoreRecord>): RestoreRecord {
     previousRevision: init.previousRevision ?? 0,
     revision: init.revision ?? 0,
     generation: init.generation ?? 0,
+    abortedId: init.abortedId ?? "",
+    abortReason: init.abortReason ?? "",
   };
 }
 
@@ -693,6 +1213,14 @@ function writeRestoreRecord(m: RestoreRecord, w: BinaryWriter): void {
     w.byte(80);
     w.uint32(m.generation);
   }
+  if (m.abortedId.length !== 0) {
+    w.byte(90);
+    w.string(m.abortedId);
+  }
+  if (m.abortReason.length !== 0) {
+    w.byte(98);
+    w.string(m.abortReason);
+  }
 }
 
 function readRestoreRecord(r: BinaryReader, end: number, target?: RestoreRecord): RestoreRecord {
@@ -730,6 +1258,12 @@ function readRestoreRecord(r: BinaryReader, end: number, target?: RestoreRecord)
         break;
       case 80:
         m.generation = r.uint32();
+        break;
+      case 90:
+        m.abortedId = r.string();
+        break;
+      case 98:
+        m.abortReason = r.string();
         break;
       default:
         r.skip(tag);

@@ -347,6 +347,12 @@ export interface LogReport {
   readonly isConflict: boolean;
 }
 
+/** What a live restore needs of one disk. */
+export interface DiskBudget {
+  readonly neededBytes: number;
+  readonly freeBytes: number;
+}
+
 /** Requests between members other than Raft messages, sent over the peer port. */
 export interface PeerRequests {
   promoteMember(id: bigint): Promise<void>;
@@ -355,6 +361,11 @@ export interface PeerRequests {
   hashKV(request: HashKVRequest): Promise<HashKVResponse>;
   /** Resolves to false if the member's disk is nearly full. Members before 0.2.0 reject this request. */
   hasFreeSpace(): Promise<boolean>;
+  /**
+   * Returns the budget of each disk that can be measured, for a live restore of a file of this size. Members before 0.4.0
+   * reject this request.
+   */
+  restoreSpace(totalBytes: number): Promise<DiskBudget[]>;
   /**
    * Starts the step unless it is already running. Resolves to false if the step does not finish within one request, in
    * which case the caller should poll again. Members before 0.3.0 reject `erase`, `historySegments` and `historyChunk`

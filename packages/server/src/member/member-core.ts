@@ -11,6 +11,8 @@ import { ApplyQueue, type LongApply } from "./apply/apply-queue.ts";
 import { EntryApplier } from "./apply/entry-applier.ts";
 import { campaignTermMin } from "./bootstrap/repeated-restore.ts";
 import { LiveRestorer } from "./live-restore/live-restorer.ts";
+import { RestoreSpace, walSegmentBytes } from "./live-restore/restore-space.ts";
+import { UploadReleaser } from "./live-restore/upload-releaser.ts";
 import { LinearizableReads } from "./log/linearizable-reads.ts";
 import { LostProposals } from "./log/lost-proposals.ts";
 import { Proposals } from "./log/proposals.ts";
@@ -48,6 +50,8 @@ export interface MemberContext {
   readonly isApplyThrottled: () => boolean;
   /** The log after this index is retained for continuous backup. */
   readonly retainedAfter: () => number;
+  /** True if continuous backup needs no entry up to this index. */
+  readonly isArchived: (index: number) => boolean;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -62,6 +66,7 @@ export class MemberCore {
   readonly checkpointer: Checkpointer;
   readonly snapshots: SnapshotTransfer;
   readonly restorer: LiveRestorer;
+  readonly restoreSpace: RestoreSpace;
   readonly #context: MemberContext;
   readonly #applier: EntryApplier;
   readonly #lostProposals: LostProposals;
@@ -99,6 +104,7 @@ export class MemberCore {
       delegateSnapshots: context.delegateSnapshots,
       log,
     });
+    this.restoreSpace = this.#createRestoreSpace();
     this.restorer = this.#createRestorer();
     this.#applier = new EntryApplier({
       memberId: id,
@@ -142,8 +148,22 @@ export class MemberCore {
       state: opened.state,
       proposals: this.proposals,
       stageStore: () => opened.store.stageStore(),
+      space: this.restoreSpace,
       isLeader: () => this.driver.isLeader,
       log: deps.env.log,
+    });
+  }
+
+  #createRestoreSpace(): RestoreSpace {
+    const { settings, deps, opened } = this.#context;
+    return new RestoreSpace({
+      memberId: opened.identity.memberId,
+      state: opened.state,
+      transport: this.transport,
+      fs: deps.env.fs,
+      dataDirectory: opened.store.dataDirectory,
+      settings,
+      isLow: () => deps.disks?.data.isLow === true || deps.disks?.log.isLow === true,
     });
   }
 
@@ -195,7 +215,14 @@ export class MemberCore {
   }
 
   #createDriver(): RaftDriver {
-    const { settings, deps, opened, onFatal, onTick } = this.#context;
+    const { settings, deps, opened, isArchived, onFatal, onTick } = this.#context;
+    const uploads = new UploadReleaser({
+      ...opened,
+      checkpointer: this.checkpointer,
+      bytesMin: walSegmentBytes(settings) / 8,
+      canRelease: (index) => !this.driver.isInstalling && isArchived(index),
+      log: deps.env.log,
+    });
     return new RaftDriver({
       id: opened.identity.memberId,
       node: this.node,
@@ -211,7 +238,10 @@ export class MemberCore {
       installSnapshot: (message) => this.#installSnapshot(message),
       sendSnapshot: (message) => this.#sendSnapshot(message),
       onLeaderChange: (leader, isLeader) => this.#onLeaderChange(leader, isLeader),
-      onTick,
+      onTick: (nowMs) => {
+        uploads.tick();
+        onTick(nowMs);
+      },
       onFatal,
     });
   }

@@ -18,7 +18,7 @@ import { LeaseService } from "./services/lease-service.ts";
 import { MaintenanceService } from "./services/maintenance-service.ts";
 import { MembershipService } from "./services/membership-service.ts";
 import { ReconfigurationGuard } from "./services/reconfiguration-guard.ts";
-import { RestoreService } from "./services/restore-service.ts";
+import { RestoreService, type RestoreServiceOptions } from "./services/restore-service.ts";
 import { SettingsService } from "./services/settings-service.ts";
 import { SimpleTokenProvider } from "./services/simple-token-provider.ts";
 import { getFlagValues } from "./settings/local-flags.ts";
@@ -117,9 +117,14 @@ export function createSettings(parts: MemberComponents): SettingsService {
   return new SettingsService({ ...serviceOptions(parts), ...backup, flags });
 }
 
-export function createRestores(parts: MemberComponents): RestoreService {
-  const { settings, opened, core, disk } = parts;
-  const options = { transport: core.transport, disk, requestBytesMax: settings.requestBytesMax };
+export function createRestores(
+  parts: MemberComponents,
+  unproven: RestoreServiceOptions["unproven"],
+): RestoreService {
+  const { transport, restorer, restoreSpace: space } = parts.core;
+  const { settings, opened } = parts;
+  const { requestBytesMax } = settings;
+  const options = { transport, restorer, space, unproven, requestBytesMax };
   return new RestoreService({ ...serviceOptions(parts), ...opened.identity, ...options });
 }
 

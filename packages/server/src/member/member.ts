@@ -158,6 +158,7 @@ export class Member {
       onTick: (nowMs) => this.#tick(nowMs),
       isApplyThrottled: () => this.#space.isApplyThrottled,
       retainedAfter: () => this.backup.retainedAfter,
+      isArchived: (index) => this.backup.isArchived(index),
       onSnapshotApplied: () => this.#publisher.onSnapshotApplied(),
       delegateSnapshots: () => !this.#hasFailed && this.leaderTransfer.delegateSnapshots(),
       onRemoved: () => this.#onRemoved(),
@@ -178,7 +179,7 @@ export class Member {
     this.settings = createSettings(parts);
     this.maintenance = createMaintenance(parts);
     this.backup = new BackupService({ ...parts, member: this });
-    this.restores = createRestores(parts);
+    this.restores = createRestores(parts, () => this.releases.unproven("live-restore"));
     this.erasure = createErasure(parts, this.maintenance, this.backup);
     const { transport } = this.core;
     this.backfill = new HistoryBackfill({ state, transport, log: deps.env.log });

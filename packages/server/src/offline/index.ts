@@ -2,7 +2,7 @@
  * Offline operations on files, without a running member: the part of the server code that the CLI needs. Each function
  * imports its dependencies lazily, because loading all of them would take longer than most operations.
  */
-import type { StorageEngine } from "@kvorum/proto";
+import type { RestorePurge, StorageEngine } from "@kvorum/proto";
 import type { LogLevel } from "../env/env.ts";
 import { createNodeEnv } from "../env/node-env.ts";
 import { RootFileSystem } from "../env/root-file-system.ts";
@@ -16,6 +16,7 @@ import type { ArchiveComparison, ArchivedWrites } from "./rescue/compare-archive
 import type { RecoverableData } from "./rescue/find-survivors.ts";
 import type { DataLocation } from "./rescue/opened-directory.ts";
 import type { RestoreDeps, RestoreOptions } from "./restore.ts";
+import type { SnapshotContents } from "./snapshot-contents.ts";
 import type { SnapshotStatus } from "./status.ts";
 
 export { dumpWal, type WalDumpItem } from "../wal/dump-wal.ts";
@@ -32,6 +33,7 @@ export type { RecoverableData } from "./rescue/find-survivors.ts";
 export type { DataLocation } from "./rescue/opened-directory.ts";
 export type { Survivor } from "./rescue/survivor.ts";
 export type { RestoreOptions } from "./restore.ts";
+export type { PurgedVersions, SnapshotContents } from "./snapshot-contents.ts";
 export type { SnapshotStatus } from "./status.ts";
 
 const ROOT = 0;
@@ -56,6 +58,15 @@ export async function snapshotStatus(path: string): Promise<SnapshotStatus> {
 export async function hashKv(path: string, revision: number): Promise<FileHash> {
   const { readHashKv } = await import("./hash-kv.ts");
   return readHashKv(createNodeEnv({ logLevel: "warn" }).fs, path, revision);
+}
+
+/** Returns a snapshot file's users and roles, and its versions that the purges cover. Ignores the digest. */
+export async function snapshotContents(
+  path: string,
+  purges: readonly RestorePurge[],
+): Promise<SnapshotContents> {
+  const { readFileContents } = await import("./snapshot-contents.ts");
+  return readFileContents(createNodeEnv({ logLevel: "warn" }).fs, path, purges);
 }
 
 /** Returns the keys that differ between two snapshot files, in order. Throws like `snapshotStatus`. */

@@ -7,7 +7,7 @@ import {
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
 } from "@kvorum/proto";
-import type { LogReport, OfferedSegment, PeerRequests } from "../member/interfaces.ts";
+import type { DiskBudget, LogReport, OfferedSegment, PeerRequests } from "../member/interfaces.ts";
 import type { Dialer } from "./dialer.ts";
 import type { PeerIdentity } from "./identity.ts";
 import { callPeer, type PeerCall, type PeerReply } from "./peer-client.ts";
@@ -71,6 +71,8 @@ export function createPeerRequests(options: PeerRequestsOptions): PeerRequests {
       return HashKVResponse.decode(await post(options, PATHS.hashKV, pooled, body));
     },
     hasFreeSpace: async () => (await post(options, PATHS.freeSpace, pooled)).toString() === "true",
+    restoreSpace: async (totalBytes) =>
+      JSON.parse((await postJson(PATHS.restoreSpace, { totalBytes })).toString()) as DiskBudget[],
     erase: async (step) => (await postJson(PATHS.erase, step)).toString() === "true",
     historySegments: async (index) =>
       JSON.parse((await postJson(PATHS.historySegments, { index })).toString()) as OfferedSegment[],

@@ -11,6 +11,7 @@ export const PATHS = {
   promote: "/members/promote/",
   hashKV: "/members/hashkv",
   freeSpace: "/members/room",
+  restoreSpace: "/members/restore-space",
   erase: "/history/erase",
   historySegments: "/history/segments",
   historyChunk: "/history/chunk",

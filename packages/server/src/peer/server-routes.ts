@@ -73,6 +73,10 @@ const handlers: Record<string, Handler> = {
     return HashKVResponse.encode(await host.hashKV(message));
   },
   [`POST ${PATHS.freeSpace}`]: async (host) => String(await host.hasFreeSpace()),
+  [`POST ${PATHS.restoreSpace}`]: async (host, request) => {
+    const { totalBytes } = (await readMemberRequest(host, request)) as { totalBytes: number };
+    return JSON.stringify(await host.restoreSpace(totalBytes));
+  },
   [`POST ${PATHS.erase}`]: async (host, request) =>
     String(await host.erase((await readMemberRequest(host, request)) as EraseStep)),
   [`POST ${PATHS.historySegments}`]: async (host, request) => {

@@ -6,7 +6,9 @@ import { formatTimestamp } from "../../printers/wall-time.ts";
 import type { Listing } from "../../report.ts";
 import { choosePrinter } from "../../session/choose-printer.ts";
 
-export type ResultFields = Readonly<Record<string, string | number | boolean | null>>;
+export type ResultFields = Readonly<
+  Record<string, string | number | boolean | null | readonly string[]>
+>;
 
 export function resultListing(lines: readonly string[], fields: ResultFields): Listing {
   return {

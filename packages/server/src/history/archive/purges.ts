@@ -6,12 +6,14 @@
  */
 import type { Backend } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
-import { contains, hasKey, isSingleKey } from "./key-ranges.ts";
+import { contains, hasKey, isSingleKey, singleKey } from "./key-ranges.ts";
 import type { KeyInterval } from "./segment-reader.ts";
 
 const PURGES_KEY = Buffer.from("purges");
 const PURGED_KEYS_KEY = Buffer.from("purgedKeys");
-/** Limits on the list of individually purged keys. The oldest entries are evicted first. */
+/** The most recent purges, which outlive compactions and live restores, so that a restore can warn about them. */
+export const purgeLogKey: Uint8Array = Buffer.from("purgeLog");
+/** Limits on the list of individually purged keys, and on the purge log. The oldest entries are evicted first. */
 const NAMES_MAX = 1000;
 const NAMES_BYTES_MAX = 128 * 1024;
 
@@ -52,6 +54,27 @@ export class Purges {
   add(purge: Purge): void {
     this.#set([...this.#all.filter((earlier) => !contains(purge, earlier)), purge]);
     if (isSingleKey(purge)) this.#addName(purge.start);
+    const earlier = this.#log.filter((other) => !contains(purge, other));
+    const log = keepNewest([purge, ...earlier], ({ start, end = "" }) => start.length + end.length);
+    this.#backend.put(buckets.meta, purgeLogKey, Buffer.from(JSON.stringify(log)));
+  }
+
+  /**
+   * Returns all purges that are still known, compacted or not. Releases before 0.4.0 kept only the key of a compacted
+   * purge, whose revision is then given as `revisionMax`.
+   */
+  known(revisionMax: number): Purge[] {
+    const known = this.#log;
+    for (const purge of this.#all) {
+      const isLogged = known.some((log) => log.revision >= purge.revision && contains(log, purge));
+      if (!isLogged) known.push(purge);
+    }
+    const names = this.#names.filter((name) => !known.some((purge) => hasKey(purge, name)));
+    return [...known, ...names.map((name) => ({ ...singleKey(name), revision: revisionMax }))];
+  }
+
+  get #log(): Purge[] {
+    return readList(this.#backend, purgeLogKey) as Purge[];
   }
 
   /** True if the key was purged individually. Repeating such a purge must not treat the key as a prefix. */
@@ -73,11 +96,8 @@ export class Purges {
   }
 
   #addName(key: string): void {
-    const names = [key, ...this.#names.filter((name) => name !== key)].slice(0, NAMES_MAX);
-    let bytes = 0;
-    this.#names = names.filter(
-      (name, index) => (bytes += name.length) <= NAMES_BYTES_MAX || index === 0,
-    );
+    const names = [key, ...this.#names.filter((name) => name !== key)];
+    this.#names = keepNewest(names, (name) => name.length);
     this.#backend.put(buckets.meta, PURGED_KEYS_KEY, Buffer.from(JSON.stringify(this.#names)));
   }
 
@@ -86,6 +106,13 @@ export class Purges {
     if (all.length === 0) this.#backend.delete(buckets.meta, PURGES_KEY);
     else this.#backend.put(buckets.meta, PURGES_KEY, Buffer.from(JSON.stringify(all)));
   }
+}
+
+function keepNewest<T>(newestFirst: readonly T[], bytesOf: (item: T) => number): T[] {
+  let bytes = 0;
+  return newestFirst
+    .slice(0, NAMES_MAX)
+    .filter((item, index) => (bytes += bytesOf(item)) <= NAMES_BYTES_MAX || index === 0);
 }
 
 function readList(backend: Backend, key: Uint8Array): unknown[] {

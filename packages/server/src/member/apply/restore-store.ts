@@ -65,7 +65,10 @@ export class RestoreStore {
     if (id === committedId) {
       return RestoreResponse.create({ phase: Phase.COMMITTED, previousRevision, revision });
     }
-    if (id !== this.#record.id) return RestoreResponse.create({ phase: Phase.NONE });
+    if (id !== this.#record.id) {
+      const abortReason = id === this.#record.abortedId ? this.#record.abortReason : "";
+      return RestoreResponse.create({ phase: Phase.NONE, abortReason });
+    }
     const phase = isPreparing ? Phase.PREPARING : Phase.STAGING;
     return RestoreResponse.create({ phase, chunkBytes, prepared });
   }
@@ -81,7 +84,7 @@ export class RestoreStore {
     else if (prepare) this.#save({ isPreparing: true });
     else if (prepared !== undefined) this.#addPrepared(prepared);
     else if (commit !== undefined) return this.#accept(id, commit);
-    else if (abort) this.#clear();
+    else if (abort) this.#abort(request);
     return this.describe(id);
   }
 
@@ -111,6 +114,12 @@ export class RestoreStore {
   #begin(id: string, { totalBytes, chunkBytes }: RestoreBegin): void {
     this.#clear();
     this.#save({ id, totalBytes, chunkBytes, generation: this.#record.generation + 1 });
+  }
+
+  /** The reason is only reported, so it does not matter that members on release 0.3.0 drop it. */
+  #abort({ id: abortedId, abortReason }: RestoreRequest): void {
+    this.#clear();
+    this.#save({ abortedId, abortReason });
   }
 
   #addChunk({ number, data }: RestoreChunk): void {

@@ -17,6 +17,7 @@ import type { AcceptedCommit } from "../apply/restore-store.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
 import type { RaftRequest } from "../raft-request.ts";
+import { type RestoreSpace, SpaceShortageError } from "./restore-space.ts";
 import { adoptCluster, importContents } from "./restored-store.ts";
 
 export interface LiveRestorerOptions {
@@ -24,6 +25,7 @@ export interface LiveRestorerOptions {
   readonly state: StateMachine;
   readonly proposals: Pick<Proposals, "submit">;
   readonly stageStore: () => Promise<StagedStore>;
+  readonly space: Pick<RestoreSpace, "findProblem" | "requireFree">;
   readonly isLeader: () => boolean;
   readonly electionTimeoutMs: number;
   readonly log: Log;
@@ -57,6 +59,9 @@ export class LiveRestorer {
   #isSwitching = false;
   #isReporting = false;
   #isStopped = false;
+  #isChecking = false;
+  /** Set once this member has decided to abort the restore of that generation. */
+  #abort: { readonly generation: number; readonly reason: string } | undefined;
   #lastStep = { steps: 0, atMs: 0 };
 
   constructor(options: LiveRestorerOptions) {
@@ -68,14 +73,28 @@ export class LiveRestorer {
     return this.#build !== undefined || this.#isSwitching;
   }
 
+  /** Why this member is aborting the restore in progress, if it is. */
+  get abortReason(): string | undefined {
+    const { id, generation } = this.#options.state.restores.record;
+    return id !== "" && this.#abort?.generation === generation ? this.#abort.reason : undefined;
+  }
+
   /** Call on every tick. A quota of 0 means none. */
   tick(nowMs: number, quotaBytes: number): void {
     if (this.#isSwitching || this.#isStopped) return;
     const { state, memberId } = this.#options;
     const { id, isPreparing, prepared } = state.restores.record;
-    this.#discardStale(id);
+    const isAborting = this.abortReason !== undefined;
+    // The second store goes first, because the abort may need its space to reach the log.
+    this.#discardStale(isAborting ? "" : id);
     this.#abortIfIdle(nowMs);
-    if (!isPreparing) return;
+    if (id !== "" && !this.#isChecking) {
+      this.#isChecking = true;
+      void this.#abortIfShort().finally(() => {
+        this.#isChecking = false;
+      });
+    }
+    if (!isPreparing || isAborting) return;
     this.#build ??= this.#startBuild(id);
     if (this.#isReporting || prepared.some((report) => report.memberId === memberId)) return;
     this.#isReporting = true;
@@ -174,7 +193,7 @@ export class LiveRestorer {
   }
 
   async #buildStore(signal: AbortSignal): Promise<BuiltStore> {
-    const { state, stageStore } = this.#options;
+    const { state, stageStore, space } = this.#options;
     const source = state.restores.openFile(() => {
       signal.throwIfAborted();
       if (this.#isStopped) throw EtcdError.from(EtcdErrors.stopped);
@@ -183,7 +202,10 @@ export class LiveRestorer {
     const staged = await stageStore();
     try {
       staged.backend.mayUseBlobFiles = state.backend.mayUseBlobFiles;
-      const revision = await importContents(staged.backend, source, applied);
+      const revision = await importContents(staged.backend, source, applied, async (bytes) => {
+        // A committed restore cannot be aborted.
+        if (!this.#isSwitching) await space.requireFree(bytes);
+      });
       return { staged, revision, sizeBytes: staged.backend.appendedBytes };
     } catch (error) {
       await staged.discard().catch(() => undefined);
@@ -214,11 +236,31 @@ export class LiveRestorer {
     const { state, memberId } = this.#options;
     const error = await build.result.then(
       ({ sizeBytes }) => describeOverQuota(sizeBytes, quotaBytes),
-      (reason: unknown) => toError(reason).message,
+      (reason: unknown) => {
+        const { message } = toError(reason);
+        if (reason instanceof SpaceShortageError) this.#decideAbort(build.generation, message);
+        return message;
+      },
     );
     if (!this.#isSwitching) this.#discardStale(state.restores.record.id);
-    if (build !== this.#build) return;
+    if (build !== this.#build || this.abortReason !== undefined) return;
     await this.#propose({ id: build.id, prepared: { memberId, error } });
+  }
+
+  /** Never rejects. A lost abort is repeated on a later tick. */
+  async #abortIfShort(): Promise<void> {
+    const { state, space } = this.#options;
+    const { id, generation } = state.restores.record;
+    const problem = this.abortReason ?? (await space.findProblem());
+    if (problem === undefined || state.restores.record.generation !== generation) return;
+    this.#decideAbort(generation, problem);
+    await this.#propose({ id, abort: true, abortReason: problem });
+  }
+
+  #decideAbort(generation: number, reason: string): void {
+    if (this.#abort !== undefined && this.#abort.generation >= generation) return;
+    this.#abort = { generation, reason };
+    this.#options.log.warn("aborting a live restore", { reason });
   }
 
   #abortIfIdle(nowMs: number): void {

@@ -7,6 +7,7 @@ import { decodeAuth, encodeAuth } from "../../auth/auth-records.ts";
 import { ROOT } from "../../auth/auth-store.ts";
 import { deriveTimelineId } from "../../backup-archive/layout.ts";
 import type { RandomAccessSource } from "../../backup/random-access-source.ts";
+import { purgeLogKey } from "../../history/archive/purges.ts";
 import { RevisionMetaStore } from "../../history/revision-meta/revision-meta-store.ts";
 import { invitationsKey } from "../../invitation/invitations.ts";
 import { CLUSTER_META_KEYS } from "../../membership/cluster.ts";
@@ -41,15 +42,22 @@ export interface Switch {
 
 const CLUSTER_BUCKETS = [buckets.members, buckets.membersRemoved, buckets.cluster, buckets.alarm];
 const USER_BUCKETS = [buckets.authUsers, buckets.authRoles];
-const META_KEYS = [...CLUSTER_META_KEYS, invitationsKey, backupRecordKey];
+const META_KEYS = [...CLUSTER_META_KEYS, invitationsKey, backupRecordKey, purgeLogKey];
 
-/** Fills an empty store, and resolves to the file's revision. Rejects if the file is invalid. */
+/**
+ * Fills an empty store, and resolves to the file's revision. Rejects if the file is invalid. `beforeWrite` is called
+ * before each batch is written, and can reject to cancel the import.
+ */
 export async function importContents(
   backend: Backend,
   source: RandomAccessSource,
   applied: AppliedState,
+  beforeWrite?: (bytes: number) => Promise<void>,
 ): Promise<number> {
-  const checkpoint = (): Promise<void> => backend.checkpoint(() => applied);
+  const checkpoint = async (): Promise<void> => {
+    await beforeWrite?.(backend.pendingBytes);
+    await backend.checkpoint(() => applied);
+  };
   const target: ImportTarget = {
     put: (bucket, key, value) => backend.put(bucket, Buffer.from(key), Buffer.from(value)),
     append: ({ key, value }) => backend.append(key, value),

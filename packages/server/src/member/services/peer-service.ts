@@ -23,6 +23,7 @@ import { type Measurements, timed } from "../measurements.ts";
 import type { MemberCore } from "../member-core.ts";
 import type { Identity } from "../member-options.ts";
 import type {
+  DiskBudget,
   EraseStep,
   LogReport,
   OfferedSegment,
@@ -42,7 +43,7 @@ interface PeerServiceMember {
   readonly identity: Identity;
   readonly leaderId: bigint;
   readonly isLeader: boolean;
-  readonly core: Pick<MemberCore, "driver" | "snapshots" | "transport">;
+  readonly core: Pick<MemberCore, "driver" | "restoreSpace" | "snapshots" | "transport">;
   readonly membership: Pick<MembershipService, "promoteAsLeader">;
   readonly leases: Pick<LeaseService, "renewAsLeader" | "timeToLiveAsLeader">;
   readonly maintenance: Pick<MaintenanceService, "hashKV">;
@@ -248,6 +249,10 @@ export class PeerService implements PeerHandler {
 
   hasFreeSpace(): Promise<boolean> {
     return Promise.resolve(!this.#options.member().disk.isLow);
+  }
+
+  restoreSpace(totalBytes: number): Promise<DiskBudget[]> {
+    return this.#options.member().core.restoreSpace.budget(totalBytes);
   }
 
   erase(step: EraseStep): Promise<boolean> {

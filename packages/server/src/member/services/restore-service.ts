@@ -8,14 +8,20 @@ import {
 } from "@kvorum/proto";
 import type { GetCaller } from "../../auth/caller.ts";
 import { hasDigest } from "../../backup/digest.ts";
-import type { Transport } from "../interfaces.ts";
+import { quote } from "../../lib/value-error.ts";
+import type { MemberRelease, Transport } from "../interfaces.ts";
+import type { LiveRestorer } from "../live-restore/live-restorer.ts";
+import { describeContents } from "../live-restore/restore-contents.ts";
+import type { RestoreSpace } from "../live-restore/restore-space.ts";
 import type { ServiceOptions } from "../member-services.ts";
-import type { LowDiskMonitor } from "../space/low-disk-monitor.ts";
 
 export interface RestoreServiceOptions extends ServiceOptions {
   readonly memberId: bigint;
   readonly transport: Pick<Transport, "activeSince">;
-  readonly disk: Pick<LowDiskMonitor, "isLow" | "freeBytes">;
+  readonly space: Pick<RestoreSpace, "checkMembers">;
+  readonly restorer: Pick<LiveRestorer, "abortReason">;
+  /** The members for which only a version string suggests that they can apply a restore. */
+  readonly unproven: () => readonly MemberRelease[];
   readonly requestBytesMax: number;
 }
 
@@ -40,31 +46,45 @@ export class RestoreService {
 
   /** Requires the root role, which is checked again when the entry is applied. */
   async step(request: RestoreRequest, getCaller: GetCaller): Promise<RestoreResponse> {
-    const { state, proposals, reads } = this.#options;
+    const { state, proposals } = this.#options;
     const step = this.#validate(request);
-    if (step !== undefined) {
-      return this.#withPending(await proposals.submit("liveRestore", step, getCaller()));
+    if (step === undefined) return this.#describe(request, getCaller);
+    const { id, begin, chunk, commit } = step;
+    const space = begin && (await this.#options.space.checkMembers(begin.totalBytes));
+    const { abortReason } = this.#options.restorer;
+    if (chunk !== undefined && abortReason !== undefined && id === state.restores.record.id) {
+      throw new EtcdError(GrpcCode.FailedPrecondition, abortReason);
     }
+    if (commit !== undefined) await this.#requireProof(id);
+    const response = await proposals.submit("liveRestore", step, getCaller());
+    return this.#withPending(RestoreResponse.create({ ...response, space }));
+  }
+
+  async #describe({ id, preview }: RestoreRequest, getCaller: GetCaller): Promise<RestoreResponse> {
+    const { state, reads } = this.#options;
     await reads.wait();
-    return this.#withPending(state.restores.describe(request.id));
+    const totalBytes = preview?.totalBytes ?? 0;
+    const space = totalBytes > 0 ? await this.#options.space.checkMembers(totalBytes) : undefined;
+    const contents = preview && describeContents(state, getCaller().user);
+    const response = state.restores.describe(id);
+    return this.#withPending(RestoreResponse.create({ ...response, space, contents }));
   }
 
   /** Returns undefined if the request has no step. */
   #validate(request: RestoreRequest): RestoreRequest | undefined {
-    const { id, begin, chunk, prepare, commit, abort, prepared } = request;
+    const { id, begin, chunk, prepare, commit, abort, prepared, abortReason } = request;
     const count = [begin, chunk, prepare, commit, abort].filter(Boolean).length;
     if (!ID.test(id)) throw invalid("the restore ID must be 16 lowercase hexadecimal digits");
     if (count > 1 || prepared !== undefined) throw invalid("a request must have at most one step");
+    if (abortReason !== "") throw invalid("only a member can give a reason for an abort");
+    if (count > 0 && request.preview !== undefined) throw invalid("a preview must not have a step");
     if (commit !== undefined) this.#checkBump(commit.revisionMin, commit.bump);
-    if (chunk !== undefined) this.#checkSpace(0);
     if (begin === undefined) return count === 0 ? undefined : request;
     const { totalBytes } = begin;
     const chunkBytes = Math.min(CHUNK_BYTES_MAX, Math.ceil(this.#options.requestBytesMax / 2));
     if (!hasDigest(totalBytes) || totalBytes > chunkBytes * CHUNKS_MAX) {
       throw invalid(`${totalBytes} bytes is not the size of a snapshot file with a digest`);
     }
-    // The staged file and the store that is built from it exist together.
-    this.#checkSpace(2 * totalBytes);
     return RestoreRequest.create({ id, begin: { totalBytes, chunkBytes } });
   }
 
@@ -75,23 +95,39 @@ export class RestoreService {
     }
   }
 
-  #checkSpace(bytes: number): void {
-    const { isLow, freeBytes = Infinity } = this.#options.disk;
-    if (!isLow && bytes < freeBytes) return;
+  /**
+   * Some builds that call themselves 0.3.0 skip the entries of a restore, and would silently keep their contents. Only a
+   * member's own report proves that it is not one of them.
+   */
+  async #requireProof(id: string): Promise<void> {
+    const { state, reads, unproven } = this.#options;
+    await reads.wait();
+    const { id: activeId, prepared } = state.restores.record;
+    // A repeated commit must still learn the outcome of the first.
+    if (id !== activeId) return;
+    const silent = unproven().find(
+      (member) => !prepared.some(({ memberId }) => memberId === member.id),
+    );
+    if (silent === undefined) return;
+    const { name, release, isConnected } = silent;
+    const problem = isConnected ? "has not prepared the restore" : "is down";
+    const remedy = isConnected ? "upgrade it first" : "start it, preferably upgraded, or remove it";
     throw new EtcdError(
       GrpcCode.FailedPrecondition,
-      "a live restore needs free disk space of twice the snapshot's size on every member; free up space",
+      `member ${quote(name)} (${silent.id.toString(16)}) ${problem}, and may run a build of Kvorum ${release} ` +
+        `that would skip the restore and diverge: ${remedy}`,
     );
   }
 
   #withPending(response: RestoreResponse): RestoreResponse {
-    const { state, memberId, transport } = this.#options;
+    const { state, memberId, transport, unproven } = this.#options;
     if (response.phase !== RestoreResponse_Phase.PREPARING) return response;
     const pendingMemberIds = state.cluster
       .members()
       .map(({ id }) => id)
       .filter((id) => id === memberId || transport.activeSince(id) !== undefined)
       .filter((id) => !response.prepared.some((report) => report.memberId === id));
-    return RestoreResponse.create({ ...response, pendingMemberIds });
+    const unprovenMemberIds = unproven().map(({ id }) => id);
+    return RestoreResponse.create({ ...response, pendingMemberIds, unprovenMemberIds });
   }
 }

@@ -15,6 +15,8 @@ export interface LiveScan {
   readonly removedTotal: number;
   readonly appendedBytes: number;
   readonly otherBytes: number;
+  /** The live restore whose upload is among the extents; empty if there is none. */
+  readonly restoreId: string;
 }
 
 /**
@@ -78,6 +80,8 @@ export class LiveSize {
     const { scan, bytes = 0 } = this;
     if (scan === undefined || this.#hasFailed) return true;
     if (this.#state.store.compactionsQueued > 0) return false;
+    // An abort frees the whole upload with a few small writes.
+    if (scan.restoreId !== this.#state.restores.record.id) return true;
     return getOtherBytes(scan.backend) - scan.otherBytes > bytes * UNCERTAIN_FRACTION;
   }
 
@@ -98,6 +102,7 @@ export class LiveSize {
   async #run(): Promise<void> {
     const { backend, store } = this.#state;
     const { removedTotal, currentRevision } = store;
+    const restoreId = this.#state.restores.record.id;
     const view = await this.#state.freeze();
     try {
       const counters = { appendedBytes: backend.appendedBytes, otherBytes: getOtherBytes(backend) };
@@ -105,7 +110,7 @@ export class LiveSize {
       // The upload of a live restore must not use up the quota of the data that it replaces.
       const counted = extents.filter(({ bucket }) => bucket !== buckets.stagedRestore);
       const liveBytes = counted.reduce((sum, extent) => sum + extent.liveBytes, 0);
-      this.#scan = { backend, extents, liveBytes, removedTotal, ...counters };
+      this.#scan = { backend, extents, liveBytes, removedTotal, restoreId, ...counters };
       this.#hasFailed = false;
     } finally {
       await view.close();

@@ -48,6 +48,7 @@ export class SpaceReclaimer {
   #garbageBeforeBackup = 0;
   /** The store's removed-revision count at the last pass. */
   #reclaimedTotal = -1;
+  #restoreId = "";
   /** The backoff between passes. Garbage can survive a pass, for example while a snapshot transfer pins it. */
   #reclaimBackoff = createBackoff();
   readonly #reopenBackoff = createBackoff();
@@ -64,7 +65,10 @@ export class SpaceReclaimer {
     if (maintenance.isBackingUp) return this.#limitPinnedGarbage();
     this.#garbageBeforeBackup = this.#garbageBytes;
     if (this.#isRunning || maintenance.isDefragmenting || scan === undefined) return;
-    if (scan.removedTotal !== this.#reclaimedTotal) this.#reclaimBackoff = createBackoff();
+    if (scan.removedTotal !== this.#reclaimedTotal || scan.restoreId !== this.#restoreId) {
+      this.#reclaimBackoff = createBackoff();
+    }
+    this.#restoreId = scan.restoreId;
     this.#reclaimedTotal = scan.removedTotal;
     if (state.backend.needsReopen && !disk.isLow && this.#reopenBackoff.hasElapsed(nowMs)) {
       void this.#run(

@@ -2,7 +2,8 @@
  * The CLI's interface to a backup archive. Methods reject with an error whose message is one line for the operator,
  * with the nearest restorable point where one exists. Times are milliseconds since the Unix epoch.
  */
-import type { KeyValue, StorageEngine } from "@kvorum/proto";
+import type { KeyValue, RestorePurge, StorageEngine } from "@kvorum/proto";
+import type { SnapshotContents } from "../snapshot-contents.ts";
 import type { RestoreTarget } from "../../backup-archive/restore-plan.ts";
 import type { RetentionPolicy } from "../../backup-archive/retention.ts";
 import type { TimelineSummary } from "../../backup-archive/summary.ts";
@@ -63,6 +64,8 @@ export interface RestoredState {
   readonly point: RestoredPoint;
   /** Yields the live keys of an etcd key range in order, in pages. */
   range(key: Uint8Array, rangeEnd: Uint8Array): AsyncIterable<readonly KeyValue[]>;
+  /** Returns the users and roles, and the versions that the purges cover. */
+  contents(purges: readonly RestorePurge[]): SnapshotContents;
   /**
    * Returns the state as a snapshot file. Call it at most once, after any `range`. A `newRevision` above the restored
    * one becomes the file's revision and is marked compacted; 0 keeps the revision. The caller owns the chunks.

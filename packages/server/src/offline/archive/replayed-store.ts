@@ -3,7 +3,14 @@
  * cluster. There is no leader and no lease expiry, so the result does not depend on time.
  */
 import { createHash } from "node:crypto";
-import { AlarmType, type BackupHash, EtcdError, KeyValue, RangeRequest } from "@kvorum/proto";
+import {
+  AlarmType,
+  type BackupHash,
+  EtcdError,
+  KeyValue,
+  RangeRequest,
+  type RestorePurge,
+} from "@kvorum/proto";
 import { openSnapshotStream, type SnapshotStream } from "../../backup/snapshot-stream.ts";
 import { sleep } from "../../env/sleep.ts";
 import { stayAlive } from "../../env/stay-alive.ts";
@@ -25,6 +32,7 @@ import { buckets } from "../../storage/buckets.ts";
 import { entryBatches } from "../../storage/entry-batches.ts";
 import { openBackend } from "../../storage/open-backend.ts";
 import type { RestoreDeps } from "../restore.ts";
+import { readStateContents, type SnapshotContents } from "../snapshot-contents.ts";
 
 /** A compaction pauses above this many pending bytes. */
 const CHECKPOINT_BYTES = COMPACTION_PENDING_BYTES_MAX;
@@ -113,6 +121,10 @@ export class ReplayedStore {
       await view.close();
     }
     return hash.digest("hex");
+  }
+
+  contents(purges: readonly RestorePurge[]): SnapshotContents {
+    return readStateContents(this.#state, purges);
   }
 
   async *range(key: Uint8Array, rangeEnd: Uint8Array): AsyncGenerator<readonly KeyValue[]> {

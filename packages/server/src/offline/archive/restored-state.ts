@@ -15,6 +15,7 @@ export function toRestoredState(store: ReplayedStore, point: RestoredPoint): Res
   return {
     point,
     range: (key, rangeEnd) => store.range(key, rangeEnd),
+    contents: (purges) => store.contents(purges),
     snapshot: async (newRevision) => {
       await store.finish(newRevision);
       return store.openSnapshot();

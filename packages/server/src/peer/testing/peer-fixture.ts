@@ -6,7 +6,7 @@ import { nodeClock } from "../../env/node-env.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
 import { createDeferred } from "../../lib/deferred.ts";
 import { FIRST_VERSION } from "../../lib/version.ts";
-import type { PeerHandler } from "../../member/interfaces.ts";
+import type { DiskBudget, PeerHandler } from "../../member/interfaces.ts";
 import type { Message } from "../../raft/messages.ts";
 import { Dialer } from "../dialer.ts";
 import type { PeerIdentity } from "../identity.ts";
@@ -100,6 +100,10 @@ export class RecordingHost implements PeerHandler {
 
   leaseTimeToLive(): Promise<never> {
     return Promise.reject(new Error("not implemented by the test host"));
+  }
+
+  restoreSpace(totalBytes: number): Promise<DiskBudget[]> {
+    return Promise.resolve([{ neededBytes: totalBytes, freeBytes: 0 }]);
   }
 
   hasFreeSpace(): Promise<boolean> {

@@ -255,6 +255,7 @@ export class SimTransport implements Transport {
       hashKV: (request: HashKVRequest) =>
         this.#request<HashKVResponse>(id, (host) => host.hashKV(request)),
       hasFreeSpace: () => this.#request(id, (host) => host.hasFreeSpace()),
+      restoreSpace: (bytes) => this.#request(id, (host) => host.restoreSpace(bytes)),
       erase: (step) => this.#request(id, (host) => host.erase(step)),
       historySegments: (index) => this.#request(id, (host) => host.historySegments(index)),
       compareLog: (report) => this.#request(id, (host) => host.compareLog(report)),

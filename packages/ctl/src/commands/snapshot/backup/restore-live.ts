@@ -7,7 +7,13 @@ import { ExitCode } from "../../../exit-codes.ts";
 import { prefixRange } from "../../../input/key-range.ts";
 import type { Store } from "../../../keyspace/pages.ts";
 import type { Listing } from "../../../report.ts";
-import { type LiveRestore, liveReport, replaceContents } from "../live/replace-contents.ts";
+import {
+  type LiveRestore,
+  liveReport,
+  planLiveRestore,
+  replaceContents,
+} from "../live/replace-contents.ts";
+import { warnAboutPurgedPrefix } from "../live/restore-effects.ts";
 import { writeBackPrefix } from "../live/write-back-prefix.ts";
 import {
   formatPlanned,
@@ -40,17 +46,18 @@ export async function restoreToCluster(
   live: LiveRestore,
 ): Promise<Listing> {
   await checkLineage(context, source, live.lineage);
-  if (context.flags.bool("dry-run")) {
-    return liveReport(live, formatPlanned(source), sourceFields(source));
-  }
+  // A dry run replays the archive too, because only the restored state shows its users and purged values.
   return withRestoredState(context.io, source, async (state) => {
-    const description = formatRestored(state.point);
-    const outcome = await replaceContents(context, live, {
-      description,
+    const isDryRun = context.flags.bool("dry-run");
+    const plan = await planLiveRestore(live, {
+      description: isDryRun ? formatPlanned(source) : formatRestored(state.point),
       revisionMin: source.plan.highestRevision,
-      open: () => state.snapshot(0),
+      upload: await state.snapshot(0),
+      readContents: (purges) => state.contents(purges),
     });
-    return liveReport(live, description, sourceFields(source, state.point), outcome);
+    if (isDryRun) return liveReport(live, plan, sourceFields(source));
+    const outcome = await replaceContents(context, live, plan);
+    return liveReport(live, plan, sourceFields(source, state.point), outcome);
   });
 }
 
@@ -84,9 +91,10 @@ export async function restorePrefix(
       "Warning: without the root role, it cannot be checked that the archive belongs to this cluster\n",
     );
   }
-  await withRestoredState(io, source, (state) => {
+  await withRestoredState(io, source, async (state) => {
     const { timeline, revision } = state.point;
     io.err(`Read ${formatRestored(state.point)}\n`);
+    await warnAboutPurgedPrefix(context, state);
     const resumeHint = `run the command again with --timeline ${timeline} --to ${revision}`;
     return writeBackPrefix(context, state, resumeHint);
   });

@@ -1,4 +1,6 @@
 /** The flow of a live restore: check, confirm, stage on the members, save the previous state, commit. */
+import { EtcdError, GrpcCode, type RestorePurge } from "@kvorum/proto";
+import type { SnapshotContents } from "@kvorum/server/offline";
 import type { CommandContext } from "../../../command.ts";
 import { CtlError } from "../../../ctl-error.ts";
 import { ExitCode } from "../../../exit-codes.ts";
@@ -17,6 +19,13 @@ import { withUnsupportedMessage } from "../../shared/with-unsupported-message.ts
 import { readBackupStatus } from "../read-backup-status.ts";
 import { DEFAULT_BUMP, readBump } from "../restore-options.ts";
 import { checkFormat, type ResultFields, resultListing } from "../result-listing.ts";
+import {
+  effectFields,
+  findEffects,
+  formatEffects,
+  requestPreview,
+  type RestoreEffects,
+} from "./restore-effects.ts";
 import { RestoreSteps, UnknownOutcomeError, type Upload } from "./restore-steps.ts";
 import { choosePreviousFile, savePrevious } from "./save-previous.ts";
 
@@ -36,7 +45,18 @@ export interface LiveSource {
   readonly description: string;
   /** The highest revision that clients of the backed-up cluster may have seen. */
   readonly revisionMin: number;
-  readonly open: () => Promise<Upload>;
+  readonly upload: Upload;
+  readonly readContents: (
+    purges: readonly RestorePurge[],
+  ) => SnapshotContents | Promise<SnapshotContents>;
+}
+
+/** A restore that fits on the members' disks, and what it would do. */
+export interface LivePlan extends LiveSource {
+  /** Undefined if the endpoint cannot report them. */
+  readonly effects: RestoreEffects | undefined;
+  /** The names of the members whose free disk space is unknown. */
+  readonly uncheckedMembers: readonly string[];
 }
 
 export interface LiveOutcome {
@@ -45,6 +65,10 @@ export interface LiveOutcome {
   /** Undefined if the previous state was not saved. */
   readonly savedRevision: number | undefined;
 }
+
+const UNSUPPORTED = "--live requires Kvorum 0.3.0 or later on all members";
+/** The WAL, the staged file and the second store, with the storage engine's overhead. */
+const DISK_FACTOR = 3.5;
 
 /** Makes the checks that need no backup data, so that they fail before a long download. */
 export async function checkLiveRestore(context: CommandContext): Promise<LiveRestore> {
@@ -61,7 +85,7 @@ export async function checkLiveRestore(context: CommandContext): Promise<LiveRes
   if (!isDryRun) {
     await withUnsupportedMessage(
       session.call((options) => session.client.backup.restore(probe, options)),
-      "--live requires Kvorum 0.3.0 or later on all members",
+      UNSUPPORTED,
     );
   }
   const { members } = await session.call((options) => session.client.cluster.memberList(options));
@@ -76,7 +100,37 @@ export async function checkLiveRestore(context: CommandContext): Promise<LiveRes
   };
 }
 
-function describeEffects(live: LiveRestore, description: string): string[] {
+function nameOf({ memberNames }: LiveRestore, id: bigint): string {
+  return memberNames.get(id) ?? id.toString(16);
+}
+
+/** Changes nothing. */
+export async function planLiveRestore(live: LiveRestore, source: LiveSource): Promise<LivePlan> {
+  const { session, keepUsers, memberNames } = live;
+  const { contents, space } = await withUnsupportedMessage(
+    requestPreview(session, source.upload.totalBytes),
+    UNSUPPORTED,
+  );
+  const effects =
+    contents &&
+    (await findEffects(session, contents, await source.readContents(contents.purges), keepUsers));
+  const unchecked =
+    space === undefined
+      ? [...memberNames.keys()]
+      : [...space.unmeasuredMemberIds, ...space.unreachableMemberIds];
+  return { ...source, effects, uncheckedMembers: unchecked.map((id) => nameOf(live, id)) };
+}
+
+function describeUnchecked({ uncheckedMembers: names, upload }: LivePlan): string[] {
+  if (names.length === 0) return [];
+  return [
+    `Warning: the free disk space of ${names.join(", ")} is unknown; ` +
+      `every member needs about ${humanizeBytes(DISK_FACTOR * upload.totalBytes)} for the restore`,
+  ];
+}
+
+function describeEffects(live: LiveRestore, plan: LivePlan): string[] {
+  const { description, effects } = plan;
   const { memberNames, keepUsers, previousFile } = live;
   return [
     `all keys and leases of the cluster (${[...memberNames.values()].join(", ")}) with ${description}.`,
@@ -87,11 +141,13 @@ function describeEffects(live: LiveRestore, description: string): string[] {
     previousFile === undefined
       ? "The current state is NOT saved."
       : `The current state is first saved to ${previousFile}.`,
+    ...formatEffects(effects),
+    ...describeUnchecked(plan),
   ];
 }
 
-async function confirm(io: Io, live: LiveRestore, description: string): Promise<void> {
-  const [first, ...rest] = describeEffects(live, description);
+async function confirm(io: Io, live: LiveRestore, plan: LivePlan): Promise<void> {
+  const [first, ...rest] = describeEffects(live, plan);
   for (const line of [`This replaces ${first}`, ...rest]) io.err(`${line}\n`);
   if (!(await promptYesNo(io, "Continue?"))) {
     throw new CtlError(ExitCode.interrupted, "nothing was changed");
@@ -110,14 +166,14 @@ const formatTransfer = (bytes: number, total: number): string =>
 
 /** Does everything before the commit, and resolves to the revision of the saved state. */
 async function stage(live: LiveRestore, source: LiveSource, run: Run): Promise<number | undefined> {
-  const { session, memberNames, previousFile: path } = live;
+  const { session, previousFile: path } = live;
   const { steps, signal, show } = run;
-  const upload = await source.open();
+  const { upload } = source;
   await steps.upload(upload, (bytes) =>
     show("uploading", formatTransfer(bytes, upload.totalBytes)),
   );
   await steps.prepare(
-    (id) => memberNames.get(id) ?? id.toString(16),
+    (id) => nameOf(live, id),
     (names) => show("preparing the members", `waiting for ${names.join(", ")}`),
   );
   if (path === undefined) return undefined;
@@ -164,15 +220,24 @@ function explainFailure(
   }
   if (signal.aborted) return new CtlError(ExitCode.interrupted, "interrupted; nothing was changed");
   const code = error instanceof CtlError ? error.exitCode : ExitCode.error;
-  return new CtlError(code, `${formatError(error)}; nothing was changed`, { cause: error });
+  // A refusal by a member is a complete sentence, without gRPC's prefix.
+  const isRefusal =
+    error instanceof EtcdError &&
+    error.status === undefined &&
+    error.code === GrpcCode.FailedPrecondition;
+  return new CtlError(
+    code,
+    `${isRefusal ? error.message : formatError(error)}; nothing was changed`,
+    { cause: error },
+  );
 }
 
 export async function replaceContents(
   { flags, io }: CommandContext,
   live: LiveRestore,
-  source: LiveSource,
+  plan: LivePlan,
 ): Promise<LiveOutcome> {
-  if (!flags.bool("yes")) await confirm(io, live, source.description);
+  if (!flags.bool("yes")) await confirm(io, live, plan);
   // A closed pipe or terminal must not end the process between the steps.
   io.ignoreClosedPipes?.();
   const spinner = await openSpinner(io, "restoring");
@@ -191,7 +256,7 @@ export async function replaceContents(
     lastStage = name;
   };
   try {
-    return await stageAndCommit(live, source, { steps, signal, show });
+    return await stageAndCommit(live, plan, { steps, signal, show });
   } catch (error) {
     throw explainFailure(error, live, signal);
   } finally {
@@ -203,11 +268,12 @@ export async function replaceContents(
 /** A dry run has no `outcome`. */
 export function liveReport(
   live: LiveRestore,
-  description: string,
+  plan: LivePlan,
   sourceFields: ResultFields,
   outcome?: LiveOutcome,
 ): Listing {
   const { previousFile } = live;
+  const { description, effects, uncheckedMembers } = plan;
   const savedRevision = outcome?.savedRevision;
   const unsaved =
     savedRevision === undefined ? null : Math.max(0, outcome!.previousRevision - savedRevision);
@@ -217,14 +283,18 @@ export function liveReport(
     previousRevision: outcome?.previousRevision ?? null,
     previousFile: previousFile ?? null,
     unsavedRevisions: unsaved,
+    ...effectFields(effects),
+    uncheckedMembers,
   };
   if (outcome === undefined) {
-    const [first, ...rest] = describeEffects(live, description);
+    const [first, ...rest] = describeEffects(live, plan);
     return resultListing([`Would replace ${first}`, ...rest], fields);
   }
   const lines = [
     `Restored ${description}, into the running cluster`,
     `Its revision went from ${outcome.previousRevision} to ${outcome.revision}, marked compacted so that watchers list again.`,
+    ...formatEffects(effects),
+    ...describeUnchecked(plan),
   ];
   if (previousFile !== undefined) {
     lines.push(

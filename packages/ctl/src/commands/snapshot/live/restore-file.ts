@@ -12,14 +12,21 @@ import { withOffline } from "../../../offline.ts";
 import { formatKeyCount } from "../../../printers/format-key.ts";
 import type { Listing } from "../../../report.ts";
 import { DIGEST_BYTES, DigestVerifier, hasDigest } from "../digest.ts";
-import { checkLiveRestore, liveReport, replaceContents } from "./replace-contents.ts";
+import {
+  checkLiveRestore,
+  liveReport,
+  planLiveRestore,
+  replaceContents,
+} from "./replace-contents.ts";
+import { warnAboutPurgedPrefix } from "./restore-effects.ts";
 import type { Upload } from "./restore-steps.ts";
 import { writeBackPrefix } from "./write-back-prefix.ts";
 
 const READ_BYTES = 1024 * 1024;
 
-function readFile(file: string, bytes: number): AsyncIterable<Buffer> {
-  return createReadStream(file, { end: bytes - 1, highWaterMark: READ_BYTES });
+/** Opens the file only when it is read, which a dry run never does. */
+async function* readFile(file: string, bytes: number): AsyncIterable<Buffer> {
+  yield* createReadStream(file, { end: bytes - 1, highWaterMark: READ_BYTES });
 }
 
 async function verifyDigest(file: string, name: string): Promise<void> {
@@ -63,6 +70,7 @@ async function restorePrefix(context: CommandContext, file: string, name: string
     );
     try {
       context.io.err(`Read revision ${state.point.revision} of ${name}\n`);
+      await warnAboutPurgedPrefix(context, state);
       await writeBackPrefix(context, state, "run the command again");
     } finally {
       await state.close();
@@ -92,13 +100,13 @@ export async function restoreFile(
     );
     const description = `revision ${revision} of ${name}, ${formatKeyCount(keys)}`;
     const fields = { dryRun: isDryRun, file: path, revision, keys };
-    if (isDryRun) return liveReport(live, description, fields);
-    const open = () => (skipsHashCheck ? openWithNewDigest(file) : openUnchanged(file));
-    const outcome = await replaceContents(context, live, {
+    const plan = await planLiveRestore(live, {
       description,
       revisionMin: revision,
-      open,
+      upload: await (skipsHashCheck ? openWithNewDigest(file) : openUnchanged(file)),
+      readContents: (purges) => withOffline((offline) => offline.snapshotContents(file, purges)),
     });
-    return liveReport(live, description, fields, outcome);
+    const outcome = isDryRun ? undefined : await replaceContents(context, live, plan);
+    return liveReport(live, plan, fields, outcome);
   });
 }

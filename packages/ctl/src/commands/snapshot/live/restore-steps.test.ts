@@ -47,6 +47,23 @@ test("the upload has the cluster's chunk size, and repeats a chunk that fails", 
   assert.deepEqual(received, ["abc", "def", "ghi", "jkl", "mno", "p"]);
 });
 
+test("preparing stops waiting for a member that may not support restores, but for no other", async () => {
+  const prepared = [{ memberId: 1n, error: "" }];
+  const state = { phase: Phase.PREPARING, prepared, unprovenMemberIds: [3n] };
+  let polls = 0;
+  const steps = scripted(() => ({ ...state, pendingMemberIds: ++polls <= 2 ? [2n, 3n] : [3n] }));
+  await steps.prepare(String, () => undefined, 0);
+  assert.ok(polls > 2);
+});
+
+test("a restore that a member aborts fails with that member's reason", async () => {
+  const steps = inOrder({ phase: Phase.NONE, abortReason: "member m2 needs 9 bytes" });
+  await assert.rejects(
+    steps.prepare(String, () => undefined),
+    /aborted the restore: member m2 needs 9 bytes/,
+  );
+});
+
 test("preparing waits for pending members, and fails if one of them does", async () => {
   const steps = inOrder(
     { phase: Phase.PREPARING, prepared: [{ memberId: 1n, error: "" }], pendingMemberIds: [2n] },

@@ -29,6 +29,10 @@ export const STEP_LIMIT_MS = 300_000;
 const ABORT_LIMIT_MS = 10_000;
 const CHUNKS_IN_FLIGHT = 4;
 const POLL_MS = 100;
+/** A member that cannot report its free space notices a low disk only once a second, with as little as 16 MiB left. */
+const UNMEASURED_BYTES_PER_MS = (4 * 1024 * 1024) / 1000;
+/** How long members that may not support a restore get to prepare it, beyond twice the time that the others took. */
+const UNPROVEN_GRACE_MS = 15_000;
 
 /** The commit may or may not have been applied. */
 export class UnknownOutcomeError extends CtlError {
@@ -65,7 +69,8 @@ export class RestoreSteps {
   }
 
   async upload({ totalBytes, chunks }: Upload, onProgress: (bytes: number) => void): Promise<void> {
-    const { chunkBytes } = await this.#step({ begin: { totalBytes, chunkBytes: 0 } });
+    const { chunkBytes, space } = await this.#step({ begin: { totalBytes, chunkBytes: 0 } });
+    const isPaced = space === undefined || space.unmeasuredMemberIds.length > 0;
     const inFlight: Promise<void>[] = [];
     let [number, sentBytes] = [0, 0];
     for await (const data of rechunk(chunks, chunkBytes)) {
@@ -76,23 +81,34 @@ export class RestoreSteps {
       sending.catch(() => undefined);
       inFlight.push(sending);
       if (inFlight.length >= CHUNKS_IN_FLIGHT) await inFlight.shift();
+      if (isPaced) await sleep(data.length / UNMEASURED_BYTES_PER_MS);
     }
     await Promise.all(inFlight);
   }
 
-  /** Resolves once every running member has built its store. */
+  /**
+   * Resolves once every running member has built its store. A member that does not support restores never reports, so
+   * the wait for those that might not is limited, and the cluster then refuses the commit.
+   */
   async prepare(
     nameOf: (id: bigint) => string,
     onPending: (names: string[]) => void,
+    graceMs: number = UNPROVEN_GRACE_MS,
   ): Promise<void> {
+    const startMs = performance.now();
+    let provenMs = 0;
     for (let state = await this.#step({ prepare: true }); ; state = await this.#step({})) {
-      const { prepared, pendingMemberIds } = state;
+      const { prepared, pendingMemberIds, unprovenMemberIds } = state;
       const failed = prepared.find(({ error }) => error !== "");
       if (failed !== undefined) {
         const text = `member ${nameOf(failed.memberId)} cannot prepare the restore: ${failed.error}`;
         throw new CtlError(ExitCode.error, text);
       }
       if (pendingMemberIds.length === 0 && prepared.length > 0) return;
+      const elapsedMs = performance.now() - startMs;
+      const awaitsProven = pendingMemberIds.some((id) => !unprovenMemberIds.includes(id));
+      if (awaitsProven || prepared.length === 0) provenMs = elapsedMs;
+      else if (elapsedMs > 2 * provenMs + graceMs) return;
       onPending(pendingMemberIds.map(nameOf));
       await sleep(POLL_MS, undefined, { signal: this.#signal });
     }
@@ -142,7 +158,9 @@ export class RestoreSteps {
       return state;
     }
     const text =
-      "the cluster discarded the restore, because another one began or this one was idle for too long";
+      state.abortReason === ""
+        ? "the cluster discarded the restore, because another one began, it was idle for too long, or a disk was nearly full"
+        : `the cluster aborted the restore: ${state.abortReason}`;
     throw new CtlError(ExitCode.error, text);
   }
 

@@ -1,0 +1,74 @@
+/** What a live restore says about the users, roles and purged values that it brings back. */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { after, test } from "node:test";
+import { connect, startCluster } from "../client/connect.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
+import { ContextRunner } from "./context-runner.ts";
+
+const cluster = await startCluster({ after }, { size: 1 });
+const client = connect({ after }, cluster);
+const runner = new ContextRunner();
+const file = join(makeTempDir("restore-effects"), "snapshot.db");
+const restore = `snapshot restore ${file} --live`;
+
+async function ctl(line: string): Promise<{ stdout: string; stderr: string }> {
+  const result = await runner.run(line, { ETCDCTL_ENDPOINTS: cluster.endpoints });
+  assert.equal(result.code, 0, `${line}: ${result.stderr}`);
+  return result;
+}
+
+test("a live restore names the accounts that it reverts and the purged values that come back", async () => {
+  const { kv, history } = client;
+  for (const name of ["former", "rotated", "promoted", "same"]) await ctl(`user add ${name}:old`);
+  for (const name of ["dropped", "widened"]) await ctl(`role add ${name}`);
+  for (const key of ["/a/erased", "/a/current", "/b/purged", "/c/deleted", "/d/plain"]) {
+    await kv.put({ key, value: "secret" });
+  }
+  await kv.deleteRange({ key: "/c/deleted" });
+  await ctl(`snapshot save ${file}`);
+
+  await ctl("user delete former");
+  await ctl("user add recent:new");
+  await ctl("user delete rotated");
+  await ctl("user add rotated:new");
+  await ctl("user grant-role promoted widened");
+  await ctl("role delete dropped");
+  await ctl("role add added");
+  await ctl("role grant-permission widened read /a");
+  await kv.put({ key: "/a/erased", value: "new" });
+  await history.purge({ key: "/a/", rangeEnd: "/a0" });
+  await history.purge({ key: "/c/deleted" });
+  const { header } = await kv.put({ key: "/d/plain", value: "new" });
+  await kv.compact({ revision: header!.revision, physical: true });
+  await kv.deleteRange({ key: "/b/purged" });
+  await history.purge({ key: "/b/purged" });
+
+  const expected = {
+    usersBroughtBack: ["former"],
+    usersRemoved: ["recent"],
+    passwordsReverted: ["rotated"],
+    userRolesReverted: ["promoted"],
+    rolesBroughtBack: ["dropped"],
+    rolesRemoved: ["added"],
+    permissionsReverted: ["widened"],
+    purgedKeys: ["/a/erased", "/b/purged", "/c/deleted"],
+  };
+  const json = async (flags: string) =>
+    JSON.parse((await ctl(`${restore} ${flags} -w json`)).stdout);
+  const planned = await json("--dry-run");
+  assert.deepEqual(planned, { ...planned, ...expected, uncheckedMembers: [] });
+  const { stdout } = await ctl(`${restore} --dry-run`);
+  assert.match(stdout, /Deleted users that come back: former\n/);
+  assert.match(stdout, /purged values come back for \/a\/erased, \/b\/purged, \/c\/deleted;/);
+  const { stderr } = await ctl(`${restore} --prefix /a/ --dry-run`);
+  assert.match(stderr, /purged values come back for \/a\/erased;/);
+
+  // The purges are still known after a restore of another state.
+  await ctl(`snapshot save ${file}.later`);
+  await ctl(`snapshot restore ${file}.later --live --yes --no-save-previous`);
+  const kept = await json("--dry-run --keep-users");
+  assert.deepEqual([kept.usersBroughtBack, kept.purgedKeys], [[], expected.purgedKeys]);
+  const done = await json("--yes --no-save-previous");
+  assert.deepEqual(done, { ...done, ...expected });
+});
