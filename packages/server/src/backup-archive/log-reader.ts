@@ -61,8 +61,9 @@ async function* readObjects(range: LogRange): AsyncGenerator<DecodedFrame> {
       if (frame.timeline !== timeline || frame.first !== expected) throw misnamedError(object);
       expected = frame.index + 1;
       overlap.check(frame, reached, nextFirst);
-      if (frame.index === reached && differ(frame.stamp, stamp))
+      if (frame.index === reached && differ(frame.stamp, stamp)) {
         throw new DisagreementError(timeline, reached);
+      }
       if (frame.index <= reached || reached >= lastIndex) continue;
       if (frame.first === reached + 1 && differ(frame.previousStamp, stamp)) {
         throw new DisagreementError(timeline, frame.first);

@@ -213,8 +213,9 @@ export class ArchiveCleaner {
   /** No later merge includes an object that precedes a large one. */
   #releaseSettled({ logs }: Timeline): void {
     const large = logs.findLast(({ bytes }) => bytes >= SMALL_BYTES);
-    for (const name of this.#held.keys())
+    for (const name of this.#held.keys()) {
       if (large !== undefined && name < large.name) this.#release(name);
+    }
   }
 
   #trim(bytesMax: number): void {

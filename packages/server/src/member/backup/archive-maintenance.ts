@@ -377,8 +377,9 @@ export class ArchiveMaintenance {
     const remedy =
       'put back the objects that "backup verify" names, or accept the loss with "backup prune --retention-count"';
     const damage = found === undefined ? "" : `${found}; ${remedy}`;
-    if (damage !== "" && damage !== progress.damage)
+    if (damage !== "" && damage !== progress.damage) {
       env.log.error("the backup archive is damaged", { damage });
+    }
     progress.damage = damage;
   }
 
