@@ -168,13 +168,8 @@ export class ArchiveReader implements BackupArchive {
       if (last === undefined && (id !== undefined || branches.isCurrent(listed))) {
         result = { ...result, problems: [...result.problems, "there is no full snapshot"] };
       }
-      if (last !== undefined)
-        await this.#record(
-          listed,
-          last,
-          { problems: result.problems, corrupt: [...corrupt] },
-          options,
-        );
+      const findings = { problems: result.problems, corrupt: [...corrupt] };
+      if (last !== undefined) await this.#record(listed, last, findings, options);
       results.push(result);
     }
     return results;
