@@ -82,8 +82,9 @@ export function examineMembers(
       candidates.push({ name, own });
       const isPending = [own.access, own.snapshot].some((check) => check?.passed !== true);
       const hasFailed = [own.access, own.snapshot].some((check) => check?.error);
-      if (isSettled && isPending && !hasFailed)
+      if (isSettled && isPending && !hasFailed) {
         addUnknown(name, "it has not tested its backup location yet");
+      }
     }
   }
   return [

@@ -187,8 +187,9 @@ export class BackupService {
     // A new archiver normally completes its first check within a moment.
     const isStarting = (): boolean =>
       this.#running?.archiver.isChecked === false && this.status().state === BackupState.UNCHECKED;
-    while (isStarting() && clock.monotonicMs() < endMs - ARCHIVE_WAIT_MS / 2)
+    while (isStarting() && clock.monotonicMs() < endMs - ARCHIVE_WAIT_MS / 2) {
       await sleep(clock, POLL_MS);
+    }
     const { timeline, progress } = this.#backup;
     const store = this.#standby.targets.target?.store;
     const reading =
@@ -390,8 +391,8 @@ export class BackupService {
     const { opened, core } = this.#options;
     const { record, timeline, progress: reported } = this.#backup;
     const isVoter = opened.state.cluster.member(opened.identity.memberId)?.isLearner === false;
-    if (!isVoter || this.#standby.unarchived?.isReady !== true || this.#objection !== undefined)
-      return;
+    const isReady = this.#standby.unarchived?.isReady === true;
+    if (!isVoter || !isReady || this.#objection !== undefined) return;
     const delayMs = core.driver.isLeader && !this.#isAlone ? LEADER_DELAY_MS : 0;
     const unfitMs = this.#standby.checks?.hasFailed === true && !this.#isAlone ? UNFIT_DELAY_MS : 0;
     const sinceMs = nowMs - delayMs - unfitMs - (isLacking ? GIVE_UP_MS : 0);
