@@ -95,7 +95,9 @@ function tearWalTail(wal: string): void {
     return;
   }
   const bytes = readFileSync(wal);
-  bytes.fill(0, end - (end % SECTOR_BYTES), end);
+  // The write ends with padding, whose loss would go unnoticed.
+  const inValue = bytes.lastIndexOf(LONG_VALUE) + LONG_VALUE.length - 1;
+  bytes.fill(0, inValue - (inValue % SECTOR_BYTES), end);
   writeFileSync(wal, bytes);
 }
 

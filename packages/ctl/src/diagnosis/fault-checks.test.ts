@@ -36,6 +36,12 @@ test("a member's state is read from its fields", () => {
   }
 });
 
+test("a member that has left the cluster is reported once", () => {
+  for (const kind of ["fenced", "diverged"] as const) {
+    assert.deepEqual(findings(reporting(1, { faults: [{ kind, message: "" }] })), ["m1 reads"]);
+  }
+});
+
 test("a member with a lost file is to be saved before it is restarted", () => {
   const faults = [{ kind: "fileLost", message: "lost", detail: "1.blob is missing" }] as const;
   const [finding] = diagnose(cluster([reporting(1, { faults })]), QUICK_CHECKS).findings;

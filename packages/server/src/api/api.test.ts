@@ -461,6 +461,21 @@ test("a call runs with the verified credentials from its metadata", async () => 
   assert.deepEqual(requested, expected);
 });
 
+test("a stalled disk fails the health service and the alarm list, and a missing leader does not", async () => {
+  const script = (kind: "diskStalled" | "noLeader"): Partial<ScriptedMember> => ({
+    checkHealth: async () => [{ kind, message: "" }],
+    alarm: async () => ({ header: undefined, alarms: [] }),
+  });
+  await withApi(script("diskStalled"), async (api) => {
+    assert.equal((await api.call(Health.check, {})).status, 2);
+    assert.equal((await api.failure(Maintenance.alarm, {})).text, EtcdErrors.timeout.message);
+  });
+  await withApi(script("noLeader"), async (api) => {
+    assert.equal((await api.call(Health.check, {})).status, 1);
+    assert.deepEqual((await api.call(Maintenance.alarm, {})).alarms, []);
+  });
+});
+
 test("the health service reports overall server health", () =>
   withApi({}, async (api) => {
     assert.equal((await api.call(Health.check, {})).status, 1);

@@ -16,17 +16,19 @@ export const faults: Check = {
         about?.health === undefined
           ? { missing: "no test of its disk and files is reported" }
           : { value: about.health.faults },
-      // The check `leader` covers a missing leader.
       (all, member) =>
-        all
-          .filter(({ kind }) => kind !== "noLeader")
-          .map((fault) => ({
-            where: member.name,
-            severity: "critical",
-            ...describeFault(fault, member, state),
-          })),
+        all.filter(isLocalFault).map((fault) => ({
+          where: member.name,
+          severity: "critical",
+          ...describeFault(fault, member, state),
+        })),
     ),
 };
+
+/** False for the faults that concern the member's place in the cluster, which `leader` and `reads` report. */
+export function isLocalFault({ kind }: MemberFault): boolean {
+  return kind !== "noLeader" && kind !== "fenced" && kind !== "diverged";
+}
 
 export function formatFault({ message, detail }: MemberFault): string {
   return detail === undefined ? message : `${message}: ${detail}`;

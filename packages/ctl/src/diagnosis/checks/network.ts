@@ -2,7 +2,7 @@
 import { EtcdErrors, OTHER_CLUSTER_ERROR } from "@kvorum/proto";
 import { hexId } from "../../printers/table-data.ts";
 import { type Check, checkEachMember, type Finding } from "../finding.ts";
-import { CHECK_DISKS_STEP } from "./faults.ts";
+import { CHECK_DISKS_STEP, isLocalFault } from "./faults.ts";
 import { isPresumedRunning } from "../liveness.ts";
 import {
   type ClusterState,
@@ -90,8 +90,12 @@ function describeReadFailure(
     const problem = "has started, but serves no clients until it reaches a quorum and catches up";
     return { problem, next: ["if this lasts, resolve the other findings and check its log"] };
   }
+  const fault = about?.health?.faults.find(({ kind }) => kind !== "noLeader");
   // The check `faults` names the cause.
-  if (about?.health?.faults.some(({ kind }) => kind !== "noLeader") === true) return undefined;
+  if (fault !== undefined && isLocalFault(fault)) return undefined;
+  if (fault !== undefined) {
+    return { problem: `cannot serve clients: ${fault.message}`, next: ["check its log"] };
+  }
   // Release 0.3.0 reports a fault only as text.
   const unavailable = about?.health === undefined ? about?.unavailable : undefined;
   if (unavailable !== undefined && unavailable !== EtcdErrors.noLeader.message) {
