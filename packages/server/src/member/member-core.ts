@@ -122,6 +122,11 @@ export class MemberCore {
     this.driver = this.#createDriver();
   }
 
+  /** The applied state. */
+  get state(): OpenedMember["state"] {
+    return this.#context.opened.state;
+  }
+
   /** The cluster's members as of the applied index. */
   get members(): readonly ClusterMember[] {
     return this.#context.opened.state.cluster.members();
