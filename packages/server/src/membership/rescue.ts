@@ -16,6 +16,8 @@ export interface Rescue extends RescueSummary {
   readonly excluded: readonly ExcludedMember[];
   /** True if the member's log held its own removal, which the old cluster may have committed. */
   readonly wasLeaving?: boolean | undefined;
+  /** The members whose data directories the rescue compared with its own, and fenced. */
+  readonly fenced?: readonly string[] | undefined;
 }
 
 export interface RescueReport {
@@ -83,6 +85,7 @@ export function isRescue(value: unknown): value is Rescue {
     timeMs: isTime,
     isForced: isBoolean,
     wasLeaving: optional(isBoolean),
+    fenced: optional(listOf(isId)),
     excluded: listOf((member) =>
       hasFields(member, { id: isId, name: isString, peerURLs: listOf(isString) }),
     ),

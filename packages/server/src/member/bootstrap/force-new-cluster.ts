@@ -13,6 +13,7 @@ import type { Env } from "../../env/env.ts";
 import { replaceFile, tryStat } from "../../env/file-io.ts";
 import { decodeMemberChange, encodeMemberChange } from "../../membership/member-change.ts";
 import { formatId, type Member } from "../../membership/member.ts";
+import type { Rescue } from "../../membership/rescue.ts";
 import { decodeConfChangeV1, encodeConfChange } from "../../raft/codec.ts";
 import { type ConfChange, EMPTY_BYTES, type Entry } from "../../raft/messages.ts";
 import type { Wal } from "../../wal/wal.ts";
@@ -89,7 +90,7 @@ export async function forceNewCluster(member: ForcedMember): Promise<void> {
  */
 export async function recordRescue(
   member: RescuedMember,
-  { isForced }: { readonly isForced: boolean },
+  { isForced, fenced }: Pick<Rescue, "isForced" | "fenced">,
 ): Promise<void> {
   const { identity, state, log, env, dataDir } = member;
   const latest = latestMembers(state, log.stableLog, identity.memberId);
@@ -103,6 +104,7 @@ export async function recordRescue(
     name: local.name,
     timeMs: Math.floor(env.clock.wallMs()),
     isForced,
+    fenced,
     wasLeaving: uncommittedEntries(log.stableLog).some((entry) => removedBy(entry) === local.id),
     excluded: [...others.values()].map(({ id, name, peerURLs }) => {
       return { id: formatId(id), name, peerURLs };

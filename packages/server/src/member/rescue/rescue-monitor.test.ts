@@ -194,6 +194,13 @@ for (const [name, start] of Object.entries(LAGGING)) {
   });
 }
 
+test("a member whose directory the rescue fenced needs no other voter's word", async () => {
+  const network = new Network();
+  network.startRescued(network.rescue(1, { fenced: ["3"] }));
+  network.start(3, { members: [1, 2, 3, 4, 5] });
+  assert.deepEqual(await network.run(), ["url3"]);
+});
+
 test("a member whose removal was never committed fences the others", async () => {
   const network = new Network();
   network.startRescued(network.rescue(1, { wasLeaving: true }));

@@ -62,6 +62,7 @@ export function mayBeRemoved(
   const side = [local, ...replies.filter(({ members }) => members.includes(local.id))];
   if (side.some(({ members }) => !members.includes(memberId))) return true;
   if (side.some(({ fencedBy }) => fencedBy?.id === rescueId)) return false;
+  if (rescue.fenced?.includes(local.id) === true) return false;
   const without = side.filter(({ leaving }) => leaving?.includes(memberId) !== true);
   const ids = new Set([...without.map(({ id }) => id), ...(wasLeaving ? [] : [memberId])]);
   return !isUncommitted(voters.length, voters.filter((id) => ids.has(id)).length);

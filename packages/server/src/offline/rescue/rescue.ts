@@ -53,7 +53,8 @@ async function forceSingleMember(
     const { nodeId: memberId, clusterId } = content.metadata;
     const stableLog = await continueLog(wal, content, state.applied);
     const member = { identity: { memberId, clusterId }, state, log: { wal, stableLog }, env };
-    await recordRescue({ ...member, dataDir: survivor.dataDir }, { isForced: false });
+    const fenced = others.map(({ self }) => formatId(self.id));
+    await recordRescue({ ...member, dataDir: survivor.dataDir }, { isForced: false, fenced });
     await removeOthers(member, recovered);
   } finally {
     await wal.close();
