@@ -73,7 +73,7 @@ async function run(...disks: Disk[]) {
   const members = createCluster(...disks);
   const third = members[2]!;
   third.monitor.receive([Object.assign(createMessage("MsgApp", 3n), { from: 1n })]);
-  assert.equal(third.delivered.length, 0);
+  assert.ok(third.delivered.at(0) === undefined);
   for (const { monitor } of members) monitor.tick(0);
   await runEventLoop(2);
   return {
