@@ -3,7 +3,7 @@
  * and reports the result through the log. Applying the commit switches to that store. A crash before the switch is
  * durable leaves the old store, from which the commit is applied again.
  */
-import { EtcdError, EtcdErrors, RestoreRequest } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, type RestoreRecord, RestoreRequest } from "@kvorum/proto";
 import { MEMBER } from "../../auth/caller.ts";
 import type { Log } from "../../env/env.ts";
 import { isOutOfSpace } from "../../env/out-of-space.ts";
@@ -37,9 +37,10 @@ interface BuiltStore {
   readonly sizeBytes: number;
 }
 
-interface Build {
-  readonly id: string;
-  readonly generation: number;
+/** A client may reuse an ID, and the generation starts over in a restored store. */
+type RestoreKey = Pick<RestoreRecord, "id" | "generation">;
+
+interface Build extends RestoreKey {
   /** The store that holds the staged file. */
   readonly backend: Backend;
   readonly canceled: AbortController;
@@ -60,8 +61,8 @@ export class LiveRestorer {
   #isReporting = false;
   #isStopped = false;
   #isChecking = false;
-  /** Set once this member has decided to abort the restore of that generation. */
-  #abort: { readonly generation: number; readonly reason: string } | undefined;
+  /** Set once this member has decided to abort a restore. */
+  #abort: { readonly restore: RestoreKey; readonly reason: string } | undefined;
   #lastStep = { steps: 0, atMs: 0 };
 
   constructor(options: LiveRestorerOptions) {
@@ -75,8 +76,8 @@ export class LiveRestorer {
 
   /** Why this member is aborting the restore in progress, if it is. */
   get abortReason(): string | undefined {
-    const { id, generation } = this.#options.state.restores.record;
-    return id !== "" && this.#abort?.generation === generation ? this.#abort.reason : undefined;
+    const abort = this.#abort;
+    return abort !== undefined && this.#isInProgress(abort.restore) ? abort.reason : undefined;
   }
 
   /** Call on every tick. A quota of 0 means none. */
@@ -85,6 +86,7 @@ export class LiveRestorer {
     const { state, memberId } = this.#options;
     const { id, isPreparing, prepared } = state.restores.record;
     const isAborting = this.abortReason !== undefined;
+    if (!isAborting) this.#abort = undefined;
     // The second store goes first, because the abort may need its space to reach the log.
     this.#discardStale(isAborting ? "" : id);
     this.#abortIfIdle(nowMs);
@@ -238,7 +240,7 @@ export class LiveRestorer {
       ({ sizeBytes }) => describeOverQuota(sizeBytes, quotaBytes),
       (reason: unknown) => {
         const { message } = toError(reason);
-        if (reason instanceof SpaceShortageError) this.#decideAbort(build.generation, message);
+        if (reason instanceof SpaceShortageError) this.#decideAbort(build, message);
         return message;
       },
     );
@@ -250,16 +252,22 @@ export class LiveRestorer {
   /** Never rejects. A lost abort is repeated on a later tick. */
   async #abortIfShort(): Promise<void> {
     const { state, space } = this.#options;
-    const { id, generation } = state.restores.record;
+    const { record } = state.restores;
     const problem = this.abortReason ?? (await space.findProblem());
-    if (problem === undefined || state.restores.record.generation !== generation) return;
-    this.#decideAbort(generation, problem);
-    await this.#propose({ id, abort: true, abortReason: problem });
+    if (problem === undefined || !this.#isInProgress(record)) return;
+    this.#decideAbort(record, problem);
+    await this.#propose({ id: record.id, abort: true, abortReason: problem });
   }
 
-  #decideAbort(generation: number, reason: string): void {
-    if (this.#abort !== undefined && this.#abort.generation >= generation) return;
-    this.#abort = { generation, reason };
+  #isInProgress({ id, generation }: RestoreKey): boolean {
+    const { record } = this.#options.state.restores;
+    return id === record.id && generation === record.generation;
+  }
+
+  #decideAbort({ id, generation }: RestoreKey, reason: string): void {
+    const restore = { id, generation };
+    if (!this.#isInProgress(restore) || this.abortReason !== undefined) return;
+    this.#abort = { restore, reason };
     this.#options.log.warn("aborting a live restore", { reason });
   }
 

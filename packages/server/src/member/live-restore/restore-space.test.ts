@@ -149,7 +149,8 @@ test("a NOSPACE alarm aborts a prepared restore, but an earlier one does not pre
     const action = AlarmRequest_AlarmAction.ACTIVATE;
     await cluster.api.alarm({ action, memberID: initialMemberId("m2"), alarm: AlarmType.NOSPACE });
     assert.match(await whenAborted(), /member m2 raised the NOSPACE alarm/);
-    assert.equal((await cluster.restore(file)).phase, Phase.COMMITTED);
+    // The second restore has the generation of the aborted one, because a restored store counts from the start.
+    for (let i = 0; i < 2; i++) assert.equal((await cluster.restore(file)).phase, Phase.COMMITTED);
   }));
 
 test("the commit waits for proof from a member that only calls itself 0.3.0", (t) =>

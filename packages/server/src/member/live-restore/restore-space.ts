@@ -62,7 +62,7 @@ export function walSegmentBytes(settings: WalSettings): number {
 export class RestoreSpace {
   readonly #options: RestoreSpaceOptions;
   /** The restore that `findProblem` last checked, and whether the NOSPACE alarm has been active for all of it. */
-  #watched = { generation: -1, hadAlarm: false };
+  #watched = { restore: "", hadAlarm: false };
   #nextPollMs = 0;
 
   constructor(options: RestoreSpaceOptions) {
@@ -175,10 +175,10 @@ export class RestoreSpace {
   /** An alarm that precedes the restore does not stop it, because a smaller snapshot can end an exceeded quota. */
   #findNewAlarm(): string | undefined {
     const { alarms, restores } = this.#options.state;
-    const { generation } = restores.record;
+    const restore = `${restores.record.id} ${restores.record.generation}`;
     const [alarm] = alarms.list(AlarmType.NOSPACE);
-    if (alarm === undefined || generation !== this.#watched.generation) {
-      this.#watched = { generation, hadAlarm: alarm !== undefined };
+    if (alarm === undefined || restore !== this.#watched.restore) {
+      this.#watched = { restore, hadAlarm: alarm !== undefined };
     }
     if (alarm === undefined || this.#watched.hadAlarm) return undefined;
     return `member ${this.#name(alarm.memberID)} raised the NOSPACE alarm; free up its disk space or raise the quota`;
