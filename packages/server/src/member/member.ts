@@ -199,15 +199,7 @@ export class Member {
     this.#publisher = this.#createPublisher();
     this.releases = this.#createReleases();
     this.rescues = createRescueMonitor(parts, this, () => this.#stopWith(undefined));
-    this.divergence = new DivergenceMonitor({
-      ...opened,
-      ...deps.env,
-      memberId: this.identity.memberId,
-      node: this.core.node,
-      transport,
-      deliver: (messages) => this.core.driver.receive(messages),
-      halt: () => this.halt(DIVERGED),
-    });
+    this.divergence = this.#createDivergenceMonitor();
     this.#compactor = createAutoCompactor(parts);
     this.#corruptionCheck = createCorruptionCheck(parts, this.maintenance);
     this.#routines = createLeaderRoutines(parts, this.#corruptionCheck, this.membership);
@@ -451,6 +443,19 @@ export class Member {
       transport: this.core.transport,
       transferLeadership: (transferees) => this.leaderTransfer.transferLeadership(transferees),
       log: env.log,
+    });
+  }
+
+  #createDivergenceMonitor(): DivergenceMonitor {
+    const { node, transport, driver } = this.core;
+    return new DivergenceMonitor({
+      ...this.#opened,
+      ...this.#deps.env,
+      memberId: this.identity.memberId,
+      node,
+      transport,
+      deliver: (messages) => driver.receive(messages),
+      halt: () => this.halt(DIVERGED),
     });
   }
 

@@ -67,8 +67,9 @@ export interface OutgoingStreamOptions {
 function rejectionReason({ statusCode, headers }: IncomingMessage): string {
   if (statusCode !== STATUS_TOO_OLD) return `peer rejected the stream with status ${statusCode}`;
   const missing = headers[HEADERS.missingCapabilities];
-  if (missing)
+  if (missing) {
     return `this member's build lacks ${String(missing)}, which its cluster needs: upgrade it`;
+  }
   const requiredVersion = String(headers[HEADERS.neededVersion]);
   return `this member runs Kvorum ${KVORUM_VERSION}, but its cluster needs ${requiredVersion} or newer: upgrade it`;
 }

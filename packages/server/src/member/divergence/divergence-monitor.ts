@@ -134,8 +134,9 @@ export class DivergenceMonitor {
     const peer = this.#peer(id);
     if (isConflict) this.#setConflict(id, peer, report);
     // The peer's own verdict may be outdated, so it only prompts a comparison.
-    else if (report.isConflict && peer.conflict === undefined)
+    else if (report.isConflict && peer.conflict === undefined) {
       peer.comparedOn = peer.settledIndex = undefined;
+    }
     return this.#report(isConflict || (this.#isHalted && peer.conflict !== undefined));
   }
 
@@ -146,8 +147,9 @@ export class DivergenceMonitor {
     for (const { id } of state.cluster.members()) if (id !== memberId) this.#peer(id);
     for (const [id, peer] of this.#peers) {
       if (this.#canCompare(id)) this.#compareIfDue(id, peer, nowMs);
-      else if (transport.peer(id) === undefined && !state.cluster.member(id))
+      else if (transport.peer(id) === undefined && !state.cluster.member(id)) {
         this.#peers.delete(id);
+      }
     }
   }
 
@@ -178,8 +180,9 @@ export class DivergenceMonitor {
     if (replay === undefined) return false;
     const [{ index }, nowMs] = [state.applied, clock.monotonicMs()];
     if (index > replay.index) [replay.index, replay.sinceMs] = [index, nowMs];
-    if (index >= replay.commit || nowMs > replay.sinceMs + REPLAY_STALL_MS)
+    if (index >= replay.commit || nowMs > replay.sinceMs + REPLAY_STALL_MS) {
       this.#replay = undefined;
+    }
     return this.#replay !== undefined;
   }
 
