@@ -101,8 +101,8 @@ async function findOverwritten(
 async function findPurgedKeys(store: Store, purged: readonly PurgedVersions[]): Promise<string[]> {
   const keys = new Set<string>();
   for (const { purge, superseded, live } of purged) {
-    for (const key of [...superseded, ...(await findOverwritten(store, purge, live))])
-      keys.add(key);
+    const overwritten = await findOverwritten(store, purge, live);
+    for (const key of [...superseded, ...overwritten]) keys.add(key);
   }
   return [...keys].sort().map((key) => formatKey(Buffer.from(key, "latin1")));
 }
