@@ -145,7 +145,11 @@ export class StorageMonitor {
     const options = { access: "read-write", create: "if-missing", dataSync: true } as const;
     try {
       const file = await this.#options.env.fs.open(`${directory}/${PROBE_NAME}`, options);
-      await writeFully(file, PROBE_DATA, 0).finally(() => file.close());
+      try {
+        await writeFully(file, PROBE_DATA, 0);
+      } finally {
+        await file.close();
+      }
     } catch (error) {
       // A full disk and a deleted directory are reported as such, and the disk did respond.
       if (!isOutOfSpace(error) && errorCode(error) !== "ENOENT") throw error;
