@@ -45,6 +45,7 @@ export async function replaceInPlace(cluster: FaultCluster, host: Host): Promise
   const replace = ["member", "replace", host.name, `--peer-urls=${host.peerUrl}`];
   joinWith(host, tokenOf(await operator.retry(...replace, "--no-wait", "-o", "json")));
   await operator.out("member", "wait", host.name);
+  await operator.retry(...replace);
 }
 
 interface RescueReport {
