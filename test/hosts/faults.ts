@@ -202,8 +202,8 @@ export async function runFaults(options: FaultOptions, log: Log): Promise<void> 
   } catch (error) {
     for (const { name, member } of allHosts(machines)) {
       const lines = member?.log.filter((line) => !line.includes('"msg":"request stats"')) ?? [];
-      if (lines.length > 0)
-        log([`--- ${name}`, ...(isVerbose ? lines : lines.slice(-40))].join("\n"));
+      const shown = isVerbose ? lines : lines.slice(-40);
+      if (shown.length > 0) log([`--- ${name}`, ...shown].join("\n"));
     }
     const round = `round ${passed.length + 1} (${describeDraw(draws[passed.length]!)})`;
     throw new Error(`seed ${seed}, ${round} failed`, { cause: error });

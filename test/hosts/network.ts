@@ -114,8 +114,8 @@ export class Host {
 
   /** Throws if the daemon has exited without a reason. */
   checkNotExited(): void {
-    if (!this.mayExit && !this.isRunning)
-      throw new PermanentError(`${this.name} exited unexpectedly`);
+    if (this.mayExit || this.isRunning) return;
+    throw new PermanentError(`${this.name} exited unexpectedly`);
   }
 
   /** Ends the daemon if it is running. */
