@@ -82,7 +82,7 @@ export function fileSystemConformance(name: string, setUp: () => Promise<FileSys
         await file.close();
         const { kind, mode, uid } = await fs.stat(`${root}/d`);
         assert.deepEqual({ kind, mode, uid }, { kind: "directory", mode: 0o700, uid: fs.uid });
-        const stat = await fs.stat(`${root}/d/f`);
+        const { inode: _inode, ...stat } = await fs.stat(`${root}/d/f`);
         assert.deepEqual(stat, { kind: "file", size: 3, mode: 0o600, uid: fs.uid });
         await assert.rejects(fs.stat(`${root}/none`), { code: "ENOENT" });
         assert.equal(await tryStat(fs, `${root}/none`), undefined);
