@@ -7,6 +7,7 @@
  */
 import { parseArgs } from "node:util";
 import { launcher } from "../harness/server-kind.ts";
+import { checkBackupUpgrade } from "./continuous-backup.ts";
 import { checkDataDirUpgrade } from "./data-directory.ts";
 import { checkInvitationUpgrade } from "./invitations.ts";
 import { injectFormatChange } from "./inject-format-change.ts";
@@ -46,6 +47,8 @@ async function upgrade(): Promise<void> {
   const from = await releaseCommand(LAST_RELEASE);
   await compareRestored(from, to);
   log("members of both releases report the same hash for a restored store");
+  await checkBackupUpgrade(from, to);
+  log("both releases write and restore one backup archive, through a live restore");
   // Only the first release lacks some request types, so only a cluster that includes it exercises the version gate,
   // which rejects requests that some member does not support.
   for (const release of [LAST_RELEASE, RELEASES[0]]) {

@@ -1,6 +1,7 @@
 /** A subset of `pnpm test:upgrade`. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
+import { isReleaseBefore } from "../../packages/server/src/lib/version.ts";
 import { skipWithoutRocks } from "../../packages/server/src/storage/testing/rocks-available.ts";
 import { launcher, serverKind } from "../harness/server-kind.ts";
 import { checkDataDirUpgrade } from "./data-directory.ts";
@@ -32,11 +33,13 @@ for (const { release, build } of builds) {
       await checkDataDirUpgrade({ release, from, to, isKilled: true });
     });
 
-    test(
-      "it refuses a RocksDB data directory without harming it",
-      { skip: skipWithoutRocks() },
-      () => checkRocksdbRefused(from),
-    );
+    if (isReleaseBefore(release.version, "0.3.0")) {
+      test(
+        "it refuses a RocksDB data directory without harming it",
+        { skip: skipWithoutRocks() },
+        () => checkRocksdbRefused(from),
+      );
+    }
 
     if (hasExtensions(release.version)) {
       test("its invitations and joined members still work after the upgrade", async () => {
