@@ -52,7 +52,7 @@ export async function checkBackupUpgrade(from: Command, to: Command): Promise<vo
     await restart(third, to);
     await succeeds("status");
     assert.equal(new Set((await cluster.hashes()).values()).size, 1);
-    assert.match(await succeeds("backup", "status", "-w", "json"), /"gapsTotal":0/);
+    assert.match(await succeeds("backup", "status", "-w", "json"), /"gaps":0/);
     await run("backup", "verify");
     for (const [name, reader] of [
       ["new", ctl],

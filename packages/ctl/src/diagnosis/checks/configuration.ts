@@ -45,7 +45,10 @@ function findDifferences({ members }: ClusterState, name: string): readonly Find
   });
   const byValue = groupBy(known, ({ value }) => value);
   if (byValue.size < 2) return [];
-  const [[mostCommon] = [""]] = [...byValue].toSorted(([, a], [, b]) => b.length - a.length);
+  // In a tie, 0 comes last, because it turns a setting such as auto-compaction off.
+  const [[mostCommon] = [""]] = [...byValue].toSorted(
+    ([x, a], [y, b]) => b.length - a.length || Number(x === "0") - Number(y === "0"),
+  );
   const parts = [...byValue].map(
     ([value, holders]) => `${value} (${holders.map((holder) => holder.name).join(", ")})`,
   );

@@ -27,7 +27,7 @@ function toLetter(data: Uint8Array): string {
 }
 
 /** `archived` has a `?` for a lost object. In `own`, a `|` follows the last committed entry. */
-async function compare(archived: string, own: string): Promise<string> {
+async function compare(archived: string, own: string, forkAfterMs?: number): Promise<string> {
   const archive = new TestArchive();
   const { env, store, nowMs: timeMs } = archive;
   const writer = await archive.addTimeline({});
@@ -35,6 +35,11 @@ async function compare(archived: string, own: string): Promise<string> {
     const entries = data.length === 0 ? [] : [{ index, data }];
     if (toLetter(data) === "?") continue;
     await writer.log({ first: index, index, revision: index, timeMs, entries });
+  }
+  if (forkAfterMs !== undefined) {
+    const startMs = timeMs + forkAfterMs;
+    const fork = await archive.addTimeline({ id: "f".repeat(16), parent: writer.id, startMs });
+    await fork.log({ first: 2, index: 2, revision: 2, timeMs: startMs, entries: [] });
   }
   const commit = 1 + own.indexOf("|");
   const previous = { index: 1, term: 1 };
@@ -45,14 +50,16 @@ async function compare(archived: string, own: string): Promise<string> {
     checkpoint: { ...previous, confState: createConfState() },
   });
   const recorded = { url: store.url, timeline: writer.id, startIndex: 1 };
-  const survivor = { log, archive: recorded, clusterId: 1n, revision: commit };
+  const survivor = { log, archive: recorded, clusterId: 0xc1n, revision: commit };
   const deps = createRestoreDeps(env, new MemoryEngines(env.fs));
   const { comparison, recovered } = await compareWithArchive(
     { deps, store, decryptor: undefined },
     survivor as Partial<Survivor> as Survivor,
   );
   const appended = recovered && `${recovered.first}:${recovered.entries.map(toLetter).join("")}`;
-  return [comparison.state, comparison.missingWrites, appended].join(" ").trim();
+  return [comparison.state, comparison.missingWrites, appended ?? comparison.otherTimelines]
+    .join(" ")
+    .trim();
 }
 
 const CASES: Record<string, [archived: string, own: string, expected: string]> = {
@@ -71,3 +78,8 @@ for (const [name, [archived, own, expected]] of Object.entries(CASES)) {
     assert.equal(await compare(archived, own), expected);
   });
 }
+
+test("a timeline that took over at a lower revision is another history, and a concurrent one is named", async () => {
+  assert.equal(await compare("abc", "abc|", 1000), "diverged");
+  assert.equal(await compare("abc", "abc|", -1000), "current 0 ffffffffffffffff");
+});

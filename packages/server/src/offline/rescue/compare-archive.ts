@@ -3,6 +3,7 @@
  * can be appended to its log, where they yield the revisions that clients have seen.
  */
 import { ArchiveError } from "../../backup-archive/archive-error.ts";
+import { Branches } from "../../backup-archive/branches.ts";
 import { Catalog, type Timeline } from "../../backup-archive/catalog.ts";
 import { logDirectory, type LogObject, type Position } from "../../backup-archive/layout.ts";
 import { FrameDecoder } from "../../backup-archive/log-frame.ts";
@@ -40,6 +41,8 @@ export interface ArchiveComparison {
   /** Exact if `recoverable`. If `ahead`, the number of revisions beyond the survivor's applied one. */
   readonly missingWrites?: number;
   readonly reason?: string;
+  /** The cluster's timelines on other branches, as after reverted disks or a rehearsal. They were not compared. */
+  readonly otherTimelines?: readonly string[];
 }
 
 export interface ArchivedWrites {
@@ -67,15 +70,28 @@ export async function compareWithArchive(
 
 async function compare(source: ArchiveSource, survivor: Survivor): Promise<ArchivedWrites> {
   const { url } = source.store;
+  let all: Timeline[];
   let related: Timeline[];
   try {
-    related = findTimelines(await new Catalog(source.store).timelines(), survivor);
+    all = await new Catalog(source.store).timelines();
+    related = findTimelines(all, survivor);
   } catch (error) {
     return { comparison: { state: "unreachable", url, reason: toError(error).message } };
   }
   const timeline = related.at(-1)!;
+  const { successor, others } = findOtherBranches(all, timeline, survivor);
+  if (successor !== undefined) {
+    const reason = `the cluster went on in timeline ${successor.id}`;
+    const { revision } = endOf(successor);
+    return { comparison: { state: "diverged", url, timeline: successor.id, revision, reason } };
+  }
   const { revision } = endOf(timeline);
-  const found = { url, timeline: timeline.id, revision };
+  const found = {
+    url,
+    timeline: timeline.id,
+    revision,
+    ...(others.length > 0 && { otherTimelines: others }),
+  };
   try {
     if (related.length > 1 || survivor.archive.timeline === "") {
       throw new ArchiveError(`timeline ${timeline.id} began after the survivor's log ends`);
@@ -96,6 +112,24 @@ async function compare(source: ArchiveSource, survivor: Survivor): Promise<Archi
     const state = missingWrites === 0 ? "current" : "ahead";
     return { comparison: { state, ...found, missingWrites, reason: toError(error).message } };
   }
+}
+
+/** A successor started after the survivor's timeline had ended, whatever revision it has reached. */
+function findOtherBranches(
+  all: readonly Timeline[],
+  timeline: Timeline,
+  survivor: Survivor,
+): { readonly successor: Timeline | undefined; readonly others: readonly string[] } {
+  const branches = new Branches(all);
+  const own = branches.of(timeline.id);
+  const others = branches.all.filter(
+    (branch) =>
+      branch !== own &&
+      branch.head.manifest?.clusterId === formatId(survivor.clusterId) &&
+      startIndexOf(branch.head) < Infinity,
+  );
+  const successor = others.findLast((branch) => own && branches.predecessors(branch).includes(own));
+  return { successor: successor?.head, others: others.map(({ head }) => head.id) };
 }
 
 function endOf({ snapshots, logs }: Timeline): Position {

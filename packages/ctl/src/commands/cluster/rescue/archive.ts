@@ -54,6 +54,13 @@ export async function compareRunning(
     return { state: "unreachable", url, reason: "it holds no backups of this cluster" };
   }
   const missingWrites = Math.max(0, newest.revision - ownRevision);
+  const successor = timelines.find((item) => item.isCurrent && item.clusterId === clusterId);
+  const hasEnded = timelines.some(({ id, isCurrent }) => id === backup?.timeline && !isCurrent);
+  const end = successor?.spans.at(-1)?.end;
+  if (missingWrites === 0 && hasEnded && successor !== undefined && end !== undefined) {
+    const reason = `the cluster went on in timeline ${successor.id}`;
+    return { state: "diverged", url, timeline: successor.id, revision: end.revision, reason };
+  }
   return { state: missingWrites === 0 ? "current" : "ahead", url, ...newest, missingWrites };
 }
 
@@ -63,8 +70,26 @@ export function formatWrites(count: number): string {
 
 /** `name` must be sanitized. */
 export function describeArchive(comparison: ArchiveComparison, name: string): readonly string[] {
-  const { state, url = "", revision, missingWrites = 0, reason = "" } = comparison;
-  const archive = `The backup archive, ${sanitize(url)},`;
+  const { url = "", timeline = "", otherTimelines } = comparison;
+  if (otherTimelines === undefined) {
+    return describeState(comparison, `The backup archive, ${sanitize(url)},`, name);
+  }
+  return [
+    ...describeState(
+      comparison,
+      `Timeline ${timeline} of the backup archive, ${sanitize(url)},`,
+      name,
+    ),
+    `The cluster's other timelines (${otherTimelines.join(", ")}) were not compared, and may hold other writes.`,
+  ];
+}
+
+function describeState(
+  comparison: ArchiveComparison,
+  archive: string,
+  name: string,
+): readonly string[] {
+  const { state, revision, missingWrites = 0, reason = "" } = comparison;
   const writes = `${formatWrites(missingWrites)} that ${name} lacks, through revision ${revision}`;
   const cause = sanitize(reason);
   switch (state) {
@@ -82,7 +107,10 @@ export function describeArchive(comparison: ArchiveComparison, name: string): re
         ? [`${archive} holds no write that ${name} lacks.`]
         : [`${archive} holds no later revision than ${name}. Its log was not compared: ${cause}.`];
     case "recoverable":
-      return [`${archive} holds ${writes}. The rescue recovers them.`];
+      return [
+        `${archive} holds ${writes}. The rescue recovers them.`,
+        `The archive holds no purges: repeat any history purge that ${name} has missed.`,
+      ];
     case "ahead":
       return [
         `${archive} holds up to ${writes}.`,

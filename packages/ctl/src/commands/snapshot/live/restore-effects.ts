@@ -28,7 +28,13 @@ const LABELS = {
 
 type AccountChange = keyof typeof LABELS;
 /** Names and keys, formatted for display. */
-export type RestoreEffects = Readonly<Record<AccountChange | "purgedKeys", readonly string[]>>;
+export type RestoreEffects = Readonly<Record<AccountChange, readonly string[]>> & PurgedKeys;
+
+interface PurgedKeys {
+  readonly purgedKeys: readonly string[];
+  /** Those whose purged version is not the current one in the backup, so that it only reaches the disks. */
+  readonly unreadableKeys: readonly string[];
+}
 
 const ACCOUNT_CHANGES = Object.keys(LABELS) as AccountChange[];
 const KEYS_SHOWN = 20;
@@ -98,13 +104,22 @@ async function findOverwritten(
   });
 }
 
-async function findPurgedKeys(store: Store, purged: readonly PurgedVersions[]): Promise<string[]> {
-  const keys = new Set<string>();
+async function findPurgedKeys(
+  store: Store,
+  purged: readonly PurgedVersions[],
+): Promise<PurgedKeys> {
+  const [all, current] = [new Set<string>(), new Set<string>()];
   for (const { purge, superseded, live } of purged) {
     const overwritten = await findOverwritten(store, purge, live);
-    for (const key of [...superseded, ...overwritten]) keys.add(key);
+    for (const key of overwritten) current.add(key);
+    for (const key of [...superseded, ...overwritten]) all.add(key);
   }
-  return [...keys].sort().map((key) => formatKey(Buffer.from(key, "latin1")));
+  const format = (keys: string[]): string[] =>
+    keys.sort().map((key) => formatKey(Buffer.from(key, "latin1")));
+  return {
+    purgedKeys: format([...all]),
+    unreadableKeys: format([...all].filter((key) => !current.has(key))),
+  };
 }
 
 export async function findEffects(
@@ -124,17 +139,31 @@ export async function findEffects(
     rolesBroughtBack: roles.added,
     rolesRemoved: roles.removed,
     permissionsReverted: roles.grants,
-    purgedKeys: await findPurgedKeys(store, snapshot.purged),
+    ...(await findPurgedKeys(store, snapshot.purged)),
   };
 }
 
-function formatPurged(keys: readonly string[]): string[] {
-  if (keys.length === 0) return [];
+function listKeys(keys: readonly string[]): string {
   const more = keys.length > KEYS_SHOWN ? ` and ${keys.length - KEYS_SHOWN} more` : "";
-  return [
-    `Warning: purged values come back for ${keys.slice(0, KEYS_SHOWN).join(", ")}${more}; ` +
-      "delete and purge them again after the restore",
-  ];
+  return `${keys.slice(0, KEYS_SHOWN).join(", ")}${more}`;
+}
+
+function formatPurged({ purgedKeys, unreadableKeys }: PurgedKeys): string[] {
+  const unreadable = new Set(unreadableKeys);
+  const readable = purgedKeys.filter((key) => !unreadable.has(key));
+  const lines: string[] = [];
+  if (readable.length > 0) {
+    lines.push(
+      `Warning: purged values come back for ${listKeys(readable)}; delete and purge them again after the restore`,
+    );
+  }
+  if (unreadable.size > 0) {
+    lines.push(
+      `Warning: purged earlier versions of ${listKeys(unreadableKeys)} come back to the members' disks, ` +
+        "where clients cannot read them; if they were erased, repeat history purge --erase after the restore",
+    );
+  }
+  return lines;
 }
 
 /** `effects` is undefined if the endpoint cannot report them. */
@@ -147,7 +176,7 @@ export function formatEffects(effects: RestoreEffects | undefined): string[] {
   const changes = ACCOUNT_CHANGES.filter((change) => effects[change].length > 0);
   return [
     ...changes.map((change) => `${LABELS[change]}: ${effects[change].join(", ")}`),
-    ...formatPurged(effects.purgedKeys),
+    ...formatPurged(effects),
   ];
 }
 
