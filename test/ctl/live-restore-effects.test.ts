@@ -60,7 +60,8 @@ test("a live restore names the accounts that it reverts and the purged values th
   assert.deepEqual(planned, { ...planned, ...expected, uncheckedMembers: [] });
   const { stdout } = await ctl(`${restore} --dry-run`);
   assert.match(stdout, /Deleted users that come back: former\n/);
-  assert.match(stdout, /purged values come back for \/a\/erased, \/b\/purged, \/c\/deleted;/);
+  assert.match(stdout, /purged values come back for \/a\/erased, \/b\/purged;/);
+  assert.match(stdout, /purged earlier versions of \/c\/deleted come back to the members' disks/);
   const { stderr } = await ctl(`${restore} --prefix /a/ --dry-run`);
   assert.match(stderr, /purged values come back for \/a\/erased;/);
 
