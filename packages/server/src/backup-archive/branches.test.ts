@@ -108,3 +108,11 @@ test("a timeline that continues past a live restore has not been ended by it", a
   assert.deepEqual(await choose([PRODUCTION, { ...live, startIndex: 20 }]), [1, 2]);
   assert.equal(await choose([PRODUCTION, { ...live, startIndex: 30 }]), 2);
 });
+
+test("a timeline never takes over from a descendant whose clock was behind", async () => {
+  const original = { on: "prod", from: 50, to: 60 };
+  const behind = { on: "prod", from: 10, to: 20, parent: 1 };
+  assert.deepEqual(await choose([original, behind]), [1, 2]);
+  const between = { on: "prod", from: 70, to: 80, parent: 1 };
+  assert.deepEqual(await choose([original, between, { ...behind, parent: 2 }]), [2, 3]);
+});

@@ -131,11 +131,20 @@ export class Branches {
     return this.all.filter((other) => !settled.includes(other) && isOlder(other));
   }
 
+  /** Ancestry orders two branches even if the clock that wrote one of them was wrong. */
+  #descendsFrom(branch: Branch, ancestor: Branch): boolean {
+    const found = new Set([branch]);
+    for (const next of found) {
+      for (const other of this.all) if (isRestoredFrom(next, other)) found.add(other);
+    }
+    return found.has(ancestor);
+  }
+
   /** `later` must have begun after `earlier` stopped, and either run on its members or have lost none of its writes. */
   #takesOver(later: Branch, earlier: Branch): boolean {
     const lineage = later.head.manifest?.lineage;
     if (later === earlier || lineage !== earlier.head.manifest?.lineage) return false;
-    if (!hasStartedAfter(later, earlier)) return false;
+    if (!hasStartedAfter(later, earlier) || this.#descendsFrom(earlier, later)) return false;
     const isSameCluster = sharesMember(later, earlier);
     if (!isSameCluster && !holdsAllWrites(later, earlier)) return false;
     // A copy that ran beside the original does not become its successor by being restored once more.
