@@ -1,4 +1,8 @@
 /** The object store of a run, and the points that the cluster has reported as restorable. */
+import {
+  parseLogName,
+  timelineDirectory,
+} from "../../../packages/server/src/backup-archive/layout.ts";
 import type { Prng } from "../../../packages/server/src/lib/prng.ts";
 import type {
   BackupSource,
@@ -40,7 +44,7 @@ export class Archives {
     this.#stores = new Map(
       [ARCHIVE_URL, OTHER_ARCHIVE_URL].map((url) => [url, new SimArchive({ time, prng })]),
     );
-    this.#snapshotIntervalMs = prng.chance(0.7) ? 5_000 + prng.nextInt(15_000) : DAY_MS;
+    this.#snapshotIntervalMs = prng.chance(0.8) ? 2_000 + prng.nextInt(8_000) : DAY_MS;
   }
 
   find(url: string): SimArchive {
@@ -78,6 +82,15 @@ export class Archives {
       backup: open(flags),
       backupSource: { flags, open: (values) => Promise.resolve(open(values)) },
     };
+  }
+
+  /** The highest revision in the log objects of the timeline that was last reported. */
+  get archivedRevision(): number {
+    const { url, timeline, revision } = this.points.at(-1)!;
+    const logs = [...this.find(url).objects]
+      .filter(([name]) => name.startsWith(timelineDirectory(timeline)))
+      .flatMap(([name, { length }]) => parseLogName(name, length) ?? []);
+    return Math.max(revision, ...logs.map((log) => log.revision));
   }
 
   /** Records what a member of the production cluster reports as restorable. */

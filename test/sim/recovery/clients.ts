@@ -28,6 +28,7 @@ export const REGISTERS: readonly string[] = ["/app/r1", "/app/r2", "/other/r3", 
 const LOCK_NAME = Buffer.from("/app/lock");
 /** Longer than a run, so that no lock is lost to an expiry. */
 const LEASE_TTL_SECONDS = 3_600;
+const BULK_KEYS = 120;
 const CALM_SLOWDOWN = 6;
 
 export class Clients {
@@ -51,6 +52,7 @@ export class Clients {
     }
     this.#repeat(300, () => this.#changeData());
     this.#repeat(1_000, () => this.#readSlowly());
+    if (this.#world.prng.chance(0.5)) this.#repeat(2_000, () => this.#changeManyKeys());
     for (let i = 0; i < 2; i++) this.#repeat(500, () => this.#holdLock());
     for (let i = 0; i < 3; i++) this.#repeat(200, () => this.#watchSlowly());
   }
@@ -100,10 +102,24 @@ export class Clients {
     const roll = prng.nextInt(100);
     return this.#world.request<unknown>((api) => {
       if (roll < 75) return api.put(PutRequest.create({ key, value }));
-      if (roll < 95) return api.deleteRange(DeleteRangeRequest.create({ key }));
+      if (roll < 97) return api.deleteRange(DeleteRangeRequest.create({ key }));
       const revision = Math.max(1, api.currentRevision - prng.nextInt(200));
       return api.compact(CompactionRequest.create({ revision }));
     });
+  }
+
+  /** Lengthens the history, so that a watcher needs several reads to catch up. */
+  #changeManyKeys(): Promise<unknown> {
+    const success = Array.from({ length: BULK_KEYS }, (_, number) =>
+      RequestOp.create({ requestPut: PutRequest.create({ key: Buffer.from(`/bulk/${number}`) }) }),
+    );
+    const range = { key: Buffer.from("/bulk/"), rangeEnd: Buffer.from("/bulk0") };
+    return this.#world.request((api) =>
+      Promise.all([
+        api.txn(TxnRequest.create({ success })),
+        api.deleteRange(DeleteRangeRequest.create(range)),
+      ]),
+    );
   }
 
   /** Each attempt has its own lease, so that a late request of an earlier one cannot release the lock. */
@@ -151,6 +167,7 @@ export class Clients {
     const world = this.#world;
     const { prng, trace } = world;
     const events: { revision: number; key: string; value: string | undefined }[] = [];
+    const readiness = world.pick([0.3, 1])!;
     const stream = await world.request((api) => {
       const opened = api.openWatchStream({
         send: (response) => {
@@ -158,7 +175,7 @@ export class Clients {
             const value = type === 0 ? toText(kv!.value) : undefined;
             events.push({ revision: kv!.modRevision, key: toText(kv!.key), value });
           }
-          return prng.chance(0.3);
+          return prng.chance(readiness);
         },
       });
       const startRevision = Math.max(1, api.currentRevision - prng.nextInt(150));
@@ -168,7 +185,7 @@ export class Clients {
     });
     if (stream === undefined) return;
     for (let reads = prng.nextInt(4); reads >= 0; reads--) {
-      await world.sleepUpTo(200);
+      await world.sleepUpTo(300);
       stream.resume();
     }
     stream.close();

@@ -58,7 +58,7 @@ function revertDisks(world: World): void {
 }
 
 function jumpClocks(world: World): void {
-  const skewMs = world.pick([CLOCK_JUMP_MS, CLOCK_JUMP_MS, -CLOCK_JUMP_MS, 0])!;
+  const skewMs = world.pick([CLOCK_JUMP_MS, CLOCK_JUMP_MS, -CLOCK_JUMP_MS])!;
   const isAtStart = world.prng.chance(0.5);
   for (const machine of pickVictims(world)) {
     world.report(`${machine.name}'s clock is off by ${skewMs / DAY_MS} days`);

@@ -232,7 +232,7 @@ export class Machine {
         };
       },
       diskLatencyMs: this.#diskLatencyMs,
-      readLatencyMs: prng.nextFloat() * 4 * this.#diskLatencyMs,
+      readLatencyMs: prng.nextFloat() * (prng.chance(0.4) ? 120 : 8),
       applyMs: 0,
       clockReadMs: prng.chance(0.3) ? prng.nextFloat() / 2 : 0,
       skipsWalSync: false,

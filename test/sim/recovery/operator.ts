@@ -69,13 +69,14 @@ export class Operator {
     for (const machine of survivors) machine.isHeld = true;
     const directories = survivors.map(({ name }) => `/${name}/data`).join(" ");
     const line = `cluster rescue ${directories} --yes -w json`;
+    const { archivedRevision } = world.archives;
     const first = await kvorumctl(world, line);
     const isAdvised = first.code !== 0 && first.stderr.includes("pass --skip-archive");
     const { code, stdout, stderr } = isAdvised
       ? await kvorumctl(world, `${line} --skip-archive`)
       : first;
     for (const machine of survivors) machine.isHeld = false;
-    if (code === 0) this.#continueRescued(JSON.parse(stdout) as RescueResult);
+    if (code === 0) this.#continueRescued(JSON.parse(stdout) as RescueResult, archivedRevision);
     else if (
       stderr.includes("no member can start") &&
       survivors.some(({ isRemoved }) => !isRemoved)
@@ -86,13 +87,14 @@ export class Operator {
     return code === 0;
   }
 
-  #continueRescued({ members, lost, mayLackWrites, archive }: RescueResult): void {
+  #continueRescued(
+    { members, lost, mayLackWrites, archive }: RescueResult,
+    archivedRevision: number,
+  ): void {
     const world = this.#world;
     const { name, revision } = members[0]!;
     const rescued = world.find(name)!;
-    const archived = ARCHIVE_WARNINGS.has(archive?.state ?? "")
-      ? 0
-      : world.archives.points.at(-1)!.revision;
+    const archived = ARCHIVE_WARNINGS.has(archive?.state ?? "") ? 0 : archivedRevision;
     if (mayLackWrites)
       world.trace.beginRollback("truncation", Math.max(revision, archived)).endMs =
         world.time.nowMs;
