@@ -175,6 +175,8 @@ export class Clients {
             const value = type === 0 ? toText(kv!.value) : undefined;
             events.push({ revision: kv!.modRevision, key: toText(kv!.key), value });
           }
+          // A long deletion ends after the hook that traces its entry.
+          world.clock.defer(() => world.machines.forEach((machine) => machine.observe()));
           return prng.chance(readiness);
         },
       });
@@ -189,6 +191,7 @@ export class Clients {
       stream.resume();
     }
     stream.close();
+    await world.clock.sleep(1);
     for (const [position, { revision, key, value }] of events.entries()) {
       const isOrdered = revision >= (events[position - 1]?.revision ?? 0);
       const isKnown = trace.statesAt(revision).some(({ values }) => values.get(key) === value);
