@@ -11,6 +11,7 @@ type Tier = (typeof TIERS)[number];
 
 const root = join(import.meta.dirname, "..");
 const SIMULATION_SEEDS = 30;
+const RECOVERY_SEEDS = 1;
 
 /** Suites that build or install other software: etcd, Go and Python clients, earlier releases, kube-apiserver. */
 const THIRD_PARTY = [
@@ -94,6 +95,12 @@ const SIMULATION: Suite = {
   isScript: true,
 };
 
+const RECOVERY_SIMULATION: Suite = {
+  name: "simulation, recovery",
+  script: ["test/sim/recovery.ts", "--seeds", String(RECOVERY_SEEDS)],
+  isScript: true,
+};
+
 const fileSuite = (file: string): Suite => ({ name: file, script: ["test/suite.ts", file] });
 
 /** Suites for every Node.js release: member startup and shutdown, TLS clients. */
@@ -141,5 +148,7 @@ export function allSuites(): Suite[] {
     .filter((entry) => entry.parentPath !== join(root, "test"))
     .map((entry) => relative(root, join(entry.parentPath, entry.name)))
     .sort();
-  return [UNIT, SLOW_UNIT, SIMULATION, ...files.map(fileSuite)].sort((a, b) => rank(a) - rank(b));
+  return [UNIT, SLOW_UNIT, SIMULATION, RECOVERY_SIMULATION, ...files.map(fileSuite)].sort(
+    (a, b) => rank(a) - rank(b),
+  );
 }
