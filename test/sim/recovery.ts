@@ -31,8 +31,9 @@ async function findViolation(seed: number): Promise<string | undefined> {
   const { counts, digest, violation } = await runRecoverySeed(seed, print);
   for (const [name, times] of counts) totals.set(name, (totals.get(name) ?? 0) + times);
   if (violation?.cause instanceof Error) print?.(violation.cause.stack);
-  if (violation !== undefined || seed % REPEAT_EVERY !== 0 || print !== undefined)
+  if (violation !== undefined || seed % REPEAT_EVERY !== 0 || print !== undefined) {
     return violation?.message;
+  }
   return (await runRecoverySeed(seed)).digest === digest
     ? undefined
     : "two runs of this seed differ";

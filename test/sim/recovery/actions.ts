@@ -55,8 +55,9 @@ function restorePrefix(world: World): Promise<void> {
 
 async function undo(world: World): Promise<void> {
   const revision = world.pick([...(world.pick(world.production)?.states.keys() ?? [])].slice(-150));
-  if (revision !== undefined)
+  if (revision !== undefined) {
     await writeBack(world, `undo --prefix ${APP_PREFIX} --to ${revision}`, revision);
+  }
 }
 
 function purge(world: World): Promise<unknown> {

@@ -95,8 +95,10 @@ async function checkDefaultTimeline(
   if (plan === undefined) return;
   world.count("checked default timeline");
   const { timeline } = plan;
-  if (world.archives.trials.has(timeline))
+  if (world.archives.trials.has(timeline)) {
     world.fail(`a restore chooses timeline ${timeline}, of a trial copy`);
-  if (timeline !== (current ?? timeline))
+  }
+  if (timeline !== (current ?? timeline)) {
     world.fail(`a restore chooses timeline ${timeline}, but production writes ${current}`);
+  }
 }

@@ -45,8 +45,9 @@ export function checkDivergenceReported(world: World, serving: readonly Machine[
     });
     if (rival === undefined) continue;
     world.count("divergence");
-    if (member?.divergence.details === undefined)
+    if (member?.divergence.details === undefined) {
       world.fail(`${name} differs from ${rival.name}, and does not report it`);
+    }
   }
 }
 
@@ -63,8 +64,9 @@ export async function checkStatus(world: World): Promise<void> {
     while (machine.member?.isLearner !== true && (await read(world, machine)) === undefined) {
       // A fault or a removal that was under way may have ended the process since.
       if (countStarts() !== starts || machine.isRemoved) return;
-      if (world.time.nowMs > endMs)
+      if (world.time.nowMs > endMs) {
         return world.fail(`status exits with 0, but ${machine.name} does not serve`);
+      }
     }
   }
   await checkAgreement(world, machines);
@@ -95,7 +97,8 @@ export async function checkHistory(world: World, machine: Machine): Promise<void
 
 export function checkNotFenced(world: World): void {
   for (const { name, member, mayBeFenced } of world.production) {
-    if (member?.rescues.isFenced === true && !mayBeFenced)
+    if (member?.rescues.isFenced === true && !mayBeFenced) {
       world.fail(`${name} is fenced, but no rescue has left it out`);
+    }
   }
 }

@@ -154,8 +154,9 @@ export class Clients {
   /** The lease lives on for a while, like that of a session that uses many locks. */
   async #release(key: Uint8Array, sinceMs: number): Promise<void> {
     const world = this.#world;
-    if (!(await world.request((api) => api.deleteRange(DeleteRangeRequest.create({ key })))))
+    if (!(await world.request((api) => api.deleteRange(DeleteRangeRequest.create({ key }))))) {
       return;
+    }
     await world.sleepUpTo(6_000);
     const response = await world.request((api) => api.range(RangeRequest.create({ key })));
     if (response?.kvs.length !== 1 || world.trace.mayHaveReplacedLeases(sinceMs)) return;
@@ -195,8 +196,9 @@ export class Clients {
     for (const [position, { revision, key, value }] of events.entries()) {
       const isOrdered = revision >= (events[position - 1]?.revision ?? 0);
       const isKnown = trace.statesAt(revision).some(({ values }) => values.get(key) === value);
-      if (!isOrdered || !isKnown)
+      if (!isOrdered || !isKnown) {
         world.fail(`a watch delivers ${key}=${value} at revision ${revision}`);
+      }
     }
   }
 

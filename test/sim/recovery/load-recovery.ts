@@ -72,8 +72,9 @@ const substitute: Plugin = {
     bundler.onResolve({ filter: MAY_BE_REPLACED }, ({ path: specifier, importer, resolveDir }) => {
       const path = specifier.startsWith(".") ? join(resolveDir, specifier) : specifier;
       const names = findReplaced(path, importer);
-      if (names !== undefined)
+      if (names !== undefined) {
         return { path: `replaced:${path}`, namespace: NAMESPACE, pluginData: { path, names } };
+      }
       if (IS_BUNDLED.test(specifier)) return undefined;
       return { path: isBuiltin(path) ? path : `${importer}${SEPARATOR}${path}`, external: true };
     });

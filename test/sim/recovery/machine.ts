@@ -138,8 +138,9 @@ export class Machine {
     const { member, id } = this;
     if (member === undefined || id === undefined) return;
     for (const peer of member.core.members) {
-      if (peer.id !== id && !member.rescues.isExcluded(peer.id))
+      if (peer.id !== id && !member.rescues.isExcluded(peer.id)) {
         this.network.transmit(id, peer.id, () => {});
+      }
     }
   }
 
@@ -172,14 +173,16 @@ export class Machine {
     this.id = port.member.identity.memberId;
     this.wasReady ||= port.isReady;
     for (const other of this.#world.machines) {
-      if (other.network === this.network && cluster.isRemoved(other.id ?? 0n))
+      if (other.network === this.network && cluster.isRemoved(other.id ?? 0n)) {
         other.isRemoved = true;
+      }
     }
     const [previous, current] = [process.state, store.currentRevision];
     if (current === previous?.revision || store.isClosed) return;
     if (previous === undefined) {
-      for (const revision of this.states.keys())
+      for (const revision of this.states.keys()) {
         if (revision > current) this.states.delete(revision);
+      }
     }
     // A long entry, such as a restore, ends after its hook has run.
     const first = Math.max(

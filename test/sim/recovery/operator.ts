@@ -95,17 +95,19 @@ export class Operator {
     const { name, revision } = members[0]!;
     const rescued = world.find(name)!;
     const archived = ARCHIVE_WARNINGS.has(archive?.state ?? "") ? 0 : archivedRevision;
-    if (mayLackWrites)
+    if (mayLackWrites) {
       world.trace.beginRollback("truncation", Math.max(revision, archived)).endMs =
         world.time.nowMs;
-    for (const machine of world.machines) {
-      if (machine.network === world.network) machine.isExcluded = machine !== rescued;
+      for (const machine of world.machines) {
+        if (machine.network === world.network) machine.isExcluded = machine !== rescued;
+      }
     }
     Object.assign(rescued, { images: [], hasExited: false, isRemoved: false });
     world.production = [rescued];
     // The command does nothing to a member that is alone already.
-    if (members.length + lost.length > 1)
+    if (members.length + lost.length > 1) {
       this.#obsoleteInvitations.push(...this.#invitations.splice(0));
+    }
   }
 
   /** Restores a single-member cluster onto a new machine, and does not start it. */
@@ -158,8 +160,9 @@ export class Operator {
     world.lose(world.production.filter((machine) => !serving.includes(machine)));
     const members = await world.request((api) => api.memberList(true));
     const failed = members?.find(({ ID }) => !serving.some(({ id }) => id === ID));
-    if (failed !== undefined)
+    if (failed !== undefined) {
       await kvorumctl(world, `member remove --force ${failed.ID.toString(16)}`);
+    }
     if (members === undefined || failed !== undefined) return false;
     if (serving[0]?.member?.backup.status().enabled === false) {
       await kvorumctl(world, "config unset -- backup-to");
@@ -183,8 +186,9 @@ export class Operator {
     const machine = await this.restoreMachine(
       `--from ${url} --timeline ${timeline} --to ${revision}`,
     );
-    if (machine === undefined)
+    if (machine === undefined) {
       return world.fail(`the reported revision ${revision} of ${timeline} cannot be restored`);
+    }
     world.trace.beginRollback("restore", revision);
     world.network = machine.network;
     world.production = [machine];

@@ -109,8 +109,9 @@ class RecoveryRun {
     let outcome: { readonly result: T } | undefined;
     world.spawn(phase().then((result) => (outcome = { result })));
     const isOver = (): boolean => outcome !== undefined || world.violation !== undefined;
-    if (!(await world.time.run(world.time.nowMs + PHASE_MS_MAX, isOver)))
+    if (!(await world.time.run(world.time.nowMs + PHASE_MS_MAX, isOver))) {
       world.fail("a phase never ends");
+    }
     return outcome?.result;
   }
 

@@ -126,8 +126,9 @@ export class World {
         return await request(api);
       } catch (error) {
         // The daemon exits if a handler finds a broken invariant.
-        if (error instanceof InvariantError)
+        if (error instanceof InvariantError) {
           this.fail(`${sim?.name} exits: ${error.message}`, error);
+        }
         return this.clock.sleep(20).then(() => undefined);
       }
     };

@@ -155,8 +155,9 @@ export class SimMember {
         report(`${this.name} fails to start: ${String(error)}`);
         if (disk.hasFailed) return this.#restartAfter(incarnation, REPAIR_DELAY_MS);
         const reportsCorruption = String(error).includes("found data inconsistency");
-        if (error instanceof StartError && !reportsCorruption)
+        if (error instanceof StartError && !reportsCorruption) {
           return this.#giveUp(incarnation, error);
+        }
         onViolation(error instanceof Error ? error : new Error(String(error)));
       },
     );
