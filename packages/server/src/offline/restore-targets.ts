@@ -138,9 +138,12 @@ export class RestoreTargets {
   /** Removes the uncommitted output of this run or an earlier one. */
   async #rollBack(): Promise<void> {
     const [fs, staging, walDir] = [this.#fs, this.#staged.dataDir, this.#separateWal];
-    if ((await tryStat(fs, `${staging}/member`)) === undefined) return;
+    const exists = async (path: string): Promise<boolean> =>
+      (await tryStat(fs, path)) !== undefined;
+    // A crash during the commit's rename can leave the directory under neither name.
+    if (!(await exists(`${staging}/member`)) && (await exists(`${this.#dataDir}/member`))) return;
     const record = `${staging}/${WAL_PATH_FILE}`;
-    if (walDir !== undefined && (await tryStat(fs, record)) !== undefined) {
+    if (walDir !== undefined && (await exists(record))) {
       const recorded = Buffer.from(await readFile(fs, record)).toString();
       if (isSamePath(recorded, walDir)) await removeUnusedWal(fs, walDir);
     }
