@@ -39,6 +39,7 @@ for (const keepsRunning of [false, true]) {
     await waitFor(() => third.hasLogged("it has stopped serving"), "the member to stop serving");
     const stale = ["get", "lost", "--consistency=s", "--dial-timeout=1s", "--command-timeout=1s"];
     assert.notEqual((await kvorumctl(third.endpoint).run(stale)).code, 0);
+    assert.equal((await fetch(`${third.clientUrl}/health`)).status, 503);
     const doctor = await ctl.run(["doctor", "-w", "json"]);
     assert.notEqual(doctor.code, 0);
     assert.match(

@@ -5,7 +5,12 @@ import type { Clock } from "../env/env.ts";
 import { createHttp1Server } from "../rpc/http1-server.ts";
 import { listen, type ListenAddress, type Listener } from "../rpc/listener.ts";
 import { getClientPurpose } from "../rpc/tls.ts";
-import { awaitDiagnosisRequest, reportFullDisk } from "./diagnosis.ts";
+import {
+  awaitDiagnosisRequest,
+  DIAGNOSIS_PATHS,
+  MONITORING_PATHS,
+  reportFullDisk,
+} from "./diagnosis.ts";
 
 export class ClientPorts {
   readonly #listeners: Listener[] = [];
@@ -14,6 +19,7 @@ export class ClientPorts {
   readonly #open = new Set<Socket>();
   #prepared: ((socket: Socket) => void) | undefined;
   #serve: ((socket: Socket) => void) | undefined;
+  #heldPaths = DIAGNOSIS_PATHS;
   readonly #isDiskFull: () => boolean;
 
   /** Until `prepare` is called, `isDiskFull` decides whether a request for the diagnosis gets a response. */
@@ -49,9 +55,9 @@ export class ClientPorts {
     this.#waiting.clear();
   }
 
-  /** Closes all connections, and holds new ones as before `release`. */
+  /** Closes all connections, and holds new ones as before `release`, except for health checks. */
   suspend(): void {
-    if (this.#serve === undefined) return;
+    this.#heldPaths = MONITORING_PATHS;
     this.#serve = undefined;
     for (const socket of this.#open) socket.destroy();
   }
@@ -80,7 +86,7 @@ export class ClientPorts {
       this.#waiting.delete(socket);
       handler?.(socket);
     };
-    this.#waiting.set(socket, handler && awaitDiagnosisRequest(socket, onRequest));
+    this.#waiting.set(socket, handler && awaitDiagnosisRequest(socket, this.#heldPaths, onRequest));
   }
 }
 

@@ -9,7 +9,7 @@ import { RpcServer, type RpcServerOptions } from "../rpc/server.ts";
 import { getClientPurpose } from "../rpc/tls.ts";
 import { ClientPorts } from "./client-ports.ts";
 import type { ClientService } from "./client-service.ts";
-import { onlyDiagnosis } from "./diagnosis.ts";
+import { DIAGNOSIS_PATHS, MONITORING_PATHS, onlyPaths } from "./diagnosis.ts";
 import { listenAddresses, type ListenOptions } from "./listen-addresses.ts";
 import type { ResourceLimits } from "./resource-limits.ts";
 
@@ -44,7 +44,7 @@ export class ClientServers {
   readonly #limits: ResourceLimits;
   readonly #portGroups: readonly PortGroup[];
   #servers: RpcServer[] = [];
-  #isServing = false;
+  #phase: "starting" | "serving" | "suspended" = "starting";
   #pathHandlers: readonly PathHandler[] = [];
 
   constructor(
@@ -73,7 +73,12 @@ export class ClientServers {
     const { allowedHosts: hosts, allowedOrigins: origins } = this.#config;
     const onHttp1 = withHostAndCorsChecks(createClientHttp(http, pathHandlers), { hosts, origins });
     this.#pathHandlers = pathHandlers;
-    const diagnosis = onlyDiagnosis(onHttp1);
+    const starting = onlyPaths(DIAGNOSIS_PATHS, onHttp1);
+    const listeners = {
+      starting,
+      serving: onHttp1,
+      suspended: onlyPaths(MONITORING_PATHS, onHttp1),
+    };
     // A separate server, so that no RPC or HTTP route has to remember to reject an invitation's certificate.
     const joiners = new RpcServer({
       ...this.#serverOptions(api),
@@ -87,7 +92,7 @@ export class ClientServers {
         ...this.#serverOptions(api),
         methods,
         onHttp1: (...call) =>
-          (this.#isServing && group.traffic !== "grpc" ? onHttp1 : diagnosis)(...call),
+          (group.traffic === "grpc" ? starting : listeners[this.#phase])(...call),
       });
       this.#servers.push(server);
       group.ports.prepare((socket) =>
@@ -97,7 +102,7 @@ export class ClientServers {
   }
 
   serve(): void {
-    this.#isServing = true;
+    this.#phase = "serving";
     this.#env.log.info("ready to serve client requests");
     for (const group of this.#portGroups) {
       group.ports.release();
@@ -105,9 +110,9 @@ export class ClientServers {
     }
   }
 
-  /** Disconnects all clients, and returns to serving only the diagnosis. */
+  /** Disconnects all clients, and serves only the diagnosis and health checks from then on. */
   suspend(): void {
-    this.#isServing = false;
+    this.#phase = "suspended";
     for (const { ports } of this.#portGroups) ports.suspend();
   }
 

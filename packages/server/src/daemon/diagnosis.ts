@@ -66,10 +66,20 @@ export function createDiagnosisHandler(
   });
 }
 
-/** Returns the listener for gRPC-only ports. They serve the diagnosis, because members advertise no other port. */
-export function onlyDiagnosis(listener: RequestListener): RequestListener {
+/** What gRPC-only ports serve over HTTP, because members advertise no other port, and what a starting member serves. */
+export const DIAGNOSIS_PATHS: readonly string[] = [DIAGNOSIS_PATH];
+/** What a member that has stopped serving still responds to, so that load balancers and alerts need no timeout. */
+export const MONITORING_PATHS: readonly string[] = [
+  DIAGNOSIS_PATH,
+  "/health",
+  "/livez",
+  "/readyz",
+  "/metrics",
+];
+
+export function onlyPaths(paths: readonly string[], listener: RequestListener): RequestListener {
   return (request, response) => {
-    if (request.url?.split("?", 1)[0] === DIAGNOSIS_PATH) listener(request, response);
+    if (paths.includes(request.url?.split("?", 1)[0] ?? "")) listener(request, response);
     else request.socket.destroy();
   };
 }
@@ -88,20 +98,24 @@ export function reportFullDisk(socket: Socket): void {
   socket.destroySoon();
 }
 
-const DIAGNOSIS_REQUEST = new RegExp(`^GET ${DIAGNOSIS_PATH}[ ?]`);
+const GET_REQUEST = /^GET ([^ ?]+)[ ?]/;
 
 /**
- * Calls `onRequest` if the connection starts with a request for the diagnosis. It consumes and sends nothing, so other
+ * Calls `onRequest` if the connection starts with a request for one of `paths`. It consumes and sends nothing, so other
  * clients cannot tell that the member has looked. Returns a function that stops waiting.
  */
-export function awaitDiagnosisRequest(socket: Socket, onRequest: () => void): () => void {
+export function awaitDiagnosisRequest(
+  socket: Socket,
+  paths: readonly string[],
+  onRequest: () => void,
+): () => void {
   const stop = (): void => void socket.off("readable", onReadable);
   const onReadable = (): void => {
     const bytes = socket.read() as Buffer | null;
     if (bytes === null) return;
     stop();
     socket.unshift(bytes);
-    if (DIAGNOSIS_REQUEST.test(bytes.toString("latin1", 0, 64))) onRequest();
+    if (paths.includes(GET_REQUEST.exec(bytes.toString("latin1", 0, 64))?.[1] ?? "")) onRequest();
   };
   socket.on("readable", onReadable);
   return stop;

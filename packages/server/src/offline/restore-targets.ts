@@ -140,6 +140,7 @@ export class RestoreTargets {
     const [fs, staging, walDir] = [this.#fs, this.#staged.dataDir, this.#separateWal];
     const exists = async (path: string): Promise<boolean> =>
       (await tryStat(fs, path)) !== undefined;
+    if (!(await exists(staging))) return;
     // A crash during the commit's rename can leave the directory under neither name.
     if (!(await exists(`${staging}/member`)) && (await exists(`${this.#dataDir}/member`))) return;
     const record = `${staging}/${WAL_PATH_FILE}`;
