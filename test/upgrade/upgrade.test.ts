@@ -67,7 +67,8 @@ for (const { release, build } of builds) {
         release,
         from,
         to: injectFormatChange(),
-        isKilled: true,
+        // A killed member may have no checkpoint yet, and would rebuild the store in the new format.
+        isKilled: false,
       });
       await assert.rejects(upgrade, /found leases 0, .* expected leases 1/);
     });
