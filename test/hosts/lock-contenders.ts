@@ -1,6 +1,6 @@
 /** Sessions that take turns holding one lock, and check that they exclude each other. */
 import { setTimeout as pause } from "node:timers/promises";
-import { type Client, Mutex, type Session } from "@kvorum/client";
+import { type Client, getOp, Mutex, type Session } from "@kvorum/client";
 
 const TTL_SECONDS = 15;
 const HOLD_MS = 1500;
@@ -43,7 +43,9 @@ export class LockContenders {
     try {
       for (const other of others) await this.#requireExpired(other, "has two holders");
       await pause(HOLD_MS, undefined, { signal });
-      const { succeeded } = await this.#client.kv.txn({ compare: [mutex.isOwner()] });
+      // Without an operation, the transaction would be serializable, and a lagging member could answer it.
+      const check = { compare: [mutex.isOwner()], success: [getOp(mutex.key)] };
+      const { succeeded } = await this.#client.kv.txn(check);
       if (!succeeded) await this.#requireExpired(session, "was taken from its holder");
     } finally {
       this.#holders.delete(session);
