@@ -81,8 +81,11 @@ function move(round: Round): Action {
       await old.wipe();
       cluster.abandoned.clear();
       cluster.hosts = [...cluster.others(old), spare];
-      if (old === cluster.signer) cluster.signer = spare;
       await cluster.useEndpoints(cluster.hosts);
+      if (old !== cluster.signer) return;
+      cluster.signer = spare;
+      // The old disk held the CA key.
+      await rotateCa(cluster);
     },
   };
 }
