@@ -19,7 +19,9 @@ const POLL_MS = 200;
 const FAILURE_MS_MAX = 30_000;
 
 function findProblem({ archiver, progress }: BackupStatus): string | undefined {
-  if (archiver === "") return "the cluster has no archiver; start a member that has a backup location";
+  if (archiver === "") {
+    return "the cluster has no archiver; start a member that has a backup location";
+  }
   return progress?.error ? `the archiver ${archiver} is failing: ${progress.error}` : undefined;
 }
 
