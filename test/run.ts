@@ -97,7 +97,7 @@ async function nodeMatrix(): Promise<Suite[]> {
   const others = NODE_MAJORS.filter((major) => major !== CURRENT_MAJOR);
   for (const major of others) {
     const isNewest = major === others.at(-1);
-    const unit = isLong && isNewest ? [UNIT] : [];
+    const unit = isLong && isNewest ? UNIT : [];
     const more = isLong || isNewest ? ON_NEWEST_NODE : [];
     suites.push(...(await suitesForNode(major, [...unit, ...more, ...ON_EVERY_NODE])));
   }

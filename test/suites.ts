@@ -87,8 +87,16 @@ const LONGEST = [
   "e2e/res",
 ];
 
-export const UNIT: Suite = { name: "unit", script: ["test/unit.ts"] };
-const SLOW_UNIT: Suite = { name: "unit, slow", script: ["test/unit.ts", "--slow"] };
+/** In one process, the unit tests would come close to a suite's time limit on a slow machine. */
+function unitShards(name: string, ...flags: string[]): Suite[] {
+  return ["1/2", "2/2"].map((shard) => ({
+    name: `${name} ${shard}`,
+    script: ["test/unit.ts", ...flags, `--shard=${shard}`],
+  }));
+}
+
+export const UNIT: readonly Suite[] = unitShards("unit");
+const SLOW_UNIT = unitShards("unit, slow", "--slow");
 const SIMULATION: Suite = {
   name: "simulation",
   script: ["test/sim/main.ts", "--seeds", String(SIMULATION_SEEDS)],
@@ -148,7 +156,7 @@ export function allSuites(): Suite[] {
     .filter((entry) => entry.parentPath !== join(root, "test"))
     .map((entry) => relative(root, join(entry.parentPath, entry.name)))
     .sort();
-  return [UNIT, SLOW_UNIT, SIMULATION, RECOVERY_SIMULATION, ...files.map(fileSuite)].sort(
+  return [...UNIT, ...SLOW_UNIT, SIMULATION, RECOVERY_SIMULATION, ...files.map(fileSuite)].sort(
     (a, b) => rank(a) - rank(b),
   );
 }

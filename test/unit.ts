@@ -5,7 +5,7 @@
  * `*.slow.test.ts` files take seconds (long property-based searches, simulations, crash injection at every write).
  * `pnpm test:extended` runs them with `--slow`. `pnpm test:unit` runs them only if a path filter matches them.
  *
- * Usage: `pnpm test:unit [--slow] [path-substring …]`.
+ * Usage: `pnpm test:unit [--slow] [--shard=1/2] [path-substring …]`.
  */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -15,7 +15,8 @@ import { limitEachTest, runTestFiles, testThatAllIsClosed } from "./harness/run-
 const root = join(import.meta.dirname, "..");
 const args = process.argv.slice(2);
 const runSlow = args.includes("--slow");
-const filters = args.filter((arg) => arg !== "--slow");
+const [, shard = 1, shards = 1] = /--shard=(\d+)\/(\d+)/.exec(args.join(" ")) ?? [];
+const filters = args.filter((arg) => !arg.startsWith("--"));
 /** The longest test takes ten seconds on a busy machine. */
 const TEST_TIMEOUT_MS = 60_000;
 
@@ -40,5 +41,7 @@ if (files.length === 0) throw new Error(`no test file matches: ${filters.join(" 
 limitEachTest(TEST_TIMEOUT_MS);
 // Shrinking a counterexample can take minutes. Limit the time, and report the smallest one found so far.
 configureGlobal({ interruptAfterTimeLimit: TEST_TIMEOUT_MS / 2, markInterruptAsFailure: true });
-await runTestFiles(files);
+await runTestFiles(
+  files.filter((_file, position) => position % Number(shards) === Number(shard) - 1),
+);
 testThatAllIsClosed();

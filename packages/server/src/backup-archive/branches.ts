@@ -90,7 +90,7 @@ function holdsAllWrites(later: Branch, { head }: Branch): boolean {
 
 export class Branches {
   readonly all: readonly Branch[];
-  /** Those that no other has taken over from. */
+  /** The branches that no other has taken over from. */
   readonly current: readonly Branch[];
   readonly #direct: ReadonlyMap<Branch, readonly Branch[]>;
 

@@ -100,7 +100,7 @@ export interface Verification {
   readonly hasPassed: boolean;
 }
 
-/** What the document of a failed verification holds besides the fields of its name. */
+/** The fields of a failed verification's document that its name does not have. */
 export interface Findings {
   readonly problems?: readonly string[];
   /** The names of the corrupt objects. */

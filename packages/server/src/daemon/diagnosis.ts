@@ -66,9 +66,9 @@ export function createDiagnosisHandler(
   });
 }
 
-/** What gRPC-only ports serve over HTTP, because members advertise no other port, and what a starting member serves. */
+/** A starting member serves only these. So do gRPC-only ports over HTTP, because members advertise no other port. */
 export const DIAGNOSIS_PATHS: readonly string[] = [DIAGNOSIS_PATH];
-/** What a member that has stopped serving still responds to, so that load balancers and alerts need no timeout. */
+/** A member that has stopped serving still responds to these, so that load balancers and alerts need no timeout. */
 export const MONITORING_PATHS: readonly string[] = [
   DIAGNOSIS_PATH,
   "/health",

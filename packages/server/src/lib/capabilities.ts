@@ -18,7 +18,7 @@ export const CAPABILITY_SINCE = {
 
 export type Capability = keyof typeof CAPABILITY_SINCE;
 
-/** What a member says about its software. */
+/** The release and the capabilities that a member advertises. */
 export interface Build {
   /** Absent for the first release. */
   readonly release?: string | undefined;

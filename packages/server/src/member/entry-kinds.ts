@@ -113,7 +113,7 @@ interface Authorities {
 
 interface EntryKind<Message> {
   /**
-   * What a member needs in order to apply the entry; undefined if every release can. The request is rejected while a
+   * The capability that applying the entry needs; undefined if every release can. The request is rejected while a
    * member lacks it, and once the log holds such an entry, members without it receive no more entries.
    */
   readonly capability: Capability | ((message: Message) => Capability) | undefined;

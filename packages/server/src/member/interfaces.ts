@@ -347,7 +347,7 @@ export interface LogReport {
   readonly isConflict: boolean;
 }
 
-/** What a live restore needs of one disk. */
+/** The space that a live restore needs on one disk. */
 export interface DiskBudget {
   readonly neededBytes: number;
   readonly freeBytes: number;

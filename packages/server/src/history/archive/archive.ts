@@ -89,7 +89,7 @@ export class Archive implements VersionArchive {
     const { fs, clock, directory, limits } = options;
     this.#options = options;
     this.#files = new SegmentFiles(fs, directory);
-    // The ages must outlast the history's directory, which is removed whenever the history restarts.
+    // The ages must survive the removal of the history's directory, which happens whenever the history restarts.
     const parent = directory.slice(0, directory.lastIndexOf("/"));
     const retentionMs = (): number => limits().retentionMs;
     this.#ages = new RevisionAges({ fs, clock, directory: parent, retentionMs });

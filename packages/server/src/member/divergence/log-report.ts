@@ -1,4 +1,4 @@
-/** What a member tells a peer about its log, and the evidence in it that the two hold different histories. */
+/** Summarizes a member's log for a peer, and looks in a peer's summary for proof of another history. */
 import { partitionPoint } from "../../lib/partition-point.ts";
 import type { RawNode } from "../../raft/raw-node.ts";
 import { digestEntry } from "../apply/log-hash.ts";

@@ -127,7 +127,7 @@ export class RestoreSpace {
     throw new SpaceShortageError(this.#formatShortage(memberId, { ...short, neededBytes }));
   }
 
-  /** What the restore in progress has yet to write. `requireFree` checks the second store while it is built. */
+  /** The bytes that the restore in progress has yet to write. `requireFree` checks the second store while it is built. */
   get #remaining(): Writes {
     const { totalBytes, chunksEnd, chunkBytes, isPreparing } = this.#options.state.restores.record;
     if (isPreparing) return { logBytes: 0, dataBytes: 0 };

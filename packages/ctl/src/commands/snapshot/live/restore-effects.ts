@@ -32,7 +32,7 @@ export type RestoreEffects = Readonly<Record<AccountChange, readonly string[]>> 
 
 interface PurgedKeys {
   readonly purgedKeys: readonly string[];
-  /** Those whose purged version is not the current one in the backup, so that it only reaches the disks. */
+  /** The keys whose purged version is not the current one in the backup, so that it only reaches the disks. */
   readonly unreadableKeys: readonly string[];
 }
 
