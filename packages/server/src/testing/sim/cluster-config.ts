@@ -1,4 +1,5 @@
 /** The names and settings of simulated members. */
+import { PAGE_BYTES } from "../../wal/segment-header.ts";
 import type { Prng } from "../../lib/prng.ts";
 import type { MemberSettings } from "../../member/member-options.ts";
 import { computeMemberId } from "../../membership/member.ts";
@@ -23,7 +24,8 @@ export function randomSettings(prng: Prng): MemberSettings {
     watchProgressIntervalMs: 1_000,
     autoCompaction: prng.chance(0.3) ? { mode: "periodic", periodMs: 3_000 } : { mode: "off" },
     walDirectory: "/data/member/wal",
-    walSegmentBytes: 16 * 1024,
+    // Room for 32 write groups. A cut syncs the segment, so much smaller ones would hide a missing sync.
+    walSegmentBytes: 32 * PAGE_BYTES,
     longDeleteKeysMin: prng.chance(0.5) ? 2 : 2048,
     imageChangesMin: 20,
     corruptionCheckMs: prng.chance(0.5) ? 300 : 0,
