@@ -135,6 +135,8 @@ export interface PeerLink {
   readonly canReceive: boolean;
   /** Why the last dial failed, or why the stream is unusable. Present only if `canSend` is false. */
   readonly error?: string;
+  /** Present with `error` since 0.4.0. `refused` means that the peer responded, but did not accept the stream. */
+  readonly errorKind?: "network" | "tls" | "otherCluster" | "refused";
 }
 
 /** The `error` of a link whose peer URL is served by a member of another cluster. */

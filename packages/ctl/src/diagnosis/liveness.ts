@@ -10,6 +10,15 @@ function linksTo({ id }: MemberState, state: ClusterState): readonly PeerLink[] 
     .filter((link) => link.id === hexId(id));
 }
 
+export type LinkError = Pick<PeerLink, "error" | "errorKind">;
+
+/** Release 0.3.0 reports a link's error only as text. */
+export function linkErrorKind({ error = "", errorKind }: LinkError): PeerLink["errorKind"] {
+  if (errorKind !== undefined) return errorKind;
+  if (error === OTHER_CLUSTER_ERROR) return "otherCluster";
+  return /certificate|TLS|SSL/i.test(error) ? "tls" : undefined;
+}
+
 export function isHeardByPeers(member: MemberState, state: ClusterState): boolean {
   return linksTo(member, state).some(({ canSend, canReceive }) => canSend || canReceive);
 }
@@ -17,7 +26,7 @@ export function isHeardByPeers(member: MemberState, state: ClusterState): boolea
 /** Reports whether a member of another cluster runs at the member's address. */
 export function isInOtherCluster(member: MemberState, state: ClusterState): boolean {
   const { status } = member;
-  if (linksTo(member, state).some(({ error }) => error === OTHER_CLUSTER_ERROR)) return true;
+  if (linksTo(member, state).some((link) => linkErrorKind(link) === "otherCluster")) return true;
   return "missing" in status && status.kind === "otherCluster" && !isHeardByPeers(member, state);
 }
 

@@ -80,6 +80,18 @@ test("a member of another cluster is not called down", () => {
   ]);
 });
 
+test("a link's error is classified by its kind, and by its text only if it has none", () => {
+  const advise = (link: PeerLink): string =>
+    steps(withThird(reporting(3, { peers: [working(1), working(2)] }), link));
+  const lookup = broken(3, "getaddrinfo ENOTFOUND tls-3.example");
+  assert.match(advise({ ...lookup, errorKind: "network" }), /check the network/);
+  assert.match(advise({ ...broken(3, "socket hang up"), errorKind: "tls" }), /peer certificates/);
+  assert.match(advise(broken(3, "certificate has expired")), /peer certificates/);
+  assert.deepEqual(problems(withThird(down(3), { ...broken(3, "?"), errorKind: "otherCluster" })), [
+    "m3: a member of another cluster is running at its address",
+  ]);
+});
+
 test("removal is not suggested for a learner that is joining or has yet to start", () => {
   const learner = { ...down(3), hasStarted: false, isLearner: true };
   assert.deepEqual(problems(withThird(learner, working(3))), [

@@ -6,9 +6,11 @@
  */
 import type { ClientRequest, IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
-import { OTHER_CLUSTER_ERROR } from "@kvorum/proto";
+import { TLSSocket } from "node:tls";
+import { OTHER_CLUSTER_ERROR, type PeerLink } from "@kvorum/proto";
 import type { Clock, Timer } from "../env/env.ts";
 import { LOCAL_BUILD } from "../lib/capabilities.ts";
+import { errorCode } from "../lib/error-code.ts";
 import { KVORUM_VERSION } from "../lib/version.ts";
 import type { Message } from "../raft/messages.ts";
 import type { Dialer } from "./dialer.ts";
@@ -64,6 +66,24 @@ export interface OutgoingStreamOptions {
   readonly onClusterMismatch: (clusterId: bigint) => void;
 }
 
+export type LinkFailure = Required<Pick<PeerLink, "error" | "errorKind">>;
+
+function networkFailure(error: string): LinkFailure {
+  return { error, errorKind: "network" };
+}
+
+/**
+ * A member rejects a client certificate by closing the connection after the handshake, so a reset counts as a TLS
+ * failure too.
+ */
+function dialFailure(error: Error, socket: Socket | null): LinkFailure {
+  const code = errorCode(error) ?? "";
+  const isTls =
+    /^ERR_(?:SSL|TLS|OSSL)_|^EPROTO$/.test(code) ||
+    (socket instanceof TLSSocket && (Boolean(socket.authorizationError) || code === "ECONNRESET"));
+  return { error: error.message, errorKind: isTls ? "tls" : "network" };
+}
+
 function rejectionReason({ statusCode, headers }: IncomingMessage): string {
   if (statusCode !== STATUS_TOO_OLD) return `peer rejected the stream with status ${statusCode}`;
   const missing = headers[HEADERS.missingCapabilities];
@@ -94,7 +114,7 @@ export class OutgoingStream {
   /** When the peer last accepted the stream or acknowledged a heartbeat. */
   #confirmedMs = 0;
   /** Why there is no connection. */
-  #failure = "not connected yet";
+  #failure = networkFailure("not connected yet");
   #isDown = false;
   #isClosed = false;
 
@@ -105,9 +125,11 @@ export class OutgoingStream {
   }
 
   /** Why messages do not reach the peer; undefined if the peer has recently confirmed that they do. */
-  get failure(): string | undefined {
+  get failure(): LinkFailure | undefined {
     if (this.#socket === undefined) return this.#failure;
-    return isRecent(this.#options.clock, this.#confirmedMs) ? undefined : "no response";
+    return isRecent(this.#options.clock, this.#confirmedMs)
+      ? undefined
+      : networkFailure("no response");
   }
 
   setUrls(urls: readonly string[]): void {
@@ -139,7 +161,7 @@ export class OutgoingStream {
     if (this.#isClosed) return;
     const url = this.#urls[this.#attempt % this.#urls.length];
     this.#attempt++;
-    if (url === undefined) return this.#redial("peer has no URL");
+    if (url === undefined) return this.#redial(networkFailure("peer has no URL"));
     const { dialer, identity, peerId, localUrls, leaderPriority } = this.#options;
     const dial = dialer.request(url, PATHS.stream, {
       agent: false,
@@ -163,7 +185,7 @@ export class OutgoingStream {
     });
     dial.once("response", (response) => this.#onRejected(response));
     dial.once("timeout", () => dial.destroy(new Error("dial timed out")));
-    dial.on("error", (error) => this.#redial(error.message));
+    dial.on("error", (error) => this.#redial(dialFailure(error, dial.socket)));
     dial.end();
   }
 
@@ -178,7 +200,9 @@ export class OutgoingStream {
     else if (clusterId !== undefined && statusCode === STATUS_REMOVED) onRemoved();
     const isPermanent = PERMANENT_STATUSES.has(statusCode);
     this.#redial(
-      isMismatch ? OTHER_CLUSTER_ERROR : rejectionReason(response),
+      isMismatch
+        ? { error: OTHER_CLUSTER_ERROR, errorKind: "otherCluster" }
+        : { error: rejectionReason(response), errorKind: "refused" },
       isPermanent ? REJECTED_REDIAL_DELAY_MS : REDIAL_DELAY_MS,
     );
   }
@@ -205,7 +229,8 @@ export class OutgoingStream {
       traffic.isActive = false;
       traffic.disconnects += 1;
       this.#timer?.cancel();
-      this.#redial(isRecent(clock, this.#confirmedMs) ? "connection closed" : "no response");
+      const reason = isRecent(clock, this.#confirmedMs) ? "connection closed" : "no response";
+      this.#redial(networkFailure(reason));
     });
     this.#options.onUp();
     this.#scheduleHeartbeat(url);
@@ -251,13 +276,13 @@ export class OutgoingStream {
     });
   }
 
-  #redial(reason: string, delayMs = REDIAL_DELAY_MS): void {
+  #redial(failure: LinkFailure, delayMs = REDIAL_DELAY_MS): void {
     this.#dialRequest = undefined;
     if (this.#isClosed) return;
-    this.#failure = reason;
+    this.#failure = failure;
     if (!this.#isDown) {
       this.#isDown = true;
-      this.#options.onDown(reason);
+      this.#options.onDown(failure.error);
     }
     this.#timer?.cancel();
     this.#timer = this.#options.clock.setTimer(delayMs, () => this.#dial());

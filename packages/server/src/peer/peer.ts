@@ -4,7 +4,7 @@ import type { PeerRequests } from "../member/interfaces.ts";
 import type { Message } from "../raft/messages.ts";
 import type { Dialer } from "./dialer.ts";
 import { formatHex, type PeerIdentity } from "./identity.ts";
-import { OutgoingStream } from "./outgoing-stream.ts";
+import { type LinkFailure, OutgoingStream } from "./outgoing-stream.ts";
 import { PeerConnections } from "./peer-connections.ts";
 import { createPeerRequests } from "./peer-requests.ts";
 import { Traffic } from "./traffic.ts";
@@ -74,7 +74,7 @@ export class Peer {
   }
 
   /** Why messages do not reach the peer; undefined if they do. */
-  get sendFailure(): string | undefined {
+  get sendFailure(): LinkFailure | undefined {
     return this.#outgoing.failure;
   }
 

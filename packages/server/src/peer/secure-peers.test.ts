@@ -53,3 +53,28 @@ test("a peer without a certificate from the peer CA is rejected", async () => {
   const response = await sendRaw(two.port, "GET /version HTTP/1.1\r\nHost: x\r\n\r\n");
   assert.doesNotMatch(response, /HTTP/);
 });
+
+test("a link reports whether TLS, the network or the peer's cluster is at fault", async () => {
+  const other = new TestCa("another");
+  const cases = [
+    ["tls", { tls: credentials() }, { tls: credentials(other) }],
+    ["tls", { tls: credentials(other) }, { tls: credentials() }],
+    ["tls", { tls: credentials() }, {}],
+    ["otherCluster", { tls: credentials() }, { tls: credentials(), clusterId: 99n }],
+    ["network", { tls: credentials() }, undefined],
+  ] as const;
+  for (const [expected, from, to] of cases) {
+    const one = await startPeer({ id: 1n, ...from });
+    const relay = await Relay.to(
+      to === undefined ? one.port : (await startPeer({ id: 2n, ...to })).port,
+    );
+    const url = relay.url.replace("http:", "https:");
+    if (to === undefined) relay.close();
+    one.transport.addPeer(2n, [url]);
+    const initial = one.transport.links[0]!.error;
+    while (one.transport.links[0]!.error === initial)
+      await new Promise((done) => setImmediate(done));
+    const { error, errorKind } = one.transport.links[0]!;
+    assert.equal(errorKind, expected, error);
+  }
+});

@@ -154,11 +154,11 @@ export class PeerTransport implements Transport {
   }
 
   get links(): PeerLink[] {
-    return [...this.#peers.values()].map(({ id, sendFailure: error }) => ({
+    return [...this.#peers.values()].map(({ id, sendFailure }) => ({
       id: formatHex(id),
-      canSend: error === undefined,
+      canSend: sendFailure === undefined,
       canReceive: this.#incoming.isReceiving(id),
-      ...(error !== undefined && { error }),
+      ...sendFailure,
     }));
   }
 

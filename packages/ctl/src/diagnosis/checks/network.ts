@@ -1,9 +1,9 @@
 /** Checks that members reach each other, and that each can serve clients. */
-import { EtcdErrors, OTHER_CLUSTER_ERROR } from "@kvorum/proto";
+import { EtcdErrors } from "@kvorum/proto";
 import { hexId } from "../../printers/table-data.ts";
 import { type Check, checkEachMember, type Finding } from "../finding.ts";
 import { CHECK_DISKS_STEP, isLocalFault } from "./faults.ts";
-import { isPresumedRunning } from "../liveness.ts";
+import { isPresumedRunning, type LinkError, linkErrorKind } from "../liveness.ts";
 import {
   type ClusterState,
   type MemberState,
@@ -21,7 +21,7 @@ export const links: Check = {
       state,
       ({ links }) => links,
       (all, member) =>
-        all.flatMap(({ id, canSend, canReceive, error }) => {
+        all.flatMap(({ id, canSend, canReceive, ...error }) => {
           const peer = state.members.find((candidate) => hexId(candidate.id) === id);
           if (peer === undefined) {
             // With a member list, an unlisted peer is one that is being added or removed.
@@ -33,7 +33,7 @@ export const links: Check = {
           const isUnheard = !canReceive && valueOf(peer.links) === undefined;
           return [
             ...(canSend ? [] : [brokenLink(member, peer, error)]),
-            ...(isUnheard ? [brokenLink(peer, member, undefined)] : []),
+            ...(isUnheard ? [brokenLink(peer, member, {})] : []),
           ];
         }),
     );
@@ -48,21 +48,19 @@ export const links: Check = {
 function brokenLink(
   from: MemberState,
   { name, peerUrls = [] }: Pick<MemberState, "name"> & Partial<MemberState>,
-  error: string | undefined,
+  link: LinkError,
 ): Finding {
-  const cause = error === undefined ? "" : `: ${error}`;
+  const cause = link.error === undefined ? "" : `: ${link.error}`;
   const problem = `cannot send to ${name} (the link ${from.name} -> ${name} is broken)${cause}`;
   const port = peerUrls.length === 0 ? `the peer port of ${name}` : peerUrls.join(", ");
-  const steps = [
-    [error === OTHER_CLUSTER_ERROR, `compare the data directories and flags of both members`],
-    [
-      /certificate|TLS|SSL/i.test(error ?? ""),
-      "check the peer certificates and CAs of both members",
-    ],
-  ] as const;
-  const next =
-    steps.find(([applies]) => applies)?.[1] ??
-    `check the network and firewall from ${from.name} to ${port}, and the logs of both`;
+  const steps = {
+    otherCluster: "compare the data directories and flags of both members",
+    tls: "check the peer certificates and CAs of both members",
+    refused: "check the releases and the logs of both members",
+    network: `check the network and firewall from ${from.name} to ${port}, and the logs of both`,
+  };
+  // A later release may add kinds.
+  const next = steps[linkErrorKind(link) ?? "network"] ?? steps.network;
   return { where: from.name, severity: "critical", problem, next: [next] };
 }
 
