@@ -45,7 +45,7 @@ function describeFault(
     const replace =
       members.length === 1
         ? "then stop it, and restore that file or a backup into a new data directory"
-        : `if the other members are healthy: kvorumctl member replace ${shellQuote(name)}`;
+        : `if the other members are healthy, stop it, then: kvorumctl member replace ${shellQuote(name)}`;
     return { problem, next: [save, replace] };
   }
   const steps: Partial<Record<MemberFault["kind"], string>> = {

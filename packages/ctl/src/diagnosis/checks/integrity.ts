@@ -125,7 +125,7 @@ function mismatchFinding(where: string, count: number): Finding {
     problem: `its data differs from the other members' data (${count} compared at the same revision)`,
     next: [
       "verify: kvorumctl endpoint hashkv --cluster",
-      `if this member is the inconsistent one: kvorumctl member replace ${shellQuote(where)}`,
+      `if this member is the inconsistent one, stop it, then: kvorumctl member replace ${shellQuote(where)}`,
     ],
   };
 }

@@ -105,7 +105,23 @@ export function nextStep(
   if (replacement.needsKey === true && joiner.isSigner !== true) {
     return { kind: "add-signer", member: joiner };
   }
+  if (old === undefined) checkIsIntact(members, joiner);
   return old && { kind: "remove", member: old };
+}
+
+/** A running member at the new address is taken for the finished replacement, which a damaged one cannot be. */
+function checkIsIntact(members: readonly MemberInfo[], member: MemberInfo): void {
+  const { faults = [] } = member.response?.details?.health ?? {};
+  const isDivergent = members.some(({ response }) =>
+    response?.details?.divergence?.peers.some(({ id }) => id === hexId(member.id)),
+  );
+  const problem = isDivergent
+    ? "holds another history"
+    : faults.some(({ kind }) => kind === "fileLost" || kind === "corrupt") && "has damaged data";
+  if (problem === false) return;
+  throw replacementError(
+    `${displayName(member)} ${problem}, and is still running: save its data as kvorumctl status shows, stop it, and rerun the command`,
+  );
 }
 
 /** Throws if another member is still joining or the name is already in use. */

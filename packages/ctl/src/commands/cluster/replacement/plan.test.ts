@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { managedVoter, memberUrl, voter } from "../testing/members.ts";
+import type { MemberDetails } from "@kvorum/proto";
+import { managedVoter, memberUrl, reply, voter } from "../testing/members.ts";
 import type { MemberInfo } from "./cluster-view.ts";
 import { nextStep, type Replacement } from "./next-step.ts";
 import { applyStep, planReplacement } from "./plan.ts";
@@ -43,6 +44,24 @@ test("a running member remains a voter until the new one is promoted", () => {
   assert.deepEqual(planSteps(members, replaceArgs("m3", "m4", memberUrl(4))), expected);
   const singleMember = ["add 1 1 1", "start 1 1 1", "promote 2 2 2", "remove 1 1 1"];
   assert.deepEqual(planSteps([voter(1)], replaceArgs("m1", "m2", memberUrl(2))), singleMember);
+});
+
+test("a running member with damaged or divergent data does not count as replaced", () => {
+  const release = { version: "0.4.0", clusterVersion: "0.4.0", certificates: [] };
+  const reporting = (n: number, details: Partial<MemberDetails>): MemberInfo =>
+    voter(n, { response: reply({}, { ...release, ...details }) });
+  const faults = [{ kind: "fileLost", message: "" }] as const;
+  const damaged = [
+    voter(1),
+    voter(2),
+    reporting(3, { health: { faults, alarms: [], corruptRecords: 0 } }),
+  ];
+  assertRejected(damaged, replaceArgs("m3"), /^m3 has damaged data, and is still running/);
+  assert.equal(planSteps(damaged, replaceArgs("m3", "m4", memberUrl(4))).length, 4);
+  const divergence = { isStopped: false, peers: [{ id: "3", name: "m3", revision: 9 }] };
+  const divergent = [reporting(1, { divergence }), voter(2), voter(3)];
+  assertRejected(divergent, replaceArgs("m3"), /^m3 holds another history/);
+  assert.deepEqual(planSteps(divergent, replaceArgs("m2")), []);
 });
 
 test("rerunning the command resumes after an interruption at any step", () => {
