@@ -1,6 +1,6 @@
 /** Tests `kvorumctl cluster rescue` on a survivor that is behind the backup archive. */
 import assert from "node:assert/strict";
-import { cpSync, renameSync, writeFileSync } from "node:fs";
+import { cpSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { waitUntilArchived } from "../backup/archive-commands.ts";
@@ -103,4 +103,36 @@ test("after a live restore that the survivor missed, the printed command brings 
   await ctl.out(...archive.restoreCommand!.split(" ").slice(1), "--yes");
   client.setEndpoints([survivor.endpoint]);
   assert.deepEqual(await readPairs(client), pairs);
+});
+
+test("an outdated copy of a single member gets the archived writes, and loses its invitation", async (t) => {
+  const flags = { "backup-to": directoryLocation().url };
+  const cluster = await startCluster(t, { size: 1, flags });
+  const [member, client] = [cluster.member(0), connect(t, cluster)];
+  const ctl = kvorumctl(member.endpoint);
+  const write = async (key: string): Promise<void> => {
+    const { header } = await client.kv.put({ key, value: "paid" });
+    await waitUntilArchived(client, header!.revision);
+  };
+  await write("orders/1");
+  await ctl.out("member", "invite");
+  await member.stop();
+  const copy = join(cluster.dir, "copy");
+  cpSync(member.dataDir, copy, { recursive: true });
+  await member.start();
+  await write("orders/2");
+  const pairs = await readPairs(client);
+  await member.kill();
+  rmSync(member.dataDir, { recursive: true });
+  renameSync(copy, member.dataDir);
+
+  const rescue = ["cluster", "rescue", member.dataDir];
+  assert.equal((await ctl.json<Report>(...rescue, "--yes")).recoveredWrites, 1);
+  // A second run has nothing to confirm.
+  assert.equal((await ctl.json<Report>(...rescue)).archive.state, "current");
+  await member.start();
+  assert.deepEqual(await readPairs(client), pairs);
+  assert.match(await ctl.out("member", "invitation", "list"), /revoked/);
+  await write("orders/3");
+  await ctl.out("backup", "verify");
 });

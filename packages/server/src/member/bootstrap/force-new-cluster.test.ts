@@ -164,6 +164,20 @@ test("a rescue revokes the unused invitations, including those that are not appl
   assert.deepEqual(states.sort(), ["a revoked", "b used", "c revoked"]);
 });
 
+test("a single member's invitations are revoked too, once", async () => {
+  const { force, member, stableLog } = await setUp([]);
+  await force();
+  const { invitations } = member.state;
+  invitations.change(InvitationChange.create({ id: "a", expires: 1000 }), () => false);
+  await force();
+  await force();
+  const ids = stableLog.entries(7, stableLog.lastIndex() + 1, Infinity).map(({ data }) => {
+    const { request } = decodeRaftRequest(data);
+    return request?.kind === "invitation" && request.message.id;
+  });
+  assert.deepEqual(ids, ["a", "a/revoked"]);
+});
+
 test("members that still respond are not removed, and responses from another cluster are ignored", async () => {
   const { force, saved, stableLog } = await setUp([]);
   await assert.rejects(force(7n), {

@@ -57,8 +57,8 @@ export interface ForcedMember extends RescuedMember {
 }
 
 /**
- * Does nothing if this is already the only member. Rejects with StartError if this member was removed or if another
- * member still responds. That member would either carry on under the same cluster ID or stop because it was removed.
+ * Only revokes the invitations if this is already the only member. Rejects with StartError if this member was removed or
+ * if another member still responds. That member would either carry on under the same cluster ID or stop because it was removed.
  */
 export async function forceNewCluster(member: ForcedMember): Promise<void> {
   const { identity, state, log, env } = member;
@@ -166,18 +166,20 @@ export async function removeOthers(
     createConfChange("ConfChangeRemoveNode", other),
   );
   if (local.isLearner) changes.unshift(createConfChange("ConfChangeAddNode", local));
+  // The directory of a single member may be a copy from before others joined.
+  const revocations = revokeInvitations(state, kept, memberId);
   // Even without changes to append, the commit index may need to advance: the log may already contain the removals,
   // uncommitted, if an earlier rescue was interrupted.
-  if (changes.length === 0 && stored.commit === last && recovered === undefined) return;
+  const isUnchanged = changes.length + revocations.length === 0 && recovered === undefined;
+  if (isUnchanged && stored.commit === last) return;
   const term = Math.max(stored.term, stableLog.term(last)) + 1;
   const first = kept.find(isCanceled)?.index ?? end;
-  const isAlone = changes.length === 0 && committedMembers(state, stableLog).size === 1;
   const entries = [
     ...kept
       .filter(({ index }) => index >= first)
       .map((entry) => (isCanceled(entry) ? toNormalEntry(EMPTY_BYTES) : entry)),
     ...(recovered?.entries ?? []).map(toNormalEntry),
-    ...(isAlone ? [] : revokeInvitations(state, kept, memberId).map(toNormalEntry)),
+    ...revocations.map(toNormalEntry),
     ...changes.map(encodeConfChange),
   ].map(({ type, data }, offset): Entry => ({ term, index: first + offset, type, data }));
   const hardState = { term, vote: memberId, commit: first + entries.length - 1 };

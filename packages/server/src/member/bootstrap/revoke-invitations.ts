@@ -21,15 +21,16 @@ export function revokeInvitations(
     const isRevoked = invitations.get(markerId(id, "revoked")) !== undefined;
     if (!isSpent && !isRevoked) expiries.set(id, expiresMs);
   }
+  const pending = new Set<string>();
   for (const { type, data } of unapplied) {
     if (type !== "EntryNormal" || peekRequestKind(data) !== "invitation") continue;
     const { request } = decodeRaftRequest(data);
-    if (request?.kind === "invitation" && request.message.memberId === 0n) {
-      expiries.set(request.message.id, request.message.expires);
-    }
+    if (request?.kind !== "invitation") continue;
+    pending.add(request.message.id);
+    if (request.message.memberId === 0n) expiries.set(request.message.id, request.message.expires);
   }
   return [...expiries]
-    .filter(([id]) => isAttemptId(id))
+    .filter(([id]) => isAttemptId(id) && !pending.has(markerId(id, "revoked")))
     .flatMap(([id, expires]) =>
       [id, markerId(id, "revoked")].map((recordId) => {
         const message = InvitationChange.create({ id: recordId, memberId, expires });

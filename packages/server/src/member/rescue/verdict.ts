@@ -49,6 +49,9 @@ export function findObjection(
  * True while the cluster may have removed the rescued member before the rescue, unknown to this member. A removed
  * member has no authority, so the decision waits until enough voters lack the removal. They are never more than the
  * old side needs to elect a leader.
+ *
+ * The rescued member counts as one of them, or a member that returns alone would never be fenced. That is wrong only if
+ * its directory is a copy from before it acknowledged its removal, which no reachable member can tell.
  */
 export function mayBeRemoved(
   rescue: Rescue,

@@ -28,6 +28,8 @@ function survivor(id: number, size: number, [term, index]: [number, number]): Su
     appliedIndex: index,
     revision: index,
     writtenMs: undefined,
+    hasLeftArchive: false,
+    hasInvitations: false,
     fenceReason: undefined,
   };
 }

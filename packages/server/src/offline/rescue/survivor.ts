@@ -21,6 +21,7 @@ import {
 import { readFence } from "../../member/bootstrap/rescue-fence.ts";
 import { readRescueRecord } from "../../member/bootstrap/rescue-record.ts";
 import type { LogPosition, StableLog } from "../../member/log/stable-log.ts";
+import { revokeInvitations } from "../../member/bootstrap/revoke-invitations.ts";
 import { formatId, type Member } from "../../membership/member.ts";
 import { excludes } from "../../membership/rescue.ts";
 import { EngineError } from "../../storage/engine.ts";
@@ -54,6 +55,10 @@ export interface Survivor extends DataLocation {
   readonly stamp: string | undefined;
   readonly compareStamp: LogHash["compare"];
   readonly archive: RecordedArchive;
+  /** True if it is a single member without a timeline, or whose rescue will end the timeline when it is applied. */
+  readonly hasLeftArchive: boolean;
+  /** True if a rescue would revoke invitations. */
+  readonly hasInvitations: boolean;
   readonly log: Pick<StableLog, "entries" | "firstIndex" | "lastIndex" | "initialState">;
   /** The last entry of its log. */
   readonly lastEntry: LogPosition;
@@ -115,19 +120,27 @@ async function buildSurvivor(
   }
   const flagUrl = await readArchiveFlag(env.fs, location.dataDir);
   const { rescues } = await readRescueRecord(env.fs, location.dataDir);
+  const members = [...new Map([...committed, ...latest]).values()];
+  const unapplied = entriesAfter(stableLog, applied.index);
+  const archive = findRecordedArchive(state, unapplied, flagUrl);
+  const isRescuePending = rescues.some(({ excluded }) =>
+    excluded.some(({ id }) => cluster.member(BigInt(`0x${id}`)) !== undefined),
+  );
   return {
     ...location,
     self,
     clusterId,
     originId: cluster.originId,
-    members: [...new Map([...committed, ...latest]).values()],
+    members,
     hasRemoved: (id) =>
       cluster.isRemoved(id) || (cluster.member(id) !== undefined && !committed.has(id)),
     hasExcluded: (id) => rescues.some((rescue) => excludes(rescue, formatId(id))),
     leaving: uncommittedEntries(stableLog).flatMap((entry) => removedBy(entry) ?? []),
     stamp: logHash.stamp,
     compareStamp: (stamp) => logHash.compare(stamp),
-    archive: findRecordedArchive(state, entriesAfter(stableLog, applied.index), flagUrl),
+    archive,
+    hasLeftArchive: members.length === 1 && (isRescuePending || archive.timeline === ""),
+    hasInvitations: revokeInvitations(state, unapplied, nodeId).length > 0,
     log: stableLog,
     lastEntry: { index, term: stableLog.term(index) },
     appliedIndex: applied.index,

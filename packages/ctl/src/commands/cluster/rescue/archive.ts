@@ -11,11 +11,10 @@ export async function compareStopped(
   context: CommandContext,
   { recoverable, compareArchive }: Rescue,
 ): Promise<ArchiveComparison> {
-  const { archive, members } = recoverable.survivors[0];
+  const { archive, hasLeftArchive } = recoverable.survivors[0];
   const url = readArchiveUrl(context) || archive.url;
   if (url === "") return { state: "none" };
-  // The log of a member that is already alone has left the archive's timeline, or is all of it.
-  if (context.flags.bool("skip-archive") || members.length === 1) return { state: "skipped", url };
+  if (context.flags.bool("skip-archive") || hasLeftArchive) return { state: "skipped", url };
   const options = { identities: await readIdentities(context), environment: context.io.env };
   return withOffline(() => compareArchive(url, options));
 }

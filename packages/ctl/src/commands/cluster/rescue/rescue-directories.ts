@@ -36,8 +36,13 @@ function toSurvivingMember({ self, lastEntry, dataDir, ...rest }: Survivor): Sur
   };
 }
 
-/** Reports whether an earlier recovery has already completed. */
-function isAlreadyRecovered({ survivors: [newest, ...others] }: RecoverableData): boolean {
+/** Reports whether a rescue would change nothing. The directory of a single member may still be an outdated copy. */
+function isAlreadyRecovered(
+  { survivors: [newest, ...others] }: RecoverableData,
+  archive: ArchiveComparison,
+): boolean {
+  if (newest.hasInvitations || archive.state === "recoverable" || losesWrites(archive))
+    return false;
   const isSingleMember = newest.members.length === 1 && newest.fenceReason === undefined;
   return isSingleMember && others.every(({ fenceReason }) => fenceReason !== undefined);
 }
@@ -47,7 +52,10 @@ function summarize(
   archive: ArchiveComparison,
 ): readonly string[] {
   const name = displayName(newest.self);
-  if (newest.members.length === 1) return [`${sanitize(name)} is a cluster of its own already.`];
+  if (newest.members.length === 1) {
+    const compared = newest.hasLeftArchive ? [] : describeArchive(archive, sanitize(name));
+    return [`${sanitize(name)} is a cluster of its own already.`, ...compared];
+  }
   const { revision } = newest;
   const lines = formatSummary({
     newest: { name, revision },
@@ -181,7 +189,7 @@ export async function rescueDirectories(
     const lines = [...describeArchive(archive, name), ...restoreSteps];
     context.io.err(`Warning: ${lines.map((line) => line.trim()).join(" ")}\n`);
   }
-  if (!isAlreadyRecovered(recoverable)) {
+  if (!isAlreadyRecovered(recoverable, archive)) {
     await confirmRecovery(context, recoverable, archive);
     await withOffline(() => execute());
   }
