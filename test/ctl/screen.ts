@@ -94,12 +94,10 @@ export class Screen {
     const isVisible = (one: string | RegExp): boolean =>
       typeof one === "string" ? this.text.includes(one) : one.test(this.text);
     try {
-      await waitFor(
-        () => expected.every(isVisible),
-        String(expected.find((item) => !isVisible(item))),
-      );
+      await waitFor(() => expected.every(isVisible), "the expected text");
     } catch (error) {
-      throw new Error(`${(error as Error).message}; the screen:\n${this.text}`, { cause: error });
+      const missing = expected.filter((item) => !isVisible(item)).join(", ");
+      throw new Error(`the screen lacks ${missing}:\n${this.text}`, { cause: error });
     }
   }
 

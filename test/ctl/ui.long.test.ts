@@ -192,7 +192,7 @@ test("with etcd, all pages work, and the history page explains its limits", asyn
   await screen.waitForText("/life/name reverted");
   assert.equal(await etcd.ctl("get", "/life/name"), "/life/name\nfirst\n");
   screen.press("2");
-  await screen.waitForText(/m0 +leader +ok +etcd 3\./, "All is well.", "requests per second");
+  await screen.waitForText(/m0 +leader +ok +etcd 3\./, "No problems found", "requests per second");
   screen.press("3");
   await screen.waitForText("/life/: waiting for changes");
   await etcd.ctl("put", "/life/name", "third");
