@@ -72,9 +72,9 @@ export function examineMembers(
   // Without these, the members have nothing to check yet, and the state says why.
   const isSettled = status.state === BackupState.RESTORABLE;
   const candidates: Candidate[] = [];
-  for (const { name, status: response, about } of state.members) {
+  for (const { name, status: response, relayed, about = relayed?.about } of state.members) {
     const own = about?.backup?.member;
-    if ("missing" in response) addUnknown(name, response.missing);
+    if ("missing" in response && relayed === undefined) addUnknown(name, response.missing);
     else if (about === undefined || /^0\.[123]\./.test(about.version)) {
       results.push({ where: name, reason: "its release does not report its backup settings" });
     } else if (own === undefined) results.push(withoutLocation(name, status));
@@ -147,15 +147,15 @@ function findDifference(setting: string, candidates: readonly Candidate[]): Find
 
 /** `settings` is null for a member that has no location or did not report it, and a check is null until it has run. */
 export function membersJson({ members }: ClusterState): readonly unknown[] {
-  return members.map(({ name, status, about }) => {
-    const own = "value" in status ? about?.backup?.member : undefined;
+  return members.map(({ name, status, about, relayed }) => {
+    const own = ("value" in status ? about : relayed?.about)?.backup?.member;
     const outcome = (check: BackupMember["access"]): boolean | null =>
       check?.passed || (check?.error ? false : null);
     const values =
       own && Object.entries(COMPARED).map(([key, format]) => [key, format(own)] as const);
     return {
       name,
-      responded: "value" in status,
+      responded: "value" in status || relayed !== undefined,
       settings: own ? { "backup-to": own.url, ...Object.fromEntries(values ?? []) } : null,
       hasAccess: outcome(own?.access),
       seesArchive: outcome(own?.snapshot),

@@ -76,10 +76,17 @@ export class Collector {
             ),
     );
     const ids = probed.map(({ member }) => member.ID);
+    const refreshed = await this.#refreshAfterFailure(probed);
+    const views = refreshed.map(({ view }) => view);
+    const members = refreshed.map(async (item): Promise<MemberState> => {
+      const state = toMemberState(item, ids);
+      if ("value" in state.status) return state;
+      return { ...state, relayed: await this.#endpoints.relay(state.id, views) };
+    });
     return {
       now: Date.now(),
       callerCertificate: this.#callerCertificate,
-      members: (await this.#refreshAfterFailure(probed)).map((item) => toMemberState(item, ids)),
+      members: await Promise.all(members),
       ...("missing" in list && { memberListError: list.missing }),
       unknownEndpoints: known === undefined ? [] : findUnknownEndpoints(configured, known.members),
       responders: await observeSides(

@@ -72,7 +72,7 @@ export interface Diagnosis {
 
 /** True if nothing was found, and every member was heard from. */
 export function isHealthy({ findings, gaps }: Diagnosis): boolean {
-  return findings.length === 0 && gaps.every(({ check }) => check !== membersDown.name);
+  return findings.length === 0 && gaps.every(({ isUnheard }) => isUnheard !== true);
 }
 
 export function diagnose(state: ClusterState, checks: readonly Check[]): Diagnosis {

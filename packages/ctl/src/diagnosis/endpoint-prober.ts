@@ -9,12 +9,14 @@ import {
   type StatusResponse,
 } from "@kvorum/proto";
 import { MILLISECOND } from "../go/duration.ts";
+import { hexId } from "../printers/table-data.ts";
 import type { Session } from "../session/session.ts";
 import {
   type LocalView,
   type PageRequester,
   readLocalReport,
   readOpenEndpoints,
+  type ReportQuery,
 } from "./local-view.ts";
 import { requestPage } from "./member-http.ts";
 import { type Missing, type Observation, valueOf } from "./observations.ts";
@@ -68,8 +70,23 @@ export class EndpointProber {
     const about =
       view.local === undefined
         ? (await this.#requestStatus(view.endpoint)).about
-        : valueOf(await this.#readReport(view.endpoint, false))?.about;
+        : valueOf(await this.#readReport(view.endpoint, { shouldRead: false }))?.about;
     return { ...view, about: about ?? view.about };
+  }
+
+  /** Fetches the report of a member that this host cannot reach, through one of `views` that is connected to it. */
+  async relay(
+    id: bigint,
+    views: readonly Pick<EndpointView, "endpoint" | "about">[],
+  ): Promise<LocalView | undefined> {
+    const member = hexId(id);
+    // Members that report their health can also relay.
+    const via = views.find(
+      ({ about }) =>
+        about?.health && about.peers?.some((link) => link.id === member && link.canSend),
+    );
+    const report = via && valueOf(await this.#readReport(via.endpoint, { member }));
+    return report?.status.header?.memberId === id ? report : undefined;
   }
 
   /** Returns the member's own list, which needs no quorum. */
@@ -79,7 +96,8 @@ export class EndpointProber {
       return (await client.cluster.memberList({ ...options, linearizable: false })).members;
     });
     // Learners reject the RPC.
-    if ("missing" in list) return valueOf(await this.#readReport(endpoint, false))?.members ?? list;
+    if ("missing" in list)
+      return valueOf(await this.#readReport(endpoint, { shouldRead: false }))?.members ?? list;
     // etcd's gRPC proxy lists proxies, without IDs.
     const isProxy = list.value.every(({ ID }) => ID === 0n);
     return isProxy ? { missing: "the endpoint is a proxy; use a member's address" } : list;
@@ -107,7 +125,7 @@ export class EndpointProber {
   }
 
   async #fallBack(endpoint: string, rpc: Promise<EndpointView>): Promise<EndpointView> {
-    const report = await this.#readReport(endpoint, true);
+    const report = await this.#readReport(endpoint, { shouldRead: true });
     const local = valueOf(report);
     const cannotServe = local !== undefined && (!local.isReady || local.readError !== undefined);
     if (cannotServe) return fromLocal(endpoint, local);
@@ -140,13 +158,13 @@ export class EndpointProber {
     return { endpoint, status, about: "value" in status ? about : undefined };
   }
 
-  #readReport(endpoint: string, shouldRead: boolean): Promise<Observation<LocalView>> {
+  #readReport(endpoint: string, query: ReportQuery): Promise<Observation<LocalView>> {
     const { endpoints, login } = this.#session;
     const isSecure = (url: string): boolean => parseEndpoint(url, this.#tls !== undefined).isSecure;
     // A member may advertise a plaintext URL although the caller chose TLS.
     const isDowngrade = !isSecure(endpoint) && endpoints.every(isSecure);
     const request = this.#requester(endpoint);
-    return readLocalReport(request, isDowngrade ? undefined : login, { shouldRead });
+    return readLocalReport(request, isDowngrade ? undefined : login, query);
   }
 
   #requester(endpoint: string): PageRequester {

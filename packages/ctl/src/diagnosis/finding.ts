@@ -19,6 +19,8 @@ export interface Finding {
 export interface Gap {
   readonly where: string;
   readonly reason: string;
+  /** True if there is no evidence that a member serves, so that the cluster cannot be called healthy. */
+  readonly isUnheard?: true;
 }
 
 /** The reason of the only gap that hides nothing: a member that has just started has no trend to check. */

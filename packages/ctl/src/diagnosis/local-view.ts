@@ -32,13 +32,21 @@ function toAuthorization(login: Login): string {
   return `Basic ${Buffer.from(pair).toString("base64")}`;
 }
 
+/** `member` is the hexadecimal ID of a peer whose report is to be relayed. 0.3.0 ignores it, and returns its own. */
+export type ReportQuery = { readonly shouldRead: boolean } | { readonly member: string };
+
+function formatQuery(query: ReportQuery): string {
+  if ("member" in query) return `?member=${query.member}`;
+  return query.shouldRead ? "" : "?read=false";
+}
+
 /** Requests the report that members serve since Kvorum 0.3.0. */
 export async function readLocalReport(
   request: PageRequester,
   login: Login | undefined,
-  { shouldRead }: { readonly shouldRead: boolean },
+  query: ReportQuery,
 ): Promise<Observation<LocalView>> {
-  const path = `${DIAGNOSIS_PATH}${shouldRead ? "" : "?read=false"}`;
+  const path = DIAGNOSIS_PATH + formatQuery(query);
   const page = await request(path, login && toAuthorization(login));
   if ("missing" in page) return page;
   const { statusCode, text } = page.value;

@@ -46,6 +46,8 @@ export interface MemberState {
   readonly status: Observation<StatusResponse>;
   /** Present if the member runs Kvorum. */
   readonly about: MemberDetails | undefined;
+  /** The member's own report, if `status` is missing and another member could fetch it. */
+  readonly relayed?: RelayedReport | undefined;
   /** False for a member that has started and not yet reached a quorum. */
   readonly isReady: boolean;
   /** Why a linearizable read through the member failed. Learners serve no such reads and are not tested. */
@@ -58,6 +60,13 @@ export interface MemberState {
   readonly certificateExpiry: number | undefined;
   /** Collected only by `doctor`. */
   readonly deep: DeepObservations;
+}
+
+export interface RelayedReport {
+  readonly status: StatusResponse;
+  readonly about: MemberDetails | undefined;
+  readonly isReady: boolean;
+  readonly readError: string | undefined;
 }
 
 export interface DeepObservations {

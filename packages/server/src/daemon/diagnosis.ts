@@ -57,13 +57,16 @@ export function createDiagnosisHandler(
     () => (isReady = true),
     () => undefined, // The daemon reports a failed start.
   );
-  return new DiagnosisHandler({
+  const handler = new DiagnosisHandler({
     member: MemberApi.internal(member),
     clock,
     checkPassword: (name, password) => member.auth.checkPasswordLocally(name, password),
     getDetails,
     isReady: () => isReady,
+    getPeer: (id) => member.core.transport.peer(id),
   });
+  member.diagnose = () => handler.report(true);
+  return handler;
 }
 
 /** A starting member serves only these. So do gRPC-only ports over HTTP, because members advertise no other port. */

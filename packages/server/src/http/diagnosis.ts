@@ -17,7 +17,7 @@ import {
 } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { toError } from "../lib/error-code.ts";
-import type { Credentials, MemberInterface } from "../member/interfaces.ts";
+import type { Credentials, MemberInterface, PeerRequests } from "../member/interfaces.ts";
 import { getClient } from "../rpc/client.ts";
 import { sendResponse } from "../rpc/http1-response.ts";
 import type { PathHandler } from "./client-http.ts";
@@ -33,7 +33,10 @@ export interface DiagnosisOptions {
   readonly checkPassword: (name: string, password: string) => Promise<void>;
   readonly getDetails: () => MemberDetails;
   readonly isReady: () => boolean;
+  readonly getPeer: (id: bigint) => Pick<PeerRequests, "diagnose"> | undefined;
 }
+
+class RelayError extends Error {}
 
 export class DiagnosisHandler implements PathHandler {
   readonly #options: DiagnosisOptions;
@@ -55,7 +58,7 @@ export class DiagnosisHandler implements PathHandler {
     };
     if (request.method !== "GET") return respond(405, { error: "Method Not Allowed" });
     this.#authorize(request)
-      .then(() => this.#report(request.url?.endsWith("?read=false") !== true))
+      .then(() => this.#query(new URLSearchParams(request.url?.split("?")[1])))
       .then(
         (report) => respond(200, report),
         (error: unknown) => respond(httpStatus(error), { error: toError(error).message }),
@@ -82,8 +85,22 @@ export class DiagnosisHandler implements PathHandler {
     scoped.status();
   }
 
+  /** With `member`, relays that member's report to a client that cannot reach it. */
+  async #query(query: URLSearchParams): Promise<LocalReport> {
+    const { member, getPeer } = this.#options;
+    const hexId = query.get("member");
+    if (hexId === null || hexId === member.id.toString(16)) {
+      return this.report(query.get("read") !== "false");
+    }
+    const peer = /^[\da-f]{1,16}$/.test(hexId) ? getPeer(BigInt(`0x${hexId}`)) : undefined;
+    if (peer === undefined) throw new RelayError("no such member");
+    return peer.diagnose().catch((error: unknown) => {
+      throw new RelayError(toError(error).message);
+    });
+  }
+
   /** Reads first, so that the links in the report reflect a fault that made the read time out. */
-  async #report(shouldRead: boolean): Promise<LocalReport> {
+  async report(shouldRead: boolean): Promise<LocalReport> {
     const { member, getDetails, isReady } = this.#options;
     const read = shouldRead ? this.#read() : Promise.resolve(undefined);
     const [readError] = await Promise.all([read, member.checkHealth()]);
@@ -119,6 +136,7 @@ export class DiagnosisHandler implements PathHandler {
 }
 
 function httpStatus(error: unknown): number {
+  if (error instanceof RelayError) return 502;
   if (!(error instanceof EtcdError)) return 500;
   const isTransient = [EtcdErrors.tooManyRequests, EtcdErrors.timeout, EtcdErrors.stopped];
   return isTransient.some((status) => error.is(status)) ? 503 : 401;

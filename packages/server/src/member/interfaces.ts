@@ -43,6 +43,7 @@ import type {
   LeaseRevokeResponse,
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
+  LocalReport,
   Member as MemberMessage,
   PurgeRequest,
   PurgeResponse,
@@ -366,6 +367,8 @@ export interface PeerRequests {
    * reject this request.
    */
   restoreSpace(totalBytes: number): Promise<DiskBudget[]>;
+  /** Returns the member's own view, for a client that cannot reach it. Members before 0.4.0 reject this request. */
+  diagnose(): Promise<LocalReport>;
   /**
    * Starts the step unless it is already running. Resolves to false if the step does not finish within one request, in
    * which case the caller should poll again. Members before 0.3.0 reject `erase`, `historySegments` and `historyChunk`

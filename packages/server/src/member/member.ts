@@ -96,6 +96,8 @@ export class Member {
   readonly releases: ReleaseTracker;
   readonly rescues: RescueMonitor;
   readonly divergence: DivergenceMonitor;
+  /** Set by the daemon, because the report includes its listeners and certificates. */
+  diagnose: PeerService["diagnose"] | undefined;
   readonly #settings: MemberSettings;
   readonly #deps: MemberDeps;
   readonly #opened: OpenedMember;

@@ -6,6 +6,7 @@ import {
   LeaseKeepAliveResponse,
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
+  type LocalReport,
 } from "@kvorum/proto";
 import type { DiskBudget, LogReport, OfferedSegment, PeerRequests } from "../member/interfaces.ts";
 import type { Dialer } from "./dialer.ts";
@@ -73,6 +74,8 @@ export function createPeerRequests(options: PeerRequestsOptions): PeerRequests {
     hasFreeSpace: async () => (await post(options, PATHS.freeSpace, pooled)).toString() === "true",
     restoreSpace: async (totalBytes) =>
       JSON.parse((await postJson(PATHS.restoreSpace, { totalBytes })).toString()) as DiskBudget[],
+    diagnose: async () =>
+      JSON.parse((await postJson(PATHS.diagnosis, {})).toString()) as LocalReport,
     erase: async (step) => (await postJson(PATHS.erase, step)).toString() === "true",
     historySegments: async (index) =>
       JSON.parse((await postJson(PATHS.historySegments, { index })).toString()) as OfferedSegment[],

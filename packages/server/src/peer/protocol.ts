@@ -12,6 +12,7 @@ export const PATHS = {
   hashKV: "/members/hashkv",
   freeSpace: "/members/room",
   restoreSpace: "/members/restore-space",
+  diagnosis: "/members/diagnosis",
   erase: "/history/erase",
   historySegments: "/history/segments",
   historyChunk: "/history/chunk",

@@ -77,6 +77,10 @@ const handlers: Record<string, Handler> = {
     const { totalBytes } = (await readMemberRequest(host, request)) as { totalBytes: number };
     return JSON.stringify(await host.restoreSpace(totalBytes));
   },
+  [`POST ${PATHS.diagnosis}`]: async (host, request) => {
+    await readMemberRequest(host, request);
+    return JSON.stringify(await host.diagnose());
+  },
   [`POST ${PATHS.erase}`]: async (host, request) =>
     String(await host.erase((await readMemberRequest(host, request)) as EraseStep)),
   [`POST ${PATHS.historySegments}`]: async (host, request) => {

@@ -19,6 +19,10 @@ test("a member is ready once it has joined, votes, runs and has caught up", () =
   assert.match(reason(voter(2, { isRunning: false })), /not connected/);
   assert.match(reason(voter(2, { isRunning: undefined })), /cannot confirm/);
   assert.match(reason(voter(2)), /still applying its log/);
+  const { status } = reply({ raftIndex: 100, raftAppliedIndex: 100 });
+  const relayed = { status, about: undefined, isReady: true, readError: undefined };
+  assert.equal(reason(voter(2, { relayed })), "ready");
+  assert.match(reason(voter(2, { relayed: { ...relayed, isReady: false } })), /still applying/);
   const health = { ...HEALTHY, faults: [{ kind: "applyStalled", message: "stalled" }] } as const;
   const details = { version: "0.4.0", clusterVersion: "0.4.0", certificates: [], health };
   const response = reply({ raftIndex: 100, raftAppliedIndex: 100 }, details);

@@ -45,10 +45,13 @@ export class MemberWaiter {
       return "this host cannot confirm that the leader is connected to it";
     }
     // A member exchanges Raft messages long before it has applied its log, and serves no clients until then.
-    if (member.response === undefined) {
+    const { response, relayed } = member;
+    if (relayed?.isReady === false) return "it is still applying its log";
+    const status = (response ?? relayed)?.status;
+    if (status === undefined) {
       return "it does not respond to this host: it is still applying its log, or --endpoints lacks an address that reaches it";
     }
-    const { status, details } = member.response;
+    const details = response?.details ?? relayed?.about;
     const [fault] = details?.health?.faults ?? [];
     if (fault !== undefined) return sanitize(formatFault(fault));
     const isFarBehind = Math.max(...indexes) - status.raftAppliedIndex > LAG_ENTRIES_MAX;
@@ -87,7 +90,10 @@ async function poll(
 ): Promise<MemberInfo> {
   const waiter = new MemberWaiter(argument);
   for (;;) {
-    const result = await view.read().then(
+    const reading = view
+      .read()
+      .then((members) => view.withRelayed(members, findMembers(members, argument)));
+    const result = await reading.then(
       (members) => waiter.check(members),
       (error: unknown) => {
         if (!isTransient(error)) throw error;

@@ -5,6 +5,7 @@ import {
   type ClusterState,
   type MemberState,
   type Missing,
+  type RelayedReport,
   valueOf,
 } from "../observations.ts";
 import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
@@ -12,6 +13,7 @@ import { shellQuote } from "../../io/shell-quote.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { isHeardByPeers, isInOtherCluster, isPresumedRunning } from "../liveness.ts";
 import { processStartTime } from "../metrics.ts";
+import { formatFault } from "./faults.ts";
 import { FREE_DISK_STEP } from "./host.ts";
 
 /** Detects a cluster without a leader, and members that are partitioned from the leader. */
@@ -68,7 +70,7 @@ export const membersDown: Check = {
     ...state.members.flatMap((member) => examineMember(member, state)),
     ...(state.memberListError === undefined || responsiveMembers(state).length === 0
       ? []
-      : [{ where: "the other members", reason: state.memberListError }]),
+      : [{ where: "the other members", reason: state.memberListError, isUnheard: true } as const]),
   ],
 };
 
@@ -79,9 +81,24 @@ function examineMember(member: MemberState, state: ClusterState): (Finding | Gap
   if ("value" in status || findRejection(member, state) !== undefined) return [];
   // Members may share a client URL, as behind a load balancer.
   if (status.kind === "otherMember" && isPresumedRunning(member, state)) {
-    return [{ where, reason: status.missing }];
+    const { relayed } = member;
+    if (relayed === undefined) return [{ where, reason: status.missing, isUnheard: true }];
+    const problem = findRelayedFault(relayed);
+    if (problem === undefined) {
+      return [{ where, reason: `${status.missing}; only its reads, disk and files were checked` }];
+    }
+    const next = ["for the remedy, add the member's own address to --endpoints"];
+    return [{ where, severity: "critical", problem, next }];
   }
   return [{ where, severity: "critical", ...describeAbsence(member, status, state) }];
+}
+
+function findRelayedFault({ about, isReady, readError }: RelayedReport): string | undefined {
+  const [fault] = about?.health?.faults ?? [];
+  if (fault !== undefined) return formatFault(fault);
+  if (!isReady) return "has started, but serves no clients yet";
+  if (readError !== undefined) return `linearizable reads fail: ${readError}`;
+  return about?.health?.corruptRecords ? "has corrupt records" : undefined;
 }
 
 function describeAbsence(member: MemberState, status: Missing, state: ClusterState): Failure {

@@ -3,6 +3,7 @@ import {
   type HashKVResponse,
   type LeaseTimeToLiveRequest,
   type LeaseTimeToLiveResponse,
+  type LocalReport,
   EtcdError,
   GrpcCode,
 } from "@kvorum/proto";
@@ -43,6 +44,7 @@ interface PeerServiceMember {
   readonly identity: Identity;
   readonly leaderId: bigint;
   readonly isLeader: boolean;
+  readonly diagnose: PeerHandler["diagnose"] | undefined;
   readonly core: Pick<MemberCore, "driver" | "restoreSpace" | "snapshots" | "transport">;
   readonly membership: Pick<MembershipService, "promoteAsLeader">;
   readonly leases: Pick<LeaseService, "renewAsLeader" | "timeToLiveAsLeader">;
@@ -253,6 +255,12 @@ export class PeerService implements PeerHandler {
 
   restoreSpace(totalBytes: number): Promise<DiskBudget[]> {
     return this.#options.member().core.restoreSpace.budget(totalBytes);
+  }
+
+  async diagnose(): Promise<LocalReport> {
+    const { diagnose } = this.#options.member();
+    if (diagnose === undefined) throw new EtcdError(GrpcCode.Unavailable, "the member is starting");
+    return diagnose();
   }
 
   erase(step: EraseStep): Promise<boolean> {

@@ -102,6 +102,10 @@ export class RecordingHost implements PeerHandler {
     return Promise.reject(new Error("not implemented by the test host"));
   }
 
+  diagnose(): Promise<never> {
+    return Promise.reject(new Error("not implemented by the test host"));
+  }
+
   restoreSpace(totalBytes: number): Promise<DiskBudget[]> {
     return Promise.resolve([{ neededBytes: totalBytes, freeBytes: 0 }]);
   }

@@ -256,6 +256,7 @@ export class SimTransport implements Transport {
         this.#request<HashKVResponse>(id, (host) => host.hashKV(request)),
       hasFreeSpace: () => this.#request(id, (host) => host.hasFreeSpace()),
       restoreSpace: (bytes) => this.#request(id, (host) => host.restoreSpace(bytes)),
+      diagnose: () => this.#request(id, (host) => host.diagnose()),
       erase: (step) => this.#request(id, (host) => host.erase(step)),
       historySegments: (index) => this.#request(id, (host) => host.historySegments(index)),
       compareLog: (report) => this.#request(id, (host) => host.compareLog(report)),

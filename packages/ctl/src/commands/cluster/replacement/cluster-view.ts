@@ -2,8 +2,9 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { Client } from "@kvorum/client";
 import type { KeyHolder, Member, MemberDetails, StatusResponse } from "@kvorum/proto";
 import { tlsOptions } from "../../../connection/client-options.ts";
+import { EndpointProber } from "../../../diagnosis/endpoint-prober.ts";
 import { parseMetrics, readPage } from "../../../diagnosis/member-http.ts";
-import { valueOf } from "../../../diagnosis/observations.ts";
+import { type RelayedReport, valueOf } from "../../../diagnosis/observations.ts";
 import { Prober } from "../../../diagnosis/prober.ts";
 import { MILLISECOND } from "../../../go/duration.ts";
 import { hexId } from "../../../printers/table-data.ts";
@@ -30,6 +31,8 @@ export interface MemberInfo {
   readonly isSigner?: boolean;
   /** Absent if the member does not respond to this host. */
   readonly response?: StatusReply | undefined;
+  /** Set only by `withRelayed`. */
+  readonly relayed?: RelayedReport | undefined;
 }
 
 export interface StatusReply {
@@ -87,6 +90,25 @@ export class ClusterView {
     );
     if (voterEndpoints.length > 0) this.client.setEndpoints(voterEndpoints);
     return infos;
+  }
+
+  /** Adds the reports of the running members among `wanted` that do not respond to this host. */
+  async withRelayed(
+    members: readonly MemberInfo[],
+    wanted: readonly MemberInfo[],
+  ): Promise<readonly MemberInfo[]> {
+    const tls = await tlsOptions(this.#session.flags);
+    const prober = new EndpointProber(this.#session, this.#prober, tls);
+    const views = members.flatMap(({ response }) =>
+      response === undefined ? [] : { endpoint: response.endpoint, about: response.details },
+    );
+    return Promise.all(
+      members.map(async (member) =>
+        wanted.includes(member) && member.response === undefined
+          ? { ...member, relayed: await prober.relay(member.id, views) }
+          : member,
+      ),
+    );
   }
 
   async #probe(endpoint: string): Promise<StatusReply | undefined> {
