@@ -291,6 +291,17 @@ test("a lost response to a completed upload is told from an aborted upload", asy
   }
 });
 
+test("a completed upload succeeds even if no attempt gets a response", async (t) => {
+  const data = randomBytes(8 * MIB + 5);
+  const { store, requests } = await mock(t, (request, response, count) => {
+    if (request.method === "GET") return response.end(data);
+    if (request.method !== "POST") return accept(request, response, count);
+    return count === 1 ? response.end("<R><UploadId>u</UploadId></R>") : request.socket.destroy();
+  });
+  await store.putStream("a", reusedChunks(data), 0);
+  assert.match(requests.at(-1)!.line, /^GET /);
+});
+
 test("server-side encryption is requested when an object is created", async (t) => {
   const { open, endpoint, requests } = await mock(t, (request, response, count) =>
     request.method === "POST"

@@ -116,8 +116,9 @@ class MultipartUpload {
         isSlow: true,
       });
     } catch (error) {
-      // If a response is lost, the retry finds the upload gone. So it does if the upload was aborted.
-      if (!hasCode(error, "NoSuchUpload", "InvalidPart")) throw error;
+      // If a response is lost, the request times out or the retry finds the upload gone, as it does after an abort.
+      const isUnavailable = error instanceof S3Failure && error.kind === "unavailable";
+      if (!isUnavailable && !hasCode(error, "InvalidPart")) throw error;
       if (!(await consistsOf(download(this.#client, this.#key), parts))) throw error;
     }
   }
