@@ -11,6 +11,8 @@ export async function checkArchive(target: BackupTarget, backup: BackupStore): P
   const catalog = new Catalog(store);
   const ids = await catalog.timelineIds();
   const owners: string[] = [];
+  // After a restore or a rescue, the cluster has a lineage before it has a timeline.
+  const lineage = backup.timeline?.lineage ?? backup.lineage;
   let isRelated = backup.record.timelines.some(
     ({ id, replaces }) => ids.includes(id) || ids.includes(replaces),
   );
@@ -19,7 +21,7 @@ export async function checkArchive(target: BackupTarget, backup: BackupStore): P
     if (isRelated && (encryptor !== undefined || isEncrypted)) break;
     const manifest = await catalog.manifest(id);
     if (manifest !== undefined) owners.push(manifest.clusterId);
-    isRelated ||= manifest !== undefined && manifest.lineage === backup.timeline?.lineage;
+    isRelated ||= manifest !== undefined && manifest.lineage === lineage;
     if (encryptor !== undefined || isEncrypted) continue;
     const snapshots = await store.list(snapshotDirectory(id));
     isEncrypted = snapshots.some(({ name }) => name.endsWith(".age"));
