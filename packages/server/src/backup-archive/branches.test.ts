@@ -97,6 +97,11 @@ test("a rescue on a member that joined later takes over", async () => {
   );
 });
 
+test("a rehearsed rescue is not the default once production has written again", async () => {
+  const rehearsal = { on: "prod", from: 40, to: 50, parent: 1, parentIndex: 29 };
+  assert.deepEqual(await choose([PRODUCTION, rehearsal]), [1, 2]);
+});
+
 test("a copy whose clock is ahead is known by its parent's growth", async () => {
   const copy = { on: "prod", from: 90, to: 95, parent: 1 };
   assert.deepEqual(await choose([PRODUCTION, { ...copy, parentIndex: 20 }]), [1, 2]);

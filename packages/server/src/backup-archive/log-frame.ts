@@ -27,6 +27,8 @@ interface FrameRange extends Position, Moment {
   readonly first: number;
   /** The stamp of the entry before `first`, if the archiver knew it. */
   readonly previousStamp?: string | undefined;
+  /** The longest time between two uploads while the cluster runs. */
+  readonly idleMs?: number | undefined;
 }
 
 /** The entries from `first` to `index`. Those that do not affect a restore are omitted. */
@@ -67,10 +69,10 @@ export class FrameEncoder {
   }
 
   async encode(timeline: string, batch: LogBatch): Promise<Buffer> {
-    const { first, index, revision, timeMs, runningMs, stamp, previousStamp } = batch;
+    const { first, index, revision, timeMs, runningMs, idleMs, stamp, previousStamp } = batch;
     const key = await this.#nextKey();
     const fields = { timeline, first, index, revision, timeMs, release: KVORUM_VERSION };
-    const optional = { runningMs, stamp, previousStamp, key: key?.wrapped };
+    const optional = { runningMs, idleMs, stamp, previousStamp, key: key?.wrapped };
     const header = Buffer.from(JSON.stringify({ ...fields, ...optional }));
     const plaintext = encodeEntries(batch);
     const payload = key === undefined ? [plaintext] : this.#encrypt(key, header, plaintext);

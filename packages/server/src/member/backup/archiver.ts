@@ -23,6 +23,7 @@ import type { StateMachine } from "../apply/state-machine.ts";
 import type { BackupStream } from "../interfaces.ts";
 import type { BackupTarget } from "../member-options.ts";
 import { ArchiveMaintenance } from "./archive-maintenance.ts";
+import { reportTiming } from "./report-timing.ts";
 import { RetryingTask } from "./retrying-task.ts";
 import { BATCH_BYTES, type UnarchivedLog } from "./unarchived-log.ts";
 
@@ -35,12 +36,16 @@ export interface ArchiverOptions {
   readonly openSnapshot: () => Promise<BackupStream>;
   /** Resolves when everything that was committed before the call has been applied. */
   readonly catchUp: () => Promise<unknown>;
+  /** The age of the oldest write that cannot be restored. */
+  readonly lagMs: () => number;
 }
 
 /** A snapshot is due once the log since the last one exceeds both its size and this, which bounds the replay time. */
 const SNAPSHOT_LOG_BYTES_MIN = 256 * 1024 * 1024;
 const SNAPSHOT_BACKOFF_MS_MAX = 60_000;
 const FIRST_SNAPSHOT_DELAY_MS_MAX = 20_000;
+/** Every move under load skips a moment's revisions. It counts as a gap only if they span this long. */
+const MOVE_GAP_MS_MIN = 5_000;
 const POLL_MS = 50;
 /** Hashing reads the whole store, so it is limited to this fraction of the time. */
 const HASH_TIME_FRACTION = 1 / 200;
@@ -165,9 +170,12 @@ export class Archiver {
    * mistyped URL loses nothing. Many URLs lead to one archive, so its content decides whether it is the same.
    */
   async #adoptTarget(timelines: readonly Timeline[]): Promise<void> {
-    const { store, encryptor } = this.#options.target;
+    const { state, target, lagMs } = this.#options;
+    const { store, encryptor } = target;
     const { progress } = this;
     const timeline = timelines.at(-1)!;
+    const lacksWrites =
+      progress.snapshotIndex > 0 && progress.restorableRevision < state.store.currentRevision;
     const isSame = progress.url === store.url || holdsProgress(timelines, progress);
     this.#countedSnapshotMs =
       timeline.snapshots.findLast(({ isEarly }) => !isEarly)?.runningMs ?? 0;
@@ -180,6 +188,10 @@ export class Archiver {
       Object.assign(progress, { restorableRevision: end.revision, restorableTime: end.timeMs });
       this.#onGap(
         `the cluster archived to ${progress.url} in between; use one --backup-to on all members`,
+      );
+    } else if (lacksWrites && lagMs() >= MOVE_GAP_MS_MIN) {
+      this.#onGap(
+        `the previous location, ${progress.url}, did not receive the last writes before the move`,
       );
     }
     const { encrypted, archivedIndex, snapshotTime, gapsTotal, lastGap } = progress;
@@ -228,6 +240,7 @@ export class Archiver {
       const frames = await this.#encoder.encode(id, {
         ...batch,
         runningMs,
+        idleMs: reportTiming(target.uploadIntervalMs).idleMs,
         previousStamp: previous?.stamp,
       });
       if (!this.#isCurrent) return;

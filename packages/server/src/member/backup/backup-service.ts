@@ -30,7 +30,7 @@ import { NONE_VALUE } from "../settings/backup-values.ts";
 import { readReplayTimes } from "./archive-maintenance.ts";
 import { Archiver } from "./archiver.ts";
 import { BackupStandby } from "./backup-standby.ts";
-import { describeMember, toBackupState } from "./backup-status.ts";
+import { describeMember, toBackupState, withoutTimeline } from "./backup-status.ts";
 import { checkArchive } from "./check-archive.ts";
 import { LagTracker } from "./lag-tracker.ts";
 import { FIXED_TIMING, reportTiming } from "./report-timing.ts";
@@ -138,18 +138,20 @@ export class BackupService {
 
   status(hasQuorum: boolean = this.#hasQuorum): BackupStatus {
     const { opened, deps } = this.#options;
-    const { record, timeline, lineage, progress } = this.#backup;
+    const { record, timeline, lineage, progress: reported } = this.#backup;
     const nowMs = deps.env.clock.monotonicMs();
     const [enabled, objection] = [this.#isEnabled, this.#objection];
+    const progress = enabled && timeline === undefined ? withoutTimeline(reported) : reported;
     const lagMs = enabled && this.#hasWork ? Math.max(1, this.#lag.lagMs(nowMs)) : 0;
     const { lagLimitMs } = reportTiming(progress.uploadIntervalMs);
-    const member = describeMember(this.#standby, this.isArchiver);
+    const member = describeMember(this.#standby, this.isArchiver && timeline !== undefined);
+    const hasArchiver = record.archiverId !== NONE && timeline !== undefined;
     const name = opened.state.cluster.member(record.archiverId)?.name;
     const state = toBackupState({
       progress,
       hasQuorum,
       isWaiting: objection !== undefined,
-      hasArchiver: record.archiverId !== NONE,
+      hasArchiver,
       isReportLate: record.sequence === this.#sequence && this.#isReportLate(nowMs),
       hasSnapshot: this.#hasSnapshot,
       isChecked: this.#isChecked,
@@ -158,7 +160,7 @@ export class BackupService {
     return BackupStatus.create({
       enabled,
       state: enabled ? state : BackupState.DISABLED,
-      archiver: record.archiverId === NONE ? "" : name || formatId(record.archiverId),
+      archiver: hasArchiver ? name || formatId(record.archiverId) : "",
       timeline: timeline?.id ?? "",
       lineage,
       lagMs,
@@ -328,7 +330,8 @@ export class BackupService {
     const catchUp = (): Promise<void> => this.#catchUp();
     const { env } = deps;
     const openSnapshot = (): Promise<BackupStream> => member.maintenance.backup();
-    const parts = { env, state: opened.state, target, unarchived, openSnapshot, catchUp };
+    const lagMs = (): number => this.#lag.lagMs(env.clock.monotonicMs());
+    const parts = { env, state: opened.state, target, unarchived, openSnapshot, catchUp, lagMs };
     this.#running = {
       key,
       timeline: timeline!.id,

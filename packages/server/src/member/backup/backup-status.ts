@@ -1,5 +1,5 @@
 /** Derives the parts of `BackupStatus` that are the responding member's own. */
-import { BackupMember, type BackupProgress, BackupState } from "@kvorum/proto";
+import { BackupMember, BackupProgress, BackupState } from "@kvorum/proto";
 import type { BackupStandby } from "./backup-standby.ts";
 
 export interface BackupEvidence {
@@ -24,6 +24,12 @@ export function toBackupState(evidence: BackupEvidence): BackupState {
   if (evidence.isChecked === false) return BackupState.UNCHECKED;
   if (evidence.isLagging) return BackupState.LAGGING;
   return evidence.isChecked === true ? BackupState.RESTORABLE : BackupState.UNREPORTED;
+}
+
+/** Returns the part of a report that still holds after a rescue has ended its timeline. */
+export function withoutTimeline(progress: BackupProgress): BackupProgress {
+  const { url, encrypted, gapsTotal, lastGap, uploadIntervalMs } = progress;
+  return BackupProgress.create({ url, encrypted, gapsTotal, lastGap, uploadIntervalMs });
 }
 
 /** Returns undefined if the member has no location. */

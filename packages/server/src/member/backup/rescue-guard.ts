@@ -30,16 +30,21 @@ export class RescueGuard {
   get objection(): string | undefined {
     const { url } = this.#store;
     if (this.#verdict === "silent") return undefined;
+    const paused = "archiving is paused after a rescue";
+    const command = "`kvorumctl config set backup-to URL`";
     if (this.#verdict === "in use") {
       return (
-        `this cluster was rescued, and another one still writes to ${url}; ` +
-        "choose a location with `kvorumctl config set backup-to URL`, or set it to none"
+        `${paused}, because another cluster has written to ${url} since; to resume, run ${command} ` +
+        "with a new location for a rehearsal, or with this one once the other cluster is gone"
       );
     }
+    const { error } = this.#task;
+    if (error !== undefined) return `${paused}, until the archive can be read: ${error}`;
+    const nowMs = this.#env.clock.monotonicMs();
+    const leftMs = (this.#first?.atMs ?? nowMs) + this.#waitMs - nowMs;
     return (
-      this.#task.error ??
-      `this cluster was rescued, and archives once no other has written to ${url} for ` +
-        `${Math.ceil(this.#waitMs / 1000)}s; to start at once, run \`kvorumctl config set backup-to URL\``
+      `${paused}, and resumes in ${Math.max(1, Math.ceil(leftMs / 1000))}s unless another cluster writes to ${url}; ` +
+      `to resume at once, run ${command}`
     );
   }
 

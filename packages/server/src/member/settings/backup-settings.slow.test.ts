@@ -161,6 +161,25 @@ scenario(
   },
 );
 
+for (const [name, faults] of [
+  ["fails", ARCHIVE_OUTAGE],
+  ["hangs", { ...NO_ARCHIVE_FAULTS, hang: 1 }],
+] as const) {
+  scenario(`leaving an archive that ${name} is a gap`, { "backup-to": A }, async (scene) => {
+    const { buckets, cluster } = scene;
+    await whenRestorable(scene, A);
+    const revision = cluster.api.currentRevision;
+    buckets.at(A).faults = faults;
+    await put(cluster.api, "a", "1");
+    await put(cluster.api, "a", "2");
+    await set(cluster, { "backup-to": B });
+    await whenRestorable(scene, B);
+    const { gapsTotal, lastGap } = cluster.status.progress!;
+    assert.deepEqual([gapsTotal, lastGap?.afterRevision], [1, revision]);
+    assert.match(lastGap!.reason, /previous location, s3:\/\/a,/);
+  });
+}
+
 scenario("a bad value changes nothing, and is not echoed", { "backup-to": A }, async (scene) => {
   const { world, buckets, cluster } = scene;
   await whenRestorable(scene, A);
@@ -235,7 +254,34 @@ async function rescue(scene: Scene): Promise<void> {
 scenario("a rescued cluster resumes its backup once the archive is silent", {}, async (scene) => {
   await rescue(scene);
   await scene.world.waitFor("the wait", () => scene.cluster.status.state === BackupState.WAITING);
+  await scene.world.clock.sleep(10_500);
+  const { archiver, progress } = scene.cluster.status;
+  const { restorableRevision, snapshotRevision, verifiedTime, url, error } = progress!;
+  assert.deepEqual(
+    [archiver, restorableRevision, snapshotRevision, verifiedTime, url],
+    ["", 0, 0, 0, A],
+  );
+  assert.match(error, /paused after a rescue, and resumes in 3\ds unless .*config set backup-to/);
   await whenRestorable(scene, A);
+});
+
+scenario("setting the same location ends the pause after a rescue", {}, async (scene) => {
+  const { world, cluster } = scene;
+  await rescue(scene);
+  await world.waitFor("the wait", () => cluster.status.state === BackupState.WAITING);
+  await set(cluster, { "backup-to": A });
+  await world.clock.sleep(10_000);
+  assert.equal(cluster.status.state, BackupState.RESTORABLE);
+});
+
+scenario("a restored cluster accepts the archive that it came from", {}, async (scene) => {
+  const { world, buckets, cluster } = scene;
+  await set(cluster, { "backup-to": A });
+  await whenRestorable(scene, A);
+  const restored = await world.startCluster(buckets.member());
+  await restored.restore(await saveSnapshot(cluster.api));
+  await set(restored, { "backup-to": A });
+  await whenRestorable({ ...scene, cluster: restored }, A);
 });
 
 scenario("a rescued copy stays out of an archive that is in use", {}, async (scene) => {
@@ -249,7 +295,7 @@ scenario("a rescued copy stays out of an archive that is in use", {}, async (sce
   objects.set(last.replace(/\/\d+-\d+-/, "/9000-9001-"), Buffer.alloc(1));
   await world.clock.sleep(100_000);
   assert.equal(written.length, writes);
-  assert.match(cluster.status.progress!.error, /another one still writes to s3:\/\/a/);
+  assert.match(cluster.status.progress!.error, /another cluster has written to s3:\/\/a/);
   await set(cluster, { "backup-to": B });
   await whenRestorable(scene, B);
 });

@@ -18,7 +18,8 @@ const POLL_MS = 200;
 /** Long enough for the archiver's retries, or for another member to take over. */
 const FAILURE_MS_MAX = 30_000;
 
-function findProblem({ archiver, progress }: BackupStatus): string | undefined {
+function findProblem({ state, archiver, progress }: BackupStatus): string | undefined {
+  if (state === BackupState.WAITING) return progress?.error;
   if (archiver === "") {
     return "the cluster has no archiver; start a member that has a backup location";
   }
