@@ -7,7 +7,7 @@ import type { ObjectStore } from "../object-store/object-store.ts";
 import { BadObjectError } from "./archive-error.ts";
 import type { Timeline } from "./catalog.ts";
 import { logDirectory, type Moment } from "./layout.ts";
-import { splitFrames } from "./log-frame.ts";
+import { type LogBatch, splitFrames } from "./log-frame.ts";
 import { LogObjects } from "./log-objects.ts";
 import { latest } from "./spans.ts";
 
@@ -32,7 +32,7 @@ export async function readEnd(
   store: ObjectStore,
   clock: Pick<Clock, "defer">,
   timeline: Timeline,
-): Promise<Moment | undefined> {
+): Promise<(Moment & Pick<LogBatch, "idleMs">) | undefined> {
   const { id, snapshots, logs } = timeline;
   const moments = [startOf(timeline) ?? [], snapshots].flat();
   const { index } = latest({ index: 0, revision: 0, timeMs: 0 }, logs);

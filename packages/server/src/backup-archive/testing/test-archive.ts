@@ -80,6 +80,11 @@ export class TestArchive {
     return new TimelineWriter(this, manifest.id, encryptor);
   }
 
+  /** Fires timers of up to ten seconds at once. Timeouts are longer. */
+  skipWaits(): void {
+    this.env.clock.setTimer = (ms, callback) => nodeClock.setTimer(ms > 10_000 ? ms : 0, callback);
+  }
+
   timelines(): Promise<Timeline[]> {
     return new Catalog(this.store).timelines();
   }

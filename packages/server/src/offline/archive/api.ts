@@ -126,6 +126,8 @@ export interface PlannedPrune {
   readonly isHeldBack: boolean;
   /** The archive as it will be afterward. */
   readonly remaining: readonly TimelineSummary[];
+  /** How long `execute` watches a timeline before it drops it. It rejects if a cluster writes there in that time. */
+  readonly watchMs: number;
   readonly execute: () => Promise<void>;
 }
 

@@ -98,6 +98,27 @@ test("a host whose clock is ahead prunes nothing from an archive without running
   assert.equal((await new TestReader(archive).reader.planPrune(WEEK)).isHeldBack, true);
 });
 
+test("a timeline that is in use is not dropped, whatever the clock says", async () => {
+  const { archive } = await archiveOf("s1 2-30 v1-30");
+  const copy = await archive.addTimeline({ id: SECOND_ID, clusterId: "c2", members: ["copy"] });
+  await copy.write("s20");
+  await copy.log({ ...batchOf(21, 30), idleMs: 600_000 });
+  archive.skipWaits();
+  const { reader } = new TestReader(archive);
+  const drop = { ...STRICTEST, dropTimeline: "2" };
+  for (const [skewMs, upload] of [
+    [DAY_MS, "31-40"],
+    [-DAY_MS, "41-50"],
+  ] as const) {
+    archive.nowMs = at(30).timeMs + skewMs;
+    const plan = await reader.planPrune(drop);
+    assert.equal(plan.watchMs, skewMs > 0 ? 610_000 : 40_000);
+    await copy.write(upload);
+    await assert.rejects(plan.execute(), /a cluster still writes to timeline 2+, so it was not/);
+  }
+  assert.deepEqual(await prune(archive, drop), ["1-30"]);
+});
+
 test("age goes by the running time, even if the archiver's clock was as wrong as the host's", async () => {
   const archive = new TestArchive();
   const writer = await archive.addTimeline({ runningMs: 0 });

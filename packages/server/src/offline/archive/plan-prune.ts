@@ -4,10 +4,11 @@ import {
   ambiguityError,
   type Branch,
   Branches,
+  endIndex,
   endMs,
   sharesMember,
 } from "../../backup-archive/branches.ts";
-import { findTimeline, type Timeline } from "../../backup-archive/catalog.ts";
+import { Catalog, findTimeline, type Timeline } from "../../backup-archive/catalog.ts";
 import { timelineDirectory } from "../../backup-archive/layout.ts";
 import {
   type AgedBranch,
@@ -21,11 +22,16 @@ import {
 } from "../../backup-archive/retention.ts";
 import { readEnd } from "../../backup-archive/running-time.ts";
 import { summarize } from "../../backup-archive/summary.ts";
+import { sleep } from "../../env/sleep.ts";
+import { FIXED_TIMING } from "../../member/backup/report-timing.ts";
 import type { PlannedPrune, PruneOptions } from "./api.ts";
 import type { ArchiveSource } from "./replay.ts";
 
 /** Even an idle cluster writes twice in this time. */
 const IN_USE_MS = 60_000;
+/** Covers a takeover and a slow upload. */
+const WATCH_MARGIN_MS = 10_000;
+const WATCH_POLL_MS = 5_000;
 
 export async function planPrune(
   source: ArchiveSource,
@@ -40,7 +46,9 @@ export async function planPrune(
     dropped === undefined
       ? await applyPolicy(source, all, options)
       : new Map([[dropped, planDrop(dropped)]]);
+  const watchMs = dropped === undefined ? 0 : await findWatchMs(source, all, dropped);
   return {
+    watchMs,
     timelines: [...prunings]
       .map(([timeline, pruning]) => describePruning(timeline, pruning))
       .filter(({ objects }) => objects > 0),
@@ -49,6 +57,7 @@ export async function planPrune(
       all.flatMap((each) => (prunings.has(each) ? (prunings.get(each)!.remaining ?? []) : each)),
     ),
     execute: async () => {
+      if (dropped !== undefined) await requireSilence(source, dropped, watchMs);
       for (const [{ id }, pruning] of prunings) {
         await executePruning(store, pruning);
         const beforeMs = dropped === undefined ? nowMs - UPLOAD_AGE_MS_MAX : nowMs;
@@ -125,6 +134,35 @@ function findDroppable(all: readonly Timeline[], options: PruneOptions, nowMs: n
     `no timeline besides ${timeline.id} has a verified backup, so it was not dropped; ` +
       'run "kvorumctl backup verify" on another one first',
   );
+}
+
+/** Only a current timeline can have a running cluster. */
+async function findWatchMs(
+  { store, deps }: ArchiveSource,
+  all: readonly Timeline[],
+  timeline: Timeline,
+): Promise<number> {
+  if (!new Branches(all).isCurrent(timeline)) return 0;
+  const end = await readEnd(store, deps.env.clock, timeline);
+  return (end?.idleMs ?? FIXED_TIMING.idleMs) + WATCH_MARGIN_MS;
+}
+
+/** The time of the last write proves nothing if this host's clock or the writer's is wrong. */
+async function requireSilence(
+  { store, deps }: ArchiveSource,
+  timeline: Timeline,
+  watchMs: number,
+): Promise<void> {
+  const catalog = new Catalog(store);
+  for (let waitedMs = 0; waitedMs < watchMs; waitedMs += WATCH_POLL_MS) {
+    await sleep(deps.env.clock, WATCH_POLL_MS);
+    if (endIndex(await catalog.timeline(timeline.id)) > endIndex(timeline)) {
+      throw new ArchiveError(
+        `a cluster still writes to timeline ${timeline.id}, so it was not dropped; ` +
+          "check that it is not production's, and stop its cluster",
+      );
+    }
+  }
 }
 
 function describePruning(

@@ -128,6 +128,7 @@ test("the only timeline with a verified chain cannot be dropped", async () => {
   await assert.rejects(drop("2"), /no timeline besides 2+ has a verified backup/);
   assert.deepEqual(await test.verify({ timeline: "1" }), []);
   await assert.rejects(drop("1"), /no timeline besides 1+ has a verified backup/);
+  archive.skipWaits();
   await (await drop("2")).execute();
   assert.ok((await archive.names()).every((name) => name.includes(FIRST_ID)));
 });

@@ -80,6 +80,10 @@ export const backupPrune: Command = async (context) => {
     }
     if (!isDryRun && plan.timelines.length > 0) {
       await confirm(context, plan);
+      if (plan.watchMs > 0) {
+        const seconds = Math.ceil(plan.watchMs / 1000);
+        io.err(`Waiting ${seconds}s to confirm that no cluster writes to the timeline\n`);
+      }
       const spinner = await openSpinner(io, `pruning ${archive.url}`);
       await plan.execute().finally(() => spinner.end());
     }
