@@ -41,7 +41,8 @@ test("neither a snapshot nor the archived log passes the location on", async () 
   const [saved, replayed] = [join(directory, "saved"), join(directory, "replayed")];
   await ctl.withEndpoints(cluster.member(0).endpoint).out("snapshot", "save", `${saved}.db`);
   await ctl.out("snapshot", "restore", `${saved}.db`, "--data-dir", saved);
-  await ctl.out("backup", "restore", "--from", ARCHIVE, "--data-dir", replayed);
+  const output = await ctl.out("backup", "restore", "--from", ARCHIVE, "--data-dir", replayed);
+  assert.match(output, /config set backup-to URL/);
   for (const dataDir of [saved, replayed]) {
     const files = readdirSync(dataDir, { recursive: true, withFileTypes: true });
     const contents = files.flatMap((file) =>

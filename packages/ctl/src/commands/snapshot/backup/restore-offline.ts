@@ -75,6 +75,8 @@ function nextSteps({ name, dataDir, walDir, initialCluster }: DataDirTarget): st
           "Restore the other members of --initial-cluster with the same --timeline and --to revision.",
         ]
       : ["Then add each of the other members:", "  kvorumctl member invite --name NAME"]),
+    "Backup settings from config set are not restored. Without --backup-to, set them again:",
+    "  kvorumctl config set backup-to URL",
   ];
 }
 
