@@ -72,8 +72,9 @@ test("a link reports whether TLS, the network or the peer's cluster is at fault"
     if (to === undefined) relay.close();
     one.transport.addPeer(2n, [url]);
     const initial = one.transport.links[0]!.error;
-    while (one.transport.links[0]!.error === initial)
+    while (one.transport.links[0]!.error === initial) {
       await new Promise((done) => setImmediate(done));
+    }
     const { error, errorKind } = one.transport.links[0]!;
     assert.equal(errorKind, expected, error);
   }

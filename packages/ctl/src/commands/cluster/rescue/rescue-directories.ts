@@ -41,8 +41,8 @@ function isAlreadyRecovered(
   { survivors: [newest, ...others] }: RecoverableData,
   archive: ArchiveComparison,
 ): boolean {
-  if (newest.hasInvitations || archive.state === "recoverable" || losesWrites(archive))
-    return false;
+  const isBehind = archive.state === "recoverable" || losesWrites(archive);
+  if (isBehind || newest.hasInvitations) return false;
   const isSingleMember = newest.members.length === 1 && newest.fenceReason === undefined;
   return isSingleMember && others.every(({ fenceReason }) => fenceReason !== undefined);
 }
