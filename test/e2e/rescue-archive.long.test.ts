@@ -83,7 +83,14 @@ test("after a live restore that the survivor missed, the printed command brings 
   const revision = await write(2);
   await write(3);
   const running = ctl.withEndpoints(others[0]!.endpoint);
-  await running.out("backup", "restore", "--live", "--yes", `--to=${revision}`);
+  await running.out(
+    "backup",
+    "restore",
+    "--live",
+    "--yes",
+    "--no-save-previous",
+    `--to=${revision}`,
+  );
   await write(1);
   const pairs = await readPairs(client);
   await lose();
@@ -100,7 +107,7 @@ test("after a live restore that the survivor missed, the printed command brings 
   assert.equal(archive.state, "ahead");
   await ctl.out(...rescue, "--yes", "--skip-archive");
   await survivor.start();
-  await ctl.out(...archive.restoreCommand!.split(" ").slice(1), "--yes");
+  await ctl.out(...archive.restoreCommand!.split(" ").slice(1), "--yes", "--no-save-previous");
   client.setEndpoints([survivor.endpoint]);
   assert.deepEqual(await readPairs(client), pairs);
 });
