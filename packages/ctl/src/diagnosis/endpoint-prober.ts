@@ -96,8 +96,9 @@ export class EndpointProber {
       return (await client.cluster.memberList({ ...options, linearizable: false })).members;
     });
     // Learners reject the RPC.
-    if ("missing" in list)
+    if ("missing" in list) {
       return valueOf(await this.#readReport(endpoint, { shouldRead: false }))?.members ?? list;
+    }
     // etcd's gRPC proxy lists proxies, without IDs.
     const isProxy = list.value.every(({ ID }) => ID === 0n);
     return isProxy ? { missing: "the endpoint is a proxy; use a member's address" } : list;

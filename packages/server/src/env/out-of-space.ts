@@ -13,3 +13,12 @@ export function isOutOfSpace(error: unknown): boolean {
     isOutOfSpace(error.cause)
   );
 }
+
+/** For writes that the next start can do without. */
+export async function ignoreNoSpace(work: Promise<void>): Promise<void> {
+  try {
+    await work;
+  } catch (error) {
+    if (!isOutOfSpace(error)) throw error;
+  }
+}

@@ -3,7 +3,7 @@
  * participating in Raft, and `ready` resolves once it can serve clients.
  */
 import type { EtcdStatus } from "@kvorum/proto";
-import { isOutOfSpace } from "../env/out-of-space.ts";
+import { ignoreNoSpace, isOutOfSpace } from "../env/out-of-space.ts";
 import { toError } from "../lib/error-code.ts";
 import { formatId } from "../membership/member.ts";
 import type { MetricFamily } from "../metrics/metric-family.ts";
@@ -328,6 +328,7 @@ export class Member {
     await snapshots.close();
     this.#opened.state.store.close();
     await backupStopped;
+    // On a full disk, the unwritten data is either in the WAL or not needed.
     if (!this.#hasFailed) await ignoreNoSpace(this.#persistState());
     await ignoreNoSpace(this.#opened.wal.close());
     await this.#opened.store.close();
@@ -485,15 +486,6 @@ export class Member {
       clock,
       log,
     });
-  }
-}
-
-/** Ignores ENOSPC during shutdown. The unwritten data is either in the WAL or not needed. */
-async function ignoreNoSpace(work: Promise<void>): Promise<void> {
-  try {
-    await work;
-  } catch (error) {
-    if (!isOutOfSpace(error)) throw error;
   }
 }
 
