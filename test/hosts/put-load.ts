@@ -7,6 +7,8 @@ import type { Host } from "./network.ts";
 
 const TICK_MS = 10;
 const VALUE_BYTES = 1024;
+/** Further puts are skipped, or the backlog on an overloaded host would grow until the run hangs. */
+const PENDING_MAX = 5000;
 const PAGE_KEYS = 2000;
 
 const keyOf = (n: number): string => `/app/${String(n).padStart(9, "0")}`;
@@ -39,7 +41,8 @@ export class PutLoad {
     let sent = 0;
     this.#timer = setInterval(() => {
       const due = ((performance.now() - startMs) * perSecond) / 1000;
-      while (sent < due) this.#put(sent++);
+      while (sent < due && this.#pending.size < PENDING_MAX) this.#put(sent++);
+      sent = Math.max(sent, Math.floor(due));
     }, TICK_MS);
   }
 

@@ -1,9 +1,24 @@
 import assert from "node:assert/strict";
+import { getEventListeners } from "node:events";
 import { describe, test } from "node:test";
 import { type EtcdError, EtcdErrors } from "@kvorum/proto";
 import { CallScope } from "./call-scope.ts";
 
 describe("CallScope", () => {
+  test("concurrent calls share one listener on a signal, which the last of them removes", () => {
+    const controller = new AbortController();
+    const { signal } = controller;
+    const notified: number[] = [];
+    const subscribe = (n: number) => new CallScope(0, signal).onAbort(() => notified.push(n));
+    subscribe(0)();
+    assert.equal(getEventListeners(signal, "abort").length, 0);
+    const [, unsubscribeSecond] = [1, 2, 3].map(subscribe);
+    assert.equal(getEventListeners(signal, "abort").length, 1);
+    unsubscribeSecond!();
+    controller.abort();
+    assert.deepEqual(notified, [1, 3]);
+  });
+
   test("expires at its deadline", async () => {
     const scope = new CallScope(1);
     await new Promise<void>((resolve) => scope.onEnd(resolve));

@@ -3,6 +3,26 @@ import { EtcdError, EtcdErrors } from "@kvorum/proto";
 /** The longest delay that Node's timers accept. */
 export const TIMER_MS_MAX: number = 2 ** 31 - 1;
 
+/** A signal searches its listeners linearly, so all calls that share one are notified through a single listener. */
+const listenersOf = new WeakMap<AbortSignal, Set<() => void>>();
+
+function notifyListeners(this: AbortSignal): void {
+  for (const listener of listenersOf.get(this) ?? []) listener();
+  listenersOf.delete(this);
+}
+
+function addAbortListener(signal: AbortSignal, listener: () => void): void {
+  if (signal.aborted) return;
+  listenersOf.set(signal, (listenersOf.get(signal) ?? new Set()).add(listener));
+  signal.addEventListener("abort", notifyListeners, { once: true });
+}
+
+function removeAbortListener(signal: AbortSignal, listener: () => void): void {
+  const listeners = listenersOf.get(signal);
+  listeners?.delete(listener);
+  if (listeners?.size === 0) signal.removeEventListener("abort", notifyListeners);
+}
+
 /**
  * The deadline and the abort signals of one call, shared by all its attempts, like Go's `context.Context`. The
  * signals are the caller's and the one that aborts when the client closes.
@@ -50,13 +70,9 @@ export class CallScope {
 
   /** Calls `listener` on abort. Returns a function that removes the listener. */
   onAbort(listener: () => void): () => void {
-    for (const signal of this.#signals) {
-      signal.addEventListener("abort", listener, { once: true });
-    }
+    for (const signal of this.#signals) addAbortListener(signal, listener);
     return () => {
-      for (const signal of this.#signals) {
-        signal.removeEventListener("abort", listener);
-      }
+      for (const signal of this.#signals) removeAbortListener(signal, listener);
     };
   }
 
