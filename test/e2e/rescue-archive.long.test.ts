@@ -54,7 +54,8 @@ test("archived writes are recovered with their revisions, and an invitation is r
 
   const refused = await ctl.run([...rescue, "--yes"]);
   assert.equal(refused.code, 1);
-  assert.match(refused.stdout, /holds up to 10 acknowledged writes that m0 lacks/);
+  assert.match(refused.stdout, /holds about 10 acknowledged writes that m0 lacks/);
+  assert.match(refused.stdout, /backup restore --live .* --identity FILE/);
   assert.match(refused.stderr, /^Error: nothing was changed.*--identity.*--skip-archive/);
 
   const identity = join(cluster.dir, "identity.txt");

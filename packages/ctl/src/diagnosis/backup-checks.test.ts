@@ -140,3 +140,10 @@ test("a member that is down, old or not yet tested is unknown", () => {
 test("a gap that a wrong clock dated in the future is not reported until then", () => {
   assert.equal(problems(backedUp({ lastGap: gap(-30 * 24) })), "");
 });
+
+test("doctor names a timeline that the cluster has diverged from, for a day", () => {
+  const diverged = (hours: number) =>
+    problems(backedUp({}, { divergedFrom: "a1", divergedTime: NOW - hours * HOUR_MS }));
+  assert.match(diverged(1), /^warning: timeline a1 may hold acknowledged writes/);
+  assert.equal(diverged(25), "");
+});

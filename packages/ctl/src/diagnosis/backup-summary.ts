@@ -3,6 +3,8 @@ import { BackupProgress, BackupState, type BackupStatus } from "@kvorum/proto";
 import { formatAge } from "../printers/format-age.ts";
 import { sanitize } from "./format-findings.ts";
 
+const DAY_MS = 86_400_000;
+
 /** Returns null for 0, which means never. */
 export const isoTime = (timeMs: number): string | null =>
   timeMs === 0 ? null : new Date(timeMs).toISOString();
@@ -23,14 +25,26 @@ export function formatState({ state }: BackupStatus): string | undefined {
   return state ? name?.toLowerCase().replace("_", "-") : undefined;
 }
 
-export function backupLine({ lagMs, progress }: BackupStatus, now: number): string {
+export function hasDivergedRecently({ divergedTime }: BackupStatus, now: number): boolean {
+  return divergedTime > 0 && Math.abs(now - divergedTime) < DAY_MS;
+}
+
+/** Returns undefined unless the cluster has left a timeline for another history. */
+export function formatDivergence({ divergedFrom }: BackupStatus): string | undefined {
+  if (divergedFrom === "") return undefined;
+  return `timeline ${sanitize(divergedFrom)} may hold acknowledged writes that this cluster lacks, as after reverting or copying disks`;
+}
+
+export function backupLine(status: BackupStatus, now: number): string {
+  const { lagMs, progress } = status;
   const { url, restorableRevision, verifiedTime } = progress ?? BackupProgress.create({});
   const parts = [
     restorableRevision === 0 ? "nothing restorable yet" : `revision ${restorableRevision}`,
     `lag ${formatLag(lagMs)}`,
     verifiedTime === 0 ? "not verified yet" : `verified ${formatAgo(verifiedTime, now)}`,
   ];
-  return `Backup${url === "" ? "" : ` to ${sanitize(url)}`}: ${parts.join(", ")}`;
+  const divergence = hasDivergedRecently(status, now) && formatDivergence(status);
+  return `Backup${url === "" ? "" : ` to ${sanitize(url)}`}: ${parts.join(", ")}${divergence ? `; ${divergence}` : ""}`;
 }
 
 /** Every field is always present, and is null if it has no value. */
@@ -47,6 +61,7 @@ export function backupJson(status: BackupStatus): Readonly<Record<string, unknow
     encrypted: progress.encrypted,
     timeline: status.timeline || null,
     lineage: status.lineage || null,
+    divergedFrom: status.divergedFrom || null,
     restorable: point(progress.restorableRevision, progress.restorableTime),
     lagMs: status.lagMs,
     lagLimitMs: status.lagLimitMs || null,

@@ -127,6 +127,9 @@ export interface BackupStatus {
   lagLimitMs: number;
   /** Absent if the responding member has no backup location. */
   member: BackupMember | undefined;
+  /** The timeline that the cluster has left because it holds another history, and when. Empty and 0 otherwise. */
+  divergedFrom: string;
+  divergedTime: number;
 }
 
 export const BackupStatus: MessageType<BackupStatus> = {
@@ -147,6 +150,8 @@ export const BackupStatus: MessageType<BackupStatus> = {
     { name: "state", localName: "state", number: 8, kind: "enum", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: BackupState },
     { name: "lag_limit_ms", localName: "lagLimitMs", number: 9, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "member", localName: "member", number: 10, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: BackupMember as MessageType<unknown>, enumType: undefined },
+    { name: "diverged_from", localName: "divergedFrom", number: 11, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "diverged_time", localName: "divergedTime", number: 12, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -162,6 +167,8 @@ function emptyBackupStatus(): BackupStatus {
     state: 0,
     lagLimitMs: 0,
     member: undefined,
+    divergedFrom: "",
+    divergedTime: 0,
   };
 }
 
@@ -180,6 +187,8 @@ function createBackupStatus(init?: Partial<BackupStatus>): BackupStatus {
     state: init.state ?? 0,
     lagLimitMs: init.lagLimitMs ?? 0,
     member: init.member,
+    divergedFrom: init.divergedFrom ?? "",
+    divergedTime: init.divergedTime ?? 0,
   };
 }
 
@@ -228,6 +237,14 @@ function writeBackupStatus(m: BackupStatus, w: BinaryWriter): void {
     writeBackupMember(m.member, w);
     w.join(mark);
   }
+  if (m.divergedFrom.length !== 0) {
+    w.byte(90);
+    w.string(m.divergedFrom);
+  }
+  if (m.divergedTime !== 0) {
+    w.byte(96);
+    w.uint64Number(m.divergedTime);
+  }
 }
 
 function readBackupStatus(r: BinaryReader, end: number, target?: BackupStatus): BackupStatus {
@@ -266,6 +283,12 @@ function readBackupStatus(r: BinaryReader, end: number, target?: BackupStatus): 
       case 82:
         m.member = readBackupMember(r, r.enter(), m.member);
         r.leave();
+        break;
+      case 90:
+        m.divergedFrom = r.string();
+        break;
+      case 96:
+        m.divergedTime = r.uint64Number();
         break;
       default:
         r.skip(tag);
@@ -1350,6 +1373,8 @@ export interface BackupTimeline {
   /** The timeline that a live restore ended, and its last revision. */
   replaces: string;
   replacedRevision: number;
+  /** True if the cluster left the parent because the archive held another history there. */
+  diverged: boolean;
 }
 
 export const BackupTimeline: MessageType<BackupTimeline> = {
@@ -1367,6 +1392,7 @@ export const BackupTimeline: MessageType<BackupTimeline> = {
     { name: "start_time", localName: "startTime", number: 5, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "replaces", localName: "replaces", number: 6, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "replaced_revision", localName: "replacedRevision", number: 7, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "diverged", localName: "diverged", number: 8, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -1379,6 +1405,7 @@ function emptyBackupTimeline(): BackupTimeline {
     startTime: 0,
     replaces: "",
     replacedRevision: 0,
+    diverged: false,
   };
 }
 
@@ -1394,6 +1421,7 @@ function createBackupTimeline(init?: Partial<BackupTimeline>): BackupTimeline {
     startTime: init.startTime ?? 0,
     replaces: init.replaces ?? "",
     replacedRevision: init.replacedRevision ?? 0,
+    diverged: init.diverged ?? false,
   };
 }
 
@@ -1426,6 +1454,10 @@ function writeBackupTimeline(m: BackupTimeline, w: BinaryWriter): void {
     w.byte(56);
     w.uint64Number(m.replacedRevision);
   }
+  if (m.diverged) {
+    w.byte(64);
+    w.bool(m.diverged);
+  }
 }
 
 function readBackupTimeline(r: BinaryReader, end: number, target?: BackupTimeline): BackupTimeline {
@@ -1453,6 +1485,9 @@ function readBackupTimeline(r: BinaryReader, end: number, target?: BackupTimelin
         break;
       case 56:
         m.replacedRevision = r.uint64Number();
+        break;
+      case 64:
+        m.diverged = r.bool();
         break;
       default:
         r.skip(tag);

@@ -2,6 +2,7 @@
 import { BackupProgress, BackupState, type BackupStatus } from "@kvorum/proto";
 import { formatAge } from "../../printers/format-age.ts";
 import { examineMembers, findBackupView } from "../backup-members.ts";
+import { formatDivergence, hasDivergedRecently } from "../backup-summary.ts";
 import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
 import { processStartTime } from "../metrics.ts";
 import {
@@ -186,7 +187,8 @@ export const backups: Check = { name: "backups", examine: examineBackups };
 
 function examineBackups(state: ClusterState): readonly (Finding | Gap)[] {
   // The archive check reports whether continuous backup works.
-  if (findBackupStatus(state) !== undefined) return [];
+  const status = findBackupStatus(state);
+  if (status !== undefined) return examineDivergence(status, state);
   const responsive = responsiveMembers(state).map(([member]) => member);
   if (responsive.length < state.members.length) {
     return [gap("a member that is down may have served a backup")];
@@ -208,6 +210,20 @@ function examineBackups(state: ClusterState): readonly (Finding | Gap)[] {
     "if you use another backup method: kvorumctl doctor --skip backups",
   ];
   return [{ where: CLUSTER, severity: "warning", problem, since: latestPossible, next }];
+}
+
+/** The archive is the only evidence if all disks were reverted. */
+function examineDivergence(status: BackupStatus, state: ClusterState): readonly Finding[] {
+  const endpoint = responsiveMembers(state)[0]?.[0].endpoint;
+  const problem = formatDivergence(status);
+  if (problem === undefined || !hasDivergedRecently(status, state.now)) return [];
+  const next = [
+    "compare the two, before retention removes it:",
+    `kvorumctl backup restore --timeline ${status.divergedFrom} --output other.db`,
+    `kvorumctl snapshot save cluster.db --endpoints=${endpoint}`,
+    "kvorumctl diff cluster.db other.db",
+  ];
+  return [{ where: CLUSTER, severity: "warning", problem, since: status.divergedTime, next }];
 }
 
 function supportsContinuousBackup({ about }: MemberState): boolean {

@@ -137,7 +137,8 @@ export class BackupStore {
     this.#save({ sequence: previous.sequence + 1, archiverId, claimIndex, progress, timelines });
     if (id === "") return;
     const { lineage = id, timeline: parent = "" } = this.#origin ?? {};
-    this.#restart({ id, lineage, parent, startIndex: index, startTime: timeMs });
+    const diverged = previous.timelines.length > 0;
+    this.#restart({ id, lineage, parent, diverged, startIndex: index, startTime: timeMs });
   }
 
   /**

@@ -69,6 +69,7 @@ for (const [name, backup, hasStamps] of [
       const plan = planRestore(await world.timelines(), {});
       assert.deepEqual([plan.timeline.id, plan.after.revision], [cluster.status.timeline, 21]);
       assert.notEqual(plan.snapshot.stamp, undefined);
+      assert.equal(cluster.status.divergedFrom, timeline);
     }));
 
   test(`an upload that was never reported keeps the timeline, ${name}`, (t) =>
@@ -86,7 +87,7 @@ for (const [name, backup, hasStamps] of [
       assert.equal(cluster.status.progress!.restorableRevision, 1);
       world.archive.faults = NO_ARCHIVE_FAULTS;
       await cluster.whenArchived();
-      assert.equal(cluster.status.timeline, timeline);
+      assert.deepEqual([cluster.status.timeline, cluster.status.divergedFrom], [timeline, ""]);
     }));
 }
 

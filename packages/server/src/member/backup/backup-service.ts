@@ -162,6 +162,10 @@ export class BackupService {
       state: enabled ? state : BackupState.DISABLED,
       archiver: hasArchiver ? name || formatId(record.archiverId) : "",
       timeline: timeline?.id ?? "",
+      ...(timeline?.diverged && {
+        divergedFrom: timeline.parent,
+        divergedTime: timeline.startTime,
+      }),
       lineage,
       lagMs,
       lagLimitMs,

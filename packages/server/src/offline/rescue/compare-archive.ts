@@ -41,6 +41,8 @@ export interface ArchiveComparison {
   /** Exact if `recoverable`. If `ahead`, the number of revisions beyond the survivor's applied one. */
   readonly missingWrites?: number;
   readonly reason?: string;
+  /** True if restoring the timeline needs an identity. */
+  readonly encrypted?: boolean;
   /** The cluster's timelines on other branches, as after reverted disks or a rehearsal. They were not compared. */
   readonly otherTimelines?: readonly string[];
 }
@@ -83,13 +85,15 @@ async function compare(source: ArchiveSource, survivor: Survivor): Promise<Archi
   if (successor !== undefined) {
     const reason = `the cluster went on in timeline ${successor.id}`;
     const { revision } = endOf(successor);
-    return { comparison: { state: "diverged", url, timeline: successor.id, revision, reason } };
+    const found = { url, timeline: successor.id, revision, ...describeEncryption(successor) };
+    return { comparison: { state: "diverged", ...found, reason } };
   }
   const { revision } = endOf(timeline);
   const found = {
     url,
     timeline: timeline.id,
     revision,
+    ...describeEncryption(timeline),
     ...(others.length > 0 && { otherTimelines: others }),
   };
   try {
@@ -130,6 +134,10 @@ function findOtherBranches(
   );
   const successor = others.findLast((branch) => own && branches.predecessors(branch).includes(own));
   return { successor: successor?.head, others: others.map(({ head }) => head.id) };
+}
+
+function describeEncryption({ snapshots }: Timeline): Pick<ArchiveComparison, "encrypted"> {
+  return snapshots.some(({ recipients }) => recipients.length > 0) ? { encrypted: true } : {};
 }
 
 function endOf({ snapshots, logs }: Timeline): Position {

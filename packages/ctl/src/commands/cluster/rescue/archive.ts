@@ -112,7 +112,7 @@ function describeState(
       ];
     case "ahead":
       return [
-        `${archive} holds up to ${writes}.`,
+        `${archive} holds about ${writes}.`,
         ...(cause === "" ? [] : [`The rescue cannot recover them: ${cause}.`]),
       ];
     case "diverged":
@@ -129,10 +129,10 @@ export function losesWrites({ state }: ArchiveComparison): boolean {
 }
 
 export function restoreCommand(
-  { url = "", timeline = "" }: ArchiveComparison,
+  { url = "", timeline = "", encrypted = false }: ArchiveComparison,
   identity: string,
 ): string {
   const words = ["--live", "--from", url, "--timeline", timeline];
-  if (identity !== "") words.push("--identity", identity);
+  if (identity !== "" || encrypted) words.push("--identity", identity || "FILE");
   return sanitize(`kvorumctl backup restore ${words.map(shellQuote).join(" ")}`);
 }

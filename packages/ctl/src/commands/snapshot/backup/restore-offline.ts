@@ -76,7 +76,7 @@ function nextSteps({ name, dataDir, walDir, initialCluster }: DataDirTarget): st
         ]
       : ["Then add each of the other members:", "  kvorumctl member invite --name NAME"]),
     "Backup settings from config set are not restored. Without --backup-to, set them again:",
-    "  kvorumctl config set backup-to URL",
+    "  kvorumctl config set backup-to URL    # for an encrypted archive, add: backup-recipients KEYS",
   ];
 }
 

@@ -3,7 +3,12 @@ import { BackupProgress, BackupState, type BackupStatus } from "@kvorum/proto";
 import type { Command } from "../../../command.ts";
 import { SilentExit } from "../../../ctl-error.ts";
 import { examineMembers, membersJson } from "../../../diagnosis/backup-members.ts";
-import { backupJson, formatAgo, formatLag } from "../../../diagnosis/backup-summary.ts";
+import {
+  backupJson,
+  formatAgo,
+  formatDivergence,
+  formatLag,
+} from "../../../diagnosis/backup-summary.ts";
 import {
   archive,
   ENABLE_STEP,
@@ -50,11 +55,13 @@ function statusRows(status: BackupStatus, now: number): string[][] {
     lastGap && lastGap.afterRevision > 0
       ? `, the last after ${formatPoint(lastGap.afterRevision, lastGap.afterTime)}`
       : "";
+  const divergence = formatDivergence(status);
   const restorable = point(progress.restorableRevision, progress.restorableTime);
   return [
     ["Archiver", status.archiver || "none"],
     ["Archive", url === "" ? "-" : `${url} (${encrypted ? "encrypted" : "not encrypted"})`],
     ["Timeline", status.timeline || "-"],
+    ...(divergence ? [["Diverged", `${time(status.divergedTime)}: ${divergence}`]] : []),
     ["Restorable to", UNCONFIRMED.has(status.state) ? `${restorable} (not confirmed)` : restorable],
     ["Lag", status.enabled ? formatLag(status.lagMs) : "-"],
     ["Last snapshot", point(progress.snapshotRevision, progress.snapshotTime)],

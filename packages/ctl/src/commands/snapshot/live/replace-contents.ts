@@ -67,6 +67,8 @@ export interface LiveOutcome {
 }
 
 const UNSUPPORTED = "--live requires Kvorum 0.3.0 or later on all members";
+const LOCKS_WARNING =
+  "Locks and elections are replaced too. Their holders may not notice before they next renew their leases.";
 /** The WAL, the staged file and the second store, with the storage engine's overhead. */
 const DISK_FACTOR = 3.5;
 
@@ -138,6 +140,7 @@ function describeEffects(live: LiveRestore, plan: LivePlan): string[] {
       ? "Members, settings, users and roles are kept."
       : "Members, settings and the credentials of root and the caller are kept. Other users and roles come from the backup.",
     "The key history is cleared, all tokens are invalidated, and watches end as compacted.",
+    LOCKS_WARNING,
     previousFile === undefined
       ? "The current state is NOT saved."
       : `The current state is first saved to ${previousFile}.`,
@@ -293,6 +296,7 @@ export function liveReport(
   const lines = [
     `Restored ${description}, into the running cluster`,
     `Its revision went from ${outcome.previousRevision} to ${outcome.revision}, marked compacted so that watchers list again.`,
+    LOCKS_WARNING,
     ...formatEffects(effects),
     ...describeUnchecked(plan),
   ];
