@@ -1,5 +1,6 @@
 /** Checks that the cluster is backed up, continuously or by saved snapshots. */
 import { BackupProgress, BackupState, type BackupStatus } from "@kvorum/proto";
+import { shellQuote } from "../../io/shell-quote.ts";
 import { formatAge } from "../../printers/format-age.ts";
 import { examineMembers, findBackupView } from "../backup-members.ts";
 import { formatDivergence, hasDivergedRecently } from "../backup-summary.ts";
@@ -217,9 +218,11 @@ function examineDivergence(status: BackupStatus, state: ClusterState): readonly 
   const endpoint = responsiveMembers(state)[0]?.[0].endpoint;
   const problem = formatDivergence(status);
   if (problem === undefined || !hasDivergedRecently(status, state.now)) return [];
+  const { url = "", encrypted = false } = status.progress ?? {};
+  const source = `--from ${shellQuote(url)}${encrypted ? " --identity FILE" : ""}`;
   const next = [
     "compare the two, before retention removes it:",
-    `kvorumctl backup restore --timeline ${status.divergedFrom} --output other.db`,
+    `kvorumctl backup restore ${source} --timeline ${status.divergedFrom} --output other.db`,
     `kvorumctl snapshot save cluster.db --endpoints=${endpoint}`,
     "kvorumctl diff cluster.db other.db",
   ];
