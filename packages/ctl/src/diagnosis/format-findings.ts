@@ -1,4 +1,4 @@
-/** Formats findings as text, at most 80 columns wide, and as JSON. */
+/** Formats findings as text that is wrapped at 80 columns, and as JSON. */
 import type { Style } from "../io/style.ts";
 import { formatKey } from "../printers/format-key.ts";
 import { formatTime } from "../printers/wall-time.ts";
@@ -13,17 +13,28 @@ const STEP_INDENT = "    ";
 /** Escapes control characters and line breaks, because names and addresses come from the cluster. */
 export const sanitize = (text: string): string => formatKey(Buffer.from(text));
 
-/** Wraps text at spaces. Continuation lines start with `indent`. */
-function wrapText(text: string, indent: string, first = ""): string[] {
+/** Continuation lines start with `indent`. */
+function wrapWords(words: readonly string[], indent: string, first = ""): string[] {
   const lines: string[] = [];
   let line = first;
-  for (const word of text.split(" ")) {
+  for (const word of words) {
     const extended = line.trim() === "" ? line + word : `${line} ${word}`;
     const fits = displayWidth(extended) <= COLUMNS || line.trim() === "";
     if (!fits) lines.push(line);
     line = fits ? extended : indent + word;
   }
   return [...lines, line];
+}
+
+const wrapText = (text: string, indent: string): string[] => wrapWords(text.split(" "), indent);
+
+const TRAILING_COMMAND = /^(?:(.*?:) )?(kvorumctl .*)$/;
+
+/** Keeps a command on one line, so that it can be pasted. */
+function wrapStep(step: string): string[] {
+  const [, prose, command] = TRAILING_COMMAND.exec(step) ?? [];
+  const words = command === undefined ? step.split(" ") : [...(prose?.split(" ") ?? []), command];
+  return wrapWords(words, STEP_INDENT, STEP_INDENT);
 }
 
 function findingLines(
@@ -34,7 +45,7 @@ function findingLines(
   const time = since === undefined ? "" : ` (since ${formatTime(since)})`;
   const [first = "", ...rest] = wrapText(`${name}: ${sanitize(problem)}${time}`, "  ");
   const highlight = severity === "critical" ? bad : strong;
-  const steps = next.flatMap((step) => wrapText(sanitize(step), STEP_INDENT, STEP_INDENT));
+  const steps = next.flatMap((step) => wrapStep(sanitize(step)));
   return [highlight(name) + first.slice(name.length), ...rest, ...steps];
 }
 

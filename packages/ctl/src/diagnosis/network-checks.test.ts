@@ -205,3 +205,11 @@ test("replacement is not suggested while the running voters have no leader", () 
   assert.match(problems(state).join("\n"), /^m3: down: connection refused$/m);
   assert.doesNotMatch(steps(state), /member replace/);
 });
+
+test("a command in a step is never wrapped", () => {
+  const command = `kvorumctl backup restore --from s3://${"b".repeat(50)} --output other.db`;
+  const next = [command, `or: ${command}`];
+  const finding = { check: "", where: "m1", severity: "warning", problem: "a", next } as const;
+  const lines = diagnosisLines({ findings: [finding], gaps: [] }, unstyled);
+  assert.deepEqual(lines.slice(1), [`    ${command}`, "    or:", `    ${command}`]);
+});
