@@ -55,3 +55,7 @@ test("equal values in files from two clusters are not reported", async () => {
   ];
   assert.deepEqual(await diff(one, other), ["b: 1, 2"]);
 });
+
+test("the record of a revision bump is not a key", async () => {
+  assert.deepEqual(await diff([], [createEntry(1_000_000, "", "")]), []);
+});

@@ -29,6 +29,8 @@ async function readLatestVersions(source: RandomAccessSource): Promise<Map<strin
   await walkSnapshot(source, (bucket, { key, value }) => {
     if (bucket !== BUCKET_NAME.key) return;
     const userKey = bytesToKey(KeyValue.decode(value).key);
+    // A revision bump is recorded as a version of the empty key, which no client can write.
+    if (userKey === "") return;
     if (isTombstoneKey(key)) latest.delete(userKey);
     else latest.set(userKey, { revisionKey: bytesToKey(key), checksum: crc32c(value) });
   });
