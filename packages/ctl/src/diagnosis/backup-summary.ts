@@ -1,9 +1,8 @@
 /** Formats the state of continuous backup for `status` and `backup status`. */
 import { BackupProgress, BackupState, type BackupStatus } from "@kvorum/proto";
 import { formatAge } from "../printers/format-age.ts";
+import { formatDivergence, hasDivergedRecently } from "./checks/backups.ts";
 import { sanitize } from "./format-findings.ts";
-
-const DAY_MS = 86_400_000;
 
 /** Returns null for 0, which means never. */
 export const isoTime = (timeMs: number): string | null =>
@@ -25,16 +24,6 @@ export function formatState({ state }: BackupStatus): string | undefined {
   return state ? name?.toLowerCase().replace("_", "-") : undefined;
 }
 
-export function hasDivergedRecently({ divergedTime }: BackupStatus, now: number): boolean {
-  return divergedTime > 0 && Math.abs(now - divergedTime) < DAY_MS;
-}
-
-/** Returns undefined unless the cluster has left a timeline for another history. */
-export function formatDivergence({ divergedFrom }: BackupStatus): string | undefined {
-  if (divergedFrom === "") return undefined;
-  return `timeline ${sanitize(divergedFrom)} may hold acknowledged writes that this cluster lacks, as after reverting or copying disks`;
-}
-
 export function backupLine(status: BackupStatus, now: number): string {
   const { lagMs, progress } = status;
   const { url, restorableRevision, verifiedTime } = progress ?? BackupProgress.create({});
@@ -44,7 +33,7 @@ export function backupLine(status: BackupStatus, now: number): string {
     verifiedTime === 0 ? "not verified yet" : `verified ${formatAgo(verifiedTime, now)}`,
   ];
   const divergence = hasDivergedRecently(status, now) && formatDivergence(status);
-  return `Backup${url === "" ? "" : ` to ${sanitize(url)}`}: ${parts.join(", ")}${divergence ? `; ${divergence}` : ""}`;
+  return `Backup${url === "" ? "" : ` to ${sanitize(url)}`}: ${parts.join(", ")}${divergence ? `; ${sanitize(divergence)}` : ""}`;
 }
 
 /** Every field is always present, and is null if it has no value. */

@@ -3,7 +3,6 @@ import { BackupProgress, BackupState, type BackupStatus } from "@kvorum/proto";
 import { shellQuote } from "../../io/shell-quote.ts";
 import { formatAge } from "../../printers/format-age.ts";
 import { examineMembers, findBackupView } from "../backup-members.ts";
-import { formatDivergence, hasDivergedRecently } from "../backup-summary.ts";
 import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
 import { processStartTime } from "../metrics.ts";
 import {
@@ -211,6 +210,16 @@ function examineBackups(state: ClusterState): readonly (Finding | Gap)[] {
     "if you use another backup method: kvorumctl doctor --skip backups",
   ];
   return [{ where: CLUSTER, severity: "warning", problem, since: latestPossible, next }];
+}
+
+export function hasDivergedRecently({ divergedTime }: BackupStatus, now: number): boolean {
+  return divergedTime > 0 && Math.abs(now - divergedTime) < DAY_MS;
+}
+
+/** Returns undefined unless the cluster has left a timeline for another history. */
+export function formatDivergence({ divergedFrom }: BackupStatus): string | undefined {
+  if (divergedFrom === "") return undefined;
+  return `timeline ${divergedFrom} may hold acknowledged writes that this cluster lacks, as after reverting or copying disks`;
 }
 
 /** The archive is the only evidence if all disks were reverted. */

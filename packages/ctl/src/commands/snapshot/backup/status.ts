@@ -3,17 +3,13 @@ import { BackupProgress, BackupState, type BackupStatus } from "@kvorum/proto";
 import type { Command } from "../../../command.ts";
 import { SilentExit } from "../../../ctl-error.ts";
 import { examineMembers, membersJson } from "../../../diagnosis/backup-members.ts";
-import {
-  backupJson,
-  formatAgo,
-  formatDivergence,
-  formatLag,
-} from "../../../diagnosis/backup-summary.ts";
+import { backupJson, formatAgo, formatLag } from "../../../diagnosis/backup-summary.ts";
 import {
   archive,
   ENABLE_STEP,
   examineArchive,
   findBackupStatus,
+  formatDivergence,
 } from "../../../diagnosis/checks/backups.ts";
 import { openCollector } from "../../../diagnosis/collect.ts";
 import { diagnose } from "../../../diagnosis/diagnose.ts";
