@@ -36,7 +36,8 @@ if (unknownTier !== undefined) {
 }
 const isCoreOnly = options.tiers === "core" && filters.length === 0;
 const isLong = tiers.includes("long");
-const CONCURRENCY = Number(process.env["KVORUM_TEST_CONCURRENCY"] ?? 2);
+/** Most suites spend much of their time waiting for elections and leases, so two cores carry three of them. */
+const CONCURRENCY = Number(process.env["KVORUM_TEST_CONCURRENCY"] ?? (isLong ? 2 : 3));
 
 const outcomes: Outcome[] = [];
 

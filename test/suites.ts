@@ -80,7 +80,6 @@ const STRESS = [
 /** The longest suites start first, so that none of them runs alone at the end. */
 const LONGEST = [
   "unit",
-  "soak/",
   "ctl/bulk",
   "upgrade/",
   "e2e/auth.",
@@ -98,7 +97,7 @@ const LONGEST = [
 
 /** In one process, the unit tests would come close to a suite's time limit on a slow machine. */
 function unitShards(name: string, ...flags: string[]): Suite[] {
-  return ["1/2", "2/2"].map((shard) => ({
+  return ["1/3", "2/3", "3/3"].map((shard) => ({
     name: `${name} ${shard}`,
     script: ["test/unit.ts", ...flags, `--shard=${shard}`],
   }));

@@ -15,7 +15,7 @@ import { type Keys, type Result, startBulkCluster } from "./bulk-cluster.ts";
 import { type Command, Model } from "./bulk-model.ts";
 
 const { SEED, KVORUM_TEST_LONG } = process.env;
-const SEEDS = SEED ? [Number(SEED)] : KVORUM_TEST_LONG ? [1, 2, 3, 4, 5, 6] : [1];
+const SEEDS = SEED ? [Number(SEED)] : KVORUM_TEST_LONG ? [1, 2, 3, 4, 5, 6] : [1, 2];
 const COMMAND_COUNT = 50;
 
 const { client, ctl, out, bash, command, read } = await startBulkCluster({
