@@ -36,8 +36,7 @@ if (unknownTier !== undefined) {
 }
 const isCoreOnly = options.tiers === "core" && filters.length === 0;
 const isLong = tiers.includes("long");
-/** Most suites spend much of their time waiting for elections and leases, so two cores carry three of them. */
-const CONCURRENCY = Number(process.env["KVORUM_TEST_CONCURRENCY"] ?? (isLong ? 2 : 3));
+const CONCURRENCY = Number(process.env["KVORUM_TEST_CONCURRENCY"] ?? 2);
 
 const outcomes: Outcome[] = [];
 

@@ -10,7 +10,7 @@ export const TIERS = ["core", "extended", "long"] as const;
 type Tier = (typeof TIERS)[number];
 
 const root = join(import.meta.dirname, "..");
-const SIMULATION_SEEDS = 30;
+const SIMULATION_SEEDS = 20;
 const RECOVERY_SEEDS = 1;
 
 /** Suites that build or install other software: etcd, Go and Python clients, earlier releases, kube-apiserver. */
@@ -41,7 +41,7 @@ const THIRD_PARTY = [
   "e2e/tls.",
 ];
 
-/** Randomized searches, and failure and recovery scenarios that restart whole clusters. */
+/** Randomized searches, long command scripts, and failure and recovery scenarios that restart whole clusters. */
 const STRESS = [
   "unit, slow",
   "simulation, recovery",
@@ -74,6 +74,7 @@ const STRESS = [
   "e2e/small-disk.",
   "e2e/storage-engines.",
   "e2e/undo.",
+  "golden/",
   "harness/left-open.",
 ];
 

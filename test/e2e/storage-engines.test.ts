@@ -42,6 +42,7 @@ async function enginesInStatus(ctl: Ctl): Promise<Record<string, string>> {
 describe("a cluster of both engines", { skip }, () => {
   const ENGINES = { m0: "leveldb", m1: "rocksdb", m2: "rocksdb" };
   const LONG_NAMES = [5000, 32_000].flatMap((n) => ["a", "b"].map((end) => "r".repeat(n) + end));
+  const SNAPSHOT_ROUNDS_MAX = 5;
   let cluster: Cluster;
   let ctl: Ctl;
   let root: Client;
@@ -107,12 +108,13 @@ describe("a cluster of both engines", { skip }, () => {
 
   test("a member that receives a snapshot keeps its engine", async () => {
     for (const lagging of cluster.members.slice(0, 2)) {
-      await lagging.stop();
-      await churn(cluster.member(2));
-      await cluster.member(2).stop();
-      await cluster.member(2).start();
-      await lagging.start();
-      await lagging.waitForLog("applied snapshot");
+      // The leader releases its log at a checkpoint. Until then, the member catches up without a snapshot.
+      for (let round = 1; !lagging.hasLogged("applied snapshot"); round++) {
+        assert.ok(round <= SNAPSHOT_ROUNDS_MAX, `${lagging.name} received no snapshot`);
+        await lagging.stop();
+        for (let burst = 0; burst <= round; burst++) await churn(cluster.member(2));
+        await lagging.start();
+      }
     }
     assert.deepEqual(await enginesInStatus(ctl), ENGINES);
     await assertEqualHashes();
