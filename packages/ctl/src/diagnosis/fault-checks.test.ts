@@ -76,3 +76,16 @@ test("a cluster is healthy only if every member was heard from", () => {
     assert.deepEqual([diagnosis.findings, isHealthy(diagnosis)], [[], false]);
   }
 });
+
+test("a member behind a load balancer is healthy only if its relayed report is", () => {
+  const isWell = (details: object, readError?: string): boolean => {
+    const about = { ...reporting(2).about!, ...details };
+    const relayed = { status: memberStatus(2), about, isReady: true, readError };
+    const hidden = member(2, { status: { missing: "shared URL", kind: "otherMember" }, relayed });
+    return isHealthy(diagnose(cluster([reporting(1), hidden]), QUICK_CHECKS));
+  };
+  assert.equal(isWell({}), true);
+  assert.equal(isWell({}, "no response"), false);
+  assert.equal(isWell({ divergence: { isStopped: false, peers: [] } }), false);
+  assert.equal(isWell({ health: { ...HEALTHY, lowDiskBytes: 1 } }), false);
+});

@@ -96,6 +96,8 @@ function examineMember(member: MemberState, state: ClusterState): (Finding | Gap
 function findRelayedFault({ about, isReady, readError }: RelayedReport): string | undefined {
   const [fault] = about?.health?.faults ?? [];
   if (fault !== undefined) return formatFault(fault);
+  if (about?.divergence !== undefined) return "its history differs from another member's";
+  if (about?.health?.lowDiskBytes !== undefined) return "its disk is nearly full";
   if (!isReady) return "has started, but serves no clients yet";
   if (readError !== undefined) return `linearizable reads fail: ${readError}`;
   return about?.health?.corruptRecords ? "has corrupt records" : undefined;
