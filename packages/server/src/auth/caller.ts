@@ -1,9 +1,11 @@
-/** Identifies the connection a request arrived on, for key history. It grants no permissions. */
+/** Identifies the connection a request arrived on, for key history and scheduling. It grants no permissions. */
 export interface ClientIdentity {
   /** IP address; empty if unknown. */
   readonly address: string;
   /** The common name in the client's certificate; empty if there is none, or if the client has authenticated. */
   readonly name: string;
+  /** Numbers the connection within this process, for fair scheduling. It is not replicated. */
+  readonly connection?: number | undefined;
 }
 
 /** The identity behind a request, as known to the member that received it. */
