@@ -45,8 +45,15 @@ export interface ProposalsOptions {
   readonly timeoutError: (startMs: number) => EtcdError;
 }
 
+export interface SubmitOptions {
+  /** See `PendingProposal`. */
+  readonly asLeader?: boolean;
+  /** The estimated number of keys that applying the entry visits. */
+  readonly cost?: number;
+}
+
 const NO_DATA = new Uint8Array(0);
-const DEFAULT_SUBMIT_OPTIONS = { asLeader: false };
+const DEFAULT_SUBMIT_OPTIONS: SubmitOptions = {};
 const PENDING_BYTES_MAX = 256 * 1024 * 1024;
 const PENDING_MAX = 65_536;
 /** Slots reserved for lease revocations, so that an overloaded cluster can still delete expired keys. */
@@ -83,7 +90,7 @@ export class Proposals {
     kind: K,
     message: RaftRequestKinds[K]["message"],
     caller: Caller,
-    options: { readonly asLeader: boolean } = DEFAULT_SUBMIT_OPTIONS,
+    options: SubmitOptions = DEFAULT_SUBMIT_OPTIONS,
   ): Reply<RaftRequestKinds[K]["response"]> {
     const id = this.#options.ids.next();
     const timeMs = Math.floor(this.#options.clock.wallMs());
@@ -96,7 +103,7 @@ export class Proposals {
     if (rejection !== undefined) return Reply.rejected(EtcdError.from(rejection));
     const reply = new Reply<ApplyResponse | undefined>();
     const deadlineMs = this.#deadlineMs();
-    this.#enqueue({ id, data, request, deadlineMs, asLeader: options.asLeader, reply });
+    this.#enqueue({ id, data, request, deadlineMs, asLeader: options.asLeader === true, reply });
     return reply as Reply<RaftRequestKinds[K]["response"]>;
   }
 
