@@ -3,6 +3,7 @@ import { Namespace } from "./namespace.ts";
 import { ClusterClient } from "./rpc/cluster-client.ts";
 import { BackupClient } from "./rpc/backup-client.ts";
 import { MaintenanceClient } from "./rpc/maintenance-client.ts";
+import { TrafficClient } from "./rpc/traffic-client.ts";
 import { Invoker } from "./transport/invoker.ts";
 import type { CallOptions, ClientLog, TransportOptions } from "./transport/options.ts";
 import type { RetryPolicy } from "./transport/retry.ts";
@@ -30,6 +31,7 @@ export class Client extends Namespace {
   readonly cluster: ClusterClient;
   readonly maintenance: MaintenanceClient;
   readonly backup: BackupClient;
+  readonly traffic: TrafficClient;
   readonly #invoker: Invoker;
   readonly #syncTimer: NodeJS.Timeout | undefined;
   #isSyncing = false;
@@ -41,6 +43,7 @@ export class Client extends Namespace {
     this.cluster = new ClusterClient(invoker);
     this.maintenance = new MaintenanceClient(invoker);
     this.backup = new BackupClient(invoker);
+    this.traffic = new TrafficClient(invoker);
     const { authToken, autoSyncIntervalMs = 0, log } = options;
     if (autoSyncIntervalMs > 0) {
       this.#syncTimer = setInterval(() => void this.#autoSync(log), autoSyncIntervalMs).unref();

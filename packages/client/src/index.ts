@@ -68,6 +68,7 @@ export type { ChangesInput, HistoryClient, RangeAtInput } from "./rpc/history-cl
 export type { KeepAliveOptions } from "./rpc/keep-alive.ts";
 export type { KvClient } from "./rpc/kv-client.ts";
 export type { LeaseClient } from "./rpc/lease-client.ts";
+export type { LimitInput, TrafficClient } from "./rpc/traffic-client.ts";
 export type { BackupClient } from "./rpc/backup-client.ts";
 export type { MaintenanceClient } from "./rpc/maintenance-client.ts";
 export type { TxnBuilder } from "./rpc/txn-builder.ts";

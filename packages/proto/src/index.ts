@@ -20,6 +20,7 @@ export * from "./gen/profile.ts";
 export * from "./gen/restore.ts";
 export * from "./gen/rpc.ts";
 export * from "./gen/settings.ts";
+export * from "./gen/traffic.ts";
 export * from "./grpc-status.ts";
 export * from "./looks-like-flag.ts";
 export * from "./queue.ts";

@@ -266,6 +266,8 @@ export interface Credentials {
 
 /** The source of a request, as recorded in key history. All requests on a connection share one object. */
 export interface ClientConnection {
+  /** Unique in the process; undefined for a client without a connection. */
+  readonly id?: number;
   /** `host:port`, or an arbitrary string if the address is unknown. */
   readonly address: string;
   readonly certificateName: string | undefined;

@@ -95,7 +95,7 @@ export class MemberApi implements MemberInterface {
 
   withCredentials(credentials: Credentials, connection?: ClientConnection): MemberInterface {
     const { auth } = this.#member;
-    const client = { address: getClientIp(connection), name: "" };
+    const client = { address: getClientIp(connection), name: "", connection: connection?.id };
     // List the fields instead of spreading: this runs several times per request, and a spread would dominate its cost.
     const getCaller = (): Caller => {
       const { user, authRevision } = auth.resolveCaller(credentials);
@@ -108,7 +108,10 @@ export class MemberApi implements MemberInterface {
     let scoped = this.#byClient.get(client);
     if (scoped === undefined) {
       const name = client.certificateName ?? "";
-      const caller = { ...ANONYMOUS, client: { address: getClientIp(client), name } };
+      const caller = {
+        ...ANONYMOUS,
+        client: { address: getClientIp(client), name, connection: client.id },
+      };
       scoped = new MemberApi(this.#member, NO_CREDENTIALS, () => caller);
       this.#byClient.set(client, scoped);
     }

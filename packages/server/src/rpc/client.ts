@@ -6,9 +6,14 @@ import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { type PeerCertificate, TLSSocket } from "node:tls";
 import { clientAddress } from "./client-address.ts";
+import type { CallClient } from "./service.ts";
 import { getClientPurpose } from "./tls.ts";
 
+let lastId = 0;
+
 export class Client {
+  /** Unique in the process. */
+  readonly id: number = ++lastId;
   readonly #socket: Socket;
   /** `host:port`, or `unknown`. */
   readonly address: string;
@@ -17,6 +22,8 @@ export class Client {
    * call.
    */
   #certificateName: string | undefined = undefined;
+
+  #withoutCertificate: CallClient | undefined = undefined;
 
   constructor(socket: Socket) {
     this.#socket = socket;
@@ -32,6 +39,12 @@ export class Client {
   get certificateName(): string | undefined {
     this.#certificateName ??= getCommonName(this.#socket);
     return this.#certificateName === "" ? undefined : this.#certificateName;
+  }
+
+  /** The same connection, for a protocol in which the certificate does not identify the user. */
+  get withoutCertificate(): CallClient {
+    this.#withoutCertificate ??= { id: this.id, address: this.address, certificateName: undefined };
+    return this.#withoutCertificate;
   }
 }
 

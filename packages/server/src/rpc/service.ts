@@ -34,6 +34,8 @@ export interface Exchange {
 
 /** The client of a call. All calls on a connection share the same object. */
 export interface CallClient {
+  /** Numbers the connection within the process. */
+  readonly id?: number;
   /** `host:port`, or `unknown`. */
   readonly address: string;
   /** The common name in the client's certificate; undefined without a verified certificate. */

@@ -1,0 +1,89 @@
+import {
+  ClientFilter,
+  type ClientKillResponse,
+  type ClientListResponse,
+  Limit,
+  type LimitListResponse,
+  LimitTarget,
+  Protection,
+  type ProtectionListResponse,
+  type RuleChangeResponse,
+  type TopRequest,
+  type TopResponse,
+  Traffic,
+} from "@kvorum/proto";
+import type { Invoker } from "../transport/invoker.ts";
+import type { CallOptions } from "../transport/options.ts";
+
+export interface LimitInput extends Partial<Omit<Limit, "target">> {
+  readonly target: Partial<LimitTarget>;
+}
+
+/**
+ * Load by client, rate limits and protected prefixes. Requires Kvorum 0.4.0; older members and etcd return
+ * Unimplemented. `top`, `clientList` and `clientKill` concern only the member that responds.
+ */
+export class TrafficClient {
+  readonly #invoker: Invoker;
+
+  constructor(invoker: Invoker) {
+    this.#invoker = invoker;
+  }
+
+  top(request: Partial<TopRequest> = {}, options?: CallOptions): Promise<TopResponse> {
+    return this.#invoker.unary(Traffic.top, request, "repeatable", options);
+  }
+
+  clientList(
+    { limit = 0, ...filter }: Partial<ClientFilter> & { readonly limit?: number } = {},
+    options?: CallOptions,
+  ): Promise<ClientListResponse> {
+    const request = { filter: ClientFilter.create(filter), limit };
+    return this.#invoker.unary(Traffic.clientList, request, "repeatable", options);
+  }
+
+  /** Closes the matching connections. With `blockMs`, the member also rejects the client's requests for that long. */
+  clientKill(
+    { blockMs = 0, ...filter }: Partial<ClientFilter> & { readonly blockMs?: number },
+    options?: CallOptions,
+  ): Promise<ClientKillResponse> {
+    const request = { filter: ClientFilter.create(filter), blockMs };
+    return this.#invoker.unary(Traffic.clientKill, request, "nonRepeatable", options);
+  }
+
+  /** Ends the matching blocks early. */
+  clientUnblock(
+    filter: Partial<Omit<ClientFilter, "connection">>,
+    options?: CallOptions,
+  ): Promise<ClientKillResponse> {
+    const request = { filter: ClientFilter.create(filter), unblock: true };
+    return this.#invoker.unary(Traffic.clientKill, request, "nonRepeatable", options);
+  }
+
+  limitSet(input: LimitInput, options?: CallOptions): Promise<RuleChangeResponse> {
+    const limit = Limit.create({ ...input, target: LimitTarget.create(input.target) });
+    return this.#invoker.unary(Traffic.limitSet, { limit }, "repeatable", options);
+  }
+
+  limitUnset(target: Partial<LimitTarget>, options?: CallOptions): Promise<RuleChangeResponse> {
+    const request = { target: LimitTarget.create(target) };
+    return this.#invoker.unary(Traffic.limitUnset, request, "nonRepeatable", options);
+  }
+
+  limitList(options?: CallOptions): Promise<LimitListResponse> {
+    return this.#invoker.unary(Traffic.limitList, {}, "repeatable", options);
+  }
+
+  protectionSet(input: Protection, options?: CallOptions): Promise<RuleChangeResponse> {
+    const request = { protection: Protection.create(input) };
+    return this.#invoker.unary(Traffic.protectionSet, request, "repeatable", options);
+  }
+
+  protectionUnset(prefix: Uint8Array, options?: CallOptions): Promise<RuleChangeResponse> {
+    return this.#invoker.unary(Traffic.protectionUnset, { prefix }, "nonRepeatable", options);
+  }
+
+  protectionList(options?: CallOptions): Promise<ProtectionListResponse> {
+    return this.#invoker.unary(Traffic.protectionList, {}, "repeatable", options);
+  }
+}
