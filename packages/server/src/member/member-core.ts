@@ -136,7 +136,7 @@ export class MemberCore {
     const { settings, deps, opened } = this.#context;
     return new Proposals({
       clock: deps.env.clock,
-      foreground: opened.state.foreground,
+      scheduler: opened.state.scheduler,
       ids: this.ids,
       timeoutMs: requestTimeoutMs(settings),
       requestBytesMax: settings.requestBytesMax,

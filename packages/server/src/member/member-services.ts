@@ -160,6 +160,6 @@ export function createMaintenance(parts: MemberComponents): MaintenanceService {
     clock: deps.env.clock,
     transferTimeoutMs: requestTimeoutMs(settings),
     openSnapshotFile: (checkpoint, isPartial) =>
-      deps.openSnapshotFile?.(store.directory, checkpoint, state.foreground.completed, isPartial),
+      deps.openSnapshotFile?.(store.directory, checkpoint, state.scheduler.completed, isPartial),
   });
 }

@@ -356,7 +356,7 @@ export class Member {
     this.#compactor.tick(nowMs);
     for (const routine of this.#routines) routine.tick(nowMs);
     this.watches.tick();
-    void this.#opened.state.archive?.tick(this.#opened.state.foreground);
+    void this.#opened.state.archive?.tick(this.#opened.state.scheduler);
     this.backfill.tick(nowMs);
     this.backup.tick(nowMs);
     this.core.restorer.tick(nowMs, this.#space.quotaBytes);

@@ -11,7 +11,8 @@ import type { FrozenView } from "../storage/backend.ts";
 import { readCompactRevision, bumpedRevisionKey } from "./compaction/compact-marks.ts";
 import { type KeyedRecord, keyedRecords } from "./records/etcd-records.ts";
 import type { StoreState } from "./store-state.ts";
-import { type Foreground, TimeSlicer } from "./time-slicer.ts";
+import type { Scheduler } from "./scheduler.ts";
+import { TimeSlicer } from "./time-slicer.ts";
 
 const KEY_BUCKET_CRC = crc32c(Buffer.from("key"));
 const SCAN_KEYS = 1000;
@@ -55,9 +56,9 @@ export async function hashKeyValues(
   state: StoreState,
   view: FrozenView,
   scope: HashScope,
-  ctx: { readonly clock: Clock; readonly foreground?: Foreground | undefined },
+  ctx: { readonly clock: Clock; readonly scheduler?: Scheduler | undefined },
 ): Promise<KeyValueHash> {
-  const slicer = new TimeSlicer(ctx.clock, ctx.foreground);
+  const slicer = new TimeSlicer(ctx.clock, ctx.scheduler);
   const skippedTo = readCompactRevision(view, bumpedRevisionKey) ?? Infinity;
   const includesSkipped = !scope.isPeerHash && skippedTo <= scope.revision;
   const isKept =

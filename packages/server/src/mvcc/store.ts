@@ -44,7 +44,7 @@ import { readRange, readRangeSync, recordAt } from "./range/range-reader.ts";
 import { type RestoredState, restoreState } from "./index/restore.ts";
 import { type ImageContext, PeriodicImages } from "./index/periodic-images.ts";
 import { CACHE_BYTES_MAX, StoreCounts, type StoreState } from "./store-state.ts";
-import type { Foreground } from "./time-slicer.ts";
+import type { Scheduler } from "./scheduler.ts";
 import { KeyMetaBuffer } from "./txn/key-meta-buffer.ts";
 import { type LeaseHooks, TxnGuard, type TxnOwner, WriteTxn } from "./txn/write-txn.ts";
 
@@ -53,8 +53,8 @@ const RETAINED_HASHES = 10;
 export interface StoreOptions {
   readonly backend: Backend;
   readonly clock: Clock;
-  /** The foreground requests that large reads and compactions yield to. */
-  readonly foreground?: Foreground;
+  /** Slices large reads, and makes them and compactions yield to writes. */
+  readonly scheduler?: Scheduler;
   readonly leases: LeaseHooks;
   /** Takes a checkpoint of this backend and returns a read-only view of it (see `backend.frozenView`). */
   readonly freeze: (backend: Backend) => Promise<FrozenView>;
@@ -435,14 +435,14 @@ export class Store {
   }
 
   #compactionContext(state: StoreState): CompactionContext {
-    const { clock, foreground, archive } = this.#options;
+    const { clock, scheduler, archive } = this.#options;
     const freeze = (): Promise<FrozenView> => this.#options.freeze(state.backend);
     const isCanceled = (): boolean => this.#isStale(state);
     const images = this.#images;
     const beforeRemoval = async (revision: number, maxKeyRevision: number): Promise<void> => {
       await images?.beforeRemoval(revision, maxKeyRevision, this.#imageContext(state));
     };
-    return { clock, foreground, freeze, archive, isCanceled, beforeRemoval };
+    return { clock, scheduler, freeze, archive, isCanceled, beforeRemoval };
   }
 
   async #runCompaction(state: StoreState, job: CompactionJob): Promise<void> {

@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../env/testing/manual-clock.ts";
-import { Foreground, yieldToEventLoop, TimeSlicer } from "./time-slicer.ts";
+import { Scheduler } from "./scheduler.ts";
+import { yieldToEventLoop, TimeSlicer } from "./time-slicer.ts";
 
 const ITERATIONS = 10;
 
 /** Pauses a slicer whose slice has expired and tracks whether it has resumed. */
-function pauseSlicer(clock: ManualClock, foreground?: Foreground) {
-  const slicer = new TimeSlicer(clock, foreground);
+function pauseSlicer(clock: ManualClock, scheduler?: Scheduler) {
+  const slicer = new TimeSlicer(clock, scheduler);
   clock.advance(1);
   let hasResumed = false;
   const paused = slicer.pause().then(() => {
@@ -22,38 +23,38 @@ async function runEventLoop(clock: ManualClock): Promise<void> {
 
 test("background work resumes in the next event-loop iteration when no request is in flight", async () => {
   const clock = new ManualClock();
-  const foreground = new Foreground();
-  foreground.begin();
-  const { hasResumed: hasResumedWithoutForeground } = pauseSlicer(clock);
+  const scheduler = new Scheduler(clock);
+  scheduler.begin();
+  const { hasResumed: hasResumedWithoutScheduler } = pauseSlicer(clock);
   await runEventLoop(clock);
-  assert.equal(hasResumedWithoutForeground(), true);
-  foreground.end();
-  const { hasResumed } = pauseSlicer(clock, foreground);
+  assert.equal(hasResumedWithoutScheduler(), true);
+  scheduler.end();
+  const { hasResumed } = pauseSlicer(clock, scheduler);
   await runEventLoop(clock);
   assert.equal(hasResumed(), true);
 });
 
 test("background work waits until the last in-flight request completes", async () => {
   const clock = new ManualClock();
-  const foreground = new Foreground();
-  foreground.begin();
-  foreground.begin();
-  const { paused, hasResumed } = pauseSlicer(clock, foreground);
+  const scheduler = new Scheduler(clock);
+  scheduler.begin();
+  scheduler.begin();
+  const { paused, hasResumed } = pauseSlicer(clock, scheduler);
   await runEventLoop(clock);
-  foreground.end();
+  scheduler.end();
   await runEventLoop(clock);
   assert.equal(hasResumed(), false);
-  foreground.end();
+  scheduler.end();
   assert.equal(hasResumed(), false, "responses are sent first");
   await paused;
 });
 
 test("background work sleeps between slices only while requests are being served", async () => {
   const clock = new ManualClock();
-  const foreground = new Foreground();
-  const slicer = new TimeSlicer(clock, foreground);
-  foreground.begin();
-  foreground.end();
+  const scheduler = new Scheduler(clock);
+  const slicer = new TimeSlicer(clock, scheduler);
+  scheduler.begin();
+  scheduler.end();
   clock.advance(1);
   let hasResumed = false;
   const paused = slicer.pause().then(() => {
@@ -69,9 +70,9 @@ test("background work sleeps between slices only while requests are being served
 
 test("background work does not wait forever", async () => {
   const clock = new ManualClock();
-  const foreground = new Foreground();
-  foreground.begin();
-  const { paused, hasResumed } = pauseSlicer(clock, foreground);
+  const scheduler = new Scheduler(clock);
+  scheduler.begin();
+  const { paused, hasResumed } = pauseSlicer(clock, scheduler);
   await runEventLoop(clock);
   clock.advance(2);
   await runEventLoop(clock);
@@ -82,25 +83,25 @@ test("background work does not wait forever", async () => {
 
 test("background work also waits for a request that arrives while responses are being sent", async () => {
   const clock = new ManualClock();
-  const foreground = new Foreground();
-  foreground.begin();
-  const { paused, hasResumed } = pauseSlicer(clock, foreground);
+  const scheduler = new Scheduler(clock);
+  scheduler.begin();
+  const { paused, hasResumed } = pauseSlicer(clock, scheduler);
   await runEventLoop(clock);
-  foreground.end();
-  foreground.begin();
+  scheduler.end();
+  scheduler.begin();
   await runEventLoop(clock);
   assert.equal(hasResumed(), false);
-  foreground.end();
+  scheduler.end();
   await paused;
 });
 
 test("each background task has its own wait timeout, and all resume when the foreground is idle", async () => {
   const clock = new ManualClock();
-  const foreground = new Foreground();
-  foreground.begin();
-  const first = pauseSlicer(clock, foreground);
+  const scheduler = new Scheduler(clock);
+  scheduler.begin();
+  const first = pauseSlicer(clock, scheduler);
   await runEventLoop(clock);
-  const others = [pauseSlicer(clock, foreground), pauseSlicer(clock, foreground)];
+  const others = [pauseSlicer(clock, scheduler), pauseSlicer(clock, scheduler)];
   await runEventLoop(clock);
   clock.advance(2);
   await first.paused;
@@ -109,7 +110,7 @@ test("each background task has its own wait timeout, and all resume when the for
     others.map(({ hasResumed }) => hasResumed()),
     [false, false],
   );
-  foreground.end();
+  scheduler.end();
   await Promise.all(others.map(({ paused }) => paused));
 });
 

@@ -23,7 +23,8 @@ import type {
   VersionArchive,
 } from "../../mvcc/compaction/compaction.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
-import { type Foreground, TimeSlicer } from "../../mvcc/time-slicer.ts";
+import type { Scheduler } from "../../mvcc/scheduler.ts";
+import { TimeSlicer } from "../../mvcc/time-slicer.ts";
 import type { Backend } from "../../storage/backend.ts";
 import type { RevisionMetaStore } from "../revision-meta/revision-meta-store.ts";
 import {
@@ -191,7 +192,7 @@ export class Archive implements VersionArchive {
   }
 
   /** Removes expired segments and merges small ones. Call it periodically. Never rejects. */
-  async tick(foreground: Foreground): Promise<void> {
+  async tick(scheduler: Scheduler): Promise<void> {
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs - this.#lastTickMs < Math.min(TICK_MS, this.#ages.intervalMs)) return;
     this.#lastTickMs = nowMs;
@@ -201,7 +202,7 @@ export class Archive implements VersionArchive {
     if (this.#rewriting !== undefined || this.#purging !== undefined) return;
     const small = mergeCandidates(this.#segments.all, this.#options.limits().retentionMs);
     if (small.length === 0) return;
-    await this.#rewrite(this.#merge(small, new TimeSlicer(this.#options.clock, foreground)));
+    await this.#rewrite(this.#merge(small, new TimeSlicer(this.#options.clock, scheduler)));
   }
 
   /** True if history is enabled, older history may exist, and `backfill` can start now. */
@@ -215,12 +216,12 @@ export class Archive implements VersionArchive {
    * segment. Must not be called during a compaction, because the index could still hold versions of that
    * segment. A purge or a snapshot aborts the transfer, since the peer may not have applied it.
    */
-  async backfill(source: SegmentSource, foreground: Foreground): Promise<boolean> {
+  async backfill(source: SegmentSource, scheduler: Scheduler): Promise<boolean> {
     if (!this.canBackfill) return false;
     const { clock } = this.#options;
     this.#backfill = new AbortController();
     const { signal } = this.#backfill;
-    const slicer = new TimeSlicer(clock, foreground);
+    const slicer = new TimeSlicer(clock, scheduler);
     try {
       return await this.#rewrite(
         this.#fetch({ files: this.#files, source, clock, slicer, signal }),

@@ -58,7 +58,7 @@ export class CompactionArchiver implements DroppedRevisionSink {
     this.needsRevisions = archivedTo < job.revision;
     this.#versions = new DroppedVersions({ archivedTo, purges });
     this.#appliedPurges = purges.all;
-    this.#slicer = new TimeSlicer(clock, context.foreground);
+    this.#slicer = new TimeSlicer(clock, context.scheduler);
     this.add = this.#versions.add;
   }
 

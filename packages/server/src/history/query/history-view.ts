@@ -6,7 +6,8 @@ import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
 import { copyBytes } from "../../lib/bytes.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
-import { type Foreground, TimeSlicer } from "../../mvcc/time-slicer.ts";
+import type { Scheduler } from "../../mvcc/scheduler.ts";
+import { TimeSlicer } from "../../mvcc/time-slicer.ts";
 import type { Archive } from "../archive/archive.ts";
 import { intersection, union } from "../archive/key-ranges.ts";
 import type { HistoryVersion, VersionStream } from "../archive/history-version.ts";
@@ -22,7 +23,7 @@ export interface HistorySources {
   readonly revisionMeta: RevisionMetaStore;
   readonly archive: Archive;
   readonly clock: Clock;
-  readonly foreground: Foreground;
+  readonly scheduler: Scheduler;
 }
 
 export class HistoryView {
@@ -39,10 +40,10 @@ export class HistoryView {
   readonly purges: readonly Purge[];
   readonly purgeCount: number;
 
-  constructor({ store, revisionMeta, archive, clock, foreground }: HistorySources) {
+  constructor({ store, revisionMeta, archive, clock, scheduler }: HistorySources) {
     this.state = store.state;
     this.revisionMeta = revisionMeta;
-    this.slicer = new TimeSlicer(clock, foreground);
+    this.slicer = new TimeSlicer(clock, scheduler);
     this.oldestRevision = archive.oldestRevision;
     this.compactedTo = archive.compactedTo;
     this.version = archive.version;

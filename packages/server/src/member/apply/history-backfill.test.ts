@@ -37,7 +37,7 @@ function toSegmentSource({ state: { archive } }: Replica): SegmentSource {
 async function backfill({ state }: Replica, source: SegmentSource): Promise<number> {
   let count = 0;
   const fetchAll = async (): Promise<void> => {
-    while (await state.archive!.backfill(source, state.foreground)) count++;
+    while (await state.archive!.backfill(source, state.scheduler)) count++;
   };
   await stayAlive(fetchAll());
   return count;
@@ -99,7 +99,7 @@ test("a corrupt or interrupted transfer leaves nothing behind", async () => {
       resolve();
       return new Promise(() => undefined);
     };
-    void fresh.state.archive!.backfill({ ...source, read }, fresh.state.foreground);
+    void fresh.state.archive!.backfill({ ...source, read }, fresh.state.scheduler);
   });
   await stayAlive(interrupted);
   await fresh.crash(new Prng(1));

@@ -30,7 +30,7 @@ import type { IndexImageOptions } from "../../mvcc/index/image-policy.ts";
 import { INCREMENTAL_DELETE_KEYS_MIN } from "../../mvcc/txn/incremental-delete.ts";
 import { ReplaceableBackend, StoreReplacedError } from "../../mvcc/replaceable-backend.ts";
 import { Store } from "../../mvcc/store.ts";
-import { Foreground } from "../../mvcc/time-slicer.ts";
+import { Scheduler } from "../../mvcc/scheduler.ts";
 import { createConfState, type Entry, type SnapshotMetadata } from "../../raft/messages.ts";
 import type { AppliedState, Backend, FrozenView } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
@@ -77,8 +77,7 @@ interface LiveBackend {
 }
 
 export class StateMachine {
-  /** Counts pending client writes on this member. Background tasks yield to them. */
-  readonly foreground: Foreground = new Foreground();
+  readonly scheduler: Scheduler;
   readonly logHash: LogHash = new LogHash();
   readonly lessor: Lessor;
   readonly leaseClock: LeaseClock;
@@ -107,6 +106,7 @@ export class StateMachine {
     leaseClock: LeaseClock,
   ) {
     this.#options = options;
+    this.scheduler = new Scheduler(options.clock);
     this.lessor = lessor;
     this.leaseClock = leaseClock;
     const { clock, tokenTtlMs: ttlMs = TOKEN_TTL_MS } = options;
@@ -147,7 +147,7 @@ export class StateMachine {
     state.#store = await Store.open({
       backend,
       clock,
-      foreground: state.foreground,
+      scheduler: state.scheduler,
       leases: lessor,
       archive: state.archive,
       ...(options.images !== undefined && { images: options.images }),
@@ -281,7 +281,7 @@ export class StateMachine {
 
   async #freeze(backend: Backend): Promise<FrozenView> {
     const view = await backend.frozenView(() => this.#onCheckpointStart());
-    return new YieldingView(view, this.clock, this.foreground);
+    return new YieldingView(view, this.clock, this.scheduler);
   }
 
   /** Resolves when the store in use is also the one that a restart would open. Rejects if a switch failed. */

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../../env/testing/manual-clock.ts";
 import { EntrySlice } from "../../lib/entry-slice.ts";
-import { Foreground, yieldToEventLoop } from "../../mvcc/time-slicer.ts";
+import { Scheduler } from "../../mvcc/scheduler.ts";
+import { yieldToEventLoop } from "../../mvcc/time-slicer.ts";
 import type { FrozenView } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
 import type { EngineEntry } from "../../storage/engine.ts";
@@ -49,9 +50,9 @@ const scans: { what: string; begin: (view: FrozenView) => Scan }[] = [
 for (const { what, begin } of scans) {
   test(`reading ${what} yields while client writes are pending`, async () => {
     const clock = new ManualClock();
-    const foreground = new Foreground();
-    const scan = begin(new YieldingView(slowView(clock), clock, foreground));
-    foreground.begin();
+    const scheduler = new Scheduler(clock);
+    const scan = begin(new YieldingView(slowView(clock), clock, scheduler));
+    scheduler.begin();
     let hasRead = false;
     const read = scan.read().then((hasMore) => {
       hasRead = true;
@@ -59,7 +60,7 @@ for (const { what, begin } of scans) {
     });
     for (let iteration = 0; iteration < ITERATIONS; iteration++) await yieldToEventLoop(clock);
     assert.equal(hasRead, false);
-    foreground.end();
+    scheduler.end();
     assert.equal(await read, true);
     const rest = scan.read();
     for (let iteration = 0; iteration < ITERATIONS; iteration++) await yieldToEventLoop(clock);

@@ -4,7 +4,8 @@
  */
 import type { Clock } from "../../env/env.ts";
 import type { EntrySlice } from "../../lib/entry-slice.ts";
-import { type Foreground, TimeSlicer } from "../../mvcc/time-slicer.ts";
+import type { Scheduler } from "../../mvcc/scheduler.ts";
+import { TimeSlicer } from "../../mvcc/time-slicer.ts";
 import type {
   AppliedState,
   BucketIterator,
@@ -18,12 +19,12 @@ import type { EngineEntry } from "../../storage/engine.ts";
 export class YieldingView implements FrozenView {
   readonly #view: FrozenView;
   readonly #clock: Clock;
-  readonly #foreground: Foreground;
+  readonly #scheduler: Scheduler;
 
-  constructor(view: FrozenView, clock: Clock, foreground: Foreground) {
+  constructor(view: FrozenView, clock: Clock, scheduler: Scheduler) {
     this.#view = view;
     this.#clock = clock;
-    this.#foreground = foreground;
+    this.#scheduler = scheduler;
   }
 
   get applied(): AppliedState {
@@ -47,7 +48,7 @@ export class YieldingView implements FrozenView {
   }
 
   #slicer(): TimeSlicer {
-    return new TimeSlicer(this.#clock, this.#foreground);
+    return new TimeSlicer(this.#clock, this.#scheduler);
   }
 }
 

@@ -4,7 +4,7 @@ import { EtcdError, EtcdErrors, type EtcdStatus, PutRequest } from "@kvorum/prot
 import { ANONYMOUS } from "../../auth/caller.ts";
 import { ManualClock } from "../../env/testing/manual-clock.ts";
 import { encodeMemberChange } from "../../membership/member-change.ts";
-import { Foreground } from "../../mvcc/time-slicer.ts";
+import { Scheduler } from "../../mvcc/scheduler.ts";
 import { encodeConfChange } from "../../raft/codec.ts";
 import type { Entry } from "../../raft/messages.ts";
 import { decodeRaftRequest } from "../raft-request.ts";
@@ -16,7 +16,7 @@ import { RequestIds } from "./request-ids.ts";
 function setUp() {
   const proposals = new Proposals({
     clock: new ManualClock(),
-    foreground: new Foreground(),
+    scheduler: new Scheduler(new ManualClock()),
     ids: new RequestIds(7n, 1),
     timeoutMs: 1_000,
     requestBytesMax: 1_000,

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { EtcdError, EtcdErrors, InternalRaftRequest, PutRequest } from "@kvorum/proto";
 import { ANONYMOUS, MEMBER } from "../../auth/caller.ts";
 import type { Reply } from "../../lib/reply.ts";
-import { Foreground } from "../../mvcc/time-slicer.ts";
+import { Scheduler } from "../../mvcc/scheduler.ts";
 import { SimTime } from "../../testing/sim/sim-clock.ts";
 import { encodeRaftRequest } from "../raft-request.ts";
 import { Proposals } from "./proposals.ts";
@@ -14,25 +14,25 @@ const TIMEOUT_MS = 1_000;
 interface Fixture {
   readonly time: SimTime;
   readonly proposals: Proposals;
-  readonly foreground: Foreground;
+  readonly scheduler: Scheduler;
   /** Number of calls of `onQueued`. */
   readonly queued: () => number;
 }
 
 function setUp(requestBytesMax = 1_000): Fixture {
   const time = new SimTime();
-  const foreground = new Foreground();
+  const scheduler = new Scheduler(time.createClock());
   let queued = 0;
   const proposals = new Proposals({
     clock: time.createClock(),
-    foreground,
+    scheduler,
     ids: new RequestIds(7n, 1),
     timeoutMs: TIMEOUT_MS,
     requestBytesMax,
     onQueued: () => queued++,
     timeoutError: () => EtcdError.from(EtcdErrors.timeout),
   });
-  return { time, proposals, foreground, queued: () => queued };
+  return { time, proposals, scheduler, queued: () => queued };
 }
 
 function put(key: string): PutRequest {
@@ -162,15 +162,15 @@ test("proposals that are too large, over the limit or after stop are rejected an
 });
 
 test("pending proposals count as foreground work", async () => {
-  const { time, proposals, foreground } = setUp();
+  const { time, proposals, scheduler } = setUp();
   const settled = proposals.submit("put", put("a"), ANONYMOUS);
   const late = proposals.submit("put", put("b"), ANONYMOUS);
   const [first] = proposals.takeQueued();
-  assert.equal(foreground.isBusy, true);
+  assert.equal(scheduler.isBusy, true);
   proposals.settle(first!, undefined, undefined);
   await settled;
-  assert.equal(foreground.isBusy, true);
+  assert.equal(scheduler.isBusy, true);
   proposals.expire(time.createClock().monotonicMs() + TIMEOUT_MS);
   await assert.rejects(asPromise(late), hasStatus(EtcdErrors.timeout));
-  assert.equal(foreground.isBusy, false);
+  assert.equal(scheduler.isBusy, false);
 });

@@ -9,7 +9,7 @@ import type { Caller } from "../../auth/caller.ts";
 import type { Clock } from "../../env/env.ts";
 import { Reply } from "../../lib/reply.ts";
 import { RingBuffer } from "../../lib/ring-buffer.ts";
-import type { Foreground } from "../../mvcc/time-slicer.ts";
+import type { Scheduler } from "../../mvcc/scheduler.ts";
 import type { Entry } from "../../raft/messages.ts";
 import {
   type ApplyResponse,
@@ -35,7 +35,7 @@ export interface PendingProposal {
 export interface ProposalsOptions {
   readonly clock: Clock;
   /** Tracks pending proposals, so that background tasks can yield to them. */
-  readonly foreground: Foreground;
+  readonly scheduler: Scheduler;
   readonly ids: RequestIds;
   readonly timeoutMs: number;
   /** Larger encoded requests are rejected. */
@@ -114,7 +114,7 @@ export class Proposals {
     const reply = new Reply<ApplyResponse | undefined>();
     const parts = { data: NO_DATA, request: undefined, asLeader: false, reply };
     this.#count += 1;
-    this.#options.foreground.begin();
+    this.#options.scheduler.begin();
     this.#outOfOrder.set(id, { id, ...parts, deadlineMs: this.#deadlineMs() });
     return reply;
   }
@@ -125,7 +125,7 @@ export class Proposals {
 
   #enqueue(pending: PendingProposal): void {
     this.#count += 1;
-    this.#options.foreground.begin();
+    this.#options.scheduler.begin();
     this.#bytes += pending.data.length;
     if (this.#inOrder.isFull) this.#advance(1);
     this.#inOrder.push(pending);
@@ -223,7 +223,7 @@ export class Proposals {
   settle(pending: PendingProposal, response: ApplyResponse | undefined, error: unknown): void {
     if (pending.reply.isSettled) return;
     this.#count -= 1;
-    this.#options.foreground.end();
+    this.#options.scheduler.end();
     this.#bytes -= pending.data.length;
     if (this.#outOfOrder.size > 0) this.#outOfOrder.delete(pending.id);
     if (error === undefined) pending.reply.resolve(response);

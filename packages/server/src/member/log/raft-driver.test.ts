@@ -4,7 +4,7 @@ import { EtcdError, EtcdErrors, PutRequest } from "@kvorum/proto";
 import { ANONYMOUS } from "../../auth/caller.ts";
 import { ManualClock } from "../../env/testing/manual-clock.ts";
 import { Prng } from "../../lib/prng.ts";
-import { Foreground } from "../../mvcc/time-slicer.ts";
+import { Scheduler } from "../../mvcc/scheduler.ts";
 import { createConfState, createMessage, type Message } from "../../raft/messages.ts";
 import { createWal } from "../../wal/open-wal.ts";
 import { createTestEnv } from "../../wal/testing/wal-fixture.ts";
@@ -43,7 +43,7 @@ class TestLeader {
     const onQueued = (): void => this.driver.wake();
     this.proposals = new Proposals({
       clock,
-      foreground: new Foreground(),
+      scheduler: new Scheduler(clock),
       ids,
       timeoutMs: TIMEOUT_MS,
       requestBytesMax: 1000,

@@ -110,13 +110,13 @@ export class HistoryBackfill {
   }
 
   async #fetchOne(peer: PeerRequests): Promise<boolean> {
-    const { applied, foreground } = this.#options.state;
+    const { applied, scheduler } = this.#options.state;
     const { index } = applied;
     const source: SegmentSource = {
       // Treat a peer that is shutting down or runs an older release as having no segments.
       list: () => peer.historySegments(index).catch(() => []),
       read: (segment, offset) => peer.historyChunk({ index, segment, offset }),
     };
-    return (await this.#idleArchive?.backfill(source, foreground)) ?? false;
+    return (await this.#idleArchive?.backfill(source, scheduler)) ?? false;
   }
 }

@@ -128,9 +128,9 @@ export class HistoryService {
   #createReader(): HistoryReader {
     const { state } = this.#options;
     return new HistoryReader(() => {
-      const { store, revisionMeta, archive, clock, foreground } = state;
+      const { store, revisionMeta, archive, clock, scheduler } = state;
       assert(archive !== undefined, "the member has no archive");
-      return { store, revisionMeta, archive, clock, foreground };
+      return { store, revisionMeta, archive, clock, scheduler };
     });
   }
 

@@ -254,7 +254,7 @@ export class MaintenanceService {
     const { state, clock } = this.#options;
     const isCurrent = state.backend.loadApplied()?.index === state.applied.index;
     const view = isCurrent ? state.backend.idleView() : undefined;
-    return view === undefined ? state.freeze() : new YieldingView(view, clock, state.foreground);
+    return view === undefined ? state.freeze() : new YieldingView(view, clock, state.scheduler);
   }
 
   /** Creates the backup in time slices on the event loop. */

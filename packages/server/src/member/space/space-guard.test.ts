@@ -63,7 +63,7 @@ test("space: writes that far outpace a compaction are throttled, and the compact
   assert.throws(() => guard.check(1), /too many requests/);
   assert.deepEqual(raised, []);
   guard.tick(0);
-  assert.equal(state.foreground.hasCompactionDebt, true);
+  assert.equal(state.scheduler.hasCompactionDebt, true);
   await overwrite(store, 3000);
   store.put("key", "x".repeat(600 * KB));
   guard.tick(0);
@@ -80,7 +80,7 @@ test("space: writes that far outpace a compaction are throttled, and the compact
   await removed;
   await guard.live.refresh();
   guard.tick(0);
-  assert.equal(state.foreground.hasCompactionDebt, false);
+  assert.equal(state.scheduler.hasCompactionDebt, false);
 });
 
 test("space: after a snapshot, the replaced store no longer counts toward the quota", async () => {

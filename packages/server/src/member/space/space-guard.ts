@@ -123,7 +123,7 @@ export class SpaceGuard {
   }
 
   #updateCompactionDebt(): void {
-    const { backend, foreground, store } = this.#options.state;
+    const { backend, scheduler, store } = this.#options.state;
     if (this.live.isSettled) this.#appendedWhenSettled = backend.appendedBytes;
     const grownBytes = backend.appendedBytes - this.#appendedWhenSettled;
     this.#hasBacklog =
@@ -131,7 +131,7 @@ export class SpaceGuard {
       grownBytes > Math.max(BACKLOG_BYTES_MIN, this.sizeInUseBytes * BACKLOG_FRACTION);
     // A snapshot transfer or a hash pins garbage until it finishes.
     const isPinning = this.#sizeBytes > this.sizeInUseBytes * 1.5 + BACKLOG_BYTES_MIN;
-    foreground.hasCompactionDebt =
+    scheduler.hasCompactionDebt =
       isPinning || grownBytes > Math.max(DEBT_BYTES_MIN, this.sizeInUseBytes * DEBT_FRACTION);
   }
 

@@ -2,7 +2,7 @@
 import { nodeClock } from "../../env/node-env.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
 import type { TestStore } from "../../mvcc/testing/test-store.ts";
-import { Foreground } from "../../mvcc/time-slicer.ts";
+import { Scheduler } from "../../mvcc/scheduler.ts";
 import type { StateMachine } from "../apply/state-machine.ts";
 import { SpaceGuard, type SpaceGuardOptions } from "../space/space-guard.ts";
 
@@ -22,7 +22,7 @@ export async function createGuardedStore(
     store,
     freeze,
     clock: nodeClock,
-    foreground: new Foreground(),
+    scheduler: new Scheduler(nodeClock),
     applied: { index: 0 },
     alarms: { list: () => [], isActive: () => false },
     settings: { values: {} },

@@ -53,9 +53,9 @@ export class Replica {
   }
 
   get history(): HistoryReader {
-    const { store, revisionMeta, archive, clock, foreground } = this.state;
+    const { store, revisionMeta, archive, clock, scheduler } = this.state;
     assert.ok(archive !== undefined);
-    return new HistoryReader(() => ({ store, revisionMeta, archive, clock, foreground }));
+    return new HistoryReader(() => ({ store, revisionMeta, archive, clock, scheduler }));
   }
 
   /** Applies the log entries after the applied index. */
@@ -76,7 +76,7 @@ export class Replica {
 
   /** Ticks the archive, as a running member does. */
   async tick(): Promise<void> {
-    await this.state.archive?.tick(this.state.foreground);
+    await this.state.archive?.tick(this.state.scheduler);
   }
 
   /** Simulates a process crash, or a power failure if `outcome` is given. */

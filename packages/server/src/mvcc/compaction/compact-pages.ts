@@ -48,7 +48,7 @@ async function scanPages(
   { view, revision }: { readonly view: FrozenView; readonly revision: number },
   ctx: CompactionContext,
 ): Promise<void> {
-  const slicer = new TimeSlicer(ctx.clock, ctx.foreground);
+  const slicer = new TimeSlicer(ctx.clock, ctx.scheduler);
   const merger = new PageMerger(state, revision);
   const iterator = view.iterate(buckets.keyMeta, { lt: encodeRevision(revision + 1, 0) });
   try {

@@ -21,7 +21,8 @@ import { type CompactionHash, hashForCompaction } from "../hash.ts";
 import { withPageRepair } from "../records/repair-pages.ts";
 import type { DropRevision, KeyIndex } from "../index/key-index.ts";
 import type { StoreState } from "../store-state.ts";
-import { type Foreground, TimeSlicer } from "../time-slicer.ts";
+import type { Scheduler } from "../scheduler.ts";
+import { TimeSlicer } from "../time-slicer.ts";
 
 const KEYS_PER_SLICE = 256;
 
@@ -64,8 +65,8 @@ export interface DroppedRevisionSink {
 
 export interface CompactionContext {
   readonly clock: Clock;
-  /** The foreground requests that a compaction yields to. */
-  readonly foreground?: Foreground | undefined;
+  /** A compaction yields to the writes that this counts. */
+  readonly scheduler?: Scheduler | undefined;
   readonly freeze: () => Promise<FrozenView>;
   readonly archive?: VersionArchive | undefined;
   /** True once the store is closed or its state is replaced. The job then exits early. */
@@ -151,10 +152,10 @@ async function archiveAndCompactIndex(
 async function reportDropped(
   state: StoreState,
   revision: number,
-  { clock, foreground, isCanceled }: CompactionContext,
+  { clock, scheduler, isCanceled }: CompactionContext,
   sink: DroppedRevisionSink,
 ): Promise<void> {
-  const slicer = new TimeSlicer(clock, foreground);
+  const slicer = new TimeSlicer(clock, scheduler);
   let next: string | undefined = "";
   while (next !== undefined && !isCanceled()) {
     next = state.index.visitSlice(next, undefined, KEYS_PER_SLICE, (key, keyIndex) => {
@@ -169,9 +170,9 @@ async function reportDropped(
 export async function compactIndex(
   state: StoreState,
   revision: number,
-  ctx: Pick<CompactionContext, "clock" | "foreground" | "isCanceled">,
+  ctx: Pick<CompactionContext, "clock" | "scheduler" | "isCanceled">,
 ): Promise<IndexCompaction> {
-  const slicer = new TimeSlicer(ctx.clock, ctx.foreground);
+  const slicer = new TimeSlicer(ctx.clock, ctx.scheduler);
   let removed = 0;
   let maxRemovedKeyRevision = 0;
   const onDrop = (): void => void removed++;

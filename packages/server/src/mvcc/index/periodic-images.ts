@@ -45,7 +45,7 @@ interface ReferencedImage {
 }
 
 export interface ImageContext
-  extends Pick<CompactionContext, "clock" | "foreground" | "freeze" | "isCanceled"> {
+  extends Pick<CompactionContext, "clock" | "scheduler" | "freeze" | "isCanceled"> {
   /** True during an incremental write, when only some of its changes are in the index. */
   readonly isIncrementalWriteOpen: () => boolean;
 }
@@ -132,7 +132,7 @@ export class PeriodicImages {
     const { index, backend, currentRevision: revision } = this.#state;
     const location = imageLocation(this.#options);
     const { log } = this.#options.env;
-    const slicer = new TimeSlicer(ctx.clock, ctx.foreground, SLICE_MS_MAX);
+    const slicer = new TimeSlicer(ctx.clock, ctx.scheduler, SLICE_MS_MAX);
     const pause = async (): Promise<void> => {
       await slicer.pause();
       if (ctx.isCanceled()) throw new Error("the store is closed");

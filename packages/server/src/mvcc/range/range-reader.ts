@@ -13,7 +13,8 @@ import { encodeLargeRange, finishLargeRange } from "./large-range.ts";
 import { decodedBytes, finishRange, planRange, type RangePlan, Selection } from "./range.ts";
 import { sortByRevision } from "./sort-by-revision.ts";
 import type { StoreState } from "../store-state.ts";
-import { type Foreground, TimeSlicer } from "../time-slicer.ts";
+import type { Scheduler } from "../scheduler.ts";
+import { TimeSlicer } from "../time-slicer.ts";
 
 /** A read that visits more keys than this continues in time slices. */
 const SYNC_KEYS_MAX = 512;
@@ -91,14 +92,14 @@ interface PendingRead {
 export function readRange(
   state: StoreState,
   plan: RangePlan,
-  { clock, foreground }: { readonly clock: Clock; readonly foreground?: Foreground },
+  { clock, scheduler }: { readonly clock: Clock; readonly scheduler?: Scheduler },
   budget?: ReadMemory,
 ): RangeResponse | Promise<RangeResponse> {
   const selection = new Selection(plan, state.cache, state.slabs);
   const next = selectSlice(state, plan, selection, plan.range.start, SYNC_KEYS_MAX);
   reserve(budget, selection);
   if (next !== undefined || selection.missing > 0) {
-    return readSliced(state, plan, { selection, next, budget }, new TimeSlicer(clock, foreground));
+    return readSliced(state, plan, { selection, next, budget }, new TimeSlicer(clock, scheduler));
   }
   return selection.buffer === undefined
     ? finishRange(plan, selection, decodeAll(selection))

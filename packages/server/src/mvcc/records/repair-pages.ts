@@ -63,7 +63,7 @@ export async function withPageRepair<T>(
 export async function needsRepair(ctx: CompactionContext): Promise<boolean> {
   const view = await ctx.freeze();
   try {
-    return (await findCorruptPages(view, new TimeSlicer(ctx.clock, ctx.foreground))).length > 0;
+    return (await findCorruptPages(view, new TimeSlicer(ctx.clock, ctx.scheduler))).length > 0;
   } finally {
     await view.close();
   }
@@ -71,7 +71,7 @@ export async function needsRepair(ctx: CompactionContext): Promise<boolean> {
 
 /** Repairs corrupt pages. Resolves to false if nothing was repaired. No compaction may modify pages concurrently. */
 export async function repairPages(state: StoreState, ctx: CompactionContext): Promise<boolean> {
-  const slicer = new TimeSlicer(ctx.clock, ctx.foreground);
+  const slicer = new TimeSlicer(ctx.clock, ctx.scheduler);
   for (;;) {
     const { currentRevision } = state;
     const view = await ctx.freeze();
