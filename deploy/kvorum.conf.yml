@@ -359,6 +359,10 @@ auto-compaction-retention: "1h"
 # (local time in file names), compress (gzip).
 #log-rotation-config-json: '{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}'
 
+# Record administrative actions, logins and denials as JSON lines in this file or named pipe, or on 'stdout'
+# or 'stderr'.
+#audit-log: ""
+
 # Log a warning when applying entries stalls for longer than this.
 #warning-apply-duration: 100ms
 

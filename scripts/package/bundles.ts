@@ -57,6 +57,7 @@ export async function buildModules(root: string, target: string): Promise<string
     entryPoints: {
       "backup-thread": "packages/server/src/daemon/backup-thread.ts",
       "age-thread": "packages/server/src/backup-archive/age-thread.ts",
+      "audit-thread": "packages/server/src/audit/audit-thread.ts",
       index: "packages/server/src/embed/index.ts",
       client: "packages/client/src/index.ts",
       offline: "packages/server/src/offline/index.ts",

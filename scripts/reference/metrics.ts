@@ -4,6 +4,7 @@
  * cluster. The page contains no sample values.
  */
 import { readdirSync, readFileSync } from "node:fs";
+import { devNull } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { startCluster } from "../../packages/server/src/embed/index.ts";
@@ -15,6 +16,10 @@ const SCRAPE_INTERVAL_MS = 200;
 
 /** Metrics without labels that a new member does not report yet, or reports only with TLS, backup or on some platforms. */
 const CONDITIONAL: ReadonlySet<string> = new Set([
+  "kvorum_audit_dropped_records_total",
+  "kvorum_audit_queued_records",
+  "kvorum_audit_records_total",
+  "kvorum_audit_write_errors_total",
   "kvorum_backup_failing",
   "kvorum_backup_gaps_total",
   "kvorum_backup_is_archiver",
@@ -107,6 +112,7 @@ async function scrapeLabels(metrics: readonly Metric[]): Promise<LabelNames> {
   const flags = {
     metrics: "extensive",
     "auto-tls": true,
+    "audit-log": devNull,
     "listen-metrics-urls": "https://127.0.0.1:0",
   };
   const members = await startCluster([{ flags }, {}]);

@@ -101,7 +101,9 @@ async function joinIfNeeded(
   env: Env,
 ): Promise<Admission | undefined> {
   if (config.join === undefined) return undefined;
-  // An unusable engine must fail before the invitation is used up.
+  // An unusable engine or audit log must fail before the invitation is used up.
+  if (config.auditLog !== "")
+    (await import("./audit/audit-file.ts")).checkAuditPath(config.auditLog);
   const { checkEngine } = await import("./storage/engines.ts");
   await checkEngine(env, config.dataDir, config.storageEngine);
   const { joinCluster } = await import("./discovery/join/join-cluster.ts");

@@ -129,6 +129,8 @@ export interface Config {
   readonly logOutputs: readonly string[];
   /** Undefined if log files are not rotated. */
   readonly logRotation: LogRotation | undefined;
+  /** A file, `stdout` or `stderr`; empty if there is no audit log. */
+  readonly auditLog: string;
   readonly warningApplyMs: number;
   readonly warningUnaryRequestMs: number;
   readonly metrics: "basic" | "extensive";
@@ -308,6 +310,7 @@ function operationPart(flags: FlagSet): OperationPart {
     logRotation: flags.get("enable-log-rotation", "bool")
       ? parseLogRotation(flags.get("log-rotation-config-json", "string"), logOutputs)
       : undefined,
+    auditLog: flags.get("audit-log", "string"),
     warningApplyMs: flags.get("warning-apply-duration", "duration"),
     warningUnaryRequestMs: flags.get("warning-unary-request-duration", "duration"),
     metrics: flags.get("metrics", "string") === "extensive" ? "extensive" : "basic",

@@ -40,6 +40,16 @@ function checkAdvertised(urls: readonly MemberUrl[], describe: (reason: string) 
   throw new ValueError(describe(`unexpected empty host (${empty.text})`));
 }
 
+/** Log rotation would rename the audit log, and a flood of log lines would age its records out. */
+function checkAuditLog({ auditLog, logOutputs }: Config): void {
+  const isFile = !["", "stdout", "stderr"].includes(auditLog);
+  if (isFile && logOutputs.includes(auditLog)) {
+    throw new ValueError(
+      `--audit-log and --log-outputs both name ${quote(auditLog)}: give the audit log its own file`,
+    );
+  }
+}
+
 function checkLogging(config: Config): void {
   if (config.logger === "capnslog") throw new ValueError("--logger=capnslog is removed in v3.5");
   if (config.logger !== "zap") {
@@ -52,6 +62,7 @@ function checkLogging(config: Config): void {
   if (config.logOutputs.includes("systemd/journal")) {
     throw notSupported("--log-outputs=systemd/journal");
   }
+  checkAuditLog(config);
   const level = config.logLevel;
   if (!LOG_LEVELS.has(level)) throw new ValueError(`unrecognized level: ${quote(level)}`);
   const format = config.logFormat;

@@ -11,6 +11,8 @@ import {
   type JoinedSettings,
   savedFileName,
 } from "../config/joined-settings.ts";
+import { checkAuditPath } from "../audit/audit-file.ts";
+import { withAbsolutePaths } from "../discovery/join/save-join-settings.ts";
 import type { Env } from "../env/env.ts";
 import { toError } from "../lib/error-code.ts";
 import { NEWER_FLAGS } from "../lib/flag-scopes.ts";
@@ -180,6 +182,8 @@ class Initializer {
     if (memberCertTtlMs !== 0 && memberCertTtlMs < CERT_TTL_SECONDS_MIN * 1000) {
       throw new ValueError(`--member-cert-ttl must be 0 or at least ${CERT_TTL_SECONDS_MIN}s`);
     }
+    const auditLog = flags.get("audit-log", "string");
+    if (auditLog !== "") checkAuditPath(auditLog);
     await new AdminContext(this.#env.fs, options).checkUnused();
     const restoredUrls = restored?.self.peerURLs ?? [];
     const urls = await chooseMemberUrls({
@@ -212,7 +216,9 @@ class Initializer {
         "peer-client-cert-auth": "true",
       },
       newerFlags: Object.fromEntries(
-        [...flags.rawValues].filter(([flag]) => NEWER_FLAGS.includes(flag)),
+        [...flags.rawValues]
+          .filter(([flag]) => NEWER_FLAGS.includes(flag))
+          .map(([flag, value]) => [flag, withAbsolutePaths(flag, value)]),
       ),
       sampleValues: this.#config.sampleValues,
       files: [...files.keys()],

@@ -1,9 +1,8 @@
 /** Adapts an HTTP request to the gRPC call interface that handlers and interceptors use. */
 import type { IncomingMessage } from "node:http";
-import type { Socket } from "node:net";
 import type { Timer } from "../env/env.ts";
 import { type BaseCallContext, BaseCall } from "../rpc/base-call.ts";
-import { getClient } from "../rpc/client.ts";
+import { type Client, getClient } from "../rpc/client.ts";
 import type { Delivery, ReadAdmission, Reservation } from "../rpc/read-admission.ts";
 import type { CallClient, Exchange, MethodRegistration } from "../rpc/service.ts";
 import type { RpcError } from "../rpc/status.ts";
@@ -32,13 +31,13 @@ export class HttpCall extends BaseCall {
   protected readonly startedMs: number;
   readonly #deadline: Timer | undefined;
   /** Saved because Node detaches the socket from a request whose body is abandoned. */
-  readonly #socket: Socket;
+  readonly connection: Client;
 
   constructor(options: HttpCallOptions) {
     super(options.registration.counts);
     const { registration, request, clock } = options;
     this.context = options;
-    this.#socket = request.socket;
+    this.connection = getClient(request.socket);
     this.path = registration.method.path;
     this.isStream = registration.kind !== "unary";
     this.isOpenEnded = registration.kind !== "unary" || registration.isOpenEnded === true;
@@ -53,11 +52,11 @@ export class HttpCall extends BaseCall {
   }
 
   get peer(): string {
-    return getClient(this.#socket).address;
+    return this.connection.address;
   }
 
   get client(): CallClient {
-    return { address: this.peer, certificateName: undefined };
+    return this.connection.withoutCertificate;
   }
 
   get(key: string): string | undefined {
@@ -103,7 +102,7 @@ export class HttpCall extends BaseCall {
   }
 
   protected openReservation(reads: ReadAdmission): Reservation {
-    return reads.open(getClient(this.#socket), this.context.delivery, this.isStream);
+    return reads.open(this.connection, this.context.delivery, this.isStream);
   }
 
   protected onClosed(): void {

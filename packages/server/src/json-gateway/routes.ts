@@ -12,6 +12,7 @@ import {
   Maintenance,
   type MethodDefinition,
   Settings,
+  Traffic,
   Watch,
 } from "@kvorum/proto";
 
@@ -90,6 +91,15 @@ const ROUTES: Readonly<Record<string, unknown>> = {
   "/v3/kvorum/backup/status": Backup.status,
   "/v3/kvorum/backup/snapshot": Backup.snapshot,
   "/v3/kvorum/backup/restore": Backup.restore,
+  "/v3/kvorum/traffic/top": Traffic.top,
+  "/v3/kvorum/client/list": Traffic.clientList,
+  "/v3/kvorum/client/kill": Traffic.clientKill,
+  "/v3/kvorum/limit/set": Traffic.limitSet,
+  "/v3/kvorum/limit/unset": Traffic.limitUnset,
+  "/v3/kvorum/limit/list": Traffic.limitList,
+  "/v3/kvorum/protection/set": Traffic.protectionSet,
+  "/v3/kvorum/protection/unset": Traffic.protectionUnset,
+  "/v3/kvorum/protection/list": Traffic.protectionList,
 };
 
 export function findMethod(path: string): AnyMethod | undefined {

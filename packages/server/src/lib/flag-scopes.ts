@@ -34,7 +34,7 @@ export const REMEMBERED_FLAGS: readonly string[] = words(`
   listen-metrics-urls socket-reuse-address socket-reuse-port leader-priority
   cert-file key-file client-cert-file client-key-file client-crl-file trusted-ca-file
   peer-cert-file peer-key-file peer-client-cert-file peer-client-key-file peer-crl-file
-  peer-trusted-ca-file authority-key-file ca-key-file peer-ca-key-file
+  peer-trusted-ca-file authority-key-file ca-key-file peer-ca-key-file audit-log
 `);
 
 /** Local flags that apply only to the run that they are given for. */
@@ -55,4 +55,9 @@ export const PER_RUN_FLAGS: readonly string[] = words(`
 `);
 
 /** The saved flags that release 0.2.0 does not know. It refuses to start with one, so they are stored separately. */
-export const NEWER_FLAGS: readonly string[] = [...SHARED_NEWER, "ca-key-file", "peer-ca-key-file"];
+export const NEWER_FLAGS: readonly string[] = [
+  ...SHARED_NEWER,
+  "ca-key-file",
+  "peer-ca-key-file",
+  "audit-log",
+];

@@ -9,6 +9,32 @@ import { getSubjectAltNames } from "./certificate-names.ts";
 const BURST = 10;
 const LINES_PER_SECOND = 1;
 
+/** A client that was rejected for its certificate, or for presenting none. */
+export interface CertificateRejection {
+  readonly address: string;
+  /** The common name that the certificate claims, if the handshake got far enough to keep it. */
+  readonly name: string | undefined;
+  readonly reason: string;
+}
+
+/** Returns undefined for a handshake that failed for another reason, such as the protocol version. */
+export function toCertificateRejection({
+  socket,
+  address,
+  reason: error,
+}: HandshakeRejection): CertificateRejection | undefined {
+  // Only the errors of `checkClient` have no code.
+  const code = errorCode(error);
+  const isAboutCertificate =
+    typeof (socket.authorizationError as unknown) === "string" ||
+    code === undefined ||
+    code === "ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE";
+  const reason = isAboutCertificate ? failureReason(socket, error) : undefined;
+  if (reason === undefined) return undefined;
+  const name = /^CN=(.*)$/m.exec(socket.getPeerX509Certificate()?.subject ?? "")?.[1];
+  return { address, name, reason };
+}
+
 /** Logs rejected clients, with a rate limit. Each line reports how many rejections were suppressed before it. */
 export class RejectionLog {
   readonly #message: string;

@@ -16,7 +16,11 @@ import type { HandshakeRejection, SecureClient, TlsListenerConfig } from "../rpc
 import { type CertificateUse, daysLeft } from "./certificate-dates.ts";
 import type { CertificatePair, Certificates } from "./certificate-files.ts";
 import { checkAddress, isAllowed, isValidFor } from "./certificate-names.ts";
-import { RejectionLog } from "./rejection-log.ts";
+import {
+  type CertificateRejection,
+  RejectionLog,
+  toCertificateRejection,
+} from "./rejection-log.ts";
 import { CertificateReloader } from "./certificate-reloader.ts";
 import { type ChainLink, checkRevocation, isIssuedBy } from "./revocation.ts";
 
@@ -65,6 +69,7 @@ export class TlsConfig implements TlsListenerConfig {
   /** Like `dialOptions`, but accepts a removed member, which must still be told of a rescue. */
   readonly dialAnyMemberOptions: () => ConnectionOptions;
   readonly checkClient: TlsListenerConfig["checkClient"];
+  onCertificateRejected: ((rejection: CertificateRejection) => void) | undefined;
 
   private constructor(
     settings: TlsSettings,
@@ -114,6 +119,8 @@ export class TlsConfig implements TlsListenerConfig {
 
   onRejected(rejection: HandshakeRejection): void {
     this.#rejections.add(rejection);
+    const denial = this.onCertificateRejected && toCertificateRejection(rejection);
+    if (denial !== undefined) this.onCertificateRejected?.(denial);
   }
 
   certificateExpiries(): CertificateExpiry[] {

@@ -1,6 +1,6 @@
 /** Every route of the etcd v2 API takes a fully read request and returns a response. */
 import type { ReadMemory } from "../lib/read-memory.ts";
-import type { MemberInterface } from "../member/interfaces.ts";
+import type { Credentials, MemberInterface } from "../member/interfaces.ts";
 
 export interface V2Request {
   readonly method: string;
@@ -27,6 +27,14 @@ export interface V2Response {
 export interface EventSource extends AsyncIterable<object> {
   /** Ends the stream, including for a reader that is waiting for the next event. Idempotent. */
   close(): void;
+}
+
+/** Reports one request to the audit log. */
+export interface V2Audit {
+  identify(credentials: Credentials): void;
+  /** Returns a member whose logins and administrative calls are recorded. */
+  observe(member: MemberInterface): MemberInterface;
+  onDenied(method: string, path: string, reason: string): void;
 }
 
 export type V2Route = (request: V2Request) => Promise<V2Response>;

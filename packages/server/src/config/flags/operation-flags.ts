@@ -44,6 +44,13 @@ const LOGGING: FlagSection = {
       "Rotation settings: maxsize (MiB), maxage (days; 0 is unlimited), maxbackups (0 is unlimited), localtime (local time in file names), compress (gzip).",
     ),
     supported(
+      "audit-log",
+      "string",
+      "",
+      "Record administrative actions, logins and denials as JSON lines in this file or named pipe, or on 'stdout' or 'stderr'.",
+      { extension: true },
+    ),
+    supported(
       "warning-apply-duration",
       "duration",
       "100ms",

@@ -94,8 +94,9 @@ function rememberedFlags({ explicitFlags, hasConfigFile }: JoinSettings): Record
 }
 
 /** A restart may have another working directory. */
-function withAbsolutePaths(flag: string, value: string): string {
+export function withAbsolutePaths(flag: string, value: string): string {
   if (/-(?:file|dir)$/.test(flag)) return value === "" ? "" : resolve(value);
+  if (flag === "audit-log") return /^(?:stdout|stderr|)$/.test(value) ? value : resolve(value);
   if (flag !== "auth-token") return value;
   return value.replaceAll(/(?<=,(?:pub|priv)-key=)[^,]+/g, (path) => resolve(path));
 }

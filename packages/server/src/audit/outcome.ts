@@ -1,0 +1,59 @@
+/** Derives the outcome of an audit record from the status of a request. */
+import { EtcdError, EtcdErrors, findEtcdStatus, GrpcCode } from "@kvorum/proto";
+import { toError } from "../lib/error-code.ts";
+import type { Action } from "./actions.ts";
+import type { Outcome } from "./record.ts";
+import { clientText, enumName } from "./targets.ts";
+
+export interface Status {
+  readonly code: number;
+  readonly message: string;
+}
+
+export const OK: Status = { code: GrpcCode.OK, message: "" };
+
+/** Matched by message, because the Lock and Election services drop the codes. */
+const DENIALS: ReadonlySet<string> = new Set(
+  [
+    EtcdErrors.permissionDenied,
+    EtcdErrors.invalidAuthToken,
+    EtcdErrors.userEmpty,
+    EtcdErrors.authFailed,
+    EtcdErrors.authNoPasswordUser,
+    EtcdErrors.authOldRevision,
+  ].map(({ message }) => message),
+);
+
+/** After these, a change may have been applied, or may still be. */
+const UNCERTAIN_CODES: readonly number[] = [
+  GrpcCode.Canceled,
+  GrpcCode.DeadlineExceeded,
+  GrpcCode.Unavailable,
+];
+
+export function toStatus(error: unknown): Status {
+  return error instanceof EtcdError
+    ? error
+    : { code: GrpcCode.Unknown, message: toError(error).message };
+}
+
+export function isDenial({ isInvited }: Action, code: number, message: string): boolean {
+  if (code === GrpcCode.PermissionDenied || code === GrpcCode.Unauthenticated) return true;
+  if (isInvited && code === GrpcCode.FailedPrecondition) return /\binvitation\b/.test(message);
+  return DENIALS.has(message);
+}
+
+export function getOutcome(action: Action, { code, message }: Status): Outcome {
+  if (code === GrpcCode.OK) return "success";
+  if (isDenial(action, code, message)) return "denied";
+  if (message === EtcdErrors.unhealthy.message) return "failure";
+  const isUncertain =
+    UNCERTAIN_CODES.includes(code) || message === EtcdErrors.timeoutLeaderTransfer.message;
+  return isUncertain ? "unknown" : "failure";
+}
+
+/** If the message may repeat a secret from the request, it is replaced by the name of its code. */
+export function describeError({ code, message }: Status, mayHoldSecret: boolean): string {
+  const isFixed = findEtcdStatus(code, message) !== undefined;
+  return mayHoldSecret && !isFixed ? enumName(GrpcCode, code) : clientText(message);
+}
