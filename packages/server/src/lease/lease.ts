@@ -1,4 +1,9 @@
 import type { DueEntry } from "../lib/due-queue.ts";
+import { LeaseKeys } from "./lease-keys.ts";
+
+export type AttachedKeys = Omit<LeaseKeys, "add" | "delete">;
+
+export const NO_KEYS: AttachedKeys = new LeaseKeys();
 
 /** A lease: a TTL and the keys that are deleted with it. Times are monotonic milliseconds. */
 export class Lease {
@@ -16,8 +21,8 @@ export class Lease {
   /** The lease's entries, if any, in the primary's expiry and checkpoint queues. */
   expiryEntry: DueEntry<Lease> | undefined = undefined;
   checkpointEntry: DueEntry<Lease> | undefined = undefined;
-  /** Attached keys, as latin1 strings. Allocated lazily, because most leases in a burst of grants have no keys yet. */
-  #keys: Set<string> | undefined = undefined;
+  /** Allocated lazily, because most leases in a burst of grants have no keys yet. */
+  #keys: LeaseKeys | undefined = undefined;
 
   constructor(id: bigint, ttlSeconds: number, remainingTtlSeconds: number) {
     this.id = id;
@@ -25,24 +30,12 @@ export class Lease {
     this.remainingTtlSeconds = remainingTtlSeconds;
   }
 
-  get keyCount(): number {
-    return this.#keys?.size ?? 0;
-  }
-
-  /** The attached keys, in no particular order. */
-  get keys(): Iterable<string> {
-    return this.#keys ?? [];
-  }
-
-  /** Returns the keys in byte order, so that revocation deletes them in the same order on every member. */
-  sortedKeys(): string[] {
-    return this.#keys === undefined
-      ? []
-      : [...this.#keys].sort((a, b) => (a < b ? -1 : Number(a > b)));
+  get keys(): AttachedKeys {
+    return this.#keys ?? NO_KEYS;
   }
 
   attach(key: string): void {
-    this.#keys ??= new Set();
+    this.#keys ??= new LeaseKeys();
     this.#keys.add(key);
   }
 

@@ -15,7 +15,7 @@ import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import { entryBatches } from "../storage/entry-batches.ts";
 import { decodeLease, encodeLease, leaseKey } from "./lease-record.ts";
-import { Lease } from "./lease.ts";
+import { type AttachedKeys, Lease, NO_KEYS } from "./lease.ts";
 
 const LEASE_TTL_SECONDS_MAX = 9_000_000_000;
 
@@ -136,6 +136,11 @@ export class Lessor {
     return this.#leases.get(id);
   }
 
+  /** A lease that does not exist has no keys. */
+  keysOf(id: bigint): AttachedKeys {
+    return this.#leases.get(id)?.keys ?? NO_KEYS;
+  }
+
   /** Applies a grant. Throws `leaseExists`, `leaseTtlTooLarge`, or `leaseNotFound` for ID 0. */
   grant(id: bigint, ttlSeconds: number): Lease {
     if (id === 0n) throw EtcdError.from(EtcdErrors.leaseNotFound);
@@ -160,7 +165,7 @@ export class Lessor {
     this.counts.revoked += 1;
     this.#dequeue(lease);
     this.#backend.delete(buckets.lease, leaseKey(id));
-    return lease.sortedKeys().map(keyToBytes);
+    return Array.from(lease.keys, (key) => keyToBytes(key));
   }
 
   /** Applies a lease checkpoint: stores the remaining TTL from which the next primary counts down. */

@@ -155,7 +155,7 @@ export class LeaseService {
       ID: request.ID,
       TTL: remaining,
       grantedTTL: lease.ttlSeconds,
-      keys: request.keys ? lease.sortedKeys().map((key) => Buffer.from(key, "latin1")) : [],
+      keys: request.keys ? Array.from(lease.keys, (key) => Buffer.from(key, "latin1")) : [],
     });
   }
 
