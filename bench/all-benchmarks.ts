@@ -7,6 +7,7 @@ import { kubeApiserverBenchmark } from "./rows/kube-apiserver.ts";
 import { kubernetesBenchmark, listBenchmarks, secureListBenchmark } from "./rows/lists.ts";
 import { manyKeysBenchmark } from "./rows/many-keys.ts";
 import { millionKeysBenchmark } from "./rows/million.ts";
+import { noisyClientsBenchmark } from "./rows/noisy-clients.ts";
 import { putAmongWatchersBenchmark } from "./rows/put-among-watchers.ts";
 import { requestBenchmarks } from "./rows/requests.ts";
 import { secureRequestBenchmarks } from "./rows/secure-requests.ts";
@@ -31,5 +32,6 @@ export const benchmarks: readonly Benchmark[] = [
   manyKeysBenchmark,
   bulkCommandsBenchmark,
   disturbancesBenchmark,
+  noisyClientsBenchmark,
   ...backupBenchmarks,
 ];

@@ -13,13 +13,29 @@ export interface Sample {
   readonly peakMiB?: number;
   /** Bytes written to disk per member, divided by the bytes of the keys and values that were put. */
   readonly writeAmplification?: number;
+  /** `value` divided by its value without a noisy client. */
+  readonly timesQuiet?: number | undefined;
+  /** Failed requests, lost leases and Raft terms that a noisy client caused. */
+  readonly errors?: number;
+  readonly leasesLost?: number;
+  readonly elections?: number;
+  /** The noisy client's own operations per second. */
+  readonly noiseRate?: number | undefined;
 }
 
 export type Samples = Record<ServerKind, Sample[]>;
 
 /** Limits for Kvorum's result, as multiples of a baseline. */
 export interface Goal {
-  readonly of: "value" | "p99Ms" | "cpuMicros" | "peakMiB";
+  readonly of:
+    | "value"
+    | "p99Ms"
+    | "cpuMicros"
+    | "peakMiB"
+    | "timesQuiet"
+    | "errors"
+    | "leasesLost"
+    | "elections";
   readonly atLeast?: number;
   readonly atMost?: number;
   /**

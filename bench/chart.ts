@@ -67,7 +67,7 @@ interface Bar {
 
 function toBar(metric: Summary | undefined, [benchmark, index, field]: Selection): Bar {
   const pair = field === undefined ? undefined : metric?.[field];
-  const ratio = field === undefined ? metric?.ratio : pair && pair[1] / pair[0];
+  const ratio = field === undefined ? metric?.ratio : pair && pair[1]! / pair[0]!;
   if (metric === undefined || ratio === undefined) {
     throw new Error(`metric ${index} of the row ${benchmark} has no ratio to chart`);
   }

@@ -7,6 +7,10 @@ const METRIC_PREFIXES = {
   cpuMicros: "CPU ",
   p99Ms: "p99 ",
   peakMiB: "memory ",
+  timesQuiet: "÷ quiet ",
+  errors: "errors ",
+  leasesLost: "leases lost ",
+  elections: "elections ",
 } as const;
 
 /** Returns Kvorum's result divided by the goal's baseline, or NaN if either is missing. */
@@ -28,13 +32,19 @@ function formatLimit(metric: Metric, { of, atLeast, atMost, comparedWith = "etcd
   const limit = atLeast === undefined ? `≤ ${atMost}` : `≥ ${atLeast}`;
   if (comparedWith === "leveldb") return `RocksDB ${prefix}${limit} × LevelDB`;
   if (comparedWith === "base") return `${prefix}${limit} × ${metric.baseName}`;
-  return comparedWith === "unit" ? `${prefix}${limit} ${metric.unit}`.trim() : prefix + limit;
+  return comparedWith === "unit" && of === "value"
+    ? `${prefix}${limit} ${metric.unit}`.trim()
+    : prefix + limit;
 }
 
-/** Formats a goal as "✓ ≥ 2". Appends the ratio if the table has no column for it: "✗ ≤ 2 × idle (2.70)". */
+/**
+ * Formats a goal as "✓ ≥ 2", or with "?" if it was not measured. Appends the ratio if the table has no column for it:
+ * "✗ ≤ 2 × idle (2.70)".
+ */
 export function formatGoal(metric: Metric, goal: Goal): string {
   const ratio = ratioToBaseline(metric, goal);
   const isMet = ratio >= (goal.atLeast ?? 0) && ratio <= (goal.atMost ?? Infinity);
+  const mark = isMet ? "✓" : "✗";
   const suffix = goal.comparedWith === "base" ? ` (${ratio.toFixed(2)})` : "";
-  return `${isMet ? "✓" : "✗"} ${formatLimit(metric, goal)}${suffix}`;
+  return `${Number.isNaN(ratio) ? "?" : mark} ${formatLimit(metric, goal)}${suffix}`;
 }

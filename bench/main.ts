@@ -6,6 +6,7 @@
  *   --runs    the number of runs per server, instead of each benchmark's default
  *   --seconds the duration of a run, instead of each benchmark's default
  *   --fresh   discard the saved results of this mode (quick or full)
+ *   --publish publish the benchmarks of `--row` after measuring them, and keep the other published results
  *   --report  publish the saved full-length results without measuring
  *   --list    list the benchmarks
  *
@@ -14,6 +15,7 @@
  */
 import { join } from "node:path";
 import { parseArgs } from "node:util";
+import { parseCount } from "./parse-count.ts";
 import { publish } from "./publish.ts";
 import { terminalTable } from "./report.ts";
 import { describeSetup, type BenchmarkResult, Results } from "./results.ts";
@@ -30,21 +32,16 @@ const { values: options } = parseArgs({
     runs: { type: "string" },
     seconds: { type: "string" },
     fresh: { type: "boolean", default: false },
+    publish: { type: "boolean", default: false },
     report: { type: "boolean", default: false },
     list: { type: "boolean", default: false },
   },
 });
 
+if (options.quick && options.publish) throw new Error("--quick runs are too short to publish");
 const mode = options.quick ? "quick" : "full";
-const runs = parseCount("runs");
-const seconds = parseCount("seconds");
-
-function parseCount(option: "runs" | "seconds"): number | undefined {
-  const text = options[option];
-  if (text === undefined) return undefined;
-  if (!/^[1-9]\d*$/.test(text)) throw new Error(`--${option} must be a positive integer`);
-  return Number(text);
-}
+const runs = parseCount("runs", options.runs);
+const seconds = parseCount("seconds", options.seconds);
 
 function configOf(benchmark: Benchmark): RunConfig {
   const defaults = options.quick ? QUICK : (benchmark.fullConfig ?? FULL);
@@ -95,10 +92,9 @@ async function measureAll(selected: readonly Benchmark[]): Promise<void> {
     results.set(result);
     console.error(terminalTable([result]));
   }
-  console.log(
-    terminalTable(selected.map((benchmark) => results.get(benchmark.name)).filter(isPresent)),
-  );
-  if (!options.quick && options.row.length === 0) writeReport();
+  const measured = selected.map((benchmark) => results.get(benchmark.name)).filter(isPresent);
+  console.log(terminalTable(measured));
+  if (options.publish || (!options.quick && options.row.length === 0)) publish(measured);
 }
 
 if (options.list) {

@@ -41,6 +41,8 @@ export function renderPublished(): ReadonlyMap<string, string> {
     return row;
   };
   const renderTable = (_: string, open: string, names: string, close: string): string => {
+    // The marker of a new benchmark must be in the page before its first results can be published.
+    if (!names.includes(" ") && !(names in published)) return [open, close].join("\n");
     for (const name of names.split(" ")) unused.delete(name);
     const rows = names.split(" ").map(getResult);
     const setups = [...new Set(rows.map(({ setup }) => setup))].join("; ");

@@ -2,9 +2,14 @@
 import { formatGoal } from "./goals.ts";
 import type { BenchmarkResult } from "./results.ts";
 import { relativeRange, type Spread } from "./statistics.ts";
-import { type Detail, DETAILS, summarize, type Summary } from "./summary.ts";
+import { COUNTS, type Detail, DETAILS, summarize, type Summary } from "./summary.ts";
 
 const DETAIL_HEADINGS: Readonly<Record<Detail, string>> = {
+  timesQuiet: "÷ quiet",
+  errors: "errors",
+  leasesLost: "leases lost",
+  elections: "elections",
+  noiseRate: "noisy client, op/s",
   p50Ms: "latency p50, ms",
   p99Ms: "latency p99, ms",
   cpuMicros: "server CPU, µs/op",
@@ -62,7 +67,8 @@ function toCells(summary: Summary): string[] {
     formatRatio(rocksdb, etcd),
     formatRatio(rocksdb, kvorum),
     ...DETAILS.map(
-      (detail) => summary[detail]?.map((value) => formatNumber(value!)).join(" / ") ?? "",
+      (detail) =>
+        summary[detail]?.map(COUNTS.has(detail) ? String : formatNumber).join(" / ") ?? "",
     ),
   ];
 }
@@ -73,7 +79,7 @@ function withHeadings(headings: readonly string[], lines: readonly string[][]): 
   return [headings, ...lines].map((line) => line.filter((_, column) => isUsed[column]));
 }
 
-export function terminalTable(results: readonly BenchmarkResult[]): string {
+export function terminalTable(results: readonly Pick<BenchmarkResult, "metrics">[]): string {
   const lines = withHeadings(
     [...HEADINGS, "goal"],
     results

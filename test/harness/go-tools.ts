@@ -24,6 +24,7 @@ const PACKAGES = {
   recipes: "./cmd/recipes",
   services: "./cmd/services",
   load: "./cmd/load",
+  noisy: "./cmd/noisy",
   metricshape: "./cmd/metricshape",
   h2spec: "github.com/summerwind/h2spec/cmd/h2spec",
   interop: "google.golang.org/grpc/interop/client",
