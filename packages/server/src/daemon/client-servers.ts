@@ -69,9 +69,10 @@ export class ClientServers {
   }
 
   /** Creates the servers. Until `serve` is called, they receive only requests for the diagnosis. */
-  prepare({ api, http, pathHandlers }: ClientService): void {
+  prepare({ api, http, pathHandlers, audit }: ClientService): void {
     const { allowedHosts: hosts, allowedOrigins: origins } = this.#config;
-    const onHttp1 = withHostAndCorsChecks(createClientHttp(http, pathHandlers), { hosts, origins });
+    const checked = withHostAndCorsChecks(createClientHttp(http, pathHandlers), { hosts, origins });
+    const onHttp1 = audit?.observeHttp(checked) ?? checked;
     this.#pathHandlers = pathHandlers;
     const starting = onlyPaths(DIAGNOSIS_PATHS, onHttp1);
     const listeners = {

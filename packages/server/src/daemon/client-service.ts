@@ -2,6 +2,7 @@
 import type { MemberDetails } from "@kvorum/proto";
 import { type Api, createApi, REQUEST_OVERHEAD_BYTES } from "../api/api.ts";
 import type { CertificateOperations } from "../api/certificates.ts";
+import type { Audit } from "../audit/audit.ts";
 import type { Config } from "../config/config.ts";
 import { type FeatureGates, getGateStage } from "../config/feature-gates.ts";
 import type { Env } from "../env/env.ts";
@@ -35,6 +36,7 @@ export interface ClientServiceOptions {
   /** Undefined if the member has no certificate from a CA. */
   readonly pki: Pki | undefined;
   readonly limits: ResourceLimits;
+  readonly audit?: Audit | undefined;
   /** Interceptors that run before the API's own. */
   readonly interceptors: readonly Interceptor[];
 }
@@ -44,6 +46,7 @@ export interface ClientService {
   readonly http: ClientHttpOptions;
   /** Additional HTTP services, each under its own path. */
   readonly pathHandlers: readonly PathHandler[];
+  readonly audit?: Audit | undefined;
 }
 
 export async function createClientService(
@@ -63,7 +66,9 @@ export async function createClientService(
     joinConfig: createJoinConfig(options),
     certificates: pki && certificateOperations(pki),
   });
-  const api = { ...baseApi, interceptors: [...interceptors, ...baseApi.interceptors] };
+  const { audit } = options;
+  const unaudited = { ...baseApi, interceptors: [...interceptors, ...baseApi.interceptors] };
+  const api = audit?.observeApi(unaudited) ?? unaudited;
   const rpc = new RpcMetrics(api.methods, config.metrics === "extensive");
   const health = new HealthCounts();
   const http: ClientHttpOptions = {
@@ -78,6 +83,7 @@ export async function createClientService(
         ...rpc.read(),
         ...options.limits.metrics(),
         ...health.metrics(),
+        ...(audit?.metrics() ?? []),
         ...processMetrics(readProcessUsage()),
         featureMetrics(config.featureGates),
         ...memberDetailsMetrics(getDetails(), pki),
@@ -92,7 +98,7 @@ export async function createClientService(
     const { createV2Service } = await import("./v2-service.ts");
     pathHandlers.push(createV2Service(member, { ...options, errorToStatus: api.errorToStatus }));
   }
-  return { api, http, pathHandlers };
+  return { api, http, pathHandlers, audit };
 }
 
 function certificateOperations(pki: Pki): CertificateOperations {

@@ -5,6 +5,7 @@
 import { isIP } from "node:net";
 import { join, resolve } from "node:path";
 import type { ConnectionOptions } from "node:tls";
+import type { Audit } from "../audit/audit.ts";
 import type { Config } from "../config/config.ts";
 import { DiskSpaceMonitor } from "../env/disk-space-monitor.ts";
 import type { Env } from "../env/env.ts";
@@ -70,6 +71,7 @@ export class Daemon {
   #disks: MemberDisks | undefined;
   #tls: TlsConfigs | undefined;
   #tracing: Tracing | undefined;
+  #audit: Audit | undefined;
   #transport: PeerTransport | undefined;
   #peerHost: PeerHandler | undefined;
   #stopping: Promise<void> | undefined;
@@ -96,6 +98,7 @@ export class Daemon {
     const { config, env } = this.#options;
     const tls = await loadTlsConfigs(config, env);
     this.#tls = tls;
+    await this.#openAudit(tls);
     const { clients, peers } = tls;
     const { fs } = env;
     const limits = this.#limits;
@@ -129,6 +132,7 @@ export class Daemon {
         ...getHealthDetails(member, this.#transport?.links ?? [], config, limits),
       }),
       pki: tls.pki,
+      audit: this.#audit,
       limits,
       interceptors: this.#tracing === undefined ? [] : [this.#tracing.interceptor],
     });
@@ -143,7 +147,7 @@ export class Daemon {
       "cluster-id": formatId(member.identity.clusterId),
     });
     this.#clients.serve();
-    void serveRootPasswordResets(member, env, () => this.#stopping !== undefined);
+    void serveRootPasswordResets(member, env, () => this.#stopping !== undefined, this.#audit);
   }
 
   /** True if the member has known a leader at any time since it started. */
@@ -174,7 +178,7 @@ export class Daemon {
     const closed = this.#clients.close();
     await this.#member?.transferLeadership();
     await Promise.all([closed, this.#clients.stop(STOP_GRACE_MS)]);
-    await this.#member?.backup.flush();
+    await Promise.all([this.#member?.backup.flush(), this.#audit?.close()]);
     await Promise.all([this.#metricsPorts.close(), this.#tracing?.close()]);
     await this.#tls?.pki?.close();
     await this.#member?.stop();
@@ -182,6 +186,19 @@ export class Daemon {
     this.#tls?.clients?.close();
     this.#tls?.peers?.close();
     log.info("closed etcd server");
+  }
+
+  async #openAudit({ clients, peers }: TlsConfigs): Promise<void> {
+    const { config, env } = this.#options;
+    if (config.auditLog === "") return;
+    const { Audit } = await import("../audit/audit.ts");
+    const getMember = (): Member | undefined => this.#member;
+    const audit = Audit.open(config.auditLog, { name: config.name, env, getMember });
+    this.#audit = audit;
+    for (const [port, tls] of Object.entries({ client: clients, peer: peers })) {
+      if (tls === undefined) continue;
+      tls.onCertificateRejected = (rejection) => audit.onCertificateRejected(port, rejection);
+    }
   }
 
   async #startMember(): Promise<Member> {

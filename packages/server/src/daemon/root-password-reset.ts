@@ -1,5 +1,6 @@
 /** Serves `kvorumctl auth reset-root`. See `offline/root-password-request.ts` for the protocol. */
 import { AuthUserChangePasswordRequest, EtcdError, EtcdErrors } from "@kvorum/proto";
+import type { Audit } from "../audit/audit.ts";
 import { ROOT } from "../auth/auth-store.ts";
 import type { Env } from "../env/env.ts";
 import { replaceFile, tryStat } from "../env/file-io.ts";
@@ -24,8 +25,10 @@ export async function serveRootPasswordResets(
   member: Member,
   env: Env,
   isStopped: () => boolean,
+  audit?: Audit,
 ): Promise<void> {
-  const api = MemberApi.internal(member);
+  const internal = MemberApi.internal(member);
+  const api = audit?.observeLocal(internal) ?? internal;
   let lastFailure = "";
   while (!isStopped()) {
     try {
