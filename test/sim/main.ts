@@ -32,8 +32,8 @@ const forcesBackup = values.backup;
 const REPEAT_EVERY = 20;
 
 function formatResult(result: SeedResult): string {
-  const { seed, members, committed, acknowledged, reads, events, digest } = result;
-  const summary = `${members} members, ${committed} entries, ${acknowledged} writes acknowledged, ${reads} reads, ${events} events`;
+  const { seed, members, committed, acknowledged, reads, txns, events, digest } = result;
+  const summary = `${members} members, ${committed} entries, ${acknowledged} writes acknowledged, ${reads} reads, ${txns} expensive requests, ${events} events`;
   return `seed ${seed}: ${summary}, ${digest}`;
 }
 

@@ -1,22 +1,17 @@
 /** The checks for live restores, beyond those that the reference model gives every other check. */
-import { RangeRequest } from "@kvorum/proto";
 import { tryStat } from "../../env/file-io.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { formatKv } from "./checkers.ts";
 import { Violation } from "./commit-record.ts";
 import type { History } from "./history.ts";
-import { ALL_KEYS, type ReferenceModel } from "./reference-model.ts";
+import type { ReferenceModel } from "./reference-model.ts";
 import type { SimMember } from "./sim-member.ts";
 
 const CHUNKS_MAX = 256;
 
 /** Checks that each restore brought back exactly the keys of its snapshot, and that no watcher continued across it. */
 export function checkRestores(history: History, model: ReferenceModel): void {
-  const keysAt = (revision: number): string =>
-    model
-      .range(RangeRequest.create({ ...ALL_KEYS, revision }))
-      .map(formatKv)
-      .join(" ");
+  const keysAt = (revision: number): string => model.keysAt(revision).map(formatKv).join(" ");
   for (const { revision, fileRevision } of model.restores) {
     if (keysAt(revision) !== keysAt(fileRevision)) {
       throw new Violation(`revision ${revision} differs from the restored ${fileRevision}`);

@@ -1,5 +1,5 @@
 /** The requests made by the clients of a run, and their responses. */
-import type { RangeRequest, RangeResponse } from "@kvorum/proto";
+import type { RangeRequest, RangeResponse, TxnRequest, TxnResponse } from "@kvorum/proto";
 
 /** An acknowledged write. `requestText` is the value written, which is unique to the request. */
 export interface AcknowledgedWrite {
@@ -13,6 +13,13 @@ export interface CompletedRead {
   readonly request: RangeRequest;
   readonly response: RangeResponse;
   readonly linearizable: boolean;
+  readonly startMs: number;
+}
+
+/** A linearizable transaction, or a single operation in the form of one. */
+export interface CompletedTxn {
+  readonly request: TxnRequest;
+  readonly response: TxnResponse;
   readonly startMs: number;
 }
 
@@ -47,6 +54,7 @@ export class History {
   /** The `requestText` of each write that was reported to the client as not applied. */
   readonly unappliedWrites: string[] = [];
   readonly reads: CompletedRead[] = [];
+  readonly txns: CompletedTxn[] = [];
   readonly watches: WatchRecord[] = [];
   readonly keepAlives: KeepAlive[] = [];
   /** The leases that a client tried to revoke, regardless of the response. */

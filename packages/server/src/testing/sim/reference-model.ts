@@ -2,7 +2,7 @@
  * The reference model: the committed log of a run, replayed from the start without compactions, crashes or
  * snapshots. The members' responses are compared with it.
  */
-import { AlarmType, type KeyValue, type RangeRequest } from "@kvorum/proto";
+import { AlarmType, type KeyValue, RangeRequest, type TxnRequest } from "@kvorum/proto";
 import { deriveTimelineId } from "../../backup-archive/layout.ts";
 import type { Clock } from "../../env/env.ts";
 import { MemoryFileSystem } from "../../env/memory-file-system.ts";
@@ -21,6 +21,7 @@ import { MemoryEngines } from "../../storage/memory.ts";
 import { openStoreDir } from "../../storage/store-dir.ts";
 import type { CommittedEntry } from "./commit-record.ts";
 import type { SeenEvent } from "./history.ts";
+import { TxnModel } from "./txn-model.ts";
 
 /** A lease revocation in the log, and the time at which the first member applied it. */
 export interface LeaseRevocation {
@@ -53,6 +54,8 @@ export class ReferenceModel {
   readonly #states: StateMachine[] = [];
   readonly #writeRevisions = new Map<string, number>();
   readonly #entryRevisions: number[] = [];
+  readonly #keysByRevision = new Map<number, readonly KeyValue[]>();
+  #compactRevision = 0;
 
   private constructor(clock: Clock) {
     this.#clock = clock;
@@ -88,12 +91,26 @@ export class ReferenceModel {
     return this.#states[position]!.store.rangeSync(request).kvs;
   }
 
+  keysAt(revision: number): readonly KeyValue[] {
+    const keys =
+      this.#keysByRevision.get(revision) ??
+      this.range(RangeRequest.create({ ...ALL_KEYS, revision }));
+    this.#keysByRevision.set(revision, keys);
+    return keys;
+  }
+
   #apply({ entry, firstAppliedMs: appliedMs }: CommittedEntry): Promise<void> | undefined {
     if (entry.type !== "EntryNormal" || entry.data.length === 0) return undefined;
     const { request } = decodeRaftRequest(entry.data);
-    if (request === undefined || request.kind === "compaction") return undefined;
+    if (request === undefined) return undefined;
     const { store } = this.state;
     const before = store.currentRevision;
+    if (request.kind === "compaction") {
+      const { revision } = request.message;
+      if (revision <= before) this.#compactRevision = Math.max(this.#compactRevision, revision);
+      return undefined;
+    }
+    if (request.kind === "txn" && this.#readsCompacted(request.message)) return undefined;
     const accepted = tryApply(this.state, request);
     if (accepted !== undefined) return this.#restore(accepted, entry.index, appliedMs);
     if (request.kind === "leaseRevoke") {
@@ -104,6 +121,19 @@ export class ReferenceModel {
       this.#writeRevisions.set(text, store.currentRevision);
     }
     return undefined;
+  }
+
+  /** The members reject such a transaction. The model's store would accept it, because it keeps every revision. */
+  #readsCompacted(request: TxnRequest): boolean {
+    const { currentRevision, compactRevision } = this.state.store;
+    const oldest = Math.max(this.#compactRevision, compactRevision);
+    let isCompacted = false;
+    const keysAt = (revision: number): readonly KeyValue[] => {
+      isCompacted ||= revision < oldest;
+      return revision === currentRevision ? this.keysAt(revision) : [];
+    };
+    new TxnModel(keysAt, currentRevision).run(request);
+    return isCompacted;
   }
 
   /** Does not use `adoptCluster`, so that the members are compared with another implementation. */

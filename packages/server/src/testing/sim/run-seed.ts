@@ -10,6 +10,7 @@ import type { MemberSettings } from "../../member/member-options.ts";
 import { checkArchive } from "./check-archive.ts";
 import { checkHistory, isPurge } from "./check-history.ts";
 import { checkRestores, findLeftovers } from "./check-restores.ts";
+import { checkRevocations, checkTxns } from "./check-txns.ts";
 import {
   checkLeases,
   checkReads,
@@ -56,6 +57,7 @@ export interface SeedResult {
   readonly committed: number;
   readonly acknowledged: number;
   readonly reads: number;
+  readonly txns: number;
   readonly events: number;
   /** The violated guarantee, or undefined for a clean run. */
   readonly violation: Error | undefined;
@@ -127,7 +129,7 @@ class Simulation {
     await this.#stallLeader();
     await this.#waitForConvergence();
     await this.#check(await this.#waitForArchive());
-    const { writes, reads, watches } = this.#history;
+    const { writes, reads, txns, watches } = this.#history;
     return {
       seed: this.#options.seed,
       digest: this.#log.digest(),
@@ -135,6 +137,7 @@ class Simulation {
       committed: this.#record.entries.length,
       acknowledged: writes.length,
       reads: reads.length,
+      txns: txns.length,
       events: watches.reduce((sum, watch) => sum + watch.events.length, 0),
       violation: this.#violation,
     };
@@ -319,6 +322,8 @@ class Simulation {
       checkWrites(this.#history, model);
       checkUnappliedWrites(this.#history, model);
       checkReads(this.#history, model);
+      checkTxns(this.#history, model);
+      checkRevocations(model);
       checkWatches(this.#history, model);
       checkLeases(this.#history, model);
       checkRestores(this.#history, model);

@@ -24,6 +24,7 @@ import type { Prng } from "../../lib/prng.ts";
 import type { AsyncResult } from "../../lib/reply.ts";
 import type { MemberInterface, WatchStreamInterface } from "../../member/interfaces.ts";
 import type { History, WatchRecord } from "./history.ts";
+import { NoisyClient } from "./noisy-client.ts";
 import type { SimClock } from "./sim-clock.ts";
 import type { SimMember } from "./sim-member.ts";
 
@@ -37,6 +38,7 @@ export interface WorkloadOptions {
 const KEYS = 8;
 const REQUEST_TIMEOUT_MS = 12_000;
 const THINK_MS = 60;
+const NOISY_THINK_MS = 200;
 const LEASE_TTL_SECONDS_MIN = 2;
 const WATCH_DURATION_MS = 3_000;
 
@@ -55,10 +57,15 @@ export class Workload {
     this.#options = options;
   }
 
-  /** Resolves when all clients have finished. */
+  /** One of the clients is noisy. Resolves when all have finished. */
   async run(clients: number): Promise<void> {
-    const loops: Promise<void>[] = [];
-    for (let client = 0; client < clients; client++) loops.push(this.#runClient());
+    const noisy = new NoisyClient({ ...this.#options, uniqueValue: () => this.#uniqueValue() });
+    const loops = [
+      this.#runClient(NOISY_THINK_MS, (api) => this.#withTimeout(noisy.sendRandomRequest(api))),
+    ];
+    while (loops.length < clients) {
+      loops.push(this.#runClient(THINK_MS, (api) => this.#sendRandomRequest(api)));
+    }
     loops.push(
       this.#runWatcher(),
       this.#runLeaseHolder(),
@@ -74,14 +81,17 @@ export class Workload {
     this.#running = false;
   }
 
-  async #runClient(): Promise<void> {
+  async #runClient(
+    thinkMs: number,
+    send: (api: MemberInterface) => Promise<unknown>,
+  ): Promise<void> {
     const { prng, clock, history } = this.#options;
     while (this.#running) {
-      await clock.sleep(prng.nextFloat() * THINK_MS);
+      await clock.sleep(prng.nextFloat() * thinkMs);
       const api = await this.#connect();
       if (api === undefined) continue;
       try {
-        await this.#sendRandomRequest(api);
+        await send(api);
       } catch (error) {
         history.recordFailure(error);
       }
