@@ -19,7 +19,7 @@ import { buckets } from "../storage/buckets.ts";
 import { entryBatches } from "../storage/entry-batches.ts";
 import { type AuthState, decodeAuth, encodeAuth } from "./auth-records.ts";
 import { type Caller, isMember } from "./caller.ts";
-import { GrantedKeys } from "./granted-keys.ts";
+import { GrantedKeys, type KeySet } from "./granted-keys.ts";
 
 /** The name of the root user and the root role, which have all permissions. */
 export const ROOT = "root";
@@ -121,12 +121,9 @@ export class AuthStore {
   }
 
   /** Like `checkKeys`, for individual keys, which are latin1 strings. */
-  checkEachKey(caller: Caller, access: KeyAccess, keys: Iterable<string>): void {
-    if (this.isRoot(caller)) return;
-    const granted = this.#userPermissions(caller)[access];
-    for (const key of keys) {
-      if (!granted.has(key)) throw EtcdError.from(EtcdErrors.permissionDenied);
-    }
+  checkEachKey(caller: Caller, access: KeyAccess, keys: KeySet): void {
+    if (this.isRoot(caller) || this.#userPermissions(caller)[access].hasAll(keys)) return;
+    throw EtcdError.from(EtcdErrors.permissionDenied);
   }
 
   /**

@@ -6,6 +6,12 @@ interface Span {
   readonly end: string | undefined;
 }
 
+/** Keys as latin1 strings. */
+export interface KeySet extends Iterable<string> {
+  /** Returns the lowest key that is not below `key`. Only a sorted set has this. */
+  ceiling?(key: string): string | undefined;
+}
+
 /** A union of key ranges, such as those granted by all of a user's roles. */
 export class GrantedKeys {
   /** Sorted, with no overlapping or adjacent spans. */
@@ -25,6 +31,17 @@ export class GrantedKeys {
 
   has(key: string): boolean {
     return this.#findSpan(key) !== undefined;
+  }
+
+  /** A sorted set takes one step for each granted range that it has keys in, however many keys those are. */
+  hasAll(keys: KeySet): boolean {
+    if (keys.ceiling === undefined) return [...keys].every((key) => this.has(key));
+    for (let key = keys.ceiling(""); key !== undefined; ) {
+      const span = this.#findSpan(key);
+      if (span === undefined) return false;
+      key = span.end === undefined ? undefined : keys.ceiling(span.end);
+    }
+    return true;
   }
 
   #findSpan(key: string): Span | undefined {

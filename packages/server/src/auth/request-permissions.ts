@@ -12,6 +12,7 @@ import type {
 import { toKeyInterval } from "../mvcc/key-interval.ts";
 import type { AuthStore, KeyAccess } from "./auth-store.ts";
 import type { Caller } from "./caller.ts";
+import type { KeySet } from "./granted-keys.ts";
 
 const NO_RANGE_END = new Uint8Array(0);
 
@@ -20,13 +21,13 @@ export type KeyRangeRequest = Pick<RangeRequest, "key" | "rangeEnd">;
 export interface RequestPermissionsOptions {
   readonly auth: AuthStore;
   /** Returns the keys attached to a lease, as latin1 strings. Empty if the lease does not exist. */
-  readonly getLeaseKeys: (lease: bigint) => Iterable<string>;
+  readonly getLeaseKeys: (lease: bigint) => KeySet;
 }
 
 /** Every method throws an `EtcdError` if the caller lacks a permission. */
 export class RequestPermissions {
   readonly #auth: AuthStore;
-  readonly #getLeaseKeys: (lease: bigint) => Iterable<string>;
+  readonly #getLeaseKeys: (lease: bigint) => KeySet;
 
   constructor({ auth, getLeaseKeys }: RequestPermissionsOptions) {
     this.#auth = auth;
@@ -65,7 +66,7 @@ export class RequestPermissions {
   }
 
   /** `keys` are latin1 strings. */
-  keys(caller: Caller, access: KeyAccess, keys: Iterable<string>): void {
+  keys(caller: Caller, access: KeyAccess, keys: KeySet): void {
     this.#auth.checkEachKey(caller, access, keys);
   }
 

@@ -10,6 +10,7 @@ import type { RawNode } from "../raft/raw-node.ts";
 import { ApplyQueue, type LongApply } from "./apply/apply-queue.ts";
 import { EntryApplier } from "./apply/entry-applier.ts";
 import { campaignTermMin } from "./bootstrap/repeated-restore.ts";
+import { authorize } from "./entry-kinds.ts";
 import { LiveRestorer } from "./live-restore/live-restorer.ts";
 import { RestoreSpace, walSegmentBytes } from "./live-restore/restore-space.ts";
 import { UploadReleaser } from "./live-restore/upload-releaser.ts";
@@ -28,6 +29,7 @@ import {
 } from "./member-options.ts";
 import type { OpenedMember } from "./open-member.ts";
 import type { PeerHandler, Transport } from "./interfaces.ts";
+import type { RaftRequest } from "./raft-request.ts";
 import { Checkpointer } from "./snapshots/checkpointer.ts";
 import { installSnapshot, SnapshotTransfer } from "./snapshots/snapshot-transfer.ts";
 
@@ -78,8 +80,6 @@ export class MemberCore {
     const { clock, log } = deps.env;
     const id = identity.memberId;
     this.ids = new RequestIds(id, clock.wallMs());
-    this.proposals = this.#createProposals();
-    this.#lostProposals = new LostProposals(this.proposals);
     this.reads = new LinearizableReads({
       clock,
       ids: this.ids,
@@ -87,6 +87,8 @@ export class MemberCore {
       onQueued: () => this.driver.wake(),
       appliedIndex: () => state.applied.index,
     });
+    this.proposals = this.#createProposals();
+    this.#lostProposals = new LostProposals(this.proposals);
     this.node = createRaftNode({
       id,
       settings,
@@ -141,8 +143,17 @@ export class MemberCore {
       timeoutMs: requestTimeoutMs(settings),
       requestBytesMax: settings.requestBytesMax,
       onQueued: () => this.driver.wake(),
+      authorize: (request) => this.#authorize(request),
+      reads: this.reads,
       timeoutError: (startMs) => this.#timeoutError(startMs),
     });
+  }
+
+  /** Returns the number of keys that apply visits because they are attached to a lease. */
+  #authorize(request: RaftRequest): number {
+    const { state } = this;
+    if (state.auth.isEnabled) authorize(state, request);
+    return request.kind === "leaseRevoke" ? state.lessor.keysOf(request.message.ID).size : 0;
   }
 
   #createRestorer(): LiveRestorer {

@@ -1,7 +1,9 @@
 /** One partition of the memory budget in `read-admission.ts`, with its own queue. */
 import type { Clock } from "../env/env.ts";
 import { createDeferred, type Deferred } from "../lib/deferred.ts";
+import { FairQueue } from "../lib/fair-queue.ts";
 import { ReadQueued } from "../lib/read-memory.ts";
+import { getClientShare } from "./http2/client-share.ts";
 import type { OnRejection } from "./rejections.ts";
 import type { CallClient } from "./service.ts";
 import { RpcError, StatusCode } from "./status.ts";
@@ -35,7 +37,7 @@ interface Waiter extends Deferred<void> {
   readonly bytes: number;
 }
 
-/** Admits connections round-robin, and the reads of each connection in FIFO order. */
+/** Shares the bytes that it admits fairly between clients, and admits the reads of each connection in FIFO order. */
 export class Lane {
   reservedBytes = 0;
   queued = 0;
@@ -43,6 +45,9 @@ export class Lane {
   readonly #holders = new Map<Holder, number>();
   readonly #clientBytes = new Map<CallClient, number>();
   readonly #queues = new Map<CallClient, Map<Holder, Waiter>>();
+  /** The connections whose first waiter fits their quota, and the same as a set. */
+  readonly #candidates = new FairQueue<CallClient>(MEDIUM_READ_BYTES);
+  readonly #isCandidate = new Set<CallClient>();
   /**
    * Set once a large read has started in this event-loop iteration. Transactions read synchronously and block the event
    * loop, so further reads wait for the next iteration.
@@ -83,7 +88,10 @@ export class Lane {
     this.reservedBytes += delta;
     setUnlessZero(this.#holders, holder, bytes);
     setUnlessZero(this.#clientBytes, client, this.reservedFor(client) + delta);
-    if (this.queued > 0) this.#scheduleAdmission();
+    if (this.queued > 0) {
+      this.#offer(client);
+      this.#scheduleAdmission();
+    }
     this.#scheduleCheck();
   }
 
@@ -115,13 +123,27 @@ export class Lane {
     this.#scheduleAdmission();
   }
 
-  /** Also moves the connection to the back of the round-robin order. */
   #dequeue(holder: Holder): void {
     const queue = this.#queues.get(holder.client)!;
     queue.delete(holder);
     this.queued -= 1;
-    this.#queues.delete(holder.client);
-    if (queue.size > 0) this.#queues.set(holder.client, queue);
+    if (queue.size === 0) this.#queues.delete(holder.client);
+    if (this.queued > 0) return;
+    this.#candidates.removeWhile(() => true);
+    this.#isCandidate.clear();
+  }
+
+  /** Returns the connection's first waiter, if it fits the connection's quota. */
+  #findEligible(client: CallClient): Waiter | undefined {
+    const waiter = this.#queues.get(client)?.values().next().value;
+    return waiter && this.#fitsClientQuota(waiter.holder, waiter.bytes) ? waiter : undefined;
+  }
+
+  #offer(client: CallClient): void {
+    const waiter = this.#isCandidate.has(client) ? undefined : this.#findEligible(client);
+    if (waiter === undefined) return;
+    this.#isCandidate.add(client);
+    this.#candidates.push(getClientShare(client), client, Math.ceil(waiter.bytes));
   }
 
   /** Yields the first waiter of each connection. */
@@ -140,13 +162,17 @@ export class Lane {
   }
 
   #admitQueued(): void {
-    for (const { holder, bytes, resolve } of this.#heads()) {
-      if (!this.#fitsClientQuota(holder, bytes)) continue;
-      // Smaller reads must not overtake this one, or it could starve.
-      if (this.#hasStartedLargeRead || !this.#fitsLane(holder, bytes)) return;
-      this.#dequeue(holder);
-      this.#admit(holder, bytes);
-      resolve();
+    while (this.#candidates.size > 0 && !this.#hasStartedLargeRead) {
+      const client = this.#candidates.peek()!;
+      const waiter = this.#findEligible(client);
+      // Reads that are due later must not overtake this one, or it could starve.
+      if (waiter !== undefined && !this.#fitsLane(waiter.holder, waiter.bytes)) return;
+      this.#candidates.shift();
+      this.#isCandidate.delete(client);
+      if (waiter === undefined) continue;
+      this.#dequeue(waiter.holder);
+      this.#admit(waiter.holder, waiter.bytes);
+      waiter.resolve();
     }
   }
 

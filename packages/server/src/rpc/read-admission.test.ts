@@ -56,12 +56,35 @@ async function getStates(...reads: readonly { state: string }[]): Promise<string
 
 test("a read larger than the budget runs alone in its lane, and does not block smaller lanes", async () => {
   const { start } = setUp();
-  const [first, huge, later] = [await start(50), await start(500), await start(10)];
+  const [first, huge, later] = [await start(50), await start(500), await start(600)];
   assert.equal(await getStates(huge, later, await start(1)), "queued,queued,sending");
   first.reservation.release();
   assert.equal(await getStates(huge, later), "sending,queued");
   huge.reservation.release();
   assert.equal(await getStates(later), "sending");
+});
+
+test("a small read overtakes the large reads that many connections have queued", async () => {
+  const { start } = setUp();
+  const [first, second] = [await start(60), await start(60)];
+  const large = await Promise.all(Array.from({ length: 20 }, () => start(60)));
+  const small = await start(5);
+  first.reservation.release();
+  assert.equal(await getStates(second, small), "sending,sending");
+  assert.ok(large.every(({ state }) => state === "queued"));
+});
+
+test("a stream of small reads does not starve a large one", async () => {
+  const { start } = setUp();
+  let previous = await start(10);
+  const huge = await start(200);
+  for (let count = 0; count < 100 && huge.state === "queued"; count++) {
+    const next = await start(10);
+    previous.reservation.release();
+    previous = next;
+    await nextIteration();
+  }
+  assert.equal(huge.state, "sending");
 });
 
 test("one connection cannot take the whole budget", async () => {

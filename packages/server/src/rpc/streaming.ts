@@ -2,7 +2,7 @@ import type { LongMessage } from "../lib/long-message.ts";
 import { isAsyncResult, type AsyncResult, listenTo, type ReplyListener } from "../lib/reply.ts";
 import { type ServerCallOptions, ServerCall } from "./call.ts";
 import { CONGESTED_SINK_BYTES_MAX, QUEUED_MESSAGE_OVERHEAD_BYTES } from "./http2/limits.ts";
-import type { EndedRequest } from "./http2/connection.ts";
+import type { Deliverer } from "./http2/connection-input.ts";
 import type { StreamOwner } from "./http2/stream.ts";
 import { MessageReader, type MessageSink } from "./message-reader.ts";
 import type {
@@ -17,6 +17,9 @@ interface QueuedMessage {
   readonly bytes: Buffer;
   readonly wireBytes: number;
 }
+
+/** A message on an open stream costs about half as much as a call. */
+const REQUESTS_PER_MESSAGE = 1 / 2;
 
 const CARDINALITY = "cardinality violation: received";
 const NO_REQUEST = `${CARDINALITY} no request message from non-client-streaming RPC`;
@@ -34,7 +37,7 @@ function detach(bytes: Buffer): Buffer {
  */
 export class StreamingCall
   extends ServerCall
-  implements StreamOwner, MessageSink, EndedRequest, ResponseSink<unknown>
+  implements StreamOwner, MessageSink, Deliverer, ResponseSink<unknown>
 {
   readonly isStream = true;
   readonly isOpenEnded = true;
@@ -46,6 +49,8 @@ export class StreamingCall
   /** The number of requests that the receiver is still processing. */
   #pending = 0;
   #isDelivering = false;
+  /** True while the connection is due to call `resumeDelivery`. */
+  #isDeferred = false;
   #isHalfClosed = false;
   /** For a server stream: true once its single request has been received. */
   #isStarted = false;
@@ -107,7 +112,8 @@ export class StreamingCall
 
   onMessage(bytes: Buffer, wireBytes: number): void {
     if (!this.isOpen) return;
-    if (this.#queue.length === 0 && this.#registration.kind === "bidi" && this.#isReady) {
+    const isNext = this.#queue.length === 0 && this.#registration.kind === "bidi";
+    if (isNext && this.#isReady && this.connection.scheduler.hasRoom) {
       this.#deliverOne(bytes, wireBytes);
       return;
     }
@@ -124,10 +130,18 @@ export class StreamingCall
       return;
     }
     this.#isHalfClosed = true;
-    this.connection.afterChunk(this);
+    // Go clients may reset a stream right after ending it, in the same chunk, which would make a response wasted work.
+    this.#deliverLater();
   }
 
-  afterChunk(): void {
+  #deliverLater(): void {
+    if (this.#isDeferred) return;
+    this.#isDeferred = true;
+    this.connection.input.deliverLater(this);
+  }
+
+  resumeDelivery(): void {
+    this.#isDeferred = false;
     if (this.isOpen) this.#deliver();
   }
 
@@ -169,6 +183,7 @@ export class StreamingCall
     // Prevent reentrancy: an immediate reply would otherwise deliver the next request from inside this one.
     if (this.#isDelivering) return;
     while (this.#queue.length > 0 && this.#isReady) {
+      if (!this.connection.scheduler.hasRoom) return this.#deliverLater();
       const next = this.#queue.shift()!;
       this.#release(next);
       this.#deliverOne(next.bytes, next.wireBytes);
@@ -192,6 +207,7 @@ export class StreamingCall
     this.#isDelivering = true;
     this.#handle(bytes);
     this.#isDelivering = false;
+    this.connection.scheduler.count(REQUESTS_PER_MESSAGE, 0);
   }
 
   /**

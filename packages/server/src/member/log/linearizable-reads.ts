@@ -4,9 +4,13 @@
  *
  * All reads that arrive while a round is in flight share the next round. Every round and every retry has its
  * own ID, so a late response never confirms a different round. Correctness does not depend on clocks.
+ *
+ * A round can release thousands of reads. Those of clients run within a budget per turn, and the rest queue fairly.
  */
 import { EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
+import type { GetCaller } from "../../auth/caller.ts";
 import type { Clock } from "../../env/env.ts";
+import { FairQueue, type Share } from "../../lib/fair-queue.ts";
 import {
   isAsyncResult,
   type AsyncResult,
@@ -14,18 +18,23 @@ import {
   Reply,
   type ReplyListener,
 } from "../../lib/reply.ts";
+import { TurnBudget } from "../../lib/turn-budget.ts";
+import { getShare } from "./caller-share.ts";
 import type { RequestIds } from "./request-ids.ts";
 
 /** A read waiting for a ReadIndex round. */
 class PendingRead<T> extends Reply<T> implements ReplyListener<T> {
   /** True if only the leader can serve it. */
   readonly isLeaderOnly: boolean;
+  /** Undefined for a read that runs as soon as it is released. */
+  readonly getCaller: GetCaller | undefined;
   readonly #read: () => T | AsyncResult<T>;
 
-  constructor(read: () => T | AsyncResult<T>, isLeaderOnly: boolean) {
+  constructor(read: () => T | AsyncResult<T>, isLeaderOnly: boolean, getCaller?: GetCaller) {
     super();
     this.#read = read;
     this.isLeaderOnly = isLeaderOnly;
+    this.getCaller = getCaller;
   }
 
   run(): void {
@@ -57,10 +66,6 @@ class ReadBatch {
 
   constructor(deadlineMs: number) {
     this.deadlineMs = deadlineMs;
-  }
-
-  run(): void {
-    for (const read of this.reads) read.run();
   }
 
   reject(error: EtcdError): void {
@@ -96,18 +101,36 @@ export interface LinearizableReadsOptions {
 }
 
 const RETRY_MS = 500;
+/** The budget of one turn. */
+const TURN_READS = 512;
+const TURN_MS = 2;
+const CREDIT_READS = 16;
+
+function getShareOf(getCaller: GetCaller): Share {
+  try {
+    return getShare(getCaller());
+  } catch (error) {
+    // The read reports invalid credentials itself.
+    if (!(error instanceof EtcdError)) throw error;
+    return { user: undefined, connection: undefined };
+  }
+}
 
 export class LinearizableReads {
   readonly #options: LinearizableReadsOptions;
   #queued: ReadBatch | undefined;
   #round: Round | undefined;
   #confirmed: ConfirmedBatch[] = [];
+  /** Reads that are linearizable already, and wait for the budget. */
+  readonly #released = new FairQueue<PendingRead<unknown>>(CREDIT_READS);
+  readonly #budget: TurnBudget;
   #slowTotal = 0;
   #lostTotal = 0;
   #stopReason: EtcdStatus | undefined;
 
   constructor(options: LinearizableReadsOptions) {
     this.#options = options;
+    this.#budget = new TurnBudget({ clock: options.clock, onRefill: () => this.#runReleased() });
   }
 
   get isStopped(): boolean {
@@ -125,16 +148,16 @@ export class LinearizableReads {
   }
 
   /** Resolves when a local read would be linearizable. Rejects on timeout. */
-  wait(): Reply<void> {
-    return this.runLinearizable(() => undefined);
+  wait(getCaller?: GetCaller): Reply<void> {
+    return this.runLinearizable(() => undefined, getCaller);
   }
 
   /**
    * Calls `read` synchronously as soon as a local read would be linearizable, and resolves with its result. Rejects on
-   * timeout. `read` must not call into Raft.
+   * timeout. `read` must not call into Raft. With `getCaller`, the read may wait longer, for that client's share.
    */
-  runLinearizable<T>(read: () => T | AsyncResult<T>): Reply<T> {
-    return this.#enqueue(read, false);
+  runLinearizable<T>(read: () => T | AsyncResult<T>, getCaller?: GetCaller): Reply<T> {
+    return this.#enqueue(new PendingRead(read, false, getCaller));
   }
 
   /**
@@ -142,7 +165,7 @@ export class LinearizableReads {
    * leadership, so that the caller can retry with the next leader even if this member's disk is stalled.
    */
   runAsLeader<T>(read: () => T | AsyncResult<T>): Reply<T> {
-    return this.#enqueue(read, true);
+    return this.#enqueue(new PendingRead(read, true));
   }
 
   /** Rejects leader-only reads. Call when this member loses or regains leadership. */
@@ -152,9 +175,8 @@ export class LinearizableReads {
     this.#queued?.rejectLeaderOnly();
   }
 
-  #enqueue<T>(read: () => T | AsyncResult<T>, isLeaderOnly: boolean): Reply<T> {
+  #enqueue<T>(pending: PendingRead<T>): Reply<T> {
     if (this.#stopReason !== undefined) return Reply.rejected(EtcdError.from(this.#stopReason));
-    const pending = new PendingRead(read, isLeaderOnly);
     this.#openBatch().reads.push(pending as PendingRead<unknown>);
     return pending;
   }
@@ -172,7 +194,7 @@ export class LinearizableReads {
     const round = this.#round;
     if (round === undefined || encodeContext(round.id).compare(context) !== 0) return;
     this.#round = undefined;
-    if (index <= this.#options.appliedIndex()) round.batch.run();
+    if (index <= this.#options.appliedIndex()) this.#release(round.batch);
     else this.#confirmed.push({ index, batch: round.batch });
     if (this.#queued !== undefined) this.#options.onQueued();
   }
@@ -182,7 +204,7 @@ export class LinearizableReads {
     if (this.#confirmed.length === 0) return;
     const waiting: ConfirmedBatch[] = [];
     for (const confirmed of this.#confirmed) {
-      if (confirmed.index <= index) confirmed.batch.run();
+      if (confirmed.index <= index) this.#release(confirmed.batch);
       else waiting.push(confirmed);
     }
     this.#confirmed = waiting;
@@ -204,7 +226,44 @@ export class LinearizableReads {
   /** Rejects all pending and future reads. */
   stop(reason: EtcdStatus = EtcdErrors.stopped): void {
     this.#stopReason = reason;
-    this.#rejectAll(() => true, EtcdError.from(reason));
+    const error = EtcdError.from(reason);
+    this.#rejectAll(() => true, error);
+    for (const read of this.#released.removeWhile(() => true)) read.reject(error);
+  }
+
+  #release({ reads }: ReadBatch): void {
+    const { clock } = this.#options;
+    const { left } = this.#budget;
+    const startMs = clock.monotonicMs();
+    let count = 0;
+    let spent = 0;
+    for (const read of reads) {
+      const { getCaller } = read;
+      if (getCaller === undefined) read.run();
+      else if (spent >= left || this.#released.size > 0) {
+        this.#released.push(getShareOf(getCaller), read, 1);
+      } else {
+        read.run();
+        spent = this.#measure(++count, startMs);
+      }
+    }
+    if (count > 0) this.#budget.spend(spent);
+  }
+
+  #runReleased(): void {
+    if (this.#released.size === 0) return;
+    const startMs = this.#options.clock.monotonicMs();
+    let spent = 0;
+    for (let count = 1; spent < 1 && this.#released.size > 0; count++) {
+      this.#released.shift()!.run();
+      spent = this.#measure(count, startMs);
+    }
+    this.#budget.spend(spent);
+  }
+
+  /** Returns the fraction of the budget that `count` reads have taken since `startMs`. */
+  #measure(count: number, startMs: number): number {
+    return Math.max(count / TURN_READS, (this.#options.clock.monotonicMs() - startMs) / TURN_MS);
   }
 
   /** Returns the batch for the next round, creating it if needed. */

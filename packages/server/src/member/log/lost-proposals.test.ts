@@ -21,6 +21,8 @@ function setUp() {
     timeoutMs: 1_000,
     requestBytesMax: 1_000,
     onQueued: () => undefined,
+    authorize: () => 0,
+    reads: { runLinearizable: () => assert.fail("no request is denied") },
     timeoutError: () => EtcdError.from(EtcdErrors.timeout),
   });
   const replies = ["a", "b", "c"].map((key) =>

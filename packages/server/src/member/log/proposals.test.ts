@@ -30,6 +30,8 @@ function setUp(requestBytesMax = 1_000): Fixture {
     timeoutMs: TIMEOUT_MS,
     requestBytesMax,
     onQueued: () => queued++,
+    authorize: () => 0,
+    reads: { runLinearizable: () => assert.fail("no request is denied") },
     timeoutError: () => EtcdError.from(EtcdErrors.timeout),
   });
   return { time, proposals, scheduler, queued: () => queued };
@@ -141,7 +143,7 @@ test("proposals that are too large, over the limit or after stop are rejected an
     asPromise(proposals.submit("put", long, ANONYMOUS)),
     hasStatus(EtcdErrors.requestTooLarge),
   );
-  const waiting = Array.from({ length: 65_536 }, (_, i) => proposals.register(BigInt(i)));
+  const waiting = Array.from({ length: 61_440 }, (_, i) => proposals.register(BigInt(i)));
   await assert.rejects(
     asPromise(proposals.submit("put", put("a"), ANONYMOUS)),
     hasStatus(EtcdErrors.tooManyRequests),

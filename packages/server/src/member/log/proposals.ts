@@ -2,10 +2,11 @@
  * Tracks pending proposals. Each is queued until Raft accepts it, then awaited until its entry is applied locally or it
  * times out. After a timeout the outcome is unknown, as the error indicates, because the entry may still be applied.
  *
- * Pending proposals are limited by count and bytes. Beyond that, new ones are rejected with `too many requests`.
+ * A client's proposal is authorized first, and then waits its turn in `proposal-gate.ts`. Pending proposals are limited
+ * by count and bytes. Beyond that, those of the client with the most waiting are rejected with `too many requests`.
  */
 import { EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
-import type { Caller } from "../../auth/caller.ts";
+import { ANONYMOUS, type Caller } from "../../auth/caller.ts";
 import type { Clock } from "../../env/env.ts";
 import { Reply } from "../../lib/reply.ts";
 import { RingBuffer } from "../../lib/ring-buffer.ts";
@@ -18,6 +19,8 @@ import {
   type RaftRequestKind,
   type RaftRequestKinds,
 } from "../raft-request.ts";
+import type { LinearizableReads } from "./linearizable-reads.ts";
+import { isUrgent, ProposalGate, Ticket } from "./proposal-gate.ts";
 import type { RequestIds } from "./request-ids.ts";
 
 export interface PendingProposal {
@@ -30,6 +33,8 @@ export interface PendingProposal {
   /** True if this member made the proposal as the leader. It is invalid once the member loses leadership. */
   readonly asLeader: boolean;
   readonly reply: Reply<ApplyResponse | undefined>;
+  /** Undefined if the proposal bypasses the gate. */
+  readonly ticket: Ticket | undefined;
 }
 
 export interface ProposalsOptions {
@@ -41,6 +46,12 @@ export interface ProposalsOptions {
   /** Larger encoded requests are rejected. */
   readonly requestBytesMax: number;
   readonly onQueued: () => void;
+  /**
+   * Throws the `EtcdError` with which apply would deny the request in the current state. Otherwise returns the number
+   * of keys that apply visits besides those in `SubmitOptions.cost`.
+   */
+  readonly authorize: (request: RaftRequest) => number;
+  readonly reads: Pick<LinearizableReads, "runLinearizable">;
   /** Creates the error for a request that was made at `startMs` (monotonic) and has timed out. */
   readonly timeoutError: (startMs: number) => EtcdError;
 }
@@ -56,21 +67,31 @@ const NO_DATA = new Uint8Array(0);
 const DEFAULT_SUBMIT_OPTIONS: SubmitOptions = {};
 const PENDING_BYTES_MAX = 256 * 1024 * 1024;
 const PENDING_MAX = 65_536;
-/** Slots reserved for lease revocations, so that an overloaded cluster can still delete expired keys. */
+/** Reserved for the members' own requests, so that an overloaded cluster can still delete expired keys. */
 const PENDING_RESERVE = 4_096;
+const PENDING_RESERVE_BYTES = 8 * 1024 * 1024;
+/**
+ * A proposal that has waited at the gate for this fraction of its timeout is rejected. Otherwise sustained overload
+ * would propose each one just before it times out, and leave its outcome unknown.
+ */
+const WAIT_FRACTION_MAX = 0.75;
+/** A proposal that has not reached this member's log after this long is probably lost. */
+const LOST_MS = 1_000;
 /** `findByData` searches this many of the oldest proposals. */
 const LOOK_AHEAD = 8;
 
 export class Proposals {
   readonly #options: ProposalsOptions;
+  readonly #gate = new ProposalGate<PendingProposal>();
+  /** Proposals that have passed the gate, and that Raft has not taken yet. */
   #queue: PendingProposal[] = [];
   /** Total size and count of pending proposals, whether queued or already passed to Raft. */
   #bytes = 0;
   #count = 0;
   #failedTotal = 0;
   /**
-   * Sorted by ID, and therefore by deadline, since all proposals have the same timeout. Entries are usually
-   * applied in this order too. Settled proposals are removed when they reach the head.
+   * In the order in which they passed the gate. Entries are usually applied in this order too. Settled proposals are
+   * removed when they reach the head.
    */
   readonly #inOrder = new RingBuffer<PendingProposal>(PENDING_MAX);
   /**
@@ -92,27 +113,57 @@ export class Proposals {
     caller: Caller,
     options: SubmitOptions = DEFAULT_SUBMIT_OPTIONS,
   ): Reply<RaftRequestKinds[K]["response"]> {
-    const id = this.#options.ids.next();
-    const timeMs = Math.floor(this.#options.clock.wallMs());
-    const request = { kind, message, caller, timeMs } as RaftRequest;
+    const { ids, clock, requestBytesMax, reads } = this.#options;
+    const id = ids.next();
+    const request = { kind, message, caller, timeMs: Math.floor(clock.wallMs()) } as RaftRequest;
     const data = encodeRaftRequest(id, request);
-    const isTooLarge = data.length > this.#options.requestBytesMax;
-    const rejection = isTooLarge
-      ? EtcdErrors.requestTooLarge
-      : this.#admissionError(data.length, kind === "leaseRevoke");
+    const rejection = data.length > requestBytesMax ? EtcdErrors.requestTooLarge : this.#stopReason;
     if (rejection !== undefined) return Reply.rejected(EtcdError.from(rejection));
-    const reply = new Reply<ApplyResponse | undefined>();
-    const deadlineMs = this.#deadlineMs();
-    this.#enqueue({ id, data, request, deadlineMs, asLeader: options.asLeader === true, reply });
+    let reply: Reply<ApplyResponse | undefined>;
+    try {
+      reply = this.#add(id, request, data, options);
+    } catch (error) {
+      if (!(error instanceof EtcdError)) throw error;
+      // This member may not have applied a change that permits the request, so only a linearizable denial is final.
+      reply = reads.runLinearizable(
+        () => this.#add(id, request, data, options),
+        () => caller,
+      );
+    }
     return reply as Reply<RaftRequestKinds[K]["response"]>;
+  }
+
+  /** Throws an `EtcdError` if the request is not authorized. */
+  #add(
+    id: bigint,
+    request: RaftRequest,
+    data: Uint8Array,
+    { asLeader = false, cost = 0 }: SubmitOptions,
+  ): Reply<ApplyResponse | undefined> {
+    const { authorize, clock, scheduler, onQueued, timeoutMs } = this.#options;
+    const { kind, caller } = request;
+    const ticket = isUrgent(kind, caller)
+      ? undefined
+      : new Ticket(kind, caller, data.length, cost + authorize(request));
+    const rejection = this.#makeRoom(data.length, ticket);
+    if (rejection !== undefined) return Reply.rejected(EtcdError.from(rejection));
+    const nowMs = clock.monotonicMs();
+    const reply = new Reply<ApplyResponse | undefined>();
+    const pending = { id, data, request, deadlineMs: nowMs + timeoutMs, asLeader, reply, ticket };
+    this.#count += 1;
+    scheduler.begin();
+    this.#bytes += data.length;
+    if (ticket === undefined || this.#gate.enter(pending, nowMs)) this.#enqueue(pending);
+    onQueued();
+    return reply;
   }
 
   /** Registers a pending request for an entry that the caller proposes itself. */
   register(id: bigint): Reply<ApplyResponse | undefined> {
-    const rejection = this.#admissionError(0);
+    const rejection = this.#makeRoom(0, undefined);
     if (rejection !== undefined) return Reply.rejected(EtcdError.from(rejection));
     const reply = new Reply<ApplyResponse | undefined>();
-    const parts = { data: NO_DATA, request: undefined, asLeader: false, reply };
+    const parts = { data: NO_DATA, request: undefined, asLeader: false, reply, ticket: undefined };
     this.#count += 1;
     this.#options.scheduler.begin();
     this.#outOfOrder.set(id, { id, ...parts, deadlineMs: this.#deadlineMs() });
@@ -124,17 +175,21 @@ export class Proposals {
   }
 
   #enqueue(pending: PendingProposal): void {
-    this.#count += 1;
-    this.#options.scheduler.begin();
-    this.#bytes += pending.data.length;
     if (this.#inOrder.isFull) this.#advance(1);
     this.#inOrder.push(pending);
     this.#queue.push(pending);
-    this.#options.onQueued();
   }
 
-  /** Removes and returns the queued proposals in order. The caller must pass them to Raft or `requeue` them. */
+  /** Removes and returns the proposals that may go to Raft, in order. The caller must propose or `requeue` them. */
   takeQueued(): PendingProposal[] {
+    const { clock, timeoutMs } = this.#options;
+    const nowMs = clock.monotonicMs();
+    while (this.#gate.hasNext) {
+      const pending = this.#gate.next(nowMs);
+      const isLate = pending.deadlineMs - nowMs < timeoutMs * (1 - WAIT_FRACTION_MAX);
+      if (isLate) this.#rejectAsOverload(pending);
+      else this.#enqueue(pending);
+    }
     const taken = this.#queue;
     this.#queue = [];
     return taken;
@@ -173,7 +228,7 @@ export class Proposals {
   }
 
   get hasQueued(): boolean {
-    return this.#queue.length > 0;
+    return this.#queue.length > 0 || this.#gate.hasNext;
   }
 
   get pendingCount(): number {
@@ -201,9 +256,14 @@ export class Proposals {
 
   /**
    * Finds the local proposal for this entry. Also compares the data, because IDs are not strictly unique:
-   * they contain only 16 bits of the member ID, plus the member's start time.
+   * they contain only 16 bits of the member ID, plus the member's start time. Another member's entry counts as
+   * traffic of `caller`.
    */
-  findById(id: bigint, data: Uint8Array): PendingProposal | undefined {
+  findById(id: bigint, data: Uint8Array, caller: Caller = ANONYMOUS): PendingProposal | undefined {
+    if (!this.#options.ids.isOwn(id)) {
+      this.#gate.onRemoteEntry(caller, data.length);
+      return undefined;
+    }
     const pending = this.#outOfOrder.get(id) ?? this.#advanceTo(this.#findPosition(id));
     return pending !== undefined && Buffer.compare(pending.data, data) === 0 ? pending : undefined;
   }
@@ -222,6 +282,11 @@ export class Proposals {
   /** Settles a proposal if it is still pending. */
   settle(pending: PendingProposal, response: ApplyResponse | undefined, error: unknown): void {
     if (pending.reply.isSettled) return;
+    const { ticket } = pending;
+    if (ticket !== undefined) {
+      if (error === undefined) this.#gate.onApplied(ticket, this.#options.clock.monotonicMs());
+      this.#leaveWindow(pending);
+    }
     this.#count -= 1;
     this.#options.scheduler.end();
     this.#bytes -= pending.data.length;
@@ -230,13 +295,33 @@ export class Proposals {
     else pending.reply.reject(error);
   }
 
-  expire(nowMs: number): void {
-    const ring = this.#inOrder;
-    for (let head = ring.at(0); head !== undefined; head = ring.at(0)) {
-      if (!head.reply.isSettled && head.deadlineMs > nowMs) break;
-      ring.shift();
-      this.#timeOut(head);
+  /** Frees the window of the proposals that passed the gate before `beforeMs`. They can still be applied. */
+  releaseWindow(beforeMs: number): void {
+    for (let position = 0; position < this.#inOrder.size; position++) {
+      const pending = this.#inOrder.at(position)!;
+      if ((pending.ticket?.admittedMs ?? -Infinity) >= beforeMs) return;
+      this.#leaveWindow(pending);
     }
+  }
+
+  /** Call periodically while this member has applied its whole log, so that lost proposals do not block the others. */
+  onLogApplied(nowMs: number): void {
+    if (this.#queue.length === 0) this.releaseWindow(nowMs - LOST_MS);
+  }
+
+  #leaveWindow({ ticket }: PendingProposal): void {
+    if (ticket === undefined) return;
+    this.#gate.leave(ticket);
+    if (this.#gate.hasNext) this.#options.onQueued();
+  }
+
+  /** Call on every tick. */
+  expire(nowMs: number): void {
+    this.#gate.tick(nowMs);
+    const isDue = ({ deadlineMs }: PendingProposal): boolean => deadlineMs <= nowMs;
+    const due = [...this.#listInOrder().filter(isDue), ...this.#gate.removeWhile(isDue)];
+    for (const pending of due) this.#timeOut(pending);
+    while (this.#inOrder.at(0)?.reply.isSettled === true) this.#inOrder.shift();
     for (const pending of this.#outOfOrder.values()) {
       if (pending.deadlineMs <= nowMs) this.#timeOut(pending);
     }
@@ -249,38 +334,46 @@ export class Proposals {
   /** Rejects all pending proposals, whose outcome is unknown, and rejects future ones with `reason`. */
   stop(reason: EtcdStatus = EtcdErrors.stopped): void {
     this.#stopReason = reason;
-    const all = this.#listPending();
+    const all = [...this.#listPending(), ...this.#gate.removeWhile(() => true)];
     this.#inOrder.clear();
-    this.takeQueued();
+    this.#queue = [];
     for (const pending of all) this.settle(pending, undefined, EtcdError.from(EtcdErrors.stopped));
   }
 
-  #admissionError(bytes: number, mayUseReserve = false): EtcdStatus | undefined {
-    if (this.#stopReason !== undefined) return this.#stopReason;
-    const countMax = mayUseReserve ? PENDING_MAX : PENDING_MAX - PENDING_RESERVE;
-    const full = this.#count >= countMax || this.#bytes + bytes > PENDING_BYTES_MAX;
-    return full ? EtcdErrors.tooManyRequests : undefined;
+  /** Returns the error for a proposal that does not fit, even after evicting those of a heavier client. */
+  #makeRoom(bytes: number, ticket: Ticket | undefined): EtcdStatus | undefined {
+    const countMax = PENDING_MAX - (ticket === undefined ? 0 : PENDING_RESERVE);
+    const bytesMax = PENDING_BYTES_MAX + (ticket === undefined ? PENDING_RESERVE_BYTES : 0);
+    while (this.#count >= countMax || this.#bytes + bytes > bytesMax) {
+      const evicted = ticket === undefined ? undefined : this.#gate.evictFor(ticket);
+      if (evicted === undefined) return EtcdErrors.tooManyRequests;
+      this.#rejectAsOverload(evicted);
+    }
+    return this.#stopReason;
   }
 
+  #rejectAsOverload(pending: PendingProposal): void {
+    this.settle(pending, undefined, EtcdError.from(EtcdErrors.tooManyRequests));
+  }
+
+  /** Lists the pending proposals that are not waiting at the gate. */
   #listPending(): PendingProposal[] {
-    const ring = Array.from(
-      { length: this.#inOrder.size },
-      (_none, position) => this.#inOrder.at(position)!,
-    );
-    return [...this.#outOfOrder.values(), ...ring.filter(({ reply }) => !reply.isSettled)];
+    return [...this.#outOfOrder.values(), ...this.#listInOrder()];
   }
 
-  /** Returns the position in `#inOrder` of the proposal with this ID, or -1. */
+  #listInOrder(): PendingProposal[] {
+    const ring = this.#inOrder;
+    const all = Array.from({ length: ring.size }, (_none, position) => ring.at(position)!);
+    return all.filter(({ reply }) => !reply.isSettled);
+  }
+
+  /** Returns the position in `#inOrder` of the proposal with this ID, or -1. It is usually near the head. */
   #findPosition(id: bigint): number {
     const ring = this.#inOrder;
-    let low = 0;
-    let high = ring.size;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (ring.at(middle)!.id < id) low = middle + 1;
-      else high = middle;
+    for (let position = 0; position < ring.size; position++) {
+      if (ring.at(position)!.id === id) return position;
     }
-    return ring.at(low)?.id === id ? low : -1;
+    return -1;
   }
 
   /** Returns the proposal at this position if it is still pending, and advances the head to it. */
@@ -295,7 +388,9 @@ export class Proposals {
   #advance(count: number): void {
     for (let removed = 0; removed < count; removed++) {
       const pending = this.#inOrder.shift()!;
-      if (!pending.reply.isSettled) this.#outOfOrder.set(pending.id, pending);
+      if (pending.reply.isSettled) continue;
+      this.#outOfOrder.set(pending.id, pending);
+      this.#leaveWindow(pending);
     }
   }
 

@@ -48,6 +48,8 @@ class TestLeader {
       timeoutMs: TIMEOUT_MS,
       requestBytesMax: 1000,
       onQueued,
+      authorize: () => 0,
+      reads: { runLinearizable: (read) => this.reads.runLinearizable(read) },
       timeoutError: () => EtcdError.from(EtcdErrors.timeout),
     });
     const appliedIndex = (): number => this.#applied;

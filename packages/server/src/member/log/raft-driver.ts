@@ -8,7 +8,6 @@
  *
  * Any write failure is fatal: `onFatal` is called and nothing more is acknowledged.
  */
-import type { Clock } from "../../env/env.ts";
 import { assert } from "../../lib/assert.ts";
 import { coalesceMessages } from "../../raft/coalesce-messages.ts";
 import { isRaftError } from "../../raft/errors.ts";
@@ -25,37 +24,10 @@ import {
 import type { RawNode } from "../../raft/raw-node.ts";
 import type { SoftState } from "../../raft/ready.ts";
 import type { BasicStatus } from "../../raft/status.ts";
-import type { Wal } from "../../wal/wal.ts";
-import type { Transport } from "../interfaces.ts";
 import { AckFilter } from "./ack-filter.ts";
 import { HeldProposals } from "./held-proposals.ts";
-import type { LinearizableReads } from "./linearizable-reads.ts";
-import type { PendingProposal, Proposals } from "./proposals.ts";
+import type { RaftDriverOptions } from "./raft-driver-options.ts";
 import { MESSAGE_BYTES_MAX } from "./raft-node.ts";
-import type { StableLog } from "./stable-log.ts";
-
-export interface RaftDriverOptions {
-  readonly id: NodeId;
-  readonly node: RawNode;
-  readonly stableLog: StableLog;
-  readonly wal: Wal;
-  readonly transport: Transport;
-  readonly clock: Clock;
-  readonly proposals: Proposals;
-  readonly reads: LinearizableReads;
-  readonly tickMs: number;
-  /** Applies committed entries and calls `done` when finished. */
-  readonly applyEntries: (entries: readonly Entry[], done: () => void) => void;
-  /** Called with log entries that another leader has overwritten. */
-  readonly onOverwritten: (entries: readonly Entry[]) => void;
-  /** Replaces the durable state, the WAL and the stable log with a received snapshot. */
-  readonly installSnapshot: (message: Message) => Promise<void>;
-  /** Sends a snapshot of the current state, which may be newer than the one `message` describes. */
-  readonly sendSnapshot: (message: Message) => void;
-  readonly onLeaderChange: (leader: NodeId, isLeader: boolean) => void;
-  readonly onTick: (nowMs: number) => void;
-  readonly onFatal: (error: unknown) => void;
-}
 
 /** A tick this late indicates that the process was paused. */
 const PAUSE_MS = 1_000;
@@ -299,7 +271,7 @@ export class RaftDriver {
     const taken = proposals.takeQueued();
     if (taken.length === 0) return;
     try {
-      node.propose(taken.map((pending: PendingProposal) => pending.data));
+      node.propose(taken.map(({ data }) => data));
     } catch (error) {
       if (!isRaftError(error, "ErrProposalDropped")) throw error;
       proposals.requeue(taken);
@@ -327,6 +299,8 @@ export class RaftDriver {
     for (const listener of [...this.#leaderListeners]) listener();
     if (lead === NONE) return;
     this.#proposeHeld();
+    // Proposals that were forwarded to the previous leader may be lost.
+    this.#options.proposals.releaseWindow(Infinity);
     // The previous leader will not respond to pending ReadIndex requests, and proposals may be waiting for a leader.
     this.#retryReads(true);
     this.wake();
@@ -440,17 +414,22 @@ export class RaftDriver {
   #scheduleTick(): void {
     const { clock, tickMs } = this.#options;
     const delay = Math.max(0, this.#nextTickMs - clock.monotonicMs());
-    clock.setTimer(delay, () => {
+    const tick = (): void => {
       if (this.#isStopped) return;
       this.#runOrFail(() => this.#tick());
       // Do not replay ticks missed during a process pause, because that would trigger an election.
       this.#nextTickMs = Math.max(this.#nextTickMs, clock.monotonicMs()) + tickMs;
       this.#scheduleTick();
+    };
+    clock.setTimer(delay, () => {
+      // Timers run before I/O. After a stall, read what the peers have sent before concluding that they are gone.
+      if (clock.monotonicMs() > this.#nextTickMs + tickMs) clock.defer(tick);
+      else tick();
     });
   }
 
   #tick(): void {
-    const { node, clock, proposals, onTick, tickMs } = this.#options;
+    const { node, clock, proposals, stableLog, onTick, tickMs } = this.#options;
     const now = clock.monotonicMs();
     if (this.#isLeader && now > this.#nextTickMs + tickMs) {
       this.#lateHeartbeats += node.status().progress.size - 1;
@@ -460,6 +439,7 @@ export class RaftDriver {
     node.tick();
     if (now > this.#nextTickMs + PAUSE_MS) this.#graceUntilMs = now + PAUSE_MS;
     if (now >= this.#graceUntilMs) proposals.expire(now);
+    if (node.basicStatus().applied >= stableLog.lastIndex()) proposals.onLogApplied(now);
     this.#proposeHeld();
     this.#retryReads(false);
     onTick(now);

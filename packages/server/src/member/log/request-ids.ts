@@ -10,13 +10,20 @@ const SUFFIXES = 2 ** 48;
 
 export class RequestIds {
   readonly #prefix: bigint;
+  readonly #end: bigint;
   /** A number rather than a bigint, because incrementing it is several times cheaper. */
   #suffix: number;
 
   constructor(memberId: bigint, startWallMs: number) {
     this.#prefix = BigInt.asUintN(16, memberId) << LOW_BITS;
+    this.#end = this.#prefix + BigInt(SUFFIXES);
     const milliseconds = BigInt.asUintN(40, BigInt(Math.trunc(startWallMs)));
     this.#suffix = Number(BigInt.asUintN(48, milliseconds << COUNTER_BITS));
+  }
+
+  /** False if another member has generated the ID. */
+  isOwn(id: bigint): boolean {
+    return id >= this.#prefix && id < this.#end;
   }
 
   next(): bigint {

@@ -18,6 +18,7 @@ import { type ConnectionUsage, getConnectionUsage } from "../connection-limit.ts
 import type { Delivery, ReadAdmission } from "../read-admission.ts";
 import type { OnRejection } from "../rejections.ts";
 import { AbuseGuard } from "./abuse-guard.ts";
+import { ConnectionInput } from "./connection-input.ts";
 import { ConnectionLoad } from "./connection-load.ts";
 import { enhanceYourCalm, ConnectionError, Http2Code } from "./error-codes.ts";
 import { type ConnectionParts, FrameDispatcher, type FrameEvents } from "./dispatcher.ts";
@@ -47,6 +48,7 @@ import { SocketWriter } from "./socket-writer.ts";
 import { cancelUnread, createDelivery } from "./stream-delivery.ts";
 import { Http2Stream, type StreamHost, type StreamOwner } from "./stream.ts";
 import { StreamTable } from "./stream-table.ts";
+import { TurnScheduler } from "./turn-scheduler.ts";
 
 export interface ConnectionServer {
   readonly clock: Clock;
@@ -76,11 +78,6 @@ export interface ConnectionOptions {
   readonly keepaliveTimeoutMs: number;
 }
 
-/** A complete request whose handling is deferred until the current chunk has been parsed. */
-export interface EndedRequest {
-  afterChunk(): void;
-}
-
 const DRAIN_PING = Buffer.from("draining");
 const KEEPALIVE_PING = Buffer.from("alive???");
 
@@ -89,13 +86,13 @@ export class Http2Connection implements StreamHost, FrameEvents {
   readonly #server: ConnectionServer;
   readonly #parts: ConnectionParts;
   readonly #dispatcher: FrameDispatcher;
-  readonly #reader: FrameReader;
   #state: "open" | "draining" | "closing" | "closed" = "open";
   /** The timer for the preface, drain or close timeout. Only one of these runs at a time. */
   #timer: Timer | undefined;
   #stallTimer: Timer | undefined;
   readonly #usage: ConnectionUsage;
-  #endedRequests: EndedRequest[] = [];
+  readonly scheduler: TurnScheduler;
+  readonly input: ConnectionInput;
   readonly client: Client;
   readonly load: ConnectionLoad;
 
@@ -111,7 +108,10 @@ export class Http2Connection implements StreamHost, FrameEvents {
       atIterationEnd: () => server.requestFlush(this),
       soon: () => server.requestFlushSoon(this),
     });
-    const sender = new Sender(writer, peer, clock, (stream) => this.#onResponseSent(stream));
+    const scheduler = TurnScheduler.of(clock);
+    this.scheduler = scheduler;
+    const onEnd = (stream: Http2Stream): void => this.#onResponseSent(stream);
+    const sender = new Sender(writer, peer, { clock, scheduler, onEnd });
     this.#parts = {
       clock,
       writer,
@@ -132,14 +132,23 @@ export class Http2Connection implements StreamHost, FrameEvents {
       ),
     };
     this.#dispatcher = new FrameDispatcher(this.#parts, this);
-    this.#reader = new FrameReader(this.#dispatcher, FRAME_BYTES_MAX);
+    const reader = new FrameReader(this.#dispatcher, FRAME_BYTES_MAX);
+    this.input = new ConnectionInput({
+      socket,
+      client: this.client,
+      reader,
+      scheduler,
+      isBlocked: () => this.load.isBlocked,
+      onProcessed: () => this.#onProcessed(),
+      onError: (error) => this.onError(error),
+    });
     const account = server.memory.open({
       shed: (bytes) => this.#shed(bytes),
       close: () => this.onError(enhanceYourCalm("the server is out of memory")),
     });
     this.load = new ConnectionLoad(
       this.#parts,
-      [this.#reader, this.#dispatcher],
+      [this.input, reader, this.#dispatcher],
       account,
       () => server.reads?.reservedFor(this.client) ?? 0,
     );
@@ -177,14 +186,6 @@ export class Http2Connection implements StreamHost, FrameEvents {
 
   createDelivery(stream: Http2Stream): Delivery {
     return createDelivery(stream, this.#parts.sender);
-  }
-
-  /**
-   * Calls the request's `afterChunk` once the current chunk has been parsed. Go clients may reset a stream
-   * right after ending it, in the same chunk, which would make a response wasted work.
-   */
-  afterChunk(request: EndedRequest): void {
-    this.#endedRequests.push(request);
   }
 
   flush(): void {
@@ -327,25 +328,15 @@ export class Http2Connection implements StreamHost, FrameEvents {
   #onData(chunk: Buffer): void {
     if (this.#state === "closing" || this.#state === "closed") return;
     this.#parts.keepalive.recordActivity();
-    try {
-      this.#reader.push(chunk);
-      this.#endRequests();
-    } catch (error) {
-      if (!(error instanceof ConnectionError)) throw error;
-      this.onError(error);
-      return;
-    }
+    this.input.push(chunk);
+  }
+
+  #onProcessed(): void {
+    if (this.#state === "closing" || this.#state === "closed") return;
     // Stop reading from a client that does not read our output. Otherwise replies to its control frames, which are not
     // flow-controlled, would pile up.
     if (this.load.isBlocked) this.#socket.pause();
     this.load.updateMemoryUsage();
-  }
-
-  #endRequests(): void {
-    if (this.#endedRequests.length === 0) return;
-    const ended = this.#endedRequests;
-    this.#endedRequests = [];
-    for (const request of ended) request.afterChunk();
   }
 
   #onDrain(): void {
@@ -365,7 +356,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#stallTimer?.cancel();
     this.#parts.keepalive.stop();
     this.#dispatcher.stop();
-    this.#reader.stop();
+    this.input.stop();
     this.#cancelStreams();
     this.load.onClosed();
     this.#server.onClose(this);
@@ -403,7 +394,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
 
   /** True if output is blocked until the client reads. */
   get #isStuck(): boolean {
-    return this.#parts.writer.isBlocked || this.#socket.isPaused();
+    return this.#parts.writer.isBlocked || (this.#socket.isPaused() && !this.input.isPaused);
   }
 
   /** A counter that increases whenever the client reads. */
@@ -431,7 +422,6 @@ export class Http2Connection implements StreamHost, FrameEvents {
 
   #cancelStreams(): void {
     const { flow, sender, table } = this.#parts;
-    this.#endedRequests = [];
     for (const stream of table.open.all()) {
       stream.isClosed = true;
       this.load.streamClosed(stream);
@@ -454,7 +444,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
   /** Sends pending output and half-closes the socket. Destroys it if the client does not close in time. */
   #end(): void {
     this.#state = "closing";
-    this.#reader.stop();
+    this.input.stop();
     this.#dispatcher.stop();
     this.#cancelTimer();
     this.#parts.writer.flush();

@@ -17,6 +17,15 @@ export interface FrameInfo {
   readonly streamId: number;
 }
 
+/** Limits how many frames are read at a time. */
+export interface FrameMeter {
+  readonly hasRoom: boolean;
+  count(requests: number, bytes: number): void;
+}
+
+/** A unary request is a HEADERS frame and a DATA frame. */
+const REQUESTS_PER_FRAME = 1 / 2;
+
 export class FrameReader {
   readonly #handler: FrameHandler;
   readonly #frameBytesMax: number;
@@ -41,16 +50,26 @@ export class FrameReader {
     this.#partial = undefined;
   }
 
-  /** Throws `ConnectionError` for an oversized frame. Errors from the handler propagate. */
-  push(chunk: Buffer): void {
-    let offset = this.#partial === undefined ? 0 : this.#continuePartial(chunk);
+  /**
+   * Reads the chunk from `start`, and returns the position at which `meter` had no more room, or the chunk's length.
+   * Throws `ConnectionError` for an oversized frame. Errors from the handler propagate.
+   */
+  push(chunk: Buffer, start = 0, meter?: FrameMeter): number {
+    let offset = start;
+    if (this.#partial !== undefined) {
+      offset = this.#continuePartial(chunk);
+      meter?.count(0, offset);
+    }
     while (!this.#isStopped && chunk.length - offset >= FRAME_HEADER_BYTES) {
       const end = offset + FRAME_HEADER_BYTES + this.#payloadLength(chunk, offset);
       if (end > chunk.length) break;
+      if (meter?.hasRoom === false) return offset;
       this.#emit(chunk, offset, end);
+      meter?.count(REQUESTS_PER_FRAME, end - offset);
       offset = end;
     }
     if (offset < chunk.length && !this.#isStopped) this.#bufferPartial(chunk, offset);
+    return chunk.length;
   }
 
   #payloadLength(bytes: Buffer, offset: number): number {

@@ -90,6 +90,8 @@ for (const timing of ["at once", "one by one"] as const) {
           attacker.write(chunk);
           await nextIteration();
         }
+        // One chunk of this size takes several turns.
+        if (timing === "at once") while (!serverSocket.writableEnded) await nextIteration();
         serverSocket.release();
         await assertEnhanceYourCalm(attacker, /too many unread control frames/);
       },

@@ -12,6 +12,7 @@ import { HpackEncoder, type OutgoingField } from "./hpack/encoder.ts";
 import type { PeerSettings } from "./settings.ts";
 import type { SocketWriter } from "./socket-writer.ts";
 import type { Http2Stream } from "./stream.ts";
+import type { TurnScheduler } from "./turn-scheduler.ts";
 
 /** The gRPC message prefix: a one-byte compression flag and a four-byte length. */
 const PREFIX_BYTES = 5;
@@ -36,11 +37,18 @@ function getRetainedBytes(message: Uint8Array | LongMessage): number {
   return message instanceof Uint8Array ? message.length : message.retainedBytes;
 }
 
+export interface SenderOptions {
+  readonly clock: Clock;
+  readonly scheduler: Pick<TurnScheduler, "takeOutputShare">;
+  /** Called when a stream's trailers have been written. */
+  readonly onEnd: (stream: Http2Stream) => void;
+}
+
 export class Sender {
   readonly encoder: HpackEncoder = new HpackEncoder();
   readonly #writer: SocketWriter;
   readonly #peer: PeerSettings;
-  /** Called when a stream's trailers have been written. */
+  readonly #scheduler: SenderOptions["scheduler"];
   readonly #onEnd: (stream: Http2Stream) => void;
   readonly #ready = new FifoQueue<Http2Stream>();
   #window = 65_535;
@@ -49,6 +57,8 @@ export class Sender {
   /** Queued data sent in this event-loop iteration. */
   #iterationBytes = 0;
   #iterationBytesMax = ITERATION_BYTES;
+  /** The connection's part of what all connections may send in this iteration. */
+  #shareBytes = Infinity;
   #iterationEndMs = Infinity;
   readonly #clock: Clock;
   /** Unsent bytes queued across all streams. */
@@ -63,9 +73,9 @@ export class Sender {
   constructor(
     writer: SocketWriter,
     peer: PeerSettings,
-    clock: Clock,
-    onEnd: (stream: Http2Stream) => void,
+    { clock, scheduler, onEnd }: SenderOptions,
   ) {
+    this.#scheduler = scheduler;
     this.#writer = writer;
     this.#peer = peer;
     this.#clock = clock;
@@ -164,7 +174,7 @@ export class Sender {
     if (this.#isPumping) return;
     this.#isPumping = true;
     while (this.#window > 0 && !this.#writer.isBlocked) {
-      if (this.#iterationBytes >= this.#iterationBytesMax) {
+      if (this.#iterationBytes >= Math.min(this.#iterationBytesMax, this.#shareBytes)) {
         this.#writer.requestFlush();
         break;
       }
@@ -255,6 +265,7 @@ export class Sender {
     if (length <= 0) return;
     const { output } = this.#writer;
     output.used = this.#startData(stream, length, 0);
+    if (this.#iterationBytes === 0) this.#shareBytes = this.#scheduler.takeOutputShare();
     this.#iterationBytes += length;
     this.#moveQueued(stream, length);
     const { trailers } = stream;

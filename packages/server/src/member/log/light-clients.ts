@@ -1,0 +1,57 @@
+/**
+ * Detects a client that writes much less than another. Only such a client gains from a short log; one client alone, or
+ * many equal ones, are better served by large batches.
+ */
+import { type Caller, isMember } from "../../auth/caller.ts";
+import { getShare } from "./caller-share.ts";
+
+const PERIOD_MS = 250;
+/** A client is light if another has this many times its weight in a period. */
+const RATIO = 12;
+const REMEMBER_MS = 3_000;
+
+function add(weights: Map<unknown, number>, key: unknown, weight: number): void {
+  weights.set(key, (weights.get(key) ?? 0) + weight);
+}
+
+function isUneven(weights: Map<unknown, number>): boolean {
+  let [lowest, highest] = [Infinity, 0];
+  for (const weight of weights.values()) {
+    lowest = Math.min(lowest, weight);
+    highest = Math.max(highest, weight);
+  }
+  return highest > RATIO * lowest;
+}
+
+export class LightClients {
+  /** This period's weights. The log names users but not connections, so those are known only for local proposals. */
+  readonly #users = new Map<unknown, number>();
+  readonly #connections = new Map<unknown, number>();
+  #local = 0;
+  #remote = 0;
+  #periodEndMs = 0;
+  #seenMs = -Infinity;
+  isPresent = false;
+
+  /** Call for each applied entry. */
+  record(caller: Caller, weight: number, isLocal: boolean): void {
+    if (isMember(caller)) return;
+    const { user, connection } = getShare(caller);
+    add(this.#users, user, weight);
+    if (isLocal) {
+      add(this.#connections, connection, weight);
+      this.#local += weight;
+    } else this.#remote += weight;
+  }
+
+  tick(nowMs: number): void {
+    if (nowMs < this.#periodEndMs) return;
+    const isRemoteLight = this.#remote > 0 && this.#local > RATIO * this.#remote;
+    if (isRemoteLight || isUneven(this.#users) || isUneven(this.#connections)) this.#seenMs = nowMs;
+    this.isPresent = nowMs - this.#seenMs < REMEMBER_MS;
+    this.#periodEndMs = nowMs + PERIOD_MS;
+    this.#users.clear();
+    this.#connections.clear();
+    this.#local = this.#remote = 0;
+  }
+}

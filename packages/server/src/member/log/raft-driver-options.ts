@@ -1,0 +1,31 @@
+import type { Clock } from "../../env/env.ts";
+import type { Entry, Message, NodeId } from "../../raft/messages.ts";
+import type { RawNode } from "../../raft/raw-node.ts";
+import type { Wal } from "../../wal/wal.ts";
+import type { Transport } from "../interfaces.ts";
+import type { LinearizableReads } from "./linearizable-reads.ts";
+import type { Proposals } from "./proposals.ts";
+import type { StableLog } from "./stable-log.ts";
+
+export interface RaftDriverOptions {
+  readonly id: NodeId;
+  readonly node: RawNode;
+  readonly stableLog: StableLog;
+  readonly wal: Wal;
+  readonly transport: Transport;
+  readonly clock: Clock;
+  readonly proposals: Proposals;
+  readonly reads: LinearizableReads;
+  readonly tickMs: number;
+  /** Applies committed entries and calls `done` when finished. */
+  readonly applyEntries: (entries: readonly Entry[], done: () => void) => void;
+  /** Called with log entries that another leader has overwritten. */
+  readonly onOverwritten: (entries: readonly Entry[]) => void;
+  /** Replaces the durable state, the WAL and the stable log with a received snapshot. */
+  readonly installSnapshot: (message: Message) => Promise<void>;
+  /** Sends a snapshot of the current state, which may be newer than the one `message` describes. */
+  readonly sendSnapshot: (message: Message) => void;
+  readonly onLeaderChange: (leader: NodeId, isLeader: boolean) => void;
+  readonly onTick: (nowMs: number) => void;
+  readonly onFatal: (error: unknown) => void;
+}
