@@ -14,6 +14,7 @@ export const CAPABILITY_SINCE = {
   "live-restore": "0.3.0",
   "backup-settings": "0.4.0",
   "log-hash": "0.4.0",
+  "traffic-rules": "0.4.0",
 } as const;
 
 export type Capability = keyof typeof CAPABILITY_SINCE;

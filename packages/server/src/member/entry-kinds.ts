@@ -43,6 +43,7 @@ import type { Caller } from "../auth/caller.ts";
 import type { RequestPermissions } from "../auth/request-permissions.ts";
 import type { Purge } from "../history/archive/purges.ts";
 import type { Capability } from "../lib/capabilities.ts";
+import { isTrafficRule } from "../traffic/rules.ts";
 import type { BackupChangeResult } from "./apply/backup-store.ts";
 
 export interface EmptyResponse {
@@ -180,8 +181,10 @@ export const ENTRY_KINDS: { readonly [K in RaftRequestKind]: EntryKind<Messages[
   },
   invitation: { capability: "invitations", authorize: requireRoot, isArchived: false },
   settingsChange: {
-    capability: ({ set }) =>
-      set.some(({ flag }) => isBackupSetting(flag)) ? "backup-settings" : "settings",
+    capability: ({ set }) => {
+      if (set.some(({ flag }) => isTrafficRule(flag))) return "traffic-rules";
+      return set.some(({ flag }) => isBackupSetting(flag)) ? "backup-settings" : "settings";
+    },
     authorize: requireRoot,
     isArchived: true,
   },

@@ -3,6 +3,7 @@
  * changes only when log entries are applied, and is replaced entirely by a Raft snapshot or a live restore. It owns
  * that replacement: it hands out the backend only as a `ReplaceableBackend`, and switches all state at once.
  */
+import type { Protection } from "@kvorum/proto";
 import { AuthStore } from "../../auth/auth-store.ts";
 import { RequestPermissions } from "../../auth/request-permissions.ts";
 import { SimpleTokens } from "../../auth/simple-tokens.ts";
@@ -35,6 +36,7 @@ import { createConfState, type Entry, type SnapshotMetadata } from "../../raft/m
 import type { AppliedState, Backend, FrozenView } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
 import type { StagedStore } from "../../storage/store-dir.ts";
+import { isTrafficRule } from "../../traffic/rules.ts";
 import { ClusterSettings } from "../settings/cluster-settings.ts";
 import { AlarmStore } from "./alarm-store.ts";
 import { decodeApplied, encodeApplied } from "./applied.ts";
@@ -210,6 +212,11 @@ export class StateMachine {
     return this.#settings;
   }
 
+  /** The prefixes under which one request may delete only so many keys. */
+  get protections(): { readonly all: readonly Protection[] } {
+    return { all: this.#settings.rules.protections };
+  }
+
   get backup(): BackupStore {
     return this.#backup;
   }
@@ -335,6 +342,10 @@ export class StateMachine {
    */
   #inferMinRelease(): void {
     if (this.#settings.rawValues.size > 0) this.#cluster.requireCapability("settings");
+    // A store that was restored from a backup has the rules, but not the record of what they need.
+    if ([...this.#settings.rawValues.keys()].some(isTrafficRule)) {
+      this.#cluster.requireCapability("traffic-rules");
+    }
     if (this.#invitations.all.length > 0) this.#cluster.requireCapability("invitations");
   }
 

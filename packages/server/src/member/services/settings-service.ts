@@ -9,6 +9,7 @@ import {
   SettingState,
 } from "@kvorum/proto";
 import type { GetCaller } from "../../auth/caller.ts";
+import { isTrafficRule } from "../../traffic/rules.ts";
 import type { ServiceOptions } from "../member-services.ts";
 import { formatBackupValues } from "../settings/backup-values.ts";
 import { type BackupChangeDeps, checkBackupChange } from "../settings/check-backup-change.ts";
@@ -26,9 +27,10 @@ export class SettingsService {
     this.#options = options;
   }
 
-  /** The cluster-wide overrides, keyed by setting name, without those of continuous backup. */
+  /** The cluster-wide overrides, keyed by setting name, without traffic rules and those of continuous backup. */
   get clusterValues(): Readonly<Record<string, string>> {
-    return Object.fromEntries(this.#options.state.settings.rawValues);
+    const { rawValues } = this.#options.state.settings;
+    return Object.fromEntries([...rawValues].filter(([name]) => !isTrafficRule(name)));
   }
 
   /** Requires the root role, which is checked when the entry is applied. */
