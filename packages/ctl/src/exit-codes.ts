@@ -32,6 +32,6 @@ export const EXIT_CODE_DESCRIPTIONS: Readonly<Record<ExitCode, string>> = {
     "is given several endpoints.",
   [ExitCode.io]: "A local file could not be read or written, or writing to stdout failed.",
   [ExitCode.attention]:
-    "`status`, `doctor`, `backup status`, `cert status` or `cluster rescue` found something that needs attention. etcdctl does not have this code.",
+    "`status`, `doctor`, `backup status`, `cert status` or `cluster rescue` found something that needs attention, or the output of `top`, `client list` or `limit list` lacks a member. etcdctl does not have this code.",
   [ExitCode.badArgs]: "Missing, extra or invalid arguments, or conflicting flags.",
 };

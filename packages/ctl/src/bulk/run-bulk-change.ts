@@ -22,6 +22,9 @@ import { Plan } from "./plan.ts";
 import { planReport, printPlan } from "./print-plan.ts";
 import { checkPermissions, checkSize } from "./preflight.ts";
 import { writePlan } from "./write-plan.ts";
+import type { Io } from "../io/io.ts";
+import { type BackoffOptions, withBackoff } from "../keyspace/back-off.ts";
+import { checkProtections } from "./protections.ts";
 
 export interface BulkChange {
   /** Builds the plan and must not write. It is called again with a new plan if its read revision is compacted. */
@@ -51,7 +54,9 @@ export function checkPreviewFlags({ flags }: CommandContext): void {
 export async function runBulkChange(context: CommandContext, change: BulkChange): Promise<void> {
   const { flags, io } = context;
   const session = await context.session();
-  const store = withRetries(session);
+  const retrying = withRetries(session);
+  const backoff = { patienceMs: BACKOFF_PATIENCE_MS, onWait: backoffNotice(io) };
+  const store = withBackoff(retrying, backoff);
   const isDryRun = flags.bool("dry-run");
   if (!isDryRun) await checkOutputFormat(context, change);
   let plan = new Plan();
@@ -65,21 +70,32 @@ export async function runBulkChange(context: CommandContext, change: BulkChange)
     );
     if (isDryRun) {
       // The probe never writes, so it bypasses the write guard of a read-only context.
-      await checkSize(
-        { ...session, client: session.createExtraClient({ guard: undefined }) },
-        plan,
-      );
-      return await printPlan(context, plan);
+      const client = session.createExtraClient({ guard: undefined });
+      await checkSize(withBackoff({ ...session, client }, backoff), plan);
+      await printPlan(context, plan);
+      return await checkProtections(store, plan);
     }
     if (plan.length > 0) await session.checkWritable();
     await checkSize(store, plan);
     await checkPermissions(store, plan);
+    await checkProtections(store, plan);
     const isConfirmed = flags.bool("yes") || change.isMove === true;
     if (!isConfirmed) await confirmDeletion(io, plan.counts.delete);
-    await write(context, change, { plan, store });
+    await write(context, change, { plan, store: retrying, backoff });
   } finally {
     await plan.close();
   }
+}
+
+/** A change that stops halfway is worse than a slow one, and the user can interrupt the wait. */
+const BACKOFF_PATIENCE_MS = 300_000;
+
+function backoffNotice(io: Io): () => void {
+  let isPrinted = false;
+  return () => {
+    if (!isPrinted) io.err("The cluster responds with too many requests; slowing down\n");
+    isPrinted = true;
+  };
 }
 
 /** Fails before any write if the output format cannot render the result. */
@@ -94,7 +110,7 @@ async function checkOutputFormat(context: CommandContext, { summary }: BulkChang
 async function write(
   context: CommandContext,
   { summary, resumeHint = () => "run the command again" }: BulkChange,
-  { plan, store }: { readonly plan: Plan; readonly store: Store },
+  { plan, store, backoff }: { plan: Plan; store: Store; backoff: BackoffOptions },
 ): Promise<void> {
   const { io, print } = context;
   io.ignoreClosedPipes?.();
@@ -103,7 +119,10 @@ async function write(
   // A second signal terminates the process immediately.
   void interruption.interrupted.then(() => interruption.release());
   const outcome = await withProgressBar(io, { title: "Writing", unit: "keys" }, (bar) =>
-    writePlan(store, plan, { signal, onProgress: (count) => bar.advance(count, plan.length) }),
+    writePlan(withBackoff(store, { ...backoff, signal }), plan, {
+      signal,
+      onProgress: (count) => bar.advance(count, plan.length),
+    }),
   );
   interruption.release();
   const { count, revision, failure } = outcome;
@@ -120,7 +139,8 @@ async function write(
   if (error !== undefined) throw error;
 }
 
-function partialWriteError(
+/** Adds to the cause of a failed write how much was changed, and how to finish. */
+export function partialWriteError(
   error: unknown,
   { count, total, resumeHint }: { count: number; total: number; resumeHint: () => string },
 ): CtlError {
@@ -128,7 +148,7 @@ function partialWriteError(
   const isSignal = typeof error === "string";
   const reason = isSignal ? "interrupted" : isConflict ? error.reason : formatError(error);
   const done = `${count} of ${formatKeyCount(total)} changed`;
-  const state = isTransient(error)
+  const state = isUnavailable(error)
     ? `at least ${done}`
     : count === 0
       ? "nothing was changed"
@@ -139,16 +159,22 @@ function partialWriteError(
 
 const BACKOFF_MS = [250, 1000, 2000];
 
-/** Reports whether a retry may succeed. The failed request may still have been applied. */
-export function isTransient(error: unknown): boolean {
+/** True for a failed member, an election or a timeout. The request may still have been applied. */
+function isUnavailable(error: unknown): boolean {
   if (!(error instanceof EtcdError)) return false;
   const { code } = error;
-  const isUnavailable = code === GrpcCode.Unavailable || code === GrpcCode.DeadlineExceeded;
-  return isUnavailable || error.is(EtcdErrors.tooManyRequests);
+  return code === GrpcCode.Unavailable || code === GrpcCode.DeadlineExceeded;
+}
+
+/** Reports whether a retry may succeed. */
+export function isTransient(error: unknown): boolean {
+  return (
+    isUnavailable(error) || (error instanceof EtcdError && error.is(EtcdErrors.tooManyRequests))
+  );
 }
 
 /**
- * Returns a store that retries RPCs after transient errors, such as a leader election or a single member failure. Use
+ * Returns a store that retries RPCs after a leader election or a single member failure. Use
  * it only for reads and guarded writes. Nothing is retried until the cluster has responded once.
  */
 function withRetries({ client, call }: Store): Store {
@@ -163,7 +189,7 @@ function withRetries({ client, call }: Store): Store {
           return response;
         } catch (error) {
           const backoffMs = BACKOFF_MS[attempt];
-          if (!hasResponded || backoffMs === undefined || !isTransient(error)) throw error;
+          if (!hasResponded || backoffMs === undefined || !isUnavailable(error)) throw error;
           await sleep(backoffMs);
         }
       }

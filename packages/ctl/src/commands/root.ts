@@ -15,6 +15,7 @@ import * as maintenance from "./maintenance/specs.ts";
 import { makeMirror } from "./mirror/specs.ts";
 import { backup } from "./snapshot/backup-specs.ts";
 import * as snapshot from "./snapshot/specs.ts";
+import * as traffic from "./traffic/specs.ts";
 import { ui } from "./ui/specs.ts";
 import * as utility from "./utility/specs.ts";
 import { watch } from "./watch/specs.ts";
@@ -77,6 +78,10 @@ export const ROOT: CommandSpec = {
     context,
     cert,
     backup,
+    traffic.top,
+    traffic.client,
+    traffic.limit,
+    traffic.protect,
     utility.options,
     utility.help,
   ],

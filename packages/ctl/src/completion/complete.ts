@@ -28,6 +28,8 @@ interface CompletionTarget {
   readonly resource: ResourceKind | undefined;
   /** True if the command tree may supply candidates: commands, flags or a flag's choices. */
   readonly usesGrammar: boolean;
+  /** Further candidates: the command's selectors that are not yet given. */
+  readonly keywords?: readonly string[];
 }
 
 function findValueFlag(path: CommandPath, word: string | undefined): FlagSpec | undefined {
@@ -51,10 +53,18 @@ function findTarget(root: CommandSpec, words: readonly string[]): CompletionTarg
       usesGrammar,
     };
   }
-  const { completes = [], commands = [] } = leafCommand(path);
+  const { completes = [], commands = [], selectors } = leafCommand(path);
   const { args } = scanArguments(allFlags(path), precedingArgs, isExtensionCommand(path));
   const isFlag = text.startsWith("-");
   const usesGrammar = isFlag || (commands.length > 0 && args.length === 0);
+  if (selectors !== undefined && !isFlag) {
+    const isValue = args.length % 2 === 1;
+    const [, resource] = Object.entries(selectors).find(([word]) => word === args.at(-1)) ?? [];
+    const target = { path, precedingArgs, text, usesGrammar };
+    if (isValue) return { ...target, resource };
+    const keywords = Object.keys(selectors).filter((word) => !args.includes(word));
+    return { ...target, resource: undefined, keywords };
+  }
   return {
     path,
     precedingArgs,
@@ -130,7 +140,7 @@ export async function complete(
   const staticCandidates = target.usesGrammar
     ? await (await import("./grammar-completions.ts")).grammarCompletions(root, words)
     : [];
-  const names = await lookUpWithTimeout(io, target);
+  const names = target.keywords ?? (await lookUpWithTimeout(io, target));
   const matching = names.filter((name) => name.startsWith(target.text) && isPrintable(name));
   return [...staticCandidates, ...matching.toSorted()];
 }

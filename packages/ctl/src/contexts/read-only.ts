@@ -19,6 +19,7 @@ import {
   type RequestOp,
   type RestoreRequest,
   Settings,
+  Traffic,
   type TxnRequest,
 } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
@@ -53,6 +54,10 @@ const READ_METHODS: ReadonlySet<string> = new Set(
     Backup.status,
     Invitations.list,
     Certificates.trust,
+    Traffic.top,
+    Traffic.clientList,
+    Traffic.limitList,
+    Traffic.protectionList,
   ].map(({ path }) => path),
 );
 

@@ -25,6 +25,7 @@ import { Prober } from "./prober.ts";
 import { observeSides } from "./sides.ts";
 import type { PageReader } from "./deep-observations.ts";
 import { tlsOptions } from "../connection/client-options.ts";
+import { observeTraffic } from "./traffic/observe-traffic.ts";
 
 interface MemberList {
   readonly members: readonly Member[];
@@ -37,6 +38,7 @@ interface ProbedMember {
   readonly view: EndpointView;
   readonly page: Observation<Page>;
   readonly readError: string | undefined;
+  readonly traffic?: MemberState["traffic"];
 }
 
 const toAddress = (endpoint: string): string => parseEndpoint(endpoint, false).target;
@@ -59,7 +61,7 @@ export class Collector {
   }
 
   /** Throws CtlError if the password is wrong. */
-  async collect(): Promise<ClusterState> {
+  async collect(isDeep = false): Promise<ClusterState> {
     const configured = await Promise.all(
       this.#session.endpoints.map((endpoint) => this.#endpoints.probe(endpoint)),
     );
@@ -68,11 +70,16 @@ export class Collector {
     const known = valueOf(list);
     const probed = await Promise.all(
       known === undefined
-        ? configured.map((view) => this.#observe(placeholderMember(view), view, false))
+        ? configured.map((view) =>
+            this.#observe(placeholderMember(view), view, { isListed: false, isDeep }),
+          )
         : known.members
             .toSorted((a, b) => (a.name < b.name ? -1 : 1))
             .map(async (member) =>
-              this.#observe(member, await this.#locate(member, known, configured), true),
+              this.#observe(member, await this.#locate(member, known, configured), {
+                isListed: true,
+                isDeep,
+              }),
             ),
     );
     const ids = probed.map(({ member }) => member.ID);
@@ -99,7 +106,7 @@ export class Collector {
 
   async collectDeep(): Promise<ClusterState> {
     const { collectDeepObservations } = await import("./deep-observations.ts");
-    return collectDeepObservations(await this.collect(), this.#prober, this.#readPage);
+    return collectDeepObservations(await this.collect(true), this.#prober, this.#readPage);
   }
 
   /** Prefers the list of a member that has a leader, because the others may have missed changes. */
@@ -134,14 +141,19 @@ export class Collector {
     return views.find(({ status }) => "value" in status) ?? views[0] ?? NOT_STARTED;
   }
 
-  async #observe(member: Member, view: EndpointView, isListed: boolean): Promise<ProbedMember> {
+  async #observe(
+    member: Member,
+    view: EndpointView,
+    { isListed, isDeep }: { readonly isListed: boolean; readonly isDeep: boolean },
+  ): Promise<ProbedMember> {
     const { endpoint, status, local } = view;
     if ("missing" in status) return { member, view, page: status, readError: undefined };
-    const [page, readError] = await Promise.all([
+    const [page, readError, traffic] = await Promise.all([
       local?.isReady === false ? NOT_READY : this.#readPage(endpoint, "/metrics"),
       this.#endpoints.read(view, !isListed),
+      observeTraffic(this.#prober, view, isDeep),
     ]);
-    return { member, view, page, readError };
+    return { member, view, page, readError, traffic };
   }
 
   /** A link is reported as broken only after a few seconds, so a fault that has just begun shows in the second sample. */
@@ -166,7 +178,11 @@ function checkPassword(views: readonly EndpointView[]): void {
 }
 
 /** Discards a status that came from someone other than `member`. */
-function verifyIdentity(view: EndpointView, member: Member, clusterId: bigint): EndpointView {
+export function verifyIdentity(
+  view: EndpointView,
+  member: Member,
+  clusterId: bigint,
+): EndpointView {
   const header = headerOf(view);
   if (header === undefined) return view;
   const isOtherCluster = ![clusterId, 0n].includes(header.clusterId) && clusterId !== 0n;
@@ -179,7 +195,7 @@ function verifyIdentity(view: EndpointView, member: Member, clusterId: bigint): 
 }
 
 function toMemberState(
-  { member, view, page, readError }: ProbedMember,
+  { member, view, page, readError, traffic }: ProbedMember,
   ids: readonly bigint[],
 ): MemberState {
   const { ID, name, isLearner, clientURLs, peerURLs } = member;
@@ -201,6 +217,7 @@ function toMemberState(
     rpcError,
     links: about?.peers === undefined ? linksFromMetrics(metrics, peerIds) : { value: about.peers },
     metrics,
+    traffic,
     certificateExpiry: valueOf(page)?.certificateExpiry,
     deep: { ...NO_DEEP_OBSERVATIONS, clock: readClock(page) },
   };
@@ -229,7 +246,7 @@ function readClock(page: Observation<Page>): Observation<ClockReading> {
   return { value: { aheadMs, errorMs: 500 + (receivedAt - sentAt) / 2 } };
 }
 
-const NOT_STARTED: EndpointView = {
+export const NOT_STARTED: EndpointView = {
   endpoint: "",
   status: { missing: "was added and has not started yet" },
   about: undefined,

@@ -22,11 +22,13 @@ import { splitBrain } from "./checks/split-brain.ts";
 import { withoutUnsafeAdvice } from "./unsafe-advice.ts";
 import { leases, watchers } from "./checks/workload.ts";
 import { settings, versions } from "./checks/configuration.ts";
+import { overload, withOverloadAdvice } from "./checks/overload.ts";
 
 /** All checks, in the order in which their findings are displayed. */
 export const CHECKS: readonly Check[] = [
   splitBrain,
   divergence,
+  overload,
   leader,
   membersDown,
   rejectedMembers,
@@ -80,7 +82,7 @@ export function diagnose(state: ClusterState, checks: readonly Check[]): Diagnos
     examine(state).map((result) => ({ ...result, check })),
   );
   const problems = results.filter((result) => "problem" in result);
-  const findings = withoutUnsafeAdvice(problems, state);
+  const findings = withoutUnsafeAdvice(withOverloadAdvice(problems, state), state);
   const gaps = results.filter((result) => "reason" in result);
   const rank = ({ severity }: Finding): number => (severity === "critical" ? 0 : 1);
   return { findings: findings.toSorted((a, b) => rank(a) - rank(b)), gaps };

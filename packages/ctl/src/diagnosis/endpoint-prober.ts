@@ -53,7 +53,7 @@ export class EndpointProber {
 
   async probe(endpoint: string): Promise<EndpointView> {
     const stop = new AbortController();
-    const rpc = this.#requestStatus(endpoint, stop.signal);
+    const rpc = this.requestStatus(endpoint, stop.signal);
     try {
       const delay = sleep(FALLBACK_DELAY_MS, undefined, { signal: stop.signal });
       const early = await Promise.race([rpc, delay]);
@@ -69,7 +69,7 @@ export class EndpointProber {
     if (view.about?.peers === undefined) return view;
     const about =
       view.local === undefined
-        ? (await this.#requestStatus(view.endpoint)).about
+        ? (await this.requestStatus(view.endpoint)).about
         : valueOf(await this.#readReport(view.endpoint, { shouldRead: false }))?.about;
     return { ...view, about: about ?? view.about };
   }
@@ -139,7 +139,7 @@ export class EndpointProber {
     if ("value" in status || status.advice !== undefined) return view;
     if (local !== undefined) {
       // The token may have been requested from a member that cannot issue one. The client now avoids that member.
-      const retry = await this.#requestStatus(endpoint);
+      const retry = await this.requestStatus(endpoint);
       return "value" in retry.status ? retry : fromLocal(endpoint, local, retry.status);
     }
     if (failure?.kind === "silent") return { ...view, status: failure };
@@ -148,7 +148,8 @@ export class EndpointProber {
     return open === undefined ? view : fromLocal(endpoint, open, status);
   }
 
-  async #requestStatus(endpoint: string, signal?: AbortSignal): Promise<EndpointView> {
+  /** Like `probe`, but only over gRPC. */
+  async requestStatus(endpoint: string, signal?: AbortSignal): Promise<EndpointView> {
     let about: MemberDetails | undefined;
     const onAbout = (details: MemberDetails): void => void (about = details);
     const status = await this.#prober.probe(

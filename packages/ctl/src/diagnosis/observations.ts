@@ -2,6 +2,8 @@
 import type { MemberDetails, PeerLink, StatusResponse } from "@kvorum/proto";
 import type { CallerCertificate } from "./caller-certificate.ts";
 import type { Metrics } from "./metrics.ts";
+import type { ClientName } from "./traffic/client-name.ts";
+import type { Load } from "./traffic/load.ts";
 
 /** An observed value, or the reason why it is unavailable. */
 export type Observation<T> = { readonly value: T } | Missing;
@@ -13,7 +15,7 @@ export interface Missing {
   /**
    * Set for the causes that are treated specially. `silent`: the host accepts connections, but the process does not
    * respond. `otherMember` and `otherCluster`: the address is served by someone else. `diskFull`: the process waits for
-   * free space before it opens its data.
+   * free space before it opens its data. `unsupported`: its release lacks the RPC.
    */
   readonly kind?:
     | "unreachable"
@@ -21,7 +23,8 @@ export interface Missing {
     | "diskFull"
     | "wrongPassword"
     | "otherMember"
-    | "otherCluster";
+    | "otherCluster"
+    | "unsupported";
 }
 
 /** The leader in a status that was derived from a follower's metrics, which do not identify it. */
@@ -58,8 +61,22 @@ export interface MemberState {
   readonly metrics: Observation<Metrics>;
   /** The expiry of the certificate that it presents to clients, in Unix milliseconds; undefined without TLS. */
   readonly certificateExpiry: number | undefined;
+  /** Undefined if the member does not count traffic, or does not show it to this user. */
+  readonly traffic?: Observation<MemberTraffic> | undefined;
   /** Collected only by `doctor`. */
   readonly deep: DeepObservations;
+}
+
+export type LoadedClient = ClientName & { readonly load: Load };
+
+export interface MemberTraffic {
+  /** The client that takes enough of the member's time to slow down others. */
+  readonly dominant?: LoadedClient | undefined;
+  /** Collected only by `doctor`, as is `mostLeases`. */
+  readonly mostWatchers?: LoadedClient | undefined;
+  readonly mostLeases?: LoadedClient | undefined;
+  /** Collected by `status` only if the member is near its connection limit. */
+  readonly mostConnections?: (ClientName & { readonly connections: number }) | undefined;
 }
 
 export interface RelayedReport {

@@ -52,6 +52,8 @@ export interface CommandSpec {
   readonly argumentRule?: ArgumentRule;
   /** The kind of resource that each positional argument names, for shell completion. */
   readonly completes?: readonly ResourceKind[];
+  /** For arguments that come in pairs, such as `user alice`: the first words, and what the second names. */
+  readonly selectors?: Readonly<Record<string, ResourceKind | undefined>>;
   /** Imports the handler. Its context is typed `never` so that the grammar does not depend on `CommandContext`. */
   readonly load?: () => Promise<(context: never) => Promise<unknown>>;
 }

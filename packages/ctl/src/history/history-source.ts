@@ -4,6 +4,7 @@
  */
 import type { Reach } from "@kvorum/proto";
 import type { Store } from "../keyspace/pages.ts";
+import { backOff } from "../keyspace/back-off.ts";
 
 export interface HistorySource {
   readonly reach: Pick<Reach, "revision" | "time">;
@@ -29,7 +30,7 @@ export async function findLongestHistory(
     );
     return { reach: reach ?? { revision: 0, time: 0 }, endpoint };
   };
-  const first = await probe(undefined);
+  const first = await backOff(() => probe(undefined));
   if (client.endpoints.length === 1) return first;
   const controller = new AbortController();
   const timer = setTimeout(() => controller.abort(), PROBE_TIMEOUT_MS);

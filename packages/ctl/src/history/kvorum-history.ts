@@ -17,6 +17,7 @@ import {
 import type { HistorySource } from "./history-source.ts";
 import type { TimeSpec } from "./time-spec.ts";
 import { formatZonedTime } from "../printers/wall-time.ts";
+import { streamWithBackoff, withBackoff } from "../keyspace/back-off.ts";
 
 const timeOrUndefined = (time: number): number | undefined => (time === 0 ? undefined : time);
 
@@ -27,7 +28,7 @@ export class KvorumHistory implements History {
   readonly #callOptions: { readonly endpoint?: string };
 
   constructor(store: Store, { reach, endpoint }: HistorySource) {
-    this.#store = store;
+    this.#store = withBackoff(store);
     this.#oldest = { revision: reach.revision, time: timeOrUndefined(reach.time) };
     this.#callOptions = endpoint === undefined ? {} : { endpoint };
   }
@@ -58,16 +59,18 @@ export class KvorumHistory implements History {
     if (from !== 0 && from < this.#oldest.revision) {
       throw this.#unavailableError({ revision: from });
     }
-    const responses = this.#store.client.history.changes(
-      {
-        ...range,
-        fromRevision: from,
-        toRevision: to,
-        limit,
-        newestFirst: true,
-        prevKv: true,
-      },
-      this.#callOptions,
+    const responses = streamWithBackoff(() =>
+      this.#store.client.history.changes(
+        {
+          ...range,
+          fromRevision: from,
+          toRevision: to,
+          limit,
+          newestFirst: true,
+          prevKv: true,
+        },
+        this.#callOptions,
+      ),
     );
     for await (const { changes } of responses) {
       for (const { event, origin } of changes) {
@@ -81,10 +84,7 @@ export class KvorumHistory implements History {
     { revision, keysOnly = false }: PageOptions & { readonly revision: number },
   ): AsyncGenerator<HistoryPage, void, void> {
     if (revision < this.#oldest.revision) throw this.#unavailableError({ revision });
-    const responses = this.#store.client.history.rangeAtStream(
-      { ...range, revision, keysOnly },
-      this.#callOptions,
-    );
+    const responses = this.#rangeAt({ ...range, revision, keysOnly });
     // Hold back one page, so that `more` tells the caller whether another follows.
     let last: HistoryPage = { revision, kvs: [], more: false };
     for await (const { kvs, unknown } of responses) {
@@ -104,13 +104,15 @@ export class KvorumHistory implements History {
       keysOnly: true,
       limit: 1,
     };
-    for await (const { unknown } of this.#store.client.history.rangeAtStream(
-      request,
-      this.#callOptions,
-    )) {
+    for await (const { unknown } of this.#rangeAt(request)) {
       return unknown.length === 0;
     }
     return true;
+  }
+
+  #rangeAt(request: Parameters<Store["client"]["history"]["rangeAtStream"]>[0]) {
+    const { history } = this.#store.client;
+    return streamWithBackoff(() => history.rangeAtStream(request, this.#callOptions));
   }
 
   #unavailableError({ revision, time }: TimeSpec): CtlError {

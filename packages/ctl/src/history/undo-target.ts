@@ -6,6 +6,7 @@ import { formatKey } from "../printers/format-key.ts";
 import type { Store } from "../keyspace/pages.ts";
 import { rejectIfPrefix } from "./reject-if-prefix.ts";
 import type { History } from "./history.ts";
+import { withBackoff } from "../keyspace/back-off.ts";
 
 export interface UndoTarget {
   readonly revision: number;
@@ -20,7 +21,7 @@ export async function findUndoTarget(
   range: KeyRange,
 ): Promise<UndoTarget> {
   const { key } = range;
-  const { kvs } = await store.call((options) =>
+  const { kvs } = await withBackoff(store).call((options) =>
     store.client.kv.range({ key, keysOnly: true }, options),
   );
   const [current] = kvs;

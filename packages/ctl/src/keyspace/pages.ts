@@ -13,6 +13,7 @@ import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { KeyRange } from "../input/key-range.ts";
 import type { Session } from "../session/session.ts";
+import { withBackoff } from "./back-off.ts";
 
 /** The subset of a session that is needed to read and write keys. */
 export type Store = Pick<Session, "client" | "call">;
@@ -58,7 +59,7 @@ export class PinnedReader {
   revision: number;
 
   constructor(store: Store, revision = 0) {
-    this.#store = store;
+    this.#store = withBackoff(store);
     this.revision = revision;
     this.#isPinnedByCaller = revision !== 0;
   }

@@ -16,6 +16,9 @@ export function formatKey(bytes: Uint8Array): string {
   return isUtf8(buffer) && PRINTABLE.test(text) && !text.startsWith('"') ? text : quote(bytes);
 }
 
+/** Like `formatKey`, but keeps the empty prefix visible. */
+export const formatPrefix = (prefix: Uint8Array): string => formatKey(prefix) || '""';
+
 /** Returns `{ [name]: text }` for valid UTF-8, and `{ [name + "Base64"]: base64 }` otherwise. */
 export function textField(name: string, bytes: Uint8Array): Readonly<Record<string, string>> {
   const buffer = toBuffer(bytes);

@@ -4,6 +4,8 @@ import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 import { formatError } from "../format-error.ts";
 import { hintFor } from "./hints.ts";
 
+export const UNSUPPORTED = "not supported by this server";
+
 const isConnectionError = (error: unknown): error is UnreachableError | NoLeaderError =>
   error instanceof UnreachableError || error instanceof NoLeaderError;
 
@@ -12,7 +14,7 @@ export function summarizeError(error: unknown): string {
   if (error instanceof EtcdError) {
     if (isConnectionError(error.cause)) return error.cause.message;
     if (error.code === GrpcCode.DeadlineExceeded) return "request timed out";
-    if (error.code === GrpcCode.Unimplemented) return "not supported by this server";
+    if (error.code === GrpcCode.Unimplemented) return UNSUPPORTED;
     if (error.is(EtcdErrors.permissionDenied)) return "permission denied";
     const advice = hintFor(error);
     return `${error.message}${advice === undefined ? "" : `; ${advice}`}`;

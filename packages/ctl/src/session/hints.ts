@@ -8,6 +8,10 @@ const HINTS: ReadonlyMap<EtcdStatus, string> = new Map<EtcdStatus, string>([
   [EtcdErrors.rootUserNotExist, "create it: user add root"],
   [EtcdErrors.rootRoleNotExist, "grant it: user grant-role root root"],
   [
+    EtcdErrors.tooManyRequests,
+    "a rate limit, a block or an overload: see kvorumctl limit list, client list and top",
+  ],
+  [
     EtcdErrors.noSpace,
     "the database or a member's disk is full; for the cause and the fix, run kvorumctl status",
   ],

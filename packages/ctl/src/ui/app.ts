@@ -21,11 +21,14 @@ import { StatusBar } from "./status-bar.ts";
 import type { Key } from "./terminal/ink-renderer.tsx";
 import { UsersPage } from "./users-page.ts";
 import { wrapWords } from "./wrap.ts";
+import type { FoundMember } from "../diagnosis/traffic/member-finder.ts";
+import { TopPage } from "./top/top-page.ts";
 
 export interface AppOptions {
   readonly session: Session;
   /** Queries the state of all members. */
   readonly collect: () => Promise<ClusterState>;
+  readonly findMembers: () => Promise<readonly FoundMember[]>;
   readonly prefix: string;
   readonly separator: string;
   /** Undefined in read-only mode. */
@@ -70,7 +73,11 @@ export class App {
     this.#context = this.#createContext();
     this.#keysPage = new KeysPage(this.#context, edit && new KeyWriter(session, edit));
     this.#livePage = new LivePage(this.#context);
-    const others = [new LeasesPage(this.#context), new UsersPage(this.#context)];
+    const others = [
+      new LeasesPage(this.#context),
+      new UsersPage(this.#context),
+      new TopPage(options.findMembers, options.redraw),
+    ];
     this.#pages = [this.#keysPage, this.#clusterPage, this.#livePage, ...others];
     this.#currentPage = this.#keysPage;
   }
@@ -139,7 +146,7 @@ export class App {
       : this.#currentPage.panes(bodySize);
     const status = this.#statusBar.line([...STATUS_HINTS, ...this.#currentPage.hints], columns);
     const panes = [
-      { row: 0, column: 0, width: columns, lines: [this.#titleBar()] },
+      { row: 0, column: 0, width: columns, lines: [this.#titleBar(columns)] },
       { row: rows - 1, column: 0, width: columns, lines: [status] },
       ...body.map((pane) => ({
         ...pane,
@@ -150,17 +157,24 @@ export class App {
     return { columns, rows, panes };
   }
 
-  #titleBar(): Line {
-    const tabs = this.#pages.map(({ name }, i): Cell => {
-      const text = `${i + 1} ${name}`;
+  /** If the indicators need the room, only the open page is shown with its name. */
+  #titleBar(columns: number): Line {
+    const indicators = this.#indicators();
+    const full = this.#tabs(true);
+    const width = full.reduce((sum, { text }) => sum + text.length + 1, indicators.text.length);
+    return { cells: [...(width <= columns ? full : this.#tabs(false)), indicators] };
+  }
+
+  #tabs(hasNames: boolean): readonly Cell[] {
+    return this.#pages.map(({ name }, i): Cell => {
       const isOpen = name === this.#currentPage.name;
+      const text = hasNames || isOpen ? `${i + 1} ${name}` : String(i + 1);
       return {
         text: isOpen ? `[${text}]` : ` ${text} `,
         width: text.length + 2,
         style: isOpen ? "strong" : "dim",
       };
     });
-    return { cells: [...tabs, this.#indicators()] };
   }
 
   /** Returns the cluster warning if there is one, and otherwise the filter and read-only indicators. */

@@ -5,10 +5,9 @@ import type { Io } from "../../io/io.ts";
 import { requireTerminal } from "../../io/require-terminal.ts";
 import { displayWidth } from "../../printers/display-width.ts";
 import { singlePaneFrame, textLine } from "../../ui/frame.ts";
-import { isDumbTerminal, Terminal, terminalSize } from "../../ui/terminal/terminal.ts";
+import { isDumbTerminal, QUIT_KEYS, Terminal, terminalSize } from "../../ui/terminal/terminal.ts";
 
 const REFRESH_INTERVAL_MS = 2_000;
-const QUIT_KEYS: ReadonlySet<string> = new Set(["q", "Q", "ctrl-c", "ctrl-d", "escape"]);
 
 /** Records when each finding first appeared, because the cluster does not report that. */
 export class FindingTracker {

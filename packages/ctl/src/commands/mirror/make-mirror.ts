@@ -5,6 +5,7 @@
 import { randomBytes } from "node:crypto";
 import {
   DeleteRangeRequest,
+  type KeyValue,
   PutRequest,
   RangeRequest,
   RequestOp,
@@ -14,23 +15,34 @@ import {
 import { type Client, putOp } from "@kvorum/client";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
-import { formatWatchError } from "../../format-error.ts";
+import { formatError, formatWatchError } from "../../format-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { toBytes } from "../../go/byte-string.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { prefixRange, startsWith } from "../../input/key-range.ts";
 import { formatKeyCount } from "../../printers/format-key.ts";
 import { GuardedWriter, type Step } from "../../bulk/guarded-writer.ts";
-import { retryOnCompaction, readPages, type Store } from "../../keyspace/pages.ts";
+import {
+  CompactedDuringReadError,
+  retryOnCompaction,
+  readPages,
+  type Store,
+} from "../../keyspace/pages.ts";
 import type { Report } from "../../report.ts";
 import { withDestination } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
+import { checkDeletions } from "../../bulk/protections.ts";
+import { groupBy } from "../../diagnosis/group-by.ts";
+import { backOff, withBackoff } from "../../keyspace/back-off.ts";
 
 const PAGE_SIZE = 1000;
 const REPORT_INTERVAL_MS = 30_000;
 const ZERO_BYTE: Uint8Array = Buffer.of(0);
 
 const PROBE_TTL_SECONDS = 60;
+
+/** A mirror runs unattended, so it outwaits a rate limit however long that takes. */
+const persist = <T>(send: () => Promise<T>): Promise<T> => backOff(send, { patienceMs: Infinity });
 
 interface Clusters {
   readonly source: Client;
@@ -102,14 +114,17 @@ class Mirror {
   /** Copies all keys. Returns the revision at which they were read. */
   async copy(): Promise<number> {
     const { source, destination } = this.#clusters;
-    const { header } = await source.kv.range({ key: toBytes(this.#prefix || "foo") });
+    const { header } = await persist(() =>
+      source.kv.range({ key: toBytes(this.#prefix || "foo") }),
+    );
     const revision = header?.revision ?? 0;
     let range = prefixRange(this.#prefix);
     for (;;) {
       const request = RangeRequest.create({ ...range, revision, limit: PAGE_SIZE });
-      const { kvs, more } = await source.kv.range(request);
+      const { kvs, more } = await persist(() => source.kv.range(request));
       for (const { key, value } of kvs) {
-        await destination.kv.put(PutRequest.create({ key: this.#destinationKey(key), value }));
+        const put = PutRequest.create({ key: this.#destinationKey(key), value });
+        await persist(() => destination.kv.put(put));
         this.total++;
       }
       const last = kvs.at(-1);
@@ -121,17 +136,28 @@ class Mirror {
   /** Copies all keys in batched transactions. The operation is idempotent. */
   async copyOnce(call: Store["call"]): Promise<Report> {
     const { source, destination } = this.#clusters;
-    const writer = new GuardedWriter<Step>({ client: destination, call });
+    let written = 0;
+    const writer = new GuardedWriter<Step>(
+      withBackoff({ client: destination, call }),
+      (steps) => void (written += steps.length),
+    );
     let [keys, revision] = [0, 0];
-    for await (const page of readPages({ client: source, call }, prefixRange(this.#prefix))) {
-      for (const { key, value } of page.kvs) {
-        await writer.add({ guards: [], operations: [putOp(this.#destinationKey(key), value)] });
-        this.total++;
+    try {
+      for await (const page of readPages({ client: source, call }, prefixRange(this.#prefix))) {
+        for (const { key, value } of page.kvs) {
+          await writer.add({ guards: [], operations: [putOp(this.#destinationKey(key), value)] });
+          this.total++;
+        }
+        keys += page.kvs.length;
+        ({ revision } = page);
       }
-      keys += page.kvs.length;
-      ({ revision } = page);
+      await writer.finish();
+    } catch (error) {
+      await writer.abort();
+      if (written === 0 || error instanceof CompactedDuringReadError) throw error;
+      const text = `${formatError(error)}; at least ${formatKeyCount(written)} copied; run the command again`;
+      throw new CtlError(ExitCode.error, text, { cause: error });
     }
-    await writer.finish();
     const lines = (): readonly string[] => [`${formatKeyCount(keys)} copied`];
     return { kind: "listing", lines, json: () => ({ revision, keys }) };
   }
@@ -145,6 +171,10 @@ class Mirror {
   async #replay({ events }: WatchResponse): Promise<void> {
     let operations: RequestOp[] = [];
     let revision = 0;
+    const deletions = groupBy(
+      events.flatMap(({ type, kv }) => (type === 0 ? [] : (kv ?? []))),
+      ({ modRevision }) => modRevision,
+    );
     for (const { type, kv } of events) {
       if (kv === undefined) continue;
       const isNewRevision = revision !== 0 && kv.modRevision > revision;
@@ -152,6 +182,8 @@ class Mirror {
         await this.#commit(operations);
         operations = [];
       }
+      if (kv.modRevision > revision)
+        await this.#checkProtections(deletions.get(kv.modRevision) ?? []);
       revision = kv.modRevision;
       const key = this.#destinationKey(kv.key);
       const operation =
@@ -164,9 +196,18 @@ class Mirror {
     await this.#commit(operations);
   }
 
+  /** The destination checks each transaction, but the deletions of one revision may take several. */
+  async #checkProtections(deletions: readonly KeyValue[]): Promise<void> {
+    const [first] = deletions;
+    if (first === undefined || deletions.length <= this.#maxTxnOps) return;
+    const store: Store = { client: this.#clusters.destination, call: (send) => send({}) };
+    const keys = deletions.map(({ key }) => this.#destinationKey(key));
+    await checkDeletions(store, [keys], `the mirror stopped before revision ${first.modRevision}`);
+  }
+
   async #commit(success: RequestOp[]): Promise<void> {
     if (success.length === 0) return;
-    await this.#clusters.destination.kv.txn(TxnRequest.create({ success }));
+    await persist(() => this.#clusters.destination.kv.txn(TxnRequest.create({ success })));
   }
 }
 

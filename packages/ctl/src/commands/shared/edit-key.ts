@@ -17,6 +17,7 @@ import type { Store } from "../../keyspace/pages.ts";
 import type { Listing } from "../../report.ts";
 import type { Io } from "../../io/io.ts";
 import type { Session } from "../../session/session.ts";
+import { withBackoff } from "../../keyspace/back-off.ts";
 
 const NEWLINE = 0x0a;
 /** The shell's exit status for a program that does not exist. */
@@ -45,7 +46,7 @@ async function writeIfUnchanged(
   value: Uint8Array,
   before?: KeyValue,
 ) {
-  const writer = new GuardedWriter<Step>(store);
+  const writer = new GuardedWriter<Step>(withBackoff(store));
   const operations = [putOp(key, value, { ignoreLease: before !== undefined })];
   await writer.add({ guards: [{ key, modRevision: before?.modRevision ?? 0 }], operations });
   await writer.finish();

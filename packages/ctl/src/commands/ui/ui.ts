@@ -10,6 +10,7 @@ import { runUi } from "../../ui/run.ts";
 import { isDumbTerminal } from "../../ui/terminal/terminal.ts";
 import { badArguments, optionalPrefix } from "../shared/arguments.ts";
 import type { Io } from "../../io/io.ts";
+import { openMemberFinder } from "../../diagnosis/traffic/member-finder.ts";
 
 function createEditor(io: Io, session: Session): EditKey {
   return async (key) => {
@@ -30,6 +31,8 @@ export const ui: Command = async ({ args, flags, io, path }) => {
   try {
     const collector = await openCollector(session);
     const collect = () => collector.collect();
+    const finder = await openMemberFinder(session);
+    const findMembers = () => finder.find();
     // If the cluster does not respond, start in writable mode. The write guard checks again before the first write.
     const isReadOnly =
       flags.bool("read-only") ||
@@ -40,7 +43,7 @@ export const ui: Command = async ({ args, flags, io, path }) => {
     const edit = isReadOnly ? undefined : createEditor(io, session);
     const isDumb = isDumbTerminal(io.env);
     isOnScreen = true;
-    await runUi({ session, collect, prefix, separator, edit, isDumb });
+    await runUi({ session, collect, findMembers, prefix, separator, edit, isDumb });
   } finally {
     session.close();
   }

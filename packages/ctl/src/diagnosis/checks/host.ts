@@ -3,6 +3,7 @@ import { valueOf, type Observation, type MemberState, type ClusterState } from "
 import { type Check, checkEachMember, type Finding, kvorumMetric } from "../finding.ts";
 import { slowSeries, processStartTime, type Metrics } from "../metrics.ts";
 import { hexId } from "../../printers/table-data.ts";
+import { connectionStep } from "../traffic/advice.ts";
 
 /** Releases before 0.4.0 report low disk space only as text. */
 const LOW_DISK_PATTERN = /^disk nearly full: (.*) left$/;
@@ -69,7 +70,7 @@ interface FileDescriptors {
 export const fileLimit: Check = {
   name: "files",
   examine: (state) =>
-    checkEachMember(state, readFileDescriptors, ({ open, limit }, { name }): Finding[] => {
+    checkEachMember(state, readFileDescriptors, ({ open, limit }, member): Finding[] => {
       const isFull = open / limit > FILE_USAGE_MAX;
       if (!isFull && limit >= FILES_MIN) return [];
       const problem = isFull
@@ -77,9 +78,10 @@ export const fileLimit: Check = {
         : `its file descriptor limit is only ${limit}, and each client uses one`;
       const severity = isFull ? "critical" : "warning";
       const next = [
-        "set LimitNOFILE=65536 in its systemd unit (elsewhere: ulimit -n), and restart it",
+        (isFull ? connectionStep(member) : undefined) ??
+          "set LimitNOFILE=65536 in its systemd unit (elsewhere: ulimit -n), and restart it",
       ];
-      return [{ where: name, severity, problem, next }];
+      return [{ where: member.name, severity, problem, next }];
     }),
 };
 

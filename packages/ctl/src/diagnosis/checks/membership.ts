@@ -150,7 +150,10 @@ function describeDown(
 ): Failure {
   const inspect =
     kind === "silent"
-      ? ["its process is paused, hung or still starting, possibly on a full disk: check its log"]
+      ? [
+          "its process is paused, hung or still starting, possibly on a full disk: check its log",
+          "if a client overloads it, a restart does not help; to find one: kvorumctl top",
+        ]
       : [];
   if (member.id === 0n) {
     const start = "start the member at that address, or correct --endpoints";

@@ -10,6 +10,7 @@ import {
   responsiveMembers,
   valueOf,
 } from "../observations.ts";
+import { connectionStep } from "../traffic/advice.ts";
 
 /** Detects each direction of each link that carries no Raft messages. `down` covers members that are not running. */
 export const links: Check = {
@@ -117,20 +118,25 @@ function describeRpcFailure({ rpcError }: MemberState, state: ClusterState): Fai
 /** A member closes connections in batches at its limit, so the count stays a little below it. */
 const CONNECTION_USAGE_MAX = 0.9;
 
+export function isNearConnectionLimit({ open, limit }: { open: number; limit: number }): boolean {
+  return open >= Math.floor(limit * CONNECTION_USAGE_MAX);
+}
+
 /** Detects members that close connections to admit new ones. */
 export const connections: Check = {
   name: "connections",
   isQuick: true,
   examine: (state) =>
-    responsiveMembers(state).flatMap(([{ name, about }]) =>
-      (about?.connections ?? [])
-        .filter(({ open, limit }) => open >= Math.floor(limit * CONNECTION_USAGE_MAX))
+    responsiveMembers(state).flatMap(([member]) =>
+      (member.about?.connections ?? [])
+        .filter(isNearConnectionLimit)
         .map(({ port, open, limit }) => ({
-          where: name,
+          where: member.name,
           severity: port === "metrics" ? "warning" : "critical",
           problem: `has ${open} ${port} connections, and its connection limit is ${limit}; at the limit, each new one closes another`,
           next: [
-            "find the client that holds them: ss -tn; or raise LimitNOFILE (elsewhere: ulimit -n) and restart it",
+            (port === "client" ? connectionStep(member) : undefined) ??
+              "find the client that holds them: ss -tn; or raise LimitNOFILE (elsewhere: ulimit -n) and restart it",
           ],
         })),
     ),

@@ -1,7 +1,8 @@
 /** Checks of how clients use leases and watches. */
 import { leaseId } from "../../printers/table-data.ts";
-import type { LeaseSample } from "../observations.ts";
+import type { LeaseSample, MemberState } from "../observations.ts";
 import { type Check, CLUSTER, type Finding, type Gap, checkEachMember } from "../finding.ts";
+import { leaseSteps, watcherSteps } from "../traffic/advice.ts";
 
 const LEASES_MIN = 1_000;
 const MIN_EMPTY_RATIO = 0.9;
@@ -11,11 +12,11 @@ const MIN_KEY_RATIO = 0.5;
 /** Detects leases that clients grant but never use, and a single lease that holds most keys. */
 export const leases: Check = {
   name: "leases",
-  examine: ({ leases: sample }) => {
+  examine: ({ leases: sample, members }) => {
     if ("missing" in sample) return [{ where: CLUSTER, reason: sample.missing }];
     return [
       ...coverageGaps(sample.value),
-      ...unusedLeases(sample.value),
+      ...unusedLeases(sample.value, members),
       ...oversizedLeases(sample.value),
     ];
   },
@@ -27,7 +28,10 @@ function coverageGaps({ count, keys }: LeaseSample): readonly Gap[] {
   return keys.length < 0.9 * count ? [{ where: CLUSTER, reason }] : [];
 }
 
-function unusedLeases({ count, keys }: LeaseSample): readonly Finding[] {
+function unusedLeases(
+  { count, keys }: LeaseSample,
+  members: readonly MemberState[],
+): readonly Finding[] {
   const empty = keys.filter((lease) => lease.keys === 0);
   const isNormal = count < LEASES_MIN || empty.length < MIN_EMPTY_RATIO * keys.length;
   if (isNormal || empty[0] === undefined) return [];
@@ -35,6 +39,7 @@ function unusedLeases({ count, keys }: LeaseSample): readonly Finding[] {
   const next = [
     "find the client that grants leases without using them; to inspect one:",
     `kvorumctl lease timetolive ${leaseId(empty[0].id)}`,
+    ...leaseSteps(members),
   ];
   return [{ where: CLUSTER, severity: "warning", problem, next }];
 }
@@ -61,11 +66,14 @@ export const watchers: Check = {
     checkEachMember(
       state,
       ({ deep }) => deep.lagging,
-      (count, { name }) => {
+      (count, member) => {
         if (count === 0) return [];
         const problem = `${count === 1 ? "1 watcher is" : `${count} watchers are`} lagging`;
-        const next = ["find the client that consumes its events slowly or watches too many keys"];
-        return [{ where: name, severity: "warning", problem, next }];
+        const next = [
+          "find the client that consumes its events slowly or watches too many keys",
+          ...watcherSteps(member),
+        ];
+        return [{ where: member.name, severity: "warning", problem, next }];
       },
     ),
 };

@@ -11,8 +11,8 @@ export type RateKind = "requests" | "writes";
 
 const HISTORY_MAX = 300;
 const HANDLED_TOTAL_METRIC = "grpc_server_handled_total";
-/** Maintenance and Cluster RPCs are excluded, because the UI itself polls them. */
-const POLLED_SERVICES = /^etcdserverpb\.(?:Maintenance|Cluster)$/;
+/** Maintenance, Cluster and Traffic RPCs are excluded, because the UI itself polls them. */
+const POLLED_SERVICES = /^(?:etcdserverpb\.(?:Maintenance|Cluster)|kvorumpb\.Traffic)$/;
 
 /** Returns the number of requests that a member has handled since it started; undefined without metrics. */
 function handledRequests({ metrics }: MemberState): number | undefined {

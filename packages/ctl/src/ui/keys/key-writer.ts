@@ -20,6 +20,8 @@ import { openHistory } from "../../history/open-history.ts";
 import { summarizeValue } from "../../history/format-value.ts";
 import type { SuspendFor } from "../context.ts";
 import type { SelectedKey } from "./key-list.ts";
+import { partialWriteError } from "../../bulk/run-bulk-change.ts";
+import { withBackoff } from "../../keyspace/back-off.ts";
 
 /** A write that awaits the user's confirmation. */
 export interface PendingWrite<Result = string> {
@@ -57,7 +59,7 @@ export class KeyWriter {
   #plan: Plan | undefined;
 
   constructor(store: Store, editKey: EditKey) {
-    this.#store = store;
+    this.#store = withBackoff(store);
     this.#editKey = editKey;
   }
 
@@ -200,9 +202,13 @@ export class KeyWriter {
   }
 
   async #write(plan: Plan): Promise<void> {
-    const { failure } = await writePlan(this.#store, plan);
+    const { count, failure } = await writePlan(this.#store, plan);
     await plan.close();
-    if (failure !== undefined) throw failure.error;
+    if (failure === undefined) return;
+    const { error } = failure;
+    if (plan.length === 1 || error instanceof ConcurrentModificationError) throw error;
+    const resumeHint = (): string => "press u to restore the remaining keys";
+    throw partialWriteError(error, { count, total: plan.length, resumeHint });
   }
 
   /** Resolves to the revision of the change. */

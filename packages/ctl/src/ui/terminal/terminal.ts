@@ -14,6 +14,9 @@ const LEAVE_DUMB = "\r\n";
 /** If the process is still running this long after SIGTSTP, the signal was ignored. */
 const STOP_TIMEOUT_MS = 100;
 
+/** The keys that end a view without text input. */
+export const QUIT_KEYS: ReadonlySet<string> = new Set(["q", "Q", "ctrl-c", "ctrl-d", "escape"]);
+
 /** True if the terminal may not support escape sequences: TERM is "dumb" or unset. */
 export function isDumbTerminal({ TERM = "" }: NodeJS.ProcessEnv): boolean {
   // Windows terminals support them but do not set TERM.

@@ -1,0 +1,174 @@
+/** `client kill` and `client unblock`: close connections on all members, and keep a client out for a while. */
+import { type ClientKillRequest, type ClientKillResponse, Traffic } from "@kvorum/proto";
+import type { Command, CommandContext } from "../../command.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { formatClient } from "../../diagnosis/traffic/client-name.ts";
+import {
+  type Answer,
+  failuresOf,
+  type FoundMember,
+  responsesOf,
+} from "../../diagnosis/traffic/member-finder.ts";
+import { withoutPort } from "../../diagnosis/traffic/observe-traffic.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { MILLISECOND } from "../../go/duration.ts";
+import { isInteractive, promptYesNo } from "../../io/confirm.ts";
+import { pluralize } from "../../printers/format-key.ts";
+import type { Listing } from "../../report.ts";
+import { badArguments } from "../shared/arguments.ts";
+import { formatFailures, requireAnyAnswer, tableLines } from "./answers.ts";
+import { type ClientSelection, hasPort, parseClientSelection } from "./arguments.ts";
+import { listConnections } from "./client-list.ts";
+import {
+  blockJson,
+  blockLines,
+  blocksOf,
+  connectionJson,
+  connectionsOf,
+  connectionTable,
+  findMembers,
+  FIRST_NUMBER_COLUMN,
+  selectMembers,
+  toFilter,
+} from "./connections.ts";
+import { prepareChange } from "./prepare-change.ts";
+
+const BLOCK_MS_MAX = 3_600_000;
+const NO_MATCH = "no connection matches; to list them: kvorumctl client list";
+
+type Answers = readonly Answer<ClientKillResponse>[];
+
+function send(
+  members: readonly FoundMember[],
+  request: Partial<ClientKillRequest>,
+): Promise<Answers> {
+  return Promise.all(
+    members.map((member) =>
+      member.ask((client, options) => client.call(Traffic.clientKill, request, options)),
+    ),
+  );
+}
+
+function killReport(answers: Answers): Listing {
+  const responses = responsesOf(answers);
+  const [connections, blocks] = [connectionsOf(responses), blocksOf(responses)];
+  const count = responses.reduce((sum, { response }) => sum + response.count, 0);
+  const watchers = connections.reduce((sum, connection) => sum + connection.watchers, 0);
+  const atLeast = count > connections.length ? "at least " : "";
+  return {
+    kind: "listing",
+    lines: (style) => [
+      ...(count === 0 ? [] : tableLines(connectionTable(connections), FIRST_NUMBER_COLUMN, style)),
+      `Closed ${pluralize(count, "connection")} with ${atLeast}${pluralize(watchers, "watcher")}.`,
+      ...(blocks.length > 0
+        ? blockLines(blocks)
+        : ["Most clients reconnect at once. To keep one out, add --block 10m."]),
+    ],
+    table: () => connectionTable(connections),
+    json: () => ({
+      closed: connections.map(connectionJson),
+      count,
+      blocks: blocks.map(blockJson),
+      missing: failuresOf(answers),
+    }),
+  };
+}
+
+/** Prints what was done. Fails if that is nothing, or if a member may still have something to do. */
+async function finish(
+  { print }: CommandContext,
+  answers: Answers,
+  { report, noMatch, rest }: { report: Listing; noMatch: string; rest: string },
+): Promise<undefined> {
+  requireAnyAnswer(answers);
+  const hasEffect = responsesOf(answers).some(
+    ({ response }) => response.count > 0 || response.blocks.length > 0,
+  );
+  if (hasEffect) await print(report);
+  const failures = failuresOf(answers);
+  if (failures.length > 0) {
+    const others = hasEffect ? "" : "nothing matches on the members that responded, but ";
+    throw new CtlError(ExitCode.error, `${others}${rest} on ${formatFailures(failures)}`);
+  }
+  if (!hasEffect) throw new CtlError(ExitCode.error, noMatch);
+  return undefined;
+}
+
+/** A user or an address may cover more clients than the operator has in mind. */
+async function confirm(
+  { io, flags }: CommandContext,
+  members: readonly FoundMember[],
+  selection: ClientSelection,
+): Promise<void> {
+  const isOneClient = selection.user !== "" && selection.address !== "";
+  if (flags.bool("yes") || !isInteractive(io) || isOneClient) return;
+  const connections = connectionsOf(responsesOf(await listConnections(members, selection)));
+  const clients = new Set(
+    connections.map(({ user, address }) => formatClient({ user, address: withoutPort(address) })),
+  );
+  if (clients.size <= 1) return;
+  const examples = [...clients].slice(0, 3).join(", ") + (clients.size > 3 ? ", …" : "");
+  const question = `This closes the connections of ${clients.size} clients (${examples}). Continue?`;
+  if (await promptYesNo(io, question)) return;
+  throw new CtlError(ExitCode.interrupted, "nothing was closed");
+}
+
+/** A block on the member of one connection would only move the client to the next, so it is extended to all. */
+async function toBlockedClient(
+  members: readonly FoundMember[],
+  selection: ClientSelection,
+): Promise<ClientSelection> {
+  if (selection.connection === undefined && !hasPort(selection.address)) return selection;
+  const answers = await listConnections(members, selection);
+  requireAnyAnswer(answers);
+  const [match] = connectionsOf(responsesOf(answers));
+  if (match !== undefined) {
+    return { user: match.user, address: withoutPort(match.address), connection: undefined };
+  }
+  const failures = failuresOf(answers);
+  const missing =
+    failures.length === 0 ? "" : `could not ask ${formatFailures(failures)}; elsewhere `;
+  throw new CtlError(ExitCode.error, `${missing}${NO_MATCH}`);
+}
+
+export const clientKill: Command = async (context) => {
+  const { flags } = context;
+  const given = parseClientSelection(context, true);
+  const blockMs = Math.ceil(flags.number("block") / MILLISECOND);
+  if (flags.changed("block") && (blockMs <= 0 || blockMs > BLOCK_MS_MAX)) {
+    throw badArguments(
+      "--block must be above 0 and at most 1h; for longer, use kvorumctl limit set",
+    );
+  }
+  await prepareChange(context, killReport([]));
+  const members = await findMembers(context);
+  const selection = blockMs > 0 ? await toBlockedClient(members, given) : given;
+  await confirm(context, members, selection);
+  const request = { filter: toFilter(selection), blockMs };
+  const answers = await send(selectMembers(members, selection), request);
+  const rest = "the client may still be served";
+  return finish(context, answers, { report: killReport(answers), noMatch: NO_MATCH, rest });
+};
+
+function unblockReport(answers: Answers): Listing {
+  const blocks = blocksOf(responsesOf(answers));
+  return {
+    kind: "listing",
+    lines: () => blockLines(blocks, true),
+    json: () => ({ unblocked: blocks.map(blockJson), missing: failuresOf(answers) }),
+  };
+}
+
+export const clientUnblock: Command = async (context) => {
+  const selection = parseClientSelection(context, true);
+  if (hasPort(selection.address))
+    throw badArguments("a block has no port; give only the IP address");
+  await prepareChange(context, unblockReport([]));
+  const request = { filter: toFilter(selection), unblock: true };
+  const answers = await send(await findMembers(context), request);
+  return finish(context, answers, {
+    report: unblockReport(answers),
+    noMatch: "no block matches; to list them: kvorumctl client list",
+    rest: "the client may still be blocked",
+  });
+};

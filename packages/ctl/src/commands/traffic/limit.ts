@@ -1,0 +1,90 @@
+/** `limit set` and `limit unset`: change the rate limits of users and prefixes. */
+import { Auth, EtcdError, EtcdErrors, type Limit, Limit_Mode, Traffic } from "@kvorum/proto";
+import type { Command, CommandContext } from "../../command.ts";
+import { pluralize } from "../../printers/format-key.ts";
+import type { Listing } from "../../report.ts";
+import type { Session } from "../../session/session.ts";
+import { badArguments } from "../shared/arguments.ts";
+import { parseByteRate, parseLimitTarget, parseRequestRate } from "./arguments.ts";
+import { formatExactSize, formatTarget, limitJson, targetJson } from "./format-limit.ts";
+import { prepareChange } from "./prepare-change.ts";
+import { awaitRuleResponse, LOOKUP_OPTIONS } from "./rules.ts";
+
+function parseLimit(context: CommandContext): Limit {
+  const { flags } = context;
+  const target = parseLimitTarget(context);
+  const rate = (name: string, parse: (text: string) => number): number =>
+    flags.changed(name) ? parse(flags.string(name)) : 0;
+  const rates = {
+    requestsPerSecond: rate("requests", parseRequestRate),
+    bytesPerSecond: rate("bytes", parseByteRate),
+  };
+  const hasRate = rates.requestsPerSecond > 0 || rates.bytesPerSecond > 0;
+  const isReportOnly = flags.bool("report-only");
+  if (!flags.bool("exempt")) {
+    if (!hasRate) throw badArguments("give the limit with --requests, --bytes or both");
+    return { target, ...rates, mode: isReportOnly ? Limit_Mode.REPORT : Limit_Mode.ENFORCE };
+  }
+  if (target.user !== "") throw badArguments("only a prefix can be exempt");
+  if (hasRate || isReportOnly) {
+    throw badArguments("--exempt cannot be combined with --requests, --bytes or --report-only");
+  }
+  return { target, ...rates, mode: Limit_Mode.EXEMPT };
+}
+
+function describeLimit({ target, requestsPerSecond, bytesPerSecond, mode }: Limit): string {
+  const name = formatTarget(target);
+  if (mode === Limit_Mode.EXEMPT) return `${name} is exempt from all limits`;
+  const rates = [
+    ...(requestsPerSecond === 0 ? [] : [pluralize(requestsPerSecond, "request")]),
+    ...(bytesPerSecond === 0 ? [] : [formatExactSize(bytesPerSecond)]),
+  ];
+  const rate = `${rates.join(" and ")} per second on each member`;
+  return mode === Limit_Mode.REPORT
+    ? `${name} is reported, but still served, above ${rate}`
+    : `${name} is limited to ${rate}`;
+}
+
+async function isUnknownUser({ client }: Session, name: string): Promise<boolean> {
+  try {
+    await client.call(Auth.userGet, { name }, LOOKUP_OPTIONS);
+    return false;
+  } catch (error) {
+    return error instanceof EtcdError && error.is(EtcdErrors.userNotFound);
+  }
+}
+
+export const limitSet: Command = async (context) => {
+  const limit = parseLimit(context);
+  const report: Listing = {
+    kind: "listing",
+    lines: () => [describeLimit(limit)],
+    json: () => limitJson(limit),
+  };
+  const session = await prepareChange(context, report);
+  await awaitRuleResponse(
+    session.call((options) => session.client.call(Traffic.limitSet, { limit }, options)),
+  );
+  const user = limit.target?.user ?? "";
+  if (user !== "" && (await isUnknownUser(session, user))) {
+    const text = `${formatTarget(limit.target)} does not exist; until it does, only a client certificate with that name is affected`;
+    context.io.err(`Warning: ${text}\n`);
+  }
+  return report;
+};
+
+export const limitUnset: Command = async (context) => {
+  const target = parseLimitTarget(context);
+  const name = formatTarget(target);
+  const report: Listing = {
+    kind: "listing",
+    lines: () => [`Removed the limit of ${name}`],
+    json: () => ({ unset: targetJson(target) }),
+  };
+  const { client, call } = await prepareChange(context, report);
+  await awaitRuleResponse(
+    call((options) => client.call(Traffic.limitUnset, { target }, options)),
+    `${name} has no limit; to list the limits: kvorumctl limit list`,
+  );
+  return report;
+};

@@ -1,0 +1,79 @@
+/** `protect`, `protect list` and `protect remove`: manage the prefixes that are protected from mass deletion. */
+import { type Protection, Traffic } from "@kvorum/proto";
+import type { Command } from "../../command.ts";
+import { toBytes } from "../../go/byte-string.ts";
+import { prefixRange } from "../../input/key-range.ts";
+import { formatKeyCount, formatPrefix, textField } from "../../printers/format-key.ts";
+import type { Listing } from "../../report.ts";
+import { badArguments } from "../shared/arguments.ts";
+import { tableLines } from "./answers.ts";
+import { prepareChange } from "./prepare-change.ts";
+import { awaitRuleResponse, LOOKUP_OPTIONS } from "./rules.ts";
+
+function protectionJson({ prefix, keysMax }: Protection): Readonly<Record<string, unknown>> {
+  return { ...textField("prefix", prefix), maxDeletes: keysMax };
+}
+
+export const protect: Command = async (context) => {
+  const { args, flags, io } = context;
+  const [text] = args;
+  if (text === undefined || args.length > 1) {
+    throw badArguments("protect takes one prefix ('' for all keys), or the command list or remove");
+  }
+  const protection = { prefix: toBytes(text), keysMax: flags.number("max-deletes") };
+  if (protection.keysMax < 1) throw badArguments("--max-deletes must be at least 1");
+  const name = formatPrefix(protection.prefix);
+  const allowed = formatKeyCount(protection.keysMax);
+  const report: Listing = {
+    kind: "listing",
+    lines: () => [`${name} is protected: one request may delete at most ${allowed} there`],
+    json: () => protectionJson(protection),
+  };
+  const { client, call } = await prepareChange(context, report);
+  await awaitRuleResponse(
+    call((options) => client.call(Traffic.protectionSet, { protection }, options)),
+  );
+  // A mistyped prefix protects nothing.
+  const request = { ...prefixRange(text), limit: 1, keysOnly: true };
+  const sample = await client.kv.range(request, LOOKUP_OPTIONS).catch(() => undefined);
+  if (sample?.kvs.length === 0) io.err(`Warning: there are no keys under ${name} yet\n`);
+  return report;
+};
+
+export const protectRemove: Command = async (context) => {
+  const [text] = context.args;
+  if (text === undefined || context.args.length > 1) {
+    throw badArguments("protect remove takes one prefix");
+  }
+  const prefix = toBytes(text);
+  const report: Listing = {
+    kind: "listing",
+    lines: () => [`Removed the protection of ${formatPrefix(prefix)}`],
+    json: () => ({ removed: textField("prefix", prefix) }),
+  };
+  const { client, call } = await prepareChange(context, report);
+  await awaitRuleResponse(
+    call((options) => client.call(Traffic.protectionUnset, { prefix }, options)),
+    `${formatPrefix(prefix)} has no protection of its own; to list them: kvorumctl protect list`,
+  );
+  return report;
+};
+
+export const protectList: Command = async ({ args, session }) => {
+  if (args.length > 0) throw badArguments("protect list takes no arguments");
+  const { client, call } = await session();
+  const { protections } = await awaitRuleResponse(
+    call((options) => client.call(Traffic.protectionList, {}, options)),
+  );
+  const table = {
+    header: ["prefix", "max deletes"],
+    rows: protections.map(({ prefix, keysMax }) => [formatPrefix(prefix), String(keysMax)]),
+  };
+  return {
+    kind: "listing",
+    lines: (style) =>
+      protections.length === 0 ? ["No protected prefixes."] : tableLines(table, 1, style),
+    table: () => table,
+    json: () => ({ protections: protections.map(protectionJson) }),
+  };
+};

@@ -1,0 +1,109 @@
+/** `top`: shows the heaviest clients, prefixes and keys of all members. */
+import type { Command, CommandContext } from "../../command.ts";
+import {
+  type Load,
+  MEASURES,
+  type Order,
+  ORDERS,
+  roundLoad,
+} from "../../diagnosis/traffic/load.ts";
+import { openMemberFinder } from "../../diagnosis/traffic/member-finder.ts";
+import {
+  mergeTop,
+  PARTIAL_NOTE,
+  requestTop,
+  SECTIONS,
+  type TopSample,
+} from "../../diagnosis/traffic/top-sample.ts";
+import { quote } from "../../go/quote.ts";
+import { alignLines } from "../../printers/columns.ts";
+import type { Listing } from "../../report.ts";
+import { openSession } from "../../session/session.ts";
+import { isDumbTerminal } from "../../ui/terminal/terminal.ts";
+import { badArguments } from "../shared/arguments.ts";
+import { printAnswers, requireAnyAnswer } from "./answers.ts";
+import { parseRowLimit } from "./arguments.ts";
+
+const TITLES = MEASURES.map(({ title }) => title);
+const loadCells = (load: Load): string[] =>
+  MEASURES.map(({ field, format }) => format(load[field]));
+
+export function topReport(sample: TopSample, limit: number): Listing {
+  const tables = [
+    ...SECTIONS.map(({ name, title }) => ({ title, rows: sample[name].slice(0, limit) })),
+    { title: "MEMBER", rows: sample.members.map(({ member, load }) => ({ label: member, load })) },
+  ];
+  return {
+    kind: "listing",
+    lines: ({ strong }) => {
+      // One alignment for all lists keeps their columns under each other.
+      const cells = tables.flatMap(({ title, rows }) => [
+        [title, ...TITLES],
+        ...rows.map(({ label, load }) => [label, ...loadCells(load)]),
+      ]);
+      const aligned = [...alignLines(cells, (column) => column > 0)];
+      const blocks = tables.map(({ rows }) => aligned.splice(0, rows.length + 1));
+      return blocks.flatMap(([heading = "", ...lines]) => ["", strong(heading), ...lines]).slice(1);
+    },
+    table: () => ({
+      header: ["kind", "name", ...TITLES],
+      rows: tables.flatMap(({ title, rows }) =>
+        rows.map(({ label, load }) => [title.toLowerCase(), label, ...loadCells(load)]),
+      ),
+    }),
+    json: () => ({
+      ...Object.fromEntries(
+        SECTIONS.map(({ name }) => [
+          name,
+          sample[name]
+            .slice(0, limit)
+            .map(({ identity, load, members }) => ({ ...identity, ...roundLoad(load), members })),
+        ]),
+      ),
+      members: sample.members.map(({ member, load }) => ({ member, ...roundLoad(load) })),
+      total: roundLoad(sample.total),
+      partial: sample.isPartial,
+      missing: sample.failures,
+    }),
+  };
+}
+
+function isLive({ flags, io }: CommandContext): boolean {
+  const wantsSample =
+    flags.bool("once") || ["limit", "output", "write-out"].some((name) => flags.changed(name));
+  return !wantsSample && io.stdinIsTerminal && io.stdoutIsTerminal && !isDumbTerminal(io.env);
+}
+
+async function showLive({ path, flags, io }: CommandContext, order: Order): Promise<undefined> {
+  let isOnScreen = false;
+  // Client messages would garble the screen, and the view names the members that fail.
+  const err = (text: string): void => (isOnScreen ? undefined : io.err(text));
+  const session = await openSession(path, flags, { ...io, err });
+  try {
+    const finder = await openMemberFinder(session);
+    const { runTop } = await import("../../ui/top/run-top.ts");
+    isOnScreen = true;
+    await runTop(finder, order);
+  } finally {
+    session.close();
+  }
+  return undefined;
+}
+
+export const top: Command = async (context) => {
+  const { args, flags, io } = context;
+  if (args.length > 0) throw badArguments("top takes no arguments");
+  const order = ORDERS.find(({ name }) => name === flags.string("sort"));
+  if (order === undefined) {
+    const names = ORDERS.map(({ name }) => name).join(", ");
+    throw badArguments(`invalid --sort ${quote(flags.string("sort"))}; use one of ${names}`);
+  }
+  const limit = parseRowLimit(context);
+  if (isLive(context)) return showLive(context, order);
+  const finder = await openMemberFinder(await context.session());
+  const answers = await finder.askAll(requestTop(order, limit));
+  requireAnyAnswer(answers);
+  const sample = mergeTop(answers, order);
+  if (sample.isPartial) io.err(`${PARTIAL_NOTE}\n`);
+  return printAnswers(context, answers, topReport(sample, limit));
+};

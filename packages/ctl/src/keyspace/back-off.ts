@@ -1,0 +1,69 @@
+/**
+ * Repeats requests that a member rejects with "too many requests", because of a rate limit or a full proposal queue.
+ * Such a request has had no effect, so repeating it is safe even if it is not idempotent.
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { CtlError } from "../ctl-error.ts";
+import { ExitCode } from "../exit-codes.ts";
+import type { Session } from "../session/session.ts";
+
+type Store = Pick<Session, "client" | "call">;
+
+const [DELAY_MIN_MS, DELAY_MAX_MS] = [100, 2_000];
+const PATIENCE_MS = 60_000;
+
+export interface BackoffOptions {
+  /** How long one request may wait in total. */
+  readonly patienceMs?: number;
+  /** Ends the wait. The request then fails with the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
+  /** Called before each wait. */
+  readonly onWait?: () => void;
+  readonly wait?: (ms: number, signal: AbortSignal | undefined) => Promise<void>;
+}
+
+const waitUnlessAborted = (ms: number, signal: AbortSignal | undefined): Promise<void> =>
+  sleep(ms, undefined, { signal }).catch(() => undefined);
+
+/** Gives up with a CtlError, which an enclosing `backOff` does not repeat. */
+export async function backOff<T>(send: () => Promise<T>, options: BackoffOptions = {}): Promise<T> {
+  const { patienceMs = PATIENCE_MS, signal, onWait, wait = waitUnlessAborted } = options;
+  for (let attempt = 0, waitedMs = 0; ; attempt++) {
+    try {
+      return await send();
+    } catch (error) {
+      if (!(error instanceof EtcdError && error.is(EtcdErrors.tooManyRequests))) throw error;
+      if (waitedMs >= patienceMs) {
+        const text = `${error.message}, still after ${patienceMs / 1000} s (for the cause, see kvorumctl limit list and kvorumctl top)`;
+        throw new CtlError(ExitCode.error, text);
+      }
+    }
+    onWait?.();
+    // The jitter keeps concurrent requests from returning at the same moment.
+    const delayMs = Math.min(DELAY_MIN_MS * 2 ** attempt, DELAY_MAX_MS) * (0.5 + Math.random() / 2);
+    await wait(delayMs, signal);
+    signal?.throwIfAborted();
+    waitedMs += delayMs;
+  }
+}
+
+/** Returns a store whose calls back off. Each call must send a single request. */
+export function withBackoff({ client, call }: Store, options?: BackoffOptions): Store {
+  return { client, call: (send) => backOff(() => call(send), options) };
+}
+
+/** Backs off until the first response. A member admits or rejects a stream as a whole. */
+export async function* streamWithBackoff<T>(
+  open: () => AsyncIterable<T>,
+): AsyncGenerator<T, void, void> {
+  const { responses, first } = await backOff(async () => {
+    const iterator = open()[Symbol.asyncIterator]();
+    return { responses: iterator, first: await iterator.next() };
+  });
+  try {
+    for (let next = first; next.done !== true; next = await responses.next()) yield next.value;
+  } finally {
+    await responses.return?.();
+  }
+}

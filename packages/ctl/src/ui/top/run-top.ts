@@ -1,0 +1,45 @@
+/** The main loop of `kvorumctl top` on a terminal, which shows the top page alone. */
+import type { Order } from "../../diagnosis/traffic/load.ts";
+import type { MemberFinder } from "../../diagnosis/traffic/member-finder.ts";
+import { textLine } from "../frame.ts";
+import { QUIT_KEYS, Terminal, terminalSize } from "../terminal/terminal.ts";
+import { TopPage } from "./top-page.ts";
+
+const POLL_INTERVAL_MS = 1_000;
+
+/** Resolves when the user quits. Restores the terminal before it resolves or rejects. */
+export async function runTop(finder: MemberFinder, order: Order): Promise<void> {
+  let [quit, fail] = [(): void => undefined, (_error: unknown): void => undefined];
+  const finished = new Promise<void>((resolve, reject) => void ([quit, fail] = [resolve, reject]));
+  const redraw = (): void => {
+    try {
+      const { columns, rows } = terminalSize();
+      const hints = [textLine("s sort  q quit", "dim")];
+      const body = page.panes({ columns, rows: rows - 1 });
+      const footer = { row: rows - 1, column: 0, width: columns, lines: hints };
+      terminal.draw({ columns, rows, panes: [...body, footer] });
+    } catch (error) {
+      fail(error);
+    }
+  };
+  const page = new TopPage(() => finder.find(), redraw, order);
+  const terminal = await Terminal.create({
+    isDumb: false,
+    onKey: (key) => {
+      if (QUIT_KEYS.has(key)) quit();
+      else if (page.onKey(key)) redraw();
+    },
+    onInvalidate: redraw,
+    onError: fail,
+  });
+  const refresh = (): void => void page.refresh().catch(fail);
+  const timer = setInterval(refresh, POLL_INTERVAL_MS);
+  try {
+    terminal.open();
+    refresh();
+    await finished;
+  } finally {
+    clearInterval(timer);
+    terminal.close();
+  }
+}
