@@ -2,7 +2,7 @@
  * Applies the cluster's protected prefixes to a change as a whole. The members check one request at a time, so a change
  * that is sent in batches would pass a generous protection, or stop halfway at a strict one.
  */
-import { EtcdError, GrpcCode, type Protection, Traffic } from "@kvorum/proto";
+import { EtcdError, GrpcCode, type Protection } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { fromBytes } from "../go/byte-string.ts";
@@ -14,7 +14,7 @@ import type { Plan } from "./plan.ts";
 
 async function listProtections({ client, call }: Store): Promise<readonly Protection[]> {
   try {
-    return (await call((options) => client.call(Traffic.protectionList, {}, options))).protections;
+    return (await call((options) => client.traffic.protectionList(options))).protections;
   } catch (error) {
     // etcd and releases before 0.4.0 have no protections.
     if (error instanceof EtcdError && error.code === GrpcCode.Unimplemented) return [];

@@ -173,7 +173,7 @@ class Mirror {
     let revision = 0;
     const deletions = groupBy(
       events.flatMap(({ type, kv }) => (type === 0 ? [] : (kv ?? []))),
-      ({ modRevision }) => modRevision,
+      ({ modRevision }) => String(modRevision),
     );
     for (const { type, kv } of events) {
       if (kv === undefined) continue;
@@ -183,7 +183,7 @@ class Mirror {
         operations = [];
       }
       if (kv.modRevision > revision)
-        await this.#checkProtections(deletions.get(kv.modRevision) ?? []);
+        await this.#checkProtections(deletions.get(String(kv.modRevision)) ?? []);
       revision = kv.modRevision;
       const key = this.#destinationKey(kv.key);
       const operation =

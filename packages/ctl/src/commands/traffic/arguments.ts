@@ -7,7 +7,7 @@ import { quote } from "../../go/quote.ts";
 import { fullCommandName, leafCommand } from "../../grammar/command-spec.ts";
 import { badArguments } from "../shared/arguments.ts";
 
-type Invocation = Pick<CommandContext, "path" | "args" | "flags">;
+export type Invocation = Pick<CommandContext, "path" | "args" | "flags">;
 
 const ROWS_MAX = 100_000;
 

@@ -1,10 +1,11 @@
 /** `client kill` and `client unblock`: close connections on all members, and keep a client out for a while. */
-import { type ClientKillRequest, type ClientKillResponse, Traffic } from "@kvorum/proto";
+import type { ClientKillResponse } from "@kvorum/proto";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { formatClient } from "../../diagnosis/traffic/client-name.ts";
 import {
   type Answer,
+  askEach,
   failuresOf,
   type FoundMember,
   responsesOf,
@@ -37,17 +38,6 @@ const BLOCK_MS_MAX = 3_600_000;
 const NO_MATCH = "no connection matches; to list them: kvorumctl client list";
 
 type Answers = readonly Answer<ClientKillResponse>[];
-
-function send(
-  members: readonly FoundMember[],
-  request: Partial<ClientKillRequest>,
-): Promise<Answers> {
-  return Promise.all(
-    members.map((member) =>
-      member.ask((client, options) => client.call(Traffic.clientKill, request, options)),
-    ),
-  );
-}
 
 function killReport(answers: Answers): Listing {
   const responses = responsesOf(answers);
@@ -144,8 +134,10 @@ export const clientKill: Command = async (context) => {
   const members = await findMembers(context);
   const selection = blockMs > 0 ? await toBlockedClient(members, given) : given;
   await confirm(context, members, selection);
-  const request = { filter: toFilter(selection), blockMs };
-  const answers = await send(selectMembers(members, selection), request);
+  const request = { ...toFilter(selection), blockMs };
+  const answers = await askEach(selectMembers(members, selection), (client, options) =>
+    client.traffic.clientKill(request, options),
+  );
   const rest = "the client may still be served";
   return finish(context, answers, { report: killReport(answers), noMatch: NO_MATCH, rest });
 };
@@ -164,8 +156,9 @@ export const clientUnblock: Command = async (context) => {
   if (hasPort(selection.address))
     throw badArguments("a block has no port; give only the IP address");
   await prepareChange(context, unblockReport([]));
-  const request = { filter: toFilter(selection), unblock: true };
-  const answers = await send(await findMembers(context), request);
+  const answers = await askEach(await findMembers(context), (client, options) =>
+    client.traffic.clientUnblock(toFilter(selection), options),
+  );
   return finish(context, answers, {
     report: unblockReport(answers),
     noMatch: "no block matches; to list them: kvorumctl client list",

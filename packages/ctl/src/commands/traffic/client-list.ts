@@ -1,8 +1,9 @@
 /** `client list`: shows the connections of all members, and the blocked clients. */
-import { type ClientListResponse, Traffic } from "@kvorum/proto";
+import type { ClientListResponse } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import {
   type Answer,
+  askEach,
   failuresOf,
   type FoundMember,
   responsesOf,
@@ -30,11 +31,9 @@ export function listConnections(
   selection: ClientSelection,
   limit = 0,
 ): Promise<readonly Answer<ClientListResponse>[]> {
-  const request = { filter: toFilter(selection), limit };
-  return Promise.all(
-    selectMembers(members, selection).map((member) =>
-      member.ask((client, options) => client.call(Traffic.clientList, request, options)),
-    ),
+  const request = { ...toFilter(selection), limit };
+  return askEach(selectMembers(members, selection), (client, options) =>
+    client.traffic.clientList(request, options),
   );
 }
 

@@ -1,5 +1,5 @@
 /** `limit list`: shows the limits, with the counts of all members. */
-import { type LimitListResponse, Traffic } from "@kvorum/proto";
+import type { LimitListResponse } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import {
   type Answer,
@@ -52,9 +52,7 @@ export function limitListReport(answers: readonly Answer<LimitListResponse>[]): 
 export const limitList: Command = async (context) => {
   if (context.args.length > 0) throw badArguments("limit list takes no arguments");
   const finder = await openMemberFinder(await context.session());
-  const answers = await finder.askAll((client, options) =>
-    client.call(Traffic.limitList, {}, options),
-  );
+  const answers = await finder.askAll((client, options) => client.traffic.limitList(options));
   requireAnyAnswer(answers);
   return printAnswers(context, answers, limitListReport(answers));
 };

@@ -1,16 +1,23 @@
 /** `limit set` and `limit unset`: change the rate limits of users and prefixes. */
-import { Auth, EtcdError, EtcdErrors, type Limit, Limit_Mode, Traffic } from "@kvorum/proto";
-import type { Command, CommandContext } from "../../command.ts";
+import {
+  Auth,
+  EtcdError,
+  EtcdErrors,
+  type Limit,
+  Limit_Mode,
+  type LimitTarget,
+} from "@kvorum/proto";
+import type { Command } from "../../command.ts";
 import { pluralize } from "../../printers/format-key.ts";
 import type { Listing } from "../../report.ts";
 import type { Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { parseByteRate, parseLimitTarget, parseRequestRate } from "./arguments.ts";
+import { type Invocation, parseByteRate, parseLimitTarget, parseRequestRate } from "./arguments.ts";
 import { formatExactSize, formatTarget, limitJson, targetJson } from "./format-limit.ts";
 import { prepareChange } from "./prepare-change.ts";
 import { awaitRuleResponse, LOOKUP_OPTIONS } from "./rules.ts";
 
-function parseLimit(context: CommandContext): Limit {
+export function parseLimit(context: Invocation): Limit & { readonly target: LimitTarget } {
   const { flags } = context;
   const target = parseLimitTarget(context);
   const rate = (name: string, parse: (text: string) => number): number =>
@@ -63,9 +70,9 @@ export const limitSet: Command = async (context) => {
   };
   const session = await prepareChange(context, report);
   await awaitRuleResponse(
-    session.call((options) => session.client.call(Traffic.limitSet, { limit }, options)),
+    session.call((options) => session.client.traffic.limitSet(limit, options)),
   );
-  const user = limit.target?.user ?? "";
+  const user = limit.target.user;
   if (user !== "" && (await isUnknownUser(session, user))) {
     const text = `${formatTarget(limit.target)} does not exist; until it does, only a client certificate with that name is affected`;
     context.io.err(`Warning: ${text}\n`);
@@ -83,7 +90,7 @@ export const limitUnset: Command = async (context) => {
   };
   const { client, call } = await prepareChange(context, report);
   await awaitRuleResponse(
-    call((options) => client.call(Traffic.limitUnset, { target }, options)),
+    call((options) => client.traffic.limitUnset(target, options)),
     `${name} has no limit; to list the limits: kvorumctl limit list`,
   );
   return report;

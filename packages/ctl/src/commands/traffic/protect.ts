@@ -1,5 +1,5 @@
 /** `protect`, `protect list` and `protect remove`: manage the prefixes that are protected from mass deletion. */
-import { type Protection, Traffic } from "@kvorum/proto";
+import type { Protection } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { toBytes } from "../../go/byte-string.ts";
 import { prefixRange } from "../../input/key-range.ts";
@@ -30,9 +30,7 @@ export const protect: Command = async (context) => {
     json: () => protectionJson(protection),
   };
   const { client, call } = await prepareChange(context, report);
-  await awaitRuleResponse(
-    call((options) => client.call(Traffic.protectionSet, { protection }, options)),
-  );
+  await awaitRuleResponse(call((options) => client.traffic.protectionSet(protection, options)));
   // A mistyped prefix protects nothing.
   const request = { ...prefixRange(text), limit: 1, keysOnly: true };
   const sample = await client.kv.range(request, LOOKUP_OPTIONS).catch(() => undefined);
@@ -53,7 +51,7 @@ export const protectRemove: Command = async (context) => {
   };
   const { client, call } = await prepareChange(context, report);
   await awaitRuleResponse(
-    call((options) => client.call(Traffic.protectionUnset, { prefix }, options)),
+    call((options) => client.traffic.protectionUnset(prefix, options)),
     `${formatPrefix(prefix)} has no protection of its own; to list them: kvorumctl protect list`,
   );
   return report;
@@ -63,7 +61,7 @@ export const protectList: Command = async ({ args, session }) => {
   if (args.length > 0) throw badArguments("protect list takes no arguments");
   const { client, call } = await session();
   const { protections } = await awaitRuleResponse(
-    call((options) => client.call(Traffic.protectionList, {}, options)),
+    call((options) => client.traffic.protectionList(options)),
   );
   const table = {
     header: ["prefix", "max deletes"],

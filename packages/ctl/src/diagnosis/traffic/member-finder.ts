@@ -96,7 +96,7 @@ export class MemberFinder {
   }
 
   async askAll<T>(send: Send<T>): Promise<readonly Answer<T>[]> {
-    return Promise.all((await this.find()).map((member) => member.ask(send)));
+    return askEach(await this.find(), send);
   }
 
   /** Prefers the list of a member that has a leader, because the others may have missed changes. */
@@ -134,6 +134,13 @@ export class MemberFinder {
         : { missing: explain(result) };
     return { member, result: failure, appliedIndex };
   }
+}
+
+export function askEach<T>(
+  members: readonly FoundMember[],
+  send: Send<T>,
+): Promise<readonly Answer<T>[]> {
+  return Promise.all(members.map((member) => member.ask(send)));
 }
 
 export async function openMemberFinder(session: Session): Promise<MemberFinder> {

@@ -1,5 +1,5 @@
 /** Asks a member which clients load it, so that the checks can name them. */
-import { type TopResponse, TopRequest_Order, Traffic } from "@kvorum/proto";
+import { type TopResponse, TopRequest_Order } from "@kvorum/proto";
 import { UNSUPPORTED } from "../../session/error-summary.ts";
 import { isNearConnectionLimit } from "../checks/network.ts";
 import type { EndpointView } from "../endpoint-prober.ts";
@@ -24,7 +24,7 @@ export async function observeTraffic(
   const top = (order: TopRequest_Order): Promise<Observation<TopResponse>> =>
     prober.probe(
       endpoint,
-      (client, options) => client.call(Traffic.top, { order, limit: 1 }, options),
+      (client, options) => client.traffic.top({ order, limit: 1 }, options),
       cancel,
     );
   const first = async (order: TopRequest_Order) => {
@@ -65,7 +65,7 @@ async function findMostConnections(
   endpoint: string,
 ): Promise<MemberTraffic["mostConnections"]> {
   const list = await prober.probe(endpoint, (client, options) =>
-    client.call(Traffic.clientList, { limit: CONNECTIONS_MAX }, options),
+    client.traffic.clientList({ limit: CONNECTIONS_MAX }, options),
   );
   const clients = (valueOf(list)?.connections ?? []).map(
     ({ user, address }): ClientName => ({ user, address: withoutPort(address) }),

@@ -1,5 +1,5 @@
 /** Merges the members' heaviest clients, prefixes and keys into one ranking for the cluster. */
-import { type KeyUsage, type TopResponse, Traffic } from "@kvorum/proto";
+import type { KeyUsage, TopResponse } from "@kvorum/proto";
 import { formatPrefix, textField } from "../../printers/format-key.ts";
 import { formatClient } from "./client-name.ts";
 import { addLoads, BY_TIME, type Load, NO_LOAD, type Order, toLoad } from "./load.ts";
@@ -45,7 +45,7 @@ export const PARTIAL_NOTE =
 
 export function requestTop({ order }: Order, rows = 0): Send<TopResponse> {
   const limit = Math.max(rows, MEMBER_ROWS_MIN);
-  return (client, options) => client.call(Traffic.top, { order, limit }, options);
+  return (client, options) => client.traffic.top({ order, limit }, options);
 }
 
 /** Identifies a row across members and samples. Labels are not unique: a user's name may contain " at ". */
