@@ -20,7 +20,11 @@ async function check(store: Store, ...parts: [Action, string, number][]): Promis
       await plan.add({ action, key: Buffer.from(`${prefix}${i}`), modRevision: 1 });
     }
   }
-  await checkProtections(store, plan).finally(() => plan.close());
+  try {
+    await checkProtections(store, plan);
+  } finally {
+    await plan.close();
+  }
 }
 
 test("the deletions of a plan count together, although each of its transactions would pass", async () => {
