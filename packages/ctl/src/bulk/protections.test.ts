@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 import type { Store } from "../keyspace/pages.ts";
 import { type Action, Plan } from "./plan.ts";
 import { checkProtections } from "./protections.ts";
@@ -42,7 +42,11 @@ test("writes, and deletions under other prefixes, do not count", async () => {
 
 test("a server without protections allows the plan, but any other failure to list them stops it", async () => {
   const failing = (error: EtcdError): Store => storeWith(() => Promise.reject(error));
-  await check(failing(EtcdError.from(EtcdErrors.unknownMethod)), ["delete", "/a/", 300]);
+  await check(failing(new EtcdError(GrpcCode.Unimplemented, "unknown service")), [
+    "delete",
+    "/a/",
+    300,
+  ]);
   const timeout = EtcdError.from(EtcdErrors.deadlineExceeded);
   await assert.rejects(check(failing(timeout), ["delete", "/a/", 300]), timeout);
 });

@@ -182,8 +182,9 @@ class Mirror {
         await this.#commit(operations);
         operations = [];
       }
-      if (kv.modRevision > revision)
+      if (kv.modRevision > revision) {
         await this.#checkProtections(deletions.get(String(kv.modRevision)) ?? []);
+      }
       revision = kv.modRevision;
       const key = this.#destinationKey(kv.key);
       const operation =

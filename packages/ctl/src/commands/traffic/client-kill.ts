@@ -153,8 +153,9 @@ function unblockReport(answers: Answers): Listing {
 
 export const clientUnblock: Command = async (context) => {
   const selection = parseClientSelection(context, true);
-  if (hasPort(selection.address))
+  if (hasPort(selection.address)) {
     throw badArguments("a block has no port; give only the IP address");
+  }
   await prepareChange(context, unblockReport([]));
   const answers = await askEach(await findMembers(context), (client, options) =>
     client.traffic.clientUnblock(toFilter(selection), options),
