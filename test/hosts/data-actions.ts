@@ -33,7 +33,11 @@ export async function tryCommand(
 }
 
 /** A command that is rerun only if it has failed, so that `check` also detects a false success. */
-function rerunnable(round: Round, args: readonly string[], check: () => Promise<void>): Action {
+export function rerunnable(
+  round: Round,
+  args: readonly string[],
+  check: () => Promise<void>,
+): Action {
   let isDone = false;
   return {
     attempt: async () => void (isDone = (await tryCommand(round, args)) !== undefined),

@@ -10,6 +10,8 @@ import { SharedArchive } from "./shared-archive.ts";
 
 const DISK_MIB = 400;
 export const PASSWORD = "confidential-password";
+/** Has the permissions of `app`. Only limits and blocks on this user leave the other checks unaffected. */
+export const NOISY_USER = "batch";
 
 export interface Caller {
   readonly user: string;
@@ -71,15 +73,19 @@ export class FaultCluster {
     for (const host of machines.disks.keys()) {
       await host.erase();
       host.daemon = daemon;
+      host.isAudited = true;
     }
     const [first] = machines.disks.keys();
     const archive = new SharedArchive();
-    const operator = await initCluster(first!, [], [archive.setting]);
+    const audit = first!.isCurrent ? [`audit-log: ${first!.auditLog}`] : [];
+    const operator = await initCluster(first!, [], [archive.setting, ...audit]);
     const cluster = new FaultCluster(machines, operator, archive);
     for (const host of cluster.others(first!)) await addMember(operator, host);
     await cluster.useEndpoints(cluster.hosts);
     await addApplication(operator);
     await operator.out("user", "add", "guest", "--no-password");
+    await operator.out("user", "add", NOISY_USER, "--no-password");
+    await operator.out("user", "grant-role", NOISY_USER, "app");
     for (const [user, role] of Object.entries({ admin: "root", dev: "app" })) {
       await operator.out("user", "add", `${user}:${PASSWORD}`);
       await operator.out("user", "grant-role", user, role);
@@ -99,7 +105,7 @@ export class FaultCluster {
   }
 
   async issueCertificates(...flags: string[]): Promise<void> {
-    for (const user of ["root", "app", "guest"]) {
+    for (const user of ["root", "app", "guest", NOISY_USER]) {
       const output = `--output-dir=${this.tlsDir}`;
       await this.operator.retry("cert", "issue", user, output, "--force", ...flags);
     }
@@ -110,19 +116,22 @@ export class FaultCluster {
     await useEndpoints(this.operator, hosts);
   }
 
-  readRootFiles(): { ca: Buffer; cert: Buffer; key: Buffer } {
+  readTlsFiles(user = "root"): { ca: Buffer; cert: Buffer; key: Buffer } {
     const read = (name: string): Buffer => readFileSync(join(this.tlsDir, `${name}.pem`));
-    return { ca: read("ca"), cert: read("root"), key: read("root-key") };
+    return { ca: read("ca"), cert: read(user), key: read(`${user}-key`) };
   }
 
-  /** Connects as root. */
-  connect(hosts: readonly Host[]): Client {
+  connect(hosts: readonly Host[], user = "root"): Client {
     const endpoints = hosts.map(({ clientUrl }) => clientUrl);
-    return createClient({ endpoints, tls: this.readRootFiles(), commandTimeoutMs: 10_000 });
+    return createClient({ endpoints, tls: this.readTlsFiles(user), commandTimeoutMs: 10_000 });
   }
 
-  async withClient<T>(hosts: readonly Host[], work: (client: Client) => Promise<T>): Promise<T> {
-    const client = this.connect(hosts);
+  async withClient<T>(
+    hosts: readonly Host[],
+    work: (client: Client) => Promise<T>,
+    user?: string,
+  ): Promise<T> {
+    const client = this.connect(hosts, user);
     try {
       return await work(client);
     } finally {
@@ -131,8 +140,12 @@ export class FaultCluster {
   }
 
   /** Repeats `work` until it succeeds, so it must be idempotent. */
-  async retry<T>(hosts: readonly Host[], work: (client: Client) => Promise<T>): Promise<T> {
-    const attempt = async () => ({ result: await this.withClient(hosts, work) });
+  async retry<T>(
+    hosts: readonly Host[],
+    work: (client: Client) => Promise<T>,
+    user?: string,
+  ): Promise<T> {
+    const attempt = async () => ({ result: await this.withClient(hosts, work, user) });
     const names = hosts.map(({ name }) => name).join(", ");
     return (await waitFor(attempt, `a response from ${names}`, LONG_WAIT)).result;
   }

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { waitFor } from "../harness/wait-for.ts";
 import type { FaultCluster } from "./fault-cluster.ts";
 import { type Host, LONG_WAIT, OPERATOR_ADDRESS } from "./network.ts";
+import { startNoise } from "./noisy-client.ts";
 import { rejoin, rescueFrom } from "./repairs.ts";
 import type { Round } from "./round.ts";
 import type { Cause, Effect } from "./verdict.ts";
@@ -194,6 +195,7 @@ export const SIMPLE_FAULTS: Readonly<Record<string, Inject>> = {
     const effect = await cut(host, cluster.others(host), verdict);
     return { ...effect, causes: [...effect.causes!, await restartUnready(cluster, host)] };
   },
+  "noisy-client": ({ cluster, host }) => ({ heal: startNoise(cluster, host) }),
   "full-disk": ({ cluster, host }) => fillDisks(cluster, [host]),
 };
 

@@ -48,6 +48,8 @@ export class Host {
   env: Readonly<Record<string, string>> = {};
   /** False from `start` until the test stops the daemon, or does something that is documented to stop it. */
   mayExit = true;
+  /** Makes the current release write `auditLog`. A start from a configuration file needs it set there instead. */
+  isAudited = false;
   readonly #enter: readonly string[];
 
   private constructor(number: number, pid: number, dir: string) {
@@ -78,6 +80,15 @@ export class Host {
     return `https://${this.address}:2380`;
   }
 
+  get auditLog(): string {
+    return join(this.dir, "audit.log");
+  }
+
+  /** False if an earlier release is installed. */
+  get isCurrent(): boolean {
+    return this.daemon.join() === launcher("kvorum").join();
+  }
+
   shell(script: string): Promise<void> {
     return shell(script, this.#enter);
   }
@@ -93,6 +104,8 @@ export class Host {
   start(args: readonly string[], env: Record<string, string> = {}): Member {
     const { name, dataDir, dir: cwd } = this;
     const command = [...this.#enter, ...this.daemon, ...args];
+    const usesFlags = !args.some((arg) => arg.startsWith("--config-file"));
+    if (this.isAudited && this.isCurrent && usesFlags) command.push(`--audit-log=${this.auditLog}`);
     this.member = new Member({
       name,
       command,

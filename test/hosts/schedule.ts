@@ -5,8 +5,14 @@ import { MEMBER_ACTIONS, ONLINE_ACTIONS } from "./cluster-actions.ts";
 import { DATA_ACTIONS } from "./data-actions.ts";
 import { COMPOUND_FAULTS, SIMPLE_FAULTS, STAGED_FAULTS } from "./fault-kinds.ts";
 import { REVERTED_DISKS } from "./reverted-disks.ts";
+import { TRAFFIC_ACTIONS } from "./traffic-actions.ts";
 
-export const ACTIONS = { ...DATA_ACTIONS, ...ONLINE_ACTIONS, ...MEMBER_ACTIONS };
+export const ACTIONS = {
+  ...DATA_ACTIONS,
+  ...ONLINE_ACTIONS,
+  ...MEMBER_ACTIONS,
+  ...TRAFFIC_ACTIONS,
+};
 const STAGED = { ...STAGED_FAULTS, ...REVERTED_DISKS, ...CLOCK_JUMPS };
 export const FAULTS = { ...SIMPLE_FAULTS, ...COMPOUND_FAULTS, ...STAGED };
 

@@ -14,7 +14,7 @@ import { LOG_PREFIX, REVISION_JUMP, type Trace, valueOf } from "./trace.ts";
 /** The prefix that operators roll back. It holds the locks and keys that only the operator changes. */
 export const DATA_PREFIX = "/app/data/";
 
-const BULK_PREFIX = "/app/bulk/";
+export const BULK_PREFIX = "/app/bulk/";
 const BULK_BATCHES = 20;
 const BULK_BATCH_KEYS = 100;
 const FILTERED_WATCHES = 10;
@@ -73,7 +73,7 @@ export class Workload {
   /** Starts the applications, or restarts them if their endpoints or certificates have changed. */
   async start(): Promise<void> {
     const { endpoints } = this.#cluster;
-    const { ca, cert } = this.#cluster.readRootFiles();
+    const { ca, cert } = this.#cluster.readTlsFiles();
     const configuration = [ca, cert, ...endpoints.map(({ name }) => name)].join();
     if (this.#run?.configuration === configuration) return;
     await this.stop();

@@ -5,6 +5,8 @@ import type { MemberSettings } from "../../member/member-options.ts";
 import { computeMemberId } from "../../membership/member.ts";
 
 export const CLUSTER_TOKEN = "sim";
+/** A threshold that makes even the few keys of a run take the sliced paths. */
+export const SLICED_KEYS_MIN = 2;
 
 /** Picks random settings with small limits, so that even a short run compacts logs and sends snapshots. */
 export function randomSettings(prng: Prng): MemberSettings {
@@ -26,7 +28,7 @@ export function randomSettings(prng: Prng): MemberSettings {
     walDirectory: "/data/member/wal",
     // Room for 32 write groups. A cut syncs the segment, so much smaller ones would hide a missing sync.
     walSegmentBytes: 32 * PAGE_BYTES,
-    longDeleteKeysMin: prng.chance(0.5) ? 2 : 2048,
+    longDeleteKeysMin: prng.chance(0.5) ? SLICED_KEYS_MIN : 2048,
     imageChangesMin: 20,
     corruptionCheckMs: prng.chance(0.5) ? 300 : 0,
     compactionHashCheckMs: prng.chance(0.5) ? 300 : 0,

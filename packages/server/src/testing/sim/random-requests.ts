@@ -15,7 +15,7 @@ import type { Prng } from "../../lib/prng.ts";
 
 /** Inside the range that the other clients read and watch, and outside the one that they delete. */
 export const BULK_PREFIX = "k/";
-const BULK_KEYS = 40;
+const BULK_KEYS = 30;
 const OPS_MAX = 10;
 const DEPTH_MAX = 2;
 /** How far before the current revision a request may look. */

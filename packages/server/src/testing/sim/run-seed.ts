@@ -7,6 +7,7 @@ import { AlarmRequest, AlarmType, type BackupStatus, RangeRequest } from "@kvoru
 import { Prng } from "../../lib/prng.ts";
 import type { BootstrapOptions } from "../../member/bootstrap/bootstrap.ts";
 import type { MemberSettings } from "../../member/member-options.ts";
+import { BusyLeases } from "./busy-leases.ts";
 import { checkArchive } from "./check-archive.ts";
 import { checkHistory, isPurge } from "./check-history.ts";
 import { checkRestores, findLeftovers } from "./check-restores.ts";
@@ -18,7 +19,13 @@ import {
   checkWatches,
   checkWrites,
 } from "./checkers.ts";
-import { CLUSTER_TOKEN, initialMember, initialMemberId, randomSettings } from "./cluster-config.ts";
+import {
+  CLUSTER_TOKEN,
+  initialMember,
+  initialMemberId,
+  randomSettings,
+  SLICED_KEYS_MIN,
+} from "./cluster-config.ts";
 import { CommitRecorder, Violation } from "./commit-record.ts";
 import { ContinuousBackup } from "./continuous-backup.ts";
 import { EventLog } from "./event-log.ts";
@@ -70,6 +77,7 @@ const CHECK_MS = 4 * SETTLE_MS;
 const POLL_MS = 100;
 const CLIENTS = 4;
 const BACKUP_SHARE = 0.3;
+const BUSY_SHARE = 0.3;
 const RESTORE_SHARE = 0.25;
 /** A snapshot of a run then has several chunks. */
 const RESTORE_REQUEST_BYTES = 32 * 1024;
@@ -126,7 +134,7 @@ class Simulation {
     for (const member of this.#members) member.start();
     await this.#runWithFaults(settings, size);
     await this.#waitForConvergence();
-    await this.#stallLeader();
+    await (this.#prng.chance(BUSY_SHARE) ? this.#keepBusy() : this.#stallLeader());
     await this.#waitForConvergence();
     await this.#check(await this.#waitForArchive());
     const { writes, reads, txns, watches } = this.#history;
@@ -169,7 +177,8 @@ class Simulation {
         changesMembership && !replacesMember ? () => reconfiguration.change() : undefined,
     });
     const replaced = this.#replacement?.run() ?? Promise.resolve();
-    const all = [workload.run(CLIENTS), nemesis.run(), replaced];
+    const isNoisy = prng.chance(settings.longDeleteKeysMin === SLICED_KEYS_MIN ? 0.9 : 0.2);
+    const all = [workload.run(CLIENTS, isNoisy), nemesis.run(), replaced];
     if (this.#backup !== undefined) all.push(this.#backup.injectFaults());
     if (this.#restores !== undefined) all.push(this.#restores.run(() => nemesis.strikeSoon()));
     const done = Promise.all(all).catch((error: unknown) => this.#recordViolation(error as Error));
@@ -277,6 +286,23 @@ class Simulation {
     } catch (error) {
       this.#recordViolation(error as Error);
     }
+  }
+
+  async #keepBusy(): Promise<void> {
+    if (this.#violation !== undefined) return;
+    const members = this.#healthyMembers();
+    const voters = members.filter(({ member }) => member?.isLearner === false);
+    const scenario = new BusyLeases({
+      cause: this.#prng.chance(0.5) ? "stalls" : "backlog",
+      members,
+      endpoint: voters[this.#prng.nextInt(voters.length)]!,
+      clock: this.#clock,
+      history: this.#history,
+      report: (event) => this.#report(event),
+    });
+    await this.#runUntilSettled(scenario.run()).catch((error: Error) =>
+      this.#recordViolation(error),
+    );
   }
 
   #isConverged(): boolean {

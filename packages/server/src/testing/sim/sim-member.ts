@@ -80,6 +80,8 @@ const PLAIN_PASSWORDS: PasswordHasher = {
 export class SimMember {
   readonly name: string;
   wasDiskFull = false;
+  /** Added to the time that applying each entry takes. */
+  extraApplyMs = 0;
   readonly #options: SimMemberOptions;
   readonly #disk: MemoryFileSystem;
   #incarnation: Incarnation | undefined;
@@ -330,6 +332,7 @@ export class SimMember {
         applied: (entry) => {
           guard(() => record.recordApplied(id, entry, time.nowMs));
           if (applyMs > 0) incarnation.clock.work(prng.nextFloat() * applyMs);
+          if (this.extraApplyMs > 0) incarnation.clock.work(this.extraApplyMs);
         },
         becameLeader: (term) => guard(() => record.recordLeader(id, term)),
       },

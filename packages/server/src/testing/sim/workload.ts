@@ -57,12 +57,15 @@ export class Workload {
     this.#options = options;
   }
 
-  /** One of the clients is noisy. Resolves when all have finished. */
-  async run(clients: number): Promise<void> {
+  /** Resolves when all clients have finished. */
+  async run(clients: number, isOneNoisy: boolean): Promise<void> {
     const noisy = new NoisyClient({ ...this.#options, uniqueValue: () => this.#uniqueValue() });
-    const loops = [
-      this.#runClient(NOISY_THINK_MS, (api) => this.#withTimeout(noisy.sendRandomRequest(api))),
-    ];
+    const loops: Promise<void>[] = [];
+    if (isOneNoisy) {
+      loops.push(
+        this.#runClient(NOISY_THINK_MS, (api) => this.#withTimeout(noisy.sendRandomRequest(api))),
+      );
+    }
     while (loops.length < clients) {
       loops.push(this.#runClient(THINK_MS, (api) => this.#sendRandomRequest(api)));
     }
