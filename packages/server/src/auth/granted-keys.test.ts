@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
+import { LeaseKeys } from "../lease/lease-keys.ts";
 import { type KeyInterval, toKeyInterval } from "../mvcc/key-interval.ts";
 import { GrantedKeys } from "./granted-keys.ts";
 
@@ -39,4 +40,15 @@ test("a from-key permission does not cover earlier keys", () => {
   const granted = new GrantedKeys([toKeyInterval(Buffer.from("b"), Buffer.from([0]))]);
   assert.ok(granted.covers(toKeyInterval(Buffer.from("b"), Buffer.from([0]))));
   assert.ok(!granted.covers(toKeyInterval(Buffer.from("a"), Buffer.from([0]))));
+});
+
+test("checking a sorted set by granted range agrees with checking each key", () => {
+  fc.assert(
+    fc.property(fc.array(range), fc.array(key, { maxLength: 4 }), (ranges, keys) => {
+      const granted = new GrantedKeys(ranges);
+      const sorted = new LeaseKeys();
+      for (const each of keys) sorted.add(each);
+      assert.equal(granted.hasAll(sorted), granted.hasAll(keys));
+    }),
+  );
 });

@@ -9,18 +9,26 @@ const PERIOD_MS = 250;
 /** A client is light if another has this many times its weight in a period. */
 const RATIO = 12;
 const REMEMBER_MS = 3_000;
+/** Lower weights differ by chance, and make no backlog. */
+const HEAVY_WEIGHT_MIN = 64;
+
+function isLight(weight: number, otherWeight: number): boolean {
+  return weight > 0 && otherWeight > Math.max(HEAVY_WEIGHT_MIN, RATIO * weight);
+}
 
 function add(weights: Map<unknown, number>, key: unknown, weight: number): void {
   weights.set(key, (weights.get(key) ?? 0) + weight);
 }
 
 function isUneven(weights: Map<unknown, number>): boolean {
-  let [lowest, highest] = [Infinity, 0];
+  let [lowest, sum, squares] = [Infinity, 0, 0];
   for (const weight of weights.values()) {
     lowest = Math.min(lowest, weight);
-    highest = Math.max(highest, weight);
+    sum += weight;
+    squares += weight * weight;
   }
-  return highest > RATIO * lowest;
+  // Unlike the maximum, the weight of the typical entry's client does not vary by chance among many equal clients.
+  return isLight(lowest, squares / sum);
 }
 
 export class LightClients {
@@ -46,7 +54,7 @@ export class LightClients {
 
   tick(nowMs: number): void {
     if (nowMs < this.#periodEndMs) return;
-    const isRemoteLight = this.#remote > 0 && this.#local > RATIO * this.#remote;
+    const isRemoteLight = isLight(this.#remote, this.#local);
     if (isRemoteLight || isUneven(this.#users) || isUneven(this.#connections)) this.#seenMs = nowMs;
     this.isPresent = nowMs - this.#seenMs < REMEMBER_MS;
     this.#periodEndMs = nowMs + PERIOD_MS;
