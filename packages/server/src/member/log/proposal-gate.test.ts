@@ -44,8 +44,9 @@ function setUp() {
   };
   const apply = (taken: readonly PendingProposal[], tookMs: number): void => {
     clock.advance(tookMs);
-    for (const { data } of taken)
+    for (const { data } of taken) {
       proposals.settle(proposals.findByData(data)!, undefined, undefined);
+    }
     proposals.expire(clock.monotonicMs());
   };
   return { clock, reads, denied, proposals, errors, put, apply };
