@@ -33,6 +33,8 @@ type Step = Partial<RestoreRequest>;
 const PAUSE_MS_MAX = 2_000;
 const RETRY_MS = 100;
 const REQUEST_TIMEOUT_MS = 1_500;
+/** Before a restore begins, the member waits two seconds for the free space of each peer that is unreachable. */
+const BEGIN_TIMEOUT_MS = 4_000;
 /** After this many polls, the operator commits without the members that have not prepared. */
 const POLLS_MAX = 20;
 
@@ -143,17 +145,24 @@ export class RestoreOperator {
 
   /** Resolves to undefined if the cluster refuses the step. */
   #step(step: Step): Promise<RestoreResponse | undefined> {
-    return this.#retry((api) =>
-      api.continuousBackup.restore(RestoreRequest.create(step)).catch((error: unknown) => {
-        const isRefused = error instanceof EtcdError && error.code === GrpcCode.FailedPrecondition;
-        if (!isRefused) throw error;
-        this.#options.report(`a restore step fails: ${error.message}`);
-        return undefined;
-      }),
+    const timeoutMs = step.begin === undefined ? REQUEST_TIMEOUT_MS : BEGIN_TIMEOUT_MS;
+    return this.#retry(
+      (api) =>
+        api.continuousBackup.restore(RestoreRequest.create(step)).catch((error: unknown) => {
+          const isRefused =
+            error instanceof EtcdError && error.code === GrpcCode.FailedPrecondition;
+          if (!isRefused) throw error;
+          this.#options.report(`a restore step fails: ${error.message}`);
+          return undefined;
+        }),
+      timeoutMs,
     );
   }
 
-  async #retry<T>(request: (api: MemberInterface) => Promise<T>): Promise<T> {
+  async #retry<T>(
+    request: (api: MemberInterface) => Promise<T>,
+    timeoutMs = REQUEST_TIMEOUT_MS,
+  ): Promise<T> {
     const { members, clock, prng, history } = this.#options;
     const attempt = async (member: SimMember | undefined): Promise<{ result: T } | undefined> => {
       const api = member?.api;
@@ -166,7 +175,7 @@ export class RestoreOperator {
       const sent = attempt(all[prng.nextInt(all.length)]).catch((error: unknown) =>
         history.recordFailure(error),
       );
-      const outcome = await Promise.race([sent, clock.sleep(REQUEST_TIMEOUT_MS)]);
+      const outcome = await Promise.race([sent, clock.sleep(timeoutMs)]);
       if (outcome !== undefined) return outcome.result;
       await clock.sleep(RETRY_MS);
     }
