@@ -116,7 +116,11 @@ function top(round: Round): Action {
     attempt: async () => void (await tryCommand(round, ["top"])),
     finish: async () => {
       const stop = startNoise(cluster, random.pick(cluster.hosts));
-      await waitFor(isNamed, "top to list the noisy user first", LONG_WAIT).finally(stop);
+      try {
+        await waitFor(isNamed, "top to list the noisy user first", LONG_WAIT);
+      } finally {
+        await stop();
+      }
     },
   };
 }
