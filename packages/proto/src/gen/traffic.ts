@@ -15,7 +15,7 @@ export interface Usage {
   serverMicros: number;
   /** The watchers that are open now. */
   watchers: number;
-  /** The leases that were granted or renewed. */
+  /** For a client, the leases that it granted or renewed. For a key or a prefix, the puts with a lease. */
   leases: number;
   /** The requests that a limit or a block delayed or rejected. */
   throttled: number;
@@ -123,7 +123,7 @@ function readUsage(r: BinaryReader, end: number, target?: Usage): Usage {
 
 export interface TopRequest {
   order: TopRequest_Order;
-  /** The number of rows in each list; 0 means 20. */
+  /** Each list holds this many top rows of every column; 0 means 20. */
   limit: number;
 }
 
@@ -358,8 +358,10 @@ export interface TopResponse {
   keys: KeyUsage[];
   /** True if the caller lacks the root role, so that rows may be missing. */
   partial: boolean;
-  /** Present if one client takes enough of the member's time to slow down others, and the caller may see it. */
+  /** Present if the member is saturated, one client causes most of its work, and the caller may see that client. */
   dominant: ClientUsage | undefined;
+  /** The share of the window in which the event loop was busy. */
+  busyPercent: number;
 }
 
 export const TopResponse: MessageType<TopResponse> = {
@@ -378,6 +380,7 @@ export const TopResponse: MessageType<TopResponse> = {
     { name: "keys", localName: "keys", number: 6, kind: "message", repeated: true, bigint: false, oneof: undefined, messageType: KeyUsage as MessageType<unknown>, enumType: undefined },
     { name: "partial", localName: "partial", number: 7, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "dominant", localName: "dominant", number: 8, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: ClientUsage as MessageType<unknown>, enumType: undefined },
+    { name: "busy_percent", localName: "busyPercent", number: 9, kind: "uint32", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -391,6 +394,7 @@ function emptyTopResponse(): TopResponse {
     keys: [],
     partial: false,
     dominant: undefined,
+    busyPercent: 0,
   };
 }
 
@@ -407,6 +411,7 @@ function createTopResponse(init?: Partial<TopResponse>): TopResponse {
     keys: init.keys ?? [],
     partial: init.partial ?? false,
     dominant: init.dominant,
+    busyPercent: init.busyPercent ?? 0,
   };
 }
 
@@ -458,6 +463,10 @@ function writeTopResponse(m: TopResponse, w: BinaryWriter): void {
     writeClientUsage(m.dominant, w);
     w.join(mark);
   }
+  if (m.busyPercent !== 0) {
+    w.byte(72);
+    w.uint32(m.busyPercent);
+  }
 }
 
 function readTopResponse(r: BinaryReader, end: number, target?: TopResponse): TopResponse {
@@ -494,6 +503,9 @@ function readTopResponse(r: BinaryReader, end: number, target?: TopResponse): To
       case 66:
         m.dominant = readClientUsage(r, r.enter(), m.dominant);
         r.leave();
+        break;
+      case 72:
+        m.busyPercent = r.uint32();
         break;
       default:
         r.skip(tag);
@@ -2097,7 +2109,7 @@ export const Traffic: {
   readonly protectionSet: MethodDefinition<ProtectionSetRequest, RuleChangeResponse>;
   /** Fails with NotFound if the prefix is not protected. JSON: /v3/kvorum/protection/unset. */
   readonly protectionUnset: MethodDefinition<ProtectionUnsetRequest, RuleChangeResponse>;
-  /** JSON: /v3/kvorum/protection/list. */
+  /** Lists those that overlap the caller's permissions. JSON: /v3/kvorum/protection/list. */
   readonly protectionList: MethodDefinition<ProtectionListRequest, ProtectionListResponse>;
 } = {
   top: {

@@ -2,7 +2,7 @@
 import { EtcdError, EtcdErrors, type MemberDetails } from "@kvorum/proto";
 import type { Clock, Log } from "../env/env.ts";
 import { InvariantError } from "../lib/assert.ts";
-import type { MemberInterface } from "../member/interfaces.ts";
+import type { MemberInterface, TrafficControl } from "../member/interfaces.ts";
 import type { Interceptor, MethodRegistration } from "../rpc/service.ts";
 import { RpcError } from "../rpc/status.ts";
 import { authMethods } from "./auth.ts";
@@ -18,8 +18,10 @@ import { invitationMethods, type JoinConfig, joinerMethods } from "./invitations
 import { kvMethods } from "./kv.ts";
 import { leaseMethods } from "./lease.ts";
 import { maintenanceMethods } from "./maintenance.ts";
+import { Metering } from "./metering.ts";
 import { requestLog } from "./request-log.ts";
 import { settingsMethods } from "./settings.ts";
+import { trafficMethods } from "./traffic.ts";
 import { watchMethods } from "./watch.ts";
 
 export interface ApiOptions {
@@ -33,6 +35,8 @@ export interface ApiOptions {
   readonly joinConfig: JoinConfig;
   /** Undefined if the member has no certificate from a CA. */
   readonly certificates?: CertificateOperations | undefined;
+  /** If omitted, calls are neither counted nor limited. */
+  readonly traffic?: TrafficControl;
   /** Called when a handler throws an `InvariantError`. Must terminate the process. */
   readonly onInvariantViolation: (error: InvariantError) => void;
 }
@@ -51,7 +55,8 @@ export interface Api {
 export const REQUEST_OVERHEAD_BYTES: number = 512 * 1024;
 
 export function createApi(options: ApiOptions): Api {
-  const { member, log, joinConfig } = options;
+  const { member, log, joinConfig, traffic } = options;
+  const metering = traffic && new Metering(member, traffic);
   return {
     methods: [
       ...kvMethods(member),
@@ -66,11 +71,13 @@ export function createApi(options: ApiOptions): Api {
       ...historyMethods(member),
       ...invitationMethods(member, { joinConfig, clock: options.clock }),
       ...settingsMethods(member),
+      ...trafficMethods(member),
       ...backupMethods(member),
       ...certificateMethods(member, options.certificates),
-    ],
+    ].map((method) => metering?.wrap(method) ?? method),
     joinerMethods: joinerMethods(member, { joinConfig, clock: options.clock }),
     interceptors: [
+      ...(metering === undefined ? [] : [metering.interceptor]),
       requestLog({ clock: options.clock, log, slowMs: options.slowRequestMs }),
       learnerGuard(member),
       clientVersionGuard,

@@ -3,7 +3,7 @@
  * disabled, all requests on a connection share one scoped member, which keeps the overhead low.
  */
 import type { AsyncResult } from "../lib/reply.ts";
-import type { Credentials, MemberInterface } from "../member/interfaces.ts";
+import type { Credentials, MemberInterface, RequestMeter } from "../member/interfaces.ts";
 import {
   type Call,
   type MethodRegistration,
@@ -38,7 +38,15 @@ export function scopedUnary<Request, Response>(
   complete?: (response: Response) => Response,
 ): MethodRegistration {
   const handle = (request: Request, call: Call): Response | AsyncResult<Response> => {
-    if (!member.isAuthEnabled) return handler(member.withClient(call.client), request, call);
+    if (!member.isAuthEnabled) {
+      const meter = getMeter(call);
+      const shared = member.withClient(call.client);
+      return handler(
+        meter?.hasLaterWork === true ? shared.withMeter(meter) : shared,
+        request,
+        call,
+      );
+    }
     const scoped = member.withCredentials(getCredentials(call), call.client);
     const verified = scoped.verifyCredentials();
     if (verified === undefined) return handler(scoped, request, call);
@@ -73,13 +81,19 @@ export function scopedServerStream<Request, Response>(
   });
 }
 
+/** Undefined in a server that does not count its calls. */
+export function getMeter(call: Call): RequestMeter | undefined {
+  return call.meter as RequestMeter | undefined;
+}
+
 /** etcd's `token` metadata key takes precedence over `authorization`. */
 export function getCredentials(call: Call): Credentials {
   const token = call.get("token") ?? call.get("authorization");
+  const meter = getMeter(call);
   if (token === undefined) {
     const isDirect = call.get(GATEWAY_HEADER) === undefined;
-    return { token, certificateName: isDirect ? call.certificateName : undefined };
+    return { token, certificateName: isDirect ? call.certificateName : undefined, meter };
   }
   const rawToken = token.startsWith(BEARER_PREFIX) ? token.slice(BEARER_PREFIX.length) : token;
-  return { token: rawToken, certificateName: undefined };
+  return { token: rawToken, certificateName: undefined, meter };
 }

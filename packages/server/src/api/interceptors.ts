@@ -12,6 +12,10 @@ const LEARNER_METHODS: ReadonlySet<string> = new Set([
   "/etcdserverpb.Maintenance/Status",
   "/etcdserverpb.Maintenance/Snapshot",
   "/etcdserverpb.KV/Range",
+  "/kvorumpb.Traffic/Top",
+  "/kvorumpb.Traffic/ClientList",
+  "/kvorumpb.Traffic/ClientKill",
+  "/kvorumpb.Traffic/LimitList",
 ]);
 
 /** Rejects most requests on a learner, which does not vote and may lag far behind. */

@@ -16,6 +16,9 @@ import type { Call, Interceptor } from "../rpc/service.ts";
 const SAMPLE_FIRST = 100;
 const SAMPLE_THEREAFTER = 100;
 const SECOND_MS = 1000;
+/** Bounds the cost of one line. A larger request is neither formatted in full nor encoded again. */
+const CONTENT_LENGTH_MAX = 4096;
+const MEASURED_BYTES_MAX = 16 * 1024;
 
 export interface RequestLogOptions {
   readonly clock: Pick<Clock, "wallMs">;
@@ -42,6 +45,7 @@ export function requestLog({ clock, log, slowMs }: RequestLogOptions): Intercept
         "start time": formatTimestamp(nowMs - tookMs),
         "time spent": formatGoDuration(tookMs),
         remote: call.peer,
+        ...(call.meter?.user ? { user: call.meter.user } : {}),
         "response type": call.path,
         ...getRequestStats(call),
         "response code": code,
@@ -55,7 +59,7 @@ export function requestLog({ clock, log, slowMs }: RequestLogOptions): Intercept
 interface Counts {
   readonly request: number;
   /** In bytes. Defaults to the size of the whole request. */
-  readonly requestSize?: number;
+  readonly requestSize?: () => number;
   readonly response: number;
 }
 
@@ -86,7 +90,8 @@ const COUNTERS: ReadonlyMap<string, MethodCounter> = new Map([
 /** Counts the operations in the branch that was executed. */
 function countTxn({ failure, success }: TxnRequest, response: TxnResponse | undefined): Counts {
   const executed = response === undefined ? [] : response.succeeded ? success : failure;
-  const requestSize = executed.reduce((bytes, op) => bytes + RequestOp.encode(op).length, 0);
+  const requestSize = (): number =>
+    executed.reduce((bytes, op) => bytes + RequestOp.encode(op).length, 0);
   return { request: executed.length, requestSize, response: 0 };
 }
 
@@ -98,14 +103,17 @@ const UNKNOWN_STATS: LogFields = {
   "request content": "",
 };
 
-function getRequestStats({ exchange, path }: Call): LogFields {
+function getRequestStats({ exchange, path, requestBytes }: Call): LogFields {
   const counter = COUNTERS.get(path);
   if (exchange === undefined || counter === undefined) return UNKNOWN_STATS;
   const { request, response, responseBytes } = exchange;
   const counts = counter.count(request, response);
+  const isLarge = requestBytes > MEASURED_BYTES_MAX;
   return {
     "request count": counts.request,
-    "request size": counts.requestSize ?? counter.type.encode(request).length,
+    "request size": isLarge
+      ? requestBytes
+      : (counts.requestSize?.() ?? counter.type.encode(request).length),
     "response count": counts.response,
     "response size": responseBytes,
     "request content": formatRequest(counter.type, request),
@@ -116,18 +124,22 @@ function getRequestStats({ exchange, path }: Call): LogFields {
  * Formats a message in protobuf text format for logging. Values are replaced by their sizes, because log
  * readers may not be authorized to read the data.
  */
-export function formatRequest<T>(type: MessageType<T>, message: T): string {
+export function formatRequest<T>(
+  type: MessageType<T>,
+  message: T,
+  lengthMax: number = CONTENT_LENGTH_MAX,
+): string {
   const values = message as Readonly<Record<string, unknown>>;
-  return type
-    .fields()
-    .flatMap((field) => {
-      const value = values[field.localName];
-      const items = field.repeated ? (value as readonly unknown[]) : [value];
-      return items
-        .filter((item) => field.repeated || isSet(item))
-        .map((item) => formatField(field, item));
-    })
-    .join(" ");
+  let text = "";
+  for (const field of type.fields()) {
+    const value = values[field.localName];
+    const items = field.repeated ? (value as readonly unknown[]) : [value].filter(isSet);
+    for (const item of items) {
+      if (text.length >= lengthMax) return `${text} ...`;
+      text += (text === "" ? "" : " ") + formatField(field, item, lengthMax - text.length);
+    }
+  }
+  return text;
 }
 
 function isSet(value: unknown): boolean {
@@ -135,11 +147,14 @@ function isSet(value: unknown): boolean {
   return Boolean(value);
 }
 
-function formatField(field: FieldInfo, value: unknown): string {
+function formatField(field: FieldInfo, value: unknown, lengthMax: number): string {
   const { enumType, messageType, name } = field;
-  if (messageType !== undefined) return `${name}:{${formatRequest(messageType, value)}}`;
+  if (messageType !== undefined)
+    return `${name}:{${formatRequest(messageType, value, lengthMax - name.length)}}`;
   if (value instanceof Uint8Array) {
-    return name === "value" ? `value_size:${value.length}` : `${name}:${quoteBytes(value)}`;
+    if (name === "value") return `value_size:${value.length}`;
+    const shown = value.subarray(0, lengthMax);
+    return `${name}:${quoteBytes(shown)}${shown.length < value.length ? "..." : ""}`;
   }
   const label = Object.entries(enumType ?? {}).find(([, number]) => number === value)?.[0];
   return `${name}:${label ?? String(value)}`;

@@ -61,6 +61,7 @@ export async function createClientService(
     clock: env.clock,
     log: env.log,
     slowRequestMs: config.warningUnaryRequestMs,
+    traffic: member.traffic.control,
     onInvariantViolation,
     getDetails,
     joinConfig: createJoinConfig(options),
@@ -79,6 +80,7 @@ export async function createClientService(
     metrics: () =>
       formatFamilies([
         ...member.metrics(),
+        ...member.traffic.control.throttle.metrics(),
         ...peerMetrics(),
         ...rpc.read(),
         ...options.limits.metrics(),

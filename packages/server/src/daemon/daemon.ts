@@ -9,6 +9,7 @@ import type { Audit } from "../audit/audit.ts";
 import type { Config } from "../config/config.ts";
 import { DiskSpaceMonitor } from "../env/disk-space-monitor.ts";
 import type { Env } from "../env/env.ts";
+import { readEventLoopBusyMs } from "../env/event-loop.ts";
 import { createMonitoringHttp } from "../http/client-http.ts";
 import type { MemberUrl } from "../lib/member-url.ts";
 import {
@@ -220,6 +221,7 @@ export class Daemon {
       openStore: () =>
         diskSpace.retryWhileFull(() => openStoreDir({ env, dataDir, engines, diskSpace })),
       disks,
+      readBusyMs: readEventLoopBusyMs,
       passwordHashing: new Bcrypt(config.bcryptCost),
       tokenSigner: await openTokenSigner(config.authToken, env),
       bootstrap: bootstrapOptions(config, env, (url, timeoutMs) =>

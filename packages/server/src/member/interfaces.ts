@@ -22,6 +22,10 @@ import type {
   ChangesResponse,
   AuthUserGetResponse,
   AuthUserListResponse,
+  ClientKillRequest,
+  ClientKillResponse,
+  ClientListRequest,
+  ClientListResponse,
   CompactionRequest,
   CompactionResponse,
   DeleteRangeRequest,
@@ -43,8 +47,10 @@ import type {
   LeaseRevokeResponse,
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
+  LimitListResponse,
   LocalReport,
   Member as MemberMessage,
+  ProtectionListResponse,
   PurgeRequest,
   PurgeResponse,
   MemberFault,
@@ -58,11 +64,15 @@ import type {
   RestoreResponse,
   RevisionAtRequest,
   RevisionAtResponse,
+  RuleChangeResponse,
+  Setting,
   SettingFile,
   SettingsChangeRequest,
   SettingsChangeResponse,
   SettingsListResponse,
   StatusResponse,
+  TopRequest,
+  TopResponse,
   TxnRequest,
   TxnResponse,
   WatchCreateRequest,
@@ -78,10 +88,13 @@ import type { Member } from "../membership/member.ts";
 import type { HeaderFields } from "../mvcc/watch/watch-response.ts";
 import type { WatchSink } from "../mvcc/watch/watch-stream.ts";
 import type { Message, NodeId } from "../raft/messages.ts";
+import type { RequestMeter } from "../traffic/request-meter.ts";
 import type { AuthChangeKind, AuthChanges, EmptyResponse } from "./raft-request.ts";
 
 export type { OfferedSegment } from "../history/archive/backfill.ts";
 export type { HeaderFields } from "../mvcc/watch/watch-response.ts";
+export type { RequestMeter } from "../traffic/request-meter.ts";
+export type { TrafficControl } from "../traffic/traffic-control.ts";
 export { getRequiredCapability } from "./entry-kinds.ts";
 export type { AuthChangeKind, AuthChanges } from "./raft-request.ts";
 
@@ -242,6 +255,18 @@ export interface SettingsInterface {
   list(): Promise<SettingsListResponse>;
 }
 
+/** The `kvorumpb.Traffic` service. */
+export interface TrafficInterface {
+  top(request: TopRequest): TopResponse;
+  clientList(request: ClientListRequest): ClientListResponse;
+  clientKill(request: ClientKillRequest): ClientKillResponse;
+  limitList(): Promise<LimitListResponse>;
+  protectionList(): Promise<ProtectionListResponse>;
+  setRule(setting: Setting): Promise<RuleChangeResponse>;
+  /** `missing` is the error message if there is no such rule. */
+  unsetRule(name: string, missing: string): Promise<RuleChangeResponse>;
+}
+
 /** The `kvorumpb.Backup` service. */
 export interface ContinuousBackupInterface {
   status(): Promise<BackupStatusResponse>;
@@ -262,6 +287,8 @@ export interface Credentials {
   readonly token: string | undefined;
   /** The name in the client certificate. Used only if there is no token and certificate authentication is enabled. */
   readonly certificateName: string | undefined;
+  /** The meter of the call that carried the credentials. Work and watchers are counted on it. */
+  readonly meter?: RequestMeter | undefined;
 }
 
 /** The source of a request, as recorded in key history. All requests on a connection share one object. */
@@ -284,6 +311,7 @@ export interface MemberInterface
   readonly history: HistoryInterface;
   readonly invitations: InvitationInterface;
   readonly settings: SettingsInterface;
+  readonly traffic: TrafficInterface;
   readonly continuousBackup: ContinuousBackupInterface;
   /** Returns the other members' releases, after catching up with what they have published. */
   releases(): Promise<readonly MemberRelease[]>;
@@ -291,6 +319,8 @@ export interface MemberInterface
   withCredentials(credentials: Credentials, client?: ClientConnection): MemberInterface;
   /** Returns the member scoped to a client that does not need to authenticate. */
   withClient(client: ClientConnection): MemberInterface;
+  /** Returns the same scope, with its work and watchers counted on the meter. Also names the meter's user. */
+  withMeter(meter: RequestMeter): MemberInterface;
   /** Throws unless the client has the root role. For operations that are handled outside the member. */
   checkRoot(): void;
   /**

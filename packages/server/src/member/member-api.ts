@@ -40,6 +40,9 @@ import type {
 import { ANONYMOUS, type Caller, MEMBER, type GetCaller } from "../auth/caller.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
 import type { AsyncResult } from "../lib/reply.ts";
+import { MeteredWatchers } from "../traffic/metered-watchers.ts";
+import { getHost } from "../traffic/tracked-connection.ts";
+import type { MeteredClient } from "../traffic/traffic-control.ts";
 import type { Member } from "./member.ts";
 import type {
   AddedMember,
@@ -52,26 +55,21 @@ import type {
   InvitationInterface,
   MemberInterface,
   MemberRelease,
+  RequestMeter,
   SettingsInterface,
+  TrafficInterface,
   WatchSink,
   WatchStreamInterface,
 } from "./interfaces.ts";
 import type { AuthChangeKind, AuthChanges, EmptyResponse } from "./raft-request.ts";
 
 const NO_CREDENTIALS: Credentials = { token: undefined, certificateName: undefined };
-const PORT = /:\d+$/;
-
-/** The client's IP address; empty if unknown. */
-function getClientIp(client: ClientConnection | undefined): string {
-  const address = client?.address ?? "";
-  return PORT.test(address) ? address.replace(PORT, "").replace(/^\[(.*)\]$/, "$1") : "";
-}
 
 export class MemberApi implements MemberInterface {
   readonly #member: Member;
   readonly #credentials: Credentials;
   readonly #getCaller: GetCaller;
-  readonly #byClient = new WeakMap<ClientConnection, MemberInterface>();
+  #byClient: WeakMap<ClientConnection, MemberInterface> | undefined;
 
   private constructor(member: Member, credentials: Credentials, getCaller: GetCaller) {
     this.#member = member;
@@ -95,7 +93,10 @@ export class MemberApi implements MemberInterface {
 
   withCredentials(credentials: Credentials, connection?: ClientConnection): MemberInterface {
     const { auth } = this.#member;
-    const client = { address: getClientIp(connection), name: "", connection: connection?.id };
+    const { meter } = credentials;
+    const source = connection ?? meter?.connection.transport;
+    const address = meter?.connection.host ?? getHost(source?.address ?? "");
+    const client: MeteredClient = { address, name: "", connection: source?.id, meter };
     // List the fields instead of spreading: this runs several times per request, and a spread would dominate its cost.
     const getCaller = (): Caller => {
       const { user, authRevision } = auth.resolveCaller(credentials);
@@ -105,17 +106,44 @@ export class MemberApi implements MemberInterface {
   }
 
   withClient(client: ClientConnection): MemberInterface {
+    this.#byClient ??= new WeakMap();
     let scoped = this.#byClient.get(client);
     if (scoped === undefined) {
-      const name = client.certificateName ?? "";
-      const caller = {
-        ...ANONYMOUS,
-        client: { address: getClientIp(client), name, connection: client.id },
-      };
+      const { id: connection, certificateName: name = "" } = client;
+      const identity = { address: getHost(client.address), name, connection };
+      const caller = { ...ANONYMOUS, client: identity };
       scoped = new MemberApi(this.#member, NO_CREDENTIALS, () => caller);
       this.#byClient.set(client, scoped);
     }
     return scoped;
+  }
+
+  withMeter(meter: RequestMeter): MemberInterface {
+    const { transport, host: address } = meter.connection;
+    const { token, certificateName } = this.#credentials;
+    const credentials = { token, certificateName, meter };
+    if (this.#credentials !== NO_CREDENTIALS) {
+      meter.identify(credentials);
+      return this.withCredentials(credentials);
+    }
+    const { id: connection, certificateName: name = "" } = transport;
+    if (!this.isAuthEnabled) meter.identify({ token, certificateName: name });
+    const client: MeteredClient = { address, name, connection, meter };
+    const caller = { ...ANONYMOUS, client };
+    return new MemberApi(this.#member, credentials, () => caller);
+  }
+
+  get traffic(): TrafficInterface {
+    const service = this.#member.traffic;
+    return {
+      top: (request) => service.top(request, this.#getCaller()),
+      clientList: (request) => service.clientList(request, this.#getCaller()),
+      clientKill: (request) => service.clientKill(request, this.#getCaller()),
+      limitList: () => service.limitList(this.#getCaller),
+      protectionList: () => service.protectionList(this.#getCaller),
+      setRule: (setting) => service.setRule(setting, this.#getCaller),
+      unsetRule: (name, missing) => service.unsetRule(name, missing, this.#getCaller),
+    };
   }
 
   get history(): HistoryInterface {
@@ -263,8 +291,14 @@ export class MemberApi implements MemberInterface {
     return this.#member.leases.leaseLeases(this.#getCaller);
   }
 
-  authenticate(request: AuthenticateRequest): Promise<AuthenticateResponse> {
-    return this.#member.auth.authenticate(request);
+  async authenticate(request: AuthenticateRequest): Promise<AuthenticateResponse> {
+    let response: AuthenticateResponse | undefined;
+    try {
+      response = await this.#member.auth.authenticate(request);
+      return response;
+    } finally {
+      this.#credentials.meter?.checkedPassword(response !== undefined);
+    }
   }
 
   changeAuth<K extends AuthChangeKind>(
@@ -355,8 +389,15 @@ export class MemberApi implements MemberInterface {
   }
 
   openWatchStream(sink: WatchSink): WatchStreamInterface {
-    const stream = this.#member.watches.openStream(sink);
-    return new CheckedWatchStream(stream, (request) =>
+    const { meter } = this.#credentials;
+    const metered = meter && new MeteredWatchers(meter);
+    const stream = this.#member.watches.openStream({
+      send(response, encoded) {
+        metered?.sending(response);
+        return sink.send(response, encoded);
+      },
+    });
+    return new CheckedWatchStream(stream, metered, (request) =>
       this.#member.auth.checkRange(request, this.#getCaller),
     );
   }
@@ -373,18 +414,28 @@ const SMALLEST_KEY = Buffer.of(0);
 class CheckedWatchStream implements WatchStreamInterface {
   readonly #stream: WatchStreamInterface;
   readonly #check: (request: WatchCreateRequest) => void;
+  readonly #metered: MeteredWatchers | undefined;
 
-  constructor(stream: WatchStreamInterface, check: (request: WatchCreateRequest) => void) {
+  constructor(
+    stream: WatchStreamInterface,
+    metered: MeteredWatchers | undefined,
+    check: (request: WatchCreateRequest) => void,
+  ) {
+    this.#metered = metered;
     this.#stream = stream;
     this.#check = check;
   }
 
   create(request: WatchCreateRequest, onCreated: (watchId: number) => void): number {
     this.#check(request.key.length === 0 ? { ...request, key: SMALLEST_KEY } : request);
-    return this.#stream.create(request, onCreated);
+    return this.#stream.create(request, (watchId) => {
+      this.#metered?.add(watchId, request);
+      onCreated(watchId);
+    });
   }
 
   cancel(watchId: number): boolean {
+    this.#metered?.watchers.delete(watchId);
     return this.#stream.cancel(watchId);
   }
 
@@ -397,6 +448,7 @@ class CheckedWatchStream implements WatchStreamInterface {
   }
 
   close(): void {
+    this.#metered?.close();
     this.#stream.close();
   }
 }

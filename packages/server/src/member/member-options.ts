@@ -158,6 +158,8 @@ export interface MemberDeps {
     report: RescueReport,
   ) => Promise<RescueReply>;
   readonly passwordHashing: PasswordHasher;
+  /** Returns the total time for which the event loop has been busy. */
+  readonly readBusyMs?: () => number;
   /** Signs tokens. If unset, members use simple tokens, which they keep in memory. */
   readonly tokenSigner?: TokenSigner | undefined;
   /**

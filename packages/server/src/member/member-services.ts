@@ -21,6 +21,7 @@ import { ReconfigurationGuard } from "./services/reconfiguration-guard.ts";
 import { RestoreService, type RestoreServiceOptions } from "./services/restore-service.ts";
 import { SettingsService } from "./services/settings-service.ts";
 import { SimpleTokenProvider } from "./services/simple-token-provider.ts";
+import { TrafficService } from "./services/traffic-service.ts";
 import { getFlagValues } from "./settings/local-flags.ts";
 import { Eraser } from "./space/eraser.ts";
 import type { LowDiskMonitor } from "./space/low-disk-monitor.ts";
@@ -62,9 +63,25 @@ export function createLeases(parts: MemberComponents, expiry: LeaseExpiry): Leas
   return new LeaseService({ ...serviceOptions(parts), ...options, isRevoking });
 }
 
-export function createAuth(parts: MemberComponents): AuthService {
+export function createTraffic(parts: MemberComponents, getAuth: () => AuthService): TrafficService {
+  const { env, readBusyMs } = parts.deps;
+  return new TrafficService({
+    ...serviceOptions(parts),
+    clock: env.clock,
+    log: env.log,
+    readBusyMs,
+    resolveCaller: (credentials) => getAuth().resolveCaller(credentials),
+    hasLeader: () => parts.core.driver.leader !== 0n,
+  });
+}
+
+export function createAuth(parts: MemberComponents, { control }: TrafficService): AuthService {
   const { env, passwordHashing, tokenSigner } = parts.deps;
-  const passwords = new Passwords(passwordHashing);
+  const passwords = new Passwords({
+    hash: (password) => passwordHashing.hash(password),
+    matches: (password, hash) =>
+      control.timePassword(() => passwordHashing.matches(password, hash)),
+  });
   const { usesCertificates = false } = parts.settings;
   const tokens =
     tokenSigner === undefined

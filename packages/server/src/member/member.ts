@@ -36,6 +36,7 @@ import {
   createMembership,
   createRestores,
   createSettings,
+  createTraffic,
 } from "./member-services.ts";
 import { type OpenedMember, openMember } from "./open-member.ts";
 import type { HeaderFields } from "./interfaces.ts";
@@ -67,6 +68,7 @@ import type { MembershipService } from "./services/membership-service.ts";
 import { PeerService } from "./services/peer-service.ts";
 import type { RestoreService } from "./services/restore-service.ts";
 import type { SettingsService } from "./services/settings-service.ts";
+import type { TrafficService } from "./services/traffic-service.ts";
 import { getFlagValues, logOverriddenFlags } from "./settings/local-flags.ts";
 import { SpaceReclaimer } from "./space/space-reclaimer.ts";
 import { LowDiskMonitor } from "./space/low-disk-monitor.ts";
@@ -85,6 +87,7 @@ export class Member {
   readonly membership: MembershipService;
   readonly invitations: InvitationService;
   readonly settings: SettingsService;
+  readonly traffic: TrafficService;
   readonly maintenance: MaintenanceService;
   readonly backup: BackupService;
   readonly restores: RestoreService;
@@ -174,7 +177,8 @@ export class Member {
     this.kv = createKv(parts);
     this.#leaseExpiry = createLeaseExpiry(parts);
     this.leases = createLeases(parts, this.#leaseExpiry);
-    this.auth = createAuth(parts);
+    this.traffic = createTraffic(parts, () => this.auth);
+    this.auth = createAuth(parts, this.traffic);
     this.history = createHistory(parts);
     this.membership = createMembership(parts);
     this.invitations = createInvitations(parts, this.membership);
@@ -343,6 +347,7 @@ export class Member {
   #tick(nowMs: number): void {
     this.#opened.state.leaseClock.tick();
     this.disk.tick(nowMs);
+    this.traffic.control.tick(nowMs);
     this.health.tick(nowMs);
     this.#space.tick(nowMs);
     this.#reclaimer.tick(nowMs);

@@ -1,7 +1,14 @@
 /** The transport-independent lifecycle of a call: it is open until its handler ends it or it is canceled. */
 import type { Clock } from "../env/env.ts";
 import { runWithAdmission } from "../lib/read-memory.ts";
-import type { Call, CallClient, Exchange, Interceptor, LongCallKind } from "./service.ts";
+import type {
+  Call,
+  CallClient,
+  CallMeter,
+  Exchange,
+  Interceptor,
+  LongCallKind,
+} from "./service.ts";
 import type { MethodCounts } from "./method-counts.ts";
 import { type ReadAdmission, type Reservation, SMALL_READ_BYTES } from "./read-admission.ts";
 import { RpcError, StatusCode } from "./status.ts";
@@ -25,6 +32,8 @@ export abstract class BaseCall implements Call {
   abstract readonly client: CallClient;
   abstract readonly exchange: Exchange | undefined;
   onRequest: ((request: unknown) => void) | undefined = undefined;
+  meter: CallMeter | undefined = undefined;
+  requestBytes = 0;
   /** Monotonic milliseconds; Infinity if the client set no deadline. */
   deadlineMs: number = Infinity;
   protected abstract readonly context: BaseCallContext;

@@ -127,6 +127,7 @@ export abstract class ServerCall extends BaseCall implements Expiring {
 
   /** Counts a fully received request message. */
   protected countRequest(bytes: number): void {
+    this.requestBytes = bytes;
     this.counts.requests += 1;
     this.counts.requestBytes += bytes;
   }
@@ -148,6 +149,7 @@ export abstract class ServerCall extends BaseCall implements Expiring {
   /** Sends one message, preceded by the headers if they have not been sent yet. */
   protected send(message: Uint8Array | LongMessage): void {
     if (!this.#hasSentHeaders) this.sendInitialMetadata();
+    this.meter?.sent(message.length);
     this.counts.responses += 1;
     this.counts.responseBytes += message.length;
     if (this.request.isGzip && shouldGzip(message)) {

@@ -43,8 +43,23 @@ export class Client {
 
   /** The same connection, for a protocol in which the certificate does not identify the user. */
   get withoutCertificate(): CallClient {
-    this.#withoutCertificate ??= { id: this.id, address: this.address, certificateName: undefined };
+    this.#withoutCertificate ??= {
+      id: this.id,
+      address: this.address,
+      certificateName: undefined,
+      close: () => this.close(),
+      onClose: (listener) => this.onClose(listener),
+    };
     return this.#withoutCertificate;
+  }
+
+  close(): void {
+    this.#socket.destroy();
+  }
+
+  onClose(listener: () => void): void {
+    if (this.#socket.destroyed) listener();
+    else this.#socket.once("close", listener);
   }
 }
 

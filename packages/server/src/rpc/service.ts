@@ -40,6 +40,18 @@ export interface CallClient {
   readonly address: string;
   /** The common name in the client's certificate; undefined without a verified certificate. */
   readonly certificateName: string | undefined;
+  /** Drops the connection, which cancels its calls. */
+  close?(): void;
+  /** Calls the listener once the connection has closed, or immediately if it already has. */
+  onClose?(listener: () => void): void;
+}
+
+/** Counts the traffic of one call. */
+export interface CallMeter {
+  /** Empty if the client is not known as a user. */
+  readonly user: string;
+  /** Receives the size of each response message. */
+  sent(bytes: number): void;
 }
 
 /**
@@ -91,6 +103,10 @@ export interface Call extends ReadMemory {
   hold(kind: LongCallKind, bytes: number): Promise<void>;
   /** The request and response of a unary call. Undefined until the request arrives, and always for open-ended calls. */
   readonly exchange: Exchange | undefined;
+  /** The size of the latest request message. */
+  readonly requestBytes: number;
+  /** Set by an interceptor. */
+  meter: CallMeter | undefined;
   /** An interceptor sets this to see each request before the handler does. */
   onRequest: ((request: unknown) => void) | undefined;
 }

@@ -92,6 +92,16 @@ export function createScriptedMember(script: Partial<ScriptedMember> = {}): Scri
     isAuthEnabled: false,
     withCredentials: () => member,
     withClient: () => member,
+    withMeter: () => member,
+    traffic: {
+      top: notScripted,
+      clientList: notScripted,
+      clientKill: notScripted,
+      limitList: notScripted,
+      protectionList: notScripted,
+      setRule: notScripted,
+      unsetRule: notScripted,
+    },
     history: {
       changes: notScripted,
       rangeAt: notScripted,

@@ -1,0 +1,33 @@
+/** Tracks the watchers of one stream, so that they can be listed and their events count toward their keys. */
+import type { WatchResponse } from "@kvorum/proto";
+import type { RequestMeter } from "./request-meter.ts";
+import { detachRange, NO_RANGES, type RequestRange } from "./request-ranges.ts";
+import type { WatcherSet } from "./tracked-connection.ts";
+
+export class MeteredWatchers implements WatcherSet {
+  readonly watchers: Map<number, { readonly ranges: readonly RequestRange[] }> = new Map();
+  readonly #meter: RequestMeter;
+
+  constructor(meter: RequestMeter) {
+    this.#meter = meter;
+    meter.connection.watchStreams.add(this);
+  }
+
+  get user(): string {
+    return this.#meter.user;
+  }
+
+  add(watchId: number, range: RequestRange): void {
+    this.watchers.set(watchId, { ranges: [detachRange(range)] });
+  }
+
+  /** Call before sending a response. */
+  sending({ watchId, canceled }: WatchResponse): void {
+    this.#meter.ranges = this.watchers.get(watchId)?.ranges ?? NO_RANGES;
+    if (canceled) this.watchers.delete(watchId);
+  }
+
+  close(): void {
+    this.#meter.connection.watchStreams.delete(this);
+  }
+}

@@ -1,0 +1,211 @@
+/** Counts one call, and decides whether each of its requests may proceed. */
+import type { Reply } from "../lib/reply.ts";
+import { type ActiveLimit, NO_LIMITS } from "./rate-limiter.ts";
+import { isSingleKey, NO_RANGES, type RequestRange } from "./request-ranges.ts";
+import type { TrackedConnection } from "./tracked-connection.ts";
+import type { TrafficControl } from "./traffic-control.ts";
+
+/**
+ * - `health` is never restrained, and neither is `admin` for the root role.
+ * - `renewal` and `control` (a message that manages a stream) can be blocked, but not limited.
+ */
+export type RequestKind =
+  | "read"
+  | "write"
+  | "watch"
+  | "grant"
+  | "renewal"
+  | "control"
+  | "login"
+  | "admin"
+  | "health";
+
+/**
+ * Typical costs of the work that requests share and that cannot be timed for each: the transport, the log, and encoding.
+ * Handlers, slices, long applies and password checks are timed.
+ */
+const REQUEST_MS = 0.02;
+const PROPOSAL_MS = 0.04;
+const BYTE_MS = 2e-6;
+
+export interface Credentials {
+  readonly token: string | undefined;
+  readonly certificateName: string | undefined;
+}
+
+export class RequestMeter {
+  readonly connection: TrackedConnection;
+  /** The authenticated user, or the name in the certificate while auth is disabled. Empty if unknown. */
+  user = "";
+  /** The keys that responses and time are counted toward. */
+  ranges: readonly RequestRange[] = NO_RANGES;
+  readonly #control: TrafficControl;
+  /** Undefined until the first request. */
+  #kind: RequestKind | undefined = undefined;
+  #isOperatorLogin = false;
+  #prepaid: (readonly [limit: ActiveLimit, bytes: number])[] | undefined = undefined;
+  #sentBytes = 0;
+
+  constructor(control: TrafficControl, connection: TrackedConnection) {
+    this.#control = control;
+    this.connection = connection;
+    connection.openCalls++;
+  }
+
+  /** True if the request may cause work after its handler has returned, which must be traced back to this meter. */
+  get hasLaterWork(): boolean {
+    const { ranges } = this;
+    if (ranges.length === 0) return this.#kind === "login";
+    return ranges.length > 1 || !isSingleKey(ranges[0]!);
+  }
+
+  /** Names the user. Returns false if the credentials are unknown to this member, which may be lagging. */
+  identify(credentials: Credentials): boolean {
+    const { connection } = this;
+    const { accounts } = this.#control;
+    const { token, certificateName = "" } = credentials;
+    if (!accounts.isEnabled) return this.#setUser(certificateName);
+    if (token !== undefined && token === connection.token) {
+      return this.#setUser(connection.tokenUser);
+    }
+    const user = accounts.findUser(credentials);
+    if (user === undefined) return token === undefined;
+    if (token !== undefined) [connection.token, connection.tokenUser] = [token, user];
+    return this.#setUser(user);
+  }
+
+  /** Counts a request. If it returns a reply, the request must wait for it, and fails if it rejects. */
+  admit(
+    kind: RequestKind,
+    ranges: readonly RequestRange[],
+    bytes: number,
+  ): Reply<void> | undefined {
+    const { connection, user } = this;
+    const { usage, accounts, blocks, limiter, throttle } = this.#control;
+    this.#kind = kind;
+    this.ranges = ranges;
+    const isExempt =
+      kind === "health" ||
+      (kind === "admin" && accounts.isRoot(user)) ||
+      (kind === "login" && this.#isOperatorLogin);
+    if (connection.loginMs > 0) this.#settleLogin(kind, isExempt);
+    let wait: Reply<void> | undefined;
+    let ms = REQUEST_MS + bytes * BYTE_MS;
+    if (!isExempt && blocks.has(user, connection.host)) {
+      wait = throttle.rejectBlocked(bytes);
+    } else if (!isExempt && kind !== "renewal" && kind !== "control") {
+      const limits = limiter.match(user, ranges);
+      if (limits.length > 0) wait = this.#check(limits, bytes);
+      if (wait === undefined && (kind === "write" || kind === "grant")) ms += PROPOSAL_MS;
+    }
+    const row = usage.client(connection.nameOf(user));
+    row.requests++;
+    row.bytes += bytes;
+    row.ms += ms;
+    if (kind === "grant" || kind === "renewal") row.leases++;
+    if (wait !== undefined) row.throttled++;
+    usage.addToKeys(ranges, 1, bytes, ms);
+    connection.requests++;
+    connection.bytes += bytes;
+    connection.lastRequestMs = this.#control.tickMs;
+    return wait;
+  }
+
+  /**
+   * Like `admit`, for a login. An unknown name is not shown, because it may be a mistyped password. The first login of
+   * a root user on a connection is exempt, so that the operator can always undo a limit or a block.
+   */
+  admitLogin(name: string, bytes: number): Reply<void> | undefined {
+    const { connection } = this;
+    const { accounts } = this.#control;
+    const isKnown = accounts.isEnabled && accounts.hasUser(name);
+    if (accounts.isEnabled) this.#setUser(isKnown ? name : "");
+    this.#isOperatorLogin =
+      !accounts.isEnabled || (isKnown && !connection.hasLoggedIn && accounts.isRoot(name));
+    connection.hasLoggedIn = true;
+    return this.admit("login", NO_RANGES, bytes);
+  }
+
+  /** Counts a response. */
+  sent(bytes: number): void {
+    const { connection, ranges, user } = this;
+    const { usage, limiter, clock } = this.#control;
+    const row = usage.client(connection.nameOf(user));
+    row.bytes += bytes;
+    row.ms += bytes * BYTE_MS;
+    usage.addToKeys(ranges, 0, bytes, bytes * BYTE_MS);
+    connection.bytes += bytes;
+    this.#sentBytes += bytes;
+    const kind = this.#kind;
+    const isLimited = kind === "read" || kind === "write" || kind === "watch" || kind === "control";
+    for (const limit of isLimited ? limiter.match(user, ranges) : NO_LIMITS) {
+      limit.takeBytes(clock.monotonicMs(), bytes);
+    }
+  }
+
+  /** Counts work that was timed. */
+  worked(ms: number): void {
+    const { usage } = this.#control;
+    usage.client(this.connection.nameOf(this.user)).ms += ms;
+    usage.addToKeys(this.ranges, 0, 0, ms);
+  }
+
+  /** Counts the password check that has just finished. */
+  checkedPassword(isCorrect: boolean): void {
+    const ms = this.#control.takePasswordMs();
+    if (isCorrect && this.#isOperatorLogin) this.connection.loginMs = ms;
+    else this.worked(ms);
+  }
+
+  /** Marks a call that can stay open for long, so that `client kill` finds it by its user. */
+  keepOpen(): void {
+    this.connection.longCalls.add(this);
+  }
+
+  /** Call once, when the call ends. A call that failed before its first request counts as one. */
+  close(): void {
+    const { connection } = this;
+    connection.openCalls--;
+    if (connection.longCalls.size > 0) connection.longCalls.delete(this);
+    if (this.#kind === undefined) this.admit("health", NO_RANGES, 0);
+    if (this.#prepaid === undefined) return;
+    for (const [limit, bytes] of this.#prepaid) {
+      limit.takeBytes(this.#control.clock.monotonicMs(), -bytes);
+      limit.observeResponse(this.#sentBytes);
+    }
+  }
+
+  #setUser(user: string): true {
+    this.user = user;
+    if (user !== "") this.connection.user = user;
+    return true;
+  }
+
+  #settleLogin(kind: RequestKind, isExempt: boolean): void {
+    const { connection } = this;
+    if (kind === "health") return;
+    if (!isExempt) {
+      this.#control.usage.client(connection.nameOf(connection.user)).ms += connection.loginMs;
+    }
+    connection.loginMs = 0;
+  }
+
+  #check(limits: readonly ActiveLimit[], bytes: number): Reply<void> | undefined {
+    const { throttle, clock } = this.#control;
+    const { address } = this.connection.transport;
+    const isLogin = this.#kind === "login";
+    const { isAdmitted, wait } = throttle.check(limits, {
+      user: this.user,
+      address,
+      bytes,
+      isLogin,
+    });
+    if (isAdmitted && (this.#kind === "read" || this.#kind === "write")) {
+      for (const limit of limits.filter((active) => active.limit.bytesPerSecond > 0)) {
+        limit.takeBytes(clock.monotonicMs(), limit.expectedResponseBytes);
+        (this.#prepaid ??= []).push([limit, limit.expectedResponseBytes]);
+      }
+    }
+    return wait;
+  }
+}

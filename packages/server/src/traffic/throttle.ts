@@ -1,0 +1,125 @@
+/**
+ * Delays and rejects requests. A rejection is delayed too, because a client that retries at once would otherwise load
+ * the member as much as before.
+ */
+import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import type { Clock, Log } from "../env/env.ts";
+import { quoteBytes } from "../lib/quote-bytes.ts";
+import { Reply } from "../lib/reply.ts";
+import { counter, gauge, labels, type MetricFamily } from "../metrics/metric-family.ts";
+import type { ActiveLimit } from "./rate-limiter.ts";
+
+export const DELAY_MS_MAX = 500;
+export const HELD_REQUESTS_MAX = 8192;
+const HELD_BYTES_MAX = 64 * 1024 * 1024;
+const LOG_INTERVAL_MS = 60_000;
+/** Shared, because capturing a stack would cost more than the rest of a rejection. */
+const TOO_MANY_REQUESTS = EtcdError.from(EtcdErrors.tooManyRequests);
+
+type Outcome = "delayed" | "rejected" | "reported";
+
+export interface LimitedRequest {
+  readonly user: string;
+  readonly address: string;
+  readonly bytes: number;
+  readonly isLogin: boolean;
+}
+
+export interface Verdict {
+  readonly isAdmitted: boolean;
+  /** Settles when the request may proceed or must fail. Undefined if it may proceed now. */
+  readonly wait: Reply<void> | undefined;
+}
+
+export class Throttle {
+  readonly #clock: Clock;
+  readonly #log: Log;
+  readonly #counts = { delayed: 0, rejected: 0, reported: 0, blocked: 0 };
+  #heldRequests = 0;
+  #heldBytes = 0;
+
+  constructor(clock: Clock, log: Log) {
+    this.#clock = clock;
+    this.#log = log;
+  }
+
+  /** Charges the request to its limits, unless it is rejected. */
+  check(limits: readonly ActiveLimit[], request: LimitedRequest): Verdict {
+    const nowMs = this.#clock.monotonicMs();
+    const { bytes, isLogin } = request;
+    const bucketOf = (limit: ActiveLimit): ActiveLimit => (isLogin ? limit.logins : limit);
+    let strictest: ActiveLimit | undefined;
+    let waitMs = 0;
+    for (const limit of limits) {
+      const ms = bucketOf(limit).waitMs(nowMs);
+      if (limit.isEnforced && ms > waitMs) [strictest, waitMs] = [limit, ms];
+    }
+    if (strictest !== undefined && (waitMs > DELAY_MS_MAX || !this.#hasRoom(bytes, 1))) {
+      this.#count("rejected", strictest, request);
+      return { isAdmitted: false, wait: this.#reject(bytes) };
+    }
+    for (const limit of limits) {
+      const bucket = bucketOf(limit);
+      if (!limit.isEnforced && bucket.waitMs(nowMs) > 0) this.#count("reported", limit, request);
+      else bucket.takeRequest(nowMs);
+      bucket.takeBytes(nowMs, bytes);
+    }
+    if (strictest === undefined) return { isAdmitted: true, wait: undefined };
+    this.#count("delayed", strictest, request);
+    return { isAdmitted: true, wait: this.#hold(waitMs, bytes, (reply) => reply.resolve()) };
+  }
+
+  rejectBlocked(bytes: number): Reply<void> {
+    this.#counts.blocked++;
+    return this.#reject(bytes);
+  }
+
+  metrics(): MetricFamily[] {
+    return [
+      counter(
+        "kvorum_throttled_requests_total",
+        "Requests that a limit delayed, rejected or only reported, and requests of blocked clients.",
+        Object.entries(this.#counts).map(([outcome, count]) => [labels({ outcome }), count]),
+      ),
+      gauge(
+        "kvorum_throttled_requests_waiting",
+        "Requests that a limit or a block is delaying now.",
+        this.#heldRequests,
+      ),
+    ];
+  }
+
+  /** Rejections get half of the room, so that a flood of them cannot turn other clients' delays into errors. */
+  #reject(bytes: number): Reply<void> {
+    if (!this.#hasRoom(bytes, 0.5)) return Reply.rejected(TOO_MANY_REQUESTS);
+    return this.#hold(DELAY_MS_MAX, bytes, (reply) => reply.reject(TOO_MANY_REQUESTS));
+  }
+
+  #hasRoom(bytes: number, share: number): boolean {
+    const hasBytes = this.#heldBytes + bytes <= HELD_BYTES_MAX * share;
+    return hasBytes && this.#heldRequests < HELD_REQUESTS_MAX * share;
+  }
+
+  #hold(delayMs: number, bytes: number, settle: (reply: Reply<void>) => void): Reply<void> {
+    const reply = new Reply<void>();
+    this.#heldRequests++;
+    this.#heldBytes += bytes;
+    this.#clock.setTimer(Math.ceil(delayMs), () => {
+      this.#heldRequests--;
+      this.#heldBytes -= bytes;
+      settle(reply);
+    });
+    return reply;
+  }
+
+  #count(outcome: Outcome, active: ActiveLimit, { user, address }: LimitedRequest): void {
+    this.#counts[outcome]++;
+    active[outcome]++;
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs - active.lastLoggedMs < LOG_INTERVAL_MS) return;
+    active.lastLoggedMs = nowMs;
+    const { target } = active.limit;
+    const limit = target.user === "" ? `prefix ${quoteBytes(target.prefix)}` : `user ${user}`;
+    this.#log.warn("requests exceed a limit", { limit, outcome, user, remote: address });
+  }
+}

@@ -1,0 +1,102 @@
+/** What the member knows about one client connection. */
+import { type ClientFilter, ConnectionInfo, WatchedRange } from "@kvorum/proto";
+import { NAME_BYTES_MAX, type RequestRange } from "./request-ranges.ts";
+import { clientName } from "./usage-window.ts";
+
+const PORT = /:\d+$/;
+const LISTED_WATCHES_MAX = 10;
+
+export type Protocol = "grpc" | "json" | "v2";
+
+/** The transport's view of a connection. */
+export interface Connection {
+  readonly id?: number;
+  /** `host:port`, or an arbitrary string if the address is unknown. */
+  readonly address: string;
+  readonly certificateName: string | undefined;
+  /** Drops the connection, which cancels its calls. */
+  close?(): void;
+  /** Calls the listener once the connection has closed, or immediately if it already has. */
+  onClose?(listener: () => void): void;
+}
+
+/** The open watchers of one stream. */
+export interface WatcherSet {
+  readonly user: string;
+  readonly watchers: ReadonlyMap<number, { readonly ranges: readonly RequestRange[] }>;
+}
+
+/** The IP address in `host:port`; empty if unknown. */
+export function getHost(address: string): string {
+  return PORT.test(address) ? address.replace(PORT, "").replace(/^\[(.*)\]$/, "$1") : "";
+}
+
+export class TrackedConnection {
+  readonly transport: Connection;
+  readonly host: string;
+  readonly watchStreams: Set<WatcherSet> = new Set();
+  /** The calls that can outlast later requests by other users, as on a proxy's connection. */
+  readonly longCalls: Set<{ readonly user: string }> = new Set();
+  protocol: Protocol = "grpc";
+  /** The user of the latest request that had one. */
+  user = "";
+  /** The latest valid token and its user, which saves hashing the token for each request. */
+  token: string | undefined = undefined;
+  tokenUser = "";
+  hasLoggedIn = false;
+  /** The time of a root login, which is not counted if it only served to run an administrative command. */
+  loginMs = 0;
+  openCalls = 0;
+  requests = 0;
+  bytes = 0;
+  lastRequestMs: number;
+  readonly #openedMs: number;
+  #namedUser = "";
+  #name: string;
+
+  constructor(transport: Connection, nowMs: number) {
+    this.transport = transport;
+    this.host = getHost(transport.address);
+    this.#openedMs = nowMs;
+    this.lastRequestMs = nowMs;
+    this.#name = clientName("", this.host);
+  }
+
+  /** The `clientName` of a user on this connection. */
+  nameOf(user: string): string {
+    if (user !== this.#namedUser) {
+      this.#namedUser = user;
+      this.#name = clientName(user, this.host);
+    }
+    return this.#name;
+  }
+
+  matches({ connection, address, user }: ClientFilter): boolean {
+    if (connection !== 0 && connection !== this.transport.id) return false;
+    if (!["", this.host, this.transport.address].includes(address)) return false;
+    if (user === "" || user === this.user) return true;
+    return [...this.longCalls].some((call) => call.user === user);
+  }
+
+  /** `mayRead` selects the watched ranges to show. */
+  describe(nowMs: number, mayRead: (range: RequestRange) => boolean): ConnectionInfo {
+    const { id = 0, address } = this.transport;
+    const { user, protocol, openCalls, requests, bytes } = this;
+    const info = ConnectionInfo.create({ id, address, user, protocol, openCalls, requests, bytes });
+    const watched: RequestRange[] = [];
+    for (const { watchers } of this.watchStreams) {
+      info.watchers += watchers.size;
+      for (const { ranges } of watchers.values()) {
+        if (watched.length >= LISTED_WATCHES_MAX) break;
+        watched.push(...ranges);
+      }
+    }
+    info.watches = watched.filter(mayRead).map(({ key, rangeEnd = new Uint8Array() }) => {
+      const cut = (name: Uint8Array): Uint8Array => name.subarray(0, NAME_BYTES_MAX);
+      return WatchedRange.create({ key: cut(key), rangeEnd: cut(rangeEnd) });
+    });
+    info.ageMs = Math.round(nowMs - this.#openedMs);
+    info.idleMs = Math.round(nowMs - this.lastRequestMs);
+    return info;
+  }
+}
