@@ -167,7 +167,7 @@ export class RequestMeter {
     const { connection } = this;
     connection.openCalls--;
     if (connection.longCalls.size > 0) connection.longCalls.delete(this);
-    if (this.#kind === undefined) this.admit("health", NO_RANGES, 0);
+    if (this.#kind === undefined) void this.admit("health", NO_RANGES, 0);
     if (this.#prepaid === undefined) return;
     for (const [limit, bytes] of this.#prepaid) {
       limit.takeBytes(this.#control.clock.monotonicMs(), -bytes);
