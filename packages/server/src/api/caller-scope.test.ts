@@ -11,5 +11,9 @@ function createCall(metadata: Readonly<Record<string, string>>): Call {
 test("a certificate identifies its client, but not the clients behind a gateway", () => {
   assert.equal(getCredentials(createCall({})).certificateName, "ann");
   const viaGateway = createCall({ "grpcgateway-accept": "application/json" });
-  assert.deepEqual(getCredentials(viaGateway), { token: undefined, certificateName: undefined });
+  assert.deepEqual(getCredentials(viaGateway), {
+    token: undefined,
+    certificateName: undefined,
+    meter: undefined,
+  });
 });

@@ -149,8 +149,9 @@ function isSet(value: unknown): boolean {
 
 function formatField(field: FieldInfo, value: unknown, lengthMax: number): string {
   const { enumType, messageType, name } = field;
-  if (messageType !== undefined)
+  if (messageType !== undefined) {
     return `${name}:{${formatRequest(messageType, value, lengthMax - name.length)}}`;
+  }
   if (value instanceof Uint8Array) {
     if (name === "value") return `value_size:${value.length}`;
     const shown = value.subarray(0, lengthMax);

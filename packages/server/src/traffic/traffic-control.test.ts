@@ -170,8 +170,9 @@ test("over a limit, requests are delayed and then rejected, except exempt ones",
     { target: forPrefix("/leases/"), mode: Mode.EXEMPT },
   );
   const results = Array.from({ length: 8 }, () => send("app", "write", key("/a")));
-  for (const kind of ["renewal", "health"] as const)
+  for (const kind of ["renewal", "health"] as const) {
     assert.equal(send("app", kind).outcome, "served");
+  }
   assert.equal(send("app", "write", key("/leases/a")).outcome, "served");
   assert.equal(send("other", "write", key("/a")).outcome, "served");
   results.push(send("app", "write", key("/leases/a"), key("/a")), send("app", "grant"));
@@ -242,8 +243,9 @@ test("kill spares the caller, and its block expires and never locks the operator
   assert.throws(() => kill({ connection: 9 }), /connection of this request/);
   assert.equal(kill({ address: "10.0.0.1" }, { blockMs: 2000 }).count, 1);
   assert.deepEqual(closed, [2]);
-  for (const kind of ["renewal", "admin"] as const)
+  for (const kind of ["renewal", "admin"] as const) {
     assert.equal(send("app", kind).outcome, "waiting");
+  }
   assert.equal(send("app", "health").outcome, "served");
   assert.equal(send("root", "admin").outcome, "served");
   const operator = connect(3);
