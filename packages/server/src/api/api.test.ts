@@ -457,7 +457,10 @@ test("a call runs with the verified credentials from its metadata", async () => 
     }
   });
   const names = ["a", "b", "c", undefined];
-  const expected = names.flatMap((token) => [{ token, certificateName: undefined }, "recognized"]);
+  const expected = names.flatMap((token) => [
+    { token, certificateName: undefined, meter: undefined },
+    "recognized",
+  ]);
   assert.deepEqual(requested, expected);
 });
 
