@@ -5,8 +5,8 @@ import { UsageRow, UsageTable } from "./usage-table.ts";
 const PERIOD_MS = 1000;
 const WINDOW_MS = 4000;
 /** Naming a key costs more than all other counting, so small amounts are sampled beyond this many in a period. */
-const EXACT_RECORDS_MAX = 1000;
-const SAMPLE_WEIGHT = 32;
+const EXACT_RECORDS_MAX = 500;
+const SAMPLE_WEIGHT = 128;
 const SMALL_BYTES_MAX = 8192;
 const SMALL_MS_MAX = 0.25;
 /** A transaction is represented by this many of its ranges. */
@@ -69,7 +69,14 @@ export class UsageWindow {
   addToKeys(ranges: readonly RequestRange[], requests: number, bytes: number, ms: number): void {
     if (ranges.length === 0) return;
     const weight = bytes > SMALL_BYTES_MAX || ms > SMALL_MS_MAX ? 1 : this.#sample();
-    if (weight === 0) return;
+    if (weight > 0) this.#addSample(ranges, { requests, bytes, ms }, weight);
+  }
+
+  #addSample(
+    ranges: readonly RequestRange[],
+    { requests, bytes, ms }: Pick<UsageRow, "requests" | "bytes" | "ms">,
+    weight: number,
+  ): void {
     const { prefixes, keys } = this.#current.tables;
     const count = Math.min(ranges.length, RANGES_MAX);
     const counted: UsageRow[] = [];
