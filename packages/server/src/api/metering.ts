@@ -15,12 +15,18 @@ import type {
   ResponseSink,
 } from "../rpc/service.ts";
 import { RpcError, StatusCode } from "../rpc/status.ts";
+import type { RequestKind, RequestMeter } from "../traffic/request-meter.ts";
 import type { TrafficControl } from "../traffic/traffic-control.ts";
 import { getCredentials, getMeter } from "./caller-scope.ts";
 import { type Classifier, getClassifier } from "./request-kinds.ts";
 import { ResponseHeaders } from "./response-headers.ts";
 
 const CANCELED = new RpcError(StatusCode.Canceled, "context canceled");
+
+/** A request for one key costs too little to repay reading the clock. */
+function isSimple(meter: RequestMeter): boolean {
+  return meter.ranges.length === 1 && !meter.hasLaterWork;
+}
 
 export class Metering {
   readonly #member: MemberInterface;
@@ -55,8 +61,11 @@ export class Metering {
       const { handler } = registration;
       return {
         ...registration,
-        handler: (request: unknown, call: Call) =>
-          this.#serve(this.#admit(classifier, request, call), call, () => handler(request, call)),
+        handler: (request: unknown, call: Call) => {
+          const wait = this.#admit(classifier, request, call);
+          if (wait === undefined && isSimple(getMeter(call)!)) return handler(request, call);
+          return this.#serve(wait, call, () => handler(request, call));
+        },
       };
     }
     const { handler } = registration;
@@ -102,9 +111,19 @@ export class Metering {
     if (kind === "login") {
       return meter.admitLogin((request as AuthenticateRequest).name, requestBytes);
     }
-    const admit = (): Reply<void> | undefined =>
-      meter.admit(kind, classifier.ranges(request), requestBytes);
-    if (meter.user !== "" || !this.#member.isAuthEnabled) return admit();
+    const ranges = classifier.ranges(request);
+    if (meter.user !== "" || !this.#member.isAuthEnabled) {
+      return meter.admit(kind, ranges, requestBytes);
+    }
+    return this.#admitUnknown(call, kind, () => meter.admit(kind, ranges, requestBytes));
+  }
+
+  #admitUnknown(
+    call: Call,
+    kind: RequestKind,
+    admit: () => Reply<void> | undefined,
+  ): AsyncResult<void> | undefined {
+    const meter = getMeter(call)!;
     const credentials = getCredentials(call);
     if (meter.identify(credentials) || kind === "health" || kind === "renewal") return admit();
     // The token may be newer than this member's state. Without waiting, a fresh token would evade its user's limit.
@@ -128,10 +147,9 @@ export class Metering {
     });
   }
 
-  /** Times the synchronous part of a handler, unless the request is too simple to repay reading the clock. */
+  /** Times the synchronous part of a handler. */
   #time<T>(call: Call, handle: () => T): T {
     const meter = getMeter(call)!;
-    if (meter.ranges.length === 1 && !meter.hasLaterWork) return handle();
     const { clock } = this.#control;
     const startMs = clock.monotonicMs();
     try {

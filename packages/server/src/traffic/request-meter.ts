@@ -98,7 +98,7 @@ export class RequestMeter {
       if (limits.length > 0) wait = this.#check(limits, bytes);
       if (wait === undefined && (kind === "write" || kind === "grant")) ms += PROPOSAL_MS;
     }
-    const row = usage.client(connection.nameOf(user));
+    const row = connection.rowOf(user, usage);
     row.requests++;
     row.bytes += bytes;
     row.ms += ms;
@@ -130,7 +130,7 @@ export class RequestMeter {
   sent(bytes: number): void {
     const { connection, ranges, user } = this;
     const { usage, limiter, clock } = this.#control;
-    const row = usage.client(connection.nameOf(user));
+    const row = connection.rowOf(user, usage);
     row.bytes += bytes;
     row.ms += bytes * BYTE_MS;
     usage.addToKeys(ranges, 0, bytes, bytes * BYTE_MS);
@@ -146,7 +146,7 @@ export class RequestMeter {
   /** Counts work that was timed. */
   worked(ms: number): void {
     const { usage } = this.#control;
-    usage.client(this.connection.nameOf(this.user)).ms += ms;
+    this.connection.rowOf(this.user, usage).ms += ms;
     usage.addToKeys(this.ranges, 0, 0, ms);
   }
 
@@ -185,7 +185,7 @@ export class RequestMeter {
     const { connection } = this;
     if (kind === "health") return;
     if (!isExempt) {
-      this.#control.usage.client(connection.nameOf(connection.user)).ms += connection.loginMs;
+      connection.rowOf(connection.user, this.#control.usage).ms += connection.loginMs;
     }
     connection.loginMs = 0;
   }

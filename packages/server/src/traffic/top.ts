@@ -10,7 +10,7 @@ import {
 } from "./request-ranges.ts";
 import type { TrafficControl } from "./traffic-control.ts";
 import { COLUMNS, UsageRow, type UsageTable } from "./usage-table.ts";
-import { splitClientName, type UsageTables } from "./usage-window.ts";
+import { clientName, splitClientName, type UsageTables } from "./usage-window.ts";
 
 const ROWS_DEFAULT = 20;
 const ROWS_MAX = 1000;
@@ -83,7 +83,7 @@ function addWatchers({ connections }: TrafficControl, tables: UsageTables): void
   let position = 0;
   for (const { connection, stream } of streams) {
     if (stream.watchers.size === 0) continue;
-    add(tables.clients, connection.nameOf(stream.user), stream.watchers.size);
+    add(tables.clients, clientName(stream.user, connection.host), stream.watchers.size);
     for (const { ranges } of stream.watchers.values()) {
       if (position++ % stride !== 0) continue;
       const range = ranges[0]!;

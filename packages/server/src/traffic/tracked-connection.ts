@@ -1,7 +1,8 @@
 /** What the member knows about one client connection. */
 import { type ClientFilter, ConnectionInfo, WatchedRange } from "@kvorum/proto";
 import { NAME_BYTES_MAX, type RequestRange } from "./request-ranges.ts";
-import { clientName } from "./usage-window.ts";
+import type { UsageRow } from "./usage-table.ts";
+import { clientName, type UsageWindow } from "./usage-window.ts";
 
 const PORT = /:\d+$/;
 const LISTED_WATCHES_MAX = 10;
@@ -51,24 +52,23 @@ export class TrackedConnection {
   bytes = 0;
   lastRequestMs: number;
   readonly #openedMs: number;
-  #namedUser = "";
-  #name: string;
+  #rowUser = "";
+  #row: UsageRow | undefined = undefined;
 
   constructor(transport: Connection, nowMs: number) {
     this.transport = transport;
     this.host = getHost(transport.address);
     this.#openedMs = nowMs;
     this.lastRequestMs = nowMs;
-    this.#name = clientName("", this.host);
   }
 
-  /** The `clientName` of a user on this connection. */
-  nameOf(user: string): string {
-    if (user !== this.#namedUser) {
-      this.#namedUser = user;
-      this.#name = clientName(user, this.host);
+  /** The current row of a user on this connection. */
+  rowOf(user: string, usage: UsageWindow): UsageRow {
+    if (this.#row?.isCurrent !== true || user !== this.#rowUser) {
+      this.#rowUser = user;
+      this.#row = usage.client(clientName(user, this.host));
     }
-    return this.#name;
+    return this.#row;
   }
 
   matches({ connection, address, user }: ClientFilter): boolean {

@@ -97,7 +97,7 @@ export class TrafficControl {
     transport.onClose?.(() => {
       this.connections.delete(transport);
       const { loginMs, user } = connection;
-      if (loginMs > 0) this.usage.client(connection.nameOf(user)).ms += loginMs;
+      if (loginMs > 0) connection.rowOf(user, this.usage).ms += loginMs;
     });
     return connection;
   }

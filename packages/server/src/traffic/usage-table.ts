@@ -11,6 +11,8 @@ export class UsageRow {
   watchers = 0;
   leases = 0;
   throttled = 0;
+  /** False once the row was dropped or its period has ended, so that a cached reference must be looked up again. */
+  isCurrent = true;
 
   add(other: UsageRow): void {
     this.requests += other.requests;
@@ -46,6 +48,7 @@ export class UsageTable {
     for (const row of this.rows.values()) sum.add(row);
     for (const [name, row] of this.rows) {
       if (COLUMNS.some((column) => row[column] * SHARE_DIVISOR > sum[column])) continue;
+      row.isCurrent = false;
       this.dropped.add(row);
       this.rows.delete(name);
     }

@@ -56,7 +56,10 @@ export class UsageWindow {
   }
 
   tick(nowMs: number): void {
-    if (nowMs - this.#current.startMs >= PERIOD_MS) this.#startPeriod(nowMs);
+    if (nowMs - this.#current.startMs >= PERIOD_MS) {
+      for (const row of this.#current.tables.clients.rows.values()) row.isCurrent = false;
+      this.#startPeriod(nowMs);
+    }
     while (nowMs - (this.#periods[1]?.startMs ?? nowMs) >= WINDOW_MS) this.#periods.shift();
   }
 
