@@ -1,5 +1,6 @@
 /** Derives the outcome of an audit record from the status of a request. */
 import { EtcdError, EtcdErrors, findEtcdStatus, GrpcCode } from "@kvorum/proto";
+import { CERTIFICATE_IGNORED } from "../json-gateway/http-status.ts";
 import { toError } from "../lib/error-code.ts";
 import type { Action } from "./actions.ts";
 import type { Outcome } from "./record.ts";
@@ -21,6 +22,7 @@ const DENIALS: ReadonlySet<string> = new Set(
     EtcdErrors.authFailed,
     EtcdErrors.authNoPasswordUser,
     EtcdErrors.authOldRevision,
+    CERTIFICATE_IGNORED,
   ].map(({ message }) => message),
 );
 

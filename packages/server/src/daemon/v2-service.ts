@@ -1,8 +1,10 @@
 /** Connects the etcd v2 API (`--enable-v2`) to the member. */
 import { REQUEST_OVERHEAD_BYTES } from "../api/api.ts";
+import type { Audit } from "../audit/audit.ts";
 import type { Config } from "../config/config.ts";
 import type { Env } from "../env/env.ts";
 import { readProcessUsage } from "../env/process-usage.ts";
+import { clientSlicer } from "../member/client-slicer.ts";
 import type { Member } from "../member/member.ts";
 import { MemberApi } from "../member/member-api.ts";
 import type { RpcError } from "../rpc/status.ts";
@@ -30,19 +32,20 @@ export interface V2ServiceOptions {
   readonly config: Config;
   readonly env: Env;
   readonly limits: ResourceLimits;
+  readonly audit?: Audit | undefined;
   readonly peerTraffic: () => readonly PeerStatistics[];
   readonly errorToStatus: (error: unknown) => RpcError;
 }
 
 export function createV2Service(member: Member, options: V2ServiceOptions): V2Http {
-  const { config, env, errorToStatus } = options;
+  const { config, env, errorToStatus, audit } = options;
   const api = MemberApi.forClients(member);
   const authenticator = new BasicAuthenticator(env.random);
   const counts = new StoreCounts();
   const sequenceNumbers = new SequenceNumbers();
   const keys = createKeysRoute({
-    getTree: (caller) => new KeyTree(caller, env.clock, sequenceNumbers),
-    wait: (caller, request) => waitForEvents(caller, env.clock, request),
+    getTree: (caller, slicer) => new KeyTree(caller, env.clock, sequenceNumbers, slicer),
+    wait: (caller, request, slicer) => waitForEvents(caller, env.clock, request, slicer),
     raftIndex: () => member.core.driver.basicStatus().commit,
     counts,
   });
@@ -53,7 +56,9 @@ export function createV2Service(member: Member, options: V2ServiceOptions): V2Ht
   });
   const service: V2Http = new V2Http({
     member: api,
-    authenticate: (authorization, client) => authenticator.authenticate(api, authorization, client),
+    authenticate: (...request) => authenticator.authenticate(api, ...request),
+    slicerFor: (client, credentials) => clientSlicer(member, client, credentials),
+    audit: audit && ((client) => audit.observeV2(client)),
     routes: new Map([
       ["/v2/keys", keys],
       [MEMBERS_PATH, membersRoute],

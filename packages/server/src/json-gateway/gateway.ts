@@ -5,11 +5,13 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { Auth } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
+import { runSliced, type Slicer, UNSLICED } from "../lib/sliced-text.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { getClient } from "../rpc/client.ts";
 import { sendResponse } from "../rpc/http1-response.ts";
 import type {
   BidiRegistration,
+  Call,
   Interceptor,
   MethodRegistration,
   ServerStreamRegistration,
@@ -18,7 +20,7 @@ import type {
 import type { ReadAdmission } from "../rpc/read-admission.ts";
 import { RpcError, StatusCode } from "../rpc/status.ts";
 import { HttpCall } from "./http-call.ts";
-import { errorBody, toHttpStatus } from "./http-status.ts";
+import { CERTIFICATE_IGNORED, errorBody, toHttpStatus } from "./http-status.ts";
 import { readRequest } from "./json-request.ts";
 import { JSON_TYPE, JsonSink } from "./json-sink.ts";
 import { JsonSplitter } from "./json-splitter.ts";
@@ -29,6 +31,7 @@ const NOT_FOUND = 5;
 const INVALID_ARGUMENT = 3;
 /** JSON is larger than the equivalent gRPC message because of base64 and field names. */
 const JSON_SIZE_FACTOR = 2;
+const INLINE_BYTES_MAX = 8 * 1024;
 
 export interface GatewayOptions {
   readonly methods: readonly MethodRegistration[];
@@ -38,22 +41,20 @@ export interface GatewayOptions {
   readonly stopStatus: RpcError;
   readonly clock: Clock;
   readonly reads?: ReadAdmission;
+  /** Schedules parsing and encoding, and charges them to the client. */
+  readonly slicerFor?: (call: Call) => Slicer;
   /** Maximum request size, measured as the equivalent gRPC message. */
   readonly receiveBytesMax: number;
   /** Reports whether gRPC clients are currently authenticated by client certificate. */
   readonly usesCertificates: () => boolean;
 }
 
-const CERTIFICATE_IGNORED = new RpcError(
-  INVALID_ARGUMENT,
-  "CommonName of client sending a request against gateway will be ignored and not used as expected",
-);
-
 interface Exchange {
   readonly request: IncomingMessage;
   readonly call: HttpCall;
   readonly sink: JsonSink;
   readonly method: AnyMethod;
+  readonly getSlicer: () => Slicer;
 }
 
 export class Gateway {
@@ -81,9 +82,6 @@ export class Gateway {
       const status = new RpcError(StatusCode.Unimplemented, "Method Not Allowed");
       return rejectRequest(request, response, status);
     }
-    if (this.#options.usesCertificates() && reliesOnCertificate(request, method)) {
-      return rejectRequest(request, response, CERTIFICATE_IGNORED);
-    }
     this.#run(registration, this.#open(registration, method, request, response));
   }
 
@@ -103,12 +101,15 @@ export class Gateway {
       if (registration.kind === "unary") sink.reject(status);
       else sink.end(status);
     };
+    const getSlicer = (): Slicer => this.#options.slicerFor?.(call) ?? UNSLICED;
     const sink: JsonSink = new JsonSink(response, method, {
       clock,
+      getSlicer,
+      onError: (error) => void this.#options.errorToStatus(error),
       onMessage: (bytes) => call.sending(bytes),
       onEnd: (status) => call.markEnded(status),
     });
-    const call = new HttpCall({
+    const call: HttpCall = new HttpCall({
       registration,
       request,
       clock,
@@ -122,13 +123,17 @@ export class Gateway {
       this.#calls.delete(call);
       call.responseClosed();
     });
-    return { request, call, sink, method };
+    return { request, call, sink, method, getSlicer };
   }
 
   #run(registration: MethodRegistration, exchange: Exchange): void {
     const { call, request, sink } = exchange;
     const work = async (): Promise<void> => {
       call.intercept();
+      if (this.#options.usesCertificates() && reliesOnCertificate(request, exchange.method)) {
+        request.resume();
+        return sink.reject(CERTIFICATE_IGNORED);
+      }
       if (registration.kind === "unary") await this.#serveUnary(registration, exchange);
       else if (registration.kind === "bidi") await this.#serveBidi(registration, exchange);
       else await this.#serveStream(registration, exchange);
@@ -137,6 +142,7 @@ export class Gateway {
       // The client disconnected before it finished sending the request.
       if (error === request.errored) call.onCanceled();
       if (!call.isOpen) return;
+      request.resume();
       const status = this.#toStatus(error);
       if (registration.kind === "unary") sink.reject(status);
       else sink.end(status);
@@ -146,6 +152,7 @@ export class Gateway {
   async #serveUnary({ handler, complete, method }: UnaryRegistration, exchange: Exchange) {
     const { call, sink } = exchange;
     const request = await this.#readOne(exchange);
+    if (!call.isOpen) return;
     call.exchange = { request, response: undefined, responseBytes: 0 };
     const response = await handler(request, call);
     const encoded = method.responseType.encode(
@@ -153,6 +160,8 @@ export class Gateway {
     );
     call.exchange = { request, response, responseBytes: encoded.length };
     if (call.isOpen) sink.respond(encoded);
+    // The call lives until the client has read the response.
+    call.exchange = undefined;
   }
 
   async #serveStream({ handler }: ServerStreamRegistration, exchange: Exchange): Promise<void> {
@@ -161,30 +170,36 @@ export class Gateway {
   }
 
   async #serveBidi({ handler }: BidiRegistration, exchange: Exchange): Promise<void> {
-    const { call, sink, method } = exchange;
+    const { call, sink } = exchange;
     const receiver = handler(call, sink);
     for await (const json of this.#readMessages(exchange)) {
+      const request = await parse(json, exchange);
       if (!call.isOpen) return;
-      await receiver.onMessage(parse(method, json, call));
+      await receiver.onMessage(request);
     }
     if (call.isOpen) receiver.onEnd();
   }
 
   /** Reads the single message of a body. An empty body is an empty message. */
   async #readOne(exchange: Exchange): Promise<unknown> {
-    const messages: Buffer[] = [];
-    for await (const json of this.#readMessages(exchange)) messages.push(json);
-    // etcd silently ignores extra messages; this gateway rejects them.
-    if (messages.length > 1) {
-      throw new ValueError("the method accepts one message, but the request body contains more");
+    let message: Buffer | undefined;
+    for await (const json of this.#readMessages(exchange)) {
+      // etcd silently ignores extra messages; this gateway rejects them.
+      if (message !== undefined) {
+        throw new ValueError("the method accepts one message, but the request body contains more");
+      }
+      message = json;
     }
-    return parse(exchange.method, messages[0] ?? Buffer.from("{}"), exchange.call);
+    return parse(message ?? Buffer.from("{}"), exchange);
   }
 
   /** Yields each message in the body, then any trailing bytes other than whitespace. */
-  async *#readMessages({ request }: Exchange): AsyncGenerator<Buffer> {
+  async *#readMessages({ request, getSlicer }: Exchange): AsyncGenerator<Buffer> {
     const splitter = new JsonSplitter();
-    for await (const chunk of request) {
+    let slicer: Slicer | undefined;
+    for await (const chunk of request.iterator({ destroyOnReturn: false })) {
+      // One turn can deliver many chunks.
+      if (splitter.pendingBytes > 0) await (slicer ??= getSlicer()).pause();
       yield* splitter.push(chunk as Buffer);
       if (splitter.pendingBytes > JSON_SIZE_FACTOR * this.#options.receiveBytesMax) {
         throw new RpcError(StatusCode.ResourceExhausted, "http: request body too large");
@@ -210,8 +225,10 @@ function reliesOnCertificate({ socket, headers }: IncomingMessage, method: AnyMe
 }
 
 /** Parses a request message and passes it to the call's `onRequest` hook. */
-function parse(method: AnyMethod, json: Buffer, call: HttpCall): unknown {
-  const request = readRequest(method.requestType, json);
+async function parse(json: Buffer, { method, call, getSlicer }: Exchange): Promise<unknown> {
+  // A small request, such as a lease renewal, must not queue behind long work.
+  const slicer = json.length <= INLINE_BYTES_MAX ? UNSLICED : getSlicer();
+  const request = await runSliced(readRequest(method.requestType, json, slicer), slicer);
   call.onRequest?.(request);
   return request;
 }

@@ -1,4 +1,5 @@
-import type { RpcError } from "../rpc/status.ts";
+import { GrpcCode } from "@kvorum/proto";
+import { RpcError } from "../rpc/status.ts";
 
 /** HTTP status by gRPC code, as in grpc-gateway. */
 const HTTP_STATUS: readonly number[] = [
@@ -12,3 +13,8 @@ export function toHttpStatus({ code }: RpcError): number {
 export function errorBody({ code, message }: RpcError): { code: number; message: string } {
   return { code, message };
 }
+
+export const CERTIFICATE_IGNORED: RpcError = new RpcError(
+  GrpcCode.InvalidArgument,
+  "CommonName of client sending a request against gateway will be ignored and not used as expected",
+);

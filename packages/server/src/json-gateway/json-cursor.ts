@@ -90,17 +90,6 @@ export class JsonCursor {
     return offset;
   }
 
-  /** Skips a value. Strings inside it are still validated. */
-  skip(): void {
-    let depth = 0;
-    do {
-      const token = this.next();
-      if (token.kind === "string") this.decodeString(token);
-      else if (token.kind === "{" || token.kind === "[") depth++;
-      else if (token.kind === "}" || token.kind === "]") depth--;
-    } while (depth > 0);
-  }
-
   decodeString(token: Token): string {
     const bytes = this.#bytes.subarray(token.start + 1, token.end - 1);
     if (!isUtf8(bytes)) throw this.syntaxError(token, "invalid UTF-8 in string");
@@ -127,11 +116,17 @@ export class JsonCursor {
 
   /** Lines and columns are 1-based and relative to the first character of the value. */
   #position({ start }: Token): string {
-    const before = this.#bytes.subarray(this.#start, start);
-    let line = 1;
-    for (const byte of before) if (byte === LINE_FEED) line++;
-    const linePrefix = before.subarray(before.lastIndexOf(LINE_FEED) + 1).toString();
-    const column = Array.from(linePrefix).length + 1;
+    let [line, column] = [1, 1];
+    for (let offset = this.#start; offset < start; offset++) {
+      const byte = this.#bytes[offset]!;
+      if (byte === LINE_FEED) {
+        line++;
+        column = 1;
+      } else if ((byte & 0xc0) !== 0x80) {
+        // Only the first byte of a UTF-8 sequence starts a character.
+        column++;
+      }
+    }
     return `(line ${line}:${column})`;
   }
 }

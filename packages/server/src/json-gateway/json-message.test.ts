@@ -7,11 +7,17 @@ import {
   PutRequest,
   RangeResponse,
   TxnRequest,
+  TxnResponse,
+  LeaseTimeToLiveResponse,
+  WatchResponse,
 } from "@kvorum/proto";
 import fc from "fast-check";
+import { WrappedMessage } from "../lib/long-message.ts";
+import { runToEnd, UNMETERED } from "../lib/steps.ts";
 import { toJson } from "./json-message.ts";
 import { readRequest } from "./json-request.ts";
 import { JsonSplitter } from "./json-splitter.ts";
+import { wireToJson } from "./wire-to-json.ts";
 
 /** Generates arbitrary messages of the given type, nested up to `depth`. */
 function arbitraryMessage(type: MessageType<unknown>, depth = 3): fc.Arbitrary<unknown> {
@@ -65,12 +71,35 @@ for (const type of [PutRequest, TxnRequest, RangeResponse, AlarmRequest, Interna
     fc.assert(
       fc.property(arbitraryMessage(anyType), (message) => {
         const json = Buffer.from(JSON.stringify(toJson(anyType, message)));
-        assert.deepEqual(anyType.encode(readRequest(anyType, json)), anyType.encode(message));
+        assert.deepEqual(
+          anyType.encode(runToEnd(readRequest(anyType, json, UNMETERED))),
+          anyType.encode(message),
+        );
       }),
       { numRuns: 200 },
     );
   });
 }
+
+for (const type of [RangeResponse, TxnResponse, WatchResponse, LeaseTimeToLiveResponse]) {
+  const anyType = type as MessageType<unknown>;
+  test(`json: a ${type.typeName} converted field by field equals the one converted whole`, () => {
+    const nothing = { length: 0, retainedBytes: 0, take: () => undefined };
+    fc.assert(
+      fc.property(arbitraryMessage(anyType), fc.nat(20), (message, wholeBytesMax) => {
+        const bytes = anyType.encode(message);
+        const chunks = wireToJson(anyType, new WrappedMessage(bytes, nothing), wholeBytesMax);
+        assert.equal([...chunks].join(""), JSON.stringify(toJson(anyType, anyType.decode(bytes))));
+      }),
+    );
+  });
+}
+
+test("json: a long request is parsed in bounded steps", () => {
+  const json = Buffer.from(`{"x":[${"1,".repeat(3000)}1],"compare":[${"{},".repeat(3000)}{}]}`);
+  const steps = [...readRequest(TxnRequest as MessageType<unknown>, json, UNMETERED)];
+  assert.ok(steps.length >= Math.floor((2 * 6000) / 256) - 1, `${steps.length} steps`);
+});
 
 test("json: objects are extracted from a stream regardless of chunk boundaries", () => {
   const object = fc.dictionary(

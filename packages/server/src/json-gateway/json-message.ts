@@ -28,30 +28,6 @@ export function toJson(type: MessageType<unknown>, message: unknown): Fields {
   return json;
 }
 
-/** Yields the serialized form of `toJson` in chunks. A chunk holds at most one flat message, such as a `KeyValue`. */
-export function* jsonChunks(type: MessageType<unknown>, message: unknown): Generator<string> {
-  const schema = getSchema(type);
-  if (schema.every(({ kind }) => kind !== "message")) {
-    yield JSON.stringify(toJson(type, message));
-    return;
-  }
-  let separator = "";
-  yield "{";
-  for (const field of schema) {
-    const value = (message as Fields)[field.localName];
-    if (!shouldEmit(field, value)) continue;
-    yield `${separator}"${field.name}":${field.repeated ? "[" : ""}`;
-    separator = ",";
-    for (const [index, element] of (field.repeated ? (value as unknown[]) : [value]).entries()) {
-      if (index > 0) yield ",";
-      if (field.kind === "message") yield* jsonChunks(field.messageType!, element);
-      else yield JSON.stringify(valueToJson(field, element));
-    }
-    if (field.repeated) yield "]";
-  }
-  yield "}";
-}
-
 function shouldEmit(field: FieldInfo, value: unknown): boolean {
   if (value === undefined) return false;
   if (field.repeated) return (value as readonly unknown[]).length > 0;

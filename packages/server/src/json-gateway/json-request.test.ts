@@ -10,11 +10,12 @@ import {
   TxnRequest,
   WatchCreateRequest,
 } from "@kvorum/proto";
+import { runToEnd, UNMETERED } from "../lib/steps.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { readRequest } from "./json-request.ts";
 
 function read<T>(type: MessageType<T>, json: string | Buffer): T {
-  return readRequest(type as MessageType<unknown>, Buffer.from(json)) as T;
+  return runToEnd(readRequest(type as MessageType<unknown>, Buffer.from(json), UNMETERED)) as T;
 }
 
 function getErrorMessage<T>(type: MessageType<T>, json: string | Buffer): string {

@@ -3,10 +3,11 @@
  * `protojson`. Unknown fields are ignored.
  */
 import { Compare, type FieldInfo, MESSAGE_DEPTH_MAX, type MessageType } from "@kvorum/proto";
+import type { Meter, Steps } from "../lib/steps.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { JsonCursor, type Token } from "./json-cursor.ts";
 import { getSchema } from "./json-message.ts";
-import { checkJson } from "./json-syntax.ts";
+import { checkJson, VALUES_PER_STEP } from "./json-syntax.ts";
 
 type AnyType = MessageType<unknown>;
 
@@ -36,19 +37,23 @@ function toJsonName({ name }: FieldInfo): string {
 }
 
 /** Throws a `ValueError` with the position if the bytes are not valid JSON or do not match the message type. */
-export function readRequest(type: AnyType, json: Buffer): unknown {
-  checkJson(json);
-  return new RequestReader(new JsonCursor(json)).message(type, 0);
+export function* readRequest(type: AnyType, json: Buffer, meter: Meter): Steps<unknown> {
+  meter.count(0, json.length);
+  yield* checkJson(json, meter);
+  return yield* new RequestReader(new JsonCursor(json), meter).message(type, 0);
 }
 
 class RequestReader {
   readonly #json: JsonCursor;
+  readonly #meter: Meter;
+  #values = 0;
 
-  constructor(json: JsonCursor) {
+  constructor(json: JsonCursor, meter: Meter) {
     this.#json = json;
+    this.#meter = meter;
   }
 
-  message(type: AnyType, depth: number): unknown {
+  *message(type: AnyType, depth: number): Steps<unknown> {
     if (depth > MESSAGE_DEPTH_MAX) throw new ValueError("proto: exceeded max recursion depth");
     this.#open("{");
     const fields = getFieldsByName(type);
@@ -56,9 +61,10 @@ class RequestReader {
     const init: Record<string, unknown> = {};
     const setOneofs = new Set<string>();
     for (let name = this.#json.next(); name.kind !== "}"; name = this.#json.next()) {
+      if (this.#endsStep()) yield;
       const field = fields.get(this.#json.decodeString(name));
       if (field === undefined) {
-        this.#json.skip();
+        yield* this.#skip();
         continue;
       }
       if (seen.has(field)) throw this.#tokenError(name, "duplicate field");
@@ -70,11 +76,29 @@ class RequestReader {
       }
       if (field.oneof !== undefined) setOneofs.add(field.oneof);
       const value = field.repeated
-        ? this.#list(type, field, depth)
-        : this.#value(type, field, depth);
+        ? yield* this.#list(type, field, depth)
+        : yield* this.#value(type, field, depth);
       if (value !== undefined) init[field.localName] = value;
     }
     return type.create(init as Partial<unknown>);
+  }
+
+  #endsStep(): boolean {
+    if (++this.#values % VALUES_PER_STEP !== 0) return false;
+    this.#meter.count(VALUES_PER_STEP);
+    return true;
+  }
+
+  /** Skips a value. Strings inside it are still validated. */
+  *#skip(): Steps<void> {
+    let depth = 0;
+    do {
+      const token = this.#json.next();
+      if (token.kind === "string") this.#json.decodeString(token);
+      else if (token.kind === "{" || token.kind === "[") depth++;
+      else if (token.kind === "}" || token.kind === "]") depth--;
+      if (this.#endsStep()) yield;
+    } while (depth > 0);
   }
 
   #tokenError(token: Token, what: string): ValueError {
@@ -95,11 +119,12 @@ class RequestReader {
     return isNull;
   }
 
-  #list(type: AnyType, field: FieldInfo, depth: number): unknown[] {
+  *#list(type: AnyType, field: FieldInfo, depth: number): Steps<unknown[]> {
     const values: unknown[] = [];
     this.#open("[");
     while (this.#json.peek().kind !== "]") {
-      const value = this.#value(type, field, depth);
+      if (this.#endsStep()) yield;
+      const value = yield* this.#value(type, field, depth);
       if (value !== undefined) values.push(value);
     }
     this.#json.next();
@@ -107,8 +132,8 @@ class RequestReader {
   }
 
   /** Returns undefined for a value that is treated as unset. */
-  #value(type: AnyType, field: FieldInfo, depth: number): unknown {
-    if (field.kind === "message") return this.message(field.messageType!, depth + 1);
+  *#value(type: AnyType, field: FieldInfo, depth: number): Steps<unknown> {
+    if (field.kind === "message") return yield* this.message(field.messageType!, depth + 1);
     const token = this.#json.next();
     if (field.kind === "enum" && token.kind === "string" && !STRICT_ENUM_TYPES.has(type)) {
       return getEnumValue(field, this.#json.decodeString(token));

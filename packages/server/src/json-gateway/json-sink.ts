@@ -1,24 +1,26 @@
 import type { ServerResponse } from "node:http";
 import type { Clock } from "../env/env.ts";
-import { toBytes, type LongMessage } from "../lib/long-message.ts";
+import type { LongMessage } from "../lib/long-message.ts";
+import { type Slicer, slicedText, waitForDrain } from "../lib/sliced-text.ts";
 import { sendResponse } from "../rpc/http1-response.ts";
 import { Http1Delivery } from "../rpc/http1-delivery.ts";
 import type { ResponseSink } from "../rpc/service.ts";
 import type { RpcError } from "../rpc/status.ts";
 import { errorBody, toHttpStatus } from "./http-status.ts";
-import { jsonChunks, toJson } from "./json-message.ts";
 import type { AnyMethod } from "./routes.ts";
+import { wireToJson } from "./wire-to-json.ts";
 
 export const JSON_TYPE = { "content-type": "application/json" };
 
-/**
- * Larger messages are serialized incrementally while they are sent. Serializing one at once would block the
- * event loop and fill the heap.
- */
+/** A larger message is serialized in slices while it is sent. */
+const INLINE_BYTES_MAX = 8 * 1024;
+/** A larger unary response has no Content-Length, which would need all of its JSON in memory. */
 const UNCHUNKED_BYTES_MAX = 1024 * 1024;
 
 export interface JsonSinkOptions {
   readonly clock: Pick<Clock, "defer">;
+  readonly getSlicer: () => Slicer;
+  readonly onError: (error: unknown) => void;
   /** Called with the length of each encoded message before it is written. */
   readonly onMessage: (bytes: number) => void;
   /** Called before the response ends. */
@@ -32,30 +34,42 @@ export class JsonSink implements ResponseSink<unknown> {
   readonly #method: AnyMethod;
   readonly #options: JsonSinkOptions;
   #drainListener: (() => void) | undefined = undefined;
+  /** The messages of a stream that are not fully written yet, oldest first. */
+  readonly #queue: (Uint8Array | LongMessage)[] = [];
+  #queuedBytes = 0;
+  /** Set once the call has ended: the text that follows the queued messages. */
+  #lastLine: string | undefined = undefined;
 
   constructor(response: ServerResponse, method: AnyMethod, options: JsonSinkOptions) {
     this.#response = response;
     this.delivery = new Http1Delivery(response, options.clock);
     this.#method = method;
     this.#options = options;
-    response.on("drain", () => this.#drainListener?.());
+    response.on("drain", () => this.#notifyIfWritable());
   }
 
   get bufferedBytes(): number {
-    return this.#response.writableLength;
+    return this.#response.writableLength + this.#queuedBytes;
   }
 
   get isWritable(): boolean {
-    return !this.#response.writableEnded && !this.#response.writableNeedDrain;
+    return !this.#hasEnded && this.#queue.length === 0 && !this.#response.writableNeedDrain;
   }
 
   write(message: unknown): boolean {
-    return this.#writeLine({ result: toJson(this.#method.responseType, message) });
+    return this.writeEncoded(this.#method.responseType.encode(message));
   }
 
   writeEncoded(message: Uint8Array | LongMessage): boolean {
+    if (this.#hasEnded) return false;
     this.#options.onMessage(message.length);
-    return this.write(this.#method.responseType.decode(toBytes(message)));
+    if (!this.#response.headersSent) this.#response.writeHead(200, JSON_TYPE);
+    if (this.#queue.length === 0 && message.length <= INLINE_BYTES_MAX) {
+      return this.delivery.write([...this.#line(message)].join(""));
+    }
+    this.#queuedBytes += message.length;
+    if (this.#queue.push(message) === 1) this.#writeQueue().catch((error) => this.#fail(error));
+    return false;
   }
 
   onDrain(listener: () => void): void {
@@ -63,42 +77,92 @@ export class JsonSink implements ResponseSink<unknown> {
   }
 
   end(status?: RpcError): void {
-    if (this.#response.writableEnded) return;
+    if (this.#hasEnded) return;
+    this.#lastLine =
+      status === undefined ? "" : `${JSON.stringify({ error: errorBody(status) })}\n`;
     this.#options.onEnd(status);
-    if (status !== undefined) {
-      if (!this.#response.headersSent) this.#response.writeHead(toHttpStatus(status), JSON_TYPE);
-      this.#writeLine({ error: errorBody(status) });
+    if (status !== undefined && !this.#response.headersSent) {
+      this.#response.writeHead(toHttpStatus(status), JSON_TYPE);
     }
-    this.#response.end();
+    if (this.#queue.length === 0) this.#endStream();
   }
 
   /** Sends the response to a unary call. `message` is in wire format. */
   respond(message: Uint8Array | LongMessage): void {
-    const { responseType } = this.#method;
-    const decoded = responseType.decode(toBytes(message));
+    if (this.#hasEnded) return;
     this.#options.onMessage(message.length);
-    if (message.length <= UNCHUNKED_BYTES_MAX) {
-      this.#send(200, toJson(responseType, decoded), undefined);
-      return;
-    }
+    const chunks = wireToJson(this.#method.responseType, message);
+    if (message.length <= INLINE_BYTES_MAX) return this.#send(200, [...chunks].join(""), undefined);
+    this.#lastLine = "";
     this.#options.onEnd(undefined);
-    this.#response.writeHead(200, JSON_TYPE);
-    this.delivery.endWith(jsonChunks(responseType, decoded));
+    this.#respondSliced(chunks, message.length).catch((error) => this.#fail(error));
   }
 
   reject(status: RpcError): void {
-    this.#send(toHttpStatus(status), errorBody(status), status);
+    this.#send(toHttpStatus(status), JSON.stringify(errorBody(status)), status);
   }
 
-  #send(httpStatus: number, body: object, status: RpcError | undefined): void {
-    if (this.#response.writableEnded) return;
+  get #hasEnded(): boolean {
+    return this.#lastLine !== undefined;
+  }
+
+  #send(httpStatus: number, body: string, status: RpcError | undefined): void {
+    if (this.#hasEnded) return;
+    this.#lastLine = "";
     this.#options.onEnd(status);
-    sendResponse(this.#response, httpStatus, JSON_TYPE, JSON.stringify(body));
+    sendResponse(this.#response, httpStatus, JSON_TYPE, body);
   }
 
-  #writeLine(line: object): boolean {
-    if (this.#response.writableEnded) return false;
-    if (!this.#response.headersSent) this.#response.writeHead(200, JSON_TYPE);
-    return this.delivery.write(`${JSON.stringify(line)}\n`);
+  async #respondSliced(chunks: Iterable<string>, wireBytes: number): Promise<void> {
+    const slicer = this.#options.getSlicer();
+    if (wireBytes > UNCHUNKED_BYTES_MAX) {
+      this.#response.writeHead(200, JSON_TYPE);
+      await this.#writeSliced(chunks, slicer);
+      this.#response.end();
+      return;
+    }
+    let body = "";
+    for await (const text of slicedText(chunks, slicer)) body += text;
+    sendResponse(this.#response, 200, JSON_TYPE, body);
+  }
+
+  async #writeQueue(): Promise<void> {
+    const slicer = this.#options.getSlicer();
+    for (let message = this.#queue[0]; message !== undefined; message = this.#queue[0]) {
+      await this.#writeSliced(this.#line(message), slicer);
+      if (this.#response.destroyed) return;
+      this.#queue.shift();
+      this.#queuedBytes -= message.length;
+    }
+    if (this.#hasEnded) this.#endStream();
+    else this.#notifyIfWritable();
+  }
+
+  async #writeSliced(chunks: Iterable<string>, slicer: Slicer): Promise<void> {
+    for await (const text of slicedText(chunks, slicer)) {
+      if (!this.delivery.write(text)) await waitForDrain(this.#response);
+      if (this.#response.destroyed) return;
+    }
+  }
+
+  *#line(message: Uint8Array | LongMessage): Generator<string> {
+    yield '{"result":';
+    yield* wireToJson(this.#method.responseType, message);
+    yield "}\n";
+  }
+
+  #endStream(): void {
+    if (this.#lastLine !== "") this.delivery.write(this.#lastLine!);
+    this.#response.end();
+  }
+
+  #notifyIfWritable(): void {
+    if (this.isWritable) this.#drainListener?.();
+  }
+
+  /** Part of the body may have been sent, so only closing the connection can tell the client. */
+  #fail(error: unknown): void {
+    this.#options.onError(error);
+    this.#response.destroy();
   }
 }

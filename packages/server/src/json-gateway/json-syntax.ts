@@ -2,6 +2,7 @@
  * Validates JSON syntax with the error messages of Go's `encoding/json`, which is the first parser that a
  * request goes through in etcd.
  */
+import type { Meter, Steps } from "../lib/steps.ts";
 import { ValueError } from "../lib/value-error.ts";
 
 export const LINE_FEED = 0x0a;
@@ -16,11 +17,14 @@ export const CLOSE_OBJECT = 0x7d;
 const [TAB, CARRIAGE_RETURN, SPACE] = [0x09, 0x0d, 0x20];
 const [ZERO, NINE, MINUS, DOT] = [0x30, 0x39, 0x2d, 0x2e];
 const DEPTH_MAX = 10_000;
+export const VALUES_PER_STEP = 256;
 
 const ESCAPED = new Set(Buffer.from('bfnrt\\/"'));
 const HEX_DIGITS = new Set(Buffer.from("0123456789abcdefABCDEF"));
 /** The characters that are special inside a string: quotes, backslashes and control characters. */
 const STRING_SPECIALS = /[^ !#-[\]-\u00ff]/g;
+/** Skips many valid escapes, with the text between them, in one call. */
+const ESCAPES = /(?:\\(?:["\\/bfnrt]|u[\da-fA-F]{4})[ !#-[\]-\u00ff]{0,64}){1,1024}/y;
 const LITERALS: ReadonlyMap<number, string> = new Map(
   ["true", "false", "null"].map((word) => [word.charCodeAt(0), word]),
 );
@@ -48,8 +52,8 @@ function quoteByte(byte: number): string {
 }
 
 /** Throws `ValueError` unless the bytes are a single JSON value, optionally surrounded by whitespace. */
-export function checkJson(bytes: Buffer): void {
-  new SyntaxChecker(bytes).run();
+export function checkJson(bytes: Buffer, meter: Meter): Steps<void> {
+  return new SyntaxChecker(bytes).run(meter);
 }
 
 /** Tracks nesting on an explicit stack instead of recursing, so that a request cannot overflow the call stack. */
@@ -65,9 +69,14 @@ class SyntaxChecker {
     this.#characters = bytes.toString("latin1");
   }
 
-  run(): void {
-    do this.#value();
-    while (this.#hasNextValue());
+  *run(meter: Meter): Steps<void> {
+    let values = 0;
+    do {
+      this.#value();
+      if (++values % VALUES_PER_STEP !== 0) continue;
+      meter.count(VALUES_PER_STEP);
+      yield;
+    } while (this.#hasNextValue());
     if (this.#peek() !== undefined) throw this.#unexpected("after top-level value");
   }
 
@@ -136,6 +145,8 @@ class SyntaxChecker {
   #string(): void {
     this.#offset++;
     for (;;) {
+      ESCAPES.lastIndex = this.#offset;
+      if (ESCAPES.test(this.#characters)) this.#offset = ESCAPES.lastIndex;
       STRING_SPECIALS.lastIndex = this.#offset;
       this.#offset = STRING_SPECIALS.exec(this.#characters)?.index ?? this.#bytes.length;
       const byte = this.#bytes[this.#offset];

@@ -1,5 +1,6 @@
 /** Every route of the etcd v2 API takes a fully read request and returns a response. */
 import type { ReadMemory } from "../lib/read-memory.ts";
+import type { Slicer } from "../lib/sliced-text.ts";
 import type { Credentials, MemberInterface } from "../member/interfaces.ts";
 
 export interface V2Request {
@@ -13,6 +14,7 @@ export interface V2Request {
   /** The member, with this client's credentials applied. */
   readonly member: MemberInterface;
   readonly memory?: ReadMemory;
+  readonly slicer?: Slicer;
 }
 
 export interface V2Response {

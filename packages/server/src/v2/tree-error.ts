@@ -42,16 +42,14 @@ export class TreeError extends Error {
   readonly subject: string;
   /** The store revision when the request failed; 0 if the store was not queried. */
   readonly index: number;
+  readonly status: number;
 
-  constructor(code: TreeErrorCode, subject: string, index = 0) {
+  constructor(code: TreeErrorCode, subject: string, index = 0, status?: number) {
     super(`${MESSAGES[code]} (${subject})`);
     this.code = code;
     this.subject = subject;
     this.index = index;
-  }
-
-  get status(): number {
-    return STATUSES[this.code] ?? 400;
+    this.status = status ?? STATUSES[code] ?? 400;
   }
 
   toJSON(): object {

@@ -174,6 +174,7 @@ export class ChangeReader {
         }
         last = version;
       }
+      view.slicer.count(versions.length);
       await view.slicer.pause();
     }
     await queue.sort(() => view.slicer.pause());

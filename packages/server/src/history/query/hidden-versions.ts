@@ -58,6 +58,7 @@ async function someKey(
       if (matches(key, keyIndex)) matched++;
     });
     if (matched > 0) return true;
+    slicer.count(SLICE_KEYS);
     await slicer.pause();
   }
   return false;

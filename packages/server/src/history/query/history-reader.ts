@@ -2,6 +2,7 @@
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { StoreReplacedError } from "../../mvcc/replaceable-backend.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
+import type { Slicer } from "../../mvcc/time-slicer.ts";
 import type { Purge } from "../archive/purges.ts";
 import type { KeyInterval } from "../archive/segment-reader.ts";
 import type { TimedRevision } from "../revision-meta/revision-meta-store.ts";
@@ -30,14 +31,16 @@ export interface ResultBatch<T> {
 export class HistoryReader {
   readonly #sources: () => HistorySources;
   readonly #state: StoreState;
+  readonly #slicer: Slicer | undefined;
   /** Cached between batches, because a new view rereads all segment directories. */
   #view: HistoryView | undefined = undefined;
 
   /**
    * Create one per request. It fails with `StoreReplacedError` once the store has been replaced, because the rest of
-   * its result would come from another history.
+   * its result would come from another history. Without a client's `slicer`, it runs as background work.
    */
-  constructor(sources: () => HistorySources) {
+  constructor(sources: () => HistorySources, slicer?: Slicer) {
+    this.#slicer = slicer;
     this.#sources = sources;
     this.#state = sources().store.state;
   }
@@ -96,6 +99,7 @@ export class HistoryReader {
         const items = await this.#read((view) => changes.next(view));
         if (items.length === 0) break;
         yield { items };
+        await this.#slicer?.pause();
       }
     } finally {
       changes.close();
@@ -116,6 +120,7 @@ export class HistoryReader {
       const items = await this.#read((view) => range.next(view));
       returned += items.length;
       if (items.length > 0) yield { items };
+      await this.#slicer?.pause();
     }
     const { count } = range;
     yield { items: [], end: { hasMore: !query.countOnly && count > returned, count } };
@@ -145,7 +150,8 @@ export class HistoryReader {
     const sources = this.#sources();
     const { archive, store } = sources;
     if (store.state !== this.#state) throw new StoreReplacedError();
-    if (this.#view?.version !== archive.version) this.#view = new HistoryView(sources);
+    if (this.#view?.version !== archive.version)
+      this.#view = new HistoryView(sources, this.#slicer);
     return this.#view;
   }
 }

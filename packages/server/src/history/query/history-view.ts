@@ -7,7 +7,7 @@ import type { Clock } from "../../env/env.ts";
 import { copyBytes } from "../../lib/bytes.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 import type { Scheduler } from "../../mvcc/scheduler.ts";
-import { TimeSlicer } from "../../mvcc/time-slicer.ts";
+import { type Slicer, TimeSlicer } from "../../mvcc/time-slicer.ts";
 import type { Archive } from "../archive/archive.ts";
 import { intersection, union } from "../archive/key-ranges.ts";
 import type { HistoryVersion, VersionStream } from "../archive/history-version.ts";
@@ -29,7 +29,7 @@ export interface HistorySources {
 export class HistoryView {
   readonly state: StoreState;
   readonly revisionMeta: RevisionMetaStore;
-  readonly slicer: TimeSlicer;
+  readonly slicer: Slicer;
   /** The oldest revision that can be read. */
   readonly oldestRevision: number;
   /** The archive version at which the view was created. */
@@ -40,10 +40,10 @@ export class HistoryView {
   readonly purges: readonly Purge[];
   readonly purgeCount: number;
 
-  constructor({ store, revisionMeta, archive, clock, scheduler }: HistorySources) {
+  constructor({ store, revisionMeta, archive, clock, scheduler }: HistorySources, slicer?: Slicer) {
     this.state = store.state;
     this.revisionMeta = revisionMeta;
-    this.slicer = new TimeSlicer(clock, scheduler);
+    this.slicer = slicer ?? new TimeSlicer(clock, scheduler);
     this.oldestRevision = archive.oldestRevision;
     this.compactedTo = archive.compactedTo;
     this.version = archive.version;
@@ -104,11 +104,13 @@ export class HistoryView {
       const record = stored[index];
       if (record === undefined) throw this.state.corruptRecords.report(version);
       records.set(version, copyBytes(record));
+      this.slicer.count(1, record.length);
     }
     // Read in offset order, because adjacent records share a block.
     const archived = versions.filter(({ segment }) => segment !== undefined);
     for (const version of archived.sort((a, b) => a.recordStart - b.recordStart)) {
       records.set(version, await version.segment!.readRecord(version));
+      this.slicer.count(1, version.recordBytes);
       await this.slicer.pause();
     }
     return records;

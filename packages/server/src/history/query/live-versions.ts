@@ -1,18 +1,24 @@
 import type { KeyIndex } from "../../mvcc/index/key-index.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
-import type { TimeSlicer } from "../../mvcc/time-slicer.ts";
+import type { Slicer } from "../../mvcc/time-slicer.ts";
 import { intersection } from "../archive/key-ranges.ts";
 import type { HistoryVersion, VersionStream } from "../archive/history-version.ts";
 import { type Purge, findPurge, purgesForKey } from "../archive/purges.ts";
 import type { KeyInterval } from "../archive/segment-reader.ts";
 
 const SLICE_KEYS = 512;
+const SLICE_VERSIONS = 2048;
+
+interface Cut {
+  readonly key: string;
+  readonly main: number;
+}
 
 /** The store as seen by history readers. */
 export interface LiveSource {
   readonly state: StoreState;
   readonly purges: readonly Purge[];
-  readonly slicer: TimeSlicer;
+  readonly slicer: Slicer;
 }
 
 /**
@@ -36,12 +42,26 @@ export async function* liveVersions(
 ): VersionStream {
   const overlapping = purges.filter((purge) => intersection(purge, keys) !== undefined);
   let next: string | undefined = keys.start;
+  /** Set if the previous slice ended inside the versions of a key, after this revision. */
+  let cut: Cut | undefined;
   while (next !== undefined) {
     const versions: HistoryVersion[] = [];
+    const resumed: Cut | undefined = cut;
+    let visited = 0;
+    cut = undefined;
     next = state.index.visitSlice(next, keys.end, SLICE_KEYS, (key, keyIndex) => {
+      if (cut !== undefined) return;
       const keyPurges = purgesForKey(overlapping, key);
       const last = keyIndex.positionAt(revision);
-      for (let position = 0; position <= last; position++) {
+      const first = key === resumed?.key ? keyIndex.positionAt(resumed.main) + 1 : 0;
+      for (let position = first; position <= last; position++) {
+        if (++visited > SLICE_VERSIONS && position > first) {
+          const main = keyIndex.mainAt(position - 1);
+          if (main !== keyIndex.mainAt(position)) {
+            cut = { key, main };
+            return;
+          }
+        }
         if (keyPurges.length > 0 && findPurge(keyPurges, getEndRevision(keyIndex, position))) {
           continue;
         }
@@ -57,6 +77,8 @@ export async function* liveVersions(
         });
       }
     });
+    next = (cut as Cut | undefined)?.key ?? next;
+    slicer.count(visited);
     if (versions.length > 0) yield versions;
     await slicer.pause();
   }

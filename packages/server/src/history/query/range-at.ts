@@ -7,7 +7,7 @@ import { BatchSizer } from "./batch-sizer.ts";
 import type { HistoryView } from "./history-view.ts";
 
 /** Maximum number of keys counted per batch. */
-const COUNT_BATCH_KEYS = 20_000;
+const COUNT_BATCH_KEYS = 4096;
 
 export interface RangeAtQuery {
   readonly keys: KeyInterval;
@@ -127,6 +127,7 @@ export class RangeAtReader {
         }
         newest = version;
       }
+      view.slicer.count(versions.length);
       await view.slicer.pause();
     }
     if (newest !== undefined) collect(newest);

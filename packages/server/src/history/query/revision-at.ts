@@ -50,6 +50,7 @@ export async function lastRevisionUpTo(
         throw clockConflictError(revision, match.revision);
       }
     }
+    view.slicer.count(page.length);
     await view.slicer.pause();
   }
   if (match !== undefined || view.oldestRevision > 0) return match;

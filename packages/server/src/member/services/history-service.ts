@@ -18,7 +18,7 @@ import {
   RevisionAtResponse,
   type RevisionAtRequest,
 } from "@kvorum/proto";
-import type { GetCaller } from "../../auth/caller.ts";
+import type { Caller, GetCaller } from "../../auth/caller.ts";
 import { isSingleKey } from "../../history/archive/key-ranges.ts";
 import type { KeyInterval } from "../../history/archive/segment-reader.ts";
 import type { RevisionMeta as KnownOrigin } from "../../history/revision-meta/revision-meta-page.ts";
@@ -41,7 +41,7 @@ export class HistoryService {
     const check = this.#createPermissionCheck(request, getCaller);
     await this.#options.reads.wait();
     check();
-    const history = this.#createReader();
+    const history = this.#createReader(getCaller());
     const commonFields = await this.#commonFields(history);
     const keys = toKeyInterval(request.key, request.rangeEnd);
     const purged = keys.isPoint && this.#options.state.purges.wasPurged(keys.start);
@@ -70,7 +70,7 @@ export class HistoryService {
     const check = this.#createPermissionCheck(request, getCaller);
     await this.#options.reads.wait();
     check();
-    const history = this.#createReader();
+    const history = this.#createReader(getCaller());
     const revision = await this.#resolveRevision(history, request);
     const time = await history.getTimestamp(revision);
     const first = { ...(await this.#commonFields(history)), revision, time };
@@ -93,7 +93,7 @@ export class HistoryService {
     const { state, reads } = this.#options;
     await reads.wait();
     if (state.auth.isEnabled) state.auth.checkUser(getCaller());
-    const history = this.#createReader();
+    const history = this.#createReader(getCaller());
     const revision = await this.#resolveRevision(history, request);
     const time = await history.getTimestamp(revision);
     return RevisionAtResponse.create({ ...(await this.#commonFields(history)), revision, time });
@@ -102,9 +102,10 @@ export class HistoryService {
   async purge(request: PurgeRequest, getCaller: GetCaller): Promise<PurgeResponse> {
     if (request.key.length === 0) throw EtcdError.from(EtcdErrors.emptyKey);
     const { state, proposals } = this.#options;
-    const outcome = await proposals.submit("historyPurge", request, getCaller());
+    const caller = getCaller();
+    const outcome = await proposals.submit("historyPurge", request, caller);
     const removed = await outcome.removed;
-    const counts = await this.#createReader().countHidden(outcome.purge, outcome.earlier);
+    const counts = await this.#createReader(caller).countHidden(outcome.purge, outcome.earlier);
     const compactRevision = Math.max(0, state.store.compactRevision);
     return PurgeResponse.create({ header: outcome.header, removed, compactRevision, ...counts });
   }
@@ -125,13 +126,13 @@ export class HistoryService {
     };
   }
 
-  #createReader(): HistoryReader {
+  #createReader(caller: Caller): HistoryReader {
     const { state } = this.#options;
     return new HistoryReader(() => {
       const { store, revisionMeta, archive, clock, scheduler } = state;
       assert(archive !== undefined, "the member has no archive");
       return { store, revisionMeta, archive, clock, scheduler };
-    });
+    }, state.scheduler.slicerFor(caller));
   }
 
   async #resolveRevision(

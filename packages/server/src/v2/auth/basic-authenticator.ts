@@ -6,7 +6,7 @@
 import { createHmac } from "node:crypto";
 import { AuthenticateRequest, EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
 import type { Random } from "../../env/env.ts";
-import type { ClientConnection, MemberInterface } from "../../member/interfaces.ts";
+import type { ClientConnection, Credentials, MemberInterface } from "../../member/interfaces.ts";
 import { TreeError } from "../tree-error.ts";
 import { INSUFFICIENT_CREDENTIALS } from "./v2-auth-error.ts";
 
@@ -29,6 +29,16 @@ interface Account {
   readonly password: string;
 }
 
+export interface LoginHooks {
+  /** Called before a password is checked. Returns the member to check it with. */
+  readonly beforeLogin?: (member: MemberInterface, name: string) => Promise<MemberInterface>;
+  readonly onCredentials?: (credentials: Credentials) => void;
+}
+
+interface Session extends LoginHooks {
+  readonly client: ClientConnection;
+}
+
 export class BasicAuthenticator {
   readonly #key: Uint8Array;
   /** Tokens by the digest of name and password, in LRU order with the most recent last. */
@@ -46,18 +56,20 @@ export class BasicAuthenticator {
     member: MemberInterface,
     authorization: string | undefined,
     client: ClientConnection,
+    hooks: LoginHooks = {},
   ): Promise<MemberInterface> {
+    const session = { client, ...hooks };
     if (!member.isAuthEnabled) return member.withClient(client);
     if (authorization === undefined) {
-      return withCredentials(member, { certificateName: client.certificateName }, client);
+      return withCredentials(member, { certificateName: client.certificateName }, session);
     }
     const account = parseBasicAuth(authorization);
     const digest = this.#digest(account);
     const cached = this.#tokens.get(digest);
-    const caller = await this.#withToken(member, digest, account, client);
+    const caller = await this.#withToken(member, digest, account, session);
     if (cached === undefined || isTokenValid(caller)) return caller;
     if (this.#tokens.get(digest) === cached) this.#tokens.delete(digest);
-    return this.#withToken(member, digest, account, client);
+    return this.#withToken(member, digest, account, session);
   }
 
   /** Uses the cached token if there is one. Concurrent requests share one authentication. */
@@ -65,12 +77,12 @@ export class BasicAuthenticator {
     member: MemberInterface,
     digest: string,
     account: Account,
-    client: ClientConnection,
+    session: Session,
   ): Promise<MemberInterface> {
-    const token = this.#tokens.get(digest) ?? fetchToken(member, account);
+    const token = this.#tokens.get(digest) ?? fetchToken(member, account, session);
     this.#cacheToken(digest, token);
     try {
-      return await withCredentials(member, { token: await token }, client);
+      return await withCredentials(member, { token: await token }, session);
     } catch (error) {
       if (this.#tokens.get(digest) === token) this.#tokens.delete(digest);
       const isBadCredentials =
@@ -91,8 +103,14 @@ export class BasicAuthenticator {
   }
 }
 
-async function fetchToken(member: MemberInterface, account: Account): Promise<string> {
-  return (await member.authenticate(AuthenticateRequest.create(account))).token;
+async function fetchToken(
+  member: MemberInterface,
+  account: Account,
+  { client, beforeLogin }: Session,
+): Promise<string> {
+  const scoped = member.withClient(client);
+  const authenticator = (await beforeLogin?.(scoped, account.name)) ?? scoped;
+  return (await authenticator.authenticate(AuthenticateRequest.create(account))).token;
 }
 
 async function withCredentials(
@@ -101,8 +119,9 @@ async function withCredentials(
     token,
     certificateName,
   }: { readonly token?: string; readonly certificateName?: string | undefined },
-  client: ClientConnection,
+  { client, onCredentials }: Session,
 ): Promise<MemberInterface> {
+  onCredentials?.({ token, certificateName });
   const caller = member.withCredentials({ token, certificateName }, client);
   await caller.verifyCredentials();
   return caller;

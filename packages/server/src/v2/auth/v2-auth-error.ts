@@ -28,7 +28,7 @@ export function toV2AuthError(error: unknown): V2AuthError {
   if (UNAUTHORIZED.some((status) => error.is(status))) {
     return new V2AuthError(401, INSUFFICIENT_CREDENTIALS);
   }
-  return new V2AuthError(500, error.message);
+  return new V2AuthError(error.is(EtcdErrors.tooManyRequests) ? 429 : 500, error.message);
 }
 
 /** Awaits a request to the member, and throws `rejection` instead if it fails with `status`. */

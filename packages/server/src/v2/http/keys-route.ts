@@ -1,5 +1,6 @@
 /** `/v2/keys`: reads, writes and watches the tree. */
 import type { ReadMemory } from "../../lib/read-memory.ts";
+import type { Slicer } from "../../lib/sliced-text.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import {
   type EventSource,
@@ -21,11 +22,15 @@ const CHANGES_WITH_VALUE: ReadonlySet<string> = new Set([
 ]);
 
 export interface KeysOptions {
-  readonly getTree: (member: MemberInterface) => Tree;
+  readonly getTree: (member: MemberInterface, slicer?: Slicer) => Tree;
   /**
    * Starts a watch. Resolves once it is certain that no events were missed, and rejects with a `TreeError` otherwise.
    */
-  readonly wait: (member: MemberInterface, request: KeyRequest) => Promise<EventSource>;
+  readonly wait: (
+    member: MemberInterface,
+    request: KeyRequest,
+    slicer?: Slicer,
+  ) => Promise<EventSource>;
   /** Returns the Raft commit index. */
   readonly raftIndex: () => number;
   readonly counts: StoreCounts;
@@ -40,16 +45,16 @@ export function createKeysRoute(options: KeysOptions): V2Route {
   });
   return async (request: V2Request): Promise<V2Response> => {
     if (!METHODS.includes(request.method)) return notAllowed(METHODS);
-    const { member } = request;
+    const { member, slicer } = request;
     const keyRequest = readKeyRequest(request);
     if (keyRequest.wait) {
       const index = member.currentRevision;
-      const events = await wait(member, keyRequest);
+      const events = await wait(member, keyRequest, slicer);
       return { status: 200, headers: buildHeaders(member, index), events };
     }
     const result = await counts.count(
       keyRequest,
-      execute(getTree(member), keyRequest, request.memory),
+      execute(getTree(member, slicer), keyRequest, request.memory),
     );
     const { index, ...event } = result;
     const omitsNodes = keyRequest.noValueOnSuccess && CHANGES_WITH_VALUE.has(event.action);

@@ -6,6 +6,7 @@ import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { type ScriptedMember, createScriptedMember } from "../../api/testing/scripted-member.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { createDeferred } from "../../lib/deferred.ts";
+import { UNSLICED } from "../../lib/sliced-text.ts";
 import { ReadAdmission } from "../../rpc/read-admission.ts";
 import { RpcError } from "../../rpc/status.ts";
 import { closeAfterTest } from "../../testing/close-after-test.ts";
@@ -38,6 +39,7 @@ async function serve(tree: Partial<Tree>, events?: EventSource): Promise<Fixture
   const http = new V2Http({
     member,
     authenticate: async () => member,
+    slicerFor: () => UNSLICED,
     routes: new Map([["/v2/keys", keys]]),
     errorToStatus: (error) => RpcError.from(error),
     bodyBytesMax: 1000,

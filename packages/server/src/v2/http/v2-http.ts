@@ -4,7 +4,8 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { Clock } from "../../env/env.ts";
 import type { ReadMemory } from "../../lib/read-memory.ts";
-import type { ClientConnection, MemberInterface } from "../../member/interfaces.ts";
+import { type Slicer, slicedText, waitForDrain } from "../../lib/sliced-text.ts";
+import type { ClientConnection, Credentials, MemberInterface } from "../../member/interfaces.ts";
 import { getClient } from "../../rpc/client.ts";
 import { Http1Delivery } from "../../rpc/http1-delivery.ts";
 import { sendResponse } from "../../rpc/http1-response.ts";
@@ -15,8 +16,9 @@ import {
   SMALL_READ_BYTES,
 } from "../../rpc/read-admission.ts";
 import type { RpcError } from "../../rpc/status.ts";
+import type { LoginHooks } from "../auth/basic-authenticator.ts";
 import { toTreeError } from "../keys/member-errors.ts";
-import type { EventSource, V2Response, V2Route } from "../route.ts";
+import type { EventSource, V2Audit, V2Response, V2Route } from "../route.ts";
 import { TreeError } from "../tree-error.ts";
 import { parseForm } from "./form.ts";
 
@@ -25,11 +27,8 @@ const KEYS_PATH = "/v2/keys";
 const TEXT_TYPE = { "content-type": "text/plain; charset=utf-8" };
 const JSON_TYPE = { "content-type": "application/json" };
 const NOT_FOUND: V2Response = { status: 404, body: "404 page not found\n" };
-/**
- * A listing that retains more memory than this is serialized incrementally, because doing it at once would
- * block the event loop.
- */
-const UNCHUNKED_BYTES_MAX = 3 * 1024 * 1024;
+/** A listing that retains more memory than this is serialized in slices. */
+const UNCHUNKED_BYTES_MAX = 256 * 1024;
 
 export interface V2HttpOptions {
   readonly member: MemberInterface;
@@ -37,7 +36,10 @@ export interface V2HttpOptions {
   readonly authenticate: (
     authorization: string | undefined,
     client: ClientConnection,
+    hooks: LoginHooks,
   ) => Promise<MemberInterface>;
+  readonly slicerFor: (client: ClientConnection, credentials: Credentials | undefined) => Slicer;
+  readonly audit?: ((client: ClientConnection) => V2Audit) | undefined;
   /** Routes by path. Each route also handles everything under its path. */
   readonly routes: ReadonlyMap<string, V2Route>;
   readonly errorToStatus: (error: unknown) => RpcError;
@@ -46,7 +48,11 @@ export interface V2HttpOptions {
   readonly reads: ReadAdmission;
 }
 
-interface Output {
+/** The state of one request. */
+interface Exchange {
+  readonly client: ClientConnection;
+  readonly audit: V2Audit | undefined;
+  credentials?: Credentials;
   readonly response: ServerResponse;
   readonly delivery: Http1Delivery;
   readonly memory: ResponseMemory;
@@ -72,8 +78,13 @@ export class V2Http {
   serve(_path: string, request: IncomingMessage, response: ServerResponse): void {
     const delivery = new Http1Delivery(response, this.#options.clock);
     const memory = new ResponseMemory(this.#options.reads, response, delivery);
-    this.#handle(request, memory)
-      .then((result) => this.#send(result, { response, delivery, memory }))
+    const client = getClient(request.socket);
+    const exchange = { client, audit: this.#options.audit?.(client), response, delivery, memory };
+    this.#handle(request, exchange)
+      .then((result) => {
+        reportDenial(request, result, exchange);
+        return this.#send(result, exchange);
+      })
       .catch((error: unknown) => {
         // Expected errors: the client disconnected mid-request, or its watch fell behind the retained history.
         const isExpected = error === request.errored || error instanceof TreeError;
@@ -88,25 +99,25 @@ export class V2Http {
     for (const events of this.#streams) events.close();
   }
 
-  async #handle(request: IncomingMessage, memory: ReadMemory): Promise<V2Response> {
+  async #handle(request: IncomingMessage, exchange: Exchange): Promise<V2Response> {
     const { member, bodyBytesMax } = this.#options;
     const wasAuthDisabled = !member.isAuthEnabled;
     const body = readBody(request, bodyBytesMax);
-    const result = await this.#attempt(request, body, memory);
+    const result = await this.#attempt(request, body, exchange);
     // Auth was enabled through another member, and this member applied the change only after it had skipped
     // authenticating the client. Retry with the client's credentials.
     const didAuthRace = result.status === 401 && wasAuthDisabled && member.isAuthEnabled;
     const hasCredentials = request.headers.authorization !== undefined;
-    return didAuthRace && hasCredentials ? this.#attempt(request, body, memory) : result;
+    return didAuthRace && hasCredentials ? this.#attempt(request, body, exchange) : result;
   }
 
   async #attempt(
     request: IncomingMessage,
     body: Promise<string>,
-    memory: ReadMemory,
+    exchange: Exchange,
   ): Promise<V2Response> {
     try {
-      return await this.#dispatch(request, body, memory);
+      return await this.#dispatch(request, body, exchange);
     } catch (error) {
       if (error === request.errored) throw error;
       const failure = this.#toTreeError(error);
@@ -130,17 +141,26 @@ export class V2Http {
   async #dispatch(
     request: IncomingMessage,
     pendingBody: Promise<string>,
-    memory: ReadMemory,
+    exchange: Exchange,
   ): Promise<V2Response> {
-    const { method = "", url = "", headers, socket } = request;
+    const { method = "", url = "", headers } = request;
+    const { client, audit, memory } = exchange;
     const [rawPath = "", search = ""] = url.split(/\?(.*)/s);
     const path = decodePath(rawPath);
     const route = this.#findRoute(path);
     const body = await pendingBody;
     if (route === undefined) return NOT_FOUND;
     const query = parseForm(search);
-    const member = await this.#options.authenticate(headers.authorization, getClient(socket));
-    return route({ method, path, query, headers, body, member, memory });
+    const scoped = await this.#options.authenticate(headers.authorization, client, {
+      beforeLogin: async (member) => audit?.observe(member) ?? member,
+      onCredentials: (credentials) => {
+        exchange.credentials = credentials;
+        audit?.identify(credentials);
+      },
+    });
+    const member = path.startsWith(KEYS_PATH) ? scoped : (audit?.observe(scoped) ?? scoped);
+    const slicer = this.#options.slicerFor(client, exchange.credentials);
+    return route({ method, path, query, headers, body, member, memory, slicer });
   }
 
   #findRoute(path: string): V2Route | undefined {
@@ -150,33 +170,43 @@ export class V2Http {
     return undefined;
   }
 
-  async #send({ status, body, events, ...result }: V2Response, output: Output) {
-    const { response, delivery, memory } = output;
+  async #send({ status, body, events, ...result }: V2Response, exchange: Exchange) {
+    const { response, memory } = exchange;
     memory.sending();
     const { clusterId } = this.#options.member.headerFields();
     const allHeaders = { "X-Etcd-Cluster-Id": clusterId.toString(16), ...result.headers };
     if (events !== undefined) {
       response.writeHead(status, { ...JSON_TYPE, ...allHeaders });
-      await this.#stream(events, output);
+      await this.#stream(events, exchange);
     } else if (body === undefined) response.writeHead(status, allHeaders).end();
     else if (typeof body === "string") {
       sendResponse(response, status, { ...TEXT_TYPE, ...allHeaders }, body);
     } else if (status === 200 && memory.bytes > UNCHUNKED_BYTES_MAX) {
       response.writeHead(status, { ...JSON_TYPE, ...allHeaders });
-      delivery.endWith(jsonChunks(body, "\n"));
+      await this.#sendListing(body, exchange);
     } else
       sendResponse(response, status, { ...JSON_TYPE, ...allHeaders }, `${JSON.stringify(body)}\n`);
   }
 
+  async #sendListing(body: object, exchange: Exchange): Promise<void> {
+    const { client, credentials, response, delivery } = exchange;
+    const slicer = this.#options.slicerFor(client, credentials);
+    for await (const text of slicedText(jsonChunks(body, "\n"), slicer)) {
+      if (!delivery.write(text)) await waitForDrain(response);
+      if (response.destroyed) return;
+    }
+    response.end();
+  }
+
   /** Sends the headers immediately, and then each event as it occurs. */
-  async #stream(events: EventSource, { response, delivery }: Output): Promise<void> {
+  async #stream(events: EventSource, { response, delivery }: Exchange): Promise<void> {
     this.#streams.add(events);
     response.on("close", () => events.close());
     if (response.closed || this.#isStopped) events.close();
     response.flushHeaders();
     try {
       for await (const event of events) {
-        if (!delivery.write(`${JSON.stringify(event)}\n`)) await waitForWritable(response);
+        if (!delivery.write(`${JSON.stringify(event)}\n`)) await waitForDrain(response);
       }
     } finally {
       this.#streams.delete(events);
@@ -185,21 +215,37 @@ export class V2Http {
   }
 }
 
+function reportDenial(
+  { method = "", url = "" }: IncomingMessage,
+  { status }: V2Response,
+  { audit }: Exchange,
+): void {
+  // The query may hold a value.
+  if (status === 401) audit?.onDenied(method, url.split("?", 1)[0]!, "insufficient credentials");
+}
+
 /** Yields the `JSON.stringify` output for a listing in chunks of at most one node each, followed by `end`. */
 function* jsonChunks(object: object, end = ""): Generator<string> {
+  if (Array.isArray(object)) {
+    yield "[";
+    for (const [index, node] of object.entries()) {
+      yield* jsonChunks(node as object, index < object.length - 1 ? "," : "");
+    }
+    yield "]";
+    return;
+  }
   const fields = Object.entries(object).filter(([, value]) => value !== undefined);
   if (fields.every(([, value]) => typeof value !== "object")) {
     yield JSON.stringify(object) + end;
     return;
   }
-  const isArray = Array.isArray(object);
-  yield isArray ? "[" : "{";
+  yield "{";
   for (const [index, [name, value]] of fields.entries()) {
-    yield (index > 0 ? "," : "") + (isArray ? "" : `"${name}":`);
+    yield `${index > 0 ? "," : ""}"${name}":`;
     if (typeof value === "object") yield* jsonChunks(value as object);
     else yield JSON.stringify(value);
   }
-  yield (isArray ? "]" : "}") + end;
+  yield `}${end}`;
 }
 
 /** Throws a `TreeError` for bytes that are not UTF-8. */
@@ -209,19 +255,6 @@ function decodePath(path: string): string {
   } catch {
     throw new TreeError(210, `invalid URL path ${JSON.stringify(path)}`);
   }
-}
-
-/** Resolves once the response is writable again or the client has disconnected. */
-function waitForWritable(response: ServerResponse): Promise<void> {
-  return new Promise((resolve) => {
-    const done = (): void => {
-      response.off("drain", done);
-      response.off("close", done);
-      resolve();
-    };
-    response.on("drain", done);
-    response.on("close", done);
-  });
 }
 
 /** Reads the whole request body. Rejects with a `TreeError`, or with the connection's error. */

@@ -1,11 +1,8 @@
 /** A planned write: one transaction, and the response to return if it succeeds. */
 import {
   type Compare,
-  type DeleteRangeResponse,
-  type KeyRange,
   type KeyValue,
   type RequestOp,
-  toDeleteRangeRequest,
   toText as toValue,
   TxnRequest,
   type TxnResponse,
@@ -39,10 +36,6 @@ export interface Change {
   readonly parentMarker?: readonly RequestOp[];
   /** The node's previous lease. It is revoked if no other key is attached to it. */
   readonly previousLease?: bigint | undefined;
-  /**
-   * Key ranges of a large directory. They are deleted after the transaction, which would otherwise block the member.
-   */
-  readonly bulkDeletes?: readonly KeyRange[];
   /**
    * `node` and `prevNode` build the node after and before the change. `replaced` is the previous key-value, if a put
    * requested it.
@@ -93,26 +86,17 @@ export function toIndexFields({ modRevision, createRevision }: Revisions): TreeN
   return { modifiedIndex: modRevision, createdIndex: createRevision };
 }
 
-export type WriteBackend = Pick<MemberInterface, "txn" | "deleteRange">;
+export type WriteBackend = Pick<MemberInterface, "txn">;
 
 /** Commits a planned change and builds its response. Returns undefined if a concurrent write invalidated it. */
 export async function commit(
   member: WriteBackend,
   change: Change,
 ): Promise<TreeResult | undefined> {
-  const { action, node, prevNode, bulkDeletes = [] } = change;
+  const { action, node, prevNode } = change;
   const { succeeded, header, responses } = await submitTxn(member, change);
   if (!succeeded) return undefined;
-  let index = header!.revision;
-  if (bulkDeletes.length > 0) {
-    const deletions: DeleteRangeResponse[] = [];
-    for (const keys of bulkDeletes) {
-      deletions.push(await member.deleteRange(toDeleteRangeRequest(keys)));
-    }
-    const last = deletions.findLast(({ deleted }) => deleted > 0);
-    if (last === undefined) return undefined;
-    index = last.header!.revision;
-  }
+  const index = header!.revision;
   const replaced = responses.find(({ responsePut }) => responsePut?.prevKv)?.responsePut?.prevKv;
   const before = prevNode && { prevNode: prevNode(replaced) };
   return { action, node: node(index, replaced), ...before, index };

@@ -4,7 +4,6 @@ import {
   deleteOp,
   keyMissing,
   keyRange,
-  type KeyRange,
   type KeyValue,
   type RequestOp,
 } from "@kvorum/proto";
@@ -37,11 +36,6 @@ interface Deletion extends Omit<Change, "writes"> {
   readonly deleted: readonly Span[];
 }
 
-/**
- * A directory with more keys than this is deleted by a separate DeleteRange, which spans many event-loop iterations.
- */
-const KEYS_MAX = 2000;
-
 export async function deleteNode(
   path: string,
   options: DeleteOptions,
@@ -58,7 +52,7 @@ export async function deleteNode(
   return {
     ...change,
     guards: [...node.guards, ...guards, ...parentPlan.guards],
-    writes: change.bulkDeletes === undefined ? deleted.map(toDeleteOp) : [],
+    writes: deleted.map(toDeleteOp),
     parentMarker: parentPlan.parentMarker,
   };
 }
@@ -110,25 +104,9 @@ async function deleteDirectory(
     guards,
     previousLease: isMarkerOf(path, kv) ? kv.lease : 0n,
     deleted,
-    ...(await planBulkDeletes(prefixes, snapshot)),
     node: (revision) => directoryNode(path, revisionsAfterWrite(revision, kv), {}),
     prevNode: () => directoryNode(path, kv, ttlFields),
   };
-}
-
-/** Returns the ranges to delete separately if the directory has too many keys for a transaction. */
-async function planBulkDeletes(
-  prefixes: readonly string[],
-  snapshot: Snapshot,
-): Promise<Pick<Change, "bulkDeletes">> {
-  const bulkDeletes: KeyRange[] = [];
-  let total = 0;
-  for (const keys of prefixes.map(rangeUnder)) {
-    const { count } = (await snapshot.read(keys, 1))!;
-    total += count;
-    if (count > 0) bulkDeletes.push(keys);
-  }
-  return total > KEYS_MAX ? { bulkDeletes } : {};
 }
 
 /** The half-open key range [`start`, `end`). */

@@ -5,6 +5,7 @@
 import {
   type Compare,
   compare,
+  EMPTY_BYTES,
   type KeyValue,
   putOp,
   type RequestOp,
@@ -24,7 +25,7 @@ import { type FoundNode, isMarkerOf, unchangedGuard, readablePrefixes } from "./
 
 /** Larger transactions are split into nested ones. */
 const OPS_PER_TXN = 16;
-/** Moving keys blocks the member, so their number is limited. */
+/** The keys move in one log entry, so their number is limited. */
 const KEYS_MAX = 10_000;
 
 export async function setDirectoryTtl(
@@ -73,7 +74,10 @@ async function moveKeys(
       throw new TreeError(209, cause, snapshot.revision);
     }
     guards.push(compare(rangeUnder(prefix), "modRevision", "<", snapshot.revision + 1));
-    for await (const kvs of snapshot.pages(prefix)) keys.push(...kvs);
+    for await (const kvs of snapshot.pages(prefix)) {
+      // A key is a view of its record, which would keep the value in memory.
+      for (const kv of kvs) keys.push({ ...kv, key: Buffer.from(kv.key), value: EMPTY_BYTES });
+    }
   }
   const children = keys.filter((kv) => !isMarkerOf(path, kv));
   const moved = await keysToMove(children, previousLease, lease, ttls);

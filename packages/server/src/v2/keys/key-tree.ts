@@ -1,6 +1,7 @@
 /** The etcd v2 tree on top of the v3 keyspace, for one caller. Every change is one transaction. */
 import type { Clock } from "../../env/env.ts";
 import { type ReadMemory, runWithAdmission } from "../../lib/read-memory.ts";
+import { type Slicer, UNSLICED } from "../../lib/sliced-text.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import { TreeError } from "../tree-error.ts";
 import type { DeleteOptions, GetOptions, SetOptions, Tree, TreeNode, TreeResult } from "../tree.ts";
@@ -26,7 +27,7 @@ import { Snapshot, type SnapshotOptions } from "./snapshot.ts";
 import { isMarkerOf, lookUpNode } from "./stored-node.ts";
 
 export type KvBackend = Pick<MemberInterface, "range"> & WriteBackend & LeaseBackend;
-export type TreeClock = Pick<Clock, "wallMs" | "defer" | "setTimer">;
+export type TreeClock = Pick<Clock, "wallMs" | "setTimer">;
 
 /** Every failed attempt means that another writer made progress, so this limit is rarely reached. */
 const ATTEMPTS_MAX = 1000;
@@ -36,22 +37,25 @@ export class KeyTree implements Tree {
   readonly #clock: TreeClock;
   readonly #ttls: NodeTtls;
   readonly #numbers: SequenceNumbers;
+  readonly #slicer: Slicer;
 
   /** `numbers` must be shared by all trees of a member. */
   constructor(
     member: KvBackend,
     clock: TreeClock,
     numbers: SequenceNumbers = new SequenceNumbers(),
+    slicer: Slicer = UNSLICED,
   ) {
+    this.#slicer = slicer;
     this.#member = member;
     this.#clock = clock;
     this.#numbers = numbers;
-    this.#ttls = new NodeTtls(member, clock);
+    this.#ttls = new NodeTtls(member, clock, false, slicer);
   }
 
   get(path: string, options: GetOptions, memory?: ReadMemory): Promise<TreeResult> {
     const isLocal = !options.quorum;
-    const ttls = new NodeTtls(this.#member, this.#clock, isLocal);
+    const ttls = new NodeTtls(this.#member, this.#clock, isLocal, this.#slicer);
     const read = async (): Promise<TreeResult> => {
       const snapshot = this.#snapshot({ isLocal, memory });
       const node = await getNode(toPath(path), options, { snapshot, ttls });
@@ -80,7 +84,7 @@ export class KeyTree implements Tree {
   }
 
   #snapshot(options?: Pick<SnapshotOptions, "isLocal" | "memory">): Snapshot {
-    return new Snapshot({ member: this.#member, clock: this.#clock, ...options });
+    return new Snapshot({ member: this.#member, slicer: this.#slicer, ...options });
   }
 
   #change(plan: (context: SetContext) => Promise<Change>, ttl?: number): Promise<TreeResult> {

@@ -1,6 +1,8 @@
 /** Lists the children of a directory, optionally recursively. */
 import type { KeyValue } from "@kvorum/proto";
 import { bytesToKey } from "../../lib/bytes.ts";
+import { runSliced, type Slicer } from "../../lib/sliced-text.ts";
+import { runToEnd, sortInSteps } from "../../lib/steps.ts";
 import type { TreeNode } from "../tree.ts";
 import { directoryNode, type TreeContext, fileNode } from "./change.ts";
 import type { TtlFields } from "./node-ttls.ts";
@@ -17,7 +19,7 @@ interface Directory {
 /** Deeper directories are listed without their children, so that the response is not too deeply nested to serialize. */
 const LEVELS_MAX = 1000;
 /** The number of nodes built before yielding to other requests. */
-const NODES_PER_SLICE = 512;
+const NODES_PER_SLICE = 256;
 /** Estimated object overhead per node. */
 const NODE_BYTES = 512;
 /** A value is held as bytes, and as a string of up to two bytes per character. */
@@ -47,7 +49,7 @@ export async function listDirectory(
   const remainingSeconds = await ttls.secondsLeft(listing.leases);
   const getTtlFields = (ownLease: bigint): TtlFields =>
     ttls.toTtlFields(remainingSeconds.get(ownLease)!);
-  const builder = new NodeBuilder(getTtlFields, () => snapshot.yieldToEventLoop());
+  const builder = new NodeBuilder(getTtlFields, snapshot.slicer);
   return builder.buildNodes(listing.root, path, lease);
 }
 
@@ -95,6 +97,11 @@ class Listing {
   }
 }
 
+function* visibleNames({ files, directories }: Directory): Generator<string> {
+  for (const name of files.keys()) if (!isHidden(name) && !directories.has(name)) yield name;
+  for (const name of directories.keys()) if (!isHidden(name)) yield name;
+}
+
 function emptyDirectory(): Directory {
   return { first: undefined, files: new Map(), directories: new Map() };
 }
@@ -102,20 +109,23 @@ function emptyDirectory(): Directory {
 /** Builds the nodes of a listing in name order, periodically yielding to other requests. */
 class NodeBuilder {
   readonly #getTtlFields: (lease: bigint) => TtlFields;
-  readonly #yieldToEventLoop: () => Promise<void>;
+  readonly #slicer: Slicer;
   #count = 0;
 
-  constructor(getTtlFields: (lease: bigint) => TtlFields, yieldToEventLoop: () => Promise<void>) {
+  constructor(getTtlFields: (lease: bigint) => TtlFields, slicer: Slicer) {
     this.#getTtlFields = getTtlFields;
-    this.#yieldToEventLoop = yieldToEventLoop;
+    this.#slicer = slicer;
   }
 
   async buildNodes(directory: Directory, path: string, lease: bigint): Promise<TreeNode[]> {
     const { files, directories } = directory;
-    const names = [...new Set([...files.keys(), ...directories.keys()])];
+    const slicer = this.#slicer;
+    const sorting = sortInSteps(visibleNames(directory), (a, b) => (a < b ? -1 : 1), slicer);
+    const isSmall = files.size + directories.size < NODES_PER_SLICE;
+    const names = isSmall ? runToEnd(sorting) : await runSliced(sorting, slicer);
     const nodes: TreeNode[] = [];
-    for (const name of names.filter((name) => !isHidden(name)).sort()) {
-      if (++this.#count % NODES_PER_SLICE === 0) await this.#yieldToEventLoop();
+    for (const name of names) {
+      if (++this.#count % NODES_PER_SLICE === 0) await slicer.pause();
       const subdirectory = directories.get(name);
       nodes.push(
         subdirectory === undefined

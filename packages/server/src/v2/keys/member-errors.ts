@@ -31,6 +31,7 @@ export function isConflict(error: unknown): boolean {
 
 /** Reports whether the change may have been applied, or may still be. */
 export function isOutcomeUnknown(error: unknown): boolean {
+  if (isOneOf(error, [EtcdErrors.tooManyRequests])) return false;
   return error instanceof EtcdError && UNKNOWN_OUTCOMES.includes(error.code);
 }
 
@@ -65,5 +66,7 @@ export function toTreeError(error: unknown): unknown {
   // Most operations in a transaction are guards on ancestor directories, so too many operations means that the path is
   // too deep.
   if (error.is(EtcdErrors.tooManyOps)) return new TreeError(209, "the path is too deep");
+  // Clients of v2 take a status of 500 for a failed member, and repeat the request on the next one.
+  if (error.is(EtcdErrors.tooManyRequests)) return new TreeError(300, error.message, 0, 429);
   return new TreeError(300, error.message);
 }

@@ -9,6 +9,7 @@ import type { Clock } from "../../env/env.ts";
 import { formatTimestamp } from "../../env/timestamp.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
 import type { AsyncResult } from "../../lib/reply.ts";
+import { type Slicer, UNSLICED } from "../../lib/sliced-text.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import { isNodeLease } from "./lease-id.ts";
 import { ignorePermissionDenied, ignoreLeaseExists } from "./member-errors.ts";
@@ -28,6 +29,7 @@ export type LeaseBackend = Pick<
 /** The maximum lease TTL: 285 years. */
 const SECONDS_MAX = 9_000_000_000;
 const CONCURRENT_LOOKUPS_MAX = 32;
+const LEASES_PER_STEP = 512;
 
 /** How long a serializable read waits for lease TTLs, which only the leader knows. */
 const LOCAL_READ_WAIT_MS = 500;
@@ -36,9 +38,11 @@ export class NodeTtls {
   readonly #leases: LeaseBackend;
   readonly #clock: LeaseClock;
   readonly #isLocal: boolean;
+  readonly #slicer: Slicer;
 
   /** With `isLocal`, nodes are returned without a TTL while there is no leader. */
-  constructor(leases: LeaseBackend, clock: LeaseClock, isLocal = false) {
+  constructor(leases: LeaseBackend, clock: LeaseClock, isLocal = false, slicer: Slicer = UNSLICED) {
+    this.#slicer = slicer;
     this.#leases = leases;
     this.#clock = clock;
     this.#isLocal = isLocal;
@@ -46,11 +50,19 @@ export class NodeTtls {
 
   /** Returns the remaining seconds of each lease: 0 if it has just expired, and Infinity for 0n (no lease). */
   async secondsLeft(leases: Iterable<bigint>): Promise<ReadonlyMap<bigint, number>> {
-    const pending = [...new Set(leases)].filter((lease) => lease !== 0n);
-    const remaining = new Map<bigint, number>([0n, ...pending].map((lease) => [lease, Infinity]));
+    const pending: bigint[] = [];
+    const remaining = new Map<bigint, number>([[0n, Infinity]]);
+    let seen = 0;
+    for (const lease of leases) {
+      if (!remaining.has(lease)) pending.push(lease);
+      remaining.set(lease, Infinity);
+      if (++seen % LEASES_PER_STEP === 0) await this.#slicer.pause();
+    }
     const worker = async (): Promise<void> => {
       for (let ID = pending.pop(); ID !== undefined; ID = pending.pop()) {
         remaining.set(ID, await this.#fetchTtl(ID));
+        this.#slicer.count(1);
+        if (pending.length > CONCURRENT_LOOKUPS_MAX) await this.#slicer.pause();
       }
     };
     const lookups = Promise.all(

@@ -1,8 +1,8 @@
 /** Consistent reads at a single revision, which the first read determines. */
 import { type KeyTarget, type KeyValue, toKeyRange, toRangeRequest } from "@kvorum/proto";
-import type { Clock } from "../../env/env.ts";
 import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
 import { type ReadMemory, ReadQueued } from "../../lib/read-memory.ts";
+import type { Slicer } from "../../lib/sliced-text.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import { ignorePermissionDenied } from "./member-errors.ts";
 import { rangeUnder } from "./paths.ts";
@@ -17,13 +17,15 @@ export interface Page {
 
 export interface SnapshotOptions {
   readonly member: Pick<MemberInterface, "range">;
-  readonly clock: Pick<Clock, "defer">;
+  readonly slicer: Slicer;
   /** True for a serializable read of this member's local state, which may be stale. */
   readonly isLocal?: boolean;
   /** If set, `pages` and `retain` may throw `ReadQueued`. The caller then restarts with a new snapshot. */
   readonly memory?: ReadMemory | undefined;
 }
 
+/** An ordinary request makes fewer reads, and never queues behind long work. A very deep path makes thousands. */
+const INLINE_READS_MAX = 32;
 const PAGE_KEYS_MIN = 32;
 const PAGE_KEYS_MAX = 512;
 
@@ -31,6 +33,7 @@ export class Snapshot {
   readonly #options: SnapshotOptions;
   #revision = 0;
   #retainedBytes = 0;
+  #reads = 0;
 
   constructor(options: SnapshotOptions) {
     this.#options = options;
@@ -44,6 +47,7 @@ export class Snapshot {
   /** Returns undefined if the caller lacks permission to read these keys. Reads all of them if `limit` is 0. */
   async read(target: KeyTarget, limit = 0, memory?: ReadMemory): Promise<Page | undefined> {
     const { member, isLocal = false } = this.#options;
+    if (++this.#reads > INLINE_READS_MAX) await this.slicer.pause();
     const isFirst = this.#revision === 0;
     const request = toRangeRequest({
       ...toKeyRange(target),
@@ -53,6 +57,7 @@ export class Snapshot {
     });
     const response = await ignorePermissionDenied(() => member.range(request, memory));
     if (isFirst && response !== undefined) this.#revision = response.header!.revision;
+    this.slicer.count(1 + (response?.kvs.length ?? 0));
     return response;
   }
 
@@ -78,7 +83,7 @@ export class Snapshot {
       // After a skip, part of the page was read for nothing, so reset the page size.
       limit = nextKey === `${lastKey}\0` ? Math.min(limit * 2, PAGE_KEYS_MAX) : PAGE_KEYS_MIN;
       start = keyToBytes(nextKey);
-      await this.yieldToEventLoop();
+      await this.slicer.pause();
     }
   }
 
@@ -107,7 +112,7 @@ export class Snapshot {
     });
   }
 
-  yieldToEventLoop(): Promise<void> {
-    return new Promise((resolve) => this.#options.clock.defer(resolve));
+  get slicer(): Slicer {
+    return this.#options.slicer;
   }
 }

@@ -25,7 +25,6 @@ export class TreeClient {
     return new TreeClient(this.member, {
       range: (request) => api.range(request),
       txn: (request) => api.txn(request),
-      deleteRange: (request) => api.deleteRange(request),
       leaseGrant: (request) => api.leaseGrant(request),
       leaseRevoke: (request) => api.leaseRevoke(request),
       leaseRenew: (id) => api.leaseRenew(id),

@@ -1,5 +1,6 @@
 import { EtcdError } from "@kvorum/proto";
 import { createDeferred } from "../../lib/deferred.ts";
+import type { Slicer } from "../../lib/sliced-text.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import { type KeyChange, RangeChanges } from "./range-changes.ts";
 import type { WatchedRange } from "./watched-path.ts";
@@ -14,12 +15,17 @@ export class MergedChanges {
    * Starts at revision `from`. Omits the ranges that the client may not read, and throws an `EtcdError` if it may read
    * none.
    */
-  constructor(member: MemberInterface, ranges: readonly WatchedRange[], from: number) {
+  constructor(
+    member: MemberInterface,
+    ranges: readonly WatchedRange[],
+    from: number,
+    slicer: Slicer,
+  ) {
     const onUpdate = (): void => this.#update.resolve();
     let rejection: EtcdError | undefined;
     for (const range of ranges) {
       try {
-        this.#ranges.push(new RangeChanges({ member, range, from, onUpdate }));
+        this.#ranges.push(new RangeChanges({ member, range, from, onUpdate, slicer }));
       } catch (error) {
         if (!(error instanceof EtcdError)) throw error;
         rejection = error;
@@ -43,7 +49,8 @@ export class MergedChanges {
     return this.#waitFor(() => {
       const revision = this.#nextRevision();
       if (revision === Infinity || !this.#isCaughtUp(revision)) return undefined;
-      return this.#ranges.flatMap((range) => range.take(revision));
+      // `flatMap` is many times slower for a revision with many changes.
+      return ([] as KeyChange[]).concat(...this.#ranges.map((range) => range.take(revision)));
     });
   }
 

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Event, Event_EventType, KeyValue, RangeResponse } from "@kvorum/proto";
+import { UNSLICED } from "../../lib/sliced-text.ts";
 import { toNodeChanges } from "./node-changes.ts";
 import { WatchedPath } from "./watched-path.ts";
 
@@ -14,16 +15,11 @@ test("removing a large directory is one change, and yields to other requests", a
     counts.reads++;
     return RangeResponse.create();
   };
-  const yieldToEventLoop = async (): Promise<void> => void counts.yields++;
-  const nodes = await toNodeChanges(
-    changes,
-    new WatchedPath("/", true),
-    { range },
-    yieldToEventLoop,
-  );
+  const slicer = { ...UNSLICED, pause: async (): Promise<void> => void counts.yields++ };
+  const nodes = await toNodeChanges(changes, new WatchedPath("/", true), { range }, slicer);
   assert.deepEqual(
     nodes.map(({ path, isDirectory }) => [path, isDirectory]),
     [["/dir", true]],
   );
-  assert.deepEqual(counts, { reads: 2, yields: 2 });
+  assert.deepEqual(counts, { reads: 2, yields: 12 });
 });

@@ -1,5 +1,6 @@
 /** Converts the key changes of a revision into changes of the nodes that a client watches. */
 import { EtcdError, Event_EventType, type KeyValue, RangeRequest } from "@kvorum/proto";
+import type { Slicer } from "../../lib/sliced-text.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import { isTtlChange, isLeaseOnlyChange } from "../keys/lease-id.ts";
 import { rangeUnder, parentPath, directoryPrefixes } from "../keys/paths.ts";
@@ -20,7 +21,7 @@ export interface NodeChange {
 }
 
 /** The number of changes processed before yielding to the event loop. */
-const CHANGES_PER_YIELD = 500;
+const CHANGES_PER_YIELD = 100;
 
 /**
  * `changes` must be all the changes of one revision. A removed directory is reported as one node, regardless of its
@@ -30,21 +31,42 @@ export async function toNodeChanges(
   changes: readonly KeyChange[],
   watched: WatchedPath,
   member: Pick<MemberInterface, "range">,
-  yieldToEventLoop: () => Promise<void>,
+  slicer: Slicer,
 ): Promise<NodeChange[]> {
   const directories = new DirectorySnapshot(member, changes[0]!.event.kv!.modRevision);
   const byPath = new Map<string, NodeChange>();
+  const ancestors = new Set<string>();
   let removedDirectory: NodeChange | undefined;
   for (const [index, change] of changes.entries()) {
-    if (index % CHANGES_PER_YIELD === CHANGES_PER_YIELD - 1) await yieldToEventLoop();
+    if (endsStep(index, slicer)) await slicer.pause();
     if (removedDirectory !== undefined && isDeletedWith(removedDirectory, change)) continue;
     const node = await toNodeChange(change, directories);
     if (node === undefined) continue;
     byPath.set(node.path, mergeChanges(byPath.get(node.path), node));
+    addAncestors(node.path, ancestors);
     if (node.after === undefined && node.isDirectory) removedDirectory = node;
   }
-  const all = [...byPath.values()];
-  return all.filter((node) => watched.isVisible(node.path) && !isParentMarker(node, all));
+  const visible: NodeChange[] = [];
+  let index = 0;
+  for (const node of byPath.values()) {
+    if (endsStep(index++, slicer)) await slicer.pause();
+    // Such a marker only keeps a directory alive after its last node was removed.
+    const isParentMarker = node.isDirectory && node.after !== undefined && ancestors.has(node.path);
+    if (watched.isVisible(node.path) && !isParentMarker) visible.push(node);
+  }
+  return visible;
+}
+
+/** Counts one change, and reports whether the caller should pause. */
+export function endsStep(index: number, slicer: Slicer): boolean {
+  slicer.count(1);
+  return index % CHANGES_PER_YIELD === CHANGES_PER_YIELD - 1;
+}
+
+function addAncestors(path: string, ancestors: Set<string>): void {
+  for (let at = path; at !== "" && !ancestors.has(parentPath(at)); at = parentPath(at)) {
+    ancestors.add(parentPath(at));
+  }
 }
 
 /** Reports whether the key was deleted as part of this removed directory. */
@@ -84,16 +106,6 @@ function mergeChanges(first: NodeChange | undefined, second: NodeChange): NodeCh
   const [primary, secondary] =
     first.after === undefined && second.after !== undefined ? [second, first] : [first, second];
   return { ...primary, before: primary.before ?? secondary.before };
-}
-
-/** Reports whether the change only adds a marker that keeps a directory alive after its last node was removed. */
-function isParentMarker(
-  { path, isDirectory, after }: NodeChange,
-  all: readonly NodeChange[],
-): boolean {
-  return (
-    isDirectory && after !== undefined && all.some((second) => second.path.startsWith(`${path}/`))
-  );
 }
 
 /** The state of the directories at one revision. A directory ceases to exist when its last key is deleted. */

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Event, KeyValue, ResponseHeader, WatchResponse } from "@kvorum/proto";
+import { UNSLICED } from "../../lib/sliced-text.ts";
 import type { MemberInterface, WatchSink } from "../../member/interfaces.ts";
 import { RangeChanges } from "./range-changes.ts";
 
@@ -17,7 +18,13 @@ test("a watch pauses once a megabyte of changes is unread", () => {
     history: { isLeaseExpiry: () => false },
   } as unknown as MemberInterface;
   const range = { key: Buffer.from("/"), rangeEnd: Buffer.from("0"), deletionsOnly: false };
-  const changes = new RangeChanges({ member, range, from: 2, onUpdate: () => undefined });
+  const changes = new RangeChanges({
+    member,
+    range,
+    from: 2,
+    slicer: UNSLICED,
+    onUpdate: () => undefined,
+  });
   const put = (modRevision: number): boolean => {
     const value = Buffer.alloc(200_000);
     const kv = KeyValue.create({ key: Buffer.from("/a"), value, modRevision });

@@ -3,10 +3,11 @@
  * history, and later ones from a watch. A slow reader applies backpressure to both and misses nothing.
  */
 import {
+  BinaryReader,
   ChangesRequest,
   EtcdError,
   EtcdErrors,
-  type Event,
+  Event,
   Event_EventType,
   type Origin,
   WatchCreateRequest,
@@ -15,6 +16,8 @@ import {
 } from "@kvorum/proto";
 import { createDeferred, type Deferred } from "../../lib/deferred.ts";
 import { toError } from "../../lib/error-code.ts";
+import { type LongMessage, toBytes } from "../../lib/long-message.ts";
+import type { Slicer } from "../../lib/sliced-text.ts";
 import type { MemberInterface, WatchStreamInterface } from "../../member/interfaces.ts";
 import { TreeError } from "../tree-error.ts";
 import type { WatchedRange } from "./watched-path.ts";
@@ -22,6 +25,11 @@ import type { WatchedRange } from "./watched-path.ts";
 /** Limits on the changes buffered for the reader. The buffer may exceed them to complete a revision. */
 const BUFFERED_CHANGES_MAX = 1000;
 const BUFFERED_BYTES_MAX = 1024 * 1024;
+
+/** A larger watch response is decoded in slices. */
+const INLINE_BYTES_MAX = 64 * 1024;
+const EVENTS_TAG = 0x5a;
+const EVENTS_PER_STEP = 256;
 
 export interface KeyChange {
   readonly event: Event;
@@ -39,6 +47,7 @@ export interface RangeChangesOptions {
   readonly member: MemberInterface;
   readonly range: WatchedRange;
   readonly from: number;
+  readonly slicer: Slicer;
   /** Called when more changes may be available, or on failure. */
   readonly onUpdate: () => void;
 }
@@ -51,13 +60,17 @@ export class RangeChanges {
   #drained: Deferred<void> | undefined;
   #syncedRevision: number;
   #isClosed = false;
+  /** Set while responses are being decoded in slices. Later ones queue behind it. */
+  #decoding: Promise<void> | undefined;
   #failure: Error | undefined;
 
   /** Throws an `EtcdError` if the client may not read the range. */
   constructor(options: RangeChangesOptions) {
     this.#options = options;
     this.#syncedRevision = options.from - 1;
-    this.#stream = options.member.openWatchStream({ send: (response) => this.#receive(response) });
+    this.#stream = options.member.openWatchStream({
+      send: (response, encoded) => this.#onResponse(response, encoded),
+    });
     try {
       this.#watch();
     } catch (error) {
@@ -93,7 +106,7 @@ export class RangeChanges {
     for (const { event } of changes) this.#bufferedBytes -= eventSize(event);
     if (!this.#isFull) {
       this.#drained?.resolve();
-      this.#stream.resume();
+      if (this.#decoding === undefined) this.#stream.resume();
     }
     const hasDeletions = changes.some(({ event }) => event.type === Event_EventType.DELETE);
     const isExpiry = hasDeletions && this.#isExpiry(revision);
@@ -141,6 +154,42 @@ export class RangeChanges {
       filters: deletionsOnly ? [WatchCreateRequest_FilterType.NOPUT] : [],
     });
     this.#stream.create(request, () => undefined);
+  }
+
+  #onResponse(response: WatchResponse, encoded: Uint8Array | LongMessage | undefined): boolean {
+    const isLarge = encoded !== undefined && encoded.length > INLINE_BYTES_MAX;
+    if (!isLarge && this.#decoding === undefined) return this.#receive(response);
+    const decoding = (this.#decoding ?? Promise.resolve())
+      .then(() => (isLarge ? this.#decode(toBytes(encoded)) : void this.#receive(response)))
+      .then(() => {
+        if (this.#decoding !== decoding) return;
+        this.#decoding = undefined;
+        if (!this.#isFull && !this.#isClosed) this.#stream.resume();
+      })
+      .catch((error: unknown) => this.#fail(error));
+    this.#decoding = decoding;
+    return false;
+  }
+
+  async #decode(bytes: Uint8Array): Promise<void> {
+    const { slicer, onUpdate } = this.#options;
+    const reader = new BinaryReader(bytes);
+    let revision = this.#syncedRevision;
+    for (let count = 0; reader.pos < bytes.length && !this.#isClosed; count++) {
+      if (count % EVENTS_PER_STEP === 0) await slicer.pause();
+      const tag = reader.tag();
+      if (tag !== EVENTS_TAG) {
+        reader.skip(tag);
+        continue;
+      }
+      const event = Event.read(reader, reader.enter());
+      reader.leave();
+      slicer.count(1, eventSize(event));
+      this.#add({ event });
+      revision = event.kv!.modRevision;
+    }
+    this.#syncedRevision = revision;
+    onUpdate();
   }
 
   #receive(response: WatchResponse): boolean {

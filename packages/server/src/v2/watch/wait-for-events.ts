@@ -1,5 +1,6 @@
 /** Implements `wait=true`, which returns the next change of a node, or all changes with `stream=true`. */
 import { EtcdError, type KeyValue } from "@kvorum/proto";
+import { type Slicer, UNSLICED } from "../../lib/sliced-text.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import { revisionsAfterWrite, directoryNode, toIndexFields, fileNode } from "../keys/change.ts";
 import type { TreeClock } from "../keys/key-tree.ts";
@@ -8,7 +9,7 @@ import { toText } from "../keys/paths.ts";
 import type { EventSource } from "../route.ts";
 import type { TreeEvent, Action, TreeNode } from "../tree.ts";
 import { MergedChanges } from "./merged-changes.ts";
-import { type NodeChange, toNodeChanges } from "./node-changes.ts";
+import { endsStep, type NodeChange, toNodeChanges } from "./node-changes.ts";
 import { WatchedPath } from "./watched-path.ts";
 
 export interface WaitOptions {
@@ -24,25 +25,39 @@ export async function waitForEvents(
   member: MemberInterface,
   clock: TreeClock,
   { path, recursive, stream, waitIndex }: WaitOptions,
+  slicer: Slicer = UNSLICED,
 ): Promise<EventSource> {
   const watched = new WatchedPath(path, recursive);
   const currentRevision = member.currentRevision;
-  const changes = new MergedChanges(member, watched.ranges, waitIndex || currentRevision + 1);
+  const changes = new MergedChanges(
+    member,
+    watched.ranges,
+    waitIndex || currentRevision + 1,
+    slicer,
+  );
   try {
     await changes.waitForStart(currentRevision);
   } catch (error) {
     changes.close();
     throw error;
   }
-  const convert = stream ? eventsOf : toCombinedEvent;
-  const ttls = new NodeTtls(member, clock);
-  const yieldToEventLoop = (): Promise<void> => new Promise((resolve) => clock.defer(resolve));
+  const ttls = new NodeTtls(member, clock, false, slicer);
+  let revisions = 0;
   const events = async function* (): AsyncGenerator<TreeEvent> {
     for (let batch = await changes.next(); batch !== undefined; batch = await changes.next()) {
-      const visible = await toNodeChanges(batch, watched, member, yieldToEventLoop);
+      if (endsStep(revisions++, slicer)) await slicer.pause();
+      const visible = await toNodeChanges(batch, watched, member, slicer);
       if (visible.length === 0) continue;
       if (!stream) changes.close();
-      yield* convert(visible, await fetchTtls(visible, ttls));
+      if (!stream && visible.length > 1) {
+        yield await toCombinedEvent(visible, slicer);
+        continue;
+      }
+      const getTtlFields = await fetchTtls(visible, ttls);
+      for (const [index, change] of visible.entries()) {
+        if (endsStep(index, slicer)) await slicer.pause();
+        yield toEvent(change, getTtlFields);
+      }
     }
   };
   return { [Symbol.asyncIterator]: events, close: () => changes.close() };
@@ -50,9 +65,11 @@ export async function waitForEvents(
 
 /** Only the leader knows the remaining TTL of leases. If there is no leader, events omit it. */
 async function fetchTtls(changes: readonly NodeChange[], ttls: NodeTtls): Promise<TtlLookup> {
-  const kvs = changes.flatMap(({ after, before }) => [after, before?.kv]);
+  const leases = function* (): Generator<bigint> {
+    for (const { after, before } of changes) yield* [after?.lease ?? 0n, before?.kv.lease ?? 0n];
+  };
   try {
-    const remainingSeconds = await ttls.secondsLeft(kvs.map((kv) => kv?.lease ?? 0n));
+    const remainingSeconds = await ttls.secondsLeft(leases());
     return (lease) => ttls.toTtlFields(remainingSeconds.get(lease)!);
   } catch (error) {
     if (!(error instanceof EtcdError)) throw error;
@@ -65,22 +82,19 @@ const IN_ORDER_NAME = /\/\d{20}$/;
 /** Returns the TTL to report for a node with this lease. */
 type TtlLookup = (lease: bigint) => TtlFields;
 
-/** Converts node changes into the events of the etcd v2 API. */
-function eventsOf(changes: readonly NodeChange[], getTtlFields: TtlLookup): TreeEvent[] {
-  return changes.map((change) => toEvent(change, getTtlFields));
-}
-
 /**
  * Combines all changes of a revision into one event. A waiting client resumes after the event's index, so it would miss
  * further events with the same index. The event names the deepest directory that contains all the changes.
  */
-function toCombinedEvent(changes: readonly NodeChange[], getTtlFields: TtlLookup): [TreeEvent] {
-  const [first, ...others] = changes as readonly [NodeChange, ...NodeChange[]];
-  if (others.length === 0) return [toEvent(first, getTtlFields)];
-  const actions = new Set(changes.map(getAction));
-  const path = others.reduce((common, change) => commonPath(common, change.path), first.path);
-  const action = actions.size === 1 ? getAction(first) : "set";
-  return [{ action, node: { key: toText(path), dir: true, modifiedIndex: first.revision } }];
+async function toCombinedEvent(changes: readonly NodeChange[], slicer: Slicer): Promise<TreeEvent> {
+  const first = changes[0]!;
+  let [path, action] = [first.path, getAction(first)];
+  for (const [index, change] of changes.entries()) {
+    if (endsStep(index, slicer)) await slicer.pause();
+    if (!change.path.startsWith(`${path}/`)) path = commonPath(path, change.path);
+    if (getAction(change) !== action) action = "set";
+  }
+  return { action, node: { key: toText(path), dir: true, modifiedIndex: first.revision } };
 }
 
 function toEvent(change: NodeChange, getTtlFields: TtlLookup): TreeEvent {

@@ -1,0 +1,22 @@
+import { EtcdError } from "@kvorum/proto";
+import type { Slicer } from "../lib/sliced-text.ts";
+import type { ClientConnection, Credentials } from "./interfaces.ts";
+import type { Member } from "./member.ts";
+
+/** Slices the work that a protocol does for a client outside the member, such as parsing and encoding JSON. */
+export function clientSlicer(
+  { auth, core }: Member,
+  { id: connection, address, certificateName }: ClientConnection,
+  credentials: Credentials | undefined,
+): Slicer {
+  let user = "";
+  try {
+    if (credentials !== undefined) user = auth.resolveCaller(credentials).user;
+  } catch (error) {
+    // The request is rejected later, and until then its address pays for it.
+    if (!(error instanceof EtcdError)) throw error;
+  }
+  const host = address.replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1");
+  const client = { address: host, name: user === "" ? (certificateName ?? "") : "", connection };
+  return core.state.scheduler.slicerFor({ user, client });
+}
