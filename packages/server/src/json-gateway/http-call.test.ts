@@ -4,6 +4,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { test } from "node:test";
 import { Watch } from "@kvorum/proto";
 import { ManualClock } from "../env/testing/manual-clock.ts";
+import { UNSLICED } from "../lib/sliced-text.ts";
 import { bidi } from "../rpc/service.ts";
 import type { RpcError } from "../rpc/status.ts";
 import { HttpCall } from "./http-call.ts";
@@ -36,7 +37,7 @@ function setUp(headers: Record<string, string>) {
   });
   const call: HttpCall = new HttpCall({
     registration,
-    request: { headers } as IncomingMessage,
+    request: { headers, socket: {} } as IncomingMessage,
     delivery: { progress: () => 0, waitsForClient: () => false, cancel: () => undefined },
     clock,
     interceptors: [{ end: (_call, code) => void ended.push(code) }],
@@ -45,7 +46,13 @@ function setUp(headers: Record<string, string>) {
   const sink = new JsonSink(
     response as unknown as ServerResponse,
     Watch.watch as unknown as AnyMethod,
-    { clock, onMessage: (bytes) => call.sending(bytes), onEnd: (status) => call.markEnded(status) },
+    {
+      clock,
+      getSlicer: () => UNSLICED,
+      onError: assert.ifError,
+      onMessage: (bytes) => call.sending(bytes),
+      onEnd: (status) => call.markEnded(status),
+    },
   );
   call.intercept();
   return { call, sink, clock, response, ended };

@@ -17,6 +17,9 @@ const INLINE_BYTES_MAX = 8 * 1024;
 /** A larger unary response has no Content-Length, which would need all of its JSON in memory. */
 const UNCHUNKED_BYTES_MAX = 1024 * 1024;
 
+/** The high-water mark of a stream's queue. A watcher that is paused has to read its events again. */
+const QUEUED_BYTES_MAX = 1024 * 1024;
+
 export interface JsonSinkOptions {
   readonly clock: Pick<Clock, "defer">;
   readonly getSlicer: () => Slicer;
@@ -53,7 +56,9 @@ export class JsonSink implements ResponseSink<unknown> {
   }
 
   get isWritable(): boolean {
-    return !this.#hasEnded && this.#queue.length === 0 && !this.#response.writableNeedDrain;
+    if (this.#hasEnded) return false;
+    if (this.#queue.length === 0) return !this.#response.writableNeedDrain;
+    return this.#queuedBytes < QUEUED_BYTES_MAX;
   }
 
   write(message: unknown): boolean {
@@ -69,7 +74,7 @@ export class JsonSink implements ResponseSink<unknown> {
     }
     this.#queuedBytes += message.length;
     if (this.#queue.push(message) === 1) this.#writeQueue().catch((error) => this.#fail(error));
-    return false;
+    return this.isWritable;
   }
 
   onDrain(listener: () => void): void {
@@ -157,7 +162,7 @@ export class JsonSink implements ResponseSink<unknown> {
   }
 
   #notifyIfWritable(): void {
-    if (this.isWritable) this.#drainListener?.();
+    if (this.#queue.length === 0 && this.isWritable) this.#drainListener?.();
   }
 
   /** Part of the body may have been sent, so only closing the connection can tell the client. */

@@ -178,13 +178,13 @@ describe("the v2 tree over v3 keys", () => {
       assert.equal(all.node.nodes?.[0]?.nodes?.[0]?.nodes?.length, 1000);
     });
 
-    test("a recursive delete does not block other requests", async () => {
+    test("a recursive delete is one transaction, so that a protected prefix sees all of it", async () => {
       await fill("/top/dir", 2100);
       let requests = 0;
       const countingClient = client.withOverrides({
-        deleteRange: (request) => {
+        txn: (request) => {
           requests++;
-          return client.member.api.deleteRange(request);
+          return client.member.api.txn(request);
         },
       });
       const { node, index } = await countingClient.delete("/top/dir", { recursive: true });
