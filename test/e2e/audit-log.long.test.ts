@@ -50,18 +50,22 @@ const basic = (name: string, password: string): string => `Basic ${btoa(`${name}
 
 /** Waits for a record whose action, outcome, user, protocol and target start as in `summary`. */
 async function expectRecord(summary: string, index = 0): Promise<void> {
-  await waitFor(summary, async () => {
-    const lines = readFileSync(pathOf(index), "utf8").split("\n").slice(0, -1);
-    return lines.some((line) => {
-      const { action, outcome, user, protocol, target } = JSON.parse(line) as Record<
-        string,
-        unknown
-      >;
-      return [action, outcome, user, protocol, JSON.stringify(target)]
-        .join(" ")
-        .startsWith(summary);
-    });
-  });
+  await waitFor(
+    () => {
+      const lines = readFileSync(pathOf(index), "utf8").split("\n").slice(0, -1);
+      return lines.some((line) => {
+        const { action, outcome, user, protocol, target } = JSON.parse(line) as Record<
+          string,
+          unknown
+        >;
+        return [action, outcome, user, protocol, JSON.stringify(target)]
+          .join(" ")
+          .startsWith(summary);
+      });
+    },
+    summary,
+    { timeoutMs: 5000 },
+  );
 }
 
 test("administrative actions, logins and denials over gRPC", async () => {
