@@ -104,6 +104,13 @@ test("the JSON gateway, the v2 API and /diagnosis", async () => {
   await expectRecord("login denied ann http");
 });
 
+test("a limit is recorded, and applies to the v2 API", async () => {
+  await ctl.out("limit", "set", "--prefix=/app/", "--requests=1");
+  await expectRecord('limit.set success root grpc {"prefix":"/app/"');
+  const puts = Array.from({ length: 12 }, () => send("PUT", "/v2/keys/app/a?value=1", {}));
+  assert.ok((await Promise.all(puts)).includes(429));
+});
+
 test("a certificate from another CA is recorded", async () => {
   const { cert, key } = new TestCa("other").issue({ commonName: "root" });
   const tls = { ...readTls(caFile, rootFiles), cert: Buffer.from(cert), key: Buffer.from(key) };

@@ -58,6 +58,7 @@ export function createV2Service(member: Member, options: V2ServiceOptions): V2Ht
     member: api,
     authenticate: (...request) => authenticator.authenticate(api, ...request),
     slicerFor: (client, credentials) => clientSlicer(member, client, credentials),
+    openMeter: (client) => member.traffic.control.open(client, "v2"),
     audit: audit && ((client) => audit.observeV2(client)),
     routes: new Map([
       ["/v2/keys", keys],

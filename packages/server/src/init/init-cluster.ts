@@ -12,7 +12,7 @@ import {
   savedFileName,
 } from "../config/joined-settings.ts";
 import { checkAuditPath } from "../audit/audit-file.ts";
-import { withAbsolutePaths } from "../discovery/join/save-join-settings.ts";
+import { withAbsolutePaths } from "../env/absolute-paths.ts";
 import type { Env } from "../env/env.ts";
 import { toError } from "../lib/error-code.ts";
 import { NEWER_FLAGS } from "../lib/flag-scopes.ts";

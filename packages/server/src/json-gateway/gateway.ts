@@ -229,6 +229,7 @@ async function parse(json: Buffer, { method, call, getSlicer }: Exchange): Promi
   // A small request, such as a lease renewal, must not queue behind long work.
   const slicer = json.length <= INLINE_BYTES_MAX ? UNSLICED : getSlicer();
   const request = await runSliced(readRequest(method.requestType, json, slicer), slicer);
+  call.requestBytes = json.length;
   call.onRequest?.(request);
   return request;
 }

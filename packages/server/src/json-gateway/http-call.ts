@@ -92,6 +92,7 @@ export class HttpCall extends BaseCall {
 
   /** Called with the wire size of each message before the message is written. */
   sending(bytes: number): void {
+    this.meter?.sent(bytes);
     if (this.isOpen) this.reservation?.markSending(bytes * RESPONSE_COPIES);
   }
 

@@ -1,7 +1,6 @@
 /**
  * Persists the settings that a member receives when it joins. `config/joined-settings.ts` reads them at every start.
  */
-import { resolve } from "node:path";
 import { type JoinResponse, withScheme } from "@kvorum/proto";
 import type { Config } from "../../config/config.ts";
 import type { JoinSettings } from "../../config/join-settings.ts";
@@ -20,6 +19,7 @@ import {
   REMEMBERED_FLAGS,
   SHARED_FLAGS,
 } from "../../lib/flag-scopes.ts";
+import { withAbsolutePaths } from "../../env/absolute-paths.ts";
 import type { JoinToken } from "../../lib/join-token.ts";
 import { formatId } from "../../membership/member.ts";
 import type { JoinerKey } from "./joiner-key.ts";
@@ -91,14 +91,6 @@ function rememberedFlags({ explicitFlags, hasConfigFile }: JoinSettings): Record
   const names = hasConfigFile ? SAVED_LOCAL_FLAGS : [...SAVED_LOCAL_FLAGS, ...SHARED_FLAGS];
   const flags = [...explicitFlags].filter(([flag]) => names.includes(flag));
   return Object.fromEntries(flags.map(([flag, value]) => [flag, withAbsolutePaths(flag, value)]));
-}
-
-/** A restart may have another working directory. */
-export function withAbsolutePaths(flag: string, value: string): string {
-  if (/-(?:file|dir)$/.test(flag)) return value === "" ? "" : resolve(value);
-  if (flag === "audit-log") return /^(?:stdout|stderr|)$/.test(value) ? value : resolve(value);
-  if (flag !== "auth-token") return value;
-  return value.replaceAll(/(?<=,(?:pub|priv)-key=)[^,]+/g, (path) => resolve(path));
 }
 
 function urlFlags(

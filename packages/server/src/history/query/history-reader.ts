@@ -150,8 +150,9 @@ export class HistoryReader {
     const sources = this.#sources();
     const { archive, store } = sources;
     if (store.state !== this.#state) throw new StoreReplacedError();
-    if (this.#view?.version !== archive.version)
+    if (this.#view?.version !== archive.version) {
       this.#view = new HistoryView(sources, this.#slicer);
+    }
     return this.#view;
   }
 }

@@ -2,11 +2,18 @@
 import { isUtf8 } from "node:buffer";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
+import { type KeyRange, toKeyRange } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
+import { keyToBytes } from "../../lib/bytes.ts";
 import type { ReadMemory } from "../../lib/read-memory.ts";
 import { type Slicer, slicedText, waitForDrain } from "../../lib/sliced-text.ts";
-import type { ClientConnection, Credentials, MemberInterface } from "../../member/interfaces.ts";
-import { getClient } from "../../rpc/client.ts";
+import type {
+  ClientConnection,
+  Credentials,
+  MemberInterface,
+  RequestMeter,
+} from "../../member/interfaces.ts";
+import { type Client, getClient } from "../../rpc/client.ts";
 import { Http1Delivery } from "../../rpc/http1-delivery.ts";
 import { sendResponse } from "../../rpc/http1-response.ts";
 import {
@@ -18,6 +25,7 @@ import {
 import type { RpcError } from "../../rpc/status.ts";
 import type { LoginHooks } from "../auth/basic-authenticator.ts";
 import { toTreeError } from "../keys/member-errors.ts";
+import { rangeUnder, toPath } from "../keys/paths.ts";
 import type { EventSource, V2Audit, V2Response, V2Route } from "../route.ts";
 import { TreeError } from "../tree-error.ts";
 import { parseForm } from "./form.ts";
@@ -39,6 +47,7 @@ export interface V2HttpOptions {
     hooks: LoginHooks,
   ) => Promise<MemberInterface>;
   readonly slicerFor: (client: ClientConnection, credentials: Credentials | undefined) => Slicer;
+  readonly openMeter?: (client: Client) => RequestMeter;
   readonly audit?: ((client: ClientConnection) => V2Audit) | undefined;
   /** Routes by path. Each route also handles everything under its path. */
   readonly routes: ReadonlyMap<string, V2Route>;
@@ -52,6 +61,7 @@ export interface V2HttpOptions {
 interface Exchange {
   readonly client: ClientConnection;
   readonly audit: V2Audit | undefined;
+  readonly meter: RequestMeter | undefined;
   credentials?: Credentials;
   readonly response: ServerResponse;
   readonly delivery: Http1Delivery;
@@ -79,7 +89,10 @@ export class V2Http {
     const delivery = new Http1Delivery(response, this.#options.clock);
     const memory = new ResponseMemory(this.#options.reads, response, delivery);
     const client = getClient(request.socket);
-    const exchange = { client, audit: this.#options.audit?.(client), response, delivery, memory };
+    const meter = this.#options.openMeter?.(client);
+    response.once("close", () => meter?.close());
+    const audit = this.#options.audit?.(client);
+    const exchange = { client, audit, meter, response, delivery, memory };
     this.#handle(request, exchange)
       .then((result) => {
         reportDenial(request, result, exchange);
@@ -144,20 +157,28 @@ export class V2Http {
     exchange: Exchange,
   ): Promise<V2Response> {
     const { method = "", url = "", headers } = request;
-    const { client, audit, memory } = exchange;
+    const { client, audit, meter, memory } = exchange;
     const [rawPath = "", search = ""] = url.split(/\?(.*)/s);
     const path = decodePath(rawPath);
     const route = this.#findRoute(path);
     const body = await pendingBody;
     if (route === undefined) return NOT_FOUND;
     const query = parseForm(search);
-    const scoped = await this.#options.authenticate(headers.authorization, client, {
-      beforeLogin: async (member) => audit?.observe(member) ?? member,
+    const authenticated = await this.#options.authenticate(headers.authorization, client, {
+      beforeLogin: async (member, name) => {
+        await meter?.admitLogin(name, 0);
+        const metered = meter === undefined ? member : member.withMeter(meter);
+        return audit?.observe(metered) ?? metered;
+      },
       onCredentials: (credentials) => {
         exchange.credentials = credentials;
         audit?.identify(credentials);
       },
     });
+    const { certificateName } = client;
+    meter?.identify(exchange.credentials ?? { token: undefined, certificateName });
+    const scoped = meter === undefined ? authenticated : authenticated.withMeter(meter);
+    await meter?.admit(...describeRequest(method, path), url.length + body.length);
     const member = path.startsWith(KEYS_PATH) ? scoped : (audit?.observe(scoped) ?? scoped);
     const slicer = this.#options.slicerFor(client, exchange.credentials);
     return route({ method, path, query, headers, body, member, memory, slicer });
@@ -171,7 +192,7 @@ export class V2Http {
   }
 
   async #send({ status, body, events, ...result }: V2Response, exchange: Exchange) {
-    const { response, memory } = exchange;
+    const { response, memory, meter } = exchange;
     memory.sending();
     const { clusterId } = this.#options.member.headerFields();
     const allHeaders = { "X-Etcd-Cluster-Id": clusterId.toString(16), ...result.headers };
@@ -184,14 +205,18 @@ export class V2Http {
     } else if (status === 200 && memory.bytes > UNCHUNKED_BYTES_MAX) {
       response.writeHead(status, { ...JSON_TYPE, ...allHeaders });
       await this.#sendListing(body, exchange);
-    } else
-      sendResponse(response, status, { ...JSON_TYPE, ...allHeaders }, `${JSON.stringify(body)}\n`);
+    } else {
+      const text = `${JSON.stringify(body)}\n`;
+      meter?.sent(text.length);
+      sendResponse(response, status, { ...JSON_TYPE, ...allHeaders }, text);
+    }
   }
 
   async #sendListing(body: object, exchange: Exchange): Promise<void> {
     const { client, credentials, response, delivery } = exchange;
     const slicer = this.#options.slicerFor(client, credentials);
     for await (const text of slicedText(jsonChunks(body, "\n"), slicer)) {
+      exchange.meter?.sent(text.length);
       if (!delivery.write(text)) await waitForDrain(response);
       if (response.destroyed) return;
     }
@@ -199,20 +224,32 @@ export class V2Http {
   }
 
   /** Sends the headers immediately, and then each event as it occurs. */
-  async #stream(events: EventSource, { response, delivery }: Exchange): Promise<void> {
+  async #stream(events: EventSource, { response, delivery, meter }: Exchange): Promise<void> {
     this.#streams.add(events);
     response.on("close", () => events.close());
     if (response.closed || this.#isStopped) events.close();
+    if (!response.closed) meter?.keepOpen();
     response.flushHeaders();
     try {
       for await (const event of events) {
-        if (!delivery.write(`${JSON.stringify(event)}\n`)) await waitForDrain(response);
+        const line = `${JSON.stringify(event)}\n`;
+        meter?.sent(line.length);
+        if (!delivery.write(line)) await waitForDrain(response);
       }
     } finally {
       this.#streams.delete(events);
     }
     response.end();
   }
+}
+
+/** Returns the kind of a request and the keys that it may touch, for rate limits and `top`. */
+function describeRequest(method: string, path: string): ["read" | "write" | "admin", KeyRange[]] {
+  const isRead = method === "GET" || method === "HEAD";
+  if (!path.startsWith(KEYS_PATH)) return [isRead ? "read" : "admin", []];
+  const node = toPath(path.slice(KEYS_PATH.length));
+  const own = node === "" ? [] : [toKeyRange(keyToBytes(node))];
+  return [isRead ? "read" : "write", method === "PUT" ? own : [...own, rangeUnder(`${node}/`)]];
 }
 
 function reportDenial(
