@@ -105,7 +105,7 @@ test("the JSON gateway, the v2 API and /diagnosis", async () => {
 });
 
 test("a limit is recorded, and applies to the v2 API", async () => {
-  await ctl.out("limit", "set", "--prefix=/app/", "--requests=1");
+  await ctl.out("limit", "set", "prefix", "/app/", "--requests=1");
   await expectRecord('limit.set success root grpc {"prefix":"/app/"');
   const puts = Array.from({ length: 12 }, () => send("PUT", "/v2/keys/app/a?value=1", {}));
   assert.ok((await Promise.all(puts)).includes(429));
