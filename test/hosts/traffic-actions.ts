@@ -32,16 +32,16 @@ function readAuditLogs({ hosts }: FaultCluster): string {
     .join("");
 }
 
-/** Runs a command that the audit log must record as a call of `method`. */
+/** Runs a command that the audit log must record as `action`. */
 async function runAudited(
   cluster: FaultCluster,
-  method: string,
+  action: string,
   args: readonly string[],
 ): Promise<void> {
-  const count = (): number => readAuditLogs(cluster).split(method).length;
+  const count = (): number => readAuditLogs(cluster).split(action).length;
   const before = count();
   await cluster.operator.retry(...args);
-  await waitFor(() => count() > before, `${method} in an audit log`, LONG_WAIT);
+  await waitFor(() => count() > before, `${action} in an audit log`, LONG_WAIT);
   assert.ok(!readAuditLogs(cluster).includes(PASSWORD), "an audit log has a password");
 }
 
@@ -63,7 +63,7 @@ function limit(round: Round): Action {
   const target = ["user", NOISY_USER];
   return rerunnable(round, ["limit", "set", ...target, "--requests=1"], () =>
     checkRestrained(cluster, () =>
-      runAudited(cluster, "LimitUnset", ["limit", "unset", ...target]),
+      runAudited(cluster, "limit.unset", ["limit", "unset", ...target]),
     ),
   );
 }
@@ -77,9 +77,9 @@ function killClient(round: Round): Action {
     finish: async () => {
       // A member that has restarted meanwhile has forgotten the block.
       await cluster.catchUp();
-      await runAudited(cluster, "ClientKill", args);
+      await runAudited(cluster, "client.kill", args);
       await checkRestrained(cluster, () =>
-        runAudited(cluster, "ClientKill", ["client", "unblock", ...target]),
+        runAudited(cluster, "client.kill", ["client", "unblock", ...target]),
       );
     },
   };
@@ -100,7 +100,7 @@ async function protect(round: Round): Promise<Action> {
       }
       const { count } = await cluster.retry(cluster.endpoints, ({ kv }) => kv.range(keys));
       assert.equal(count, PROTECTED_KEYS, "protected keys were deleted");
-      await runAudited(cluster, "ProtectionUnset", ["protect", "remove", PROTECTED_PREFIX]);
+      await runAudited(cluster, "protection.unset", ["protect", "remove", PROTECTED_PREFIX]);
       await cluster.retry(cluster.endpoints, ({ kv }) => kv.deleteRange(keys));
     },
   );

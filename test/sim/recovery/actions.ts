@@ -84,6 +84,20 @@ function changeSetting(world: World): Promise<unknown> {
   return kvorumctl(world, `config ${line}`);
 }
 
+/** The rules concern only keys whose writes may fail without affecting a check. */
+function controlTraffic(world: World): Promise<unknown> {
+  const lines = [
+    "top",
+    "client list",
+    "client kill user batch --block 1m --yes",
+    "limit set prefix /bulk/ --requests 5",
+    "limit unset prefix /bulk/",
+    "protect /bulk/ --max-deletes 2",
+    "protect remove /bulk/",
+  ];
+  return kvorumctl(world, world.pick(lines)!);
+}
+
 function maintainArchive(world: World): Promise<unknown> {
   const from = `--from ${ARCHIVE_URL}`;
   const lines = ["now", `verify ${from} --latest`, `prune ${from} --retention 1h --yes`];
@@ -183,6 +197,7 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
   undo,
   purge,
   changeSetting,
+  controlTraffic,
   maintainArchive,
   replaceMember,
   removeMember,
