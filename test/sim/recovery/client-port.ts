@@ -179,6 +179,8 @@ function createCall(path: string, isStream: boolean, caller: Caller, headers: Me
     readBytesMax: Infinity,
     reserve: () => {},
     exchange: undefined,
+    requestBytes: 0,
+    meter: undefined,
     onRequest: undefined,
   };
 }
