@@ -23,8 +23,9 @@ const TEXT = { type: "string" } as const;
 
 function choose<T extends string>(label: string, text: string, choices: readonly T[]): T {
   const choice = choices.find((each) => each === text);
-  if (choice === undefined)
+  if (choice === undefined) {
     throw new Error(`${label} is "${text}", expected one of ${choices.join(", ")}`);
+  }
   return choice;
 }
 

@@ -76,8 +76,9 @@ function formatResponse({ succeeded, responses }: TxnResponse): string[] {
 
 function formatOp(op: ResponseOp): string | string[] {
   const { responseRange: range, responsePut: put, responseDeleteRange: deletion, responseTxn } = op;
-  if (range)
+  if (range) {
     return `range of ${range.count}${range.more ? " with more" : ""} ${formatKvs(range.kvs)}`;
+  }
   if (put) return `put over ${formatKvs(put.prevKv ? [put.prevKv] : [])}`;
   if (deletion) return `deletion of ${deletion.deleted} ${formatKvs(deletion.prevKvs)}`;
   return responseTxn ? formatResponse(responseTxn) : "an empty response";
