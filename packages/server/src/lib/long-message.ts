@@ -64,3 +64,46 @@ export class WrappedMessage implements LongMessage {
     if (start + head.length < end) this.#inner.take(target, start + head.length, end);
   }
 }
+
+/** Emits its parts one after another. It copies them, so each part can release its memory as soon as it ends. */
+export class ConcatenatedMessage implements LongMessage {
+  readonly length: number = 0;
+  readonly retainedBytes: number = 0;
+  readonly #parts: readonly (Uint8Array | LongMessage)[];
+  #next = 0;
+  /** Bytes of the next part that have been emitted. */
+  #offset = 0;
+
+  constructor(parts: readonly (Uint8Array | LongMessage)[]) {
+    this.#parts = parts;
+    for (const part of parts) {
+      this.length += part.length;
+      this.retainedBytes += part instanceof Uint8Array ? part.length : part.retainedBytes;
+    }
+  }
+
+  take(target: Buffer, start: number, end: number): void {
+    for (let at = start; at < end; ) {
+      const part = this.#parts[this.#next]!;
+      const count = Math.min(end - at, part.length - this.#offset);
+      if (part instanceof Uint8Array)
+        target.set(part.subarray(this.#offset, this.#offset + count), at);
+      else part.take(target, at, at + count);
+      at += count;
+      this.#offset += count;
+      if (this.#offset === part.length) {
+        this.#next++;
+        this.#offset = 0;
+      }
+    }
+  }
+}
+
+/** A response that is sent without encoding it at once. Call `encode` at most once, because it consumes the contents. */
+interface Encodable {
+  readonly encode: () => LongMessage;
+}
+
+export function isEncodable<T extends object>(response: T): response is T & Encodable {
+  return "encode" in response;
+}

@@ -8,6 +8,13 @@ export interface Meter {
   count(keys: number, bytes?: number): void;
 }
 
+/** Call `count` after each small step, and `pause` between steps. */
+export interface Slicer extends Meter {
+  readonly shouldYield: boolean;
+  /** Returns immediately while the slice lasts. Otherwise waits for the next one. */
+  pause(): Promise<void>;
+}
+
 export const UNMETERED: Meter = { count: () => undefined };
 
 /** Items that are sorted or merged in one step. */
@@ -15,6 +22,23 @@ const SORT_STEP_ITEMS = 256;
 
 export function runToEnd<T>(steps: Steps<T>): T {
   for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+  }
+}
+
+/** Runs `steps` in slices. Returns a promise only if they do not finish in the current slice. */
+export function runSliced<T>(steps: Steps<T>, slicer: Slicer): T | Promise<T> {
+  while (!slicer.shouldYield) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+  }
+  return finishSliced(steps, slicer);
+}
+
+async function finishSliced<T>(steps: Steps<T>, slicer: Slicer): Promise<T> {
+  for (;;) {
+    if (slicer.shouldYield) await slicer.pause();
     const step = steps.next();
     if (step.done === true) return step.value;
   }

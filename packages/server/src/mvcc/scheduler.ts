@@ -15,7 +15,8 @@ import type { Clock } from "../env/env.ts";
 import { sleep } from "../env/sleep.ts";
 import { type QueueItem, FifoQueue } from "../lib/fifo-queue.ts";
 import { RoundRobinQueue } from "../lib/round-robin-queue.ts";
-import { type Slicer, SLICE_MS, sliceLengthMs, Work, yieldToEventLoop } from "./time-slicer.ts";
+import type { Slicer } from "../lib/steps.ts";
+import { SLICE_MS, sliceLengthMs, Work, yieldToEventLoop } from "./time-slicer.ts";
 
 /** Maximum time that long work waits for in-flight writes. */
 const MAX_WAIT_MS = 3;
@@ -94,6 +95,17 @@ export class Scheduler {
   slicerFor(requester: Requester): Slicer {
     const first = { work: this.#getInlineWork(), endMs: this.#clock.monotonicMs() + SLICE_MS };
     return new RequestSlicer(this.#clock, first, () => this.#enqueue(requester));
+  }
+
+  /** Runs the synchronous part of a request, and reports the time that it took. */
+  measure<T>(requester: Requester, work: () => T): T {
+    if (this.onUsage === undefined) return work();
+    const startMs = this.#clock.monotonicMs();
+    try {
+      return work();
+    } finally {
+      this.onUsage(requester, this.#clock.monotonicMs() - startMs);
+    }
   }
 
   /** Lets writes go first. `completedBefore` is the value of `completed` at the caller's previous pause. */

@@ -80,6 +80,8 @@ export class StoreCounts {
   ranges = 0;
   /** Transactions sent by clients. */
   txns = 0;
+  /** The work of applying transactions and deletes, in keys visited. Bytes count in proportion to their cost. */
+  applyWork = 0;
 }
 
 /**
@@ -106,6 +108,16 @@ class ReadPins {
       if (!isPinned) done.resolve();
       return isPinned;
     });
+  }
+
+  /** Pins `revision` until `read` has finished. */
+  async hold<T>(revision: number, read: () => T | PromiseLike<T>): Promise<T> {
+    this.pin(revision);
+    try {
+      return await read();
+    } finally {
+      this.unpin(revision);
+    }
   }
 
   async waitForUnpinnedBelow(revision: number): Promise<void> {

@@ -29,8 +29,6 @@ import {
 } from "./compaction/compaction.ts";
 import type { CorruptRecords } from "./records/corrupt-records.ts";
 import { type IndexImageOptions, saveImage } from "./index/image-policy.ts";
-import type { KeyIndex } from "./index/key-index.ts";
-import type { KeyInterval } from "./key-interval.ts";
 import {
   type CompactionHash,
   hashKeyValues,
@@ -44,8 +42,8 @@ import { readRange, readRangeSync, recordAt } from "./range/range-reader.ts";
 import { type RestoredState, restoreState } from "./index/restore.ts";
 import { type ImageContext, PeriodicImages } from "./index/periodic-images.ts";
 import { CACHE_BYTES_MAX, StoreCounts, type StoreState } from "./store-state.ts";
-import type { Scheduler } from "./scheduler.ts";
-import { KeyMetaBuffer } from "./txn/key-meta-buffer.ts";
+import { type Requester, Scheduler, UNKNOWN_REQUESTER } from "./scheduler.ts";
+import { WriteBuffer } from "./txn/write-buffer.ts";
 import { type LeaseHooks, TxnGuard, type TxnOwner, WriteTxn } from "./txn/write-txn.ts";
 
 const RETAINED_HASHES = 10;
@@ -72,7 +70,9 @@ export interface StoreOptions {
 /** Receives the changes of each write transaction when it ends, in order. */
 export type ChangeListener = (revision: number, changes: readonly Change[]) => void;
 
-interface RangeOptions {
+export interface RangeOptions {
+  /** The client whose share of the scheduler the read uses. */
+  readonly requester?: Requester | undefined;
   readonly withTotal?: boolean;
   readonly memory?: ReadMemory | undefined;
 }
@@ -85,6 +85,7 @@ export interface HashResult extends KeyValueHash {
 export class Store {
   readonly counts: StoreCounts = new StoreCounts();
   readonly #options: StoreOptions;
+  readonly #scheduler: Scheduler;
   readonly #guard = new TxnGuard();
   readonly #txnOwner: TxnOwner;
   readonly #hashes: CompactionHash[] = [];
@@ -103,6 +104,7 @@ export class Store {
 
   private constructor(options: StoreOptions, state: StoreState) {
     this.#options = options;
+    this.#scheduler = options.scheduler ?? new Scheduler(options.clock);
     this.#state = state;
     this.#txnOwner = {
       leases: options.leases,
@@ -197,10 +199,9 @@ export class Store {
     return this.#begin(new WriteTxn(this.#state, this.#txnOwner));
   }
 
-  /** Starts a delete-only transaction that may span many event-loop iterations and excludes all others. */
+  /** Starts a transaction that may span many event-loop iterations and excludes all others. */
   beginIncrementalWrite(): WriteTxn {
-    this.counts.deletes += 1;
-    return this.#begin(new WriteTxn(this.#state, this.#txnOwner, new KeyMetaBuffer()));
+    return this.#begin(new WriteTxn(this.#state, this.#txnOwner, new WriteBuffer()));
   }
 
   /** Resolves when the open incremental write, if any, ends. Transactions outside apply must wait for it. */
@@ -215,14 +216,15 @@ export class Store {
    */
   range(
     request: RangeRequest,
-    { withTotal = true, memory }: RangeOptions = {},
+    { withTotal = true, memory, requester = UNKNOWN_REQUESTER }: RangeOptions = {},
   ): RangeResponse | Promise<RangeResponse> {
     this.counts.ranges += 1;
     const plan = planRange(this.#state, request, this.#state.currentRevision, withTotal);
-    return readRange(this.#state, plan, this.#options, memory);
+    const slicer = this.#scheduler.slicerFor(requester);
+    return readRange({ state: this.#state, plan, slicer, memory });
   }
 
-  /** A synchronous `range`, for apply. */
+  /** A synchronous `range`, for tests and models. */
   rangeSync(request: RangeRequest): RangeResponse {
     const plan = planRange(this.#state, request, this.#state.currentRevision, true);
     return readRangeSync(this.#state, plan);
@@ -240,19 +242,6 @@ export class Store {
   /** Like `newestRecord`, at an uncompacted revision. */
   recordAt(key: string, revision: number): Uint8Array | undefined {
     return recordAt(this.#state, key, revision);
-  }
-
-  /** Synchronously visits the live keys of a range in order, until `visit` returns false. */
-  visitLive(range: KeyInterval, visit: (keyIndex: KeyIndex, key: string) => boolean): void {
-    const { index } = this.#state;
-    if (range.isPoint) {
-      const keyIndex = index.get(range.start);
-      if (keyIndex?.isDeleted === false) visit(keyIndex, range.start);
-      return;
-    }
-    index.visit(range.start, range.end, (key, keyIndex) =>
-      keyIndex.isDeleted ? true : visit(keyIndex, key),
-    );
   }
 
   /**

@@ -3,7 +3,7 @@
  * work, whichever comes first.
  */
 import type { Clock } from "../env/env.ts";
-import type { Meter, Steps } from "../lib/steps.ts";
+import type { Meter, Slicer } from "../lib/steps.ts";
 
 /** How long a slice may block the event loop. */
 export const SLICE_MS = 1;
@@ -14,35 +14,11 @@ const CATCH_UP_SLICE_MS = 10;
 const SLICE_KEYS_MAX = 16_384;
 const SLICE_BYTES_MAX = 8 * 1024 * 1024;
 
-/** Call `count` after each small step, and `pause` between steps. */
-export interface Slicer extends Meter {
-  readonly shouldYield: boolean;
-  /** Returns immediately while the slice lasts. Otherwise waits for the next one. */
-  pause(): Promise<void>;
-}
-
 /** Resolves in the next event-loop iteration. */
 export async function yieldToEventLoop(clock: Clock): Promise<void> {
   await new Promise<void>((resolve) => {
     clock.defer(resolve);
   });
-}
-
-/** Runs `steps` in slices. Returns a promise only if they do not finish in the current slice. */
-export function runSliced<T>(steps: Steps<T>, slicer: Slicer): T | Promise<T> {
-  while (!slicer.shouldYield) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
-  }
-  return finishSliced(steps, slicer);
-}
-
-async function finishSliced<T>(steps: Steps<T>, slicer: Slicer): Promise<T> {
-  for (;;) {
-    if (slicer.shouldYield) await slicer.pause();
-    const step = steps.next();
-    if (step.done === true) return step.value;
-  }
 }
 
 /** The work done in one slice. */

@@ -25,6 +25,7 @@ const LEAVES_PER_YIELD = 256;
 /** A leaf with at most this many keys may be merged with the next one. */
 const SMALL_LEAF_KEYS = 16;
 const MERGED_KEYS_MAX = 32;
+const KEY_BYTES_PER_WEIGHT = 1024;
 
 type Visit = (key: string, keyIndex: KeyIndex) => boolean;
 type UpdateHistory = (key: string, keyIndex: KeyIndex) => void;
@@ -173,7 +174,7 @@ export class TreeIndex {
         next = currentKey;
         return false;
       }
-      remaining -= keyIndex.weight;
+      remaining -= weigh(currentKey, keyIndex);
       visit(currentKey, keyIndex);
       return true;
     };
@@ -213,13 +214,17 @@ export class TreeIndex {
     let start = key;
     let leaf: PackedLeaf | undefined = this.#findLeaf(key);
     while (leaf !== undefined) {
-      const first = leaf.find(start);
+      if (end !== undefined && start >= end) return undefined;
+      // Skipping deleted keys keeps it cheap to delete the same range repeatedly.
+      const isSkipped = remaining > 0 && leaf.group.live === 0;
+      if (isSkipped) remaining--;
+      const first = isSkipped ? leaf.size : leaf.find(start);
       for (let slot = first < 0 ? -1 - first : first; slot < leaf.size; slot++) {
         const currentKey = leaf.keyAt(slot);
         if (end !== undefined && currentKey >= end) return undefined;
         if (remaining <= 0) return currentKey;
         const keyIndex = leaf.historyAt(slot);
-        remaining -= keyIndex.weight;
+        remaining -= weigh(currentKey, keyIndex);
         if (!keyIndex.isDeleted) this.#updateAt(leaf, slot, currentKey, keyIndex, update);
       }
       leaf = this.#leaves.higher(leaf.lowerBound);
@@ -351,6 +356,11 @@ export class TreeIndex {
     }
     return true;
   }
+}
+
+/** The relative cost of a visit. A long key is copied, so it counts as several. */
+function weigh(key: string, keyIndex: KeyIndex): number {
+  return keyIndex.weight + Math.floor(key.length / KEY_BYTES_PER_WEIGHT);
 }
 
 interface PendingKey {

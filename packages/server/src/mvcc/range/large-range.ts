@@ -3,16 +3,11 @@
  * event loop for much of an election timeout and double the memory use. Stored records are already in wire
  * format, so sending only adds the field headers.
  */
-import { KeyValue, RangeResponse, ResponseHeader } from "@kvorum/proto";
+import { KeyValue, RangeResponse, type ResponseHeader } from "@kvorum/proto";
+import { EMPTY } from "../../lib/bytes.ts";
 import type { LongMessage } from "../../lib/long-message.ts";
-import type { SlabPool } from "../../lib/slab-pool.ts";
-import { RecordBuffer } from "../records/record-buffer.ts";
-import type { RangePlan, Selection } from "./range.ts";
+import type { RecordBuffer } from "../records/record-buffer.ts";
 import { RangeMessage } from "./range-message.ts";
-import type { TimeSlicer } from "../time-slicer.ts";
-
-/** Versions encoded between clock checks. */
-const KEYS_PER_SLICE = 128;
 
 export class LargeRangeResponse implements RangeResponse {
   header: ResponseHeader | undefined;
@@ -70,31 +65,9 @@ export class LargeRangeResponse implements RangeResponse {
     const tail = RangeResponse.encode(RangeResponse.create({ more, count }));
     return new RangeMessage(head, this.#records, tail);
   }
-}
 
-/** Builds the response for an `isPassThrough` plan whose records have all been read. */
-export function finishLargeRange(
-  { currentRevision }: RangePlan,
-  { total, hasMore }: Selection,
-  records: RecordBuffer,
-): LargeRangeResponse {
-  records.trim();
-  const header = ResponseHeader.create({ revision: currentRevision });
-  return new LargeRangeResponse(header, { more: hasMore, count: total }, records);
-}
-
-/** Encodes, in time slices, a response that was sorted, filtered or stripped of its values. */
-export async function encodeLargeRange(
-  response: RangeResponse,
-  pool: SlabPool,
-  slicer: TimeSlicer,
-): Promise<LargeRangeResponse> {
-  const records = new RecordBuffer(pool);
-  for (const [i, kv] of response.kvs.entries()) {
-    records.push(KeyValue.encode(kv));
-    if (i % KEYS_PER_SLICE === 0) await slicer.pause();
+  /** Like `encode`, but returns only the records, as the repeated field with this tag, after `head`. */
+  encodeRecords(head: Uint8Array, tag: number): LongMessage {
+    return new RangeMessage(head, this.#records, EMPTY, tag);
   }
-  records.trim();
-  const header = response.header ?? ResponseHeader.create();
-  return new LargeRangeResponse(header, response, records);
 }

@@ -14,6 +14,7 @@ export class RangeMessage implements LongMessage {
   readonly retainedBytes: number;
   readonly #records: RecordBuffer;
   readonly #tail: Uint8Array;
+  readonly #tag: number;
   /** Bytes to emit before the next record byte: either non-`kvs` fields or a tag and length. */
   #prefix: Uint8Array;
   /** Index of the next record. */
@@ -26,13 +27,14 @@ export class RangeMessage implements LongMessage {
    * Takes ownership of the records and releases them after the last byte is emitted, unless `borrow` has returned a
    * view of pooled memory.
    */
-  constructor(head: Uint8Array, records: RecordBuffer, tail: Uint8Array) {
+  constructor(head: Uint8Array, records: RecordBuffer, tail: Uint8Array, tag: number = KVS_TAG) {
     this.length = head.length + records.fieldBytes + tail.length;
     this.retainedBytes = records.retainedBytes;
     this.#remaining = this.length;
     this.#prefix = head;
     this.#records = records;
     this.#tail = tail;
+    this.#tag = tag;
   }
 
   get borrowedMemory(): BorrowedMemory | undefined {
@@ -97,15 +99,15 @@ export class RangeMessage implements LongMessage {
     }
     this.#recordRemaining = this.#records.lengthAt(this.#next++);
     if (end - start >= FIELD_HEADER_BYTES_MAX) {
-      return writeFieldHeader(target, start, this.#recordRemaining);
+      return this.#writeFieldHeader(target, start);
     }
     const head = Buffer.allocUnsafe(FIELD_HEADER_BYTES_MAX);
-    this.#prefix = head.subarray(0, writeFieldHeader(head, 0, this.#recordRemaining));
+    this.#prefix = head.subarray(0, this.#writeFieldHeader(head, 0));
     return start;
   }
-}
 
-function writeFieldHeader(bytes: Uint8Array, start: number, length: number): number {
-  bytes[start] = KVS_TAG;
-  return writeVarint(bytes, start + 1, length);
+  #writeFieldHeader(bytes: Uint8Array, start: number): number {
+    bytes[start] = this.#tag;
+    return writeVarint(bytes, start + 1, this.#recordRemaining);
+  }
 }

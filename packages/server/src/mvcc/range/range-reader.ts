@@ -1,194 +1,168 @@
 /**
- * Executes a range plan, either synchronously for apply or in time slices that yield to the event loop. A
- * sliced read pins its revision, so writes and compactions can proceed between slices.
+ * Executes a range plan in slices that yield to the event loop. A sliced read pins its revision, so writes and
+ * compactions can proceed between slices.
  */
-import type { KeyValue, RangeRequest, RangeResponse } from "@kvorum/proto";
-import type { Clock } from "../../env/env.ts";
+import { KeyValue, type RangeResponse } from "@kvorum/proto";
+import { copyBytes, EMPTY } from "../../lib/bytes.ts";
 import type { ReadMemory } from "../../lib/read-memory.ts";
 import { SlabArena } from "../../lib/slab-arena.ts";
-import type { VersionId } from "../records/corrupt-records.ts";
+import {
+  type Meter,
+  runSliced,
+  runToEnd,
+  type Slicer,
+  type Steps,
+  UNMETERED,
+} from "../../lib/steps.ts";
 import type { KeyIndex } from "../index/key-index.ts";
-import type { KeyGroup } from "../index/packed-leaf.ts";
-import { encodeLargeRange, finishLargeRange } from "./large-range.ts";
-import { decodedBytes, finishRange, planRange, type RangePlan, Selection } from "./range.ts";
-import { sortByRevision } from "./sort-by-revision.ts";
+import { scan, scanStep } from "../index/scan.ts";
+import type { VersionId } from "../records/corrupt-records.ts";
 import type { StoreState } from "../store-state.ts";
-import type { Scheduler } from "../scheduler.ts";
-import { TimeSlicer } from "../time-slicer.ts";
+import type { RangePlan } from "./range.ts";
+import { Ranking, type Row } from "./ranking.ts";
+import { Selection } from "./selection.ts";
+import { sortByRevision } from "./sort-by-revision.ts";
 
-/** A read that visits more keys than this continues in time slices. */
-const SYNC_KEYS_MAX = 512;
-/** Keys visited between clock checks. */
-const KEYS_PER_SLICE = 512;
 /** Records per engine read, fewer if they are large. A batch takes about half a millisecond. */
 const MAX_BATCH_RECORDS = 256;
 const MAX_BATCH_BYTES = 2 * 1024 * 1024;
 /** The first batch is small, because the record size is still unknown. */
 const INITIAL_BATCH_RECORDS = 2;
 const BATCH_GROWTH = 16;
-/** An estimate selects at most `ESTIMATE_KEYS` keys and samples `ESTIMATE_RECORDS` of their records. */
-const ESTIMATE_KEYS = 2048;
-const ESTIMATE_RECORDS = 16;
-/** Records decoded between clock checks. */
-const DECODES_PER_SLICE = 128;
 /** Larger results are not cached, because a single scan would flush the cache. */
 const CACHED_RECORDS_MAX = 16;
 
-/** Reads the whole range synchronously, including values that must come from the engine. */
+export interface Read {
+  readonly state: StoreState;
+  readonly plan: RangePlan;
+  readonly slicer: Slicer;
+  readonly memory: ReadMemory | undefined;
+}
+
+/** Reads the whole range synchronously, including values that must come from the engine. Only for small ranges. */
 export function readRangeSync(state: StoreState, plan: RangePlan): RangeResponse {
   const selection = new Selection(plan, state.cache);
-  selectSlice(state, plan, selection, plan.range.start, Number.MAX_SAFE_INTEGER);
-  for (const i of selection.missingPositions()) {
-    selection.records[i] = state.readRecord(
-      selection.keys[i]!,
-      selection.mains[i]!,
-      selection.subs[i]!,
-    );
-  }
-  cacheSmallResult(state, selection);
-  return finishRange(plan, selection, decodeAll(selection));
-}
-
-/** Estimates the memory needed by `readRangeSync` from the key count and a sample of the records. */
-export function estimateRange(state: StoreState, request: RangeRequest): number {
-  const keysMax = request.limit > 0 ? request.limit : Infinity;
-  const fullPlan = planRange(state, request, state.currentRevision, keysMax > ESTIMATE_KEYS);
-  const plan = { ...fullPlan, limit: Math.min(keysMax, ESTIMATE_KEYS) };
-  const selection = new Selection(plan, state.cache);
-  selectSlice(state, plan, selection, plan.range.start, Number.MAX_SAFE_INTEGER);
-  const { keys, mains, subs, records, total } = selection;
-  const samples = Math.min(records.length, ESTIMATE_RECORDS);
-  let meanBytes = 0;
-  for (let sample = 0; sample < samples; sample++) {
-    const i = Math.floor(((sample + 0.5) * records.length) / samples);
-    meanBytes += (records[i] ?? state.readRecord(keys[i]!, mains[i]!, subs[i]!)).length / samples;
-  }
-  const count = Math.min(total, keysMax);
-  return decodedBytes(count, count * meanBytes);
-}
-
-/** The exact counterpart of `estimateRange`. Retains no records and stops once the sum exceeds `bytesMax`. */
-export function measureRange(state: StoreState, request: RangeRequest, bytesMax: number): number {
-  const plan = planRange(state, request, state.currentRevision, false);
-  const selection = new Selection(plan, state.cache);
-  selectSlice(state, plan, selection, plan.range.start, Number.MAX_SAFE_INTEGER);
+  runToEnd(select({ state, plan, memory: undefined }, selection, UNMETERED));
   const { keys, mains, subs, records } = selection;
-  let bytes = decodedBytes(selection.size, 0);
-  for (let i = 0; i < records.length && bytes <= bytesMax; i++) {
-    const record = records[i] ?? state.readRecord(keys[i]!, mains[i]!, subs[i]!);
-    bytes += decodedBytes(0, record.length);
+  for (const i of selection.missing) {
+    records[i] = state.readRecord(keys[i]!, mains[i]!, subs[i]!);
   }
-  return bytes;
-}
-
-/** A read that did not finish in its first slice. */
-interface PendingRead {
-  readonly selection: Selection;
-  readonly next: string | undefined;
-  readonly budget: ReadMemory | undefined;
-}
-
-/** Returns a promise only if the range is large or a value is not in memory. Propagates errors from `budget`. */
-export function readRange(
-  state: StoreState,
-  plan: RangePlan,
-  { clock, scheduler }: { readonly clock: Clock; readonly scheduler?: Scheduler },
-  budget?: ReadMemory,
-): RangeResponse | Promise<RangeResponse> {
-  const selection = new Selection(plan, state.cache, state.slabs);
-  const next = selectSlice(state, plan, selection, plan.range.start, SYNC_KEYS_MAX);
-  reserve(budget, selection);
-  if (next !== undefined || selection.missing > 0) {
-    return readSliced(state, plan, { selection, next, budget }, new TimeSlicer(clock, scheduler));
-  }
-  return selection.buffer === undefined
-    ? finishRange(plan, selection, decodeAll(selection))
-    : finishLargeRange(plan, selection, selection.buffer);
-}
-
-async function readSliced(
-  state: StoreState,
-  plan: RangePlan,
-  pending: PendingRead,
-  slicer: TimeSlicer,
-): Promise<RangeResponse> {
-  const { selection, budget } = pending;
-  state.pins.pin(plan.atRevision);
-  try {
-    let next = pending.next;
-    while (next !== undefined) {
-      await slicer.pause();
-      next = selectSlice(state, plan, selection, next, KEYS_PER_SLICE);
-      reserve(budget, selection);
-    }
-    await readMissing(state, plan, pending, slicer);
-  } finally {
-    state.pins.unpin(plan.atRevision);
-  }
-  if (selection.buffer !== undefined) return finishLargeRange(plan, selection, selection.buffer);
   cacheSmallResult(state, selection);
-  const kvs: KeyValue[] = [];
-  for (let i = 0; i < selection.keys.length; i++) {
-    if (i % DECODES_PER_SLICE === 0) await slicer.pause();
-    kvs.push(selection.keyValueAt(i));
-  }
-  const response = finishRange(plan, selection, kvs);
-  return response.kvs.length > SYNC_KEYS_MAX
-    ? encodeLargeRange(response, state.slabs, slicer)
-    : response;
+  if (plan.order !== "values") return selection.toResponse();
+  return runToEnd(sortByValue(selection, new Selection(plan, state.cache), plan, UNMETERED));
 }
 
-function reserve(budget: ReadMemory | undefined, selection: Selection, unreadBytes = 0): void {
+/** Returns a promise only if the range is large or a value is not in memory. Propagates errors from `memory`. */
+export function readRange(read: Read): RangeResponse | Promise<RangeResponse> {
+  const { state, plan, slicer, memory } = read;
+  const selection = new Selection(plan, state.cache, state.slabs);
+  let selecting: void | Promise<void> = undefined;
+  if (plan.range.isPoint && plan.order === "keys") {
+    // A single key never queues behind long work.
+    scanStep(state.index, plan.range, selection, slicer);
+    reserve(memory, selection);
+  } else {
+    selecting = runSliced(select(read, selection, slicer), slicer);
+  }
+  const isDone = selecting === undefined && selection.missing.length === 0;
+  if (isDone && plan.order !== "values") return selection.toResponse();
+  return finishRead(read, selection, selecting);
+}
+
+async function finishRead(
+  read: Read,
+  selection: Selection,
+  selecting: void | Promise<void>,
+): Promise<RangeResponse> {
+  const { state, plan, slicer } = read;
+  // A compaction to `atRevision` would remove the versions that its later sub revisions replace.
+  const pinned = plan.beforeSub === Infinity ? plan.atRevision : plan.atRevision - 1;
+  state.pins.pin(pinned);
   try {
-    budget?.reserve(selection.memoryBytes(unreadBytes), selection.memoryBytes());
+    await selecting;
+    await readMissing(read, selection);
+  } finally {
+    state.pins.unpin(pinned);
+  }
+  cacheSmallResult(state, selection);
+  if (plan.order !== "values") return selection.toResponse();
+  const sorted = new Selection(plan, state.cache, state.slabs);
+  return runSliced(sortByValue(selection, sorted, plan, slicer), slicer);
+}
+
+function reserve(memory: ReadMemory | undefined, selection: Selection, unreadBytes = 0): void {
+  try {
+    memory?.reserve(selection.memoryBytes(unreadBytes), selection.memoryBytes());
   } catch (error) {
     selection.buffer?.release();
     throw error;
   }
 }
 
-function decodeAll(selection: Selection): KeyValue[] {
-  return selection.keys.map((_key, i) => selection.keyValueAt(i));
-}
-
-/** Returns the key to resume from, or undefined if the selection is complete. */
-function selectSlice(
-  state: StoreState,
-  plan: RangePlan,
+function* select(
+  { state, plan, memory }: Omit<Read, "slicer">,
   selection: Selection,
-  start: string,
-  keysMax: number,
-): string | undefined {
-  const { range } = plan;
-  if (range.isPoint) {
-    const keyIndex = state.index.get(range.start);
-    if (keyIndex !== undefined) selection.visit(range.start, keyIndex);
-    return undefined;
+  meter: Meter,
+): Steps<void> {
+  const { ranking } = selection;
+  for (let range = plan.range; ; ) {
+    const next = scanStep(state.index, range, selection, meter);
+    reserve(memory, selection);
+    if (next === undefined) break;
+    range = { ...range, start: next };
+    yield;
+    if (ranking?.hasExcess === true) yield* ranking.sort(meter);
   }
-  const { index } = state;
-  let remaining = keysMax;
-  let next: string | undefined;
-  const visit = (key: string, keyIndex: KeyIndex): boolean => {
-    if (remaining <= 0) {
-      next = key;
-      return false;
-    }
-    remaining -= keyIndex.weight;
-    return selection.visit(key, keyIndex);
-  };
-  // A slice can only end at a key, so the group in which it ends must be visited.
-  const trySkip = (keys: KeyGroup): boolean => remaining-- > 0 && selection.trySkip(keys);
-  index.visit(start, range.end, visit, trySkip);
-  return next;
+  if (ranking === undefined) return;
+  selection.hasMore ||= ranking.isTruncated;
+  for (const [i, row] of (yield* ranking.sort(meter)).entries()) {
+    const record = plan.needsRecords ? getCached(state, row) : undefined;
+    selection.addRow(row, record);
+    meter.count(1, row.key.length + (record?.length ?? 0));
+    if (i % MAX_BATCH_RECORDS === 0) reserve(memory, selection);
+    yield;
+  }
+  reserve(memory, selection);
 }
 
-async function readMissing(
-  state: StoreState,
-  plan: RangePlan,
-  { selection, budget }: PendingRead,
-  slicer: TimeSlicer,
-): Promise<void> {
-  const missing = new Uint32Array(selection.missingPositions());
+function getCached(state: StoreState, { key, main, sub }: Row): Uint8Array | undefined {
+  const keyIndex = state.index.peek(key);
+  return keyIndex?.main === main && keyIndex.sub === sub ? state.cache.get(keyIndex) : undefined;
+}
+
+/** Copies the records of `selection`, which are in key order, to `sorted`, and releases them. */
+function* sortByValue(
+  selection: Selection,
+  sorted: Selection,
+  { request }: RangePlan,
+  meter: Meter,
+): Steps<RangeResponse> {
+  const ranking = Ranking.byValue(request);
+  for (let position = 0; position < selection.size; position++) {
+    const record = selection.recordAt(position);
+    ranking.add({ position, value: KeyValue.decode(record).value });
+    meter.count(1, record.length);
+    yield;
+    if (ranking.hasExcess) yield* ranking.sort(meter);
+  }
+  for (const { position } of yield* ranking.sort(meter)) {
+    const record = selection.recordAt(position);
+    const copy = request.keysOnly
+      ? KeyValue.encode({ ...KeyValue.decode(record), value: EMPTY })
+      : copyBytes(record);
+    sorted.add("", selection.mains[position]!, selection.subs[position]!, copy);
+    meter.count(1, copy.length);
+    yield;
+  }
+  selection.buffer?.release();
+  sorted.total = selection.total;
+  sorted.hasMore = selection.hasMore || ranking.isTruncated;
+  return sorted.toResponse();
+}
+
+async function readMissing(read: Read, selection: Selection): Promise<void> {
+  const { state, slicer } = read;
+  const missing = new Uint32Array(selection.missing);
   const positions =
     missing.length > MAX_BATCH_RECORDS
       ? await sortByRevision(
@@ -202,25 +176,27 @@ async function readMissing(
   let count = INITIAL_BATCH_RECORDS;
   let readBytes = 0;
   for (let start = 0, end = 0; start < positions.length; start = end) {
+    if (start > 0) await slicer.pause();
     end = Math.min(start + count, positions.length);
     const batch = [...positions.subarray(start, end)];
     const mains = batch.map((i) => selection.mains[i]!);
     const subs = batch.map((i) => selection.subs[i]!);
+    // Counted in advance, so that one slice does not start more reads than the next can take in.
+    slicer.count(batch.length, start === 0 ? 0 : (readBytes / start) * batch.length);
     const fetched = await state.readRecords(mains, subs, memory);
     const corruptIndex = fetched.indexOf(undefined);
     if (corruptIndex >= 0) {
-      throw state.corruptRecords.report(
-        await findVersion(state, plan, selection, batch[corruptIndex]!),
-      );
+      const version = await runSliced(findVersion(read, selection, batch[corruptIndex]!), slicer);
+      throw state.corruptRecords.report(version);
     }
     const records = fetched as Uint8Array[];
     selection.setRecords(batch, records, memory);
     memory?.release();
     const bytes = records.reduce((sum, { length }) => sum + length, 0);
+    if (start === 0) slicer.count(0, bytes);
     readBytes += bytes;
-    reserve(budget, selection, (readBytes / end) * (positions.length - end));
+    reserve(read.memory, selection, (readBytes / end) * (positions.length - end));
     count = nextBatchSize(records.length, bytes);
-    await slicer.pause();
   }
 }
 
@@ -233,28 +209,25 @@ function nextBatchSize(records: number, bytes: number): number {
 /**
  * Returns the key and revision at a position. A large selection stores no keys, so the range is scanned for the key.
  */
-async function findVersion(
-  state: StoreState,
-  { range }: RangePlan,
-  { keys, mains, subs }: Selection,
+function* findVersion(
+  { state, plan, slicer }: Read,
+  selection: Selection,
   position: number,
-): Promise<VersionId> {
-  const main = mains[position]!;
-  const sub = subs[position]!;
-  let key = keys[position];
-  let next: string | undefined = range.start;
-  while (key === undefined && next !== undefined) {
-    next = state.index.visitSlice(next, range.end, KEYS_PER_SLICE, (candidate, keyIndex) => {
-      if (keyIndex.has(main, sub)) key = candidate;
-    });
-    await Promise.resolve();
-  }
+): Steps<VersionId> {
+  const main = selection.mains[position]!;
+  const sub = selection.subs[position]!;
+  let key = selection.keys[position];
+  const visit = (candidate: string, keyIndex: KeyIndex): boolean => {
+    if (keyIndex.has(main, sub)) key = candidate;
+    return key === undefined;
+  };
+  if (key === undefined) yield* scan(state.index, plan.range, { visit }, slicer);
   return { key: key ?? "", main, sub };
 }
 
 /** Caches the records of a small result that are still the newest version of their key. */
 function cacheSmallResult(state: StoreState, selection: Selection): void {
-  if (selection.missing === 0 || selection.records.length > CACHED_RECORDS_MAX) return;
+  if (selection.missing.length === 0 || selection.records.length > CACHED_RECORDS_MAX) return;
   selection.keys.forEach((key, i) => {
     const keyIndex = state.index.get(key);
     const isNewest = keyIndex?.main === selection.mains[i] && keyIndex?.sub === selection.subs[i];

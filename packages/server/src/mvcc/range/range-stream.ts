@@ -1,8 +1,8 @@
 import { type RangeRequest, RangeResponse, ResponseHeader } from "@kvorum/proto";
 import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
-import { type ReadMemory, runWithAdmission } from "../../lib/read-memory.ts";
+import { runWithAdmission } from "../../lib/read-memory.ts";
 import { LargeRangeResponse } from "./large-range.ts";
-import type { Store } from "../store.ts";
+import type { RangeOptions, Store } from "../store.ts";
 
 const INITIAL_CHUNK_KEYS = 10;
 
@@ -15,10 +15,10 @@ export async function* rangeStream(
   store: Store,
   request: RangeRequest,
   chunkBytes: number,
-  memory?: ReadMemory,
+  { memory, requester }: Omit<RangeOptions, "withTotal"> = {},
 ): AsyncGenerator<RangeResponse> {
   if (request.countOnly) {
-    const { header, count } = await store.range(request);
+    const { header, count } = await store.range(request, { requester });
     yield RangeResponse.create({ ...(header === undefined ? {} : { header }), count });
     return;
   }
@@ -26,14 +26,14 @@ export async function* rangeStream(
   const revision = request.revision > 0 ? request.revision : store.currentRevision;
   const headerRevision = store.currentRevision;
   let next: RangeRequest = { ...request, revision, limit: Math.min(INITIAL_CHUNK_KEYS, keysMax) };
-  const readNext = () => store.range(next, { withTotal: false, memory });
+  const readNext = () => store.range(next, { withTotal: false, memory, requester });
   let sent = 0;
   for (;;) {
     const chunk: RangeResponse = await runWithAdmission(readNext);
     sent += chunk instanceof LargeRangeResponse ? chunk.size : chunk.kvs.length;
     const rest: RangeRequest | undefined = chunk.more ? requestAfter(next, chunk) : undefined;
     if (rest === undefined || sent === keysMax) {
-      yield await buildLastChunk(store, chunk, rest, { headerRevision, sent });
+      yield await buildLastChunk(store, chunk, rest, { headerRevision, sent, requester });
       return;
     }
     const limit = nextLimit(next.limit, encodedSize(chunk), chunkBytes);
@@ -42,15 +42,20 @@ export async function* rangeStream(
   }
 }
 
+interface Progress extends Pick<RangeOptions, "requester"> {
+  readonly headerRevision: number;
+  readonly sent: number;
+}
+
 async function buildLastChunk(
   store: Store,
   chunk: RangeResponse,
   rest: RangeRequest | undefined,
-  { headerRevision, sent }: { readonly headerRevision: number; readonly sent: number },
+  { headerRevision, sent, requester }: Progress,
 ): Promise<RangeResponse> {
   let count = sent;
   if (rest !== undefined) {
-    count += (await store.range({ ...rest, limit: 0, countOnly: true })).count;
+    count += (await store.range({ ...rest, limit: 0, countOnly: true }, { requester })).count;
   }
   const header = ResponseHeader.create({ revision: headerRevision });
   return withFields(chunk, { header, more: chunk.more, count });

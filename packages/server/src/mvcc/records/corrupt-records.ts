@@ -51,10 +51,14 @@ export class CorruptRecordError extends EtcdError {
 export class ResponseUnavailableError extends EtcdError {
   override readonly name = "ResponseUnavailableError";
 
-  constructor(revision: number, { versions }: CorruptRecordError) {
-    const reason = `its response needs records that are corrupt on this member: ${formatVersions(versions)}`;
+  constructor(revision: number, cause: Error) {
+    const isCorrupt = cause instanceof CorruptRecordError;
+    const reason = isCorrupt
+      ? `its response needs records that are corrupt on this member: ${formatVersions(cause.versions)}`
+      : `its response could not be read, so do not repeat it (${cause.message})`;
+    // Clients take other codes, such as ResourceExhausted, to mean that nothing was written.
     super(
-      GrpcCode.DataLoss,
+      isCorrupt ? GrpcCode.DataLoss : GrpcCode.Unknown,
       `kvorum: the write was applied at revision ${revision}, but ${reason}`,
     );
   }

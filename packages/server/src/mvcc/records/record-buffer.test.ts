@@ -45,12 +45,11 @@ test("records are copied whether they are pushed or set later", () => {
   records.push(pushed);
   records.push(undefined);
   records.push(Buffer.alloc(0));
-  assert.deepEqual(records.missing(), [1]);
+  assert.throws(() => records.at(1), /the record is missing/);
   const read = Buffer.from("read");
   records.set(1, read);
   pushed.fill(0);
   read.fill(0);
-  assert.deepEqual(records.missing(), []);
   assert.equal(records.size, 3);
   const texts = [0, 1, 2].map((i) => Buffer.from(records.at(i)).toString());
   assert.deepEqual(texts, ["given", "read", ""]);
@@ -60,7 +59,7 @@ test("the buffer grows to any number of records", () => {
   const records = new RecordBuffer(createRecordSlabPool());
   const text = (i: number): string => `record ${i}`;
   for (let i = 0; i < 5000; i++) records.push(i % 2 === 0 ? Buffer.from(text(i)) : undefined);
-  for (const i of records.missing()) records.set(i, Buffer.from(text(i)));
+  for (let i = 1; i < 5000; i += 2) records.set(i, Buffer.from(text(i)));
   for (let i = 0; i < 5000; i++) assert.equal(Buffer.from(records.at(i)).toString(), text(i));
 });
 

@@ -80,15 +80,6 @@ export class RecordBuffer {
     }
   }
 
-  /** Returns the indexes that have no record yet. */
-  missing(): number[] {
-    const indexes: number[] = [];
-    for (let at = 0; at < this.#size; at++) {
-      if (this.#starts[at] === MISSING) indexes.push(at);
-    }
-    return indexes;
-  }
-
   set(at: number, record: Uint8Array): void {
     const slab = this.#slabs[this.#openSlab];
     // Even an empty record must not start at the end of a slab, because that position decodes as the next slab.

@@ -30,6 +30,7 @@ export function applyPut(store: Store, request: PutRequest, leases: LeaseTable):
   return txn.checkResponse(response);
 }
 
+/** Only for single keys, because it is synchronous. */
 export function applyDeleteRange(store: Store, request: DeleteRangeRequest): DeleteRangeResponse {
   const txn = store.beginWrite();
   const response = deleteRangeInTxn(txn, request);
@@ -39,16 +40,16 @@ export function applyDeleteRange(store: Store, request: DeleteRangeRequest): Del
 
 /**
  * Runs the checks that depend on the store's state. Throws "lease not found" or "key not found", or
- * `CorruptRecordError` if the put keeps an unreadable value.
+ * `CorruptRecordError` if the put keeps an unreadable value. Returns the size of the record that it keeps, if any.
  */
-export function checkPut(store: Store, request: PutRequest, leases: LeaseTable): void {
+export function checkPut(store: Store, request: PutRequest, leases: LeaseTable): number {
   if (request.lease !== 0n && !leases.has(request.lease)) {
     throw EtcdError.from(EtcdErrors.leaseNotFound);
   }
   if ((request.ignoreValue || request.ignoreLease) && !store.hasKey(request.key)) {
     throw EtcdError.from(EtcdErrors.keyNotFound);
   }
-  if (request.ignoreValue) store.newestRecord(bytesToKey(request.key));
+  return request.ignoreValue ? (store.newestRecord(bytesToKey(request.key))?.length ?? 0) : 0;
 }
 
 /** The caller must have run `checkPut`. */
@@ -66,7 +67,7 @@ export function putInTxn(txn: WriteTxn, request: PutRequest): PutResponse {
   });
 }
 
-export function deleteRangeInTxn(txn: WriteTxn, request: DeleteRangeRequest): DeleteRangeResponse {
+function deleteRangeInTxn(txn: WriteTxn, request: DeleteRangeRequest): DeleteRangeResponse {
   const { key, rangeEnd } = request;
   const prevKvs = request.prevKv ? txn.range(RangeRequest.create({ key, rangeEnd })).kvs : [];
   const deleted = txn.deleteRange(toKeyInterval(key, rangeEnd));

@@ -1,202 +1,260 @@
 /**
- * Applies a transaction in three steps. First it evaluates the comparisons against the pre-transaction state,
+ * Applies a transaction in three phases. First it evaluates the comparisons against the pre-transaction state,
  * descending only into the branches that will run. Then it validates every operation in those branches.
  * Finally it executes them, which cannot fail. A transaction is therefore atomic, and all members reach the
- * same result, including those that discard the response.
+ * same result.
+ *
+ * What only the response needs is read afterward, by the member that responds, while later entries are applied.
  */
 import {
-  type Compare,
-  Compare_CompareResult,
-  Compare_CompareTarget,
-  EtcdError,
-  EtcdErrors,
-  KeyValue,
-  type RangeRequest,
+  type DeleteRangeRequest,
+  DeleteRangeResponse,
+  type PutRequest,
+  type PutResponse,
+  RangeRequest,
   RangeResponse,
-  type RequestOp,
+  RequestOp,
   ResponseHeader,
   ResponseOp,
-  type TxnRequest,
+  TxnRequest,
   TxnResponse,
 } from "@kvorum/proto";
-import { bytesToKey, compareBytes, EMPTY } from "../../lib/bytes.ts";
-import { checkPut, deleteRangeInTxn, type LeaseTable, putInTxn } from "./apply-kv.ts";
-import type { KeyIndex } from "../index/key-index.ts";
-import { toKeyInterval } from "../key-interval.ts";
+import { type Meter, runToEnd, type Steps } from "../../lib/steps.ts";
+import { scan } from "../index/scan.ts";
+import { type KeyInterval, toKeyInterval } from "../key-interval.ts";
 import type { Store } from "../store.ts";
+import { checkPut, type LeaseTable, putInTxn } from "./apply-kv.ts";
+import { type Branch, checkRevision, chooseBranch, listOps } from "./branch.ts";
+import { type ReadView, RECORD_READ_KEYS } from "./compare.ts";
+import { withPrevKvs } from "./large-response.ts";
+import type { Preparation } from "./long-write.ts";
+import { checkDeletedKeys, checkDeletedRanges, type Protection } from "./protection.ts";
+import { PendingResponse, ResponseReads } from "./response-reads.ts";
 import type { WriteTxn } from "./write-txn.ts";
 
-export interface TxnOptions {
+/** This many single keys are read for the response during apply, which suffices for a compare-and-swap. */
+export const INLINE_READS_MAX = 2;
+/** Keys deleted in one step; fewer if `keysMin` is small. */
+const STEP_KEYS = 128;
+/** Writing a key takes about as long as visiting this many. */
+const WRITE_KEYS = 2;
+
+export interface WriteOptions {
   readonly leases: LeaseTable;
-  /** True if no client is waiting for the response. Ranges are then validated but not read. */
-  readonly skipRanges?: boolean;
+  readonly protections: readonly Protection[];
+  /** False if no client is waiting. Ranges are then validated but not read. */
+  readonly needsResponse: boolean;
+  /** A write that changes or visits this many keys is executed incrementally. */
+  readonly keysMin: number;
+  readonly meter: Meter;
 }
+
+export type TxnResult = TxnResponse | PendingResponse;
 
 /**
  * Throws an `EtcdError` before making any change if an operation that would run is invalid, or a
  * `CorruptRecordError` if the outcome depends on a corrupt record. If only the response needs a corrupt
  * record, the transaction takes effect and `ResponseUnavailableError` is thrown.
  */
-export function applyTxn(store: Store, request: TxnRequest, options: TxnOptions): TxnResponse {
-  const branch = chooseBranch(store, request);
-  checkBranch(store, branch, options.leases);
-  store.counts.txns += 1;
-  const txn = store.beginWrite();
-  const response = executeBranch(txn, branch, options.skipRanges ?? false);
-  txn.end();
-  response.header = ResponseHeader.create({ revision: txn.revision });
-  return txn.checkResponse(response);
-}
-
-/** Throws `CorruptRecordError` if the transaction's outcome depends on a corrupt record. */
-export function checkTxnReadable(store: Store, request: TxnRequest): void {
-  checkIgnoreValuePuts(store, chooseBranch(store, request));
-}
-
-function checkIgnoreValuePuts(store: Store, { ops, nested }: Branch): void {
-  for (const { requestPut } of ops) {
-    if (requestPut?.ignoreValue === true) store.newestRecord(bytesToKey(requestPut.key));
-  }
-  for (const branch of nested) checkIgnoreValuePuts(store, branch);
-}
-
-/** The operations that will run, and the selected branches of nested transactions, in order. */
-interface Branch {
-  readonly succeeded: boolean;
-  readonly ops: readonly RequestOp[];
-  readonly nested: readonly Branch[];
-}
-
-function chooseBranch(store: Store, request: TxnRequest): Branch {
-  const succeeded = request.compare.every((compare) => applyCompare(store, compare));
-  const ops = succeeded ? request.success : request.failure;
-  const nested: Branch[] = [];
-  for (const { requestTxn } of ops) {
-    if (requestTxn !== undefined) nested.push(chooseBranch(store, requestTxn));
-  }
-  return { succeeded, ops, nested };
-}
-
-function checkBranch(store: Store, branch: Branch, leases: LeaseTable): void {
-  let nested = 0;
-  for (const { requestRange, requestPut, requestTxn } of branch.ops) {
-    if (requestRange !== undefined) {
-      checkRevision(store, requestRange);
-    } else if (requestPut !== undefined) {
-      checkPut(store, requestPut, leases);
-    } else if (requestTxn !== undefined) {
-      checkBranch(store, branch.nested[nested++]!, leases);
-    }
-  }
-}
-
-/**
- * Stricter than a standalone range: a negative revision is treated as compacted, except −1 before the first compaction.
- */
-function checkRevision(store: Store, { revision }: RangeRequest): void {
-  if (revision > store.currentRevision) throw EtcdError.from(EtcdErrors.futureRevision);
-  if (revision !== 0 && revision < store.compactRevision) {
-    throw EtcdError.from(EtcdErrors.compacted);
-  }
-}
-
-function executeBranch(txn: WriteTxn, branch: Branch, skipRanges: boolean): TxnResponse {
-  let nested = 0;
-  const responses: ResponseOp[] = [];
-  for (const op of branch.ops) {
-    if (op.requestTxn !== undefined) {
-      const responseTxn = executeBranch(txn, branch.nested[nested++]!, skipRanges);
-      responses.push(ResponseOp.create({ responseTxn }));
-    } else {
-      responses.push(executeOp(txn, op, skipRanges));
-    }
-  }
-  return TxnResponse.create({
-    header: ResponseHeader.create(),
-    succeeded: branch.succeeded,
-    responses,
-  });
-}
-
-function executeOp(txn: WriteTxn, op: RequestOp, skipRanges: boolean): ResponseOp {
-  const { requestRange, requestPut, requestDeleteRange } = op;
-  if (requestRange !== undefined) {
-    const responseRange = skipRanges
-      ? RangeResponse.create({ header: ResponseHeader.create({ revision: txn.revision }) })
-      : txn.range(requestRange);
-    return ResponseOp.create({ responseRange });
-  }
-  if (requestPut !== undefined) {
-    return ResponseOp.create({ responsePut: putInTxn(txn, requestPut) });
-  }
-  if (requestDeleteRange !== undefined) {
-    return ResponseOp.create({ responseDeleteRange: deleteRangeInTxn(txn, requestDeleteRange) });
-  }
-  return ResponseOp.create();
-}
-
-/**
- * Every existing key in the range must satisfy the comparison. If there are none, it is evaluated against a
- * missing key, whose numeric fields are all 0 and for which value comparisons always fail.
- */
-function applyCompare(store: Store, compare: Compare): boolean {
-  let keyCount = 0;
-  let allSatisfied = true;
-  store.visitLive(toKeyInterval(compare.key, compare.rangeEnd), (keyIndex, key) => {
-    keyCount++;
-    allSatisfied = satisfies(compare.result, compareKey(store, compare, key, keyIndex));
-    return allSatisfied;
-  });
-  if (keyCount > 0) return allSatisfied;
-  const isValue = compare.target === Compare_CompareTarget.VALUE;
-  return !isValue && satisfies(compare.result, compareKey(store, compare, "", undefined));
-}
-
-/** Compares the key's target field with the one in `compare`. Returns a negative number, zero or a positive number. */
-function compareKey(
+export function* prepareTxn(
   store: Store,
-  compare: Compare,
-  key: string,
-  keyIndex: KeyIndex | undefined,
-): number {
-  switch (compare.target) {
-    case Compare_CompareTarget.VERSION:
-      return (keyIndex?.version ?? 0) - (compare.version ?? 0);
-    case Compare_CompareTarget.CREATE:
-      return (keyIndex?.created ?? 0) - (compare.createRevision ?? 0);
-    case Compare_CompareTarget.MOD:
-      return (keyIndex?.main ?? 0) - (compare.modRevision ?? 0);
-    case Compare_CompareTarget.LEASE:
-      return compareBigints(keyIndex?.lease ?? 0n, compare.lease ?? 0n);
-    case Compare_CompareTarget.VALUE:
-      return compareBytes(readValue(store, key), compare.value ?? EMPTY);
-    default:
-      return 0;
+  request: TxnRequest,
+  options: WriteOptions,
+): Preparation<TxnResult> {
+  const { state, currentRevision: revision, compactRevision } = store;
+  const view = { state, revision, compactRevision, meter: options.meter };
+  const branch = yield* chooseBranch(view, request);
+  const isLarge = yield* checkOps(store, view, listOps(branch), options);
+  const begin = (txn: WriteTxn): Execution => new Execution(store, txn, options);
+  if (!isLarge) {
+    return () => {
+      const execution = begin(store.beginWrite());
+      return execution.commit(runToEnd(execution.run(branch)));
+    };
   }
+  const execution = begin(store.beginIncrementalWrite());
+  const response = yield* execution.run(branch);
+  return () => execution.commit(response);
 }
 
-function readValue(store: Store, key: string): Uint8Array {
-  const record = store.newestRecord(key);
-  return record === undefined ? EMPTY : KeyValue.decode(record).value;
+/** A standalone delete is applied as a transaction of one operation. */
+export function toDeleteTxn(request: DeleteRangeRequest): TxnRequest {
+  return TxnRequest.create({ success: [RequestOp.create({ requestDeleteRange: request })] });
 }
 
-function compareBigints(a: bigint, b: bigint): number {
-  if (a === b) return 0;
-  return a < b ? -1 : 1;
+/** Deletes existing keys in one revision. `onCommit` runs just before that revision becomes visible. */
+export function* prepareDeleteKeys(
+  store: Store,
+  keys: Iterable<string> & { readonly size: number },
+  { protections, keysMin, meter }: Pick<WriteOptions, "protections" | "keysMin" | "meter">,
+  onCommit: () => void,
+): Preparation<void> {
+  yield* checkDeletedKeys(keys, protections, meter);
+  function* deleteAll(txn: WriteTxn): Steps<WriteTxn> {
+    for (const key of keys) {
+      txn.deleteRange({ start: key, end: `${key}\0`, isPoint: true });
+      meter.count(WRITE_KEYS, key.length);
+      yield;
+    }
+    return txn;
+  }
+  // A few keys can still be megabytes long.
+  const isLarge = keys.size * WRITE_KEYS >= Math.min(keysMin, STEP_KEYS);
+  const prepared = isLarge ? yield* deleteAll(store.beginIncrementalWrite()) : undefined;
+  return () => {
+    const txn = prepared ?? runToEnd(deleteAll(store.beginWrite()));
+    onCommit();
+    txn.end();
+  };
 }
 
-/** An unknown result enum value is always satisfied. */
-function satisfies(result: number, order: number): boolean {
-  switch (result) {
-    case Compare_CompareResult.EQUAL:
-      return order === 0;
-    case Compare_CompareResult.NOT_EQUAL:
-      return order !== 0;
-    case Compare_CompareResult.GREATER:
-      return order > 0;
-    case Compare_CompareResult.LESS:
-      return order < 0;
-    default:
-      return true;
+/** Returns true if the operations are too much work for one event-loop iteration. */
+function* checkOps(
+  store: Store,
+  view: ReadView,
+  ops: readonly RequestOp[],
+  { leases, protections, keysMin, meter }: WriteOptions,
+): Steps<boolean> {
+  const deletes: KeyInterval[] = [];
+  let keys = ops.length;
+  let keptValues = 0;
+  for (const { requestRange, requestPut, requestDeleteRange } of ops) {
+    if (requestRange !== undefined) {
+      checkRevision(view, requestRange);
+    } else if (requestPut !== undefined) {
+      const keptBytes = checkPut(store, requestPut, leases);
+      if (requestPut.ignoreValue) keptValues++;
+      meter.count(requestPut.ignoreValue ? RECORD_READ_KEYS : 0, keptBytes);
+    } else if (requestDeleteRange !== undefined) {
+      deletes.push(toKeyInterval(requestDeleteRange.key, requestDeleteRange.rangeEnd));
+    }
+    meter.count(1);
+    yield;
+  }
+  if (deletes.length > 0) yield* checkDeletedRanges(view.state.index, deletes, protections, meter);
+  const visit = (key: string): boolean => (keys += 1 + key.length / 1024) * WRITE_KEYS < keysMin;
+  for (const range of deletes) {
+    if (!range.isPoint && keys * WRITE_KEYS < keysMin) {
+      yield* scan(view.state.index, range, { visit }, meter);
+    }
+  }
+  return keys * WRITE_KEYS >= keysMin || keptValues > INLINE_READS_MAX;
+}
+
+/** Executes the operations of one transaction, and notes what their responses must read. */
+class Execution {
+  readonly #store: Store;
+  readonly #txn: WriteTxn;
+  readonly #options: WriteOptions;
+  readonly #reads = new ResponseReads();
+  #inlineReads = 0;
+
+  constructor(store: Store, txn: WriteTxn, options: WriteOptions) {
+    this.#store = store;
+    this.#txn = txn;
+    this.#options = options;
+  }
+
+  *run(branch: Branch): Steps<TxnResponse> {
+    let nested = 0;
+    const responses: ResponseOp[] = [];
+    for (const { requestRange, requestPut, requestDeleteRange, requestTxn } of branch.ops) {
+      const op = ResponseOp.create();
+      if (requestRange !== undefined) this.#range(requestRange, op);
+      else if (requestPut !== undefined) op.responsePut = this.#put(requestPut);
+      else if (requestDeleteRange !== undefined) yield* this.#delete(requestDeleteRange, op);
+      else if (requestTxn !== undefined) op.responseTxn = yield* this.run(branch.nested[nested++]!);
+      responses.push(op);
+      this.#reads.responses++;
+      this.#options.meter.count(1);
+      yield;
+    }
+    const { succeeded } = branch;
+    return TxnResponse.create({ header: ResponseHeader.create(), succeeded, responses });
+  }
+
+  commit(response: TxnResponse): TxnResult {
+    const txn = this.#txn;
+    txn.end();
+    response.header = this.#header();
+    txn.checkResponse(response);
+    if (!this.#options.needsResponse || !this.#reads.isNeeded) return response;
+    const appliedAt = txn.changes.length > 0 ? txn.revision : undefined;
+    return new PendingResponse(this.#store.state, response, this.#reads, appliedAt);
+  }
+
+  #header(): ResponseHeader {
+    return ResponseHeader.create({ revision: this.#txn.revision });
+  }
+
+  #range(request: RangeRequest, op: ResponseOp): void {
+    op.responseRange = RangeResponse.create({ header: this.#header() });
+    this.#read(request, (result) => {
+      op.responseRange = result;
+    });
+  }
+
+  #put(request: PutRequest): PutResponse {
+    let response: PutResponse | undefined;
+    let previous: RangeResponse | undefined;
+    const assign = (): void => {
+      const [prevKv] = previous?.kvs ?? [];
+      if (response !== undefined && prevKv !== undefined) response.prevKv = prevKv;
+    };
+    if (request.prevKv) {
+      this.#read(RangeRequest.create({ key: request.key }), (result) => {
+        previous = result;
+        assign();
+      });
+    }
+    const { counts } = this.#store;
+    const bytesBefore = counts.putBytes;
+    response = putInTxn(this.#txn, request.prevKv ? { ...request, prevKv: false } : request);
+    this.#options.meter.count(WRITE_KEYS, counts.putBytes - bytesBefore);
+    assign();
+    return response;
+  }
+
+  *#delete({ key, rangeEnd, prevKv }: DeleteRangeRequest, op: ResponseOp): Steps<void> {
+    const txn = this.#txn;
+    const { keysMin, meter } = this.#options;
+    const response = DeleteRangeResponse.create();
+    op.responseDeleteRange = response;
+    if (prevKv) {
+      this.#read(RangeRequest.create({ key, rangeEnd }), (result) => {
+        op.responseDeleteRange = withPrevKvs(response, result);
+      });
+    }
+    const range = toKeyInterval(key, rangeEnd);
+    const before = txn.changes.length;
+    if (range.isPoint) {
+      txn.deleteRange(range);
+    } else {
+      this.#store.counts.deletes += 1;
+      const stepKeys = Math.min(STEP_KEYS, keysMin);
+      let next = txn.deleteSlice(range.start, range.end, stepKeys);
+      while (next !== undefined) {
+        meter.count(stepKeys * WRITE_KEYS);
+        yield;
+        next = txn.deleteSlice(next, range.end, stepKeys);
+      }
+    }
+    response.deleted = txn.changes.length - before;
+    response.header = this.#header();
+    meter.count(Math.min(response.deleted, STEP_KEYS) * WRITE_KEYS);
+  }
+
+  /** Passes the range, as it is at this point of the transaction, to `assign`, either now or after the commit. */
+  #read(request: RangeRequest, assign: (result: RangeResponse) => void): void {
+    if (!this.#options.needsResponse) return;
+    const txn = this.#txn;
+    const isPoint = request.rangeEnd.length === 0;
+    if (isPoint && !txn.isIncremental && this.#inlineReads++ < INLINE_READS_MAX) {
+      const result = txn.range(request);
+      this.#options.meter.count(RECORD_READ_KEYS, result.kvs[0]?.value.length);
+      assign(result);
+    } else {
+      this.#reads.add(txn.planRange(request), assign);
+    }
   }
 }

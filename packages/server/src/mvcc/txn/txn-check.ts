@@ -2,6 +2,7 @@
  * Validates requests before they are proposed, independently of the store's state. Authorization is checked elsewhere.
  */
 import {
+  type Compare,
   Compare_CompareTarget,
   type DeleteRangeRequest,
   EtcdError,
@@ -15,6 +16,8 @@ import {
   type TxnRequest,
 } from "@kvorum/proto";
 import { bytesToKey } from "../../lib/bytes.ts";
+import { IntervalTree } from "../../lib/interval-tree.ts";
+import { type Meter, runToEnd, type Steps, UNMETERED } from "../../lib/steps.ts";
 import { hasRevisionFilters, isDefaultOrder } from "../range/range.ts";
 
 const GRPC_UNIMPLEMENTED = 12;
@@ -50,9 +53,20 @@ export function checkDeleteRangeRequest(request: DeleteRangeRequest): void {
 
 /** Validates all operations and then checks that no branch writes a key twice. */
 export function checkTxnRequest(request: TxnRequest, maxTxnOps: number): void {
+  runToEnd(checkTxnInSteps(request, maxTxnOps, UNMETERED));
+}
+
+/** Nesting allows as many operations as fit in a request. */
+export function* checkTxnInSteps(
+  request: TxnRequest,
+  maxTxnOps: number,
+  meter: Meter,
+): Steps<void> {
   checkOperations(request, maxTxnOps);
-  collectWrites(request.success);
-  collectWrites(request.failure);
+  for (const ops of [request.success, request.failure]) {
+    // A single put, range or delete cannot conflict with itself.
+    if (ops.length > 1 || ops[0]?.requestTxn !== undefined) yield* collectWrites(ops, meter);
+  }
 }
 
 /** True if no branch writes. A nested transaction counts as a write. */
@@ -69,10 +83,11 @@ export function isSerializableTxn(request: TxnRequest): boolean {
 export function dependsOnValues(request: TxnRequest): boolean {
   const isIndependent = ({ requestPut, requestTxn }: RequestOp): boolean =>
     requestPut?.ignoreValue !== true && (requestTxn === undefined || !dependsOnValues(requestTxn));
-  return (
-    request.compare.some(({ target }) => target === Compare_CompareTarget.VALUE) ||
-    !everyOp(request, isIndependent)
-  );
+  return request.compare.some(comparesValue) || !everyOp(request, isIndependent);
+}
+
+export function comparesValue({ target }: Compare): boolean {
+  return target === Compare_CompareTarget.VALUE;
 }
 
 function everyOp(request: TxnRequest, test: (op: RequestOp) => boolean): boolean {
@@ -109,9 +124,26 @@ function checkOperation(op: RequestOp, maxTxnOps: number): void {
 }
 
 /** The keys put and ranges deleted by a list of operations, including nested transactions. */
-interface Writes {
-  readonly puts: Set<string>;
-  readonly deletes: DeletedRange[];
+class Writes {
+  readonly puts = new Set<string>();
+  readonly deletes: DeletedRange[] = [];
+  #deleted: IntervalTree<true> | undefined = undefined;
+
+  addDelete(range: DeletedRange): void {
+    this.deletes.push(range);
+    if (range.start < range.end)
+      (this.#deleted ??= new IntervalTree()).set(range.start, range.end, true);
+  }
+
+  addPut(key: string): void {
+    check(!this.puts.has(key), EtcdErrors.duplicateKey);
+    this.checkNotDeleted(key);
+    this.puts.add(key);
+  }
+
+  checkNotDeleted(key: string): void {
+    this.#deleted?.stab(key, () => check(false, EtcdErrors.duplicateKey));
+  }
 }
 
 interface DeletedRange {
@@ -126,45 +158,43 @@ interface DeletedRange {
  * - The two branches of a nested transaction may put the same key.
  * - A delete with range end `\0` counts as an empty range.
  */
-function collectWrites(ops: readonly RequestOp[]): Writes {
-  const writes: Writes = { puts: new Set(), deletes: [] };
+function* collectWrites(ops: readonly RequestOp[], meter: Meter): Steps<Writes> {
+  const writes = new Writes();
   for (const { requestDeleteRange } of ops) {
-    if (requestDeleteRange !== undefined) writes.deletes.push(deletedRange(requestDeleteRange));
+    if (requestDeleteRange !== undefined) writes.addDelete(deletedRange(requestDeleteRange));
   }
   for (const { requestTxn } of ops) {
-    if (requestTxn !== undefined) {
-      addNested(writes, collectWrites(requestTxn.success), collectWrites(requestTxn.failure));
-    }
+    if (requestTxn === undefined) continue;
+    const success = yield* collectWrites(requestTxn.success, meter);
+    const failure = yield* collectWrites(requestTxn.failure, meter);
+    yield* addNested(writes, [success, failure], meter);
   }
   for (const { requestPut } of ops) {
-    if (requestPut !== undefined) addPut(writes, bytesToKey(requestPut.key));
+    if (requestPut !== undefined) writes.addPut(bytesToKey(requestPut.key));
   }
+  meter.count(ops.length);
+  yield;
   return writes;
 }
 
-function addNested(writes: Writes, success: Writes, failure: Writes): void {
-  for (const key of success.puts) {
-    addPut(writes, key);
-  }
-  for (const key of failure.puts) {
-    if (success.puts.has(key)) {
-      checkNotDeleted(writes, key);
-    } else {
-      addPut(writes, key);
+function* addNested(
+  writes: Writes,
+  [success, failure]: [Writes, Writes],
+  meter: Meter,
+): Steps<void> {
+  for (const branch of [success, failure]) {
+    for (const key of branch.puts) {
+      if (branch === failure && success.puts.has(key)) writes.checkNotDeleted(key);
+      else writes.addPut(key);
+      meter.count(1);
+      yield;
     }
   }
-  writes.deletes.push(...success.deletes, ...failure.deletes);
-}
-
-function addPut(writes: Writes, key: string): void {
-  check(!writes.puts.has(key), EtcdErrors.duplicateKey);
-  checkNotDeleted(writes, key);
-  writes.puts.add(key);
-}
-
-function checkNotDeleted(writes: Writes, key: string): void {
-  const isDeleted = writes.deletes.some(({ start, end }) => key >= start && key < end);
-  check(!isDeleted, EtcdErrors.duplicateKey);
+  for (const range of success.deletes.concat(failure.deletes)) {
+    writes.addDelete(range);
+    meter.count(1);
+    yield;
+  }
 }
 
 function deletedRange({ key, rangeEnd }: DeleteRangeRequest): DeletedRange {

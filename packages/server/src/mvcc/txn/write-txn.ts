@@ -13,11 +13,11 @@ import { createDeferred, type Deferred } from "../../lib/deferred.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { Change } from "../change.ts";
 import { CorruptRecordError, ResponseUnavailableError } from "../records/corrupt-records.ts";
-import type { KeyMetaBuffer } from "./key-meta-buffer.ts";
+import type { WriteBuffer } from "./write-buffer.ts";
 import type { KeyIndex } from "../index/key-index.ts";
 import { encodePutMeta, encodeTombstoneMeta } from "../records/key-meta.ts";
 import type { KeyInterval } from "../key-interval.ts";
-import { planRange } from "../range/range.ts";
+import { planRange, type RangePlan } from "../range/range.ts";
 import { readRangeSync, recordAt } from "../range/range-reader.ts";
 import { encodeRevision } from "../revision.ts";
 import type { StoreCounts, StoreState } from "../store-state.ts";
@@ -47,12 +47,12 @@ export class WriteTxn {
   #changes: Change[] | undefined = undefined;
   readonly #state: StoreState;
   readonly #owner: TxnOwner;
-  readonly #buffer: KeyMetaBuffer | undefined;
+  readonly #buffer: WriteBuffer | undefined;
   /** Set if a record needed for the response is corrupt. The write is still applied, because other members apply it. */
   #corruption: CorruptRecordError | undefined = undefined;
 
-  /** With `buffer`, the transaction buffers its entries and may only delete. */
-  constructor(state: StoreState, owner: TxnOwner, buffer?: KeyMetaBuffer) {
+  /** With `buffer`, the transaction is incremental, and cannot read the records that it writes. */
+  constructor(state: StoreState, owner: TxnOwner, buffer?: WriteBuffer) {
     this.beginRevision = state.currentRevision;
     this.#state = state;
     this.#owner = owner;
@@ -67,6 +67,10 @@ export class WriteTxn {
   /** The store's revision after this transaction. The transaction's own ranges treat it as current. */
   get revision(): number {
     return this.changes.length > 0 ? this.beginRevision + 1 : this.beginRevision;
+  }
+
+  get isIncremental(): boolean {
+    return this.#buffer !== undefined;
   }
 
   /** Does not retain `key` or `value`. The lease must exist (0n for none). */
@@ -94,8 +98,13 @@ export class WriteTxn {
     const record = state.encodeRecord(version);
     const revisionKey = encodeRevision(main, sub);
     const meta = encodePutMeta({ main, sub }, version, record.length, key);
-    state.backend.pack(buckets.keyMeta, revisionKey, meta);
-    state.backend.append(revisionKey, record);
+    if (this.#buffer === undefined) {
+      state.backend.pack(buckets.keyMeta, revisionKey, meta);
+      state.backend.append(revisionKey, record);
+    } else {
+      this.#buffer.addMeta(() => revisionKey, meta);
+      this.#buffer.addRecord(revisionKey, copyBytes(record));
+    }
     state.keysTotal += isCreate ? 1 : 0;
     const copy = shouldCache ? state.cache.put(keyIndex, record) : this.#copyForWatchers(record);
     const change = new Change(keyString, main, sub, copy, isCreate);
@@ -128,9 +137,17 @@ export class WriteTxn {
    * Reads a range for the response, including the transaction's writes. Throws the compacted or future-revision error.
    */
   range(request: RangeRequest): RangeResponse {
+    const plan = this.planRange(request);
+    return this.#readForResponse(() => readRangeSync(this.#state, plan)) ?? RangeResponse.create();
+  }
+
+  /** Plans a read that sees the transaction's writes so far, but none of its later ones. */
+  planRange(request: RangeRequest): RangePlan {
     this.#owner.counts.ranges += 1;
     const plan = planRange(this.#state, request, this.revision, true);
-    return this.#readForResponse(() => readRangeSync(this.#state, plan)) ?? RangeResponse.create();
+    return plan.atRevision > this.beginRevision
+      ? { ...plan, beforeSub: this.changes.length }
+      : plan;
   }
 
   /** Like `get`, for the response's `prevKv`. Corruption is deferred to `checkResponse` instead of thrown. */
@@ -184,7 +201,7 @@ export class WriteTxn {
     if (this.#buffer === undefined) {
       state.backend.pack(buckets.keyMeta, encodeRevision(main, sub), meta);
     } else {
-      this.#buffer.add(() => encodeRevision(main, sub), meta);
+      this.#buffer.addMeta(() => encodeRevision(main, sub), meta);
     }
     state.keysTotal--;
     const change = new Change(key, main, sub, undefined, false);

@@ -1,0 +1,93 @@
+/** Visits a range of the index in steps. The index may change between steps. */
+import type { Meter, Steps } from "../../lib/steps.ts";
+import type { KeyInterval } from "../key-interval.ts";
+import type { KeyIndex } from "./key-index.ts";
+import type { KeyGroup } from "./packed-leaf.ts";
+import type { TreeIndex } from "./tree-index.ts";
+
+const STEP_KEYS = 256;
+const STEP_BYTES = 256 * 1024;
+
+export interface Visitor {
+  /** Returns false to end the scan. Work beyond the visit itself, such as reading a record, is counted in `step`. */
+  visit(key: string, keyIndex: KeyIndex, step: Meter): boolean;
+  /** Returns true if it has handled a group of keys, all in range, which then need no visits. */
+  trySkip?(keys: KeyGroup): boolean;
+}
+
+class Step implements Meter {
+  keys = 0;
+  bytes = 0;
+
+  count(keys: number, bytes = 0): void {
+    this.keys += keys;
+    this.bytes += bytes;
+  }
+
+  get isFull(): boolean {
+    return this.keys >= STEP_KEYS || this.bytes >= STEP_BYTES;
+  }
+}
+
+/** Runs one step from `range.start`. Returns the key to resume from, or undefined if the scan has ended. */
+export function scanStep(
+  index: TreeIndex,
+  range: KeyInterval,
+  visitor: Visitor,
+  meter: Meter,
+): string | undefined {
+  const step = new Step();
+  let next: string | undefined;
+  if (range.isPoint) {
+    const keyIndex = index.get(range.start);
+    if (keyIndex !== undefined) visitor.visit(range.start, keyIndex, step);
+  } else {
+    const visit = (key: string, keyIndex: KeyIndex): boolean => {
+      if (step.isFull) {
+        next = key;
+        return false;
+      }
+      step.count(keyIndex.weight, key.length);
+      return visitor.visit(key, keyIndex, step);
+    };
+    // A step can only end at a key, so the group in which it ends must be visited.
+    const trySkip = (keys: KeyGroup): boolean =>
+      ++step.keys < STEP_KEYS && visitor.trySkip?.(keys) === true;
+    index.visit(range.start, range.end, visit, trySkip);
+  }
+  meter.count(step.keys + 1, step.bytes);
+  return next;
+}
+
+export function* scan(
+  index: TreeIndex,
+  range: KeyInterval,
+  visitor: Visitor,
+  meter: Meter,
+): Steps<void> {
+  let next = scanStep(index, range, visitor, meter);
+  yield;
+  while (next !== undefined) {
+    next = scanStep(index, { ...range, start: next }, visitor, meter);
+    yield;
+  }
+}
+
+/** Counts the live keys of a range, but may stop once there are more than `countMax`. */
+export function* countLive(
+  index: TreeIndex,
+  range: KeyInterval,
+  countMax: number,
+  meter: Meter,
+): Steps<number> {
+  let count = 0;
+  const visitor: Visitor = {
+    visit: (_key, keyIndex) => (count += keyIndex.isDeleted ? 0 : 1) <= countMax,
+    trySkip: ({ live }) => {
+      count += live;
+      return true;
+    },
+  };
+  yield* scan(index, range, visitor, meter);
+  return count;
+}

@@ -1,0 +1,99 @@
+/** Sorts the versions of a range. With a limit, it retains only those that can still be in the result. */
+import { type RangeRequest, RangeRequest_SortOrder, RangeRequest_SortTarget } from "@kvorum/proto";
+import { compareBytes } from "../../lib/bytes.ts";
+import { type Meter, sortInSteps, type Steps } from "../../lib/steps.ts";
+
+export interface Row {
+  readonly key: string;
+  readonly main: number;
+  readonly sub: number;
+  readonly created: number;
+  readonly version: number;
+}
+
+export interface ValueRow {
+  /** The version's position in key order. */
+  readonly position: number;
+  readonly value: Uint8Array;
+}
+
+type Compare<T> = (a: T, b: T) => number;
+
+const BY_INDEX: Readonly<Record<number, Compare<Row>>> = {
+  [RangeRequest_SortTarget.KEY]: (a, b) => (a.key < b.key ? -1 : 1),
+  [RangeRequest_SortTarget.VERSION]: (a, b) => a.version - b.version,
+  [RangeRequest_SortTarget.CREATE]: (a, b) => a.created - b.created,
+  [RangeRequest_SortTarget.MOD]: (a, b) => a.main - b.main,
+};
+
+/** Rows beyond the limit are dropped once there are this many, or as many as the limit. */
+const EXCESS_ROWS_MIN = 128;
+/** A sorting step takes this many rows, or fewer if their keys or values are long. */
+const STEP_ROWS = 256;
+const STEP_BYTES = 256 * 1024;
+
+/** Rows must be added in key order, which then decides ties. */
+export class Ranking<T> {
+  readonly #compare: Compare<T>;
+  readonly #bytesOf: (row: T) => number;
+  readonly #limit: number;
+  #rows: T[] = [];
+  /** The last row within the limit, as of the previous sort. */
+  #last: T | undefined = undefined;
+  #added = 0;
+  #rowBytesMax = 1;
+  /** An upper bound on the length of the retained keys or values. */
+  bytes = 0;
+
+  private constructor(request: RangeRequest, ascending: Compare<T>, bytesOf: (row: T) => number) {
+    const isDescending = request.sortOrder === RangeRequest_SortOrder.DESCEND;
+    this.#compare = isDescending ? (a, b) => ascending(b, a) : ascending;
+    this.#bytesOf = bytesOf;
+    this.#limit = request.limit > 0 ? request.limit : Infinity;
+  }
+
+  static byIndex(request: RangeRequest): Ranking<Row> {
+    return new Ranking(request, BY_INDEX[request.sortTarget] ?? (() => 0), ({ key }) => key.length);
+  }
+
+  static byValue(request: RangeRequest): Ranking<ValueRow> {
+    const compare: Compare<ValueRow> = (a, b) => compareBytes(a.value, b.value);
+    return new Ranking(request, compare, ({ value }) => value.length);
+  }
+
+  get size(): number {
+    return this.#rows.length;
+  }
+
+  get isTruncated(): boolean {
+    return this.#added > this.#limit;
+  }
+
+  /** True if `sort` would free memory. */
+  get hasExcess(): boolean {
+    return this.#rows.length - this.#limit >= Math.max(this.#limit, EXCESS_ROWS_MIN);
+  }
+
+  add(row: T): void {
+    this.#added++;
+    if (this.#last !== undefined && this.#compare(row, this.#last) >= 0) return;
+    const bytes = this.#bytesOf(row);
+    this.bytes += bytes;
+    this.#rowBytesMax = Math.max(this.#rowBytesMax, bytes);
+    this.#rows.push(row);
+  }
+
+  /** Returns the rows within the limit, in order. */
+  *sort(meter: Meter): Steps<readonly T[]> {
+    const stepRows = Math.max(2, Math.min(STEP_ROWS, Math.floor(STEP_BYTES / this.#rowBytesMax)));
+    const meanBytes = this.bytes / Math.max(1, this.size);
+    const weighted: Meter = { count: (rows) => meter.count(rows, rows * meanBytes) };
+    this.#rows = yield* sortInSteps(this.#rows, this.#compare, weighted, stepRows);
+    if (this.#rows.length >= this.#limit) {
+      this.#rows.length = this.#limit;
+      this.#last = this.#rows.at(-1);
+      this.bytes = Math.min(this.bytes, this.#limit * this.#rowBytesMax);
+    }
+    return this.#rows;
+  }
+}

@@ -1,0 +1,175 @@
+/** Collects the result of a range: the versions that the index selects, and then their records. */
+import { KeyValue, RangeResponse, ResponseHeader } from "@kvorum/proto";
+import { copyBytes, EMPTY, keyToBytes } from "../../lib/bytes.ts";
+import type { SlabArena } from "../../lib/slab-arena.ts";
+import type { SlabPool } from "../../lib/slab-pool.ts";
+import type { Meter } from "../../lib/steps.ts";
+import type { KeyIndex } from "../index/key-index.ts";
+import type { KeyGroup } from "../index/packed-leaf.ts";
+import type { Visitor } from "../index/scan.ts";
+import { RecordBuffer } from "../records/record-buffer.ts";
+import type { RecordCache } from "../records/record-cache.ts";
+import { LargeRangeResponse } from "./large-range.ts";
+import { passesFilters, type RangePlan, visiblePosition } from "./range.ts";
+import { Ranking, type Row } from "./ranking.ts";
+
+/** Larger results are sent as stored, which is cheaper than decoding and re-encoding them. */
+const DECODED_KEYS_MAX = 8;
+
+/** Memory overhead per key, excluding the record: in a buffer, and as a decoded message or a row to sort. */
+export const STORED_KEY_BYTES = 32;
+export const DECODED_KEY_BYTES = 256;
+
+/** Versions are stored in columns, in the order of the result, so that a large range needs no object per key. */
+export class Selection implements Visitor {
+  /** Empty if `buffer` holds the records. */
+  keys: string[] = [];
+  readonly mains: number[] = [];
+  readonly subs: number[] = [];
+  /** Undefined where the store must be read. Empty if `buffer` holds the records. */
+  records: (Uint8Array | undefined)[] = [];
+  buffer: RecordBuffer | undefined = undefined;
+  /** The positions whose records were not in memory. */
+  readonly missing: number[] = [];
+  /** Receives the visited versions if the index determines their order. Pass them to `addRow` once they are sorted. */
+  readonly ranking: Ranking<Row> | undefined;
+  /** Number of keys found, including those beyond the limit. */
+  total = 0;
+  hasMore = false;
+  readonly #plan: RangePlan;
+  readonly #cache: RecordCache;
+  readonly #slabs: SlabPool | undefined;
+  #selected = 0;
+  /** Total size of `records`. */
+  #recordBytes = 0;
+
+  /** Without `slabs`, the result is always decoded, regardless of its size. */
+  constructor(plan: RangePlan, cache: RecordCache, slabs?: SlabPool) {
+    this.#plan = plan;
+    this.#cache = cache;
+    this.#slabs = slabs;
+    this.ranking = plan.order === "index" ? Ranking.byIndex(plan.request) : undefined;
+  }
+
+  get size(): number {
+    return this.mains.length;
+  }
+
+  /** Returns the memory needed for the result, assuming that the unread records total `unreadBytes`. */
+  memoryBytes(unreadBytes = 0): number {
+    const rows = (this.ranking?.size ?? 0) + (this.#plan.order === "values" ? this.size : 0);
+    const sortBytes = rows * DECODED_KEY_BYTES + (this.ranking?.bytes ?? 0);
+    // A decoded result holds each record twice, once as read and once as encoded.
+    const resultBytes =
+      this.buffer === undefined
+        ? this.size * DECODED_KEY_BYTES + 2 * (this.#recordBytes + unreadBytes)
+        : this.size * STORED_KEY_BYTES + this.buffer.fieldBytes + unreadBytes;
+    return Math.ceil(sortBytes + resultBytes);
+  }
+
+  visit(key: string, keyIndex: KeyIndex, step: Meter): boolean {
+    const plan = this.#plan;
+    const position = visiblePosition(plan, keyIndex);
+    if (position < 0) return true;
+    const isWanted =
+      !plan.request.countOnly &&
+      (!plan.hasFilters ||
+        passesFilters(plan.request, keyIndex.mainAt(position), keyIndex.createdAt(position)));
+    if (isWanted && this.#isFull) this.hasMore = true;
+    if (this.hasMore && !plan.withTotal) return false;
+    this.total++;
+    if (isWanted && !this.hasMore) this.#select(key, keyIndex, position, step);
+    return true;
+  }
+
+  trySkip({ live, maxRevision }: KeyGroup): boolean {
+    const { atRevision, beforeSub, request, withTotal, hasFilters } = this.#plan;
+    const isSettled = beforeSub === Infinity ? maxRevision <= atRevision : maxRevision < atRevision;
+    const isFull = withTotal && (hasFilters ? this.hasMore : this.#isFull);
+    if (!isSettled || !(isFull || request.countOnly || live === 0)) return false;
+    this.total += live;
+    if (isFull && live > 0) this.hasMore = true;
+    return true;
+  }
+
+  get #isFull(): boolean {
+    return this.#plan.limit > 0 && this.#selected >= this.#plan.limit;
+  }
+
+  #select(key: string, keyIndex: KeyIndex, position: number, step: Meter): void {
+    this.#selected++;
+    const main = keyIndex.mainAt(position);
+    const sub = keyIndex.subAt(position);
+    if (this.ranking === undefined && this.#plan.needsRecords) {
+      const record = position === keyIndex.length - 1 ? this.#cache.get(keyIndex) : undefined;
+      step.count(0, record?.length);
+      return this.add(key, main, sub, record);
+    }
+    const created = keyIndex.createdAt(position);
+    const row = { key, main, sub, created, version: keyIndex.versionAt(position) };
+    if (this.ranking === undefined) this.addRow(row, undefined);
+    else this.ranking.add(row);
+  }
+
+  /** Appends a version to the result. `record` is its stored form, if that is in memory. */
+  addRow({ key, main, sub, created, version }: Row, record: Uint8Array | undefined): void {
+    if (this.#plan.needsRecords) return this.add(key, main, sub, record);
+    const kv = { createRevision: created, modRevision: main, version, value: EMPTY, lease: 0n };
+    this.add(key, main, sub, KeyValue.encode({ key: keyToBytes(key), ...kv }));
+  }
+
+  add(key: string, main: number, sub: number, record: Uint8Array | undefined): void {
+    if (record === undefined) this.missing.push(this.size);
+    this.mains.push(main);
+    this.subs.push(sub);
+    if (this.#slabs !== undefined && this.keys.length === DECODED_KEYS_MAX) {
+      this.#switchToBuffer(this.#slabs);
+    }
+    if (this.buffer !== undefined) return this.buffer.push(record);
+    this.keys.push(key);
+    this.records.push(record);
+    this.#recordBytes += record?.length ?? 0;
+  }
+
+  #switchToBuffer(pool: SlabPool): void {
+    this.buffer = new RecordBuffer(pool);
+    for (const record of this.records) {
+      this.buffer.push(record);
+    }
+    this.records = [];
+    this.keys = [];
+  }
+
+  /** Sets the records at `positions`. They were read into `memory`, which only a large result may retain. */
+  setRecords(
+    positions: readonly number[],
+    records: readonly Uint8Array[],
+    memory?: SlabArena,
+  ): void {
+    if (this.buffer !== undefined && memory !== undefined) {
+      this.buffer.setAll(positions, records, memory);
+      return;
+    }
+    for (const [i, position] of positions.entries()) {
+      // Copy, because a view would retain its whole block for the lifetime of the result.
+      this.records[position] = copyBytes(records[i]!);
+      this.#recordBytes += records[i]!.length;
+    }
+  }
+
+  recordAt(position: number): Uint8Array {
+    return this.buffer?.at(position) ?? this.records[position]!;
+  }
+
+  /** Call once, when no record is missing. */
+  toResponse(): RangeResponse {
+    const header = ResponseHeader.create({ revision: this.#plan.currentRevision });
+    const { hasMore: more, total: count } = this;
+    if (this.buffer !== undefined) {
+      this.buffer.trim();
+      return new LargeRangeResponse(header, { more, count }, this.buffer);
+    }
+    const kvs = this.records.map((record) => KeyValue.decode(record!));
+    return RangeResponse.create({ header, kvs, more, count });
+  }
+}
