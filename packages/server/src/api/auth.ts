@@ -13,7 +13,7 @@ export function authMethods(member: MemberInterface): MethodRegistration[] {
   const change = <K extends AuthChangeKind>(method: Change<K>, kind: K): MethodRegistration =>
     handle(method, (scoped, request) => scoped.changeAuth(kind, request));
   return [
-    handle(Auth.authenticate, (scoped, request) => scoped.authenticate(request)),
+    handle(Auth.authenticate, (scoped, request, call) => scoped.authenticate(request, call)),
     handle(Auth.authStatus, (scoped) => scoped.authStatus()),
     change(Auth.authEnable, "authEnable"),
     change(Auth.authDisable, "authDisable"),

@@ -5,8 +5,10 @@ import {
   LeaseTimeToLiveResponse,
   type LeaseTimeToLiveRequest,
 } from "@kvorum/proto";
+import { ChunkedMessage, type WithEncodedList } from "../lib/chunked-message.ts";
+import type { ReadMemory } from "../lib/read-memory.ts";
 import type { MemberInterface } from "../member/interfaces.ts";
-import { bidi, type MethodRegistration } from "../rpc/service.ts";
+import { bidi, type MethodRegistration, type RpcMethod, type UnaryMethod } from "../rpc/service.ts";
 import { ResponseHeaders } from "./response-headers.ts";
 import { KeepAliveStream } from "./keep-alive-stream.ts";
 import { getCredentials, unaryWithHeader } from "./caller-scope.ts";
@@ -20,22 +22,44 @@ export function leaseMethods(member: MemberInterface): MethodRegistration[] {
   return [
     handle(Lease.leaseGrant, (scoped, request) => scoped.leaseGrant(request)),
     handle(Lease.leaseRevoke, (scoped, request) => scoped.leaseRevoke(request)),
-    handle(Lease.leaseTimeToLive, timeToLive),
-    handle(Lease.leaseLeases, (scoped) => scoped.leaseLeases()),
+    handle(withEncodedList(Lease.leaseTimeToLive, { keys: [] }), timeToLive),
+    handle(withEncodedList(Lease.leaseLeases, { leases: [] }), (scoped, _request, call) =>
+      scoped.leaseLeases(call),
+    ),
     bidi(
       Lease.leaseKeepAlive,
       (call, sink) =>
-        new KeepAliveStream(member.withCredentials(getCredentials(call)), headers, sink),
+        new KeepAliveStream(
+          member.withCredentials(getCredentials(call), call.client),
+          headers,
+          sink,
+        ),
     ),
   ];
+}
+
+/** Sends the list as the member has encoded it. `withoutList` empties the list's field. */
+function withEncodedList<Request, Response extends object>(
+  method: RpcMethod<Request, Response>,
+  withoutList: NoInfer<Partial<Response>>,
+): UnaryMethod<Request, Response> {
+  const { responseType } = method;
+  const encode = (response: Response & WithEncodedList): Uint8Array | ChunkedMessage => {
+    const { encodedList = [] } = response;
+    if (encodedList.length <= 1) return responseType.encode(response);
+    const head = responseType.encode({ ...response, ...withoutList });
+    return new ChunkedMessage([head, ...encodedList]);
+  };
+  return { ...method, responseType: { ...responseType, encode } };
 }
 
 async function timeToLive(
   member: MemberInterface,
   request: LeaseTimeToLiveRequest,
+  memory: ReadMemory,
 ): Promise<LeaseTimeToLiveResponse> {
   try {
-    return await member.leaseTimeToLive(request);
+    return await member.leaseTimeToLive(request, memory);
   } catch (error) {
     if (!(error instanceof EtcdError && error.is(EtcdErrors.leaseNotFound))) throw error;
     return LeaseTimeToLiveResponse.create({ ID: request.ID, TTL: UNKNOWN_TTL });

@@ -59,7 +59,7 @@ class WatchSession implements RequestReceiver<WatchRequest> {
   #drained: Deferred<void> | undefined;
 
   constructor({ member, headers, budget }: SharedState, { call, sink }: Stream) {
-    this.#member = member.withCredentials(getCredentials(call));
+    this.#member = member.withCredentials(getCredentials(call), call.client);
     this.#headers = headers;
     this.#budget = budget;
     this.#call = call;

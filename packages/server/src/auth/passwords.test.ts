@@ -27,17 +27,22 @@ test("a long password matches only if all hashed bytes match", async () => {
   assert.ok(!(await passwords.matches("ann", "k".repeat(255), short)));
 });
 
-test("many guesses for one user do not delay other users", async () => {
+test("a flood of logins delays and displaces its own, and abandoned ones cost nothing", async () => {
   const order: string[] = [];
-  const recordingHasher = {
+  const queued = new Passwords({
     hash: async (password: string) => password,
     matches: async (password: string) => order.push(password) > 0,
-  };
-  const queued = new Passwords(recordingHasher);
-  const guesses = Array.from({ length: 129 }, () => queued.matches("", "guess", ""));
-  const rejected = assert.rejects(queued.matches("", "guess", ""), { code: 2 });
-  await queued.matches("ann", "hers", "");
-  assert.ok(order.indexOf("hers") <= 2);
-  await Promise.all([...guesses, rejected]);
-  assert.equal(order.length, guesses.length + 1);
+  });
+  const from = (address: string) => ({ client: { address }, isCanceled: false });
+  const noisy = from("10.0.0.1:1");
+  const results = await Promise.allSettled([
+    ...Array.from({ length: 300 }, () => queued.matches("ann", "guess", "", noisy)),
+    queued.matches("ann", "other connection", "", from("10.0.0.1:2")),
+    queued.matches("bob", "other user", "", noisy),
+    queued.matches("bob", "abandoned", "", { ...from("10.0.0.2:1"), isCanceled: true }),
+  ]);
+  assert.ok(order.slice(0, 6).includes("other connection"));
+  assert.ok(order.slice(0, 6).includes("other user"));
+  assert.ok(!order.includes("abandoned"));
+  assert.equal(results.filter(({ status }) => status === "fulfilled").length, 256);
 });

@@ -1,5 +1,5 @@
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
-import { createDeferred, type Deferred } from "../lib/deferred.ts";
+import { FairLimiter } from "../lib/fair-limiter.ts";
 
 /** Runs bcrypt off the event loop, because each operation takes nearly 100 ms of CPU. */
 export interface PasswordHasher {
@@ -15,19 +15,25 @@ const PASSWORD_BYTES_MAX = 72;
 const TOO_LONG = `bcrypt: password length exceeds ${PASSWORD_BYTES_MAX} bytes`;
 const GRPC_UNKNOWN = 2;
 
-/** Maximum queued password operations per user. Further requests are rejected. */
-const QUEUE_LENGTH_MAX = 128;
-const NEW_PASSWORD_QUEUE = Symbol("new passwords");
+/** Maximum queued password operations. Beyond that, those of the client with the most are rejected. */
+const QUEUE_LENGTH_MAX = 256;
+const NEW_PASSWORDS = { user: Symbol("new passwords"), connection: undefined };
+const PORT = /:\d+$/;
+
+/** The call that carries a login. */
+export interface LoginCall {
+  /** All calls on a connection share this object. The address is `host:port`. */
+  readonly client: { readonly address: string };
+  readonly isCanceled: boolean;
+}
 
 /**
- * Processes one password at a time, so that password guessing cannot occupy all CPUs. Users are served
- * round-robin, so that guesses against one user do not starve the others.
+ * Processes one password at a time, so that logins cannot occupy all CPUs or the threads that write the log. Each user
+ * at each host gets an equal share, which its connections divide, so a flood of logins delays mostly itself.
  */
 export class Passwords {
   readonly #hasher: PasswordHasher;
-  /** Pending operations by user, in round-robin order. Empty queues are removed. */
-  readonly #queues = new Map<string | symbol, Deferred<void>[]>();
-  #isBusy = false;
+  readonly #limiter = new FairLimiter(1, QUEUE_LENGTH_MAX);
 
   constructor(hasher: PasswordHasher) {
     this.#hasher = hasher;
@@ -38,41 +44,20 @@ export class Passwords {
     if (Buffer.byteLength(password) > PASSWORD_BYTES_MAX) {
       throw new EtcdError(GRPC_UNKNOWN, TOO_LONG);
     }
-    return this.#enqueue(NEW_PASSWORD_QUEUE, () => this.#hasher.hash(password));
+    return this.#limiter.run(NEW_PASSWORDS, () => this.#hasher.hash(password));
   }
 
   /**
    * Pass an empty `user` for any unknown user. An overlong password is truncated just past bcrypt's limit instead of
    * being rejected, because old etcd versions accepted such passwords.
    */
-  async matches(user: string, password: string, hash: string): Promise<boolean> {
+  async matches(user: string, password: string, hash: string, call?: LoginCall): Promise<boolean> {
     const truncated = password.slice(0, PASSWORD_BYTES_MAX + 1);
-    return this.#enqueue(user, () => this.#hasher.matches(truncated, hash));
-  }
-
-  async #enqueue<T>(user: string | symbol, work: () => Promise<T>): Promise<T> {
-    const queue = this.#queues.get(user) ?? [];
-    if (queue.length >= QUEUE_LENGTH_MAX) throw EtcdError.from(EtcdErrors.tooManyRequests);
-    const slot = createDeferred<void>();
-    queue.push(slot);
-    this.#queues.set(user, queue);
-    if (!this.#isBusy) this.#runNext();
-    await slot.promise;
-    try {
-      return await work();
-    } finally {
-      this.#runNext();
-    }
-  }
-
-  #runNext(): void {
-    const [next] = this.#queues;
-    this.#isBusy = next !== undefined;
-    if (next === undefined) return;
-    const [user, queue] = next;
-    const slot = queue.shift();
-    this.#queues.delete(user);
-    if (queue.length > 0) this.#queues.set(user, queue);
-    slot?.resolve();
+    const host = call?.client.address.replace(PORT, "") ?? "";
+    return this.#limiter.run({ user: `${host} ${user}`, connection: call?.client }, () => {
+      // Otherwise clients that time out and retry would keep the queue full of abandoned logins.
+      if (call?.isCanceled === true) throw EtcdError.from(EtcdErrors.contextCanceled);
+      return this.#hasher.matches(truncated, hash);
+    });
   }
 }

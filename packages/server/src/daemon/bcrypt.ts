@@ -1,10 +1,22 @@
+import { availableParallelism } from "node:os";
 import type { PasswordHasher } from "../auth/passwords.ts";
+import { nodeClock } from "../env/node-env.ts";
+import { sleep } from "../env/sleep.ts";
+
+/** The event loop and the log need this many cores. With no more, sustained hashing gets only a part of one. */
+const RESERVED_CORES = 2;
+const CORE_SHARE = 1 / 2;
+/** The hashing time beyond that share that a burst of logins may use. */
+const BURST_MS = 1_000;
 
 /**
  * Hashes passwords on the libuv thread pool. The library is loaded on first use, so that it does not slow down startup.
  */
 export class Bcrypt implements PasswordHasher {
   readonly #cost: number;
+  readonly #share = availableParallelism() > RESERVED_CORES ? 1 : CORE_SHARE;
+  /** The time at which the hashing so far would have ended if it had kept to its share. */
+  #pacedUntilMs = 0;
 
   /** `cost` is log2 of the number of rounds, from 4 to 31. */
   constructor(cost: number) {
@@ -14,11 +26,22 @@ export class Bcrypt implements PasswordHasher {
   /** Uses the same bcrypt variant as etcd, so that etcd can restore a backup. */
   async hash(password: string): Promise<string> {
     const { default: bcrypt } = await import("bcrypt");
-    return bcrypt.hash(password, await bcrypt.genSalt(this.#cost, "a"));
+    return this.#pace(async () => bcrypt.hash(password, await bcrypt.genSalt(this.#cost, "a")));
   }
 
   async matches(password: string, hash: string): Promise<boolean> {
     const { default: bcrypt } = await import("bcrypt");
-    return bcrypt.compare(password, hash);
+    return this.#pace(() => bcrypt.compare(password, hash));
+  }
+
+  async #pace<T>(work: () => Promise<T>): Promise<T> {
+    const waitMs = this.#pacedUntilMs - nodeClock.monotonicMs() - BURST_MS / this.#share;
+    if (waitMs > 0) await sleep(nodeClock, waitMs);
+    const startMs = nodeClock.monotonicMs();
+    const result = await work();
+    // A stall of the process is not hashing time.
+    const tookMs = Math.min(nodeClock.monotonicMs() - startMs, BURST_MS);
+    this.#pacedUntilMs = Math.max(this.#pacedUntilMs, startMs) + tookMs / this.#share;
+    return result;
   }
 }

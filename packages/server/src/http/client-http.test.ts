@@ -33,10 +33,10 @@ function stubMember(state: State): MemberInterface {
     isLearner: state.isLearner ?? false,
     checkHealth: () => Promise.resolve(state.fault === undefined ? [] : [state.fault]),
     alarm: () => Promise.resolve(AlarmResponse.create({ alarms })),
-    range: ({ serializable }: { serializable: boolean }) =>
-      state.readFails === true && !serializable
-        ? Promise.reject(EtcdError.from(EtcdErrors.timeout))
-        : RangeResponse.create(),
+    range: () => RangeResponse.create(),
+    checkLinearizable: async () => {
+      if (state.readFails === true) throw EtcdError.from(EtcdErrors.timeout);
+    },
   } as unknown as MemberInterface;
 }
 

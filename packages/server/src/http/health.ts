@@ -26,10 +26,11 @@ async function activeAlarms(member: MemberInterface): Promise<string[]> {
   return alarms.map(({ alarm }) => ALARM_NAMES[alarm] ?? "UNKNOWN");
 }
 
-/** Performs a minimal range request and rejects if it fails. */
+/** Performs a minimal range request and rejects if it fails. It does not wait for an apply that is making progress. */
 async function probeRead(member: MemberInterface, serializable: boolean): Promise<void> {
+  if (!serializable) await member.checkLinearizable();
   const key = Buffer.from("health");
-  await member.range(RangeRequest.create({ key, keysOnly: true, limit: 1, serializable }));
+  await member.range(RangeRequest.create({ key, keysOnly: true, limit: 1, serializable: true }));
 }
 
 /** True for damage to the data, as opposed to an inability to serve it. */

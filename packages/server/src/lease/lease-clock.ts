@@ -1,35 +1,35 @@
 /**
- * The clock for lease expiry. It excludes time during which the process was stalled: stopped, on a suspended
- * host, or blocked by a long operation. Clients could not renew leases during a stall, so they also get a
- * grace period before the clock advances again.
+ * The clock for lease expiry. It measures how long the process has been stalled: stopped, throttled, on a suspended
+ * host, or blocked by a long operation. Clients cannot renew leases during that time.
  */
 import type { Clock } from "../env/env.ts";
 
 export interface LeaseClockOptions {
-  readonly clock: Clock;
+  readonly clock: Pick<Clock, "monotonicMs" | "defer">;
   readonly minTtlSeconds: number;
 }
 
-/** A gap between clock reads counts as a stall if it exceeds this fraction of the minimum TTL. */
-const STALL_FRACTION = 1 / 4;
-/** The grace period after a stall, as a fraction of the minimum TTL. */
-const GRACE_FRACTION = 1 / 2;
+/**
+ * A gap between clock reads counts as running time up to this fraction of the minimum TTL, and as a stall beyond it. A
+ * process that runs only for an instant between stalls therefore still accumulates running time.
+ */
+const GAP_FRACTION = 1 / 8;
 
 export class LeaseClock implements Pick<Clock, "monotonicMs" | "defer"> {
-  readonly #clock: Clock;
-  readonly #minTtlMs: number;
-  /** The last value read from the underlying clock. */
+  readonly #clock: LeaseClockOptions["clock"];
+  readonly #gapMsMax: number;
   #lastReadMs: number;
-  /** The last value returned. */
-  #nowMs: number;
-  /** Total time excluded since startup. */
-  #excludedMs = 0;
+  #stalledMs = 0;
 
   constructor({ clock, minTtlSeconds }: LeaseClockOptions) {
     this.#clock = clock;
-    this.#minTtlMs = minTtlSeconds * 1000;
+    this.#gapMsMax = minTtlSeconds * 1000 * GAP_FRACTION;
     this.#lastReadMs = clock.monotonicMs();
-    this.#nowMs = this.#lastReadMs;
+  }
+
+  /** The total length of all stalls, as of the last clock read. */
+  get stalledMs(): number {
+    return this.#stalledMs;
   }
 
   /** Call on every tick, or a period without clock reads would be mistaken for a stall. */
@@ -38,14 +38,10 @@ export class LeaseClock implements Pick<Clock, "monotonicMs" | "defer"> {
   }
 
   monotonicMs(): number {
-    const readMs = this.#clock.monotonicMs();
-    const elapsedMs = readMs - this.#lastReadMs;
-    this.#lastReadMs = readMs;
-    if (elapsedMs > this.#minTtlMs * STALL_FRACTION) {
-      this.#excludedMs = readMs - this.#nowMs + this.#minTtlMs * GRACE_FRACTION;
-    }
-    this.#nowMs = Math.max(this.#nowMs, readMs - this.#excludedMs);
-    return this.#nowMs;
+    const nowMs = this.#clock.monotonicMs();
+    this.#stalledMs += Math.max(0, nowMs - this.#lastReadMs - this.#gapMsMax);
+    this.#lastReadMs = nowMs;
+    return nowMs;
   }
 
   defer(callback: () => void): void {

@@ -1,12 +1,16 @@
 import type { DueEntry } from "../lib/due-queue.ts";
+import { Countdown } from "./countdown.ts";
 import { LeaseKeys } from "./lease-keys.ts";
 
 export type AttachedKeys = Omit<LeaseKeys, "add" | "delete">;
 
 export const NO_KEYS: AttachedKeys = new LeaseKeys();
 
-/** A lease: a TTL and the keys that are deleted with it. Times are monotonic milliseconds. */
-export class Lease {
+/**
+ * A lease: a TTL and the keys that are deleted with it. Its countdown is valid only on the primary lessor, for the
+ * promotion identified by `epoch`.
+ */
+export class Lease extends Countdown {
   readonly id: bigint;
   /** The granted TTL. */
   readonly ttlSeconds: number;
@@ -14,9 +18,15 @@ export class Lease {
   remainingTtlSeconds: number;
   /** True if the primary has proposed a checkpoint that has not been applied yet. */
   isCheckpointPending = false;
-  /** The expiry time. Valid only on the primary lessor, for the promotion identified by `epoch`. */
-  expiryMs: number = Number.POSITIVE_INFINITY;
-  /** The lessor's promotion count when `expiryMs` was set, or 0 if it was never set. */
+  /** Identifies the client that was granted the lease. Empty if the lease was loaded from disk. */
+  owner = "";
+  /** The number of grants that this process had applied with this one, or 0 if the lease was loaded from disk. */
+  sequence = 0;
+  /** The number of renewals that have arrived and are not yet answered. */
+  renewalsInFlight = 0;
+  /** True if the lease has been handed out for revocation since its countdown was started by a promotion or grant. */
+  isTakenAsExpired = false;
+  /** The lessor's promotion count when the countdown was started, or 0 if it never was. */
   epoch = 0;
   /** The lease's entries, if any, in the primary's expiry and checkpoint queues. */
   expiryEntry: DueEntry<Lease> | undefined = undefined;
@@ -25,6 +35,7 @@ export class Lease {
   #keys: LeaseKeys | undefined = undefined;
 
   constructor(id: bigint, ttlSeconds: number, remainingTtlSeconds: number) {
+    super();
     this.id = id;
     this.ttlSeconds = ttlSeconds;
     this.remainingTtlSeconds = remainingTtlSeconds;
@@ -41,22 +52,5 @@ export class Lease {
 
   detach(key: string): void {
     this.#keys?.delete(key);
-  }
-
-  /** Resets the lease to its full TTL, ignoring any checkpoint. Never moves the expiry earlier. */
-  renew(nowMs: number): void {
-    this.expiryMs = Math.max(this.expiryMs, nowMs + this.ttlSeconds * 1000);
-  }
-
-  /**
-   * Sets the expiry to now + `extendMs` + the remaining TTL. Without a checkpoint, the remaining TTL is the full TTL.
-   */
-  refresh(nowMs: number, extendMs: number): void {
-    const seconds = this.remainingTtlSeconds > 0 ? this.remainingTtlSeconds : this.ttlSeconds;
-    this.expiryMs = nowMs + extendMs + seconds * 1000;
-  }
-
-  remainingMs(nowMs: number): number {
-    return this.expiryMs - nowMs;
   }
 }

@@ -6,10 +6,12 @@ import type { Clock } from "../env/env.ts";
 import { MemoryFileSystem } from "../env/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { Prng } from "../lib/prng.ts";
+import { runToEnd, UNMETERED } from "../lib/steps.ts";
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import { MemoryEngines } from "../storage/memory.ts";
 import { openBackend } from "../storage/open-backend.ts";
+import { listLeases } from "./lease-lists.ts";
 import { leaseKey } from "./lease-record.ts";
 import { Lessor, type LessorOptions } from "./lessor.ts";
 
@@ -32,6 +34,16 @@ class TestLessor {
     await t.#fs.mkdir("/l", 0o700);
     await t.#open();
     return t;
+  }
+
+  expired(limit = 500): bigint[] {
+    while (this.lessor.findExpired()) continue;
+    const ids: bigint[] = [];
+    while (ids.length < limit && this.lessor.hasExpired) {
+      const lease = this.lessor.takeExpired();
+      if (lease !== undefined) ids.push(lease.id);
+    }
+    return ids;
   }
 
   async restart(): Promise<void> {
@@ -65,17 +77,17 @@ test("only the primary tracks expiry", async () => {
   const t = await TestLessor.open();
   t.lessor.grant(1n, 10);
   t.nowMs = 1e9;
-  assert.deepEqual(t.lessor.expired(), []);
+  assert.deepEqual(t.expired(), []);
   assert.throws(() => t.lessor.renew(1n), hasStatus(EtcdErrors.notPrimaryLessor));
   assert.equal(t.lessor.remainingSeconds(1n), undefined);
   t.lessor.promote(0);
   assert.equal(t.lessor.remainingSeconds(1n), 10);
   t.nowMs += 9_999;
-  assert.deepEqual(t.lessor.expired(), []);
+  assert.deepEqual(t.expired(), []);
   t.nowMs += 1;
-  assert.deepEqual(t.lessor.expired(), [1n]);
+  assert.deepEqual(t.expired(), [1n]);
   t.lessor.demote();
-  assert.deepEqual(t.lessor.expired(), []);
+  assert.deepEqual(t.expired(), []);
 });
 
 test("a renewal resets the TTL, but fails after expiry", async () => {
@@ -85,10 +97,10 @@ test("a renewal resets the TTL, but fails after expiry", async () => {
   t.nowMs = 9_000;
   assert.equal(t.lessor.renew(1n), 10);
   t.nowMs = 18_999;
-  assert.deepEqual(t.lessor.expired(), []);
+  assert.deepEqual(t.expired(), []);
   t.nowMs = 19_000;
   assert.throws(() => t.lessor.renew(1n), hasStatus(EtcdErrors.leaseNotFound));
-  assert.deepEqual(t.lessor.expired(), [1n]);
+  assert.deepEqual(t.expired(), [1n]);
 });
 
 test("an expired lease is reported again if its revocation was lost, but never after it is revoked", async () => {
@@ -96,25 +108,25 @@ test("an expired lease is reported again if its revocation was lost, but never a
   t.lessor.promote(0);
   t.lessor.grant(1n, 10);
   t.nowMs = 10_000;
-  assert.deepEqual(t.lessor.expired(), [1n]);
-  assert.deepEqual(t.lessor.expired(), []);
+  assert.deepEqual(t.expired(), [1n]);
+  assert.deepEqual(t.expired(), []);
   t.nowMs = 13_000;
-  assert.deepEqual(t.lessor.expired(), [1n]);
+  assert.deepEqual(t.expired(), [1n]);
   t.lessor.revoke(1n);
   t.nowMs = 99_000;
-  assert.deepEqual(t.lessor.expired(), []);
+  assert.deepEqual(t.expired(), []);
   t.lessor.grant(1n, 10);
-  assert.deepEqual(t.lessor.expired(), []);
+  assert.deepEqual(t.expired(), []);
 });
 
-test("expired() returns at most the given number of leases", async () => {
+test("each expired lease is taken once", async () => {
   const t = await TestLessor.open();
   t.lessor.promote(0);
   for (let id = 1n; id <= 25n; id++) {
     t.lessor.grant(id, 10);
   }
   t.nowMs = 10_000;
-  const batches = [t.lessor.expired(10), t.lessor.expired(10), t.lessor.expired(10)];
+  const batches = [t.expired(10), t.expired(10), t.expired(10)];
   assert.deepEqual(
     batches.map((ids) => ids.length),
     [10, 10, 5],
@@ -146,22 +158,20 @@ test("no lease expires early after a restart: each gets its full TTL", async () 
   t.nowMs = 50_000;
   t.lessor.promote(1_000);
   t.nowMs = 60_999;
-  assert.deepEqual(t.lessor.expired(), []);
+  assert.deepEqual(t.expired(), []);
   t.nowMs = 61_000;
-  assert.deepEqual(t.lessor.expired(), [1n]);
+  assert.deepEqual(t.expired(), [1n]);
   assert.equal(t.lessor.get(-9n)?.ttlSeconds, 20);
 });
 
-test("leases are listed in order of expiry", async () => {
+test("leases are listed in order of expiry, without those granted meanwhile", async () => {
   const t = await TestLessor.open();
   t.lessor.promote(0);
-  t.lessor.grant(1n, 30);
-  t.lessor.grant(2n, 10);
-  t.lessor.grant(3n, 20);
-  assert.deepEqual(
-    t.lessor.list().map(({ id }) => id),
-    [2n, 3n, 1n],
-  );
+  for (const [id, ttl] of [30, 10, 20].entries()) t.lessor.grant(BigInt(id + 1), ttl);
+  const options = { meter: UNMETERED, isPrimary: true, check: () => undefined };
+  const steps = listLeases(t.lessor.list(), options);
+  t.lessor.grant(4n, 5);
+  assert.deepEqual(runToEnd(steps).leases, [{ ID: 2n }, { ID: 3n }, { ID: 1n }]);
 });
 
 test("a checkpoint shortens the TTL under the next primary, and a renewal restores the full TTL", async () => {
@@ -190,7 +200,7 @@ test("a renewal takes effect even if the new primary applies it after its promot
 
   // An expired lease cannot be renewed.
   t.nowMs += 1_000_000;
-  assert.deepEqual(t.lessor.expired(), [1n]);
+  assert.deepEqual(t.expired(), [1n]);
   t.lessor.checkpoint(1n, 0);
   assert.throws(() => t.lessor.renew(1n), /lease not found/);
 });
@@ -210,23 +220,44 @@ async function waitForIterations(count: number): Promise<void> {
   for (let i = 0; i < count; i++) await new Promise((resolve) => setImmediate(resolve));
 }
 
-test("a new primary spreads out the expiry of thousands of leases", async () => {
+test("a mass expiry does not delay the leases of other clients, or those with keys", async () => {
   const t = await TestLessor.open();
-  for (let id = 1n; id <= 3000n; id++) {
-    t.lessor.grant(id, 10);
-  }
   t.lessor.promote(0);
-  await waitForIterations(2);
-  let total = 0;
-  for (let second = 1; total < 3000; second++) {
-    t.nowMs = 9_000 + second * 1000;
-    const ids = t.lessor.expired(10_000);
-    ids.forEach((id) => t.lessor.revoke(id));
-    const count = ids.length;
-    assert.ok(count <= 751, `${count} leases expire in one second`);
-    assert.ok(second < 10, "the last lease expires within 10 seconds");
-    total += count;
-  }
+  for (let id = 1n; id <= 5000n; id++) t.lessor.grant(id, 10, { user: "noisy" });
+  t.lessor.grant(-1n, 11, { user: "quiet" });
+  t.lessor.grant(-2n, 11, { user: "noisy" });
+  t.lessor.attach(-2n, "lock");
+  t.nowMs = 11_000;
+  assert.ok(t.lessor.findExpired(), "one call checks only some of the leases");
+  const first = t.expired(3);
+  assert.ok(first.includes(-1n) && first.includes(-2n));
+});
+
+test("a lease does not expire while a renewal is waiting for its response", async () => {
+  const t = await TestLessor.open();
+  t.lessor.promote(0);
+  t.lessor.grant(1n, 2);
+  const held = t.lessor.beginRenewal(1n);
+  t.nowMs = 6_000;
+  assert.deepEqual(t.expired(), []);
+  t.lessor.endRenewal(held);
+  t.nowMs = 7_999;
+  assert.deepEqual(t.expired(), []);
+  t.nowMs = 8_000;
+  assert.deepEqual(t.expired(), [1n]);
+  assert.equal(t.lessor.beginRenewal(1n), undefined);
+});
+
+test("a cleared checkpoint revives a lease whose revocation has not been proposed", async () => {
+  const t = await TestLessor.open({ checkpoints: true });
+  t.lessor.grant(1n, 1000);
+  t.lessor.checkpoint(1n, 1);
+  t.lessor.promote(0);
+  t.nowMs = 2_000;
+  t.lessor.findExpired();
+  t.lessor.checkpoint(1n, 0);
+  assert.deepEqual(t.expired(), []);
+  assert.equal(t.lessor.remainingSeconds(1n), 1000);
 });
 
 test("a new primary refreshes thousands of leases in batches, and renewed ones immediately", async () => {
@@ -236,17 +267,17 @@ test("a new primary refreshes thousands of leases in batches, and renewed ones i
   assert.equal(t.lessor.remainingSeconds(5000n), 10, "the countdown has not started");
   assert.equal(t.lessor.renew(4000n), 10);
   t.nowMs = 30_000;
-  assert.ok(!t.lessor.expired(10_000).includes(5000n));
+  assert.ok(!t.expired(10_000).includes(5000n));
   assert.equal(t.lessor.renew(5000n), 10);
   t.lessor.grant(9999n, 10);
   await waitForIterations(3);
   t.nowMs = 39_999;
-  const early = t.lessor.expired(10_000);
+  const early = t.expired(10_000);
   assert.ok(early.includes(2n) && early.includes(4000n));
   assert.ok(!early.includes(5000n) && !early.includes(4998n) && !early.includes(9999n));
   early.forEach((id) => t.lessor.revoke(id));
   t.nowMs = 60_000;
-  const all = [...early, ...t.lessor.expired(10_000)];
+  const all = [...early, ...t.expired(10_000)];
   assert.equal(new Set(all).size, 2501);
   assert.equal(new Set(all).size, all.length, "no lease is reported twice");
 });
@@ -260,9 +291,9 @@ test("an interrupted promotion leaves no lease queued for the next one", async (
   t.lessor.promote(0);
   await waitForIterations(4);
   t.nowMs = 14_999;
-  assert.deepEqual(t.lessor.expired(), []);
+  assert.deepEqual(t.expired(), []);
   t.nowMs = 60_000;
-  const all = t.lessor.expired(10_000);
+  const all = t.expired(10_000);
   assert.equal(all.length, 5000);
   assert.equal(new Set(all).size, 5000);
 });
@@ -297,7 +328,7 @@ test("a lease never expires within its TTL of the last grant, renewal or promoti
         aliveUntil.set(leaseId, t.nowMs + 500 + ttlSeconds * 1000);
       }
     }
-    for (const leaseId of t.lessor.expired()) {
+    for (const leaseId of t.expired()) {
       assert.ok(t.nowMs >= aliveUntil.get(leaseId)!, `lease ${leaseId} expired early`);
       t.lessor.revoke(leaseId);
     }
@@ -343,7 +374,7 @@ test("renewals do not change the queue", async () => {
   assert.equal(lease.expiryEntry, due);
   assert.equal(due?.dueMs, 10_000);
   t.nowMs = 10_000;
-  assert.deepEqual(t.lessor.expired(), []);
+  assert.deepEqual(t.expired(), []);
   assert.equal(lease.expiryEntry?.dueMs, 18_000);
 });
 
@@ -386,7 +417,7 @@ test("expired leases match a reference model under random revocations and renewa
         for (const [, lease] of due) lease.reportMs = t.nowMs + 3000;
         const ids = due.map(([id]) => id).sort((a, b) => Number(a - b));
         assert.deepEqual(
-          t.lessor.expired().sort((a, b) => Number(a - b)),
+          t.expired().sort((a, b) => Number(a - b)),
           ids,
         );
         assert.equal(t.lessor.queuedCount, model.size);

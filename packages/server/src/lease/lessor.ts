@@ -4,32 +4,37 @@
  * monotonic clock, and reports which leases to revoke. Renewals are not logged, so a new primary resets every
  * lease to its full TTL. A lease may therefore outlive its TTL but never expires early.
  *
- * There are no timers; the member polls `expired` every half second. A promotion refreshes leases in time
+ * There are no timers; the member calls `findExpired` every half second. A promotion refreshes leases in time
  * slices, and a lease does not start counting down until it has been refreshed.
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { keyToBytes } from "../lib/bytes.ts";
 import { DueQueue } from "../lib/due-queue.ts";
+import { RoundRobinQueue } from "../lib/round-robin-queue.ts";
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import { entryBatches } from "../storage/entry-batches.ts";
+import type { Instant } from "./countdown.ts";
 import { decodeLease, encodeLease, leaseKey } from "./lease-record.ts";
 import { type AttachedKeys, Lease, NO_KEYS } from "./lease.ts";
 
-const LEASE_TTL_SECONDS_MAX = 9_000_000_000;
+export const LEASE_TTL_SECONDS_MAX = 9_000_000_000;
 
 /** An expired lease is reported again after this time, in case its revocation was lost. */
 const EXPIRED_RETRY_MS = 3000;
-/** Maximum number of leases revoked per second. */
-const REVOKE_RATE = 1000;
+/** The longest grace period after a stall, as a fraction of the minimum TTL. */
+const GRACE_FRACTION = 1 / 2;
+/** How soon a lease is checked again if it is overdue but being renewed. */
+const RENEWING_RECHECK_MS = 100;
 const CHECKPOINT_INTERVAL_MS = 5 * 60 * 1000;
-/** The number of leases that a new primary refreshes per event-loop iteration, which takes a few milliseconds. */
-const REFRESH_BATCH_SIZE = 2048;
+/** The number of leases that are refreshed or checked per event-loop iteration, which takes about a millisecond. */
+const BATCH_SIZE = 2048;
 
 export interface LessorOptions {
   readonly backend: Backend;
-  readonly clock: Pick<Clock, "monotonicMs" | "defer">;
+  /** A `LeaseClock`, unless stalls are of no concern. */
+  readonly clock: Pick<Clock, "monotonicMs" | "defer"> & { readonly stalledMs?: number };
   /** Shorter TTLs are raised to this. */
   readonly minTtlSeconds: number;
   /** True if the primary periodically checkpoints remaining TTLs. See `dueCheckpoints`. */
@@ -39,6 +44,12 @@ export interface LessorOptions {
 export interface DueCheckpoint {
   readonly id: bigint;
   readonly remainingTtlSeconds: number;
+}
+
+/** The client that asks for a lease. */
+export interface Grantee {
+  readonly user: string;
+  readonly client?: { readonly address: string } | undefined;
 }
 
 export interface LeaseCounts {
@@ -51,7 +62,6 @@ export interface LeaseCounts {
 interface Promotion {
   readonly epoch: number;
   readonly extendMs: number;
-  readonly spread: ExpirySpread | undefined;
 }
 
 export interface LoadedLeases extends Pick<Lessor, "attach" | "detach"> {
@@ -71,6 +81,11 @@ export class Lessor {
   readonly #expiryQueue = new DueQueue<Lease>();
   /** Leases ordered by their next checkpoint, each present at most once. */
   readonly #checkpointQueue = new DueQueue<Lease>();
+  /**
+   * Leases awaiting revocation. The queue rotates over owners, and over leases of different TTLs with and without keys,
+   * so that a mass expiry delays other leases by one revocation at a time.
+   */
+  #expired = new RoundRobinQueue<Lease>();
   #backend: Backend;
   #leases = new Map<bigint, Lease>();
   #isPrimary = false;
@@ -108,8 +123,7 @@ export class Lessor {
       adopt: () => {
         this.#backend = backend;
         this.#leases = leases;
-        this.#expiryQueue.clear();
-        this.#checkpointQueue.clear();
+        this.#clearQueues();
         if (this.#isPrimary) this.promote(0);
       },
     };
@@ -141,14 +155,21 @@ export class Lessor {
     return this.#leases.get(id)?.keys ?? NO_KEYS;
   }
 
+  /** Returns the TTL that a grant gets if it asks for this one. */
+  grantedTtl(ttlSeconds: number): number {
+    return Math.max(ttlSeconds, this.#options.minTtlSeconds);
+  }
+
   /** Applies a grant. Throws `leaseExists`, `leaseTtlTooLarge`, or `leaseNotFound` for ID 0. */
-  grant(id: bigint, ttlSeconds: number): Lease {
+  grant(id: bigint, ttlSeconds: number, grantee?: Grantee): Lease {
     if (id === 0n) throw EtcdError.from(EtcdErrors.leaseNotFound);
     if (ttlSeconds > LEASE_TTL_SECONDS_MAX) throw EtcdError.from(EtcdErrors.leaseTtlTooLarge);
     if (this.#leases.has(id)) throw EtcdError.from(EtcdErrors.leaseExists);
-    const lease = new Lease(id, Math.max(ttlSeconds, this.#options.minTtlSeconds), 0);
+    const lease = new Lease(id, this.grantedTtl(ttlSeconds), 0);
     this.#leases.set(id, lease);
     this.counts.granted += 1;
+    lease.sequence = this.counts.granted;
+    lease.owner = grantee?.user || (grantee?.client?.address ?? "");
     this.#persist(lease);
     if (this.#isPrimary) this.#refresh(lease, 0);
     return lease;
@@ -197,14 +218,29 @@ export class Lessor {
   renew(id: bigint): number {
     if (!this.#isPrimary) throw EtcdError.from(EtcdErrors.notPrimaryLessor);
     const lease = this.#leases.get(id);
-    const nowMs = this.#clock.monotonicMs();
-    if (lease === undefined || (this.#isTracked(lease) && lease.expiryMs <= nowMs)) {
+    if (lease === undefined || !this.#tryRenew(lease)) {
       throw EtcdError.from(EtcdErrors.leaseNotFound);
     }
-    if (!this.#isTracked(lease)) this.#refresh(lease, 0);
-    lease.renew(nowMs);
     this.counts.renewed += 1;
     return lease.ttlSeconds;
+  }
+
+  /**
+   * Call when a renewal arrives. Unless the lease has expired already, it cannot expire until `endRenewal` is called
+   * with the result, however long the member takes to respond.
+   */
+  beginRenewal(id: bigint): Lease | undefined {
+    const lease = this.#leases.get(id);
+    if (lease === undefined || !this.#isPrimary || !this.#tryRenew(lease)) return undefined;
+    lease.renewalsInFlight++;
+    return lease;
+  }
+
+  /** A renewal that has failed restarts the countdown too, so that the client has time to retry. */
+  endRenewal(lease: Lease | undefined): void {
+    if (lease === undefined) return;
+    if (this.#isTracked(lease)) this.#tryRenew(lease);
+    lease.renewalsInFlight--;
   }
 
   /**
@@ -232,69 +268,79 @@ export class Lessor {
   remainingSeconds(id: bigint): number | undefined {
     const lease = this.#leases.get(id);
     if (lease === undefined || !this.#isPrimary) return undefined;
-    return this.#isTracked(lease)
-      ? Math.trunc(lease.remainingMs(this.#clock.monotonicMs()) / 1000)
-      : lease.ttlSeconds;
+    return this.#isTracked(lease) ? Math.trunc(this.#remainingMs(lease) / 1000) : lease.ttlSeconds;
   }
 
-  /** Returns all leases, sorted by expiry on the primary and by ID otherwise. */
-  list(): Lease[] {
-    return [...this.#leases.values()].sort(this.#isPrimary ? byExpiry : byId);
+  /** Iterates over the leases that exist now, in no particular order. It skips those that are revoked meanwhile. */
+  list(): Iterable<Lease> {
+    return grantedUpTo(this.#leases.values(), this.counts.granted);
   }
 
-  /**
-   * Makes this lessor the primary. Every lease gets its full TTL (or its checkpointed remainder) plus `extendMs`. If
-   * many would then expire in the same second, some are delayed so that revocations do not pile up.
-   */
+  /** Makes this lessor the primary. Every lease gets its full TTL (or its checkpointed remainder) plus `extendMs`. */
   promote(extendMs: number): void {
     this.#isPrimary = true;
     this.#epoch++;
-    this.#expiryQueue.clear();
-    this.#checkpointQueue.clear();
-    const shouldSpread = this.#leases.size >= REVOKE_RATE;
-    const spread = shouldSpread ? new ExpirySpread((REVOKE_RATE * 3) / 4) : undefined;
-    this.#refreshBatch(this.#leases.values(), { epoch: this.#epoch, extendMs, spread });
+    this.#clearQueues();
+    this.#refreshBatch(this.#leases.values(), { epoch: this.#epoch, extendMs });
   }
 
   /** Stops tracking expiry. */
   demote(): void {
     this.#isPrimary = false;
-    this.#expiryQueue.clear();
-    this.#checkpointQueue.clear();
+    this.#clearQueues();
+  }
+
+  /** Checks a batch of leases, and queues the expired ones for `takeExpired`. Returns true if more are due. */
+  findExpired(): boolean {
+    const now = this.#now();
+    for (let count = 0; count < BATCH_SIZE; count++) {
+      const lease = this.#expiryQueue.takeDue(now.nowMs);
+      if (lease === undefined) return false;
+      const remainingMs = this.#remainingMs(lease, now);
+      if (remainingMs > 0) {
+        this.#checkAt(lease, now.nowMs + remainingMs);
+      } else if (lease.renewalsInFlight > 0) {
+        this.#checkAt(lease, now.nowMs + RENEWING_RECHECK_MS);
+      } else {
+        const lane = lease.keys.size === 0 ? 0 : Math.ceil(Math.log2(lease.ttlSeconds + 1));
+        this.#expired.push(lease.owner, lane, lease);
+      }
+    }
+    return true;
+  }
+
+  /** True if `takeExpired` may have a lease to return. */
+  get hasExpired(): boolean {
+    return this.#expired.size > 0;
   }
 
   /**
-   * Returns up to `limit` expired leases to revoke, or none if this lessor is not the primary. A lease that
-   * still exists a few seconds later is reported again.
+   * Returns the next lease to revoke, or undefined if there is none for now. A lease that still exists a few seconds
+   * later is found again.
    */
-  expired(limit: number = REVOKE_RATE / 2): bigint[] {
-    const due: bigint[] = [];
-    if (!this.#isPrimary) return due;
-    const nowMs = this.#clock.monotonicMs();
-    while (due.length < limit) {
-      const lease = this.#expiryQueue.takeDue(nowMs);
+  takeExpired(isSpared: (id: bigint) => boolean = () => false): Lease | undefined {
+    for (let count = 0; count < BATCH_SIZE; count++) {
+      const lease = this.#expired.shift();
       if (lease === undefined) break;
-      const isExpired = lease.expiryMs <= nowMs;
-      if (isExpired) due.push(lease.id);
-      const nextMs = isExpired ? nowMs + EXPIRED_RETRY_MS : lease.expiryMs;
-      lease.expiryEntry = this.#expiryQueue.add(lease, nextMs);
+      if (this.#leases.get(lease.id) !== lease) continue;
+      // A cleared checkpoint has restarted the countdown, and queued the next check.
+      if (this.#remainingMs(lease) > 0) continue;
+      this.#checkAt(lease, this.#clock.monotonicMs() + EXPIRED_RETRY_MS);
+      if (isSpared(lease.id)) continue;
+      lease.isTakenAsExpired = true;
+      return lease;
     }
-    return due;
-  }
-
-  /** True if `expired` has leases to check. */
-  get isAnyDue(): boolean {
-    return this.#isPrimary && this.#expiryQueue.hasDue(this.#clock.monotonicMs());
+    return undefined;
   }
 
   /** Returns up to `limit` lease checkpoints for the primary to propose. */
   dueCheckpoints(limit: number): DueCheckpoint[] {
     const due: DueCheckpoint[] = [];
-    const nowMs = this.#clock.monotonicMs();
-    while (due.length < limit) {
-      const lease = this.#checkpointQueue.takeDue(nowMs);
+    const now = this.#now();
+    for (let count = 0; count < BATCH_SIZE && due.length < limit; count++) {
+      const lease = this.#checkpointQueue.takeDue(now.nowMs);
       if (lease === undefined) break;
-      const remainingTtlSeconds = Math.ceil(lease.remainingMs(nowMs) / 1000);
+      const remainingTtlSeconds = Math.ceil(this.#remainingMs(lease, now) / 1000);
       if (remainingTtlSeconds <= 0) continue;
       if (remainingTtlSeconds < lease.ttlSeconds) {
         lease.isCheckpointPending = true;
@@ -311,9 +357,37 @@ export class Lessor {
    * TTL, while this lessor, promoted before it applied the clearing entry, counts down from the stale checkpoint.
    */
   #renewCleared(lease: Lease): void {
-    const nowMs = this.#clock.monotonicMs();
-    // Skip an expired lease, which is already being revoked.
-    if (this.#isTracked(lease) && lease.expiryMs > nowMs) lease.renew(nowMs);
+    if (!this.#isTracked(lease) || lease.isTakenAsExpired || this.#tryRenew(lease)) return;
+    this.#dequeue(lease);
+    this.#refresh(lease, 0);
+  }
+
+  /** Restores the full TTL. Returns false for an expired lease, whose revocation may be under way. */
+  #tryRenew(lease: Lease): boolean {
+    if (!this.#isTracked(lease)) this.#refresh(lease, 0);
+    const now = this.#now();
+    if (lease.renewalsInFlight === 0 && this.#remainingMs(lease, now) <= 0) return false;
+    lease.extend(now, lease.ttlSeconds * 1000);
+    return true;
+  }
+
+  #now(): Instant {
+    return { nowMs: this.#clock.monotonicMs(), stalledMs: this.#clock.stalledMs ?? 0 };
+  }
+
+  #remainingMs(lease: Lease, now: Instant = this.#now()): number {
+    return lease.remainingMs(now, this.#options.minTtlSeconds * 1000 * GRACE_FRACTION);
+  }
+
+  #checkAt(lease: Lease, atMs: number): void {
+    if (lease.expiryEntry !== undefined) this.#expiryQueue.delete(lease.expiryEntry);
+    lease.expiryEntry = this.#expiryQueue.add(lease, atMs);
+  }
+
+  #clearQueues(): void {
+    this.#expiryQueue.clear();
+    this.#checkpointQueue.clear();
+    this.#expired = new RoundRobinQueue();
   }
 
   #persist(lease: Lease): void {
@@ -325,23 +399,24 @@ export class Lessor {
    * renewed since the promotion are skipped.
    */
   #refreshBatch(remaining: Iterator<Lease>, promotion: Promotion): void {
-    const { epoch, extendMs, spread } = promotion;
+    const { epoch, extendMs } = promotion;
     if (!this.#isPrimary || this.#epoch !== epoch) return;
-    for (let count = 0; count < REFRESH_BATCH_SIZE; count++) {
+    for (let count = 0; count < BATCH_SIZE; count++) {
       const { value: lease, done } = remaining.next();
       if (done === true) return;
-      if (lease.epoch !== epoch) this.#refresh(lease, extendMs, spread);
+      if (lease.epoch !== epoch) this.#refresh(lease, extendMs);
     }
     this.#clock.defer(() => {
       this.#refreshBatch(remaining, promotion);
     });
   }
 
-  #refresh(lease: Lease, extendMs: number, spread?: ExpirySpread): void {
-    lease.refresh(this.#clock.monotonicMs(), extendMs);
-    lease.expiryMs = spread?.schedule(lease.expiryMs) ?? lease.expiryMs;
+  /** Starts the countdown from the checkpointed TTL, or from the full TTL if there is no checkpoint. */
+  #refresh(lease: Lease, extendMs: number): void {
+    lease.start(this.#now(), extendMs + (lease.remainingTtlSeconds || lease.ttlSeconds) * 1000);
     lease.epoch = this.#epoch;
-    lease.expiryEntry = this.#expiryQueue.add(lease, lease.expiryMs);
+    lease.isTakenAsExpired = false;
+    this.#checkAt(lease, lease.deadlineMs);
     this.#scheduleCheckpoint(lease);
   }
 
@@ -370,45 +445,10 @@ export class Lessor {
   }
 }
 
-function byExpiry(a: Lease, b: Lease): number {
-  if (a.expiryMs !== b.expiryMs) return a.expiryMs < b.expiryMs ? -1 : 1;
-  return byId(a, b);
-}
-
-function byId(a: Lease, b: Lease): number {
-  return a.id < b.id ? -1 : Number(a.id > b.id);
-}
-
-/**
- * Delays lease expirations so that only a limited number fall in each second. Otherwise leases refreshed at the same
- * time would all have to be revoked at once. The cost of scheduling a lease does not depend on insertion order.
- */
-class ExpirySpread {
-  readonly #perSecond: number;
-  /** Number of expirations scheduled in each second. */
-  readonly #counts = new Map<number, number>();
-  /** Maps each second that has reached its limit to a later second. All seconds in between have reached it too. */
-  readonly #skipTo = new Map<number, number>();
-
-  constructor(perSecond: number) {
-    this.#perSecond = perSecond;
-  }
-
-  /** Returns the expiry time to use for a lease, at or after `expiryMs`. */
-  schedule(expiryMs: number): number {
-    const second = this.#firstFree(Math.floor(expiryMs / 1000));
-    const count = this.#counts.get(second) ?? 0;
-    this.#counts.set(second, count + 1);
-    if (count + 1 === this.#perSecond) this.#skipTo.set(second, second + 1);
-    return Math.max(expiryMs, (second + count / this.#perSecond) * 1000);
-  }
-
-  #firstFree(earliest: number): number {
-    let second = earliest;
-    for (let next = this.#skipTo.get(second); next !== undefined; next = this.#skipTo.get(second)) {
-      second = next;
-    }
-    if (second !== earliest) this.#skipTo.set(earliest, second);
-    return second;
+/** A map iterates in insertion order, so the leases granted later come last. */
+function* grantedUpTo(leases: Iterable<Lease>, sequence: number): Iterable<Lease> {
+  for (const lease of leases) {
+    if (lease.sequence > sequence) return;
+    yield lease;
   }
 }

@@ -77,6 +77,7 @@ import type {
   TxnResponse,
   WatchCreateRequest,
 } from "@kvorum/proto";
+import type { LoginCall } from "../auth/passwords.ts";
 import type { Position } from "../backup-archive/layout.ts";
 import type { OfferedSegment } from "../history/archive/backfill.ts";
 import type { Build } from "../lib/capabilities.ts";
@@ -120,8 +121,11 @@ export interface LeaseInterface {
   leaseRevoke(request: LeaseRevokeRequest): AsyncResult<LeaseRevokeResponse>;
   /** Returns the new TTL in seconds. Rejects with `requested lease not found` for an unknown lease. */
   leaseRenew(id: bigint): AsyncResult<number>;
-  leaseTimeToLive(request: LeaseTimeToLiveRequest): Promise<LeaseTimeToLiveResponse>;
-  leaseLeases(): Promise<LeaseLeasesResponse>;
+  leaseTimeToLive(
+    request: LeaseTimeToLiveRequest,
+    memory?: ReadMemory,
+  ): Promise<LeaseTimeToLiveResponse>;
+  leaseLeases(memory?: ReadMemory): Promise<LeaseLeasesResponse>;
 }
 
 /** The new member, and all members including it. */
@@ -139,7 +143,7 @@ export interface ClusterInterface {
 }
 
 export interface AuthInterface {
-  authenticate(request: AuthenticateRequest): Promise<AuthenticateResponse>;
+  authenticate(request: AuthenticateRequest, call?: LoginCall): Promise<AuthenticateResponse>;
   changeAuth<K extends AuthChangeKind>(
     kind: K,
     request: AuthChanges[K]["message"],
@@ -335,6 +339,8 @@ export interface MemberInterface
   readonly isLearner: boolean;
   /** Tests the member's disks and files, and resolves to all of its faults. Never rejects. */
   checkHealth(): Promise<readonly MemberFault[]>;
+  /** Rejects unless linearizable reads can be served. Unlike such a read, it does not wait for a long apply. */
+  checkLinearizable(): Promise<void>;
   /**
    * Calls `listener` whenever there has been no leader for three election timeouts. The returned function
    * removes the listener.

@@ -38,6 +38,7 @@ import type {
   WatchCreateRequest,
 } from "@kvorum/proto";
 import { ANONYMOUS, type Caller, MEMBER, type GetCaller } from "../auth/caller.ts";
+import type { LoginCall } from "../auth/passwords.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
 import type { AsyncResult } from "../lib/reply.ts";
 import { MeteredWatchers } from "../traffic/metered-watchers.ts";
@@ -235,6 +236,10 @@ export class MemberApi implements MemberInterface {
     return this.#member.health.check();
   }
 
+  checkLinearizable(): Promise<void> {
+    return this.#member.health.checkLinearizable();
+  }
+
   get currentRevision(): number {
     return this.#member.watches.currentRevision;
   }
@@ -283,18 +288,24 @@ export class MemberApi implements MemberInterface {
     return this.#member.leases.leaseRenew(id, this.#getCaller);
   }
 
-  leaseTimeToLive(request: LeaseTimeToLiveRequest): Promise<LeaseTimeToLiveResponse> {
-    return this.#member.leases.leaseTimeToLive(request, this.#getCaller);
+  leaseTimeToLive(
+    request: LeaseTimeToLiveRequest,
+    memory?: ReadMemory,
+  ): Promise<LeaseTimeToLiveResponse> {
+    return this.#member.leases.leaseTimeToLive(request, this.#getCaller, memory);
   }
 
-  leaseLeases(): Promise<LeaseLeasesResponse> {
-    return this.#member.leases.leaseLeases(this.#getCaller);
+  leaseLeases(memory?: ReadMemory): Promise<LeaseLeasesResponse> {
+    return this.#member.leases.leaseLeases(this.#getCaller, memory);
   }
 
-  async authenticate(request: AuthenticateRequest): Promise<AuthenticateResponse> {
+  async authenticate(
+    request: AuthenticateRequest,
+    call?: LoginCall,
+  ): Promise<AuthenticateResponse> {
     let response: AuthenticateResponse | undefined;
     try {
-      response = await this.#member.auth.authenticate(request);
+      response = await this.#member.auth.authenticate(request, call);
       return response;
     } finally {
       this.#credentials.meter?.checkedPassword(response !== undefined);
@@ -391,12 +402,15 @@ export class MemberApi implements MemberInterface {
   openWatchStream(sink: WatchSink): WatchStreamInterface {
     const { meter } = this.#credentials;
     const metered = meter && new MeteredWatchers(meter);
-    const stream = this.#member.watches.openStream({
-      send(response, encoded) {
-        metered?.sending(response);
-        return sink.send(response, encoded);
+    const stream = this.#member.watches.openStream(
+      {
+        send(response, encoded) {
+          metered?.sending(response);
+          return sink.send(response, encoded);
+        },
       },
-    });
+      this.#getCaller,
+    );
     return new CheckedWatchStream(stream, metered, (request) =>
       this.#member.auth.checkRange(request, this.#getCaller),
     );

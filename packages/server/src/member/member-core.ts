@@ -9,6 +9,7 @@ import { type Entry, type Message, NONE } from "../raft/messages.ts";
 import type { RawNode } from "../raft/raw-node.ts";
 import { ApplyQueue, type LongApply } from "./apply/apply-queue.ts";
 import { EntryApplier } from "./apply/entry-applier.ts";
+import { LogLookahead } from "./apply/log-lookahead.ts";
 import { campaignTermMin } from "./bootstrap/repeated-restore.ts";
 import { authorize } from "./entry-kinds.ts";
 import { LiveRestorer } from "./live-restore/live-restorer.ts";
@@ -63,6 +64,7 @@ export class MemberCore {
   readonly transport: Transport;
   readonly proposals: Proposals;
   readonly reads: LinearizableReads;
+  readonly lookahead: LogLookahead;
   readonly driver: RaftDriver;
   readonly applyQueue: ApplyQueue;
   readonly checkpointer: Checkpointer;
@@ -97,6 +99,7 @@ export class MemberCore {
       campaignTermMin: campaignTermMin(stableLog, clock.wallMs()),
       env: deps.env,
     });
+    this.lookahead = this.#createLookahead();
     this.transport = deps.connect(identity, context.host);
     this.snapshots = new SnapshotTransfer({
       state,
@@ -154,6 +157,17 @@ export class MemberCore {
     const { state } = this;
     if (state.auth.isEnabled) authorize(state, request);
     return request.kind === "leaseRevoke" ? state.lessor.keysOf(request.message.ID).size : 0;
+  }
+
+  #createLookahead(): LogLookahead {
+    const { settings, deps, opened } = this.#context;
+    return new LogLookahead({
+      state: opened.state,
+      log: this.node.raft.log,
+      reads: this.reads,
+      clock: deps.env.clock,
+      timeoutMs: requestTimeoutMs(settings),
+    });
   }
 
   #createRestorer(): LiveRestorer {

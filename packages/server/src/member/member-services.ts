@@ -55,12 +55,12 @@ export function createKv(parts: MemberComponents): KvService {
 }
 
 export function createLeases(parts: MemberComponents, expiry: LeaseExpiry): LeaseService {
-  const { driver, transport } = parts.core;
+  const { driver, transport, lookahead } = parts.core;
   const { random, clock } = parts.deps.env;
   const timeoutMs = requestTimeoutMs(parts.settings);
   const options = { driver, space: parts.space, transport, random, clock, timeoutMs };
   const isRevoking = (id: bigint): boolean => expiry.isRevoking(id);
-  return new LeaseService({ ...serviceOptions(parts), ...options, isRevoking });
+  return new LeaseService({ ...serviceOptions(parts), lookahead, ...options, isRevoking });
 }
 
 export function createTraffic(parts: MemberComponents, getAuth: () => AuthService): TrafficService {
@@ -83,11 +83,12 @@ export function createAuth(parts: MemberComponents, { control }: TrafficService)
       control.timePassword(() => passwordHashing.matches(password, hash)),
   });
   const { usesCertificates = false } = parts.settings;
+  const options = { ...serviceOptions(parts), lookahead: parts.core.lookahead };
   const tokens =
     tokenSigner === undefined
-      ? new SimpleTokenProvider({ ...serviceOptions(parts), random: env.random })
+      ? new SimpleTokenProvider({ ...options, random: env.random })
       : new SignedTokenProvider(tokenSigner, env.clock);
-  return new AuthService({ ...serviceOptions(parts), passwords, tokens, usesCertificates });
+  return new AuthService({ ...options, passwords, tokens, usesCertificates });
 }
 
 export function createHistory(parts: MemberComponents): HistoryService {

@@ -421,6 +421,7 @@ export class Member {
     const { clock, random } = this.#deps.env;
     return new WatchableStore({
       store: this.#opened.state.store,
+      scheduler: this.#opened.state.scheduler,
       clock,
       random,
       headerFields: () => this.headerFields(),

@@ -14,7 +14,7 @@ import { closeAfterTest } from "../testing/close-after-test.ts";
 
 const dialer = new Dialer();
 const call: PeerCall = { dialer, method: "GET", path: PATHS.version, timeoutMs: 5_000 };
-const IN_FLIGHT_MAX = 32;
+const IN_FLIGHT_MAX = 64;
 
 interface PeerPair {
   readonly one: PeerFixture;

@@ -11,7 +11,7 @@ import { callPeer, type PeerCall, type PeerReply, StaleConnectionError } from ".
 import { IDLE_CONNECTION_MS } from "./protocol.ts";
 
 /** Maximum number of in-flight requests. Additional requests are queued. */
-const IN_FLIGHT_MAX = 32;
+const IN_FLIGHT_MAX = 64;
 /** Maximum number of queued requests. Additional requests are rejected. */
 const QUEUED_MAX = 10_000;
 

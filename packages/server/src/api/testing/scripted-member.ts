@@ -121,6 +121,7 @@ export function createScriptedMember(script: Partial<ScriptedMember> = {}): Scri
     settings: { change: notScripted, list: notScripted },
     continuousBackup: { status: notScripted, snapshot: notScripted, restore: notScripted },
     releases: notScripted,
+    checkLinearizable: () => Promise.resolve(),
     verifyCredentials: () => undefined,
     checkRoot: () => undefined,
     authenticate: notScripted,

@@ -12,6 +12,8 @@ import type { Entry } from "../../raft/messages.ts";
 export interface LongApply {
   run(): Promise<void>;
   finish(): void;
+  /** Grows as `run` advances. Without it, health checks cannot tell the apply from a stalled one. */
+  readonly progress?: (() => number) | undefined;
 }
 
 /** Wraps `longApply` so that `after` runs synchronously after `finish`. */
@@ -20,7 +22,7 @@ export function afterFinish(longApply: LongApply, after: () => void): LongApply 
     longApply.finish();
     after();
   };
-  return { run: () => longApply.run(), finish };
+  return { run: () => longApply.run(), finish, progress: longApply.progress };
 }
 
 interface Batch {
@@ -60,6 +62,7 @@ export class ApplyQueue {
   #longApply: Promise<void> | undefined;
   /** When the current stall began. Applying stalls while `isPaused` is true or a long apply is running. */
   #stalledSinceMs: number | undefined;
+  #progress: LongApply["progress"];
   #slowTotal = 0;
   #isStopped = false;
 
@@ -69,6 +72,11 @@ export class ApplyQueue {
 
   get isEmpty(): boolean {
     return this.#batches.length === 0;
+  }
+
+  /** Changes whenever the long apply in progress advances, and is 0 while there is none. */
+  get progress(): number {
+    return this.#progress?.() ?? 0;
   }
 
   /** The number of slow stalls, caused by the disk or by a long apply. */
@@ -175,8 +183,10 @@ export class ApplyQueue {
     const { clock } = this.#options;
     const batch = this.#batches[0];
     this.#stalledSinceMs = clock.monotonicMs();
+    this.#progress = longApply.progress;
     const finish = (): void => {
       this.#longApply = undefined;
+      this.#progress = undefined;
       this.#endStall(clock.monotonicMs());
       if (this.#isStopped) return;
       longApply.finish();

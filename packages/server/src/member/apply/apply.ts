@@ -23,6 +23,7 @@ import {
   ResponseHeader,
   type TxnRequest,
 } from "@kvorum/proto";
+import type { Caller } from "../../auth/caller.ts";
 import { applyDeleteRange, applyPut } from "../../mvcc/txn/apply-kv.ts";
 import { applyTxn } from "../../mvcc/txn/apply-txn.ts";
 import { toKeyInterval } from "../../mvcc/key-interval.ts";
@@ -60,7 +61,7 @@ export function applyRequest(
     case "deleteRange":
       return handleDeleteRange(state, request.message, isLocal);
     case "leaseGrant":
-      return handleLeaseGrant(state, request.message);
+      return handleLeaseGrant(state, request.message, request.caller);
     case "leaseRevoke":
       return handleLeaseRevoke(state, request.message);
     case "compaction":
@@ -165,10 +166,14 @@ function handlePurge(state: StateMachine, { key, rangeEnd }: PurgeRequest): Purg
   return { header: header(state), removed, purge: record, earlier };
 }
 
-function handleLeaseGrant(state: StateMachine, request: LeaseGrantRequest): LeaseGrantResponse {
+function handleLeaseGrant(
+  state: StateMachine,
+  request: LeaseGrantRequest,
+  caller: Caller,
+): LeaseGrantResponse {
   checkCorruptAlarm(state);
   checkNoSpaceAlarm(state);
-  const lease = state.lessor.grant(request.ID, request.TTL);
+  const lease = state.lessor.grant(request.ID, request.TTL, caller);
   return LeaseGrantResponse.create({ header: header(state), ID: lease.id, TTL: lease.ttlSeconds });
 }
 

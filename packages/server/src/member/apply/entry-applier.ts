@@ -162,7 +162,7 @@ export class EntryApplier {
         recordAuthor(state, request, revisionBefore);
       }
     };
-    return { run: () => work.run(), finish };
+    return { run: () => work.run(), finish, progress: () => work.progress };
   }
 
   #applyMemberChange(entry: Entry): ConfState {

@@ -136,6 +136,11 @@ export class LogLookahead {
     return waiter;
   }
 
+  /** Resolves once users, roles and tokens reflect every entry committed before this call. */
+  async waitForAuth(): Promise<void> {
+    await this.run((index) => this.isApplied(index) || this.isAuthCurrent || undefined);
+  }
+
   /** Resolves when a proposal is applied, or earlier if `isCommitted` finds its entry among those read. */
   async waitForCommit(proposal: PromiseLike<unknown>, isCommitted: () => boolean): Promise<void> {
     const waiter = new Waiter<unknown>(() => isCommitted() || undefined, this.#onConfirmed);

@@ -1,7 +1,7 @@
-/** Detects committed entries that wait while the applied index stands still. It counts ticks, which a paused process lacks. */
+/** Detects committed entries that wait while applying makes no progress. It counts ticks, which a paused process lacks. */
 export class ApplyStallDetector {
   readonly #ticksMax: number;
-  #applied = 0;
+  #progress = 0;
   #ticks = 0;
 
   constructor(ticksMax: number) {
@@ -12,8 +12,9 @@ export class ApplyStallDetector {
     return this.#ticks >= this.#ticksMax;
   }
 
-  tick(commit: number, applied: number): void {
-    this.#ticks = commit > applied && applied === this.#applied ? this.#ticks + 1 : 0;
-    this.#applied = applied;
+  /** `progress` changes with each entry, and with each step of a long one. */
+  tick(hasUnapplied: boolean, progress: number): void {
+    this.#ticks = hasUnapplied && progress === this.#progress ? this.#ticks + 1 : 0;
+    this.#progress = progress;
   }
 }

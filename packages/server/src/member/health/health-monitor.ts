@@ -115,7 +115,25 @@ export class HealthMonitor {
   tick(nowMs: number): void {
     const { core, opened } = this.#options;
     this.#storage.tick(nowMs);
-    this.#apply.tick(core.driver.basicStatus().commit, opened.state.applied.index);
+    const hasUnapplied = core.driver.basicStatus().commit > opened.state.applied.index;
+    this.#apply.tick(hasUnapplied, this.#progress);
+  }
+
+  /**
+   * Establishes that a linearizable read would be served, without waiting for a long apply as that read would. A quorum
+   * confirms the commit index, and this member has either applied it, or holds those entries and advances meanwhile.
+   */
+  async checkLinearizable(): Promise<void> {
+    const { lookahead } = this.#options.core;
+    const before = this.#progress;
+    await lookahead.run(
+      (index) => lookahead.isApplied(index) || this.#progress !== before || undefined,
+    );
+  }
+
+  get #progress(): number {
+    const { core, opened } = this.#options;
+    return opened.state.applied.index + core.applyQueue.progress;
   }
 
   stop(): void {

@@ -60,8 +60,15 @@ class PendingRead<T> extends Reply<T> implements ReplyListener<T> {
   }
 }
 
+/** A request for a read index, which does not wait for the index to be applied. */
+interface IndexRequest {
+  readonly reply: Reply<number>;
+  readonly isLeaderOnly: boolean;
+}
+
 class ReadBatch {
   readonly reads: PendingRead<unknown>[] = [];
+  readonly indexRequests: IndexRequest[] = [];
   readonly deadlineMs: number;
 
   constructor(deadlineMs: number) {
@@ -70,11 +77,15 @@ class ReadBatch {
 
   reject(error: EtcdError): void {
     for (const read of this.reads) read.reject(error);
+    for (const { reply } of this.indexRequests) reply.reject(error);
   }
 
   rejectLeaderOnly(): void {
     for (const read of this.reads) {
       if (read.isLeaderOnly) read.reject(EtcdError.from(EtcdErrors.notLeader));
+    }
+    for (const { reply, isLeaderOnly } of this.indexRequests) {
+      if (isLeaderOnly) reply.reject(EtcdError.from(EtcdErrors.notLeader));
     }
   }
 }
@@ -168,6 +179,14 @@ export class LinearizableReads {
     return this.#enqueue(new PendingRead(read, true));
   }
 
+  /** Resolves to an index that covers everything committed before this call, as soon as a quorum has confirmed it. */
+  readIndex(isLeaderOnly: boolean): Reply<number> {
+    if (this.#stopReason !== undefined) return Reply.rejected(EtcdError.from(this.#stopReason));
+    const reply = new Reply<number>();
+    this.#openBatch().indexRequests.push({ reply, isLeaderOnly });
+    return reply;
+  }
+
   /** Rejects leader-only reads. Call when this member loses or regains leadership. */
   rejectLeaderOnly(): void {
     for (const { batch } of this.#confirmed) batch.rejectLeaderOnly();
@@ -194,6 +213,7 @@ export class LinearizableReads {
     const round = this.#round;
     if (round === undefined || encodeContext(round.id).compare(context) !== 0) return;
     this.#round = undefined;
+    for (const { reply } of round.batch.indexRequests.splice(0)) reply.resolve(index);
     if (index <= this.#options.appliedIndex()) this.#release(round.batch);
     else this.#confirmed.push({ index, batch: round.batch });
     if (this.#queued !== undefined) this.#options.onQueued();

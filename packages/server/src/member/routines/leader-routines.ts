@@ -53,15 +53,9 @@ export function createCorruptionCheck(
 }
 
 export function createLeaseExpiry({ deps, opened, core }: MemberComponents): LeaseExpiry {
-  const { lessor } = opened.state;
-  return new LeaseExpiry({
-    isAnyDue: () => lessor.isAnyDue,
-    expired: (limit) => lessor.expired(limit),
-    isLeader: () => core.driver.isLeader,
-    whenConfirmed: (action) => core.reads.runLinearizable(action),
-    proposals: core.proposals,
-    log: deps.env.log,
-  });
+  const { lookahead, proposals } = core;
+  const { clock, log } = deps.env;
+  return new LeaseExpiry({ lessor: opened.state.lessor, lookahead, proposals, clock, log });
 }
 
 export function createLeaderRoutines(

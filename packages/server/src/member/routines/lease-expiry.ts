@@ -2,32 +2,36 @@
  * Revokes expired leases through the log. Only the leader does this, using its own clock. A new leader resets
  * every lease's TTL, so no lease expires early. A paused leader may have been deposed without knowing it, so
  * it first confirms its leadership with a quorum.
+ *
+ * Revocations go in small batches, one at a time. A mass expiry thus proceeds as fast as the cluster commits, and a
+ * client's write has at most one batch ahead of it in the log.
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { MEMBER } from "../../auth/caller.ts";
-import type { Log } from "../../env/env.ts";
+import type { Clock, Log } from "../../env/env.ts";
+import type { Lessor } from "../../lease/lessor.ts";
+import { yieldToEventLoop } from "../../mvcc/time-slicer.ts";
+import type { LogLookahead } from "../apply/log-lookahead.ts";
 import type { Proposals } from "../log/proposals.ts";
 
 export interface LeaseExpiryOptions {
-  /** True if any lease may have expired. */
-  readonly isAnyDue: () => boolean;
-  readonly expired: (limit: number) => readonly bigint[];
-  readonly isLeader: () => boolean;
-  /** Calls `action` once a quorum has confirmed the leader. Rejects on timeout. */
-  readonly whenConfirmed: (action: () => void) => PromiseLike<void>;
+  readonly lessor: Pick<Lessor, "isPrimary" | "findExpired" | "hasExpired" | "takeExpired">;
+  readonly lookahead: Pick<LogLookahead, "run" | "lease" | "isRestorePending">;
   readonly proposals: Pick<Proposals, "submit">;
+  readonly clock: Clock;
   readonly log: Log;
 }
 
 const CHECK_INTERVAL_MS = 500;
-/** Maximum revocations per check, which amounts to 1000 per second. */
-const REVOKES_PER_CHECK = 500;
+/** A batch ends when it has this many leases, or this many keys. */
+const BATCH_LEASES = 128;
+const BATCH_KEYS = 1024;
 
 export class LeaseExpiry {
   readonly #options: LeaseExpiryOptions;
   readonly #revoking = new Set<bigint>();
   #nextCheckMs = 0;
-  #isConfirming = false;
+  #isRunning = false;
   #expiredTotal = 0;
 
   constructor(options: LeaseExpiryOptions) {
@@ -45,41 +49,62 @@ export class LeaseExpiry {
 
   /** Call on every tick. */
   tick(nowMs: number): void {
-    if (nowMs < this.#nextCheckMs || !this.#options.isLeader()) return;
+    if (nowMs < this.#nextCheckMs || this.#isRunning || !this.#options.lessor.isPrimary) return;
     this.#nextCheckMs = nowMs + CHECK_INTERVAL_MS;
-    if (this.#isConfirming || !this.#options.isAnyDue()) return;
-    this.#isConfirming = true;
+    this.#isRunning = true;
     const onSettled = (): void => {
-      this.#isConfirming = false;
+      this.#isRunning = false;
     };
-    // If confirmation fails, the next check retries, provided this member is still the leader.
-    this.#options.whenConfirmed(() => this.#revokeExpired()).then(onSettled, onSettled);
+    // After a failure, the next check retries, provided this member is still the leader.
+    this.#run().then(onSettled, onSettled);
   }
 
-  #revokeExpired(): void {
-    if (!this.#options.isLeader()) return;
-    const capacity = REVOKES_PER_CHECK - this.#revoking.size;
-    if (capacity <= 0) return;
-    for (const id of this.#options.expired(capacity + this.#revoking.size)) {
-      if (!this.#revoking.has(id)) this.#revoke(id);
+  async #run(): Promise<void> {
+    const { lessor, lookahead, clock, log } = this.#options;
+    for (;;) {
+      while (lessor.findExpired()) await yieldToEventLoop(clock);
+      if (!lessor.hasExpired) return;
+      const failures = await Promise.all(await lookahead.run(() => this.#revokeBatch(), true));
+      const failure = failures.find((found) => found !== undefined);
+      if (failure !== undefined) return log.warn("failed to revoke an expired lease", failure);
     }
   }
 
-  #revoke(id: bigint): void {
+  /** Returns undefined while a live restore is about to replace the leases. */
+  #revokeBatch(): Promise<Failure | undefined>[] | undefined {
+    const { lessor, lookahead } = this.#options;
+    if (lookahead.isRestorePending) return undefined;
+    const revocations: Promise<Failure | undefined>[] = [];
+    for (let count = 0, keys = 0; count < BATCH_LEASES && keys < BATCH_KEYS; count++) {
+      const lease = lessor.takeExpired((id) => this.#isRenewedInLog(id));
+      if (lease === undefined) break;
+      keys += lease.keys.size;
+      revocations.push(this.#revoke(lease.id));
+    }
+    return revocations;
+  }
+
+  /** True if an unapplied entry grants the ID anew, or is the previous leader's renewal of a checkpointed lease. */
+  #isRenewedInLog(id: bigint): boolean {
+    const { revocation, grant, checkpoint } = this.#options.lookahead.lease(id) ?? {};
+    const isRegranted = revocation !== undefined && grant !== undefined;
+    return isRegranted || checkpoint?.remainingTtlSeconds === 0;
+  }
+
+  async #revoke(id: bigint): Promise<Failure | undefined> {
     this.#revoking.add(id);
-    this.#options.proposals
+    try {
       // The proposal is dropped on loss of leadership, because the next leader resets the lease's TTL.
-      .submit("leaseRevoke", { ID: id }, MEMBER, { asLeader: true })
-      .then(() => {
-        this.#expiredTotal += 1;
-      })
-      .catch((error: unknown) => {
-        // A missing lease has already been revoked, which is fine. The next check retries after other errors.
-        const isRevoked = error instanceof EtcdError && error.is(EtcdErrors.leaseNotFound);
-        if (!isRevoked) {
-          this.#options.log.warn("failed to revoke an expired lease", { lease: id, error });
-        }
-      })
-      .finally(() => this.#revoking.delete(id));
+      await this.#options.proposals.submit("leaseRevoke", { ID: id }, MEMBER, { asLeader: true });
+      this.#expiredTotal += 1;
+      return undefined;
+    } catch (error) {
+      const isRevoked = error instanceof EtcdError && error.is(EtcdErrors.leaseNotFound);
+      return isRevoked ? undefined : { lease: id, error };
+    } finally {
+      this.#revoking.delete(id);
+    }
   }
 }
+
+type Failure = { readonly lease: bigint; readonly error: unknown };

@@ -47,7 +47,10 @@ async function setUp() {
     state,
     usesCertificates: true,
     proposals: { submit },
-    reads: { wait: async () => void (counts.reads += 1) },
+    lookahead: {
+      waitForAuth: async () => void (counts.reads += 1),
+      waitForCommit: (proposal: Promise<void>) => proposal,
+    },
     space: { check: () => undefined },
   };
   const tokens = new SimpleTokenProvider(parts as unknown as SimpleTokenProviderOptions);

@@ -13,15 +13,17 @@ import {
 } from "@kvorum/proto";
 import { type AuthStore, hasNoPassword, ROOT } from "../../auth/auth-store.ts";
 import { ANONYMOUS, type Caller, type GetCaller } from "../../auth/caller.ts";
-import type { Passwords } from "../../auth/passwords.ts";
+import type { LoginCall, Passwords } from "../../auth/passwords.ts";
 import type { KeyRangeRequest } from "../../auth/request-permissions.ts";
 import type { TokenProvider } from "../../auth/token-provider.ts";
 import type { AsyncResult } from "../../lib/reply.ts";
+import type { LogLookahead } from "../apply/log-lookahead.ts";
 import type { ServiceOptions } from "../member-services.ts";
 import type { Credentials } from "../interfaces.ts";
 import type { AuthChangeKind, AuthChanges, EmptyResponse } from "../raft-request.ts";
 
 export interface AuthServiceOptions extends ServiceOptions {
+  readonly lookahead: LogLookahead;
   readonly passwords: Passwords;
   readonly tokens: TokenProvider;
   /** True if a client certificate authenticates the user named in it. */
@@ -52,13 +54,14 @@ export class AuthService {
   }
 
   /**
-   * Resolves once this member has applied everything committed so far, which may include the client's authentication on
-   * another member. Returns undefined if the client is already known.
+   * Resolves once this member knows of all logins and changes of users committed so far, because the client may have
+   * authenticated with another member. Returns undefined if the client is already known.
    */
   verifyCredentials(credentials: Credentials): AsyncResult<void> | undefined {
     if (!this.isEnabled || this.#findCaller(credentials) !== undefined) return undefined;
-    const { reads, tokens } = this.#options;
-    return credentials.token === undefined ? reads.wait() : tokens.verify(credentials.token);
+    const { lookahead, tokens } = this.#options;
+    const { token } = credentials;
+    return token === undefined ? lookahead.waitForAuth() : tokens.verify(token);
   }
 
   checkUser(getCaller: GetCaller): void {
@@ -75,14 +78,17 @@ export class AuthService {
   }
 
   /** Retries if users or roles change while the password is being checked. */
-  async authenticate({ name, password }: AuthenticateRequest): Promise<AuthenticateResponse> {
-    const { reads, state, tokens } = this.#options;
-    await reads.wait();
+  async authenticate(
+    { name, password }: AuthenticateRequest,
+    call?: LoginCall,
+  ): Promise<AuthenticateResponse> {
+    const { lookahead, state, tokens } = this.#options;
+    await lookahead.waitForAuth();
     for (;;) {
       const { auth } = state;
       if (!auth.isEnabled) throw EtcdError.from(EtcdErrors.authNotEnabled);
       const caller = { user: name, authRevision: auth.revision };
-      await this.#checkPassword(auth, name, password);
+      await this.#checkPassword(auth, name, password, call);
       try {
         const token = await tokens.issue(caller);
         return AuthenticateResponse.create({ header: this.#header(), token });
@@ -176,12 +182,22 @@ export class AuthService {
   /**
    * Rejecting an unknown user takes as long as rejecting a wrong password, so timing does not reveal which users exist.
    */
-  async #checkPassword(auth: AuthStore, name: string, password: string): Promise<void> {
+  async #checkPassword(
+    auth: AuthStore,
+    name: string,
+    password: string,
+    call?: LoginCall,
+  ): Promise<void> {
     const isKnown = auth.hasUser(name);
     const user = auth.user(isKnown ? name : ROOT);
     if (isKnown && hasNoPassword(user)) throw EtcdError.from(EtcdErrors.authNoPasswordUser);
     const hash = Buffer.from(user.password).toString();
-    const matches = await this.#options.passwords.matches(isKnown ? name : "", password, hash);
+    const matches = await this.#options.passwords.matches(
+      isKnown ? name : "",
+      password,
+      hash,
+      call,
+    );
     if (!matches || !isKnown) throw EtcdError.from(EtcdErrors.authFailed);
   }
 

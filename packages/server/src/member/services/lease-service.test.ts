@@ -1,10 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  DeleteRangeRequest,
-  type LeaseCheckpointRequest,
-  LeaseTimeToLiveRequest,
-} from "@kvorum/proto";
+import { DeleteRangeRequest, LeaseTimeToLiveRequest } from "@kvorum/proto";
 import { MEMBER } from "../../auth/caller.ts";
 import { MemoryFileSystem } from "../../env/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
@@ -63,81 +59,6 @@ test("a lease's keys are read before or after a long deletion, never during it",
   const { header } = deletion.finish();
   const after = await concurrent;
   assert.deepEqual([after.keys, after.header?.revision], [[], header?.revision]);
-});
-
-test("a lease's checkpoint is cleared before it is renewed", async () => {
-  const { state } = await setUp();
-  state.lessor.checkpoint(LEASE, 5);
-  const saved: number[] = [];
-  const submit = async (_kind: string, { checkpoints: [lease] }: LeaseCheckpointRequest) => {
-    assert.equal(state.lessor.counts.renewed, 0);
-    saved.push(lease!.remainingTTL);
-    state.lessor.checkpoint(lease!.ID, lease!.remainingTTL);
-  };
-  const runAsLeader = async <T>(read: () => T): Promise<T> => read();
-  const parts = { driver: { isLeader: true }, reads: { runAsLeader }, proposals: { submit } };
-  const options = { state, clock: nodeClock, ...parts } as unknown as LeaseServiceOptions;
-  const leases = new LeaseService({ ...options, isRevoking: () => false });
-  assert.equal(await leases.renewAsLeader(LEASE), 60);
-  assert.equal(await leases.renewAsLeader(LEASE), 60);
-  assert.deepEqual(saved, [0]);
-});
-
-test("a renewal takes precedence over a concurrent checkpoint of the lease", async () => {
-  const clock = new ManualClock();
-  const { state } = await setUp({ clock, leaseCheckpoints: true });
-  const { lessor } = state;
-  const advance = (seconds: number): void => {
-    for (let ticks = seconds * 10; ticks > 0; ticks--) {
-      clock.advance(100);
-      state.leaseClock.tick();
-    }
-  };
-  const id = 8n;
-  const ttlSeconds = 1000;
-  lessor.grant(id, ttlSeconds);
-  /** Entries that have been proposed but not applied. */
-  const log: (() => void)[] = [];
-  const submit = (_kind: string, { checkpoints: [lease] }: LeaseCheckpointRequest) =>
-    new Promise<void>((resolve) => {
-      log.push(() => {
-        lessor.checkpoint(lease!.ID, lease!.remainingTTL);
-        resolve();
-      });
-    });
-  const save = (): void => {
-    for (const { id: ID, remainingTtlSeconds: remainingTTL } of lessor.dueCheckpoints(10)) {
-      void submit("", { checkpoints: [{ ID, remainingTTL }] });
-    }
-  };
-  const runAsLeader = async <T>(read: () => T): Promise<T> => read();
-  const parts = { driver: { isLeader: true }, reads: { runAsLeader }, proposals: { submit } };
-  const leases = new LeaseService({
-    state,
-    clock,
-    isRevoking: () => false,
-    ...parts,
-  } as unknown as LeaseServiceOptions);
-  const renew = async (): Promise<void> => {
-    const renewed = leases.renewAsLeader(id);
-    await new Promise((resolve) => setImmediate(resolve));
-    save();
-    for (const apply of log.splice(0)) apply();
-    assert.equal(await renewed, ttlSeconds);
-    // The next leader also gives the lease its full TTL.
-    lessor.promote(0);
-    assert.equal(lessor.remainingSeconds(id), ttlSeconds);
-  };
-
-  advance(400);
-  save();
-  assert.equal(log.length, 1);
-  await renew();
-
-  // The next checkpoint comes due just after the renewal starts clearing the previous one.
-  lessor.checkpoint(id, 900);
-  advance(400);
-  await renew();
 });
 
 test("a keep-alive is resent to the next leader if the current one never responds", async () => {

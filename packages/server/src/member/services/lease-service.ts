@@ -5,29 +5,35 @@
 import {
   EtcdError,
   EtcdErrors,
-  LeaseLeasesResponse,
+  type LeaseLeasesResponse,
   type LeaseGrantRequest,
   type LeaseGrantResponse,
   type LeaseRevokeRequest,
   type LeaseRevokeResponse,
-  LeaseStatus,
   type LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
   ResponseHeader,
 } from "@kvorum/proto";
-import { MEMBER, type GetCaller } from "../../auth/caller.ts";
+import { type Caller, type GetCaller, MEMBER } from "../../auth/caller.ts";
 import type { Clock, Random } from "../../env/env.ts";
 import { sleep } from "../../env/sleep.ts";
-import { bytesToKey } from "../../lib/bytes.ts";
+import { listKeys, listLeases, reserveForLeases } from "../../lease/lease-lists.ts";
+import { FairLimiter } from "../../lib/fair-limiter.ts";
+import { type ReadMemory, runWithAdmission } from "../../lib/read-memory.ts";
 import { type AsyncResult, listenTo, Reply, type ReplyListener } from "../../lib/reply.ts";
+import { runSliced } from "../../mvcc/time-slicer.ts";
 import { NONE } from "../../raft/messages.ts";
 import { leaseGrantCost } from "../apply/quota.ts";
+import type { LogLookahead } from "../apply/log-lookahead.ts";
 import type { ServiceOptions } from "../member-services.ts";
+import { getShare } from "../log/caller-share.ts";
 import type { RaftDriver } from "../log/raft-driver.ts";
 import type { PeerRequests, Transport } from "../interfaces.ts";
 import type { SpaceGuard } from "../space/space-guard.ts";
+import { LeaderRenewals } from "./leader-renewals.ts";
 
 export interface LeaseServiceOptions extends ServiceOptions {
+  readonly lookahead: LogLookahead;
   readonly driver: RaftDriver;
   readonly space: SpaceGuard;
   readonly transport: Transport;
@@ -41,12 +47,23 @@ export interface LeaseServiceOptions extends ServiceOptions {
 /** The TTL that TimeToLive returns for a lease that does not exist. */
 const NO_LEASE_TTL = -1;
 const RETRY_MS = 50;
+/**
+ * Requests in flight to the leader. Together they stay below the size of the connection pool, whose queue is not fair,
+ * so renewals never queue behind TimeToLive requests that wait for a long apply.
+ */
+const FORWARDED_RENEWALS_MAX = 32;
+const FORWARDED_QUERIES_MAX = 16;
+const QUEUED_MAX = 10_000;
 
 export class LeaseService {
   readonly #options: LeaseServiceOptions;
+  readonly #renewals: LeaderRenewals;
+  readonly #forwardedRenewals = new FairLimiter(FORWARDED_RENEWALS_MAX, QUEUED_MAX);
+  readonly #forwardedQueries = new FairLimiter(FORWARDED_QUERIES_MAX, QUEUED_MAX);
 
   constructor(options: LeaseServiceOptions) {
     this.#options = options;
+    this.#renewals = new LeaderRenewals(options);
   }
 
   leaseGrant(request: LeaseGrantRequest, getCaller: GetCaller): Reply<LeaseGrantResponse> {
@@ -62,107 +79,102 @@ export class LeaseService {
 
   /** Avoids allocating a promise on the leader, because keep-alives are frequent. */
   leaseRenew(id: bigint, getCaller: GetCaller): AsyncResult<number> {
-    const { driver, reads, state } = this.#options;
+    const { driver, state } = this.#options;
+    const caller = getCaller();
     // A lease keeps its keys alive, so renewing it requires permission to write them.
-    if (state.auth.isEnabled) state.permissions.lease(getCaller(), "write", id);
-    if (!driver.isLeader) return this.#renewOnLeader(id);
-    const renewal = new Renewal(() => this.#renewOnLeader(id));
-    reads.runAsLeader(() => this.#renew(id)).listen(renewal);
+    if (state.auth.isEnabled) state.permissions.lease(caller, "write", id);
+    if (!driver.isLeader) return this.#renewOnLeader(id, caller);
+    const renewal = new Renewal(() => this.#renewOnLeader(id, caller));
+    this.#renewals.renew(id).listen(renewal);
     return renewal;
   }
 
+  /** The leader supplies the TTL. This member lists the keys itself, so that the work is charged to its client. */
   async leaseTimeToLive(
     request: LeaseTimeToLiveRequest,
     getCaller: GetCaller,
+    memory?: ReadMemory,
   ): Promise<LeaseTimeToLiveResponse> {
-    const { state } = this.#options;
-    state.auth.checkUser(getCaller());
+    const { state, driver, reads } = this.#options;
+    const caller = getCaller();
+    state.auth.checkUser(caller);
+    const withoutKeys = { ID: request.ID, keys: false };
     const response = await this.#runOnLeader(
-      () => this.timeToLiveAsLeader(request),
-      (leader) => leader.leaseTimeToLive(request),
+      () => this.timeToLiveAsLeader(withoutKeys),
+      (leader) => leader.leaseTimeToLive(withoutKeys),
+      (send) => this.#forwardedQueries.run(getShare(caller), send),
     );
-    if (state.auth.isEnabled) {
-      state.permissions.keys(getCaller(), "read", response.keys.map(bytesToKey));
-    }
-    return response;
+    if (!request.keys || response.TTL === NO_LEASE_TTL) return response;
+    if (!driver.isLeader) await reads.wait(getCaller);
+    return runWithAdmission(() => this.#addKeys(response, getCaller, memory));
   }
 
   /** Requires permission to read the keys of all leases. */
-  async leaseLeases(getCaller: GetCaller): Promise<LeaseLeasesResponse> {
+  async leaseLeases(getCaller: GetCaller, memory?: ReadMemory): Promise<LeaseLeasesResponse> {
     const { reads, state } = this.#options;
-    await reads.wait();
-    if (state.auth.isEnabled) {
+    const { lessor, scheduler } = state;
+    await reads.wait(getCaller);
+    return runWithAdmission(async () => {
       const caller = getCaller();
-      state.auth.checkUser(caller);
-      for (const { id } of state.lessor.list()) state.permissions.lease(caller, "read", id);
-    }
-    return LeaseLeasesResponse.create({
-      header: this.#header(),
-      leases: state.lessor.list().map((lease) => LeaseStatus.create({ ID: lease.id })),
+      const { auth } = state;
+      const isRoot = auth.isRoot(caller);
+      const revision = auth.revision;
+      const check = (id: bigint): void => {
+        if (isRoot || lessor.keysOf(id).size === 0) return;
+        state.permissions.lease(auth.revision === revision ? caller : getCaller(), "read", id);
+      };
+      reserveForLeases(lessor.size, memory);
+      const header = this.#header();
+      const meter = scheduler.slicerFor(caller);
+      const steps = listLeases(lessor.list(), { meter, isPrimary: lessor.isPrimary, check });
+      return { ...(await runSliced(steps, meter)), header };
     });
   }
 
-  /**
-   * Renews the lease once this member's leadership is confirmed and it has applied all earlier commits, so that it sees
-   * every lease granted before this call. Without the confirmation, a deposed leader could promise a TTL that the new
-   * leader does not honor.
-   */
   renewAsLeader(id: bigint): Reply<number> {
-    const { driver, reads } = this.#options;
-    if (!driver.isLeader) return Reply.rejected(EtcdError.from(EtcdErrors.notLeader));
-    return reads.runAsLeader(() => this.#renew(id));
+    if (!this.#options.driver.isLeader) return Reply.rejected(EtcdError.from(EtcdErrors.notLeader));
+    return this.#renewals.renew(id);
   }
 
-  #renew(id: bigint): number | AsyncResult<number> {
-    const { lessor } = this.#options.state;
-    // A live restore resets the TTL of an expired lease, whose revocation may follow it in the log.
-    if (this.#options.isRevoking(id)) throw EtcdError.from(EtcdErrors.leaseNotFound);
-    return lessor.hasCheckpoint(id) ? this.#renewCheckpointed(id) : lessor.renew(id);
-  }
-
-  /**
-   * Clears the lease's checkpoint before renewing it. Otherwise the next leader would resume from the
-   * checkpoint and expire the lease earlier than promised.
-   */
-  async #renewCheckpointed(id: bigint): Promise<number> {
-    const { proposals, state } = this.#options;
-    const checkpoints = [{ ID: id, remainingTTL: 0 }];
-    state.lessor.postponeCheckpoint(id);
-    await proposals.submit("leaseCheckpoint", { checkpoints }, MEMBER, { asLeader: true });
-    this.#checkIsLeader();
-    return state.lessor.renew(id);
-  }
-
-  async timeToLiveAsLeader(request: LeaseTimeToLiveRequest): Promise<LeaseTimeToLiveResponse> {
+  /** Only members of earlier releases ask for the keys. */
+  async timeToLiveAsLeader({ ID, keys }: LeaseTimeToLiveRequest): Promise<LeaseTimeToLiveResponse> {
     await this.#confirmLeadership();
+    const { lessor } = this.#options.state;
+    const lease = lessor.get(ID);
+    const TTL = lessor.remainingSeconds(ID);
+    if (lease === undefined || TTL === undefined || TTL < 0) return this.#noLease(ID);
+    const fields = { header: this.#header(), ID, TTL, grantedTTL: lease.ttlSeconds };
+    const response = LeaseTimeToLiveResponse.create(fields);
+    return keys ? this.#addKeys(response, () => MEMBER) : response;
+  }
+
+  async #addKeys(
+    response: LeaseTimeToLiveResponse,
+    getCaller: GetCaller,
+    memory?: ReadMemory,
+  ): Promise<LeaseTimeToLiveResponse> {
     const { state } = this.#options;
     // A long deletion removes the lease's keys one by one. Wait, so that the response has all of them or none.
-    while (request.keys && state.store.incrementalWrite !== undefined) {
-      await state.store.incrementalWrite;
-      this.#checkIsLeader();
-    }
-    const lease = state.lessor.get(request.ID);
-    const remaining = state.lessor.remainingSeconds(request.ID);
-    if (lease === undefined || remaining === undefined || remaining < 0) {
-      return LeaseTimeToLiveResponse.create({
-        header: this.#header(),
-        ID: request.ID,
-        TTL: NO_LEASE_TTL,
-      });
-    }
-    return LeaseTimeToLiveResponse.create({
-      header: this.#header(),
-      ID: request.ID,
-      TTL: remaining,
-      grantedTTL: lease.ttlSeconds,
-      keys: request.keys ? Array.from(lease.keys, (key) => Buffer.from(key, "latin1")) : [],
-    });
+    while (state.store.incrementalWrite !== undefined) await state.store.incrementalWrite;
+    const lease = state.lessor.get(response.ID);
+    if (lease === undefined) return this.#noLease(response.ID);
+    const caller = getCaller();
+    state.permissions.lease(caller, "read", lease.id);
+    const header = this.#header();
+    const meter = state.scheduler.slicerFor(caller);
+    const steps = listKeys(lease.keys[Symbol.iterator](), { meter, memory });
+    return { ...response, header, ...(await runSliced(steps, meter)) };
   }
 
-  #renewOnLeader(id: bigint): Promise<number> {
+  #noLease(ID: bigint): LeaseTimeToLiveResponse {
+    return LeaseTimeToLiveResponse.create({ header: this.#header(), ID, TTL: NO_LEASE_TTL });
+  }
+
+  #renewOnLeader(id: bigint, caller: Caller): Promise<number> {
     return this.#runOnLeader(
       async () => this.renewAsLeader(id),
       (leader) => leader.leaseRenew(id),
+      (send) => this.#forwardedRenewals.run(getShare(caller), send),
     );
   }
 
@@ -170,14 +182,21 @@ export class LeaseService {
   async #runOnLeader<T>(
     runLocally: () => Promise<T>,
     forward: (leader: PeerRequests) => Promise<T>,
+    limit: (send: () => Promise<T>) => Promise<T>,
   ): Promise<T> {
     const { driver, transport, clock, timeoutMs, reads } = this.#options;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
+    const send = async (): Promise<T> => {
+      // The leader may have changed while the request was queued.
+      const leader = transport.peer(driver.leader);
+      const isLate = clock.monotonicMs() >= deadlineMs;
+      if (leader === undefined || isLate) throw EtcdError.from(EtcdErrors.leaderChanged);
+      return this.#rejectOnLeaderChange(forward(leader));
+    };
     while (!reads.isStopped) {
       try {
         if (driver.isLeader) return await runLocally();
-        const leader = transport.peer(driver.leader);
-        if (leader !== undefined) return await this.#rejectOnLeaderChange(forward(leader));
+        if (transport.peer(driver.leader) !== undefined) return await limit(send);
       } catch (error) {
         if (!isLeaderUnavailable(error)) throw error;
       }

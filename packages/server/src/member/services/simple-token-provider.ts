@@ -3,9 +3,11 @@ import { hashToken, createSimpleToken } from "../../auth/simple-tokens.ts";
 import type { TokenProvider } from "../../auth/token-provider.ts";
 import type { Random } from "../../env/env.ts";
 import type { AsyncResult } from "../../lib/reply.ts";
+import type { LogLookahead } from "../apply/log-lookahead.ts";
 import type { ServiceOptions } from "../member-services.ts";
 
 export interface SimpleTokenProviderOptions extends ServiceOptions {
+  readonly lookahead: LogLookahead;
   readonly random: Random;
 }
 
@@ -20,10 +22,11 @@ export class SimpleTokenProvider implements TokenProvider {
   }
 
   async issue(caller: Caller): Promise<string> {
-    const { proposals, random, state } = this.#options;
+    const { proposals, lookahead, random, state } = this.#options;
     const token = createSimpleToken(random, state.applied.index);
     const request = { name: caller.user, password: "", simpleToken: hashToken(token) };
-    await proposals.submit("authenticate", request, caller);
+    const proposal = proposals.submit("authenticate", request, caller);
+    await lookahead.waitForCommit(proposal, () => state.tokens.getUser(token) !== undefined);
     return token;
   }
 
@@ -36,7 +39,7 @@ export class SimpleTokenProvider implements TokenProvider {
 
   /** Waits if the token is unknown, because another member may have just issued it. */
   verify(token: string): AsyncResult<void> | undefined {
-    const { reads, state } = this.#options;
-    return state.tokens.getUser(token) === undefined ? reads.wait() : undefined;
+    const { lookahead, state } = this.#options;
+    return state.tokens.getUser(token) === undefined ? lookahead.waitForAuth() : undefined;
   }
 }

@@ -12,6 +12,7 @@ import type { DueEntry } from "../../lib/due-queue.ts";
 import { FifoQueue } from "../../lib/fifo-queue.ts";
 import type { Change } from "../change.ts";
 import type { CorruptRecordError } from "../records/corrupt-records.ts";
+import { type Requester, UNKNOWN_REQUESTER } from "../scheduler.ts";
 import type { Throttled } from "./watch-throttle.ts";
 import type { WatchableStore } from "./watchable-store.ts";
 import { EventsResponse, eventBytes } from "./watch-response.ts";
@@ -42,6 +43,9 @@ export class WatchStream implements Throttled {
   progressDue: DueEntry<WatchStream> | undefined = undefined;
   /** Number of unsynced or blocked watchers. Updated by `Watcher.setState`. */
   unsyncedCount = 0;
+  /** The client that catching up is charged to. Known once the stream has had a watcher. */
+  requester: Requester = UNKNOWN_REQUESTER;
+  #getRequester: (() => Requester) | undefined;
   readonly #store: WatchableStore;
   readonly #sink: WatchSink;
   readonly #watchers = new Map<number, Watcher>();
@@ -55,7 +59,8 @@ export class WatchStream implements Throttled {
   #isProgressRequested = false;
   #progressWatchers = 0;
 
-  constructor(store: WatchableStore, sink: WatchSink) {
+  constructor(store: WatchableStore, sink: WatchSink, getRequester?: () => Requester) {
+    this.#getRequester = getRequester;
     this.#store = store;
     this.#sink = sink;
   }
@@ -87,6 +92,8 @@ export class WatchStream implements Throttled {
     if (this.#isClosed || (spec.end !== undefined && spec.start >= spec.end)) {
       throw new WatchCreateError("mvcc: watcher range is empty");
     }
+    this.requester = this.#getRequester?.() ?? this.requester;
+    this.#getRequester = undefined;
     const id = this.#allocateId(request.watchId);
     onCreated(id);
     const watcher = new Watcher(this, id, spec);

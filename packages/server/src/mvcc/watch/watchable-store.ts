@@ -11,6 +11,7 @@ import { assert } from "../../lib/assert.ts";
 import { DueQueue } from "../../lib/due-queue.ts";
 import type { FifoQueue } from "../../lib/fifo-queue.ts";
 import type { Change } from "../change.ts";
+import type { Requester, Scheduler } from "../scheduler.ts";
 import type { Store } from "../store.ts";
 import { TimeSlicer } from "../time-slicer.ts";
 import { ChangeWindow } from "./change-window.ts";
@@ -28,6 +29,8 @@ const LIVE_WATCHERS_MAX = 2000;
 
 export interface WatchableOptions {
   readonly store: Store;
+  /** Shares catching up between clients. */
+  readonly scheduler?: Scheduler;
   readonly clock: Clock;
   readonly random: Random;
   readonly headerFields: () => HeaderFields;
@@ -111,8 +114,8 @@ export class WatchableStore {
     };
   }
 
-  openStream(sink: WatchSink): WatchStream {
-    const stream = new WatchStream(this, sink);
+  openStream(sink: WatchSink, getRequester?: () => Requester): WatchStream {
+    const stream = new WatchStream(this, sink, getRequester);
     this.#streams.add(stream);
     this.#store.capturesRecords = true;
     this.#scheduleProgress(stream);
