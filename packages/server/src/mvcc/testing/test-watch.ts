@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import type { Clock } from "../../env/env.ts";
 import { nodeClock, nodeRandom } from "../../env/node-env.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
+import { type LongMessage, toBytes } from "../../lib/long-message.ts";
 import { WatchableStore } from "../watch/watchable-store.ts";
 import type { WatchStream } from "../watch/watch-stream.ts";
 import { TestStore, type TestStoreOptions } from "./test-store.ts";
@@ -109,11 +110,11 @@ export class TestClient {
     return this.events(watchId).map(formatEvent);
   }
 
-  #receive(response: WatchResponse, encoded: Uint8Array | undefined): void {
+  #receive(response: WatchResponse, encoded: Uint8Array | LongMessage | undefined): void {
     const copy = WatchResponse.create({ ...response, events: response.events });
     if (encoded !== undefined) {
       assert.deepEqual(
-        Buffer.from(encoded).toString("hex"),
+        Buffer.from(toBytes(encoded)).toString("hex"),
         WatchResponse.encode(copy).toString("hex"),
         "the encoded bytes must match the response",
       );

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nodeClock } from "../../env/node-env.ts";
 import { TestStore } from "../testing/test-store.ts";
+import { TimeSlicer } from "../time-slicer.ts";
 import { readHistory } from "./history.ts";
 
 const range = { start: "a", end: "z", isPoint: false };
@@ -22,7 +23,7 @@ test("a long history is read in several scans that end at revision boundaries", 
     let changes = 0;
     let through = 0;
     for await (const batch of readHistory(t.store.state, range, from, {
-      clock: nodeClock,
+      slicer: new TimeSlicer(nodeClock),
       withPrevious: false,
     })) {
       assert.ok(batch.changes.every(({ main }) => main > through && main <= batch.throughRevision));

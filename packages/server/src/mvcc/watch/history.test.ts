@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runEventLoop } from "../../env/testing/manual-clock.ts";
 import { alwaysYieldClock, TestStore } from "../testing/test-store.ts";
+import { TimeSlicer } from "../time-slicer.ts";
 import { readHistory } from "./history.ts";
 
 const range = { start: "a", end: "z", isPoint: false };
@@ -12,7 +13,7 @@ test("a compaction waits for a read in progress", async () => {
     t.put(`k${i % 5}`, String(i));
   }
   const batches = readHistory(t.store.state, range, 100, {
-    clock: alwaysYieldClock(),
+    slicer: new TimeSlicer(alwaysYieldClock()),
     withPrevious: false,
   });
   const mains: number[] = [];
@@ -44,7 +45,7 @@ test("recent changes are found while groups of older keys are skipped", async ()
   for (const key of ["k77", "k2999", "l"]) t.put(key, "newer");
   const keysFrom = async (from: number): Promise<string[]> => {
     const keys: string[] = [];
-    const options = { clock: alwaysYieldClock(), withPrevious: false };
+    const options = { slicer: new TimeSlicer(alwaysYieldClock()), withPrevious: false };
     for await (const { changes } of readHistory(t.store.state, range, from, options)) {
       keys.push(...changes.map(({ key }) => key));
     }

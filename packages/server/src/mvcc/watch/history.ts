@@ -5,18 +5,23 @@
  * scan retains only about `CHANGES_MAX` of the lowest revisions, so a longer history takes several scans. A
  * batch never splits a revision.
  */
-import type { Clock } from "../../env/env.ts";
 import { EMPTY } from "../../lib/bytes.ts";
+import { partitionPoint } from "../../lib/partition-point.ts";
+import { type Meter, sortInSteps, type Steps } from "../../lib/steps.ts";
 import { Change } from "../change.ts";
 import type { KeyIndex } from "../index/key-index.ts";
 import type { KeyGroup } from "../index/packed-leaf.ts";
 import type { StoreState } from "../store-state.ts";
-import { TimeSlicer } from "../time-slicer.ts";
+import { runSliced, type Slicer } from "../time-slicer.ts";
 
-const KEYS_PER_SLICE = 1000;
+const KEYS_PER_SLICE = 256;
 const CHANGES_MAX = 50_000;
-/** Minimum number of changes per batch, except for the last batch. */
-const BATCH_CHANGES = 500;
+/** A scan takes this many versions of one key. */
+const VERSIONS_MAX = 10_000;
+/** Records are read in steps of about `READ_BYTES`. Their sizes are unknown in advance, so the steps start small. */
+const READ_CHANGES_MIN = 8;
+const READ_CHANGES_MAX = 500;
+const READ_BYTES = 1024 * 1024;
 
 export interface HistoryRange {
   readonly start: string;
@@ -29,6 +34,10 @@ export interface HistoryBatch {
   readonly changes: readonly Change[];
   /** All changes up to this revision are in this batch or an earlier one. */
   readonly throughRevision: number;
+  /** The size of the records. */
+  readonly bytes: number;
+  /** True if the batch is one revision that fills a batch by itself. */
+  readonly isLarge: boolean;
 }
 
 interface IndexedChange {
@@ -47,25 +56,61 @@ export async function* readHistory(
   state: StoreState,
   range: HistoryRange,
   fromRevision: number,
-  { clock, withPrevious }: { readonly clock: Clock; readonly withPrevious: boolean },
+  { slicer, withPrevious }: { readonly slicer: Slicer; readonly withPrevious: boolean },
 ): AsyncGenerator<HistoryBatch> {
   state.pins.pin(fromRevision);
   try {
-    const slicer = new TimeSlicer(clock);
-    const scan = new ChangeScan(fromRevision, state.currentRevision);
+    const scan = new ChangeScan(fromRevision, state.currentRevision, slicer);
     await scanIndex(state, range, scan, slicer);
-    const indexed = scan.sorted();
-    let start = 0;
-    while (start < indexed.length) {
-      const end = findBatchEnd(indexed, start);
-      const changes = await readChanges(state, indexed.slice(start, end), withPrevious);
-      yield { changes, throughRevision: changes.at(-1)!.main };
-      start = end;
-      await slicer.pause();
+    const indexed = await runSliced(scan.sorted(), slicer);
+    let batch: HistoryBatch | undefined;
+    for await (const part of readParts(state, indexed, withPrevious, slicer)) {
+      if (batch === undefined || part.isLarge || isFull(batch)) {
+        if (batch !== undefined) yield batch;
+        batch = part;
+      } else {
+        const changes = [...batch.changes, ...part.changes];
+        batch = { ...part, changes, bytes: batch.bytes + part.bytes };
+      }
     }
-    yield { changes: [], throughRevision: scan.throughRevision };
+    if (batch !== undefined) yield batch;
+    yield { changes: [], throughRevision: scan.throughRevision, bytes: 0, isLarge: false };
   } finally {
     state.pins.unpin(fromRevision);
+  }
+}
+
+function isFull({ changes, bytes }: Pick<HistoryBatch, "changes" | "bytes">): boolean {
+  return changes.length >= READ_CHANGES_MAX || bytes >= READ_BYTES;
+}
+
+/** Yields the whole revisions that one step reads, or one revision that takes several steps. */
+async function* readParts(
+  state: StoreState,
+  indexed: readonly IndexedChange[],
+  withPrevious: boolean,
+  slicer: Slicer,
+): AsyncGenerator<HistoryBatch> {
+  let stepChanges = READ_CHANGES_MIN;
+  for (let start = 0; start < indexed.length; ) {
+    const end = findBatchEnd(indexed, start, stepChanges);
+    const isSingleRevision = indexed[start]!.main === indexed[end - 1]!.main;
+    const changes: Change[] = [];
+    let bytes = 0;
+    while (start < end) {
+      const step = indexed.slice(start, Math.min(end, start + stepChanges));
+      const read = await readChanges(state, step, withPrevious);
+      const stepBytes = read.reduce((sum, change) => sum + change.eventBytes(withPrevious), 0);
+      changes.push(...read);
+      bytes += stepBytes;
+      start += step.length;
+      const fitting = Math.ceil((step.length * READ_BYTES) / stepBytes);
+      stepChanges = Math.min(fitting, 8 * stepChanges, READ_CHANGES_MAX);
+      slicer.count(step.length, stepBytes);
+      await slicer.pause();
+    }
+    const isLarge = isSingleRevision && isFull({ changes, bytes });
+    yield { changes, throughRevision: changes.at(-1)!.main, bytes, isLarge };
   }
 }
 
@@ -73,10 +118,12 @@ export async function* readHistory(
 class ChangeScan {
   throughRevision: number;
   readonly #fromRevision: number;
+  readonly #meter: Meter;
   #changes: IndexedChange[] = [];
   #lengthMax = 2 * CHANGES_MAX;
 
-  constructor(fromRevision: number, throughRevision: number) {
+  constructor(fromRevision: number, throughRevision: number, meter: Meter) {
+    this.#meter = meter;
     this.#fromRevision = fromRevision;
     this.throughRevision = throughRevision;
   }
@@ -87,29 +134,39 @@ class ChangeScan {
   }
 
   visit(key: string, keyIndex: KeyIndex): void {
+    this.#meter.count(1);
     if (keyIndex.main < this.#fromRevision) return;
-    for (let position = keyIndex.length - 1; position >= 0; position--) {
-      const main = keyIndex.mainAt(position);
-      if (main < this.#fromRevision) return;
-      if (main <= this.throughRevision) {
-        const sub = keyIndex.subAt(position);
-        this.#changes.push({ key, main, sub, version: keyIndex.versionAt(position) });
-      }
+    const { length } = keyIndex;
+    const first = partitionPoint(length, (at) => keyIndex.mainAt(at) < this.#fromRevision);
+    if (length - first > VERSIONS_MAX) {
+      this.throughRevision = Math.min(this.throughRevision, keyIndex.mainAt(first + VERSIONS_MAX));
     }
+    let position = first;
+    for (; position < length && keyIndex.mainAt(position) <= this.throughRevision; position++) {
+      const [main, sub] = [keyIndex.mainAt(position), keyIndex.subAt(position)];
+      this.#changes.push({ key, main, sub, version: keyIndex.versionAt(position) });
+    }
+    this.#meter.count(position - first);
   }
 
   /** Drops the highest revisions if there are too many changes. Never splits a revision. */
-  trim(): void {
-    if (this.#changes.length > this.#lengthMax) {
-      const sorted = this.sorted();
-      this.throughRevision = sorted[CHANGES_MAX - 1]!.main;
-      this.#changes = sorted.filter(({ main }) => main <= this.throughRevision);
-      this.#lengthMax = 2 * Math.max(CHANGES_MAX, this.#changes.length);
-    }
+  *trim(): Steps<void> {
+    if (this.#changes.length <= this.#lengthMax) return;
+    const sorted = yield* this.sorted();
+    this.throughRevision = sorted[CHANGES_MAX - 1]?.main ?? this.throughRevision;
+    this.#changes = this.#truncate(sorted);
+    this.#lengthMax = 2 * Math.max(CHANGES_MAX, this.#changes.length);
   }
 
-  sorted(): IndexedChange[] {
-    return this.#changes.sort((a, b) => a.main - b.main || a.sub - b.sub);
+  *sorted(): Steps<IndexedChange[]> {
+    const compare = (a: IndexedChange, b: IndexedChange): number =>
+      a.main - b.main || a.sub - b.sub;
+    return this.#truncate(yield* sortInSteps(this.#changes, compare, this.#meter));
+  }
+
+  #truncate(sorted: IndexedChange[]): IndexedChange[] {
+    sorted.length = partitionPoint(sorted.length, (at) => sorted[at]!.main <= this.throughRevision);
+    return sorted;
   }
 }
 
@@ -117,7 +174,7 @@ async function scanIndex(
   state: StoreState,
   range: HistoryRange,
   scan: ChangeScan,
-  slicer: TimeSlicer,
+  slicer: Slicer,
 ): Promise<void> {
   if (range.isPoint) {
     const keyIndex = state.index.get(range.start);
@@ -130,18 +187,16 @@ async function scanIndex(
   let next: string | undefined = range.start;
   while (next !== undefined) {
     next = index.visitSlice(next, range.end, KEYS_PER_SLICE, visit, trySkip);
-    scan.trim();
+    await runSliced(scan.trim(), slicer);
     await slicer.pause();
   }
 }
 
-/** Returns the end of the batch that starts at `start`, rounded up to a whole revision. */
-function findBatchEnd(indexed: readonly IndexedChange[], start: number): number {
-  let end = Math.min(start + BATCH_CHANGES, indexed.length);
-  while (end < indexed.length && indexed[end]!.main === indexed[end - 1]!.main) {
-    end++;
-  }
-  return end;
+/** Returns the end of a batch of whole revisions: those that fit in `count` changes, or else the first one. */
+function findBatchEnd(indexed: readonly IndexedChange[], start: number, count: number): number {
+  const cut = indexed[start + count]?.main ?? Infinity;
+  const below = Math.max(cut, indexed[start]!.main + 1);
+  return partitionPoint(indexed.length, (at) => indexed[at]!.main < below);
 }
 
 async function readChanges(

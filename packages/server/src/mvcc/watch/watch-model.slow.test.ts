@@ -177,6 +177,9 @@ class WatchHarness {
       client.drain();
     }
     await this.runEventLoop(60);
+    for (let left = 2000; left > 0 && this.#w.watchable.counts.slowWatchers > 0; left--) {
+      await this.runEventLoop(1);
+    }
     assert.deepEqual([...this.#w.t.errors, ...this.#leader.errors], []);
     assert.equal(this.#w.watchable.counts.slowWatchers, 0);
     for (const watcher of this.#watchers) {

@@ -4,6 +4,8 @@
  * same ID too, and then share the whole response.
  */
 import { type Event, ResponseHeader, type WatchResponse, writeVarint } from "@kvorum/proto";
+import { ChunkedMessage } from "../../lib/chunked-message.ts";
+import { type LongMessage, toBytes } from "../../lib/long-message.ts";
 import { type Change, writeLengthDelimited } from "../change.ts";
 
 /** The member-specific header fields. */
@@ -12,6 +14,9 @@ export interface HeaderFields {
   readonly memberId: bigint;
   readonly raftTerm: number;
 }
+
+/** An upper bound on the size of a response without its events. */
+export const RESPONSE_OVERHEAD_BYTES = 64;
 
 const HEADER_TAG = 0x0a;
 const WATCH_ID_TAG = 0x10;
@@ -114,15 +119,21 @@ export class ResponseEncoder {
       this.#sharedBytes = 0;
       this.#last = response;
       this.#lastHeader = this.#header;
-      this.#lastEvents = encodeEvents(response);
+      this.#lastEvents = encodeEvents(response.changes, response.withPrevious);
     }
     let bytes = this.#lastEncoded.get(response.watchId);
     if (bytes === undefined) {
-      bytes = this.#encode(response);
+      bytes = this.#encode(response, this.#lastEvents);
       this.#sharedBytes += bytes.length;
       if (this.#sharedBytes <= SHARED_BYTES_MAX) this.#lastEncoded.add(response.watchId, bytes);
     }
     return bytes;
+  }
+
+  /** Like `encode`, for events that are already encoded. A long response shares them instead of copying them. */
+  encodeWith(response: EventsResponse, events: readonly Uint8Array[]): Uint8Array | LongMessage {
+    const message = new ChunkedMessage([this.#encode(response, new Uint8Array(0)), ...events]);
+    return events.length > 1 ? message : toBytes(message);
   }
 
   #matchesLast(response: EventsResponse): boolean {
@@ -136,8 +147,7 @@ export class ResponseEncoder {
     );
   }
 
-  #encode(response: EventsResponse): Uint8Array {
-    const events = this.#lastEvents;
+  #encode(response: EventsResponse, events: Uint8Array): Uint8Array {
     const headBytesMax = this.#headerBytes.length + FIELD_OVERHEAD_BYTES + FIELDS_BYTES_MAX;
     const bytes = Buffer.allocUnsafe(headBytesMax + events.length);
     let offset = writeLengthDelimited(bytes, 0, HEADER_TAG, this.#headerBytes);
@@ -159,7 +169,7 @@ export function eventBytes(change: Change, withPrevious: boolean): number {
   return change.eventBytes(withPrevious) + FIELD_OVERHEAD_BYTES;
 }
 
-function encodeEvents({ changes, withPrevious }: EventsResponse): Uint8Array {
+export function encodeEvents(changes: readonly Change[], withPrevious: boolean): Uint8Array {
   const bytesMax = changes.reduce((sum, change) => sum + eventBytes(change, withPrevious), 0);
   const bytes = Buffer.allocUnsafe(bytesMax);
   let offset = 0;

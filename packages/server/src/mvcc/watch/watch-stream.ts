@@ -10,25 +10,26 @@ import {
 import { bytesToKey } from "../../lib/bytes.ts";
 import type { DueEntry } from "../../lib/due-queue.ts";
 import { FifoQueue } from "../../lib/fifo-queue.ts";
+import type { LongMessage } from "../../lib/long-message.ts";
 import type { Change } from "../change.ts";
 import type { CorruptRecordError } from "../records/corrupt-records.ts";
 import { type Requester, UNKNOWN_REQUESTER } from "../scheduler.ts";
+import type { Fragment } from "./large-revision.ts";
 import type { Throttled } from "./watch-throttle.ts";
 import type { WatchableStore } from "./watchable-store.ts";
-import { EventsResponse, eventBytes } from "./watch-response.ts";
+import { EventsResponse, eventBytes, RESPONSE_OVERHEAD_BYTES } from "./watch-response.ts";
 import { Watcher, type WatcherFilters, type WatcherSpec } from "./watcher.ts";
 
 const PROGRESS_WATCH_ID = -1;
 /** Watchers checked for periodic progress notifications per event-loop iteration. */
 const NOTIFY_BATCH = 500;
-const WATCH_EVENTS_OVERHEAD_BYTES = 64;
 
 export interface WatchSink {
   /**
    * Sends one response. `encoded`, if given, is its wire format and must not be modified. Returns false if
    * the sink is full, in which case no more events are sent until `WatchStream.resume()`.
    */
-  send(response: WatchResponse, encoded?: Uint8Array): boolean;
+  send(response: WatchResponse, encoded?: Uint8Array | LongMessage): boolean;
 }
 
 /** A watcher could not be created. The message is sent to the client as `cancel_reason`. */
@@ -175,10 +176,23 @@ export class WatchStream implements Throttled {
     while (watcher.fragment && start < changes.length) {
       const end = findFragmentEnd(changes, start, watcher.withPrevious, fragmentBytes);
       if (start === 0 && end === changes.length) break;
-      this.#sendFragment(watcher, revision, changes.slice(start, end), end < changes.length);
+      this.#sendFragment(
+        watcher,
+        revision,
+        { changes: changes.slice(start, end) },
+        end < changes.length,
+      );
       start = end;
     }
-    if (start === 0) this.#sendFragment(watcher, revision, changes, false);
+    if (start === 0) this.#sendFragment(watcher, revision, { changes }, false);
+  }
+
+  /** Like `sendEvents`, for one revision that is already encoded. */
+  sendEncoded(watcher: Watcher, revision: number, fragments: readonly Fragment[]): void {
+    for (const fragment of fragments) {
+      watcher.wasActive = true;
+      this.#sendFragment(watcher, revision, fragment, fragment !== fragments.at(-1));
+    }
   }
 
   /** Called by the store to cancel a watcher whose next revision is compacted. The stream must not be paused. */
@@ -270,7 +284,7 @@ export class WatchStream implements Throttled {
   #sendFragment(
     watcher: Watcher,
     revision: number,
-    changes: readonly Change[],
+    { changes, chunks }: { changes: readonly Change[]; chunks?: readonly Uint8Array[] },
     fragment: boolean,
   ): void {
     const { encoder, throttle } = this.#store;
@@ -279,7 +293,7 @@ export class WatchStream implements Throttled {
     this.#lastSentMs = throttle.nowMs;
     const header = encoder.header(revision);
     const response = new EventsResponse(header, watcher, changes, fragment);
-    this.#send(response, encoder.encode(response));
+    this.#send(response, chunks ? encoder.encodeWith(response, chunks) : encoder.encode(response));
   }
 
   #sendProgress(watchId: number, revision: number): void {
@@ -287,7 +301,7 @@ export class WatchStream implements Throttled {
     this.#send(WatchResponse.create({ header, watchId }));
   }
 
-  #send(response: WatchResponse, encoded?: Uint8Array): void {
+  #send(response: WatchResponse, encoded?: Uint8Array | LongMessage): void {
     if (!this.#sink.send(response, encoded)) this.#isPaused = true;
   }
 }
@@ -329,7 +343,7 @@ function findFragmentEnd(
   withPrevious: boolean,
   bytesMax: number,
 ): number {
-  let bytes = WATCH_EVENTS_OVERHEAD_BYTES;
+  let bytes = RESPONSE_OVERHEAD_BYTES;
   let end = start;
   while (end < changes.length) {
     bytes += eventBytes(changes[end]!, withPrevious);

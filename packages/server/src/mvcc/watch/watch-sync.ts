@@ -1,23 +1,29 @@
 /**
  * Catches up unsynced watchers. Changes come from the in-memory window if it goes back far enough, and from the store's
- * history otherwise. The loop runs in time slices and serves a few hundred watchers per round.
+ * history otherwise. The loop serves a few hundred watchers per round, taking them from each client in turn. Reads of
+ * the history run beside the loop, in their clients' slices, so that they delay no watcher within the window.
  */
 import type { Clock } from "../../env/env.ts";
 import { toError } from "../../lib/error-code.ts";
-import { FifoQueue } from "../../lib/fifo-queue.ts";
+import { FairLimiter } from "../../lib/fair-limiter.ts";
+import { RoundRobinQueue } from "../../lib/round-robin-queue.ts";
 import type { Change } from "../change.ts";
 import { CorruptRecordError } from "../records/corrupt-records.ts";
 import { StoreReplacedError } from "../replaceable-backend.ts";
+import type { Requester, Scheduler } from "../scheduler.ts";
 import type { Store } from "../store.ts";
-import { TimeSlicer, yieldToEventLoop } from "../time-slicer.ts";
+import { runSliced, type Slicer, TimeSlicer, yieldToEventLoop } from "../time-slicer.ts";
 import type { ChangeWindow } from "./change-window.ts";
-import { readHistory } from "./history.ts";
+import { type HistoryBatch, readHistory } from "./history.ts";
+import { type EncodedRevision, encodeRevision, getEncodingKey } from "./large-revision.ts";
 import { RangeMap } from "./watcher-group.ts";
 import { eventBytes } from "./watch-response.ts";
 import type { WatchThrottle } from "./watch-throttle.ts";
 import type { Watcher } from "./watcher.ts";
 
 const WATCHERS_PER_ROUND = 256;
+/** Concurrent reads of the history. Each holds the positions of many changes, and one batch of records. */
+const HISTORY_READS_MAX = 8;
 /** A response that spans several revisions ends when it reaches either limit. */
 const RESPONSE_REVISIONS_MAX = 1000;
 const RESPONSE_BYTES_MAX = 1024 * 1024;
@@ -30,6 +36,8 @@ export interface WatchSyncOptions {
   readonly store: Store;
   readonly window: ChangeWindow;
   readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly fragmentBytes: number;
   readonly throttle: WatchThrottle;
   readonly onFatal: (error: Error) => void;
   /** Called when a watcher has caught up to the store's revision and has left the sync loop. */
@@ -38,7 +46,10 @@ export interface WatchSyncOptions {
 
 export class WatchSync {
   readonly #options: WatchSyncOptions;
-  readonly #unsynced = new FifoQueue<Watcher>();
+  readonly #unsynced = new RoundRobinQueue<Watcher>();
+  /** Watchers that will share a read of the history that has not started yet, by user and range. */
+  readonly #waitingReaders = new Map<string, Watcher[]>();
+  readonly #historyReads = new FairLimiter(HISTORY_READS_MAX, Infinity);
   #isRunning = false;
 
   constructor(options: WatchSyncOptions) {
@@ -47,17 +58,16 @@ export class WatchSync {
 
   add(watcher: Watcher): void {
     watcher.setState("unsynced");
-    this.#unsynced.push(watcher);
+    if (watcher.isQueued) return;
+    watcher.isQueued = true;
+    const { requester } = watcher.stream;
+    this.#unsynced.push(getUser(requester), requester.client?.connection ?? 0, watcher);
     if (!this.#isRunning) {
       this.#isRunning = true;
       this.#options.clock.defer(() => {
         void this.#run();
       });
     }
-  }
-
-  delete(watcher: Watcher): void {
-    this.#unsynced.delete(watcher);
   }
 
   /**
@@ -89,49 +99,58 @@ export class WatchSync {
   async #run(): Promise<void> {
     try {
       while (this.#unsynced.size > 0 && !this.#options.store.isClosed) {
-        await this.#runRound().catch((error: unknown) => {
-          // The watchers have kept their positions, from which the next round reads the new store.
-          if (!(error instanceof StoreReplacedError)) throw error;
-        });
+        this.#runRound();
         await yieldToEventLoop(this.#options.clock);
       }
     } catch (error) {
-      if (!this.#options.store.isClosed) this.#options.onFatal(toError(error));
+      this.#fail(error);
     } finally {
       this.#isRunning = false;
     }
   }
 
-  async #runRound(): Promise<void> {
-    this.#options.throttle.updateTime();
-    const inWindow: Watcher[] = [];
-    const beforeWindow = new Map<string, Watcher[]>();
-    for (const watcher of this.#nextRoundWatchers()) {
-      if (this.#prepareCatchUp(watcher)) {
-        if (watcher.nextRevision >= this.#options.window.firstRevision) {
-          inWindow.push(watcher);
-        } else {
-          const range = JSON.stringify([watcher.start, watcher.isPoint, watcher.end]);
-          beforeWindow.set(range, [...(beforeWindow.get(range) ?? []), watcher]);
-        }
-      }
-    }
-    if (inWindow.length > 0) this.#catchUpFromWindow(inWindow);
-    for (const watchers of beforeWindow.values()) {
-      await this.#catchUpFromHistory(watchers);
-    }
+  #fail(error: unknown): void {
+    if (!this.#options.store.isClosed) this.#options.onFatal(toError(error));
   }
 
-  /** Returns the longest-waiting watchers and moves them to the back of the queue. */
-  #nextRoundWatchers(): Watcher[] {
-    const watchers: Watcher[] = [];
-    const count = Math.min(WATCHERS_PER_ROUND, this.#unsynced.size);
-    while (watchers.length < count) {
+  #runRound(): void {
+    this.#options.throttle.updateTime();
+    const inWindow: Watcher[] = [];
+    for (let left = Math.min(WATCHERS_PER_ROUND, this.#unsynced.size); left > 0; left--) {
       const watcher = this.#unsynced.shift()!;
-      this.#unsynced.push(watcher);
-      watchers.push(watcher);
+      watcher.isQueued = false;
+      if (!this.#prepareCatchUp(watcher)) continue;
+      if (watcher.nextRevision >= this.#options.window.firstRevision) inWindow.push(watcher);
+      else this.#queueForHistory(watcher);
     }
-    return watchers;
+    if (inWindow.length > 0) this.#catchUpFromWindow(inWindow);
+    for (const watcher of inWindow) if (watcher.isUnsynced) this.add(watcher);
+  }
+
+  #queueForHistory(watcher: Watcher): void {
+    const { requester } = watcher.stream;
+    const user = getUser(requester);
+    const key = JSON.stringify([user, watcher.start, watcher.isPoint, watcher.end]);
+    const waiting = this.#waitingReaders.get(key);
+    const readers = waiting !== undefined && waiting.length < WATCHERS_PER_ROUND ? waiting : [];
+    readers.push(watcher);
+    watcher.readers = readers;
+    if (readers === waiting) return;
+    this.#waitingReaders.set(key, readers);
+    const read = async (): Promise<void> => {
+      // The rest of the round may add watchers.
+      await Promise.resolve();
+      if (this.#waitingReaders.get(key) === readers) this.#waitingReaders.delete(key);
+      try {
+        await this.#catchUpFromHistory(readers, this.#options.scheduler.slicerFor(requester));
+      } catch (error) {
+        // The watchers have kept their positions, from which the next round reads the new store.
+        if (!(error instanceof StoreReplacedError)) throw error;
+      }
+      for (const reader of readers) if (isReading(reader, readers)) this.add(reader);
+    };
+    const share = { user, connection: requester.client?.connection };
+    this.#historyReads.run(share, read).catch((error: unknown) => this.#fail(error));
   }
 
   /** Returns true if there is history to send. Otherwise blocks the watcher, cancels it or marks it as synced. */
@@ -147,7 +166,7 @@ export class WatchSync {
       return false;
     }
     if (watcher.nextRevision > store.currentRevision) {
-      this.#markSynced(watcher);
+      this.#options.onSynced(watcher);
       return false;
     }
     return true;
@@ -178,6 +197,8 @@ export class WatchSync {
       for (const change of changes) {
         collected += cohorts.collect(change);
       }
+      // This may read the disk, so it happens here, where the slice can end.
+      if (cohorts.needPrevious.length > 0) this.findPrevious(cohorts.needPrevious.splice(0));
       steps += changes.length;
       if (collected >= WINDOW_CHANGES_MAX || (steps >= WINDOW_STEP && slicer.shouldYield)) {
         return revision;
@@ -187,30 +208,70 @@ export class WatchSync {
     return store.currentRevision;
   }
 
-  async #catchUpFromHistory(watchers: readonly Watcher[]): Promise<void> {
-    const { store, clock } = this.#options;
-    // Earlier reads in this round took time, so these watchers may have changed state.
-    const ready = watchers.filter((watcher) => this.#prepareCatchUp(watcher));
-    const first = ready[0];
+  async #catchUpFromHistory(readers: readonly Watcher[], slicer: Slicer): Promise<void> {
+    const { store, throttle } = this.#options;
+    slicer.count(readers.length);
+    await slicer.pause();
+    if (store.isClosed) return;
+    // The watchers may have changed state while they waited.
+    let remaining = readers.filter(
+      (watcher) => isReading(watcher, readers) && this.#prepareCatchUp(watcher),
+    );
+    const first = remaining[0];
     if (first === undefined) return;
-    const from = Math.min(...ready.map(({ nextRevision }) => nextRevision));
-    const withPrevious = ready.some((watcher) => watcher.withPrevious);
+    const from = Math.min(...remaining.map(({ nextRevision }) => nextRevision));
+    const withPrevious = remaining.some((watcher) => watcher.withPrevious);
     const { state } = store;
-    const batches = readHistory(state, first, from, { clock, withPrevious });
-    const slicer = new TimeSlicer(clock);
-    let remaining = ready;
-    for await (const { changes, throughRevision } of batches) {
+    for await (const batch of readHistory(state, first, from, { slicer, withPrevious })) {
+      const { changes, throughRevision } = batch;
+      const encoded = await this.#encodeIfLarge(batch, remaining, slicer);
       for (const watcher of remaining) {
         // The header and the previous versions would come from the new store.
         if (state !== store.state) return;
-        const accepted = changes.filter((change) => watcher.accepts(change));
-        this.#deliver([watcher], accepted, throughRevision);
+        if (!isReading(watcher, readers)) continue;
+        throttle.updateTime();
+        if (encoded === undefined) {
+          const accepted = changes.filter((change) => watcher.accepts(change));
+          this.#deliver([watcher], accepted, throughRevision);
+          slicer.count(changes.length, batch.bytes);
+        } else {
+          this.#deliverEncoded(watcher, encoded.get(getEncodingKey(watcher))!, throughRevision);
+        }
         await slicer.pause();
       }
       // Drop watchers that missed part of this batch, since later batches would leave a gap. They resume next round.
-      remaining = remaining.filter((watcher) => watcher.nextRevision > throughRevision);
+      remaining = remaining.filter(
+        (watcher) => isReading(watcher, readers) && watcher.nextRevision > throughRevision,
+      );
       if (remaining.length === 0) return;
     }
+  }
+
+  /** Encodes a large revision once for each kind of watcher. */
+  async #encodeIfLarge(
+    { changes, isLarge }: HistoryBatch,
+    watchers: readonly Watcher[],
+    meter: Slicer,
+  ): Promise<Map<string, EncodedRevision> | undefined> {
+    if (!isLarge) return undefined;
+    const options = { fragmentBytes: this.#options.fragmentBytes, meter };
+    const encoded = new Map<string, EncodedRevision>();
+    for (const watcher of watchers) {
+      const key = getEncodingKey(watcher);
+      if (encoded.has(key)) continue;
+      encoded.set(key, await runSliced(encodeRevision(changes, watcher, options), meter));
+    }
+    return encoded;
+  }
+
+  #deliverEncoded(watcher: Watcher, encoded: EncodedRevision, revision: number): void {
+    if (watcher.nextRevision > revision) return;
+    watcher.advanceTo(revision);
+    if (watcher.stream.isPaused) return this.#block(watcher);
+    if (encoded.corrupt !== undefined) return this.#cancelAt(watcher, encoded.corrupt, revision);
+    watcher.advanceTo(revision + 1);
+    watcher.stream.sendEncoded(watcher, this.#options.store.currentRevision, encoded.fragments);
+    this.#advance(watcher, revision, revision);
   }
 
   /**
@@ -276,19 +337,22 @@ export class WatchSync {
   #advance(watcher: Watcher, sentBelow: number, throughRevision: number): void {
     if (!watcher.isUnsynced || watcher.nextRevision < sentBelow) return;
     watcher.advanceTo(throughRevision + 1);
-    if (watcher.nextRevision > this.#options.store.currentRevision) this.#markSynced(watcher);
+    if (watcher.nextRevision > this.#options.store.currentRevision) this.#options.onSynced(watcher);
   }
 
   #block(watcher: Watcher): void {
-    this.#unsynced.delete(watcher);
     watcher.setState("blocked");
     watcher.stream.blocked.push(watcher);
   }
+}
 
-  #markSynced(watcher: Watcher): void {
-    this.#unsynced.delete(watcher);
-    this.#options.onSynced(watcher);
-  }
+/** False once the watcher has changed state, after which another read may be serving it. */
+function isReading(watcher: Watcher, readers: readonly Watcher[]): boolean {
+  return watcher.readers === readers && watcher.isUnsynced;
+}
+
+function getUser({ user, client }: Requester): string {
+  return user === "" ? `@${client?.name ?? ""}@${client?.address ?? ""}` : user;
 }
 
 /** Returns the end of the response that starts at `start`. A response has one or more whole revisions. */
@@ -317,6 +381,8 @@ interface Cohort {
 /** Collects changes for many watchers. Watchers with the same range, next revision and options share one list. */
 class Cohorts {
   readonly all: Cohort[] = [];
+  /** The collected changes that a prevKv watcher will receive. */
+  readonly needPrevious: Change[] = [];
   readonly #byRange = new RangeMap<Cohort[]>();
   /** The lowest next revision of any watcher. */
   nextRevision: number = Infinity;
@@ -346,6 +412,8 @@ class Cohorts {
         if (watchers[0]!.accepts(change)) {
           changes.push(change);
           added++;
+          const isNew = watchers[0]!.withPrevious && this.needPrevious.at(-1) !== change;
+          if (isNew) this.needPrevious.push(change);
         }
       }
     });

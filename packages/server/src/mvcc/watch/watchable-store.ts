@@ -11,7 +11,7 @@ import { assert } from "../../lib/assert.ts";
 import { DueQueue } from "../../lib/due-queue.ts";
 import type { FifoQueue } from "../../lib/fifo-queue.ts";
 import type { Change } from "../change.ts";
-import type { Requester, Scheduler } from "../scheduler.ts";
+import { type Requester, Scheduler } from "../scheduler.ts";
 import type { Store } from "../store.ts";
 import { TimeSlicer } from "../time-slicer.ts";
 import { ChangeWindow } from "./change-window.ts";
@@ -26,6 +26,10 @@ const WINDOW_BYTES_MAX = 8 * 1024 * 1024;
 const PROGRESS_INTERVAL_MS = 10 * 60 * 1000;
 /** A revision with more matching watchers is delivered in time slices by the sync loop, as if they were unsynced. */
 const LIVE_WATCHERS_MAX = 2000;
+/** So is a revision with more changes, or one whose events for all watchers together exceed a limit. */
+const LIVE_CHANGES_MAX = 1024;
+const LIVE_EVENTS_MAX = 16_384;
+const LIVE_BYTES_MAX = 8 * 1024 * 1024;
 
 export interface WatchableOptions {
   readonly store: Store;
@@ -88,6 +92,8 @@ export class WatchableStore {
       store: this.#store,
       window: this.#window,
       clock: options.clock,
+      scheduler: options.scheduler ?? new Scheduler(options.clock),
+      fragmentBytes: options.fragmentBytes,
       throttle: this.throttle,
       onFatal: options.onFatal,
       onSynced: (watcher) => {
@@ -153,7 +159,6 @@ export class WatchableStore {
         this.#synced.delete(watcher);
         break;
       case "unsynced":
-        this.#sync.delete(watcher);
         break;
       case "blocked":
         watcher.stream.blocked.delete(watcher);
@@ -188,12 +193,16 @@ export class WatchableStore {
     if (this.#streams.size === 0) {
       this.#window.clear(revision);
       this.#store.capturesRecords = false;
+    } else if (changes.length > LIVE_CHANGES_MAX) {
+      this.#window.clear(revision);
     } else {
       this.#window.add(changes);
     }
     if (this.#synced.size > 0) {
       if (changes.length === 1) {
         this.#notifyOne(revision, changes);
+      } else if (changes.length > LIVE_CHANGES_MAX) {
+        this.#notifyLater(revision, changes);
       } else {
         this.#notifyMany(revision, changes);
       }
@@ -207,16 +216,21 @@ export class WatchableStore {
       if (watcher.accepts(changes[0]!)) matched.push(watcher);
     });
     if (matched.length > 0) this.throttle.updateTime();
-    for (const watcher of matched) {
-      this.#deliver(watcher, revision, matched.length > LIVE_WATCHERS_MAX ? undefined : changes);
-    }
+    const isLive =
+      matched.length <= LIVE_WATCHERS_MAX &&
+      matched.length * changes[0]!.recordBytes <= LIVE_BYTES_MAX;
+    for (const watcher of matched) this.#deliver(watcher, revision, isLive ? changes : undefined);
   }
 
   #notifyMany(revision: number, changes: readonly Change[]): void {
     const matched = new Map<Watcher, Change[]>();
+    let events = 0;
+    let bytes = 0;
     for (const change of changes) {
       this.#synced.visit(change.key, (watcher) => {
         if (watcher.accepts(change)) {
+          events++;
+          bytes += change.recordBytes;
           const accepted = matched.get(watcher);
           if (accepted === undefined) {
             matched.set(watcher, [change]);
@@ -225,10 +239,30 @@ export class WatchableStore {
           }
         }
       });
+      if (events > LIVE_EVENTS_MAX || bytes > LIVE_BYTES_MAX) {
+        return this.#notifyLater(revision, changes);
+      }
     }
     if (matched.size > 0) this.throttle.updateTime();
     for (const [watcher, accepted] of matched) {
       this.#deliver(watcher, revision, matched.size > LIVE_WATCHERS_MAX ? undefined : accepted);
+    }
+  }
+
+  /** Leaves the revision to the sync loop, for each watcher between its lowest and its highest key. */
+  #notifyLater(revision: number, changes: readonly Change[]): void {
+    let first = changes[0]!.key;
+    let last = first;
+    for (const { key } of changes) {
+      if (key > last) last = key;
+      else if (key < first) first = key;
+    }
+    this.throttle.updateTime();
+    for (const { watchers } of this.#streams) {
+      for (const watcher of watchers) {
+        const isAffected = watcher.nextRevision <= revision && watcher.overlaps(first, last);
+        if (isAffected) this.#deliver(watcher, revision, undefined);
+      }
     }
   }
 

@@ -38,6 +38,10 @@ export class Watcher implements WatchedRange, QueueItem {
   #state: WatcherState = "closed";
   /** True if an event was sent since the last progress notification was due. */
   wasActive = false;
+  /** True while the sync loop's queue holds the watcher, which may have changed state since. */
+  isQueued = false;
+  /** The watchers with which this one is reading the store's history, or waiting to. */
+  readers: readonly Watcher[] | undefined = undefined;
   /** The watcher's position in the `FifoQueue` that holds it. */
   queueIndex = 0;
 
@@ -71,6 +75,7 @@ export class Watcher implements WatchedRange, QueueItem {
   setState(state: WatcherState): void {
     this.stream.unsyncedCount += Number(isLagging(state)) - Number(isLagging(this.#state));
     this.#state = state;
+    this.readers = undefined;
   }
 
   /** True if the watcher should receive a change to a key in its range. */
@@ -78,6 +83,12 @@ export class Watcher implements WatchedRange, QueueItem {
     if (change.main < this.nextRevision) return false;
     if (this.filters === undefined) return true;
     return change.type === "put" ? !this.filters.noPut : !this.filters.noDelete;
+  }
+
+  /** True if the watched range has a key from `first` to `last`, inclusive. */
+  overlaps(first: string, last: string): boolean {
+    if (this.start > last) return false;
+    return this.isPoint ? this.start >= first : this.end === undefined || this.end > first;
   }
 
   advanceTo(nextRevision: number): void {

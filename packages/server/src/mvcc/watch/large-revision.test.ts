@@ -1,0 +1,58 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { WatchCreateRequest_FilterType } from "@kvorum/proto";
+import { runEventLoop } from "../../env/testing/manual-clock.ts";
+import { alwaysYieldClock } from "../testing/test-store.ts";
+import { TestWatch } from "../testing/test-watch.ts";
+
+const KEYS = 1500;
+
+async function setUp(): Promise<TestWatch> {
+  const w = await TestWatch.open({ clock: alwaysYieldClock(), fragmentBytes: 20_000 });
+  const txn = w.t.store.beginWrite();
+  for (let i = 0; i < KEYS; i++) txn.put(Buffer.from(`k${1000 + i}`), Buffer.from("v"), 0n);
+  txn.end();
+  return w;
+}
+
+async function waitUntilSynced(w: TestWatch): Promise<void> {
+  while (w.watchable.counts.slowWatchers > 0 && w.t.errors.length === 0) await runEventLoop(1);
+  assert.deepEqual(w.t.errors, []);
+}
+
+test("a large revision is delivered later and whole, without delaying watchers of other keys", async () => {
+  const w = await setUp();
+  const [whole, split, filtered, other] = [w.client(), w.client(), w.client(), w.client()];
+  whole.watch("k", "l", { prevKv: true });
+  split.watch("k", "l", { prevKv: true, fragment: true });
+  filtered.watch("k", "l", { filters: [WatchCreateRequest_FilterType.NODELETE] });
+  other.watch("z");
+  w.t.delete("k", "l");
+  w.t.put("z", "1");
+  w.t.put("k", "2");
+  assert.deepEqual(whole.responses, []);
+  assert.deepEqual(other.formatEvents(), ["PUT z=1@4"]);
+  await waitUntilSynced(w);
+  const deletions = Array.from({ length: KEYS }, (_none, i) => `DELETE k${1000 + i}@3<-v`);
+  assert.deepEqual(whole.formatEvents(), [...deletions, "PUT k=2@5"]);
+  assert.equal(whole.responses[0]!.events.length, KEYS);
+  assert.deepEqual(split.formatEvents(), whole.formatEvents());
+  assert.deepEqual(
+    split.responses.map(({ fragment }) => fragment),
+    [true, true, false, false],
+  );
+  assert.deepEqual(filtered.formatEvents(), ["PUT k=2@5"]);
+});
+
+test("one client's watchers from old revisions do not delay another's catching up", async () => {
+  const w = await setUp();
+  const [noisy, quiet] = [w.client(), w.client()];
+  noisy.stream.requester = { user: "noisy" };
+  quiet.stream.requester = { user: "quiet" };
+  for (let i = 0; i < 40; i++) noisy.watch("k", `l${i}`, { startRevision: 1 });
+  quiet.watch("k1000", "", { startRevision: 1 });
+  while (quiet.responses.length === 0) await runEventLoop(1);
+  assert.ok(noisy.responses.length <= 16);
+  noisy.stream.close();
+  await waitUntilSynced(w);
+});
