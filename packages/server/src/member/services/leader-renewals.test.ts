@@ -111,7 +111,10 @@ test("a follower lists many leases and keys, and they all expire soon after thei
     const keys = ids.map((id) => Buffer.from(`k${id}`));
     await Promise.all(keys.map(async (key) => api.put(PutRequest.create({ key, lease: 1n }))));
     const listed = await api.leaseTimeToLive({ ID: 1n, keys: true });
-    assert.deepEqual(listed.keys, keys.toSorted(Buffer.compare));
+    assert.deepEqual(
+      listed.keys,
+      keys.toSorted((a, b) => a.compare(b)),
+    );
     assert.deepEqual(
       (await api.leaseLeases()).leases.map(({ ID }) => ID),
       ids,
