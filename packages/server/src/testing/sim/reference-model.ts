@@ -2,7 +2,14 @@
  * The reference model: the committed log of a run, replayed from the start without compactions, crashes or
  * snapshots. The members' responses are compared with it.
  */
-import { AlarmType, type KeyValue, RangeRequest, type TxnRequest } from "@kvorum/proto";
+import {
+  AlarmType,
+  type KeyValue,
+  RangeRequest,
+  RequestOp,
+  Setting,
+  TxnRequest,
+} from "@kvorum/proto";
 import { deriveTimelineId } from "../../backup-archive/layout.ts";
 import type { Clock } from "../../env/env.ts";
 import { MemoryFileSystem } from "../../env/memory-file-system.ts";
@@ -19,7 +26,7 @@ import { IncrementalDelete } from "../../mvcc/txn/incremental-delete.ts";
 import type { Backend } from "../../storage/backend.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openStoreDir } from "../../storage/store-dir.ts";
-import type { CommittedEntry } from "./commit-record.ts";
+import { type CommittedEntry, Violation } from "./commit-record.ts";
 import type { SeenEvent } from "./history.ts";
 import { TxnModel } from "./txn-model.ts";
 
@@ -110,7 +117,7 @@ export class ReferenceModel {
       if (revision <= before) this.#compactRevision = Math.max(this.#compactRevision, revision);
       return undefined;
     }
-    if (request.kind === "txn" && this.#readsCompacted(request.message)) return undefined;
+    if (this.#mustReject(request)) return undefined;
     const accepted = tryApply(this.state, request);
     if (accepted !== undefined) return this.#restore(accepted, entry.index, appliedMs);
     if (request.kind === "leaseRevoke") {
@@ -123,22 +130,32 @@ export class ReferenceModel {
     return undefined;
   }
 
-  /** The members reject such a transaction. The model's store would accept it, because it keeps every revision. */
-  #readsCompacted(request: TxnRequest): boolean {
+  /**
+   * Decides with `TxnModel` whether a request reads a compacted revision or deletes too many protected keys. The
+   * model's own store keeps every revision, and enforces protections with the same code as the members.
+   */
+  #mustReject(request: RaftRequest): boolean {
+    const txn = toTxn(request);
+    if (txn === undefined) return false;
     const { currentRevision, compactRevision } = this.state.store;
     const oldest = Math.max(this.#compactRevision, compactRevision);
     let isCompacted = false;
     const keysAt = (revision: number): readonly KeyValue[] => {
-      isCompacted ||= revision < oldest;
+      isCompacted ||= revision < oldest && revision !== currentRevision;
       return revision === currentRevision ? this.keysAt(revision) : [];
     };
-    new TxnModel(keysAt, currentRevision).run(request);
-    return isCompacted;
+    const model = new TxnModel(keysAt, currentRevision);
+    model.run(txn);
+    const isProtected = this.state.protections.all.some(({ prefix, keysMax }) => {
+      const deleted = model.deleted.filter(({ key }) => Buffer.from(key).indexOf(prefix) === 0);
+      return deleted.length > keysMax;
+    });
+    return isCompacted || isProtected;
   }
 
   /** Does not use `adoptCluster`, so that the members are compared with another implementation. */
   async #restore({ id, commit }: AcceptedCommit, index: number, appliedMs: number): Promise<void> {
-    const { store, restores, alarms } = this.state;
+    const { store, restores, alarms, settings } = this.state;
     const backend = await emptyBackend(this.#clock);
     const file = restores.openFile(() => {});
     const applied = encodeApplied(this.state.applied);
@@ -156,6 +173,10 @@ export class ReferenceModel {
     for (const { memberID, alarm } of alarms.list(AlarmType.NONE)) {
       next.alarms.activate(memberID, alarm);
     }
+    // The running cluster's limits and protections outlast a restore.
+    next.settings.change({ set: [], unset: [...next.settings.rawValues.keys()] });
+    const set = [...settings.rawValues].map(([flag, value]) => Setting.create({ flag, value }));
+    next.settings.change({ set, unset: [] });
     next.restores.recordCommit(id, previousRevision, revision);
     const timelineId = deriveTimelineId(id, index);
     this.restores.push({ index, appliedMs, timelineId, previousRevision, revision, fileRevision });
@@ -183,6 +204,14 @@ export class ReferenceModel {
   }
 }
 
+function toTxn(request: RaftRequest): TxnRequest | undefined {
+  if (request.kind === "txn") return request.message;
+  if (request.kind !== "deleteRange") return undefined;
+  return TxnRequest.create({
+    success: [RequestOp.create({ requestDeleteRange: request.message })],
+  });
+}
+
 /** Ignores rejections, because the members rejected the same requests. A large deletion is applied in one step. */
 function tryApply(state: StateMachine, request: RaftRequest): AcceptedCommit | undefined {
   try {
@@ -193,6 +222,9 @@ function tryApply(state: StateMachine, request: RaftRequest): AcceptedCommit | u
     }
   } catch (error) {
     if (!(error instanceof Error) || error.name !== "EtcdError") throw error;
+    if (error.message.includes("protected")) {
+      throw new Violation(`a request within the protections was rejected: ${error.message}`);
+    }
   }
   return undefined;
 }

@@ -20,11 +20,13 @@ import {
   TxnRequest,
   WatchCreateRequest,
 } from "@kvorum/proto";
+import { ANONYMOUS } from "../../auth/caller.ts";
 import type { Prng } from "../../lib/prng.ts";
 import type { AsyncResult } from "../../lib/reply.ts";
 import type { MemberInterface, WatchStreamInterface } from "../../member/interfaces.ts";
 import type { History, WatchRecord } from "./history.ts";
 import { NoisyClient } from "./noisy-client.ts";
+import { randomRuleChange } from "./random-rules.ts";
 import type { SimClock } from "./sim-clock.ts";
 import type { SimMember } from "./sim-member.ts";
 
@@ -39,6 +41,7 @@ const KEYS = 8;
 const REQUEST_TIMEOUT_MS = 12_000;
 const THINK_MS = 60;
 const NOISY_THINK_MS = 200;
+const RULE_THINK_MS = 4_000;
 const LEASE_TTL_SECONDS_MIN = 2;
 const WATCH_DURATION_MS = 3_000;
 
@@ -63,6 +66,7 @@ export class Workload {
     const loops: Promise<void>[] = [];
     if (isOneNoisy) {
       loops.push(
+        this.#runClient(RULE_THINK_MS, () => this.#changeRule()),
         this.#runClient(NOISY_THINK_MS, (api) => this.#withTimeout(noisy.sendRandomRequest(api))),
       );
     }
@@ -183,6 +187,14 @@ export class Workload {
     const response = await this.#withTimeout(Promise.resolve(api.range(request)));
     if (response === TIMED_OUT) return;
     history.reads.push({ request, response, linearizable: !serializable, startMs });
+  }
+
+  async #changeRule(): Promise<void> {
+    const { members, prng } = this.#options;
+    const all = members();
+    const proposals = all[prng.nextInt(all.length)]?.member?.core.proposals;
+    if (proposals === undefined) return;
+    await this.#withTimeout(proposals.submit("settingsChange", randomRuleChange(prng), ANONYMOUS));
   }
 
   async #compact(api: MemberInterface): Promise<void> {
