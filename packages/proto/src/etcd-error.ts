@@ -31,3 +31,6 @@ export class EtcdError extends Error {
     return `rpc error: code = ${grpcCodeName(this.code)} desc = ${this.message}`;
   }
 }
+
+/** The start of the message that rejects a delete under a protected prefix. */
+export const PROTECTED_PREFIX_MESSAGE = "kvorum: the protected prefix";

@@ -3,37 +3,34 @@ import {
   EtcdErrors,
   KV,
   type RangeRequest,
-  RangeResponse,
+  type RangeResponse,
   RangeStreamResponse,
 } from "@kvorum/proto";
-import { WrappedMessage, type LongMessage } from "../lib/long-message.ts";
+import { isEncodable, WrappedMessage, type LongMessage } from "../lib/long-message.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
 import { VARINT_BYTES_MAX, writeVarint } from "../lib/varint.ts";
 import type { AsyncResult } from "../lib/reply.ts";
-import type { EncodedRangeResponse, MemberInterface } from "../member/interfaces.ts";
+import type { MemberInterface } from "../member/interfaces.ts";
 import type { MethodRegistration, UnaryMethod } from "../rpc/service.ts";
 import { ResponseHeaders } from "./response-headers.ts";
 import { type ResponseStream, scopedServerStream, unaryWithHeader } from "./caller-scope.ts";
 import { waitForWritable } from "./wait-for-writable.ts";
 
-const RANGE: UnaryMethod<RangeRequest, RangeResponse> = {
-  ...KV.range,
-  responseType: { ...RangeResponse, encode: encodeRange },
-};
-
-function isLongRange(response: RangeResponse): response is EncodedRangeResponse {
-  return "encode" in response;
-}
-
-function encodeRange(response: RangeResponse): Uint8Array | LongMessage {
-  return isLongRange(response) ? response.encode() : RangeResponse.encode(response);
+/** Sends a large response without encoding it at once. */
+function withLongResponses<Request, Response extends object>(
+  method: UnaryMethod<Request, Response>,
+): UnaryMethod<Request, Response> {
+  const { responseType } = method;
+  const encode = (response: Response): Uint8Array | LongMessage =>
+    isEncodable(response) ? response.encode() : responseType.encode(response);
+  return { ...method, responseType: { ...responseType, encode } };
 }
 
 /** Protobuf tag of the only field of `RangeStreamResponse`. */
 const RANGE_RESPONSE_TAG = 0x0a;
 
 function encodeChunk(rangeResponse: RangeResponse): Uint8Array | LongMessage {
-  if (!isLongRange(rangeResponse)) {
+  if (!isEncodable(rangeResponse)) {
     return RangeStreamResponse.encode(RangeStreamResponse.create({ rangeResponse }));
   }
   const message = rangeResponse.encode();
@@ -47,13 +44,15 @@ export function kvMethods(member: MemberInterface): MethodRegistration[] {
   const headers = new ResponseHeaders(member);
   const handle = unaryWithHeader(member);
   return [
-    handle(RANGE, range),
+    handle(withLongResponses(KV.range), range),
     scopedServerStream(member, KV.rangeStream, (scoped, request, stream) =>
       streamRange(scoped.rangeStream(request, stream.call), headers, stream),
     ),
     handle(KV.put, (scoped, request) => scoped.put(request)),
-    handle(KV.deleteRange, (scoped, request, call) => scoped.deleteRange(request, call)),
-    handle(KV.txn, (scoped, request, call) => scoped.txn(request, call)),
+    handle(withLongResponses(KV.deleteRange), (scoped, request, call) =>
+      scoped.deleteRange(request, call),
+    ),
+    handle(withLongResponses(KV.txn), (scoped, request, call) => scoped.txn(request, call)),
     handle(KV.compact, (scoped, request) => scoped.compact(request)),
   ];
 }

@@ -1,5 +1,11 @@
 /** Derives the outcome of an audit record from the status of a request. */
-import { EtcdError, EtcdErrors, findEtcdStatus, GrpcCode } from "@kvorum/proto";
+import {
+  EtcdError,
+  EtcdErrors,
+  findEtcdStatus,
+  GrpcCode,
+  PROTECTED_PREFIX_MESSAGE,
+} from "@kvorum/proto";
 import { CERTIFICATE_IGNORED } from "../json-gateway/http-status.ts";
 import { toError } from "../lib/error-code.ts";
 import type { Action } from "./actions.ts";
@@ -42,7 +48,7 @@ export function toStatus(error: unknown): Status {
 export function isDenial({ isInvited }: Action, code: number, message: string): boolean {
   if (code === GrpcCode.PermissionDenied || code === GrpcCode.Unauthenticated) return true;
   if (isInvited && code === GrpcCode.FailedPrecondition) return /\binvitation\b/.test(message);
-  return DENIALS.has(message);
+  return DENIALS.has(message) || message.startsWith(PROTECTED_PREFIX_MESSAGE);
 }
 
 export function getOutcome(action: Action, { code, message }: Status): Outcome {

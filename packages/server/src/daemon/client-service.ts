@@ -1,6 +1,7 @@
 /** Everything that a member serves to clients: the gRPC API, and HTTP for health, version and metrics. */
 import type { MemberDetails } from "@kvorum/proto";
 import { type Api, createApi, REQUEST_OVERHEAD_BYTES } from "../api/api.ts";
+import { getCredentials } from "../api/caller-scope.ts";
 import type { CertificateOperations } from "../api/certificates.ts";
 import type { Audit } from "../audit/audit.ts";
 import type { Config } from "../config/config.ts";
@@ -11,6 +12,7 @@ import type { ClientHttpOptions, PathHandler } from "../http/client-http.ts";
 import { HealthCounts } from "../http/health-counts.ts";
 import { Gateway } from "../json-gateway/gateway.ts";
 import type { InvariantError } from "../lib/assert.ts";
+import { clientSlicer } from "../member/client-slicer.ts";
 import { MemberApi } from "../member/member-api.ts";
 import type { Member } from "../member/member.ts";
 import { type MetricFamily, gauge, labels } from "../metrics/metric-family.ts";
@@ -122,6 +124,7 @@ function createGateway(
     clock: env.clock,
     receiveBytesMax: config.maxRequestBytes + REQUEST_OVERHEAD_BYTES,
     reads: limits.reads,
+    slicerFor: (call) => clientSlicer(member, call.client, getCredentials(call)),
     usesCertificates: () => config.clientTls.clientCertAuth && member.auth.isEnabled,
   });
 }

@@ -5,7 +5,8 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { Auth } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
-import { runSliced, type Slicer, UNSLICED } from "../lib/sliced-text.ts";
+import { runSliced, type Slicer } from "../lib/steps.ts";
+import { UNSLICED } from "../lib/sliced-text.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { getClient } from "../rpc/client.ts";
 import { sendResponse } from "../rpc/http1-response.ts";

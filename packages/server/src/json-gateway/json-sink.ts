@@ -1,7 +1,8 @@
 import type { ServerResponse } from "node:http";
 import type { Clock } from "../env/env.ts";
 import type { LongMessage } from "../lib/long-message.ts";
-import { type Slicer, slicedText, waitForDrain } from "../lib/sliced-text.ts";
+import type { Slicer } from "../lib/steps.ts";
+import { slicedText, waitForDrain } from "../lib/sliced-text.ts";
 import { sendResponse } from "../rpc/http1-response.ts";
 import { Http1Delivery } from "../rpc/http1-delivery.ts";
 import type { ResponseSink } from "../rpc/service.ts";

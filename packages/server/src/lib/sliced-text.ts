@@ -1,10 +1,5 @@
 /** Produces a long response body under the scheduler. */
-import type { Meter, Steps } from "./steps.ts";
-
-export interface Slicer extends Meter {
-  readonly shouldYield: boolean;
-  pause(): Promise<void>;
-}
+import type { Slicer } from "./steps.ts";
 
 /** For work that no scheduler governs. */
 export const UNSLICED: Slicer = {
@@ -14,14 +9,6 @@ export const UNSLICED: Slicer = {
 };
 
 const PIECE_LENGTH = 32 * 1024;
-
-export async function runSliced<T>(steps: Steps<T>, slicer: Slicer): Promise<T> {
-  for (;;) {
-    if (slicer.shouldYield) await slicer.pause();
-    const step = steps.next();
-    if (step.done === true) return step.value;
-  }
-}
 
 /** Joins small chunks into pieces worth writing, and pauses between pieces. */
 export async function* slicedText(

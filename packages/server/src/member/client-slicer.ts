@@ -1,5 +1,5 @@
 import { EtcdError } from "@kvorum/proto";
-import type { Slicer } from "../lib/sliced-text.ts";
+import type { Slicer } from "../lib/steps.ts";
 import type { ClientConnection, Credentials } from "./interfaces.ts";
 import type { Member } from "./member.ts";
 

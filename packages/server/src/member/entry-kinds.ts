@@ -36,8 +36,8 @@ import {
   type RestoreResponse,
   type SettingsChangeRequest,
   type TxnRequest,
-  type TxnResponse,
 } from "@kvorum/proto";
+import type { TxnResult } from "../mvcc/txn/apply-txn.ts";
 import type { AuthStore } from "../auth/auth-store.ts";
 import type { Caller } from "../auth/caller.ts";
 import type { RequestPermissions } from "../auth/request-permissions.ts";
@@ -87,8 +87,8 @@ export type AuthChangeKind = keyof AuthChanges;
 /** The requests that can be proposed, each with the response that applying it produces. */
 export interface RaftRequestKinds extends AuthChanges {
   put: { message: PutRequest; response: PutResponse };
-  deleteRange: { message: DeleteRangeRequest; response: DeleteRangeResponse };
-  txn: { message: TxnRequest; response: TxnResponse };
+  deleteRange: { message: DeleteRangeRequest; response: DeleteRangeResponse | TxnResult };
+  txn: { message: TxnRequest; response: TxnResult };
   compaction: { message: CompactionRequest; response: CompactionResult };
   leaseGrant: { message: LeaseGrantRequest; response: LeaseGrantResponse };
   leaseRevoke: { message: LeaseRevokeRequest; response: LeaseRevokeResponse };

@@ -82,7 +82,6 @@ import type { Position } from "../backup-archive/layout.ts";
 import type { OfferedSegment } from "../history/archive/backfill.ts";
 import type { Build } from "../lib/capabilities.ts";
 import type { JoinToken } from "../lib/join-token.ts";
-import type { LongMessage } from "../lib/long-message.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
 import type { AsyncResult } from "../lib/reply.ts";
 import type { Member } from "../membership/member.ts";
@@ -99,14 +98,8 @@ export type { TrafficControl } from "../traffic/traffic-control.ts";
 export { getRequiredCapability } from "./entry-kinds.ts";
 export type { AuthChangeKind, AuthChanges } from "./raft-request.ts";
 
-/** A large range response whose `kvs` are still encoded, so that it can be sent without decoding them. */
-export interface EncodedRangeResponse extends RangeResponse {
-  /** Returns the whole encoded message. Call at most once, because it consumes `kvs`. */
-  readonly encode: () => LongMessage;
-}
-
+/** A large response has an `encode` method, which sends it without decoding it. See `isEncodable`. */
 export interface KvInterface {
-  /** A large result may be an `EncodedRangeResponse`. */
   range(request: RangeRequest, memory?: ReadMemory): AsyncResult<RangeResponse> | RangeResponse;
   /** Streams a range at a single revision. Only the last chunk carries `header`, `more` and `count`. */
   rangeStream(request: RangeRequest, memory?: ReadMemory): AsyncIterable<RangeResponse>;

@@ -204,6 +204,7 @@ export class MemberCore {
     return new ApplyQueue({
       clock,
       apply: (entry) => this.#apply(entry),
+      work: () => this.#context.opened.state.store.counts.applyWork,
       onApplied: (index) => {
         this.reads.onApplied(index);
         this.checkpointer.onApplied();

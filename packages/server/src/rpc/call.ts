@@ -152,7 +152,8 @@ export abstract class ServerCall extends BaseCall implements Expiring {
     this.meter?.sent(message.length);
     this.counts.responses += 1;
     this.counts.responseBytes += message.length;
-    if (this.request.isGzip && shouldGzip(message)) {
+    const mayGzip = this.request.isGzip && shouldGzip(message);
+    if (mayGzip && this.connection.scheduler.tryCompress(message.length)) {
       this.stream.host.sendBody(this.stream, gzipMessage(toBytes(message)));
     } else {
       this.stream.host.sendMessage(this.stream, message);

@@ -6,7 +6,7 @@ import {
   LeaseRevokeResponse,
 } from "@kvorum/proto";
 import { applyDeleteRange, applyPut } from "../../mvcc/txn/apply-kv.ts";
-import { applyTxn } from "../../mvcc/txn/apply-txn.ts";
+import { applyTxn } from "../../mvcc/testing/apply-now.ts";
 import { TestWatch } from "../../mvcc/testing/test-watch.ts";
 import { createScriptedMember, type ScriptedMember } from "./scripted-member.ts";
 

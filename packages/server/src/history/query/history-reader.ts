@@ -2,7 +2,7 @@
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { StoreReplacedError } from "../../mvcc/replaceable-backend.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
-import type { Slicer } from "../../mvcc/time-slicer.ts";
+import type { Slicer } from "../../lib/steps.ts";
 import type { Purge } from "../archive/purges.ts";
 import type { KeyInterval } from "../archive/segment-reader.ts";
 import type { TimedRevision } from "../revision-meta/revision-meta-store.ts";

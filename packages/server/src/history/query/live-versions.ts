@@ -1,6 +1,6 @@
 import type { KeyIndex } from "../../mvcc/index/key-index.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
-import type { Slicer } from "../../mvcc/time-slicer.ts";
+import type { Slicer } from "../../lib/steps.ts";
 import { intersection } from "../archive/key-ranges.ts";
 import type { HistoryVersion, VersionStream } from "../archive/history-version.ts";
 import { type Purge, findPurge, purgesForKey } from "../archive/purges.ts";

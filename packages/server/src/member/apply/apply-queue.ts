@@ -37,6 +37,8 @@ export interface ApplyQueueOptions {
    * on bad client input, because an error here is fatal to the member.
    */
   readonly apply: (entry: Entry) => LongApply | undefined;
+  /** The total work of applied entries, in keys visited. */
+  readonly work?: () => number;
   /** Called after each slice with the index of the last entry applied. */
   readonly onApplied: (index: number) => void;
   /** While this returns true, nothing is applied. Call `resume` once it returns false. */
@@ -52,6 +54,9 @@ const SLICE_MS = 5;
 /** The queue checks the clock after this many entries or bytes. */
 const ENTRIES_PER_CLOCK_CHECK = 32;
 const BYTES_PER_CLOCK_CHECK = 16 * 1024;
+const WORK_PER_CLOCK_CHECK = 2048;
+/** A slice also ends after this much work, whatever the clock says. */
+const SLICE_WORK_MAX = 16_384;
 
 export class ApplyQueue {
   readonly #options: ApplyQueueOptions;
@@ -131,6 +136,7 @@ export class ApplyQueue {
     const { clock, isPaused } = this.#options;
     const startMs = clock.monotonicMs();
     const endMs = startMs + SLICE_MS;
+    const workEnd = this.#work + SLICE_WORK_MAX;
     while (!this.#isStopped && !this.isEmpty && this.#longApply === undefined) {
       if (isPaused()) {
         this.#stalledSinceMs ??= startMs;
@@ -138,15 +144,22 @@ export class ApplyQueue {
       }
       if (this.#stalledSinceMs !== undefined) this.#endStall(startMs);
       this.#applySome();
-      if (!this.isEmpty && clock.monotonicMs() >= endMs) return this.#continueLater();
+      if (!this.isEmpty && (this.#work >= workEnd || clock.monotonicMs() >= endMs)) {
+        return this.#continueLater();
+      }
     }
+  }
+
+  get #work(): number {
+    return this.#options.work?.() ?? 0;
   }
 
   #applySome(): void {
     const { entries } = this.#batches[0]!;
     const countEnd = Math.min(entries.length, this.#next + ENTRIES_PER_CLOCK_CHECK);
+    const workEnd = this.#work + WORK_PER_CLOCK_CHECK;
     let bytes = 0;
-    while (this.#next < countEnd && bytes < BYTES_PER_CLOCK_CHECK) {
+    while (this.#next < countEnd && bytes < BYTES_PER_CLOCK_CHECK && this.#work < workEnd) {
       const entry = entries[this.#next++]!;
       const longApply = this.#options.apply(entry);
       if (longApply !== undefined) {

@@ -10,7 +10,6 @@ import {
   type ClusterMemberAttrSetRequest,
   type CompactionRequest,
   type DeleteRangeRequest,
-  type DeleteRangeResponse,
   EtcdError,
   EtcdErrors,
   type LeaseCheckpointRequest,
@@ -23,11 +22,17 @@ import {
   ResponseHeader,
   type TxnRequest,
 } from "@kvorum/proto";
-import type { Caller } from "../../auth/caller.ts";
+import { type Caller, isMember } from "../../auth/caller.ts";
 import { applyDeleteRange, applyPut } from "../../mvcc/txn/apply-kv.ts";
-import { applyTxn } from "../../mvcc/txn/apply-txn.ts";
+import {
+  prepareDeleteKeys,
+  prepareTxn,
+  toDeleteTxn,
+  type TxnResult,
+  type WriteOptions,
+} from "../../mvcc/txn/apply-txn.ts";
 import { toKeyInterval } from "../../mvcc/key-interval.ts";
-import { IncrementalDelete } from "../../mvcc/txn/incremental-delete.ts";
+import { LongWrite, type Preparation } from "../../mvcc/txn/long-write.ts";
 import {
   type ApplyResponse,
   authorize,
@@ -40,18 +45,16 @@ import { hasPut } from "./quota.ts";
 import type { AcceptedCommit } from "./restore-store.ts";
 import type { StateMachine } from "./state-machine.ts";
 
-const NO_RANGE_END = new Uint8Array(0);
-
 /**
  * Applies one request. Throws an EtcdError, leaving the state unchanged, if the request is rejected. `isLocal` means
- * that a client of this member is waiting for the response. If an `IncrementalDelete` is returned, the caller must run
+ * that a client of this member is waiting for the response. If a `LongWrite` is returned, the caller must run
  * and finish it before applying anything else. The same holds for the store switch of an `AcceptedCommit`.
  */
 export function applyRequest(
   state: StateMachine,
   request: RaftRequest,
   isLocal: boolean,
-): ApplyResponse | IncrementalDelete | AcceptedCommit {
+): ApplyResponse | LongWrite<ApplyResponse> | AcceptedCommit {
   if (state.auth.isEnabled) authorize(state, request);
   switch (request.kind) {
     case "put":
@@ -63,7 +66,7 @@ export function applyRequest(
     case "leaseGrant":
       return handleLeaseGrant(state, request.message, request.caller);
     case "leaseRevoke":
-      return handleLeaseRevoke(state, request.message);
+      return handleLeaseRevoke(state, request.message, request.caller);
     case "compaction":
       return handleCompaction(state, request.message);
     case "historyPurge":
@@ -121,27 +124,48 @@ function handlePut(state: StateMachine, request: PutRequest): ApplyResponse {
   return applyPut(state.store, request, state.lessor);
 }
 
-function handleTxn(state: StateMachine, request: TxnRequest, isLocal: boolean): ApplyResponse {
+function handleTxn(
+  state: StateMachine,
+  request: TxnRequest,
+  isLocal: boolean,
+): TxnResult | LongWrite<TxnResult> {
   checkCorruptAlarm(state);
   if (hasPut(request)) checkNoSpaceAlarm(state);
-  return applyTxn(state.store, request, {
-    leases: state.lessor,
-    skipRanges: !isLocal,
-  });
+  state.store.counts.txns += 1;
+  return startWrite(state, isLocal, (options) => prepareTxn(state.store, request, options));
 }
 
+/** The result for a range of keys is that of a transaction with this one operation. */
 function handleDeleteRange(
   state: StateMachine,
   request: DeleteRangeRequest,
   isLocal: boolean,
-): DeleteRangeResponse | IncrementalDelete {
+): ApplyResponse | LongWrite<TxnResult> {
   checkCorruptAlarm(state);
-  const { store, clock, longDeleteKeysMin: keysMin } = state;
-  // Only the member that responds to the client needs the deleted values.
-  const effective = isLocal || !request.prevKv ? request : { ...request, prevKv: false };
-  return (
-    IncrementalDelete.tryBegin(store, effective, { clock, keysMin }) ??
-    applyDeleteRange(store, effective)
+  const { store } = state;
+  if (request.rangeEnd.length > 0) {
+    return startWrite(state, isLocal, (options) =>
+      prepareTxn(store, toDeleteTxn(request), options),
+    );
+  }
+  // Only the member that responds to the client needs the deleted value.
+  return applyDeleteRange(
+    store,
+    isLocal || !request.prevKv ? request : { ...request, prevKv: false },
+  );
+}
+
+function startWrite<T>(
+  state: StateMachine,
+  needsResponse: boolean,
+  prepare: (options: WriteOptions) => Preparation<T>,
+): T | LongWrite<T> {
+  const { store, clock, lessor: leases, longDeleteKeysMin: keysMin } = state;
+  const protections = state.protections.all;
+  return LongWrite.start(
+    store,
+    (meter) => prepare({ leases, protections, needsResponse, keysMin, meter }),
+    { clock, keysMin },
   );
 }
 
@@ -177,16 +201,25 @@ function handleLeaseGrant(
   return LeaseGrantResponse.create({ header: header(state), ID: lease.id, TTL: lease.ttlSeconds });
 }
 
-/** Revokes the lease and deletes its keys, in order and in a single revision. */
-function handleLeaseRevoke(state: StateMachine, request: LeaseRevokeRequest): LeaseRevokeResponse {
+/** Revokes the lease and deletes its keys, in order and in a single revision. No protection stops an expiry. */
+function handleLeaseRevoke(
+  state: StateMachine,
+  { ID }: LeaseRevokeRequest,
+  caller: Caller,
+): LeaseRevokeResponse | LongWrite<LeaseRevokeResponse> {
   checkCorruptAlarm(state);
-  const keys = state.lessor.revoke(request.ID);
-  if (keys.length > 0) {
-    const write = state.store.beginWrite();
-    for (const key of keys) write.deleteRange(toKeyInterval(key, NO_RANGE_END));
-    write.end();
-  }
-  return LeaseRevokeResponse.create({ header: header(state) });
+  const { store, lessor } = state;
+  if (!lessor.has(ID)) throw EtcdError.from(EtcdErrors.leaseNotFound);
+  return startWrite(state, false, function* (options): Preparation<LeaseRevokeResponse> {
+    const effective = isMember(caller) ? { ...options, protections: [] } : options;
+    const commit = yield* prepareDeleteKeys(store, lessor.keysOf(ID), effective, () =>
+      lessor.revoke(ID),
+    );
+    return () => {
+      commit();
+      return LeaseRevokeResponse.create({ header: header(state) });
+    };
+  });
 }
 
 function handleAlarm(state: StateMachine, request: AlarmRequest): AlarmResponse {

@@ -5,12 +5,8 @@ import type { Log } from "../../env/env.ts";
 import { assert } from "../../lib/assert.ts";
 import { decodeMemberChange, toChangeKind } from "../../membership/member-change.ts";
 import { formatId, type Member } from "../../membership/member.ts";
-import {
-  CorruptRecordError,
-  formatVersions,
-  ResponseUnavailableError,
-} from "../../mvcc/records/corrupt-records.ts";
-import { IncrementalDelete } from "../../mvcc/txn/incremental-delete.ts";
+import { CorruptRecordError, formatVersions } from "../../mvcc/records/corrupt-records.ts";
+import { LongWrite } from "../../mvcc/txn/long-write.ts";
 import { decodeConfChangeV1 } from "../../raft/codec.ts";
 import type { ConfChange, ConfState, Entry, SnapshotMetadata } from "../../raft/messages.ts";
 import type { PendingProposal, Proposals } from "../log/proposals.ts";
@@ -75,7 +71,7 @@ export class EntryApplier {
     }
     const { id, request } = decodeRaftRequest(data);
     if (request === undefined) throw CannotApplyError.unknownKind(index);
-    return this.#applyRequest(id, request, proposals.findById(id, data), term);
+    return this.#applyRequest(id, request, proposals.findById(id, data, request.caller), term);
   }
 
   /** `pending` is the local proposal waiting for the response, if any. */
@@ -85,14 +81,32 @@ export class EntryApplier {
     pending: PendingProposal | undefined,
     term: number,
   ): LongApply | undefined {
-    const { state, proposals } = this.#options;
+    const { state } = this.#options;
     if (request.kind === "clusterVersionSet") state.cluster.initOriginId(id);
     const capability = getRequiredCapability(request);
     if (capability !== undefined) state.cluster.requireCapability(capability);
+    const isLocal = pending !== undefined;
+    const response = this.#settle(request, pending, () =>
+      // A put's cost does not depend on the data, so it is not worth two clock readings.
+      request.kind === "put"
+        ? applyRequest(state, request, isLocal)
+        : state.scheduler.measure(request.caller, () => applyRequest(state, request, isLocal)),
+    );
+    if (response instanceof LongWrite) return this.#applyLong(response, request, pending);
+    return response && this.#commit(response, request, pending, term);
+  }
+
+  /** Responds with the outcome of `apply`, unless it returns work that remains to be done. */
+  #settle(
+    request: RaftRequest,
+    pending: PendingProposal | undefined,
+    apply: () => ApplyResponse | LongWrite<ApplyResponse> | AcceptedCommit,
+  ): LongWrite<ApplyResponse> | AcceptedCommit | undefined {
+    const { state, proposals } = this.#options;
     const revisionBefore = state.store.currentRevision;
-    let response: ApplyResponse | IncrementalDelete | AcceptedCommit;
+    let response: ReturnType<typeof apply>;
     try {
-      response = applyRequest(state, request, pending !== undefined);
+      response = apply();
     } catch (error) {
       if (error instanceof CorruptRecordError) this.#onCorruptRecord(error);
       // A rejection is part of the replicated result. Any other error is a bug and is fatal.
@@ -102,8 +116,7 @@ export class EntryApplier {
     } finally {
       recordAuthor(state, request, revisionBefore);
     }
-    if (response instanceof IncrementalDelete) return this.#applyLong(response, request, pending);
-    if (response instanceof AcceptedCommit) return this.#commit(response, request, pending, term);
+    if (response instanceof LongWrite || response instanceof AcceptedCommit) return response;
     if (pending !== undefined) proposals.settle(pending, response, undefined);
     return undefined;
   }
@@ -144,25 +157,16 @@ export class EntryApplier {
   }
 
   #applyLong(
-    work: IncrementalDelete,
+    write: LongWrite<ApplyResponse>,
     request: RaftRequest,
     pending: PendingProposal | undefined,
   ): LongApply {
-    const { state, proposals } = this.#options;
-    const finish = (): void => {
-      const revisionBefore = state.store.currentRevision;
-      try {
-        const response = work.finish();
-        if (pending !== undefined) proposals.settle(pending, response, undefined);
-      } catch (error) {
-        // The deletion has taken effect; only its response is missing.
-        if (!(error instanceof ResponseUnavailableError)) throw error;
-        if (pending !== undefined) proposals.settle(pending, undefined, error);
-      } finally {
-        recordAuthor(state, request, revisionBefore);
-      }
+    const { scheduler, store } = this.#options.state;
+    return {
+      run: () => write.run((ms) => scheduler.onUsage?.(request.caller, ms)),
+      finish: () => void this.#settle(request, pending, () => write.finish()),
+      progress: () => store.counts.applyWork,
     };
-    return { run: () => work.run(), finish, progress: () => work.progress };
   }
 
   #applyMemberChange(entry: Entry): ConfState {

@@ -28,7 +28,7 @@ import {
   scheduledCompactKey,
 } from "../../mvcc/compaction/compact-marks.ts";
 import type { IndexImageOptions } from "../../mvcc/index/image-policy.ts";
-import { INCREMENTAL_DELETE_KEYS_MIN } from "../../mvcc/txn/incremental-delete.ts";
+import { LONG_WRITE_KEYS_MIN } from "../../mvcc/txn/long-write.ts";
 import { ReplaceableBackend, StoreReplacedError } from "../../mvcc/replaceable-backend.ts";
 import { Store } from "../../mvcc/store.ts";
 import { Scheduler } from "../../mvcc/scheduler.ts";
@@ -54,7 +54,7 @@ export interface StateMachineOptions {
   readonly leaseCheckpoints?: boolean | undefined;
   /** An unused token expires after this time. Default 5 minutes. */
   readonly tokenTtlMs?: number | undefined;
-  /** Deletions of at least this many keys span multiple event-loop iterations. Default `INCREMENTAL_DELETE_KEYS_MIN`. */
+  /** Writes that visit at least this many keys span multiple event-loop iterations. Default `LONG_WRITE_KEYS_MIN`. */
   readonly longDeleteKeysMin?: number | undefined;
   /** Where the key index is persisted. Without a persisted index, startup reads the metadata of every key. */
   readonly images?: IndexImageOptions;
@@ -166,7 +166,7 @@ export class StateMachine {
   }
 
   get longDeleteKeysMin(): number {
-    return this.#options.longDeleteKeysMin ?? INCREMENTAL_DELETE_KEYS_MIN;
+    return this.#options.longDeleteKeysMin ?? LONG_WRITE_KEYS_MIN;
   }
 
   get backend(): ReplaceableBackend {

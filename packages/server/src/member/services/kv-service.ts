@@ -5,6 +5,7 @@ import {
   type DeleteRangeRequest,
   type DeleteRangeResponse,
   EtcdError,
+  GrpcCode,
   type PutRequest,
   type PutResponse,
   type RangeRequest,
@@ -15,27 +16,45 @@ import {
 } from "@kvorum/proto";
 import type { GetCaller } from "../../auth/caller.ts";
 import { type ReadMemory, runWithAdmission } from "../../lib/read-memory.ts";
-import type { AsyncResult, Reply } from "../../lib/reply.ts";
-import { applyTxn, checkTxnReadable } from "../../mvcc/txn/apply-txn.ts";
-import { CorruptRecordError } from "../../mvcc/records/corrupt-records.ts";
+import { type AsyncResult, listenTo, Reply } from "../../lib/reply.ts";
+import { runSliced, runToEnd, type Slicer, type Steps, UNMETERED } from "../../lib/steps.ts";
 import { rangeStream } from "../../mvcc/range/range-stream.ts";
+import { CorruptRecordError } from "../../mvcc/records/corrupt-records.ts";
+import { type Requester, UNKNOWN_REQUESTER } from "../../mvcc/scheduler.ts";
+import { toDeleteTxn, type TxnResult } from "../../mvcc/txn/apply-txn.ts";
+import type { ReadView } from "../../mvcc/txn/compare.ts";
+import { PendingResponse, readTxn, withReadView } from "../../mvcc/txn/response-reads.ts";
 import {
   checkDeleteRangeRequest,
   checkPutRequest,
   checkRangeRequest,
   checkRangeStreamRequest,
-  checkTxnRequest,
+  checkTxnInSteps,
   dependsOnValues,
   isReadOnlyTxn,
   isSerializableTxn,
 } from "../../mvcc/txn/txn-check.ts";
-import { estimateTxn, mayReadManyKeys, measureTxn } from "../../mvcc/txn/txn-size.ts";
+import {
+  estimateApplyKeys,
+  isSimpleTxn,
+  measureKeptValues,
+  sizeResponse,
+} from "../../mvcc/txn/txn-size.ts";
 import { hasPut, putCost, txnCost } from "../apply/quota.ts";
 import type { ServiceOptions } from "../member-services.ts";
 import type { SpaceGuard } from "../space/space-guard.ts";
 
 /** Target chunk size for a streamed range, chosen so that the data is still in the CPU cache when it is sent. */
 const STREAM_CHUNK_BYTES = 512 * 1024;
+
+/**
+ * Every write waits while a transaction is applied. One may visit all keys a few times, but nesting could otherwise
+ * multiply that by thousands.
+ */
+const APPLY_PASSES_MAX = 4;
+const APPLY_KEYS_ALLOWED = 2 ** 20;
+/** The values that `ignore_value` writes again are committed at once. This is 128 values of the default maximum size. */
+const KEPT_BYTES_MAX = 192 * 1024 * 1024;
 
 export interface KvServiceOptions extends ServiceOptions {
   readonly space: SpaceGuard;
@@ -60,7 +79,10 @@ export class KvService {
   ): AsyncResult<RangeResponse> | RangeResponse {
     checkRangeRequest(request);
     if (request.serializable) return this.#range(request, getCaller, memory);
-    return this.#options.reads.runLinearizable(() => this.#range(request, getCaller, memory));
+    return this.#options.reads.runLinearizable(
+      () => this.#range(request, getCaller, memory),
+      getCaller,
+    );
   }
 
   async *rangeStream(
@@ -70,10 +92,10 @@ export class KvService {
   ): AsyncGenerator<RangeResponse> {
     checkRangeStreamRequest(request);
     const { reads, state, requestBytesMax } = this.#options;
-    if (!request.serializable) await reads.wait();
+    if (!request.serializable) await reads.wait(getCaller);
     if (state.auth.isEnabled) state.permissions.range(getCaller(), request);
     const chunkBytes = Math.min(requestBytesMax, STREAM_CHUNK_BYTES);
-    yield* rangeStream(state.store, request, chunkBytes, memory);
+    yield* rangeStream(state.store, request, chunkBytes, { memory, requester: getCaller() });
   }
 
   put(request: PutRequest, getCaller: GetCaller): Reply<PutResponse> {
@@ -95,34 +117,61 @@ export class KvService {
   ): AsyncResult<DeleteRangeResponse> {
     checkDeleteRangeRequest(request);
     const { proposals } = this.#options;
-    if (!request.prevKv || request.rangeEnd.length === 0) {
-      return proposals.submit("deleteRange", request, getCaller());
+    if (request.rangeEnd.length === 0) {
+      return proposals.submit("deleteRange", request, getCaller()) as Reply<DeleteRangeResponse>;
     }
-    const asTxn = TxnRequest.create({
-      success: [RequestOp.create({ requestDeleteRange: request })],
-    });
-    return runWithAdmission(() => {
-      this.#reserve(asTxn, getCaller, memory);
-      return proposals.submit("deleteRange", request, getCaller());
-    });
+    const submit = (cost: number): Reply<TxnResult> =>
+      proposals.submit("deleteRange", request, getCaller(), { cost }) as Reply<TxnResult>;
+    return this.#survey(toDeleteTxn(request), getCaller, memory)
+      .then((cost) => this.#respond(submit(cost), getCaller, memory))
+      .then(({ responses }) => responses[0]!.responseDeleteRange!);
   }
 
   txn(request: TxnRequest, getCaller: GetCaller, memory?: ReadMemory): AsyncResult<TxnResponse> {
-    const { state, txnOpsMax } = this.#options;
-    checkTxnRequest(request, state.settings.values.txnOpsMax ?? txnOpsMax);
+    const { state, txnOpsMax, proposals, space } = this.#options;
+    const opsMax = state.settings.values.txnOpsMax ?? txnOpsMax;
+    if (!isSimpleTxn(request)) return this.#largeTxn(request, opsMax, getCaller, memory);
+    runToEnd(checkTxnInSteps(request, opsMax, UNMETERED));
     if (isReadOnlyTxn(request)) return this.#readOnlyTxn(request, getCaller, memory);
-    if (!mayReadManyKeys(request)) return this.#proposeTxn(request, getCaller);
-    return runWithAdmission(() => {
-      this.#reserve(request, getCaller, memory);
-      return this.#proposeTxn(request, getCaller);
-    });
-  }
-
-  #proposeTxn(request: TxnRequest, getCaller: GetCaller): Reply<TxnResponse> {
-    const { proposals, space } = this.#options;
     if (hasPut(request)) space.check(txnCost(request));
     if (dependsOnValues(request)) this.#checkReadable(request, getCaller);
-    return proposals.submit("txn", request, getCaller());
+    return this.#respond(proposals.submit("txn", request, getCaller()), getCaller, memory);
+  }
+
+  async #largeTxn(
+    request: TxnRequest,
+    opsMax: number,
+    getCaller: GetCaller,
+    memory: ReadMemory | undefined,
+  ): Promise<TxnResponse> {
+    const { proposals, space } = this.#options;
+    const slicer = this.#slicerFor(getCaller);
+    await runSliced(checkTxnInSteps(request, opsMax, slicer), slicer);
+    if (isReadOnlyTxn(request)) return this.#readOnlyTxn(request, getCaller, memory);
+    if (hasPut(request)) space.check(txnCost(request));
+    const cost = await this.#survey(request, getCaller, memory);
+    return this.#respond(
+      proposals.submit("txn", request, getCaller(), { cost }),
+      getCaller,
+      memory,
+    );
+  }
+
+  /** Reads what the response still lacks. That starts within apply, before a later entry can compact it away. */
+  #respond(
+    applied: Reply<TxnResult>,
+    getCaller: GetCaller,
+    memory: ReadMemory | undefined,
+  ): Reply<TxnResponse> {
+    const reply = new Reply<TxnResponse>();
+    const onFailure = (error: unknown): void => reply.reject(error);
+    const onReply = (result: TxnResult): void => {
+      if (!(result instanceof PendingResponse)) return reply.resolve(result);
+      const completed = result.complete({ slicer: this.#slicerFor(getCaller), memory });
+      listenTo(completed, { onReply, onFailure });
+    };
+    applied.listen({ onReply, onFailure });
+    return reply;
   }
 
   async compact(request: CompactionRequest, getCaller: GetCaller): Promise<CompactionResponse> {
@@ -142,36 +191,90 @@ export class KvService {
   ): AsyncResult<RangeResponse> | RangeResponse {
     const { state } = this.#options;
     return runWithAdmission(() => {
-      if (state.auth.isEnabled) state.permissions.range(getCaller(), request);
-      return state.store.range(request, { memory });
+      const requester = getCaller();
+      if (state.auth.isEnabled) state.permissions.range(requester, request);
+      if (request.rangeEnd.length === 0) return state.store.range(request, { memory, requester });
+      return state.scheduler.measure(requester, () =>
+        state.store.range(request, { memory, requester }),
+      );
     });
   }
 
-  /** Reserves memory for the response. Reserves none for an unauthorized caller, whose request is rejected later. */
-  #reserve(request: TxnRequest, getCaller: GetCaller, memory: ReadMemory | undefined): void {
-    const { state } = this.#options;
+  /** Invalid credentials are reported when permissions are checked, after the request has been validated. */
+  #slicerFor(getCaller: GetCaller): Slicer {
+    let requester: Requester = UNKNOWN_REQUESTER;
     try {
-      if (state.auth.isEnabled) state.permissions.txn(getCaller(), request);
+      requester = getCaller();
     } catch (error) {
-      if (error instanceof EtcdError) return;
+      if (!(error instanceof EtcdError)) throw error;
+    }
+    return this.#options.state.scheduler.slicerFor(requester);
+  }
+
+  #isPermitted(request: TxnRequest, getCaller: GetCaller): boolean {
+    const { auth, permissions } = this.#options.state;
+    try {
+      if (auth.isEnabled) permissions.txn(getCaller(), request);
+      return true;
+    } catch (error) {
+      if (error instanceof EtcdError) return false;
       throw error;
     }
-    if (memory === undefined) return;
-    const estimate = estimateTxn(state.store, request);
-    if (estimate <= memory.readBytesMax) return memory.reserve(estimate);
-    // One large value in the sample inflates the estimate, so measure before rejecting the request.
-    const bytes = measureTxn(state.store, request, memory.readBytesMax);
-    memory.reserve(bytes, bytes);
   }
 
   /**
-   * Rejects a request that this member could not apply because of a corrupt record. This must happen before
+   * Rejects a write that is too expensive, reserves memory for its response, and returns the keys that applying it
+   * visits. Does none of that for an unauthorized caller, whose proposal is rejected.
+   */
+  async #survey(
+    request: TxnRequest,
+    getCaller: GetCaller,
+    memory: ReadMemory | undefined,
+  ): Promise<number> {
+    const { state, reads } = this.#options;
+    if (!this.#isPermitted(request, getCaller)) {
+      // This member may not have applied a grant yet.
+      await reads.wait(getCaller);
+      if (!this.#isPermitted(request, getCaller)) return 0;
+    }
+    const slicer = this.#slicerFor(getCaller);
+    const survey = (view: ReadView): Promise<[number, number]> | [number, number] =>
+      runSliced(this.#surveyInSteps(view, request, memory?.readBytesMax), slicer);
+    const [keys, bytes] = await withReadView(state.store, slicer, survey);
+    await runWithAdmission(() => memory?.reserve(bytes, bytes));
+    return keys;
+  }
+
+  *#surveyInSteps(
+    view: ReadView,
+    request: TxnRequest,
+    bytesMax: number | undefined,
+  ): Steps<[applyKeys: number, responseBytes: number]> {
+    const keysMax = APPLY_KEYS_ALLOWED + APPLY_PASSES_MAX * view.state.index.size;
+    const keys = yield* estimateApplyKeys(view, request, keysMax);
+    if (keys > keysMax) throw tooExpensive(`visit more than ${keysMax} keys`);
+    if (dependsOnValues(request)) {
+      const keptBytes = yield* measureKeptValues(view, request);
+      if (keptBytes > KEPT_BYTES_MAX) throw tooExpensive(`rewrite ${keptBytes} bytes of values`);
+      if (keptBytes > 0) this.#options.space.check(txnCost(request) + keptBytes);
+    }
+    if (bytesMax === undefined) return [keys, 0];
+    const estimate = yield* sizeResponse(view, request, { isExact: false, bytesMax });
+    if (estimate <= bytesMax) return [keys, estimate];
+    // One large value in the sample inflates the estimate, so measure before rejecting the request.
+    return [keys, yield* sizeResponse(view, request, { isExact: true, bytesMax })];
+  }
+
+  /**
+   * Rejects a simple request that this member could not apply because of a corrupt record. This must happen before
    * the request is proposed, because a member that cannot apply an entry has to stop.
    */
   #checkReadable(request: TxnRequest, getCaller: GetCaller): void {
     const { state } = this.#options;
+    const { currentRevision: revision, compactRevision } = state.store;
     try {
-      checkTxnReadable(state.store, request);
+      const view = { state: state.store.state, revision, compactRevision, meter: UNMETERED };
+      runToEnd(measureKeptValues(view, request));
     } catch (error) {
       // The error names keys, so only authorized callers get it. Other errors surface at apply time.
       if (!(error instanceof CorruptRecordError)) return;
@@ -186,12 +289,16 @@ export class KvService {
     memory?: ReadMemory,
   ): Promise<TxnResponse> {
     const { reads, state } = this.#options;
-    if (!isSerializableTxn(request)) await reads.wait();
-    if (mayReadManyKeys(request)) {
-      await runWithAdmission(() => this.#reserve(request, getCaller, memory));
-    }
-    while (state.store.incrementalWrite !== undefined) await state.store.incrementalWrite;
-    if (state.auth.isEnabled) state.permissions.txn(getCaller(), request);
-    return applyTxn(state.store, request, { leases: state.lessor });
+    if (!isSerializableTxn(request)) await reads.wait(getCaller);
+    return readTxn(state.store, request, { slicer: this.#slicerFor(getCaller), memory }, () => {
+      if (state.auth.isEnabled) state.permissions.txn(getCaller(), request);
+    });
   }
+}
+
+function tooExpensive(work: string): EtcdError {
+  return new EtcdError(
+    GrpcCode.InvalidArgument,
+    `kvorum: the transaction would ${work} while all other writes wait; split it into several transactions`,
+  );
 }

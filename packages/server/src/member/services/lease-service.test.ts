@@ -5,7 +5,7 @@ import { MEMBER } from "../../auth/caller.ts";
 import { MemoryFileSystem } from "../../env/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { ManualClock } from "../../env/testing/manual-clock.ts";
-import { IncrementalDelete } from "../../mvcc/txn/incremental-delete.ts";
+import { startLongDelete } from "../../mvcc/testing/apply-now.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openBackend } from "../../storage/open-backend.ts";
 import { StateMachine, type StateMachineOptions } from "../apply/state-machine.ts";
@@ -44,19 +44,14 @@ test("a lease's keys are read before or after a long deletion, never during it",
   const { state, leases } = await setUp();
   const range = { key: Buffer.from("k"), rangeEnd: Buffer.from("l") };
   const bounds = { clock: nodeClock, keysMin: KEYS - 1 };
-  const deletion = IncrementalDelete.tryBegin(
-    state.store,
-    DeleteRangeRequest.create(range),
-    bounds,
-  );
-  assert.ok(deletion !== undefined);
+  const deletion = startLongDelete(state.store, DeleteRangeRequest.create(range), bounds);
   const request = LeaseTimeToLiveRequest.create({ ID: LEASE, keys: true });
   assert.equal((await leases.timeToLiveAsLeader(request)).keys.length, KEYS);
   await deletion.run();
   const concurrent = leases.timeToLiveAsLeader(request);
   const withoutKeys = await leases.timeToLiveAsLeader({ ...request, keys: false });
   assert.equal(withoutKeys.grantedTTL, 60);
-  const { header } = deletion.finish();
+  const { header } = await deletion.finish();
   const after = await concurrent;
   assert.deepEqual([after.keys, after.header?.revision], [[], header?.revision]);
 });

@@ -21,7 +21,7 @@ import { listKeys, listLeases, reserveForLeases } from "../../lease/lease-lists.
 import { FairLimiter } from "../../lib/fair-limiter.ts";
 import { type ReadMemory, runWithAdmission } from "../../lib/read-memory.ts";
 import { type AsyncResult, listenTo, Reply, type ReplyListener } from "../../lib/reply.ts";
-import { runSliced } from "../../mvcc/time-slicer.ts";
+import { runSliced } from "../../lib/steps.ts";
 import { NONE } from "../../raft/messages.ts";
 import { leaseGrantCost } from "../apply/quota.ts";
 import type { LogLookahead } from "../apply/log-lookahead.ts";

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { DeleteRangeRequest, type RangeRequest } from "@kvorum/proto";
 import { readFile, replaceFile, tryStat } from "../../env/file-io.ts";
 import { FaultFileSystem } from "../../env/testing/fault-file-system.ts";
-import { IncrementalDelete } from "../txn/incremental-delete.ts";
+import { startLongDelete } from "../testing/apply-now.ts";
 import {
   formatKvs,
   DIRECTORY,
@@ -122,12 +122,12 @@ test("the image includes keys whose deletion was in progress when the store clos
   const before = dumpState(t);
   const key = Buffer.from("k");
   const request = DeleteRangeRequest.create({ key, rangeEnd: Buffer.from("l"), prevKv: true });
-  const deletion = IncrementalDelete.tryBegin(t.store, request, {
+  const deletion = startLongDelete(t.store, request, {
     clock: alwaysYieldClock(),
     keysMin: 100,
   });
   // Apply has stopped, but the deletion is still reading the previous values for its response.
-  const run = deletion!.run();
+  const run = deletion.run();
   t.store.close();
   await assert.rejects(run, /the store is closed/);
   await t.restart();

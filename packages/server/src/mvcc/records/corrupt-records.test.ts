@@ -11,9 +11,10 @@ import {
 } from "@kvorum/proto";
 import { nodeClock } from "../../env/node-env.ts";
 import { applyDeleteRange, applyPut } from "../txn/apply-kv.ts";
-import { applyTxn } from "../txn/apply-txn.ts";
+import { TimeSlicer } from "../time-slicer.ts";
+import { PendingResponse } from "../txn/response-reads.ts";
+import { applyTxn, startLongDelete, startTxn } from "../testing/apply-now.ts";
 import { formatVersions } from "./corrupt-records.ts";
-import { IncrementalDelete } from "../txn/incremental-delete.ts";
 import { formatKvs, putRequest, rangeRequest, TestStore } from "../testing/test-store.ts";
 import { TestWatch } from "../testing/test-watch.ts";
 
@@ -126,12 +127,15 @@ test("a write whose response needs a corrupt record is applied, and its error sa
     ],
     [
       "txn",
-      (t) => {
+      async (t) => {
         const success = [
           RequestOp.create({ requestRange: rangeRequest("a", "z") }),
           RequestOp.create(RequestOp.create({ requestPut: putRequest("c", "c2") })),
         ];
-        return applyTxn(t.store, TxnRequest.create({ success }), { leases });
+        const options = { clock: nodeClock, keysMin: 100 };
+        const pending = startTxn(t.store, TxnRequest.create({ success }), options);
+        assert.ok(pending instanceof PendingResponse);
+        return pending.complete({ slicer: new TimeSlicer(nodeClock), memory: undefined });
       },
     ],
     [
@@ -143,12 +147,12 @@ test("a write whose response needs a corrupt record is applied, and its error sa
           rangeEnd: Buffer.from("z"),
           prevKv: true,
         });
-        const deletion = IncrementalDelete.tryBegin(t.store, request, {
+        const deletion = startLongDelete(t.store, request, {
           clock: nodeClock,
           keysMin: 3,
         });
-        await deletion!.run();
-        return deletion!.finish();
+        await deletion.run();
+        return deletion.finish();
       },
     ],
   ];

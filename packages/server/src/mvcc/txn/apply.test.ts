@@ -13,7 +13,7 @@ import {
   type TxnResponse,
 } from "@kvorum/proto";
 import { applyDeleteRange, applyPut } from "./apply-kv.ts";
-import { applyTxn } from "./apply-txn.ts";
+import { applyTxn } from "../testing/apply-now.ts";
 import { formatKvs, putRequest, rangeRequest, TestStore } from "../testing/test-store.ts";
 
 const { EQUAL, GREATER, LESS, NOT_EQUAL } = Compare_CompareResult;
@@ -201,7 +201,8 @@ test("a transaction with an invalid operation changes nothing on any member", as
     ];
     for (const [op, status] of invalid) {
       const request = TxnRequest.create({ success: [put("b", "1"), op] });
-      const run = (): unknown => applyTxn(t.store, request, { leases: noLease, skipRanges });
+      const run = (): unknown =>
+        applyTxn(t.store, request, { leases: noLease, needsResponse: !skipRanges });
       assert.throws(run, isStatus(status));
       assert.equal(t.store.currentRevision, 3);
       assert.deepEqual(t.range("b").kvs, []);
@@ -221,7 +222,7 @@ test("members that skip ranges end with the same state and revision", async () =
   for (const skipRanges of [false, true]) {
     const t = await TestStore.open();
     const request = TxnRequest.create({ success: ops });
-    const response = applyTxn(t.store, request, { leases: noLease, skipRanges });
+    const response = applyTxn(t.store, request, { leases: noLease, needsResponse: !skipRanges });
     revisions.push(
       response.header?.revision,
       response.responses[1]?.responseRange?.header?.revision,

@@ -2,11 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DeleteRangeRequest } from "@kvorum/proto";
 import { applyDeleteRange } from "./apply-kv.ts";
-import {
-  INCREMENTAL_DELETE_KEYS_MIN,
-  IncrementalDelete,
-  type IncrementalDeleteOptions,
-} from "./incremental-delete.ts";
+import { toDeleteTxn } from "./apply-txn.ts";
+import { LONG_WRITE_KEYS_MIN, LongWrite, type LongWriteOptions } from "./long-write.ts";
+import { type LongDelete, startLongDelete, startTxn } from "../testing/apply-now.ts";
 import { formatKvs, alwaysYieldClock, TestStore } from "../testing/test-store.ts";
 
 const KEYS = 5000;
@@ -26,15 +24,13 @@ function deleteRequest(prevKv = false): DeleteRangeRequest {
   return DeleteRangeRequest.create({ key: Buffer.from("k"), rangeEnd: Buffer.from("l"), prevKv });
 }
 
-const deleteOptions = (): IncrementalDeleteOptions => ({
+const deleteOptions = (): LongWriteOptions => ({
   clock: alwaysYieldClock(),
-  keysMin: INCREMENTAL_DELETE_KEYS_MIN,
+  keysMin: LONG_WRITE_KEYS_MIN,
 });
 
-function begin(t: TestStore, request = deleteRequest()): IncrementalDelete {
-  const incremental = IncrementalDelete.tryBegin(t.store, request, deleteOptions());
-  assert.ok(incremental !== undefined);
-  return incremental;
+function begin(t: TestStore, request = deleteRequest()): LongDelete {
+  return startLongDelete(t.store, request, deleteOptions());
 }
 
 /** Calls `onIteration` on every event-loop iteration until `task` finishes. Returns the number of calls. */
@@ -69,7 +65,7 @@ test("an incremental delete is invisible until it finishes, then removes all key
   await checkpoint;
   assert.ok(iterations > 10, `${iterations} iterations`);
   assert.equal(changes, 0);
-  const { deleted, header } = incremental.finish();
+  const { deleted, header } = await incremental.finish();
   assert.equal(deleted, KEYS - KEYS / 10);
   assert.equal(header?.revision, revision + 1);
   assert.equal(changes, deleted);
@@ -97,7 +93,7 @@ test("an incremental delete stores the same data as a synchronous one", async ()
   ]);
   const task = begin(incremental);
   await task.run();
-  task.finish();
+  await task.finish();
   applyDeleteRange(synchronous.store, deleteRequest());
   for (const t of [incremental, synchronous]) {
     t.put("after", "v");
@@ -124,7 +120,7 @@ test("an incremental delete runs concurrently with a compaction and a backup vie
   await Promise.all([running, t.store.compact(revision)]);
   await view.close();
   assert.equal(t.range("", "\0").count, KEYS - KEYS / 10 + 2);
-  incremental.finish();
+  await incremental.finish();
   assert.equal(t.range("", "\0").count, 2);
   await t.store.compact(t.store.currentRevision);
   await t.checkpoint();
@@ -139,7 +135,7 @@ test("an incremental delete returns the previous versions if requested", async (
   const expected = t.range("k", "l").kvs;
   const incremental = begin(t, deleteRequest(true));
   await incremental.run();
-  assert.deepEqual(incremental.finish().prevKvs, expected);
+  assert.deepEqual((await incremental.finish()).prevKvs, expected);
   await t.close();
 });
 
@@ -157,7 +153,7 @@ test("other transactions can wait for an incremental write to finish", async () 
   const waiting = waitForWrite(t).then(() => (hasFinished = true));
   await new Promise((resolve) => setImmediate(resolve));
   assert.ok(!hasFinished);
-  incremental.finish();
+  await incremental.finish();
   await waiting;
   assert.ok(t.store.incrementalWrite === undefined);
   await t.close();
@@ -171,7 +167,7 @@ test("small deletes are not incremental", async () => {
     rangeEnd: Buffer.from("k2"),
   });
   for (const request of [singleKey, smallRange]) {
-    assert.equal(IncrementalDelete.tryBegin(t.store, request, deleteOptions()), undefined);
+    assert.ok(!(startTxn(t.store, toDeleteTxn(request), deleteOptions()) instanceof LongWrite));
   }
   await t.close();
 });

@@ -149,12 +149,12 @@ export class PendingResponse {
         runWithAdmission(() => this.reads.complete(state, this.response, context)),
       );
     } catch (error) {
-      throw this.describeFailure(error);
+      throw this.#describeFailure(error);
     }
   }
 
   /** The client must not take a failed read for a failed write. */
-  describeFailure(error: unknown): unknown {
+  #describeFailure(error: unknown): unknown {
     const isRejection = error instanceof Error && "code" in error && typeof error.code === "number";
     if (this.#appliedAt === undefined || !isRejection) return error;
     return new ResponseUnavailableError(this.#appliedAt, error);

@@ -7,12 +7,11 @@
  */
 import { EMPTY } from "../../lib/bytes.ts";
 import { partitionPoint } from "../../lib/partition-point.ts";
-import { type Meter, sortInSteps, type Steps } from "../../lib/steps.ts";
+import { type Meter, sortInSteps, type Steps, runSliced, type Slicer } from "../../lib/steps.ts";
 import { Change } from "../change.ts";
 import type { KeyIndex } from "../index/key-index.ts";
 import type { KeyGroup } from "../index/packed-leaf.ts";
 import type { StoreState } from "../store-state.ts";
-import { runSliced, type Slicer } from "../time-slicer.ts";
 
 const KEYS_PER_SLICE = 256;
 const CHANGES_MAX = 50_000;

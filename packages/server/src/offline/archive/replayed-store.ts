@@ -26,7 +26,7 @@ import { bumpRevision } from "../../mvcc/compaction/compact-marks.ts";
 import { COMPACTION_PENDING_BYTES_MAX } from "../../mvcc/compaction/compact-pages.ts";
 import { rangeStream } from "../../mvcc/range/range-stream.ts";
 import { CorruptRecordError } from "../../mvcc/records/corrupt-records.ts";
-import { IncrementalDelete } from "../../mvcc/txn/incremental-delete.ts";
+import { LongWrite } from "../../mvcc/txn/long-write.ts";
 import type { FrozenView } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { entryBatches } from "../../storage/entry-batches.ts";
@@ -79,14 +79,25 @@ export class ReplayedStore {
 
   /** If it returns a promise, that must settle before the next call. */
   apply(request: RaftRequest): Promise<void> | undefined {
-    let result: unknown;
     try {
-      result = applyRequest(this.#state, request, false);
+      const result = applyRequest(this.#state, request, false);
+      if (result instanceof LongWrite) return result.run().then(() => this.#finish(result));
     } catch (error) {
-      // The cluster rejected the request too.
-      if (!(error instanceof EtcdError) || error instanceof CorruptRecordError) throw error;
+      ignoreRejection(error);
     }
-    if (result instanceof IncrementalDelete) return result.run().then(() => void result.finish());
+    return this.#afterApply();
+  }
+
+  #finish(write: LongWrite<unknown>): Promise<void> | undefined {
+    try {
+      write.finish();
+    } catch (error) {
+      ignoreRejection(error);
+    }
+    return this.#afterApply();
+  }
+
+  #afterApply(): Promise<void> | undefined {
     const { backend, store } = this.#state;
     const isBehind = backend.pendingBytes > 2 * CHECKPOINT_BYTES || store.compactionsQueued > 1;
     this.#checkpointIfDue();
@@ -190,4 +201,9 @@ export class ReplayedStore {
     await this.#checkpoint;
     if (this.#failure.error !== undefined) throw toError(this.#failure.error);
   }
+}
+
+/** The cluster rejected the request too. */
+function ignoreRejection(error: unknown): void {
+  if (!(error instanceof EtcdError) || error instanceof CorruptRecordError) throw error;
 }

@@ -21,8 +21,7 @@ import { StateMachine } from "../../member/apply/state-machine.ts";
 import { importContents } from "../../member/live-restore/restored-store.ts";
 import { decodeRaftRequest, type RaftRequest } from "../../member/raft-request.ts";
 import { bumpRevision } from "../../mvcc/compaction/compact-marks.ts";
-import { applyDeleteRange } from "../../mvcc/txn/apply-kv.ts";
-import { IncrementalDelete } from "../../mvcc/txn/incremental-delete.ts";
+import { LongWrite } from "../../mvcc/txn/long-write.ts";
 import type { Backend } from "../../storage/backend.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openStoreDir } from "../../storage/store-dir.ts";
@@ -217,9 +216,7 @@ function tryApply(state: StateMachine, request: RaftRequest): AcceptedCommit | u
   try {
     const outcome = applyRequest(state, request, true);
     if (outcome instanceof AcceptedCommit) return outcome;
-    if (request.kind === "deleteRange" && outcome instanceof IncrementalDelete) {
-      applyDeleteRange(state.store, request.message);
-    }
+    if (outcome instanceof LongWrite) outcome.finish();
   } catch (error) {
     if (!(error instanceof Error) || error.name !== "EtcdError") throw error;
     if (error.message.includes("protected")) {

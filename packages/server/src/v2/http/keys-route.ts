@@ -1,6 +1,6 @@
 /** `/v2/keys`: reads, writes and watches the tree. */
 import type { ReadMemory } from "../../lib/read-memory.ts";
-import type { Slicer } from "../../lib/sliced-text.ts";
+import type { Slicer } from "../../lib/steps.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import {
   type EventSource,

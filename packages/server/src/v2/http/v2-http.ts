@@ -6,7 +6,8 @@ import { type KeyRange, toKeyRange } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
 import { keyToBytes } from "../../lib/bytes.ts";
 import type { ReadMemory } from "../../lib/read-memory.ts";
-import { type Slicer, slicedText, waitForDrain } from "../../lib/sliced-text.ts";
+import type { Slicer } from "../../lib/steps.ts";
+import { slicedText, waitForDrain } from "../../lib/sliced-text.ts";
 import type {
   ClientConnection,
   Credentials,

@@ -1,5 +1,11 @@
 /** Translates member errors for v2 clients, and classifies them for retrying a change. */
-import { EtcdError, EtcdErrors, type EtcdStatus, GrpcCode } from "@kvorum/proto";
+import {
+  EtcdError,
+  EtcdErrors,
+  type EtcdStatus,
+  GrpcCode,
+  PROTECTED_PREFIX_MESSAGE,
+} from "@kvorum/proto";
 import type { AsyncResult } from "../../lib/reply.ts";
 import { TreeError } from "../tree-error.ts";
 
@@ -63,6 +69,7 @@ async function ignoreError<T>(
 export function toTreeError(error: unknown): unknown {
   if (!(error instanceof EtcdError)) return error;
   if (isOneOf(error, NOT_ALLOWED)) return new TreeError(110, "Insufficient credentials");
+  if (error.message.startsWith(PROTECTED_PREFIX_MESSAGE)) return new TreeError(108, error.message);
   // Most operations in a transaction are guards on ancestor directories, so too many operations means that the path is
   // too deep.
   if (error.is(EtcdErrors.tooManyOps)) return new TreeError(209, "the path is too deep");

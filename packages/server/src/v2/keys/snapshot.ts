@@ -2,7 +2,7 @@
 import { type KeyTarget, type KeyValue, toKeyRange, toRangeRequest } from "@kvorum/proto";
 import { bytesToKey, keyToBytes } from "../../lib/bytes.ts";
 import { type ReadMemory, ReadQueued } from "../../lib/read-memory.ts";
-import type { Slicer } from "../../lib/sliced-text.ts";
+import type { Slicer } from "../../lib/steps.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import { ignorePermissionDenied } from "./member-errors.ts";
 import { rangeUnder } from "./paths.ts";

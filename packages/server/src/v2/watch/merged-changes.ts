@@ -1,6 +1,6 @@
 import { EtcdError } from "@kvorum/proto";
 import { createDeferred } from "../../lib/deferred.ts";
-import type { Slicer } from "../../lib/sliced-text.ts";
+import type { Slicer } from "../../lib/steps.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import { type KeyChange, RangeChanges } from "./range-changes.ts";
 import type { WatchedRange } from "./watched-path.ts";

@@ -1,6 +1,6 @@
 /** Converts the key changes of a revision into changes of the nodes that a client watches. */
 import { EtcdError, Event_EventType, type KeyValue, RangeRequest } from "@kvorum/proto";
-import type { Slicer } from "../../lib/sliced-text.ts";
+import type { Slicer } from "../../lib/steps.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import { isTtlChange, isLeaseOnlyChange } from "../keys/lease-id.ts";
 import { rangeUnder, parentPath, directoryPrefixes } from "../keys/paths.ts";

@@ -17,7 +17,7 @@ import {
 import { createDeferred, type Deferred } from "../../lib/deferred.ts";
 import { toError } from "../../lib/error-code.ts";
 import { type LongMessage, toBytes } from "../../lib/long-message.ts";
-import type { Slicer } from "../../lib/sliced-text.ts";
+import type { Slicer } from "../../lib/steps.ts";
 import type { MemberInterface, WatchStreamInterface } from "../../member/interfaces.ts";
 import { TreeError } from "../tree-error.ts";
 import type { WatchedRange } from "./watched-path.ts";
