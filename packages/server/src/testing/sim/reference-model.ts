@@ -10,6 +10,7 @@ import {
   Setting,
   TxnRequest,
 } from "@kvorum/proto";
+import { isMember } from "../../auth/caller.ts";
 import { deriveTimelineId } from "../../backup-archive/layout.ts";
 import type { Clock } from "../../env/env.ts";
 import { MemoryFileSystem } from "../../env/memory-file-system.ts";
@@ -134,6 +135,12 @@ export class ReferenceModel {
    * model's own store keeps every revision, and enforces protections with the same code as the members.
    */
   #mustReject(request: RaftRequest): boolean {
+    if (request.kind === "leaseRevoke") {
+      const { caller, message } = request;
+      const keys = this.keysAt(this.state.store.currentRevision);
+      // A member revokes a lease that has expired, which no protection stops.
+      return !isMember(caller) && this.#isProtected(keys.filter((kv) => kv.lease === message.ID));
+    }
     const txn = toTxn(request);
     if (txn === undefined) return false;
     const { currentRevision, compactRevision } = this.state.store;
@@ -145,11 +152,14 @@ export class ReferenceModel {
     };
     const model = new TxnModel(keysAt, currentRevision);
     model.run(txn);
-    const isProtected = this.state.protections.all.some(({ prefix, keysMax }) => {
-      const deleted = model.deleted.filter(({ key }) => Buffer.from(key).indexOf(prefix) === 0);
-      return deleted.length > keysMax;
-    });
-    return isCompacted || isProtected;
+    return isCompacted || this.#isProtected(model.deleted);
+  }
+
+  #isProtected(deleted: readonly KeyValue[]): boolean {
+    return this.state.protections.all.some(
+      ({ prefix, keysMax }) =>
+        deleted.filter(({ key }) => Buffer.from(key).indexOf(prefix) === 0).length > keysMax,
+    );
   }
 
   /** Does not use `adoptCluster`, so that the members are compared with another implementation. */
