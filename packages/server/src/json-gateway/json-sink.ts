@@ -46,7 +46,7 @@ export class JsonSink implements ResponseSink<unknown> {
 
   constructor(response: ServerResponse, method: AnyMethod, options: JsonSinkOptions) {
     this.#response = response;
-    this.delivery = new Http1Delivery(response, options.clock);
+    this.delivery = new Http1Delivery(response);
     this.#method = method;
     this.#options = options;
     response.on("drain", () => this.#notifyIfWritable());

@@ -9,7 +9,6 @@
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
-import { keyToBytes } from "../lib/bytes.ts";
 import { DueQueue } from "../lib/due-queue.ts";
 import { RoundRobinQueue } from "../lib/round-robin-queue.ts";
 import type { Backend } from "../storage/backend.ts";
@@ -175,18 +174,14 @@ export class Lessor {
     return lease;
   }
 
-  /**
-   * Applies a revocation: removes the lease and returns its sorted keys, which the caller must delete in one
-   * write transaction for the same entry. Throws `leaseNotFound`.
-   */
-  revoke(id: bigint): Uint8Array[] {
+  /** Applies a revocation. The caller deletes the keys in one revision of the same entry. Throws `leaseNotFound`. */
+  revoke(id: bigint): void {
     const lease = this.#leases.get(id);
     if (lease === undefined) throw EtcdError.from(EtcdErrors.leaseNotFound);
     this.#leases.delete(id);
     this.counts.revoked += 1;
     this.#dequeue(lease);
     this.#backend.delete(buckets.lease, leaseKey(id));
-    return Array.from(lease.keys, (key) => keyToBytes(key));
   }
 
   /** Applies a lease checkpoint: stores the remaining TTL from which the next primary counts down. */

@@ -86,9 +86,11 @@ export class ConcatenatedMessage implements LongMessage {
     for (let at = start; at < end; ) {
       const part = this.#parts[this.#next]!;
       const count = Math.min(end - at, part.length - this.#offset);
-      if (part instanceof Uint8Array)
+      if (part instanceof Uint8Array) {
         target.set(part.subarray(this.#offset, this.#offset + count), at);
-      else part.take(target, at, at + count);
+      } else {
+        part.take(target, at, at + count);
+      }
       at += count;
       this.#offset += count;
       if (this.#offset === part.length) {

@@ -184,9 +184,7 @@ export class RequestMeter {
   #settleLogin(kind: RequestKind, isExempt: boolean): void {
     const { connection } = this;
     if (kind === "health") return;
-    if (!isExempt) {
-      connection.rowOf(connection.user, this.#control.usage).ms += connection.loginMs;
-    }
+    if (!isExempt) connection.rowOf(connection.user, this.#control.usage).ms += connection.loginMs;
     connection.loginMs = 0;
   }
 

@@ -90,7 +90,7 @@ export class LogLookahead {
   #scannedIndex = 0;
   /** The last entries read that change users or tokens, change an alarm, and replace the store. */
   #authIndex = 0;
-  #alarmIndex = 0;
+  #ruleChangeIndex = 0;
   #restoreIndex = 0;
   #waiters: Waiter<unknown>[] = [];
   #isPolling = false;
@@ -104,8 +104,8 @@ export class LogLookahead {
     return this.isApplied(this.#authIndex) && !this.isRestorePending;
   }
 
-  get isAlarmPending(): boolean {
-    return !this.isApplied(this.#alarmIndex);
+  get isRuleChangePending(): boolean {
+    return !this.isApplied(this.#ruleChangeIndex);
   }
 
   get isRestorePending(): boolean {
@@ -234,7 +234,7 @@ export class LogLookahead {
     const kind = (type === "EntryNormal" ? peekRequestKind(data) : undefined) ?? "";
     if (DECODED_KINDS.has(kind)) return this.#record(index, decodeRaftRequest(data).request!);
     if (kind.startsWith("auth")) this.#authIndex = index;
-    if (kind === "alarm") this.#alarmIndex = index;
+    if (kind === "alarm" || kind === "settingsChange") this.#ruleChangeIndex = index;
     return 1;
   }
 

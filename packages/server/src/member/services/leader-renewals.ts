@@ -3,6 +3,7 @@
  * leadership, or it could promise a TTL that its successor does not honor.
  */
 import { AlarmType, EtcdError, EtcdErrors } from "@kvorum/proto";
+import { isMember } from "../../auth/caller.ts";
 import { MEMBER } from "../../auth/caller.ts";
 import { LEASE_TTL_SECONDS_MAX } from "../../lease/lessor.ts";
 import { type AsyncResult, listenTo, Reply } from "../../lib/reply.ts";
@@ -66,11 +67,17 @@ export class LeaderRenewals {
   #predict(id: bigint, { grant, revocation }: UnappliedLease): number | undefined {
     const { state, lookahead } = this.#options;
     const { alarms, auth, lessor, permissions } = state;
-    const isUnsettled = !lookahead.isAuthCurrent || lookahead.isAlarmPending;
+    const isUnsettled = !lookahead.isAuthCurrent || lookahead.isRuleChangePending;
     if (isUnsettled || alarms.isActive(AlarmType.CORRUPT)) return undefined;
     if (revocation !== undefined) {
       const isLast = revocation.index > (grant?.index ?? 0);
-      if (!isLast || !passes(() => permissions.lease(revocation.caller, "write", id))) {
+      // A protected prefix can reject a client's revocation.
+      const mayBeRefused = state.protections.all.length > 0 && !isMember(revocation.caller);
+      if (
+        !isLast ||
+        mayBeRefused ||
+        !passes(() => permissions.lease(revocation.caller, "write", id))
+      ) {
         return undefined;
       }
       throw EtcdError.from(EtcdErrors.leaseNotFound);

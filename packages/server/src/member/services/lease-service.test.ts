@@ -44,9 +44,9 @@ test("a lease's keys are read before or after a long deletion, never during it",
   const { state, leases } = await setUp();
   const range = { key: Buffer.from("k"), rangeEnd: Buffer.from("l") };
   const bounds = { clock: nodeClock, keysMin: KEYS - 1 };
-  const deletion = startLongDelete(state.store, DeleteRangeRequest.create(range), bounds);
   const request = LeaseTimeToLiveRequest.create({ ID: LEASE, keys: true });
   assert.equal((await leases.timeToLiveAsLeader(request)).keys.length, KEYS);
+  const deletion = startLongDelete(state.store, DeleteRangeRequest.create(range), bounds);
   await deletion.run();
   const concurrent = leases.timeToLiveAsLeader(request);
   const withoutKeys = await leases.timeToLiveAsLeader({ ...request, keys: false });

@@ -98,9 +98,7 @@ export class RangeMessage implements LongMessage {
       return start;
     }
     this.#recordRemaining = this.#records.lengthAt(this.#next++);
-    if (end - start >= FIELD_HEADER_BYTES_MAX) {
-      return this.#writeFieldHeader(target, start);
-    }
+    if (end - start >= FIELD_HEADER_BYTES_MAX) return this.#writeFieldHeader(target, start);
     const head = Buffer.allocUnsafe(FIELD_HEADER_BYTES_MAX);
     this.#prefix = head.subarray(0, this.#writeFieldHeader(head, 0));
     return start;

@@ -25,9 +25,13 @@ export interface LeaseTable {
 export function applyPut(store: Store, request: PutRequest, leases: LeaseTable): PutResponse {
   checkPut(store, request, leases);
   const txn = store.beginWrite();
-  const response = putInTxn(txn, request);
+  const prevKv = request.prevKv ? txn.getPrevKv(request.key) : undefined;
+  putInTxn(txn, request);
   txn.end();
-  return txn.checkResponse(response);
+  const header = ResponseHeader.create({ revision: txn.revision });
+  return txn.checkResponse(
+    PutResponse.create(prevKv === undefined ? { header } : { header, prevKv }),
+  );
 }
 
 /** Only for single keys, because it is synchronous. */
@@ -53,18 +57,13 @@ export function checkPut(store: Store, request: PutRequest, leases: LeaseTable):
 }
 
 /** The caller must have run `checkPut`. */
-export function putInTxn(txn: WriteTxn, request: PutRequest): PutResponse {
-  const { ignoreValue, ignoreLease, prevKv } = request;
-  const previous = prevKv ? txn.getPrevKv(request.key) : undefined;
+export function putInTxn(txn: WriteTxn, request: PutRequest): void {
+  const { ignoreValue, ignoreLease } = request;
   // As in etcd, a transaction may delete a range that ends in `\0` and then put one of its keys, leaving no value to
   // keep.
   const value = ignoreValue ? (txn.get(request.key)?.value ?? request.value) : request.value;
   const lease = ignoreLease ? txn.getLease(request.key) : request.lease;
   txn.put(request.key, value, lease);
-  return PutResponse.create({
-    header: ResponseHeader.create({ revision: txn.revision }),
-    ...(previous !== undefined ? { prevKv: previous } : {}),
-  });
 }
 
 function deleteRangeInTxn(txn: WriteTxn, request: DeleteRangeRequest): DeleteRangeResponse {

@@ -10,7 +10,7 @@ import {
   type DeleteRangeRequest,
   DeleteRangeResponse,
   type PutRequest,
-  type PutResponse,
+  PutResponse,
   RangeRequest,
   RangeResponse,
   RequestOp,
@@ -195,23 +195,17 @@ class Execution {
   }
 
   #put(request: PutRequest): PutResponse {
-    let response: PutResponse | undefined;
-    let previous: RangeResponse | undefined;
-    const assign = (): void => {
-      const [prevKv] = previous?.kvs ?? [];
-      if (response !== undefined && prevKv !== undefined) response.prevKv = prevKv;
-    };
+    const response = PutResponse.create();
     if (request.prevKv) {
-      this.#read(RangeRequest.create({ key: request.key }), (result) => {
-        previous = result;
-        assign();
+      this.#read(RangeRequest.create({ key: request.key }), ({ kvs: [prevKv] }) => {
+        if (prevKv !== undefined) response.prevKv = prevKv;
       });
     }
     const { counts } = this.#store;
     const bytesBefore = counts.putBytes;
-    response = putInTxn(this.#txn, request.prevKv ? { ...request, prevKv: false } : request);
+    putInTxn(this.#txn, request);
     this.#options.meter.count(WRITE_KEYS, counts.putBytes - bytesBefore);
-    assign();
+    response.header = this.#header();
     return response;
   }
 

@@ -143,8 +143,9 @@ export class PendingResponse {
   async complete(context: ReadContext): Promise<TxnResponse> {
     const state = this.#state;
     try {
-      if (state.compactRevision !== this.#compactRevision)
+      if (state.compactRevision !== this.#compactRevision) {
         throw EtcdError.from(EtcdErrors.compacted);
+      }
       return await state.pins.hold(state.compactRevision, () =>
         runWithAdmission(() => this.reads.complete(state, this.response, context)),
       );

@@ -87,7 +87,7 @@ export class V2Http {
   }
 
   serve(_path: string, request: IncomingMessage, response: ServerResponse): void {
-    const delivery = new Http1Delivery(response, this.#options.clock);
+    const delivery = new Http1Delivery(response);
     const memory = new ResponseMemory(this.#options.reads, response, delivery);
     const client = getClient(request.socket);
     const meter = this.#options.openMeter?.(client);
