@@ -88,7 +88,7 @@ export class LogLookahead {
   /** In the order of each lease's last entry. */
   readonly #leases = new Map<bigint, UnappliedLease & { lastIndex: number }>();
   #scannedIndex = 0;
-  /** The last entries read that change users or tokens, change an alarm, and replace the store. */
+  /** The last entries read that change users or tokens, change an alarm or a setting, and replace the store. */
   #authIndex = 0;
   #ruleChangeIndex = 0;
   #restoreIndex = 0;
