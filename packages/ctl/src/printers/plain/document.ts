@@ -36,7 +36,10 @@ function valueFields(name: string, value: StoredValue): Fields {
  */
 export function toJsonData(value: unknown): unknown {
   if (typeof value === "bigint") return formatId(value);
-  if (typeof value === "number") return Number.isSafeInteger(value) ? value : String(value);
+  if (typeof value === "number") {
+    // Readers round a larger integer, and JSON has no NaN or infinity.
+    return Math.abs(value) <= Number.MAX_SAFE_INTEGER ? value : String(value);
+  }
   if (Array.isArray(value)) return value.map(toJsonData);
   if (typeof value !== "object" || value === null) return value;
   if (Object.getPrototypeOf(value) !== Object.prototype) return value;

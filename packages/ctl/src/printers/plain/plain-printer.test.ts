@@ -45,6 +45,19 @@ test("a value is embedded as JSON if it is an object or array, and as text other
   assert.equal(await printedValueFields(Buffer.of(0xff)), '"valueBase64":"/w=="');
 });
 
+test("a number stays a number, unless readers would round it or JSON lacks it", async () => {
+  const json = { rate: 3.86, rows: [{ rate: -0.5 }], whole: 4, large: 2 ** 60, none: Infinity };
+  const table = { header: [], rows: [] };
+  const report: Report = { kind: "listing", lines: () => [], table: () => table, json: () => json };
+  const output = new Output();
+  (await loadPlainPrinter("json")).print(report, output);
+  assert.deepEqual(JSON.parse(output.stdout.toString()), {
+    ...json,
+    large: String(json.large),
+    none: "Infinity",
+  });
+});
+
 test("JSON is indented on a terminal", async () => {
   const text = await print("json", '{"a":{},"b":[{"c":"{,"}]}', 80);
   const lines = [
