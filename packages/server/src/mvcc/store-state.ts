@@ -70,6 +70,9 @@ export class StoreState {
   }
 }
 
+/** Reading or copying this many bytes takes about as long as visiting a key. */
+const BYTES_PER_KEY = 512;
+
 /** Operation counters since startup. The fields are mutable because they are updated often. */
 export class StoreCounts {
   puts = 0;
@@ -80,8 +83,12 @@ export class StoreCounts {
   ranges = 0;
   /** Transactions sent by clients. */
   txns = 0;
-  /** The work of applying transactions and deletes, in keys visited. Bytes count in proportion to their cost. */
+  /** The work of applying writes, in keys visited. Bytes count in proportion to their cost. */
   applyWork = 0;
+
+  count(keys: number, bytes = 0): void {
+    this.applyWork += keys + bytes / BYTES_PER_KEY;
+  }
 }
 
 /**

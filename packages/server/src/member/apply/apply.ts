@@ -58,7 +58,7 @@ export function applyRequest(
   if (state.auth.isEnabled) authorize(state, request);
   switch (request.kind) {
     case "put":
-      return handlePut(state, request.message);
+      return handlePut(state, request.message, isLocal);
     case "txn":
       return handleTxn(state, request.message, isLocal);
     case "deleteRange":
@@ -118,10 +118,10 @@ function checkpointLeases(state: StateMachine, { checkpoints }: LeaseCheckpointR
   for (const { ID, remainingTTL } of checkpoints) state.lessor.checkpoint(ID, remainingTTL);
 }
 
-function handlePut(state: StateMachine, request: PutRequest): ApplyResponse {
+function handlePut(state: StateMachine, request: PutRequest, isLocal: boolean): ApplyResponse {
   checkCorruptAlarm(state);
   checkNoSpaceAlarm(state);
-  return applyPut(state.store, request, state.lessor);
+  return applyPut(state.store, withoutUnusedRead(request, isLocal), state.lessor);
 }
 
 function handleTxn(
@@ -148,11 +148,12 @@ function handleDeleteRange(
       prepareTxn(store, toDeleteTxn(request), options),
     );
   }
-  // Only the member that responds to the client needs the deleted value.
-  return applyDeleteRange(
-    store,
-    isLocal || !request.prevKv ? request : { ...request, prevKv: false },
-  );
+  return applyDeleteRange(store, withoutUnusedRead(request, isLocal));
+}
+
+/** Only the member that responds to the client needs the previous value. */
+function withoutUnusedRead<T extends { prevKv: boolean }>(request: T, isLocal: boolean): T {
+  return isLocal || !request.prevKv ? request : { ...request, prevKv: false };
 }
 
 function startWrite<T>(

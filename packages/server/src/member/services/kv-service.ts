@@ -17,7 +17,14 @@ import {
 import type { GetCaller } from "../../auth/caller.ts";
 import { type ReadMemory, runWithAdmission } from "../../lib/read-memory.ts";
 import { type AsyncResult, listenTo, Reply } from "../../lib/reply.ts";
-import { runSliced, runToEnd, type Slicer, type Steps, UNMETERED } from "../../lib/steps.ts";
+import {
+  type Meter,
+  runSliced,
+  runToEnd,
+  type Slicer,
+  type Steps,
+  UNMETERED,
+} from "../../lib/steps.ts";
 import { rangeStream } from "../../mvcc/range/range-stream.ts";
 import { CorruptRecordError } from "../../mvcc/records/corrupt-records.ts";
 import { type Requester, UNKNOWN_REQUESTER } from "../../mvcc/scheduler.ts";
@@ -55,6 +62,8 @@ const APPLY_PASSES_MAX = 4;
 const APPLY_KEYS_ALLOWED = 2 ** 20;
 /** The values that `ignore_value` writes again are committed at once. This is 128 values of the default maximum size. */
 const KEPT_BYTES_MAX = 192 * 1024 * 1024;
+/** A value counts each time that it is read. */
+const COMPARED_BYTES_MAX = 2 * 1024 * 1024 * 1024;
 
 export interface KvServiceOptions extends ServiceOptions {
   readonly space: SpaceGuard;
@@ -238,8 +247,15 @@ export class KvService {
       if (!this.#isPermitted(request, getCaller)) return 0;
     }
     const slicer = this.#slicerFor(getCaller);
+    const meter: Meter = {
+      count: (keys, bytes) => {
+        slicer.count(keys, bytes);
+        // This throws once the call is canceled, which releases the pinned revision.
+        if (slicer.shouldYield) memory?.reserve(0);
+      },
+    };
     const survey = (view: ReadView): Promise<[number, number]> | [number, number] =>
-      runSliced(this.#surveyInSteps(view, request, memory?.readBytesMax), slicer);
+      runSliced(this.#surveyInSteps({ ...view, meter }, request, memory?.readBytesMax), slicer);
     const [keys, bytes] = await withReadView(state.store, slicer, survey);
     await runWithAdmission(() => memory?.reserve(bytes, bytes));
     return keys;
@@ -254,7 +270,8 @@ export class KvService {
     const keys = yield* estimateApplyKeys(view, request, keysMax);
     if (keys > keysMax) throw tooExpensive(`visit more than ${keysMax} keys`);
     if (dependsOnValues(request)) {
-      const keptBytes = yield* measureKeptValues(view, request);
+      const meter = limitBytes(view.meter, COMPARED_BYTES_MAX);
+      const keptBytes = yield* measureKeptValues({ ...view, meter }, request);
       if (keptBytes > KEPT_BYTES_MAX) throw tooExpensive(`rewrite ${keptBytes} bytes of values`);
       if (keptBytes > 0) this.#options.space.check(txnCost(request) + keptBytes);
     }
@@ -294,6 +311,17 @@ export class KvService {
       if (state.auth.isEnabled) state.permissions.txn(getCaller(), request);
     });
   }
+}
+
+function limitBytes(meter: Meter, bytesMax: number): Meter {
+  let total = 0;
+  return {
+    count: (keys, bytes = 0) => {
+      meter.count(keys, bytes);
+      total += bytes;
+      if (total > bytesMax) throw tooExpensive(`read more than ${bytesMax} bytes of values`);
+    },
+  };
 }
 
 function tooExpensive(work: string): EtcdError {

@@ -182,7 +182,8 @@ async function readMissing(read: Read, selection: Selection): Promise<void> {
     const mains = batch.map((i) => selection.mains[i]!);
     const subs = batch.map((i) => selection.subs[i]!);
     // Counted in advance, so that one slice does not start more reads than the next can take in.
-    slicer.count(batch.length, start === 0 ? 0 : (readBytes / start) * batch.length);
+    const expectedBytes = start === 0 ? 0 : (readBytes / start) * batch.length;
+    slicer.count(batch.length, expectedBytes);
     const fetched = await state.readRecords(mains, subs, memory);
     const corruptIndex = fetched.indexOf(undefined);
     if (corruptIndex >= 0) {
@@ -193,7 +194,7 @@ async function readMissing(read: Read, selection: Selection): Promise<void> {
     selection.setRecords(batch, records, memory);
     memory?.release();
     const bytes = records.reduce((sum, { length }) => sum + length, 0);
-    if (start === 0) slicer.count(0, bytes);
+    slicer.count(0, Math.max(0, bytes - expectedBytes));
     readBytes += bytes;
     reserve(read.memory, selection, (readBytes / end) * (positions.length - end));
     count = nextBatchSize(records.length, bytes);

@@ -23,11 +23,12 @@ export interface LeaseTable {
 
 /** Throws "lease not found" or "key not found" without modifying the store. */
 export function applyPut(store: Store, request: PutRequest, leases: LeaseTable): PutResponse {
-  checkPut(store, request, leases);
+  const keptBytes = checkPut(store, request, leases);
   const txn = store.beginWrite();
   const prevKv = request.prevKv ? txn.getPrevKv(request.key) : undefined;
   putInTxn(txn, request);
   txn.end();
+  store.counts.count(0, 2 * keptBytes + (prevKv?.value.length ?? 0));
   const header = ResponseHeader.create({ revision: txn.revision });
   return txn.checkResponse(
     PutResponse.create(prevKv === undefined ? { header } : { header, prevKv }),
@@ -39,6 +40,7 @@ export function applyDeleteRange(store: Store, request: DeleteRangeRequest): Del
   const txn = store.beginWrite();
   const response = deleteRangeInTxn(txn, request);
   txn.end();
+  store.counts.count(0, response.prevKvs[0]?.value.length);
   return txn.checkResponse(response);
 }
 

@@ -38,6 +38,7 @@ export const INLINE_READS_MAX = 2;
 const STEP_KEYS = 128;
 /** Writing a key takes about as long as visiting this many. */
 const WRITE_KEYS = 2;
+const LONG_KEY_BYTES = 16 * 1024;
 
 export interface WriteOptions {
   readonly leases: LeaseTable;
@@ -99,7 +100,9 @@ export function* prepareDeleteKeys(
     return txn;
   }
   // A few keys can still be megabytes long.
-  const isLarge = keys.size * WRITE_KEYS >= Math.min(keysMin, STEP_KEYS);
+  const isLarge =
+    keys.size * WRITE_KEYS >= Math.min(keysMin, STEP_KEYS) ||
+    [...keys].some((key) => key.length > LONG_KEY_BYTES);
   const prepared = isLarge ? yield* deleteAll(store.beginIncrementalWrite()) : undefined;
   return () => {
     const txn = prepared ?? runToEnd(deleteAll(store.beginWrite()));

@@ -15,8 +15,6 @@ export const LONG_WRITE_KEYS_MIN = 2048;
 /** Later entries wait for a long write, so its slices are longer than those of reads. */
 const SLICE_MS = 2;
 const SLICE_KEYS_FACTOR = 8;
-/** Reading or copying this many bytes takes about as long as visiting a key. */
-const BYTES_PER_KEY = 512;
 
 /** Steps that make no visible change, and return a function that commits the write synchronously. */
 export type Preparation<T> = Steps<() => T>;
@@ -47,11 +45,7 @@ export class LongWrite<T> {
   ): T | LongWrite<T> {
     const { counts } = store;
     const workMax = counts.applyWork + options.keysMin;
-    const steps = prepare({
-      count: (keys, bytes = 0) => {
-        counts.applyWork += keys + bytes / BYTES_PER_KEY;
-      },
-    });
+    const steps = prepare(counts);
     while (counts.applyWork < workMax) {
       const step = steps.next();
       if (step.done === true) return step.value();

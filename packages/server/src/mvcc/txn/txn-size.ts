@@ -58,13 +58,19 @@ export function* estimateApplyKeys(
   let branchKeysMax = 0;
   for (const ops of [request.success, request.failure]) {
     let branchKeys = ops.length;
+    const deleted: KeyInterval[] = [];
     for (const { requestDeleteRange: deletion, requestTxn } of ops) {
       if (keys + branchKeys > keysMax) return keys + branchKeys;
       if (requestTxn !== undefined) {
         branchKeys += yield* estimateApplyKeys(view, requestTxn, keysMax - keys - branchKeys);
       } else if (deletion !== undefined && deletion.rangeEnd.length > 0) {
-        branchKeys += yield* countVisits(view, toKeyInterval(deletion.key, deletion.rangeEnd));
+        deleted.push(toKeyInterval(deletion.key, deletion.rangeEnd));
+        // Where deletes overlap, the later ones skip whole groups of keys.
+        branchKeys += Math.floor((yield* countVisits(view, deleted.at(-1)!)) / GROUP_KEYS);
       }
+    }
+    for (const range of yield* mergeIntervals(deleted, view.meter)) {
+      branchKeys += yield* countVisits(view, range);
     }
     branchKeysMax = Math.max(branchKeysMax, branchKeys);
   }
