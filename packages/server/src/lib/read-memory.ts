@@ -8,6 +8,8 @@ import type { AsyncResult } from "./reply.ts";
 export interface ReadMemory {
   /** The memory limit of a single read. */
   readonly readBytesMax: number;
+  /** True once nobody waits for the response. */
+  readonly isCanceled?: boolean;
   /**
    * Reserves `bytes` in total for the next response. Throws `ReadQueued`, or the status of a canceled call.
    * `measuredBytes` is the part of `bytes` that is measured rather than estimated. The read is rejected if that part

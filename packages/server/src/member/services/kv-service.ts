@@ -247,16 +247,9 @@ export class KvService {
       if (!this.#isPermitted(request, getCaller)) return 0;
     }
     const slicer = this.#slicerFor(getCaller);
-    const meter: Meter = {
-      count: (keys, bytes) => {
-        slicer.count(keys, bytes);
-        // This throws once the call is canceled, which releases the pinned revision.
-        if (slicer.shouldYield) memory?.reserve(0);
-      },
-    };
     const survey = (view: ReadView): Promise<[number, number]> | [number, number] =>
-      runSliced(this.#surveyInSteps({ ...view, meter }, request, memory?.readBytesMax), slicer);
-    const [keys, bytes] = await withReadView(state.store, slicer, survey);
+      runSliced(this.#surveyInSteps(view, request, memory?.readBytesMax), slicer);
+    const [keys, bytes] = await withReadView(state.store, { slicer, memory }, survey);
     await runWithAdmission(() => memory?.reserve(bytes, bytes));
     return keys;
   }

@@ -18,7 +18,7 @@ export class ProtectedPrefixError extends EtcdError {
     super(
       GrpcCode.FailedPrecondition,
       `${PROTECTED_PREFIX_MESSAGE} ${quoteBytes(prefix)} allows one request to delete at most ${keysMax} of its keys, ` +
-        "so nothing was changed: delete fewer, or lift the protection with kvorumctl protect remove",
+        "so nothing was changed: delete fewer, or raise the limit with kvorumctl protect PREFIX --max-deletes N",
     );
   }
 }

@@ -5,6 +5,7 @@
 import {
   EtcdError,
   EtcdErrors,
+  GrpcCode,
   type RangeResponse,
   type TxnRequest,
   TxnResponse,
@@ -74,6 +75,7 @@ export class ResponseReads {
     const share = memory && this.#share(memory, () => [heldBytes, results.length]);
     for (const plan of this.plans) {
       if (slicer.shouldYield) await slicer.pause();
+      checkCanceled(memory);
       // A round trip to the engine's threads for each single key would take far longer than reading it.
       const result = plan.range.isPoint
         ? readRangeSync(state, plan)
@@ -162,16 +164,24 @@ export class PendingResponse {
   }
 }
 
-/** Runs `read` on the current revision, which no compaction removes until it has finished. */
+/** Runs `read` on the current revision, which no compaction removes until it has finished or its call is canceled. */
 export function withReadView<T>(
   store: Store,
-  slicer: Slicer,
+  { slicer, memory }: ReadContext,
   read: (view: ReadView) => T | Promise<T>,
 ): Promise<T> {
   const { state, currentRevision: revision, compactRevision } = store;
+  const count = (keys: number, bytes?: number): void => {
+    checkCanceled(memory);
+    slicer.count(keys, bytes);
+  };
   return state.pins.hold(compactRevision, () =>
-    read({ state, revision, compactRevision, meter: slicer }),
+    read({ state, revision, compactRevision, meter: { count } }),
   );
+}
+
+function checkCanceled(memory: ReadMemory | undefined): void {
+  if (memory?.isCanceled === true) throw new EtcdError(GrpcCode.Canceled, "context canceled");
 }
 
 /** Serves a transaction that has only ranges, without apply. `admit` runs before each attempt, and may throw. */
@@ -208,7 +218,7 @@ export function readTxn(
   return Promise.resolve(
     runWithAdmission(() => {
       admit();
-      return withReadView(store, slicer, attempt);
+      return withReadView(store, context, attempt);
     }),
   );
 }
