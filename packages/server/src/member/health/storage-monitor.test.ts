@@ -85,7 +85,7 @@ test("without requests, files are checked and nothing is written", async () => {
 test("applying is stalled only while committed entries wait and none is applied", () => {
   const detector = new ApplyStallDetector(3);
   const after = (commit: number, applied: readonly number[]): boolean => {
-    for (const index of applied) detector.tick(commit, index);
+    for (const index of applied) detector.tick(index < commit, index);
     return detector.isStalled;
   };
   assert.equal(after(5, [5, 5, 5, 5, 5]), false);

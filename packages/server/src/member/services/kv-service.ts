@@ -107,16 +107,15 @@ export class KvService {
     yield* rangeStream(state.store, request, chunkBytes, { memory, requester: getCaller() });
   }
 
-  put(request: PutRequest, getCaller: GetCaller): Reply<PutResponse> {
+  put(request: PutRequest, getCaller: GetCaller): AsyncResult<PutResponse> {
     checkPutRequest(request);
-    this.#options.space.check(putCost(request));
-    if (request.ignoreValue) {
-      this.#checkReadable(
-        TxnRequest.create({ success: [RequestOp.create({ requestPut: request })] }),
-        getCaller,
-      );
-    }
-    return this.#options.proposals.submit("put", request, getCaller());
+    const { proposals, space } = this.#options;
+    space.check(putCost(request));
+    if (!request.ignoreValue) return proposals.submit("put", request, getCaller());
+    const asTxn = TxnRequest.create({ success: [RequestOp.create({ requestPut: request })] });
+    return this.#afterReadCheck(asTxn, getCaller, () =>
+      proposals.submit("put", request, getCaller()),
+    );
   }
 
   deleteRange(
@@ -143,8 +142,9 @@ export class KvService {
     runToEnd(checkTxnInSteps(request, opsMax, UNMETERED));
     if (isReadOnlyTxn(request)) return this.#readOnlyTxn(request, getCaller, memory);
     if (hasPut(request)) space.check(txnCost(request));
-    if (dependsOnValues(request)) this.#checkReadable(request, getCaller);
-    return this.#respond(proposals.submit("txn", request, getCaller()), getCaller, memory);
+    const submit = (): Reply<TxnResponse> =>
+      this.#respond(proposals.submit("txn", request, getCaller()), getCaller, memory);
+    return dependsOnValues(request) ? this.#afterReadCheck(request, getCaller, submit) : submit();
   }
 
   async #largeTxn(
@@ -275,15 +275,29 @@ export class KvService {
     return [keys, yield* sizeResponse(view, request, { isExact: true, bytesMax })];
   }
 
+  /** A few bytes of request can name a large value, so the check counts toward the iteration's work. */
+  #afterReadCheck<T>(
+    request: TxnRequest,
+    getCaller: GetCaller,
+    submit: () => Reply<T>,
+  ): AsyncResult<T> {
+    const slicer = this.#slicerFor(getCaller);
+    const run = (): Reply<T> => {
+      this.#checkReadable(request, getCaller, slicer);
+      return submit();
+    };
+    return slicer.shouldYield ? slicer.pause().then(run) : run();
+  }
+
   /**
    * Rejects a simple request that this member could not apply because of a corrupt record. This must happen before
    * the request is proposed, because a member that cannot apply an entry has to stop.
    */
-  #checkReadable(request: TxnRequest, getCaller: GetCaller): void {
+  #checkReadable(request: TxnRequest, getCaller: GetCaller, meter: Meter): void {
     const { state } = this.#options;
     const { currentRevision: revision, compactRevision } = state.store;
     try {
-      const view = { state: state.store.state, revision, compactRevision, meter: UNMETERED };
+      const view = { state: state.store.state, revision, compactRevision, meter };
       runToEnd(measureKeptValues(view, request));
     } catch (error) {
       // The error names keys, so only authorized callers get it. Other errors surface at apply time.

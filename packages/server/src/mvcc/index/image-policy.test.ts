@@ -1,9 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DeleteRangeRequest, type RangeRequest } from "@kvorum/proto";
+import {
+  Compare,
+  Compare_CompareResult,
+  Compare_CompareTarget,
+  DeleteRangeRequest,
+  type RangeRequest,
+} from "@kvorum/proto";
 import { readFile, replaceFile, tryStat } from "../../env/file-io.ts";
 import { FaultFileSystem } from "../../env/testing/fault-file-system.ts";
-import { startLongDelete } from "../testing/apply-now.ts";
+import { toDeleteTxn } from "../txn/apply-txn.ts";
+import { LongWrite } from "../txn/long-write.ts";
+import { startTxn } from "../testing/apply-now.ts";
 import {
   formatKvs,
   DIRECTORY,
@@ -120,13 +128,21 @@ test("no image is written during an incremental write", async () => {
 test("the image includes keys whose deletion was in progress when the store closed", async () => {
   const t = await openPopulatedStore();
   const before = dumpState(t);
-  const key = Buffer.from("k");
-  const request = DeleteRangeRequest.create({ key, rangeEnd: Buffer.from("l"), prevKv: true });
-  const deletion = startLongDelete(t.store, request, {
-    clock: alwaysYieldClock(),
-    keysMin: 100,
-  });
-  // Apply has stopped, but the deletion is still reading the previous values for its response.
+  const range = { key: Buffer.from("k"), rangeEnd: Buffer.from("l") };
+  const request = {
+    ...toDeleteTxn(DeleteRangeRequest.create(range)),
+    compare: [
+      Compare.create({
+        ...range,
+        target: Compare_CompareTarget.LEASE,
+        result: Compare_CompareResult.LESS,
+        lease: 2n ** 62n,
+      }),
+    ],
+  };
+  const deletion = startTxn(t.store, request, { clock: alwaysYieldClock(), keysMin: 10 });
+  assert.ok(deletion instanceof LongWrite);
+  // Apply has stopped, but the transaction is still evaluating its comparison.
   const run = deletion.run();
   t.store.close();
   await assert.rejects(run, /the store is closed/);

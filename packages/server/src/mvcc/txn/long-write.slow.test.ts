@@ -163,8 +163,8 @@ test("small deletes are not incremental", async () => {
   const t = await openPopulatedStore();
   const singleKey = DeleteRangeRequest.create({ key: Buffer.from("k1") });
   const smallRange = DeleteRangeRequest.create({
-    key: Buffer.from("k1"),
-    rangeEnd: Buffer.from("k2"),
+    key: Buffer.from("k10"),
+    rangeEnd: Buffer.from("k11"),
   });
   for (const request of [singleKey, smallRange]) {
     assert.ok(!(startTxn(t.store, toDeleteTxn(request), deleteOptions()) instanceof LongWrite));

@@ -5,7 +5,6 @@
 import {
   EtcdError,
   EtcdErrors,
-  GrpcCode,
   type RangeResponse,
   type TxnRequest,
   TxnResponse,
@@ -181,7 +180,7 @@ export function withReadView<T>(
 }
 
 function checkCanceled(memory: ReadMemory | undefined): void {
-  if (memory?.isCanceled === true) throw new EtcdError(GrpcCode.Canceled, "context canceled");
+  if (memory?.isCanceled === true) throw EtcdError.from(EtcdErrors.contextCanceled);
 }
 
 /** Serves a transaction that has only ranges, without apply. `admit` runs before each attempt, and may throw. */

@@ -56,6 +56,10 @@ export async function openMemberWithUsers(): Promise<MemberWithUsers> {
     usesCertificates: true,
     proposals: { submit },
     reads: { wait: async () => undefined },
+    lookahead: {
+      waitForAuth: async () => undefined,
+      waitForCommit: async (proposal: PromiseLike<unknown>) => void (await proposal),
+    },
     random: nodeRandom,
     passwords: new Passwords(hashing),
   };
