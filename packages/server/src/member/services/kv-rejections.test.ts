@@ -133,3 +133,20 @@ test("a write that would rewrite too many bytes is rejected before it is propose
   );
   await assertTooExpensive(member, success, /would rewrite \d+ bytes of values/);
 });
+
+test("a write that would compare too many bytes is rejected before it is proposed", async () => {
+  const member = await KvMember.open();
+  member.load(["large"], Buffer.alloc(2 * 1024 * 1024));
+  const record = member.state.store.newestRecord("large")!;
+  member.state.store.state.cache.get = () => record;
+  const compare = Compare.create({
+    key: Buffer.from("large"),
+    target: Compare_CompareTarget.VALUE,
+    result: Compare_CompareResult.NOT_EQUAL,
+    value: VALUE,
+  });
+  const comparisons = nested({ compare: Array.from({ length: 40 }, () => compare) });
+  assert.equal(await send(member, { success: [comparisons] }), 1);
+  const success = Array.from({ length: 40 }, () => comparisons);
+  await assertTooExpensive(member, success, /would read more than \d+ bytes of values/);
+});

@@ -10,6 +10,7 @@ import { Prng } from "../../lib/prng.ts";
 import type { ReadMemory } from "../../lib/read-memory.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 import { keyAt, RandomRequests } from "../../mvcc/testing/random-requests.ts";
+import { putRequest } from "../../mvcc/testing/test-store.ts";
 import { caseCount } from "../../testing/cases.ts";
 import { KvMember, REQUEST_BYTES_MAX, TXN_OPS_MAX } from "../testing/kv-member.ts";
 
@@ -20,14 +21,14 @@ const KEYS_PER_REVISION = 500;
 const LARGE_KEYS = 32;
 const LARGE_INTERVAL = 5000;
 const CALLERS = 6;
-const REQUESTS_PER_CALLER = 14;
+const REQUESTS_PER_CALLER = 6;
 const KEPT_LEASE = 1n;
 const REVOKED_LEASE = 2n;
 const MEMORY: ReadMemory = { readBytesMax: 1024 * MIB, reserve: () => undefined };
 
-/** An iteration can hold the new requests' budget, a slice of reads, the end of a long write and a slice of apply. */
+/** An iteration can hold the budget of new requests, a slice of reads, the end of a long write and a slice of apply. */
 const ITERATION_KEYS_MAX = 56_000;
-const ITERATION_BYTES_MAX = 48 * MIB;
+const ITERATION_BYTES_MAX = 32 * MIB;
 
 const seeds =
   process.env["SEEDS"]?.split(",").map(Number) ??
@@ -92,7 +93,7 @@ class WorkCounter {
   }
 }
 
-/** Writes every key that is missing. Three fifths of them share a lease. */
+/** Writes every key that is missing. Four fifths of them share a lease. */
 function fill(member: KvMember, random: Prng): void {
   const { store, lessor } = member.state;
   for (const id of [KEPT_LEASE, REVOKED_LEASE]) if (!lessor.has(id)) lessor.grant(id, 1e6);
@@ -103,7 +104,7 @@ function fill(member: KvMember, random: Prng): void {
   }
   for (let start = 0; start < KEYS; start += KEYS_PER_REVISION) {
     const keys = Array.from({ length: KEYS_PER_REVISION }, (_none, i) => keyAt(start + i));
-    const lease = (start / KEYS_PER_REVISION) % 5 < 3 ? REVOKED_LEASE : 0n;
+    const lease = (start / KEYS_PER_REVISION) % 5 > 0 ? REVOKED_LEASE : 0n;
     member.load(keys.filter(isMissing), value(1 + random.nextInt(200)), lease);
   }
 }
@@ -138,36 +139,44 @@ class Client {
     });
   }
 
-  async send(count: number, mayWrite: boolean): Promise<void> {
+  async send(count: number): Promise<void> {
     const { kv } = this.#member;
     const [requests, getCaller] = [this.#requests, this.#getCaller];
-    const reads = [
+    const choices: (() => unknown)[] = [
       () => kv.range(requests.range(), getCaller, MEMORY),
       () => drain(kv.rangeStream(requests.plainRange(), getCaller, MEMORY)),
       () => kv.txn(requests.readOnlyTxn(TXN_OPS_MAX), getCaller, MEMORY),
-    ];
-    const writes = [
       () => kv.txn(requests.writeTxn(TXN_OPS_MAX), getCaller, MEMORY),
       () => kv.txn(requests.writeTxn(TXN_OPS_MAX), getCaller, MEMORY),
       () => kv.put(requests.put(this.#random.nextInt(LARGE_KEYS)), getCaller),
       () => kv.deleteRange(requests.deleteRange(KEYS / 10), getCaller, MEMORY),
     ];
-    const choices: (() => unknown)[] = mayWrite ? [...reads, ...writes] : reads;
     for (let i = 0; i < count; i++) {
       await Promise.resolve(requests.pick(choices)()).catch(ignoreMissingKey);
     }
   }
 }
 
-/** The two writes that random requests are too unlikely to contain. */
-const LARGEST_WRITES: readonly ((member: KvMember) => PromiseLike<unknown>)[] = [
-  ({ proposals }) =>
-    proposals.submit("leaseRevoke", LeaseRevokeRequest.create({ ID: REVOKED_LEASE }), ANONYMOUS),
-  ({ kv }) => {
-    const all = { key: Buffer.alloc(1), rangeEnd: Buffer.alloc(1), prevKv: true };
-    return kv.deleteRange(DeleteRangeRequest.create(all), () => ANONYMOUS, MEMORY);
-  },
-];
+function revokeLease({ proposals }: KvMember): PromiseLike<unknown> {
+  return proposals.submit(
+    "leaseRevoke",
+    LeaseRevokeRequest.create({ ID: REVOKED_LEASE }),
+    ANONYMOUS,
+  );
+}
+
+/** Small entries that are committed together, and each of which copies a large value. */
+function rewriteLargeValues({ proposals }: KvMember): PromiseLike<unknown> {
+  const puts = Array.from({ length: LARGE_KEYS }, (_none, i) =>
+    proposals.submit("put", putRequest(keyAt(i), "", { ignoreValue: true }), ANONYMOUS),
+  );
+  return Promise.all(puts);
+}
+
+function deleteAll({ kv }: KvMember): PromiseLike<unknown> {
+  const all = { key: Buffer.alloc(1), rangeEnd: Buffer.alloc(1), prevKv: true };
+  return kv.deleteRange(DeleteRangeRequest.create(all), () => ANONYMOUS, MEMORY);
+}
 
 for (const seed of seeds) {
   test(`no event-loop iteration does more than a fixed amount of work, seed ${seed}`, async (t) => {
@@ -175,13 +184,13 @@ for (const seed of seeds) {
     const member = await KvMember.open();
     const work = new WorkCounter(member.state.store.state);
     const clients = Array.from({ length: CALLERS }, (_none, i) => new Client(member, random, i));
-    const sendAll = (count: number, mayWrite: boolean): Promise<unknown> =>
-      Promise.all(clients.map((client) => client.send(count, mayWrite)));
-    const phases = [
-      ...LARGEST_WRITES.map((write) => () => Promise.all([sendAll(2, false), write(member)])),
-      () => sendAll(REQUESTS_PER_CALLER, true),
-    ];
-    for (const phase of phases) {
+    const send = (count: number): Promise<unknown> =>
+      Promise.all(clients.map((client) => client.send(count)));
+    for (const phase of [
+      () => Promise.all([revokeLease(member), send(1)]),
+      () => Promise.all([rewriteLargeValues(member), send(REQUESTS_PER_CALLER)]),
+      () => Promise.all([deleteAll(member), send(1)]),
+    ]) {
       fill(member, random);
       [work.keys, work.bytes] = [0, 0];
       await member.run<unknown>(phase(), work.endIteration);

@@ -108,14 +108,12 @@ export class KvMember {
   }
 
   #commit(): void {
-    const entries = this.proposals
-      .takeQueued()
-      .map(({ data }) => ({
-        index: ++this.#lastIndex,
-        term: 1,
-        type: "EntryNormal" as const,
-        data,
-      }));
+    const entries = this.proposals.takeQueued().map(({ data }) => ({
+      index: ++this.#lastIndex,
+      term: 1,
+      type: "EntryNormal" as const,
+      data,
+    }));
     if (entries.length > 0) this.#queue.push(entries, () => undefined);
   }
 }
