@@ -28,7 +28,7 @@ const MEMORY: ReadMemory = { readBytesMax: 1024 * MIB, reserve: () => undefined 
 
 /** An iteration can hold the budget of new requests, a slice of reads, the end of a long write and a slice of apply. */
 const ITERATION_KEYS_MAX = 56_000;
-const ITERATION_BYTES_MAX = 32 * MIB;
+const ITERATION_BYTES_MAX = 48 * MIB;
 
 const seeds =
   process.env["SEEDS"]?.split(",").map(Number) ??
