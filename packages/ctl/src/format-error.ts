@@ -1,4 +1,4 @@
-import { EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, type EtcdStatus, PROTECTED_PREFIX_MESSAGE } from "@kvorum/proto";
 
 /** Errors that the Go client does not map to named errors. It prints them in gRPC's full "rpc error" form. */
 const UNMAPPED_ERRORS: ReadonlySet<EtcdStatus> = new Set<EtcdStatus>([
@@ -36,6 +36,7 @@ export function formatWatchError(error: unknown): string {
 /** Returns etcdctl's message for an RPC error. */
 export function formatError(error: unknown): string {
   if (!(error instanceof EtcdError)) return error instanceof Error ? error.message : String(error);
+  if (error.message.startsWith(PROTECTED_PREFIX_MESSAGE)) return error.message;
   const isMapped = error.status !== undefined && !UNMAPPED_ERRORS.has(error.status);
   return isMapped ? error.message : error.toRpcString();
 }

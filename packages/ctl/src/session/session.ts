@@ -3,7 +3,7 @@
  * are validated in the same order as in etcdctl.
  */
 import { type CallOptions, type Client, type ClientOptions, createClient } from "@kvorum/client";
-import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 import {
   chooseContexts,
   withContextDefaults,
@@ -38,6 +38,9 @@ const WATCH_VARIABLES = ["ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END"];
 
 /** These commands diagnose a cluster that may be unable to issue a token, which takes a quorum. */
 const DIAGNOSTIC_COMMANDS = ["status", "doctor", "ui", "cluster rescue"];
+
+/** These commands need a quorum only for a password login. */
+const MEMBER_LOCAL_COMMANDS = ["top", "client list", "client kill", "client unblock", "limit list"];
 
 const ENV_CONFLICT_MESSAGE =
   "conflicting environment variable is shadowed by corresponding command-line flag " +
@@ -139,6 +142,18 @@ async function createAuthenticatedClient(
   }
 }
 
+function explainLoginFailure(error: unknown, commandName: string, io: Io): never {
+  const cause = error instanceof CtlError ? error.cause : undefined;
+  const outages: readonly number[] = [GrpcCode.Unavailable, GrpcCode.DeadlineExceeded];
+  const isOutage = cause instanceof EtcdError && outages.includes(cause.code);
+  if (isOutage && MEMBER_LOCAL_COMMANDS.includes(commandName)) {
+    io.err(
+      "A password login needs a quorum. If the cluster has none, use --cert and --key instead of --user.\n",
+    );
+  }
+  throw error;
+}
+
 function isRejection(error: unknown): boolean {
   const rejections = [EtcdErrors.authFailed, EtcdErrors.authNoPasswordUser];
   return !(error instanceof EtcdError) || rejections.some((status) => error.is(status));
@@ -219,7 +234,7 @@ export async function openSession(
   const client = await createAuthenticatedClient(
     options,
     DIAGNOSTIC_COMMANDS.includes(commandName),
-  );
+  ).catch((error: unknown) => explainLoginFailure(error, commandName, io));
   if (context?.isReadOnly === true && !hasEndpointOverride) {
     await recordClusterId(context, client, io);
   }

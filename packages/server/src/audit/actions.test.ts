@@ -29,6 +29,17 @@ test("the manual lists every administrative action", () => {
   assert.deepEqual(missing, []);
 });
 
+test("an unblock has its own name, and the empty prefix is recorded", () => {
+  const { clientKill, protectionUnset, limitUnset } = proto.Traffic;
+  const names = [true, false].map((unblock) => ACTIONS.get(clientKill.path)!.nameOf?.({ unblock }));
+  assert.deepEqual(names, ["client.unblock", undefined]);
+  const all = { user: "", prefix: Buffer.of() };
+  assert.deepEqual(ACTIONS.get(protectionUnset.path)!.target?.(all, undefined), { prefix: "" });
+  assert.deepEqual(ACTIONS.get(limitUnset.path)!.target?.({ target: all }, undefined), {
+    prefix: "",
+  });
+});
+
 test("credentials are removed from URLs, even from those that do not parse", () => {
   for (const url of [
     "https://ann:hunter2@host:2380",

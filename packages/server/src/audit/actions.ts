@@ -44,6 +44,8 @@ interface Rules<Request, Response> {
   readonly target?: (request: Request, response: Response | undefined) => Target;
   /** True for a request that changes nothing, such as a poll. It is recorded only if it is denied. */
   readonly isRead?: (request: Request, response: Response | undefined) => boolean;
+  /** Replaces the action's name, for an RPC that has several uses. */
+  readonly nameOf?: (request: Request) => string | undefined;
   /** The request may hold a secret that an error message would repeat. */
   readonly hasSecrets?: true;
   /** The credential is an invitation, not a user's. */
@@ -247,20 +249,31 @@ const MAINTENANCE = [
   })),
 ];
 
+/** The empty prefix covers all keys, so it is recorded too. */
+function prefixTarget({ prefix }: { prefix: Uint8Array }): Target {
+  return prefix.length === 0 ? { prefix: "" } : bytesField("prefix", prefix);
+}
+
 function limited(target: LimitTarget | undefined): Target {
   if (target === undefined) return {};
-  return { user: clientText(target.user) || undefined, ...bytesField("prefix", target.prefix) };
+  if (target.user === "") return prefixTarget(target);
+  return { user: clientText(target.user), ...bytesField("prefix", target.prefix) };
 }
 
 const TRAFFIC = [
-  admin(Traffic.clientKill, "client.kill", ({ filter, blockMs, unblock }, response) => ({
-    connection: filter?.connection || undefined,
-    address: clientText(filter?.address ?? "") || undefined,
-    user: clientText(filter?.user ?? "") || undefined,
-    block_ms: blockMs,
-    unblock,
-    closed: response?.count,
-  })),
+  admin(
+    Traffic.clientKill,
+    "client.kill",
+    ({ filter, blockMs, unblock }, response) => ({
+      connection: filter?.connection || undefined,
+      address: clientText(filter?.address ?? "") || undefined,
+      user: clientText(filter?.user ?? "") || undefined,
+      ...(unblock
+        ? { unblocked: response?.blocks.length }
+        : { block_ms: blockMs, closed: response?.count }),
+    }),
+    { nameOf: ({ unblock }) => (unblock ? "client.unblock" : undefined) },
+  ),
   admin(Traffic.limitSet, "limit.set", ({ limit }) => ({
     ...limited(limit?.target),
     requests_per_second: limit?.requestsPerSecond,
@@ -269,10 +282,10 @@ const TRAFFIC = [
   })),
   admin(Traffic.limitUnset, "limit.unset", ({ target }) => limited(target)),
   admin(Traffic.protectionSet, "protection.set", ({ protection }) => ({
-    ...(protection && bytesField("prefix", protection.prefix)),
+    ...(protection && prefixTarget(protection)),
     keys_max: protection?.keysMax,
   })),
-  admin(Traffic.protectionUnset, "protection.unset", ({ prefix }) => bytesField("prefix", prefix)),
+  admin(Traffic.protectionUnset, "protection.unset", prefixTarget),
   access(Traffic.top, "top"),
   access(Traffic.clientList, "client.list"),
   access(Traffic.limitList, "limit.list"),

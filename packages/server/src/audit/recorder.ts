@@ -87,7 +87,8 @@ export class Recorder {
       const mayHoldSecret =
         outcome !== "denied" && (request === undefined || action.hasSecrets === true);
       const error = outcome === "success" ? undefined : describeError(status, mayHoldSecret);
-      const { category, name } = action;
+      const { category } = action;
+      const name = (request === undefined ? undefined : action.nameOf?.(request)) ?? action.name;
       const client = { user, certificate, address, protocol };
       return { category, action: name, outcome, ...client, target, error };
     });

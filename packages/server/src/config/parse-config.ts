@@ -128,7 +128,7 @@ function resolve(commandLine: FlagSet, input: ConfigInput): ConfigResult {
     const hasConfigFile = path !== "";
     if (hasConfigFile) {
       notices.push(...loadFile(flags, path, input));
-      applyStorageEngine(flags, commandLine, input.env);
+      applyBesideFile(flags, commandLine, input.env);
     }
     const { env, readFile, readSaved = () => undefined, listWorkingDirectory = () => [] } = input;
     const source = findJoinSource(commandLine, env, flags);
@@ -161,17 +161,27 @@ function loadFile(flags: FlagSet, path: string, input: ConfigInput): ConfigNotic
   return [loaded, ...applyConfigFile(flags, FLAGS, file, input.loadYaml())];
 }
 
-/** Unlike other flags, this one applies beside a configuration file, because a wrong engine cannot be changed later. */
-function applyStorageEngine(file: FlagSet, commandLine: FlagSet, env: Environment): void {
-  const given = commandLine.get("storage-engine", "string") || env["ETCD_STORAGE_ENGINE"];
-  if (!given) return;
-  const inFile = file.get("storage-engine", "string");
-  if (inFile !== "" && inFile !== given) {
-    throw new ValueError(
-      `--storage-engine is ${quote(given)}, but the configuration file has ${quote(inFile)}: remove one of them`,
-    );
+/**
+ * Unlike other flags, these apply beside a configuration file: a wrong engine cannot be changed later, and actions that
+ * were not audited cannot be recorded later.
+ */
+function applyBesideFile(file: FlagSet, commandLine: FlagSet, env: Environment): void {
+  const values = {
+    "storage-engine":
+      commandLine.getRaw("storage-engine") || env["ETCD_STORAGE_ENGINE"] || undefined,
+    // An empty flag turns off the audit log that the data directory has saved.
+    "audit-log": commandLine.getRaw("audit-log") ?? (env["ETCD_AUDIT_LOG"] || undefined),
+  };
+  for (const [name, given] of Object.entries(values)) {
+    if (given === undefined) continue;
+    const inFile = file.get(name, "string");
+    if (inFile !== "" && inFile !== given) {
+      throw new ValueError(
+        `--${name} is ${quote(given)}, but the configuration file has ${quote(inFile)}: remove one of them`,
+      );
+    }
+    file.set(name, given);
   }
-  file.set("storage-engine", given);
 }
 
 function exitForError(

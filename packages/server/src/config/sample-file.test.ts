@@ -56,6 +56,17 @@ test("the storage engine applies beside the file, unless the file has another", 
   assert.throws(() => parse(`${text}storage-engine: leveldb\n`, {}, flag), /remove one of them/);
 });
 
+test("the audit log applies beside the file, unless the file has another", () => {
+  const text = generateSampleFile();
+  assert.equal(parse(text, {}, ["--audit-log=/a"]).config.auditLog, "/a");
+  assert.equal(parse(text, { ETCD_AUDIT_LOG: "/a" }).config.auditLog, "/a");
+  const audited = `${text}audit-log: /b\n`;
+  assert.equal(parse(audited, { ETCD_AUDIT_LOG: "" }).config.auditLog, "/b");
+  for (const flag of ["--audit-log=/a", "--audit-log="]) {
+    assert.throws(() => parse(audited, {}, [flag]), /remove one of them/);
+  }
+});
+
 test("the sample file listens on localhost, and leaves the name and URLs to a join", () => {
   const { listenClientUrls, listenPeerUrls } = parse(generateSampleFile()).config;
   const hosts = [...listenClientUrls, ...listenPeerUrls].map(({ hostname }) => hostname);

@@ -65,7 +65,11 @@ export async function checkSameRequest(
     // The store records its engine, and `checkEngine` compares it.
     if (flag === "data-dir" || flag === "storage-engine") continue;
     const actual = saved.flags[flag] ?? saved.newerFlags?.[flag] ?? FLAGS.get(flag)!.default;
-    check(flag, isSameValue(flag, actual, value), `${flag} ${actual}`);
+    check(
+      flag,
+      isSameValue(flag, actual, value),
+      actual === "" ? `no ${flag}` : `${flag} ${actual}`,
+    );
   }
   const urls = (...flags: string[]) =>
     flags.flatMap((flag) => parseUrlList(saved.flags[flag] ?? ""));

@@ -283,8 +283,9 @@ class Initializer {
     if (this.#config.exists) return;
     const { fs } = this.#env;
     const path = this.#options.configFile;
+    const auditLog = this.#options.memberFlags.get("audit-log");
     await this.#directories.create(dirname(path), 0o755);
-    await writeText(fs, path, formatConfigFile(this.#dataDir), 0o644);
+    await writeText(fs, path, formatConfigFile(this.#dataDir, auditLog), 0o644);
   }
 
   /**

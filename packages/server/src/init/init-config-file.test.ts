@@ -86,3 +86,13 @@ test("rejects a file that contradicts the flags or would weaken the member", asy
     );
   }
 });
+
+test("--audit-log becomes an absolute path, which a new file holds and a rerun accepts", async () => {
+  const path = parse(["--audit-log=a.log"]).memberFlags.get("audit-log");
+  assert.equal(path, resolve("a.log"));
+  assert.equal(parse([], 0, { ETCD_AUDIT_LOG: "stdout" }).memberFlags.get("audit-log"), "stdout");
+  const text = formatConfigFile("/d", path);
+  assert.equal((await load(text)).flags.getRaw("audit-log"), path);
+  assert.equal((await load(text, "--audit-log=a.log")).flags.getRaw("audit-log"), path);
+  await assert.rejects(load(text, "--audit-log=/b.log"), /sets audit-log to/);
+});

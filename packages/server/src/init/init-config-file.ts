@@ -102,12 +102,13 @@ export function checkCompatible({ flags }: InitConfig, options: InitOptions): vo
 }
 
 /** The file names neither the member nor its URLs, so it also works if this host later joins as a new member. */
-export function formatConfigFile(dataDir: string): string {
+export function formatConfigFile(dataDir: string, auditLog?: string): string {
   return (
     "# Written by `kvorum init`. The member's name, URLs and certificates are saved in its data directory.\n" +
     "# Keys in this file override them; see `kvorum --help` for all keys.\n" +
     formatSetting(FLAGS.get("data-dir")!, dataDir) +
     formatSetting(FLAGS.get(STATE_KEY)!, "existing") +
-    formatSetting(FLAGS.get("auto-compaction-retention")!, DEFAULT_RETENTION)
+    formatSetting(FLAGS.get("auto-compaction-retention")!, DEFAULT_RETENTION) +
+    (auditLog === undefined ? "" : formatSetting(FLAGS.get("audit-log")!, auditLog))
   );
 }

@@ -9,6 +9,7 @@ import type { FlagSet } from "../config/flags/flag-set.ts";
 import { FLAGS } from "../config/flags/flags.ts";
 import { parseSubcommand, type Subcommand } from "../config/flags/subcommand.ts";
 import { SERVICE_DATA_DIR } from "../config/sample-file.ts";
+import { withAbsolutePaths } from "../env/absolute-paths.ts";
 import { quote, ValueError } from "../lib/value-error.ts";
 
 /** The configuration file of deploy/kvorum.service. */
@@ -31,6 +32,7 @@ export const MEMBER_FLAGS: readonly string[] = [
   "data-dir",
   "storage-engine",
   "member-cert-ttl",
+  "audit-log",
   ...URL_FLAGS,
 ];
 
@@ -56,6 +58,7 @@ export const COMMAND: Subcommand = {
     supported("context", "string", "kvorum", "Name of the kvorumctl context to create."),
     text("contexts-file", "File to add the context to. Default: the one that kvorumctl reads."),
     { ...FLAGS.get("member-cert-ttl")!, help: "Lifetime of member certificates." },
+    text("audit-log", "File or named pipe for the audit log, or 'stdout' or 'stderr'."),
     text("ca-file", "Certificate of an existing CA to use, with its chain up to the root."),
     text("ca-key-file", "Private key of --ca-file. It is copied to the data directory."),
     supported("start", "bool", "false", "Run the member afterward, instead of exiting."),
@@ -96,6 +99,8 @@ export function parseInitOptions(
   // The member will read this variable, and reject a store of another engine.
   const engine = variables["ETCD_STORAGE_ENGINE"];
   if (engine && !flags.isSet("storage-engine")) flags.set("storage-engine", engine);
+  const auditLog = flags.getRaw("audit-log") ?? variables["ETCD_AUDIT_LOG"];
+  if (auditLog) flags.set("audit-log", withAbsolutePaths("audit-log", auditLog));
   const isRoot = uid === 0 && platform() !== "win32";
   const configFile = resolve(
     flags.getRaw("config-file") ?? (isRoot ? SERVICE_CONFIG_FILE : USER_CONFIG_FILE),

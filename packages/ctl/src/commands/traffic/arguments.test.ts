@@ -39,7 +39,10 @@ const MISTAKES: readonly (readonly [string, RegExp])[] = [
   ["limit set user a --exempt", /only a prefix/],
   ["limit set prefix /a --exempt --requests 1", /cannot be combined/],
   ["protect", /takes one prefix/],
-  ["protect rm /a", /list or remove/],
+  ["protect /a /b", /list or remove/],
+  ["protect rm /a", /use kvorumctl protect remove PREFIX/],
+  ["protect ls", /use kvorumctl protect list/],
+  ["protect --max-deletes 0 -- ls", /at least 1/],
   ["protect /a --max-deletes 0", /at least 1/],
 ];
 

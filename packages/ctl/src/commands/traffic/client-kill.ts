@@ -33,6 +33,7 @@ import {
   toFilter,
 } from "./connections.ts";
 import { prepareChange } from "./prepare-change.ts";
+import { isUnknownUser, LOOKUP_OPTIONS, unknownUserWarning } from "./rules.ts";
 
 const BLOCK_MS_MAX = 3_600_000;
 const NO_MATCH = "no connection matches; to list them: kvorumctl client list";
@@ -121,6 +122,34 @@ async function toBlockedClient(
   throw new CtlError(ExitCode.error, `${missing}${NO_MATCH}`);
 }
 
+/** A block succeeds even if it names the wrong client. A lookup that fails only omits its warning. */
+async function warnAboutBlock(
+  { io }: CommandContext,
+  members: readonly FoundMember[],
+  selection: ClientSelection,
+  answers: Answers,
+): Promise<void> {
+  const responses = responsesOf(answers);
+  const blocking = members.filter(({ name }) => responses.some(({ member }) => member === name));
+  const mayBeUnknown =
+    selection.user !== "" && responses.every(({ response }) => response.count === 0);
+  const [unknown, lists] = await Promise.all([
+    askEach(mayBeUnknown ? blocking : [], (client, options) =>
+      isUnknownUser(client, selection.user, options),
+    ),
+    askEach(blocking, (client, options) =>
+      client.traffic.clientList(toFilter(selection), { ...options, ...LOOKUP_OPTIONS }),
+    ),
+  ]);
+  if (responsesOf(unknown).some(({ response }) => response))
+    io.err(unknownUserWarning(selection.user));
+  const remaining = responsesOf(lists).flatMap(({ response }) => response.connections);
+  if (remaining.some(({ isCaller }) => isCaller)) {
+    const own = selection.user === "" ? "address" : "user";
+    io.err(`Warning: the block covers your own ${own}; kvorumctl client unblock still works\n`);
+  }
+}
+
 export const clientKill: Command = async (context) => {
   const { flags } = context;
   const given = parseClientSelection(context, true);
@@ -138,6 +167,7 @@ export const clientKill: Command = async (context) => {
   const answers = await askEach(selectMembers(members, selection), (client, options) =>
     client.traffic.clientKill(request, options),
   );
+  if (blockMs > 0) await warnAboutBlock(context, members, selection, answers);
   const rest = "the client may still be served";
   return finish(context, answers, { report: killReport(answers), noMatch: NO_MATCH, rest });
 };
@@ -146,7 +176,7 @@ function unblockReport(answers: Answers): Listing {
   const blocks = blocksOf(responsesOf(answers));
   return {
     kind: "listing",
-    lines: () => blockLines(blocks, true),
+    lines: () => blockLines(blocks, { hasEnded: true }),
     json: () => ({ unblocked: blocks.map(blockJson), missing: failuresOf(answers) }),
   };
 }

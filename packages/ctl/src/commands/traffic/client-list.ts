@@ -61,7 +61,7 @@ export function clientListReport(
       return [
         ...(count === 0 ? ["No connections."] : [heading, ...body]),
         ...(omitted === 0 ? [] : [`${omitted} more; to list them, raise --limit`]),
-        ...blockLines(blocks),
+        ...blockLines(blocks, { expected: responses.map(({ member }) => member) }),
       ];
     },
     table: () => connectionTable(connections),

@@ -113,8 +113,14 @@ export function connectionJson(connection: Connection): Readonly<Record<string, 
   };
 }
 
-/** Returns one line for each client, such as "alice is blocked on m1, m2 for 9m58s". */
-export function blockLines(blocks: readonly Block[], hasEnded = false): readonly string[] {
+/**
+ * Returns one line for each client, such as "alice is blocked on m1, m2 for 9m58s". It also names those of the
+ * `expected` members that lack the block.
+ */
+export function blockLines(
+  blocks: readonly Block[],
+  { hasEnded = false, expected = [] }: { hasEnded?: boolean; expected?: readonly string[] } = {},
+): readonly string[] {
   const groups = groupBy(blocks, ({ user, address }) => JSON.stringify([user, address]));
   return [...groups.values()].map((group) => {
     const [client, members] = [
@@ -123,7 +129,10 @@ export function blockLines(blocks: readonly Block[], hasEnded = false): readonly
     ];
     if (hasEnded) return `${client} is no longer blocked on ${members}`;
     const seconds = Math.ceil(Math.max(...group.map(({ remainingMs }) => remainingMs)) / 1000);
-    return `${client} is blocked on ${members} for ${formatDuration(seconds * 1000 * MILLISECOND)}`;
+    const line = `${client} is blocked on ${members} for ${formatDuration(seconds * 1000 * MILLISECOND)}`;
+    const lacking = expected.filter((name) => !group.some(({ member }) => member === name));
+    if (lacking.length === 0) return line;
+    return `${line}, but not on ${lacking.join(", ")}; a restart ends a block, so repeat kvorumctl client kill --block`;
   });
 }
 

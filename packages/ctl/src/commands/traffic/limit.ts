@@ -1,12 +1,5 @@
 /** `limit set` and `limit unset`: change the rate limits of users and prefixes. */
-import {
-  Auth,
-  EtcdError,
-  EtcdErrors,
-  type Limit,
-  Limit_Mode,
-  type LimitTarget,
-} from "@kvorum/proto";
+import { type Limit, Limit_Mode, type LimitTarget } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { pluralize } from "../../printers/format-key.ts";
 import type { Listing } from "../../report.ts";
@@ -15,7 +8,7 @@ import { badArguments } from "../shared/arguments.ts";
 import { type Invocation, parseByteRate, parseLimitTarget, parseRequestRate } from "./arguments.ts";
 import { formatExactSize, formatTarget, limitJson, targetJson } from "./format-limit.ts";
 import { prepareChange } from "./prepare-change.ts";
-import { awaitRuleResponse, LOOKUP_OPTIONS } from "./rules.ts";
+import { awaitRuleResponse, isUnknownUser, LOOKUP_OPTIONS, unknownUserWarning } from "./rules.ts";
 
 export function parseLimit(context: Invocation): Limit & { readonly target: LimitTarget } {
   const { flags } = context;
@@ -52,13 +45,11 @@ function describeLimit({ target, requestsPerSecond, bytesPerSecond, mode }: Limi
     : `${name} is limited to ${rate}`;
 }
 
-async function isUnknownUser({ client }: Session, name: string): Promise<boolean> {
-  try {
-    await client.call(Auth.userGet, { name }, LOOKUP_OPTIONS);
-    return false;
-  } catch (error) {
-    return error instanceof EtcdError && error.is(EtcdErrors.userNotFound);
-  }
+/** Undefined if the target has no limit, or if the lookup fails. */
+async function findLimit({ client }: Session, target: LimitTarget): Promise<Limit | undefined> {
+  const list = await client.traffic.limitList(LOOKUP_OPTIONS).catch(() => undefined);
+  const name = formatTarget(target);
+  return list?.limits.find(({ limit }) => formatTarget(limit?.target) === name)?.limit;
 }
 
 export const limitSet: Command = async (context) => {
@@ -69,13 +60,16 @@ export const limitSet: Command = async (context) => {
     json: () => limitJson(limit),
   };
   const session = await prepareChange(context, report);
+  const previous = await findLimit(session, limit.target);
   await awaitRuleResponse(
     session.call((options) => session.client.traffic.limitSet(limit, options)),
   );
+  if (previous !== undefined && describeLimit(previous) !== describeLimit(limit)) {
+    context.io.err(`Replaced the previous limit: ${describeLimit(previous)}\n`);
+  }
   const user = limit.target.user;
-  if (user !== "" && (await isUnknownUser(session, user))) {
-    const text = `${formatTarget(limit.target)} does not exist; until it does, only a client certificate with that name is affected`;
-    context.io.err(`Warning: ${text}\n`);
+  if (user !== "" && (await isUnknownUser(session.client, user))) {
+    context.io.err(unknownUserWarning(user));
   }
   return report;
 };

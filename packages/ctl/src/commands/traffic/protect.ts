@@ -10,13 +10,25 @@ import { tableLines } from "./answers.ts";
 import { prepareChange } from "./prepare-change.ts";
 import { awaitRuleResponse, LOOKUP_OPTIONS } from "./rules.ts";
 
+/** Words that are more likely a mistyped subcommand than a prefix. */
+const MISTYPED: ReadonlyMap<string, string> = new Map([
+  ...["ls", "show"].map((word) => [word, "list"] as const),
+  ...["rm", "unset", "delete", "del"].map((word) => [word, "remove PREFIX"] as const),
+]);
+
 function protectionJson({ prefix, keysMax }: Protection): Readonly<Record<string, unknown>> {
   return { ...textField("prefix", prefix), maxDeletes: keysMax };
 }
 
 export const protect: Command = async (context) => {
-  const { args, flags, io } = context;
+  const { args, dashIndex, flags, io } = context;
   const [text] = args;
+  const meant = dashIndex === 0 ? undefined : MISTYPED.get(text ?? "");
+  if (meant !== undefined) {
+    throw badArguments(
+      `unknown command "${text}"; use kvorumctl protect ${meant}, or put -- before a prefix of that name`,
+    );
+  }
   if (text === undefined || args.length > 1) {
     throw badArguments("protect takes one prefix ('' for all keys), or the command list or remove");
   }

@@ -88,6 +88,15 @@ test("client list merges the members, omits its own connections and counts the r
   );
 });
 
+test("client list names the members that responded but lack a block", () => {
+  const blocks = [{ user: "batch", address: "", remainingMs: 1000 }];
+  const lists = [{ blocks }, {}].map((list, i) =>
+    answer(`m${i + 1}`, ClientListResponse.create(list)),
+  );
+  const report = clientListReport([...lists, noAnswer("m3")], { limit: 1, showsWatches: false });
+  assert.match(report.lines(unstyled).at(-1)!, /^batch is blocked on m1 for 1s, but not on m2; /);
+});
+
 test("limit list takes the limits from the most current member, and the counts from all", () => {
   const state = (user: string, rejected: number) => ({
     limit: Limit.create({ target: { user, prefix: Buffer.of() }, bytesPerSecond: 2 ** 20 }),

@@ -1,7 +1,9 @@
 /** What the commands for limits and protections have in common. */
-import { EtcdError, GrpcCode } from "@kvorum/proto";
+import type { CallOptions, Client } from "@kvorum/client";
+import { Auth, EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
+import { formatKey } from "../../printers/format-key.ts";
 import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
 
 /** A lookup that only serves a warning must not hold up the command on a busy cluster. */
@@ -18,4 +20,22 @@ export async function awaitRuleResponse<T>(response: Promise<T>, notFound?: stri
     const isNotFound = error instanceof EtcdError && error.code === GrpcCode.NotFound;
     throw isNotFound ? new CtlError(ExitCode.error, notFound ?? error.message) : error;
   }
+}
+
+/** False if the lookup fails. */
+export async function isUnknownUser(
+  client: Client,
+  name: string,
+  options?: CallOptions,
+): Promise<boolean> {
+  try {
+    await client.call(Auth.userGet, { name }, { ...options, ...LOOKUP_OPTIONS });
+    return false;
+  } catch (error) {
+    return error instanceof EtcdError && error.is(EtcdErrors.userNotFound);
+  }
+}
+
+export function unknownUserWarning(name: string): string {
+  return `Warning: user ${formatKey(Buffer.from(name))} does not exist; until it does, only a client certificate with that name is affected\n`;
 }

@@ -75,8 +75,8 @@ connections are listed.`,
       name: "kill",
       use: "kill [user <name>] [address <ip[:port]>] [connection <member/id>]",
       short: "Close connections, with their watches and open calls",
-      long: `Close the matching connections on all members, with their watches and open calls. Needs the root role,
-but no quorum.
+      long: `Close the matching connections on all members, with their watches and open calls. Needs the root role.
+Works without a quorum with a client certificate, but a password login needs one.
 
 Most clients reconnect at once. --block makes the members reject their requests for a while. With --block, a
 connection stands for all connections of its user at its address. A member forgets its blocks when it restarts.
@@ -187,7 +187,7 @@ export const protect: CommandSpec = {
 sends it. Smaller deletions and lease expiry continue. Needs the root role. Not supported by etcd servers.
 
 kvorumctl's bulk commands count all their deletions together, and refuse before they change anything.
-To protect a prefix named list or remove, put -- before it.`,
+To protect a prefix named like a command, such as list or rm, put -- before it.`,
   example: `  kvorumctl protect /registry/
 
   # Allow only single deletions
