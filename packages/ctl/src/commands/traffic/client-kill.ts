@@ -141,8 +141,9 @@ async function warnAboutBlock(
       client.traffic.clientList(toFilter(selection), { ...options, ...LOOKUP_OPTIONS }),
     ),
   ]);
-  if (responsesOf(unknown).some(({ response }) => response))
+  if (responsesOf(unknown).some(({ response }) => response)) {
     io.err(unknownUserWarning(selection.user));
+  }
   const remaining = responsesOf(lists).flatMap(({ response }) => response.connections);
   if (remaining.some(({ isCaller }) => isCaller)) {
     const own = selection.user === "" ? "address" : "user";
