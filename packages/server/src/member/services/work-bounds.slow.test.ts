@@ -165,10 +165,10 @@ function revokeLease({ proposals }: KvMember): PromiseLike<unknown> {
   );
 }
 
-/** Small entries that are committed together, and each of which copies a large value. */
-function rewriteLargeValues({ proposals }: KvMember): PromiseLike<unknown> {
-  const puts = Array.from({ length: LARGE_KEYS }, (_none, i) =>
-    proposals.submit("put", putRequest(keyAt(i), "", { ignoreValue: true }), ANONYMOUS),
+/** Small requests that arrive together, and each of which copies a large value. */
+function rewriteLargeValues({ kv }: KvMember): PromiseLike<unknown> {
+  const puts = Array.from({ length: 2 * LARGE_KEYS }, (_none, i) =>
+    kv.put(putRequest(keyAt(i % LARGE_KEYS), "", { ignoreValue: true }), () => ANONYMOUS),
   );
   return Promise.all(puts);
 }
