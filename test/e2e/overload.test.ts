@@ -244,7 +244,7 @@ describe("overload", { skip: process.platform !== "linux" && "needs prlimit" }, 
     t.after(() => client.close());
     const tooLarge = /needs more than 128 MiB.*read the keys in pages/;
     const put = RequestOp.create({ requestPut: { ...PUT, key: Buffer.from("refused") } });
-    const ranges = Array.from({ length: 20 }, () => LIST_OP);
+    const ranges = Array.from({ length: 30 }, () => LIST_OP);
     await assert.rejects(client.kv.txn({ success: ranges }), tooLarge);
     await assert.rejects(client.kv.txn({ success: [put, ...ranges] }), tooLarge);
     assert.equal((await client.kv.range({ key: "refused" })).count, 0);

@@ -79,7 +79,7 @@ function killClient(round: Round): Action {
       await cluster.catchUp();
       await runAudited(cluster, "client.kill", args);
       await checkRestrained(cluster, () =>
-        runAudited(cluster, "client.kill", ["client", "unblock", ...target]),
+        runAudited(cluster, "client.unblock", ["client", "unblock", ...target]),
       );
     },
   };

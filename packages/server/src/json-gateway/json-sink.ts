@@ -1,5 +1,4 @@
 import type { ServerResponse } from "node:http";
-import type { Clock } from "../env/env.ts";
 import type { LongMessage } from "../lib/long-message.ts";
 import type { Slicer } from "../lib/steps.ts";
 import { slicedText, waitForDrain } from "../lib/sliced-text.ts";
@@ -22,7 +21,6 @@ const UNCHUNKED_BYTES_MAX = 1024 * 1024;
 const QUEUED_BYTES_MAX = 1024 * 1024;
 
 export interface JsonSinkOptions {
-  readonly clock: Pick<Clock, "defer">;
   readonly getSlicer: () => Slicer;
   readonly onError: (error: unknown) => void;
   /** Called with the length of each encoded message before it is written. */
@@ -40,7 +38,6 @@ export class JsonSink implements ResponseSink<unknown> {
   #drainListener: (() => void) | undefined = undefined;
   /** The messages of a stream that are not fully written yet, oldest first. */
   readonly #queue: (Uint8Array | LongMessage)[] = [];
-  #queuedBytes = 0;
   /** Set once the call has ended: the text that follows the queued messages. */
   #lastLine: string | undefined = undefined;
 
@@ -53,13 +50,13 @@ export class JsonSink implements ResponseSink<unknown> {
   }
 
   get bufferedBytes(): number {
-    return this.#response.writableLength + this.#queuedBytes;
+    return this.#response.writableLength + this.delivery.queuedBytes;
   }
 
   get isWritable(): boolean {
     if (this.#hasEnded) return false;
     if (this.#queue.length === 0) return !this.#response.writableNeedDrain;
-    return this.#queuedBytes < QUEUED_BYTES_MAX;
+    return this.delivery.queuedBytes < QUEUED_BYTES_MAX;
   }
 
   write(message: unknown): boolean {
@@ -73,7 +70,7 @@ export class JsonSink implements ResponseSink<unknown> {
     if (this.#queue.length === 0 && message.length <= INLINE_BYTES_MAX) {
       return this.delivery.write([...this.#line(message)].join(""));
     }
-    this.#queuedBytes += message.length;
+    this.delivery.queuedBytes += message.length;
     if (this.#queue.push(message) === 1) this.#writeQueue().catch((error) => this.#fail(error));
     return this.isWritable;
   }
@@ -138,7 +135,7 @@ export class JsonSink implements ResponseSink<unknown> {
       await this.#writeSliced(this.#line(message), slicer);
       if (this.#response.destroyed) return;
       this.#queue.shift();
-      this.#queuedBytes -= message.length;
+      this.delivery.queuedBytes -= message.length;
     }
     if (this.#hasEnded) this.#endStream();
     else this.#notifyIfWritable();

@@ -6,6 +6,7 @@ import type { Delivery } from "./read-admission.ts";
 export class Http1Delivery implements Delivery {
   readonly #response: ServerResponse;
   #progress = 0;
+  #queuedBytes = 0;
 
   constructor(response: ServerResponse) {
     this.#response = response;
@@ -21,8 +22,18 @@ export class Http1Delivery implements Delivery {
       this.#progress += length;
       onSent?.();
     });
-    if (!isWritable) trackUnsentBytes(this.#response);
+    if (!isWritable) trackUnsentBytes(this.#response, this.#queuedBytes);
     return isWritable;
+  }
+
+  /** The memory that the caller holds for later writes. It counts as unsent while the client does not read. */
+  get queuedBytes(): number {
+    return this.#queuedBytes;
+  }
+
+  set queuedBytes(bytes: number) {
+    this.#queuedBytes = bytes;
+    trackUnsentBytes(this.#response, bytes);
   }
 
   progress(): number {

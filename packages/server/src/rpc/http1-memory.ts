@@ -38,11 +38,15 @@ export function openAccount(socket: Duplex, budget: MemoryBudget, onRejection?: 
   });
 }
 
-/** Charges the response's unsent bytes to the memory budget. Call it after any write that may be large. */
-export function trackUnsentBytes({ socket }: ServerResponse): void {
+/**
+ * Charges the response's unsent bytes, and those queued behind them, to the memory budget. Call it after any write that
+ * may be large.
+ */
+export function trackUnsentBytes({ socket }: ServerResponse, queuedBytes = 0): void {
   // Charge the bytes only if a `drain` or `close` event will follow to release them.
   if (socket?.writableNeedDrain !== true) return;
-  ACCOUNTS.get(socket)?.set(socket.writableLength, socket.writableLength);
+  const bytes = socket.writableLength + queuedBytes;
+  ACCOUNTS.get(socket)?.set(bytes, bytes);
 }
 
 /**
