@@ -104,7 +104,6 @@ export class Gateway {
     };
     const getSlicer = (): Slicer => this.#options.slicerFor?.(call) ?? UNSLICED;
     const sink: JsonSink = new JsonSink(response, method, {
-      clock,
       getSlicer,
       onError: (error) => void this.#options.errorToStatus(error),
       onMessage: (bytes) => call.sending(bytes),
