@@ -47,7 +47,6 @@ function setUp(headers: Record<string, string>) {
     response as unknown as ServerResponse,
     Watch.watch as unknown as AnyMethod,
     {
-      clock,
       getSlicer: () => UNSLICED,
       onError: assert.ifError,
       onMessage: (bytes) => call.sending(bytes),
