@@ -33,7 +33,7 @@ function setUp(...limits: Partial<Limit>[]) {
   const clock: Clock = {
     monotonicMs: () => nowMs,
     wallMs: () => nowMs,
-    defer: assert.fail,
+    defer: () => assert.fail("nothing is deferred"),
     setTimer(delayMs, run) {
       timers.push({ dueMs: nowMs + delayMs, run });
       return { cancel: assert.fail };

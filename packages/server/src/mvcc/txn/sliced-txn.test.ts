@@ -71,7 +71,7 @@ async function complete(result: TxnResult, readContext = context()): Promise<Txn
 function assertResponse(actual: TxnResponse, expected: TxnResponse): void {
   const bytes = Buffer.from(TxnResponse.encode(expected));
   const encodings = [TxnResponse.encode(actual)];
-  if (isEncodable(actual)) encodings.push(toBytes(actual.encode()));
+  if (isEncodable(actual)) encodings.push(Buffer.from(toBytes(actual.encode())));
   for (const encoded of encodings) {
     if (bytes.equals(encoded)) continue;
     assert.deepEqual(TxnResponse.decode(Buffer.from(encoded)), TxnResponse.decode(bytes));

@@ -30,7 +30,7 @@ test("a large revision is delivered later and whole, without delaying watchers o
   w.t.delete("k", "l");
   w.t.put("z", "1");
   w.t.put("k", "2");
-  assert.deepEqual(whole.responses, []);
+  assert.equal(whole.responses.length, 0);
   assert.deepEqual(other.formatEvents(), ["PUT z=1@4"]);
   await waitUntilSynced(w);
   const deletions = Array.from({ length: KEYS }, (_none, i) => `DELETE k${1000 + i}@3<-v`);

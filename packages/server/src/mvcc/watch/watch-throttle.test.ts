@@ -140,7 +140,7 @@ test("throttled watchers share encoded events across streams", async () => {
   for (let i = 0; i < 3; i++) {
     const stream = w.watchable.openStream({
       send: (_response, encoded) => {
-        encodings.push(encoded);
+        encodings.push(encoded as Uint8Array | undefined);
         return true;
       },
     });

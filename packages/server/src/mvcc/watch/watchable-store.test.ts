@@ -496,7 +496,7 @@ test("watchers with the same ID on different streams share the encoded response"
   for (let i = 0; i < 3; i++) {
     const stream = w.watchable.openStream({
       send: (_response, encoded) => {
-        encodings.push(encoded);
+        encodings.push(encoded as Uint8Array | undefined);
         return true;
       },
     });

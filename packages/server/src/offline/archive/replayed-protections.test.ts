@@ -36,8 +36,8 @@ async function setProtected(cluster: SimCluster, isProtected: boolean): Promise<
 }
 
 async function failToDelete({ api }: SimCluster): Promise<void> {
-  await assert.rejects(api.deleteRange(DELETE_PREFIX), /protected prefix/);
-  await assert.rejects(api.leaseRevoke(LEASE), /protected prefix/);
+  await assert.rejects(async () => api.deleteRange(DELETE_PREFIX), /protected prefix/);
+  await assert.rejects(async () => api.leaseRevoke(LEASE), /protected prefix/);
 }
 
 /** Returns the keys of the latest state. The last write makes the replay pass all earlier entries. */
