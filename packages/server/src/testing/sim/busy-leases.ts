@@ -29,6 +29,11 @@ const STALL_PERIOD_MS = 1_400;
 const STALLS_MAX = 12;
 const BACKLOG_ENTRIES = 30;
 const BACKLOG_APPLY_MS = 200;
+/**
+ * The apply queue takes small entries for cheap, and applies many between two clock checks. That would turn the backlog
+ * into one stall of several TTLs, in which the holder's renewals reach no member.
+ */
+const BACKLOG_VALUE = Buffer.alloc(16 * 1024, "backlog");
 
 export class BusyLeases {
   readonly #options: BusyLeasesOptions;
@@ -64,7 +69,7 @@ export class BusyLeases {
 
   async #slowDown({ api }: SimMember): Promise<void> {
     const { members, history } = this.#options;
-    const request = PutRequest.create({ key: Buffer.from("k0"), value: Buffer.from("backlog") });
+    const request = PutRequest.create({ key: Buffer.from("k0"), value: BACKLOG_VALUE });
     const put = async (): Promise<unknown> => api!.put(request);
     for (const member of members) member.extraApplyMs = BACKLOG_APPLY_MS;
     await Promise.all(
