@@ -25,9 +25,9 @@ const SLEEP_MS = 1;
 /** The clients' slice grows up to this length when event-loop iterations are slow. */
 const CLIENT_SLICE_MS_MAX = 4;
 /** A slice passes to at most this many requests in turn, if each leaves some of it unused. */
-const REQUESTS_PER_SLICE = 32;
+const REQUESTS_PER_SLICE = 128;
 /** The work that new requests may do in one iteration without queueing, all together. */
-const INLINE_KEYS_MAX = 2048;
+const INLINE_KEYS_MAX = 4096;
 const INLINE_BYTES_MAX = 2 * 1024 * 1024;
 
 /** Whom work is done for. An `auth` caller has this shape. */

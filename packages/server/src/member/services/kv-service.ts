@@ -17,14 +17,7 @@ import {
 import type { GetCaller } from "../../auth/caller.ts";
 import { type ReadMemory, runWithAdmission } from "../../lib/read-memory.ts";
 import { type AsyncResult, listenTo, Reply } from "../../lib/reply.ts";
-import {
-  type Meter,
-  runSliced,
-  runToEnd,
-  type Slicer,
-  type Steps,
-  UNMETERED,
-} from "../../lib/steps.ts";
+import { type Meter, runSliced, runToEnd, type Slicer, type Steps } from "../../lib/steps.ts";
 import { rangeStream } from "../../mvcc/range/range-stream.ts";
 import { CorruptRecordError } from "../../mvcc/records/corrupt-records.ts";
 import { type Requester, UNKNOWN_REQUESTER } from "../../mvcc/scheduler.ts";
@@ -37,6 +30,7 @@ import {
   checkRangeRequest,
   checkRangeStreamRequest,
   checkTxnInSteps,
+  checkTxnRequest,
   dependsOnValues,
   isReadOnlyTxn,
   isSerializableTxn,
@@ -138,9 +132,12 @@ export class KvService {
   txn(request: TxnRequest, getCaller: GetCaller, memory?: ReadMemory): AsyncResult<TxnResponse> {
     const { state, txnOpsMax, proposals, space } = this.#options;
     const opsMax = state.settings.values.txnOpsMax ?? txnOpsMax;
+    if (isReadOnlyTxn(request)) {
+      checkTxnRequest(request, opsMax);
+      return this.#readOnlyTxn(request, getCaller, memory);
+    }
     if (!isSimpleTxn(request)) return this.#largeTxn(request, opsMax, getCaller, memory);
-    runToEnd(checkTxnInSteps(request, opsMax, UNMETERED));
-    if (isReadOnlyTxn(request)) return this.#readOnlyTxn(request, getCaller, memory);
+    checkTxnRequest(request, opsMax);
     if (hasPut(request)) space.check(txnCost(request));
     const submit = (): Reply<TxnResponse> =>
       this.#respond(proposals.submit("txn", request, getCaller()), getCaller, memory);
@@ -156,7 +153,6 @@ export class KvService {
     const { proposals, space } = this.#options;
     const slicer = this.#slicerFor(getCaller);
     await runSliced(checkTxnInSteps(request, opsMax, slicer), slicer);
-    if (isReadOnlyTxn(request)) return this.#readOnlyTxn(request, getCaller, memory);
     if (hasPut(request)) space.check(txnCost(request));
     const cost = await this.#survey(request, getCaller, memory);
     return this.#respond(

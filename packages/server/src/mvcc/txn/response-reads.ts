@@ -76,9 +76,11 @@ export class ResponseReads {
       if (slicer.shouldYield) await slicer.pause();
       checkCanceled(memory);
       // A round trip to the engine's threads for each single key would take far longer than reading it.
-      const result = plan.range.isPoint
+      const read = plan.range.isPoint
         ? readRangeSync(state, plan)
-        : await readRange({ state, plan, slicer, memory: share });
+        : readRange({ state, plan, slicer, memory: share });
+      // Each `await` lets all other requests run, after which this one would find its slice expired.
+      const result = read instanceof Promise ? await read : read;
       const bytes = retainedBytes(result);
       if (plan.range.isPoint) slicer.count(RECORD_READ_KEYS, bytes);
       share?.reserve(bytes, bytes);
@@ -193,7 +195,8 @@ export function readTxn(
   const { slicer } = context;
   const reads = new ResponseReads();
   const attempt = async (view: ReadView): Promise<TxnResponse> => {
-    const { succeeded, ops } = await runSliced(chooseBranch(view, request), slicer);
+    const branch = runSliced(chooseBranch(view, request), slicer);
+    const { succeeded, ops } = branch instanceof Promise ? await branch : branch;
     const header = ResponseHeader.create({ revision: view.revision });
     reads.clear();
     const responses = ops.map(({ requestRange }) => {
