@@ -26,8 +26,11 @@ const SLEEP_MS = 1;
 const CLIENT_SLICE_MS_MAX = 4;
 /** A slice passes to at most this many requests in turn, if each leaves some of it unused. */
 const REQUESTS_PER_SLICE = 128;
-/** The work that new requests may do in one iteration without queueing, all together. */
-const INLINE_KEYS_MAX = 4096;
+/** A request this small costs less than receiving it, so it never queues. The transport bounds their number. */
+const SMALL_KEYS_MAX = 64;
+const SMALL_BYTES_MAX = 32 * 1024;
+/** The work that larger new requests may do in one iteration without queueing, all together. */
+const INLINE_KEYS_MAX = 2048;
 const INLINE_BYTES_MAX = 2 * 1024 * 1024;
 
 /** Whom work is done for. An `auth` caller has this shape. */
@@ -91,7 +94,7 @@ export class Scheduler {
     if (!this.isBusy) this.#waiters.forEach((waiter) => waiter.wake());
   }
 
-  /** Slices one request. It starts at once, unless other new requests have used up this iteration. */
+  /** Slices one request. It starts at once, and queues when new requests have used up this iteration. */
   slicerFor(requester: Requester): Slicer {
     const first = { work: this.#getInlineWork(), endMs: this.#clock.monotonicMs() + SLICE_MS };
     return new RequestSlicer(this.#clock, first, () => this.#enqueue(requester));
@@ -209,6 +212,7 @@ class RequestSlicer implements Slicer {
   readonly #clock: Clock;
   readonly #nextSlice: () => Promise<Slice>;
   #slice: Slice;
+  readonly #own = new Work(SMALL_KEYS_MAX, SMALL_BYTES_MAX);
 
   constructor(clock: Clock, first: Slice, nextSlice: () => Promise<Slice>) {
     this.#clock = clock;
@@ -217,11 +221,13 @@ class RequestSlicer implements Slicer {
   }
 
   count(keys: number, bytes = 0): void {
-    this.#slice.work.count(keys, bytes);
+    this.#own.count(keys, bytes);
+    if (this.#own.isFull) this.#slice.work.count(keys, bytes);
   }
 
   get shouldYield(): boolean {
-    return this.#slice.work.isFull || this.#clock.monotonicMs() >= this.#slice.endMs;
+    const isFull = this.#own.isFull && this.#slice.work.isFull;
+    return isFull || this.#clock.monotonicMs() >= this.#slice.endMs;
   }
 
   async pause(): Promise<void> {
