@@ -26,12 +26,12 @@ const SLEEP_MS = 1;
 const CLIENT_SLICE_MS_MAX = 4;
 /** A slice passes to at most this many requests in turn, if each leaves some of it unused. */
 const REQUESTS_PER_SLICE = 128;
-/** A request this small costs less than receiving it, so it never queues. The transport bounds their number. */
-const SMALL_KEYS_MAX = 64;
-const SMALL_BYTES_MAX = 32 * 1024;
-/** The work that larger new requests may do in one iteration without queueing, all together. */
+/** The work that new requests may do in one iteration without queueing, all together. */
 const INLINE_KEYS_MAX = 2048;
 const INLINE_BYTES_MAX = 2 * 1024 * 1024;
+/** Visiting this few keys costs less than receiving the request, so many more such requests fit in an iteration. */
+const SMALL_REQUEST_KEYS = 64;
+const INLINE_SMALL_KEYS_MAX = 16_384;
 
 /** Whom work is done for. An `auth` caller has this shape. */
 export interface Requester {
@@ -54,6 +54,11 @@ interface Slice {
   readonly endMs: number;
 }
 
+interface InlineWork {
+  readonly work: Work;
+  readonly small: Work;
+}
+
 interface QueuedRequest {
   readonly requester: Requester;
   readonly resume: (slice: Slice) => void;
@@ -73,7 +78,7 @@ export class Scheduler {
   readonly #waiters = new FifoQueue<Waiter>();
   readonly #queue = new RoundRobinQueue<QueuedRequest>();
   #isDispatching = false;
-  #inlineWork: Work | undefined = undefined;
+  #inlineWork: InlineWork | undefined = undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -96,8 +101,9 @@ export class Scheduler {
 
   /** Slices one request. It starts at once, and queues when new requests have used up this iteration. */
   slicerFor(requester: Requester): Slicer {
-    const first = { work: this.#getInlineWork(), endMs: this.#clock.monotonicMs() + SLICE_MS };
-    return new RequestSlicer(this.#clock, first, () => this.#enqueue(requester));
+    const { work, small } = this.#getInlineWork();
+    const first = { work, endMs: this.#clock.monotonicMs() + SLICE_MS };
+    return new RequestSlicer(this.#clock, first, small, () => this.#enqueue(requester));
   }
 
   /** Runs the synchronous part of a request, and reports the time that it took. */
@@ -135,9 +141,12 @@ export class Scheduler {
     });
   }
 
-  #getInlineWork(): Work {
+  #getInlineWork(): InlineWork {
     if (this.#inlineWork === undefined) {
-      this.#inlineWork = new Work(INLINE_KEYS_MAX, INLINE_BYTES_MAX);
+      this.#inlineWork = {
+        work: new Work(INLINE_KEYS_MAX, INLINE_BYTES_MAX),
+        small: new Work(INLINE_SMALL_KEYS_MAX, INLINE_BYTES_MAX),
+      };
       this.#clock.defer(() => {
         this.#inlineWork = undefined;
       });
@@ -212,25 +221,32 @@ class RequestSlicer implements Slicer {
   readonly #clock: Clock;
   readonly #nextSlice: () => Promise<Slice>;
   #slice: Slice;
-  readonly #own = new Work(SMALL_KEYS_MAX, SMALL_BYTES_MAX);
+  /** Replaces the budget of the first slice while the request is small. */
+  #small: Work | undefined;
+  #keys = 0;
 
-  constructor(clock: Clock, first: Slice, nextSlice: () => Promise<Slice>) {
+  constructor(clock: Clock, first: Slice, small: Work, nextSlice: () => Promise<Slice>) {
     this.#clock = clock;
     this.#slice = first;
+    this.#small = small;
     this.#nextSlice = nextSlice;
   }
 
   count(keys: number, bytes = 0): void {
-    this.#own.count(keys, bytes);
-    if (this.#own.isFull) this.#slice.work.count(keys, bytes);
+    this.#small?.count(keys, bytes);
+    this.#keys += keys;
+    if (this.#keys >= SMALL_REQUEST_KEYS) this.#small = undefined;
+    this.#slice.work.count(this.#small === undefined ? keys : 0, bytes);
   }
 
   get shouldYield(): boolean {
-    const isFull = this.#own.isFull && this.#slice.work.isFull;
+    const { isFull } = this.#small ?? this.#slice.work;
     return isFull || this.#clock.monotonicMs() >= this.#slice.endMs;
   }
 
   async pause(): Promise<void> {
-    if (this.shouldYield) this.#slice = await this.#nextSlice();
+    if (!this.shouldYield) return;
+    this.#small = undefined;
+    this.#slice = await this.#nextSlice();
   }
 }
