@@ -7,6 +7,8 @@ import type { TreeIndex } from "./tree-index.ts";
 
 const STEP_KEYS = 256;
 const STEP_BYTES = 256 * 1024;
+/** A long history is decoded on the first visit only, so its full weight would make every read of a hot key queue. */
+const WEIGHT_MAX = 4;
 
 export interface Visitor {
   /** Returns false to end the scan. Work beyond the visit itself, such as reading a record, is counted in `step`. */
@@ -47,7 +49,7 @@ export function scanStep(
         next = key;
         return false;
       }
-      step.count(keyIndex.weight, key.length);
+      step.count(Math.min(keyIndex.weight, WEIGHT_MAX), key.length);
       return visitor.visit(key, keyIndex, step);
     };
     // A step can only end at a key, so the group in which it ends must be visited.
