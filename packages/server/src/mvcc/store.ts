@@ -204,7 +204,7 @@ export class Store {
     return this.#begin(new WriteTxn(this.#state, this.#txnOwner, new WriteBuffer()));
   }
 
-  /** Resolves when the open incremental write, if any, ends. Transactions outside apply must wait for it. */
+  /** Resolves when the open incremental write, if any, ends. A lease's keys are inconsistent until then. */
   get incrementalWrite(): Promise<void> | undefined {
     return this.#guard.ended;
   }

@@ -20,7 +20,7 @@ const SATURATED_PERCENT = 70;
 /** Below this share of the time, the clients are not what keeps the member busy. */
 const CLIENT_SHARE_MIN = 0.1;
 
-/** What the caller may see. */
+/** Restricts the report to the clients and keys that the caller may see. */
 export interface Viewer {
   /** Undefined for the root role, which sees all clients. */
   readonly onlyUser: string | undefined;

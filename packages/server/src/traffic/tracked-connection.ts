@@ -1,4 +1,4 @@
-/** What the member knows about one client connection. */
+/** Tracks the identity and activity of one client connection. */
 import { type ClientFilter, ConnectionInfo, WatchedRange } from "@kvorum/proto";
 import { NAME_BYTES_MAX, type RequestRange } from "./request-ranges.ts";
 import type { UsageRow } from "./usage-table.ts";
@@ -36,7 +36,7 @@ export class TrackedConnection {
   readonly transport: Connection;
   readonly host: string;
   readonly watchStreams: Set<WatcherSet> = new Set();
-  /** The calls that can outlast later requests by other users, as on a proxy's connection. */
+  /** The calls that can stay open during later requests by other users, as on a proxy's connection. */
   readonly longCalls: Set<{ readonly user: string }> = new Set();
   protocol: Protocol = "grpc";
   /** The user of the latest request that had one. */

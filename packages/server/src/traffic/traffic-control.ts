@@ -9,7 +9,7 @@ import { Throttle } from "./throttle.ts";
 import { type Connection, type Protocol, TrackedConnection } from "./tracked-connection.ts";
 import { clientName, UsageWindow } from "./usage-window.ts";
 
-/** What traffic control needs to know about users. No method throws. */
+/** Looks up users and their permissions for traffic control. No method throws. */
 export interface Accounts {
   readonly isEnabled: boolean;
   findUser(credentials: Credentials): string | undefined;

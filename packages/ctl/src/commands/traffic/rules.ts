@@ -1,4 +1,4 @@
-/** What the commands for limits and protections have in common. */
+/** Provides the helpers that the `limit` and `protect` commands share. */
 import type { CallOptions, Client } from "@kvorum/client";
 import { Auth, EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 import { CtlError } from "../../ctl-error.ts";

@@ -43,7 +43,7 @@ export class TopPoller {
       this.error = undefined;
       this.#askAll(order);
     } catch (error) {
-      // The known members may outlast the configured endpoints, so they are still polled.
+      // The known members may outlive the configured endpoints, so they are still polled.
       if (this.#members.length === 0) this.error = summarizeError(error);
     }
     this.#isSearching = false;

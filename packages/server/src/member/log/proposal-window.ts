@@ -11,7 +11,7 @@ export const WINDOW_MIN = 64;
 export const WINDOW_MAX = 8_192;
 /** Latency may vary by this much without any queue. */
 const JITTER_MS = 2;
-/** The base latency is measured anew once the window has been at its minimum for this long. */
+/** The base latency is measured again once the window has been at its minimum for this long. */
 const REMEASURE_MS = 500;
 
 export class ProposalWindow {

@@ -84,7 +84,7 @@ export class LeaseExpiry {
     return revocations;
   }
 
-  /** True if an unapplied entry grants the ID anew, or is the previous leader's renewal of a checkpointed lease. */
+  /** True if an unapplied entry grants the ID again, or is the previous leader's renewal of a checkpointed lease. */
   #isRenewedInLog(id: bigint): boolean {
     const { revocation, grant, checkpoint } = this.#options.lookahead.lease(id) ?? {};
     const isRegranted = revocation !== undefined && grant !== undefined;

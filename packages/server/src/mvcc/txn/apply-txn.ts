@@ -4,7 +4,7 @@
  * Finally it executes them, which cannot fail. A transaction is therefore atomic, and all members reach the
  * same result.
  *
- * What only the response needs is read afterward, by the member that responds, while later entries are applied.
+ * The member that responds reads the ranges and previous versions afterward, while later entries are applied.
  */
 import {
   type DeleteRangeRequest,

@@ -182,7 +182,7 @@ export class ReferenceModel {
     for (const { memberID, alarm } of alarms.list(AlarmType.NONE)) {
       next.alarms.activate(memberID, alarm);
     }
-    // The running cluster's limits and protections outlast a restore.
+    // The running cluster's limits and protections survive a restore.
     next.settings.change({ set: [], unset: [...next.settings.rawValues.keys()] });
     const set = [...settings.rawValues].map(([flag, value]) => Setting.create({ flag, value }));
     next.settings.change({ set, unset: [] });

@@ -13,7 +13,7 @@ import (
 const (
 	// retryPause keeps a client whose requests fail at once from taking a whole CPU of the shared host.
 	retryPause = 10 * time.Millisecond
-	// grantedTTL outlasts a run, so that the row measures grants and not expiries.
+	// grantedTTL exceeds a run, so that the row measures grants and not expiries.
 	grantedTTL = 3600
 	sortedKeys = 10
 )
