@@ -14,15 +14,7 @@ import { bundlePrograms } from "./harness/bundled-programs.ts";
 import { goTools } from "./harness/go-tools.ts";
 import { NODE_MAJORS, fetchNodeRelease, CURRENT_MAJOR } from "./harness/node-releases.ts";
 import { type Outcome, runSuite, type Suite } from "./harness/suite-process.ts";
-import {
-  allSuites,
-  ON_EVERY_NODE,
-  ON_NEWEST_NODE,
-  ON_ROCKSDB,
-  TIERS,
-  tierOf,
-  UNIT,
-} from "./suites.ts";
+import { allSuites, type Repeat, TIERS, UNIT } from "./suites.ts";
 
 const { values: options, positionals: filters } = parseArgs({
   allowPositionals: true,
@@ -38,6 +30,10 @@ const isCoreOnly = options.tiers === "core" && filters.length === 0;
 const isLong = tiers.includes("long");
 const CONCURRENCY = Number(process.env["KVORUM_TEST_CONCURRENCY"] ?? 2);
 
+const SUITES = allSuites();
+const repeatedOn = (kind: Repeat): Suite[] =>
+  SUITES.filter(({ repeats }) => repeats?.includes(kind));
+
 const outcomes: Outcome[] = [];
 
 async function runAndReport(suite: Suite): Promise<void> {
@@ -50,7 +46,7 @@ async function runAndReport(suite: Suite): Promise<void> {
     ...(outcome.skipped.length > 0 ? [`${outcome.skipped.length} skipped`] : []),
   ];
   console.log(
-    `${mark.padEnd(7)}${suite.name.padEnd(44)} ${outcome.seconds.toFixed(1).padStart(6)} s   ${counts.join(", ")}`,
+    `${mark.padEnd(7)}${suite.name.padEnd(52)} ${outcome.seconds.toFixed(1).padStart(6)} s   ${counts.join(", ")}`,
   );
   for (const skipped of outcome.skipped) console.log(`         skipped ${skipped}`);
   if (outcome.failed > 0) console.log(`${outcome.output.trimEnd()}\n`);
@@ -87,7 +83,13 @@ function skipSuites(suites: readonly Suite[], reason: string): Suite[] {
 }
 
 function rocksdbSuites(): Suite[] {
-  const selected = ON_ROCKSDB.filter((suite) => filters.length === 0 || matchesFilter(suite));
+  const selected = repeatedOn("rocksdb")
+    .map((suite) => ({
+      ...suite,
+      name: `${suite.name} (RocksDB)`,
+      env: { KVORUM_TEST_ENGINE: "rocksdb" },
+    }))
+    .filter((suite) => filters.length === 0 || matchesFilter(suite));
   const reason = skipWithoutRocks();
   return reason === false ? selected : skipSuites(selected, reason);
 }
@@ -98,8 +100,8 @@ async function nodeMatrix(): Promise<Suite[]> {
   for (const major of others) {
     const isNewest = major === others.at(-1);
     const unit = isLong && isNewest ? UNIT : [];
-    const more = isLong || isNewest ? ON_NEWEST_NODE : [];
-    suites.push(...(await suitesForNode(major, [...unit, ...more, ...ON_EVERY_NODE])));
+    const more = isLong || isNewest ? repeatedOn("newest-node") : [];
+    suites.push(...(await suitesForNode(major, [...unit, ...more, ...repeatedOn("every-node")])));
   }
   return suites;
 }
@@ -108,8 +110,8 @@ if (isLong) process.env["KVORUM_TEST_LONG"] = "1";
 if (isCoreOnly) process.env["KVORUM_TEST_CORE"] = "1";
 process.env["KVORUM_TEST_PROGRAMS"] = await bundlePrograms();
 
-let suites = allSuites().filter((suite) =>
-  filters.length === 0 ? tiers.includes(tierOf(suite)) : matchesFilter(suite),
+let suites: Suite[] = SUITES.filter((suite) =>
+  filters.length === 0 ? tiers.includes(suite.tier) : matchesFilter(suite),
 );
 if (tiers.includes("extended")) {
   // Built once here, so that concurrent suites do not each compile etcd within their time limit.

@@ -1,7 +1,7 @@
 /**
  * Runs the golden CLI scenarios in four combinations: etcdctl and kvorumctl, each against etcd and Kvorum.
  * All four must produce the same output. `REWRITE=1` records the output of etcdctl against etcd for
- * recorded.test.ts. Commands that etcdctl does not have are compared between the two servers.
+ * recorded.slow.test.ts. Commands that etcdctl does not have are compared between the two servers.
  *
  * Usage: `node --conditions=source --import tsx test/golden/main.ts [scenario …]`
  */

@@ -98,9 +98,7 @@ async function newestSourceMtime(module: string): Promise<number> {
  */
 export async function goTools<T extends GoTool>(...tools: readonly T[]): Promise<GoTools<T>> {
   if (process.env["KVORUM_TEST_CORE"] !== undefined) {
-    throw new Error(
-      "`pnpm test` builds no Go programs: add this suite to THIRD_PARTY in test/suites.ts",
-    );
+    throw new Error("`pnpm test` builds no Go programs: name this suite *.slow.test.ts");
   }
   for (const tool of tools) {
     const module = moduleDir(tool);

@@ -1,6 +1,6 @@
 /**
  * Serves a pod's PTR records on loopback, and prints each argument that passes the address check when used as the
- * certificate's DNS name. ptr.test.ts runs it in a private network namespace.
+ * certificate's DNS name. ptr.slow.test.ts runs it in a private network namespace.
  */
 import { X509Certificate } from "node:crypto";
 import { createSocket } from "node:dgram";

@@ -1,3 +1,4 @@
+// @repeat newest-node
 /** Tests real members and clients over TLS: client and peer certificates, renewal, and self-signed certificates. */
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";

@@ -1,3 +1,4 @@
+// @repeat rocksdb
 import { test } from "node:test";
 import { runKillRounds } from "./kill-rounds.ts";
 

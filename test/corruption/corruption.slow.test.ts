@@ -1,3 +1,4 @@
+// @repeat rocksdb
 /** A small subset of `pnpm test:corruption`. */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";

@@ -1,3 +1,4 @@
+// @repeat rocksdb
 /** A short differential run against real etcd. `pnpm test:diff` runs longer ones. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";

@@ -1,3 +1,4 @@
+// @repeat rocksdb
 /** Large values on three members with mTLS and auth: crashes, backups, space reclamation, erasure and corruption. */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";

@@ -1,3 +1,4 @@
+// @repeat rocksdb
 /** Another process fills a member's disk under load and then frees the space. No member exits, and no write is lost. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
