@@ -55,8 +55,8 @@ export async function buildModules(root: string, target: string): Promise<string
     splitting: true,
     banner: { js: REQUIRE },
     entryPoints: {
-      "backup-thread": "packages/server/src/daemon/backup-thread.ts",
-      "age-thread": "packages/server/src/backup-archive/age-thread.ts",
+      "snapshot-thread": "packages/server/src/snapshot-file/snapshot-thread.ts",
+      "age-thread": "packages/server/src/backup/format/age-thread.ts",
       "audit-thread": "packages/server/src/audit/audit-thread.ts",
       index: "packages/server/src/embed/index.ts",
       client: "packages/client/src/index.ts",

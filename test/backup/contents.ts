@@ -2,8 +2,8 @@
 import { createHash } from "node:crypto";
 import { allKeys, type Client, toText } from "@kvorum/client";
 import { KeyValue } from "@kvorum/proto";
-import { parseRevisionKey } from "../../packages/server/src/backup/buckets/key-bucket.ts";
-import { BUCKET_NAME } from "../../packages/server/src/backup/buckets/names.ts";
+import { parseRevisionKey } from "../../packages/server/src/snapshot-file/buckets/key-bucket.ts";
+import { BUCKET_NAME } from "../../packages/server/src/snapshot-file/buckets/names.ts";
 import { NodeFileSystem } from "../../packages/server/src/env/node-file-system.ts";
 import { readVerified, walkSnapshot } from "../../packages/server/src/offline/read-snapshot.ts";
 

@@ -4,11 +4,11 @@ import {
   type BucketEntry,
   type BucketSource,
   memoryBucket,
-} from "../../packages/server/src/backup/bolt/bucket-source.ts";
+} from "../../packages/server/src/snapshot-file/bolt/bucket-source.ts";
 import { encodeAuth } from "../../packages/server/src/auth/auth-records.ts";
-import { encodeRevisionKey } from "../../packages/server/src/backup/buckets/key-bucket.ts";
-import { encodeMeta } from "../../packages/server/src/backup/buckets/meta-bucket.ts";
-import { BUCKET_NAME } from "../../packages/server/src/backup/buckets/names.ts";
+import { encodeRevisionKey } from "../../packages/server/src/snapshot-file/buckets/key-bucket.ts";
+import { encodeMeta } from "../../packages/server/src/snapshot-file/buckets/meta-bucket.ts";
+import { BUCKET_NAME } from "../../packages/server/src/snapshot-file/buckets/names.ts";
 import { encodeLease, leaseKey } from "../../packages/server/src/lease/lease-record.ts";
 import { Lease } from "../../packages/server/src/lease/lease.ts";
 

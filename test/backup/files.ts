@@ -1,12 +1,12 @@
 import { createWriteStream } from "node:fs";
 import { pipeline } from "node:stream/promises";
-import type { BucketSource } from "../../packages/server/src/backup/bolt/bucket-source.ts";
-import { FileSource } from "../../packages/server/src/backup/random-access-source.ts";
+import type { BucketSource } from "../../packages/server/src/snapshot-file/bolt/bucket-source.ts";
+import { FileSource } from "../../packages/server/src/lib/random-access-source.ts";
 import {
   readSnapshotStatus,
   type SnapshotStatus,
-} from "../../packages/server/src/backup/snapshot-status.ts";
-import { openSnapshotStream } from "../../packages/server/src/backup/snapshot-stream.ts";
+} from "../../packages/server/src/snapshot-file/snapshot-status.ts";
+import { openSnapshotStream } from "../../packages/server/src/snapshot-file/snapshot-stream.ts";
 import { NodeFileSystem } from "../../packages/server/src/env/node-file-system.ts";
 
 export async function saveSnapshot(buckets: readonly BucketSource[], path: string): Promise<void> {

@@ -9,7 +9,7 @@ import { type ConfigInput, parseConfig } from "./config/parse-config.ts";
 import type { Daemon } from "./daemon/daemon.ts";
 import { openLogOutput } from "./daemon/log/log-output.ts";
 import type { ServiceNotifier } from "./daemon/service-notifier.ts";
-import type { Admission } from "./discovery/join/join-cluster.ts";
+import type { Admission } from "./join/joiner/join-cluster.ts";
 import { loadConfigInput } from "./embed/config-input.ts";
 import type { Env, LogFormat, LogLevel } from "./env/env.ts";
 import { notifyLauncher } from "./env/launcher.ts";
@@ -20,7 +20,7 @@ import { stayAlive } from "./env/stay-alive.ts";
 import { checkNoUnfinishedInit } from "./init/init-journal.ts";
 import { toError } from "./lib/error-code.ts";
 import { redact } from "./lib/redact.ts";
-import { CannotApplyError } from "./member/apply/cannot-apply-error.ts";
+import { CannotApplyError } from "./state/cannot-apply-error.ts";
 import { StartError } from "./member/bootstrap/bootstrap.ts";
 import { ListenError } from "./rpc/listener.ts";
 import { CertificateError } from "./tls/certificate-error.ts";
@@ -106,7 +106,7 @@ async function joinIfNeeded(
     (await import("./audit/audit-file.ts")).checkAuditPath(config.auditLog);
   const { checkEngine } = await import("./storage/engines.ts");
   await checkEngine(env, config.dataDir, config.storageEngine);
-  const { joinCluster } = await import("./discovery/join/join-cluster.ts");
+  const { joinCluster } = await import("./join/joiner/join-cluster.ts");
   return joinCluster(config, config.join, { input, env });
 }
 

@@ -2,15 +2,15 @@
 import {
   parseLogName,
   timelineDirectory,
-} from "../../../packages/server/src/backup-archive/layout.ts";
+} from "../../../packages/server/src/backup/format/layout.ts";
 import type { Prng } from "../../../packages/server/src/lib/prng.ts";
 import type {
   BackupSource,
   BackupTarget,
   MemberDeps,
 } from "../../../packages/server/src/member/member-options.ts";
-import type { ObjectStore } from "../../../packages/server/src/object-store/object-store.ts";
-import { parseStoreUrl } from "../../../packages/server/src/object-store/store-url.ts";
+import type { ObjectStore } from "../../../packages/server/src/backup/store/object-store.ts";
+import { parseStoreUrl } from "../../../packages/server/src/backup/store/store-url.ts";
 import {
   type ArchiveFaults,
   SimArchive,

@@ -1,8 +1,8 @@
 import { BACKUP_INTERVAL_LIMITS } from "@kvorum/proto";
-import { parseRecipients } from "../backup-archive/recipients.ts";
+import { parseRecipients } from "../backup/format/recipients.ts";
 import { formatGoDuration } from "../lib/go-duration.ts";
 import { ValueError } from "../lib/value-error.ts";
-import { parseStoreUrl, type StoreUrl } from "../object-store/store-url.ts";
+import { parseStoreUrl, type StoreUrl } from "../backup/store/store-url.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
 
 export interface BackupSettings {

@@ -2,7 +2,7 @@
 import type { MemberDetails } from "@kvorum/proto";
 import { type Api, createApi, REQUEST_OVERHEAD_BYTES } from "../api/api.ts";
 import { getCredentials } from "../api/caller-scope.ts";
-import type { CertificateOperations } from "../api/certificates.ts";
+import type { CertificateOperations } from "../pki/methods.ts";
 import type { Audit } from "../audit/audit.ts";
 import type { Config } from "../config/config.ts";
 import { type FeatureGates, getGateStage } from "../config/feature-gates.ts";
@@ -20,7 +20,7 @@ import { formatFamilies } from "../metrics/text-format.ts";
 import type { Pki } from "../pki/pki.ts";
 import type { Interceptor } from "../rpc/service.ts";
 import type { PeerStatistics } from "../v2/http/stats-route.ts";
-import { createJoinConfig } from "./join-config.ts";
+import { createJoinConfig } from "../join/join-config.ts";
 import { memberDetailsMetrics } from "./member-details.ts";
 import { createDebugEndpoints } from "./debug-endpoints.ts";
 import { createDiagnosisHandler } from "./diagnosis.ts";

@@ -30,8 +30,8 @@ import type { PkiCluster } from "../pki/peer-protocol.ts";
 import { createEngines } from "../storage/engines.ts";
 import { openStoreDir } from "../storage/store-dir.ts";
 import { getMemberDetails } from "./member-details.ts";
-import { backupDeps } from "./backup-target.ts";
-import { BackupThreads } from "./backup-threads.ts";
+import { backupDeps } from "../backup/archiver/backup-target.ts";
+import { SnapshotThreads } from "../snapshot-file/snapshot-threads.ts";
 import { Bcrypt } from "./bcrypt.ts";
 import { ClientServers } from "./client-servers.ts";
 import { createClientService } from "./client-service.ts";
@@ -209,7 +209,7 @@ export class Daemon {
     const walDirectory =
       config.walDir === "" ? join(dataDir, "member", "wal") : resolve(config.walDir);
     const settings = memberSettings(config, walDirectory);
-    const backups = new BackupThreads();
+    const backups = new SnapshotThreads();
     const engines = createEngines({ clock, fs, log, sharing: backups }, config.storageEngine);
     const disks = memberDisks(env, dataDir, walDirectory);
     this.#disks = disks;

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import type { Yaml } from "../config/yaml-file.ts";
 import type { Environment } from "../config/environment.ts";
-import { STDIN } from "../config/join-source.ts";
+import { STDIN } from "../join/config/join-source.ts";
 import type { ConfigInput } from "../config/parse-config.ts";
 import { ETCD_VERSION, KVORUM_VERSION } from "../lib/version.ts";
 

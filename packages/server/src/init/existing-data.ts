@@ -8,7 +8,7 @@ import {
   type JoinedSettings,
   readJoined,
   savedFileName,
-} from "../config/joined-settings.ts";
+} from "../join/config/joined-settings.ts";
 import type { Env } from "../env/env.ts";
 import { tryStat } from "../env/file-io.ts";
 import type { FileSystem } from "../env/file-system.ts";
@@ -16,8 +16,8 @@ import { parseUrlList } from "../lib/member-url.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { BOOTSTRAP_TERM } from "../member/bootstrap/bootstrap.ts";
 import { checkNoUnfinishedRestore } from "../member/bootstrap/unfinished-restore.ts";
-import type { DataLocation } from "../offline/rescue/opened-directory.ts";
-import { readSurvivor, type Survivor } from "../offline/rescue/survivor.ts";
+import type { DataLocation } from "../rescue/offline/opened-directory.ts";
+import { readSurvivor, type Survivor } from "../rescue/offline/survivor.ts";
 import { createEngines } from "../storage/engines.ts";
 import { type InitConfig, isSameValue } from "./init-config-file.ts";
 import { listDirectory, readText } from "./init-files.ts";

@@ -10,7 +10,7 @@ import {
   JOINED_FILE,
   type JoinedSettings,
   savedFileName,
-} from "../config/joined-settings.ts";
+} from "../join/config/joined-settings.ts";
 import { checkAuditPath } from "../audit/audit-file.ts";
 import { withAbsolutePaths } from "../env/absolute-paths.ts";
 import type { Env } from "../env/env.ts";
@@ -19,7 +19,7 @@ import { NEWER_FLAGS } from "../lib/flag-scopes.ts";
 import { joinUrls } from "../lib/member-url.ts";
 import { quote, ValueError } from "../lib/value-error.ts";
 import { computeClusterId, computeMemberId, formatId } from "../membership/member.ts";
-import type { Survivor } from "../offline/rescue/survivor.ts";
+import type { Survivor } from "../rescue/offline/survivor.ts";
 import { createClusterPki } from "../pki/bootstrap.ts";
 import { checkEngine, tryLock } from "../storage/engines.ts";
 import { ADMIN_USER, AdminContext, type AdminCredentials } from "./admin-context.ts";

@@ -4,7 +4,7 @@ import { applyConfigFile } from "../config/config-file.ts";
 import { flagValuesEqual } from "../config/flags/flag-kinds.ts";
 import { FlagSet } from "../config/flags/flag-set.ts";
 import { FLAGS } from "../config/flags/flags.ts";
-import { findSampleValues } from "../config/join-settings.ts";
+import { findSampleValues } from "../join/config/join-settings.ts";
 import { decodeFile } from "../config/text-file.ts";
 import { DEFAULT_RETENTION, formatSetting } from "../config/sample-file.ts";
 import { yaml } from "../embed/yaml-library.ts";

@@ -78,8 +78,8 @@ import type {
   WatchCreateRequest,
 } from "@kvorum/proto";
 import type { LoginCall } from "../auth/passwords.ts";
-import type { Position } from "../backup-archive/layout.ts";
-import type { OfferedSegment } from "../history/archive/backfill.ts";
+import type { Position } from "../backup/format/layout.ts";
+import type { OfferedSegment } from "../history/segments/backfill.ts";
 import type { Build } from "../lib/capabilities.ts";
 import type { JoinToken } from "../lib/join-token.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
@@ -89,14 +89,14 @@ import type { HeaderFields } from "../mvcc/watch/watch-response.ts";
 import type { WatchSink } from "../mvcc/watch/watch-stream.ts";
 import type { Message, NodeId } from "../raft/messages.ts";
 import type { RequestMeter } from "../traffic/request-meter.ts";
-import type { AuthChangeKind, AuthChanges, EmptyResponse } from "./raft-request.ts";
+import type { AuthChangeKind, AuthChanges, EmptyResponse } from "../state/raft-request.ts";
 
-export type { OfferedSegment } from "../history/archive/backfill.ts";
+export type { OfferedSegment } from "../history/segments/backfill.ts";
 export type { HeaderFields } from "../mvcc/watch/watch-response.ts";
 export type { RequestMeter } from "../traffic/request-meter.ts";
 export type { TrafficControl } from "../traffic/traffic-control.ts";
-export { getRequiredCapability } from "./entry-kinds.ts";
-export type { AuthChangeKind, AuthChanges } from "./raft-request.ts";
+export { getRequiredCapability } from "../state/entry-kinds.ts";
+export type { AuthChangeKind, AuthChanges } from "../state/raft-request.ts";
 
 /** A large response has an `encode` method, which sends it without decoding it. See `isEncodable`. */
 export interface KvInterface {

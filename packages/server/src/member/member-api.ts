@@ -62,7 +62,7 @@ import type {
   WatchSink,
   WatchStreamInterface,
 } from "./interfaces.ts";
-import type { AuthChangeKind, AuthChanges, EmptyResponse } from "./raft-request.ts";
+import type { AuthChangeKind, AuthChanges, EmptyResponse } from "../state/raft-request.ts";
 
 const NO_CREDENTIALS: Credentials = { token: undefined, certificateName: undefined };
 

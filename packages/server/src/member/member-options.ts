@@ -1,21 +1,21 @@
 import type { PasswordHasher } from "../auth/passwords.ts";
 import type { TokenSigner } from "../auth/signed-token-provider.ts";
-import type { SnapshotStream } from "../backup/snapshot-stream.ts";
-import type { Encryptor } from "../backup-archive/cipher.ts";
-import type { Position } from "../backup-archive/layout.ts";
-import type { RetentionPolicy } from "../backup-archive/retention.ts";
+import type { SnapshotStream } from "../snapshot-file/snapshot-stream.ts";
+import type { Encryptor } from "../backup/format/cipher.ts";
+import type { Position } from "../backup/format/layout.ts";
+import type { RetentionPolicy } from "../backup/format/retention.ts";
 import type { DiskSpaceMonitor } from "../env/disk-space-monitor.ts";
 import type { Env } from "../env/env.ts";
 import type { RescueReply, RescueReport } from "../membership/rescue.ts";
 import type { VersionId } from "../mvcc/records/corrupt-records.ts";
-import type { ObjectStore } from "../object-store/object-store.ts";
-import type { StoreUrl } from "../object-store/store-url.ts";
+import type { ObjectStore } from "../backup/store/object-store.ts";
+import type { StoreUrl } from "../backup/store/store-url.ts";
 import type { Entry } from "../raft/messages.ts";
 import type { Backend } from "../storage/backend.ts";
 import type { StagedStore } from "../storage/store-dir.ts";
 import type { BootstrapOptions } from "./bootstrap/bootstrap.ts";
 import type { PeerHandler, Transport } from "./interfaces.ts";
-import type { BackupValues } from "./settings/backup-values.ts";
+import type { BackupValues } from "../backup/archiver/backup-values.ts";
 import type { AutoCompaction } from "../config/auto-compaction.ts";
 
 export interface MemberSettings {

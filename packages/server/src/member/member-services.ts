@@ -1,7 +1,7 @@
 import { Passwords } from "../auth/passwords.ts";
 import { SignedTokenProvider } from "../auth/signed-token-provider.ts";
-import type { StateMachine } from "./apply/state-machine.ts";
-import type { BackupService } from "./backup/backup-service.ts";
+import type { StateMachine } from "../state/state-machine.ts";
+import type { BackupService } from "../backup/archiver/backup-service.ts";
 import { LeaderTransfer } from "./leader-transfer/leader-transfer.ts";
 import type { LinearizableReads } from "./log/linearizable-reads.ts";
 import type { Proposals } from "./log/proposals.ts";
@@ -10,20 +10,23 @@ import { type MemberSettings, type MemberDeps, requestTimeoutMs } from "./member
 import type { OpenedMember } from "./open-member.ts";
 import type { LeaseExpiry } from "./routines/lease-expiry.ts";
 import { AuthService } from "./services/auth-service.ts";
-import { ErasureService } from "./services/erasure-service.ts";
-import { HistoryService } from "./services/history-service.ts";
-import { InvitationService } from "./services/invitation-service.ts";
+import { ErasureService } from "../history/service/erasure-service.ts";
+import { HistoryService } from "../history/service/history-service.ts";
+import { InvitationService } from "../join/invitation-service.ts";
 import { KvService } from "./services/kv-service.ts";
 import { LeaseService } from "./services/lease-service.ts";
 import { MaintenanceService } from "./services/maintenance-service.ts";
 import { MembershipService } from "./services/membership-service.ts";
 import { ReconfigurationGuard } from "./services/reconfiguration-guard.ts";
-import { RestoreService, type RestoreServiceOptions } from "./services/restore-service.ts";
-import { SettingsService } from "./services/settings-service.ts";
+import {
+  RestoreService,
+  type RestoreServiceOptions,
+} from "../backup/live-restore/restore-service.ts";
+import { SettingsService } from "../settings/settings-service.ts";
 import { SimpleTokenProvider } from "./services/simple-token-provider.ts";
-import { TrafficService } from "./services/traffic-service.ts";
-import { getFlagValues } from "./settings/local-flags.ts";
-import { Eraser } from "./space/eraser.ts";
+import { TrafficService } from "../traffic/traffic-service.ts";
+import { getFlagValues } from "../settings/local-flags.ts";
+import { Eraser } from "../history/service/eraser.ts";
 import type { LowDiskMonitor } from "./space/low-disk-monitor.ts";
 import type { SpaceGuard } from "./space/space-guard.ts";
 

@@ -11,24 +11,24 @@ import { formatId, type Member } from "../membership/member.ts";
 import { createWal, hasWal, type OpenedWal, openWal, type WalOptions } from "../wal/open-wal.ts";
 import type { WalContent } from "../wal/wal-reader.ts";
 import type { Wal } from "../wal/wal.ts";
-import { StateMachine } from "./apply/state-machine.ts";
+import { StateMachine } from "../state/state-machine.ts";
 import { continueLog, checkStoreNotStale } from "./continue-log.ts";
 import {
   forceNewCluster,
   forceOnce,
   type ForceOptions,
   loadRescueRecord,
-} from "./bootstrap/force-new-cluster.ts";
+} from "../rescue/force-new-cluster.ts";
 import { bootstrap, StartError } from "./bootstrap/bootstrap.ts";
-import { saveArchiveFlag } from "./bootstrap/recorded-archive.ts";
-import { checkNotFenced } from "./bootstrap/rescue-fence.ts";
-import { NO_RESCUES, type RescueRecord } from "./bootstrap/rescue-record.ts";
+import { saveArchiveFlag } from "../rescue/recorded-archive.ts";
+import { checkNotFenced } from "../rescue/fence.ts";
+import { NO_RESCUES, type RescueRecord } from "../rescue/rescue-record.ts";
 import { isUnusedRestore, checkNoEarlierRestore } from "./bootstrap/repeated-restore.ts";
 import { checkRestoredMembership } from "./bootstrap/restored-membership.ts";
 import { checkNoUnfinishedRestore } from "./bootstrap/unfinished-restore.ts";
 import { StableLog } from "./log/stable-log.ts";
 import { Measurements } from "./measurements.ts";
-import { getFlagValues } from "./settings/local-flags.ts";
+import { getFlagValues } from "../settings/local-flags.ts";
 import {
   type Identity,
   leaseTtlSecondsMin,

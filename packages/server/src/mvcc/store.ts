@@ -25,7 +25,7 @@ import {
   type CompactionContext,
   compactIndex,
   runCompaction,
-  type VersionArchive,
+  type VersionRecorder,
 } from "./compaction/compaction.ts";
 import type { CorruptRecords } from "./records/corrupt-records.ts";
 import { type IndexImageOptions, saveImage } from "./index/image-policy.ts";
@@ -59,8 +59,8 @@ export interface StoreOptions {
   readonly log?: Log | undefined;
   /** Called when background work fails because of an engine error or a bug. The process must exit. */
   readonly onFatal: (error: Error) => void;
-  /** Archives the versions that compactions drop. */
-  readonly archive?: VersionArchive | undefined;
+  /** Records the versions that compactions drop. */
+  readonly history?: VersionRecorder | undefined;
   /** Configures index images, which persist the index across restarts. */
   readonly images?: IndexImageOptions;
   /** Size limit of the record cache. */
@@ -424,14 +424,14 @@ export class Store {
   }
 
   #compactionContext(state: StoreState): CompactionContext {
-    const { clock, scheduler, archive } = this.#options;
+    const { clock, scheduler, history } = this.#options;
     const freeze = (): Promise<FrozenView> => this.#options.freeze(state.backend);
     const isCanceled = (): boolean => this.#isStale(state);
     const images = this.#images;
     const beforeRemoval = async (revision: number, maxKeyRevision: number): Promise<void> => {
       await images?.beforeRemoval(revision, maxKeyRevision, this.#imageContext(state));
     };
-    return { clock, scheduler, freeze, archive, isCanceled, beforeRemoval };
+    return { clock, scheduler, freeze, history, isCanceled, beforeRemoval };
   }
 
   async #runCompaction(state: StoreState, job: CompactionJob): Promise<void> {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { KeyValue } from "@kvorum/proto";
-import { type BucketEntry, memoryBucket } from "../backup/bolt/bucket-source.ts";
-import { encodeRevisionKey } from "../backup/buckets/key-bucket.ts";
-import { buildImage } from "../backup/testing/images.ts";
+import { type BucketEntry, memoryBucket } from "../snapshot-file/bolt/bucket-source.ts";
+import { encodeRevisionKey } from "../snapshot-file/buckets/key-bucket.ts";
+import { buildImage } from "../snapshot-file/testing/images.ts";
 import { writeFully } from "../env/file-io.ts";
 import { MemoryFileSystem } from "../env/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";

@@ -3,8 +3,8 @@
  * twice: first to find the latest version of each key, then to load the versions that may differ.
  */
 import { KeyValue } from "@kvorum/proto";
-import { BUCKET_NAME } from "../backup/buckets/names.ts";
-import type { RandomAccessSource } from "../backup/random-access-source.ts";
+import { BUCKET_NAME } from "../snapshot-file/buckets/names.ts";
+import type { RandomAccessSource } from "../lib/random-access-source.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { bytesToKey, compareBytes, keyToBytes } from "../lib/bytes.ts";
 import { crc32c } from "../lib/crc32c.ts";

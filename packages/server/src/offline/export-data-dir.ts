@@ -1,19 +1,19 @@
 /** Loads a stopped member's data into temporary files, without changing its directory. */
-import { openSnapshotStream } from "../backup/snapshot-stream.ts";
+import { openSnapshotStream } from "../snapshot-file/snapshot-stream.ts";
 import { writeFully } from "../env/file-io.ts";
 import { ValueError } from "../lib/value-error.ts";
-import { encodeApplied } from "../member/apply/applied.ts";
+import { encodeApplied } from "../state/applied.ts";
 import { checkStoreNotStale, reconcileLog } from "../member/continue-log.ts";
-import { ENTRY_KINDS } from "../member/entry-kinds.ts";
-import { decodeRaftRequest } from "../member/raft-request.ts";
-import { etcdBuckets } from "../member/snapshots/etcd-buckets.ts";
+import { ENTRY_KINDS } from "../state/entry-kinds.ts";
+import { decodeRaftRequest } from "../state/raft-request.ts";
+import { etcdBuckets } from "../snapshot-file/etcd-buckets.ts";
 import type { Entry } from "../raft/messages.ts";
 import { hasWal } from "../wal/open-wal.ts";
 import { readWal } from "../wal/wal-reader.ts";
-import type { RestoredState } from "./archive/api.ts";
-import { ReplayedStore } from "./archive/replayed-store.ts";
-import { createStoreDirectory, toRestoredState } from "./archive/restored-state.ts";
-import { type DataLocation, withDirectory } from "./rescue/opened-directory.ts";
+import type { RestoredState } from "../backup/restore/api.ts";
+import { ReplayedStore } from "../backup/restore/replayed-store.ts";
+import { createStoreDirectory, toRestoredState } from "../backup/restore/restored-state.ts";
+import { type DataLocation, withDirectory } from "../rescue/offline/opened-directory.ts";
 import { importFile, type RestoreDeps } from "./restore.ts";
 
 /** Includes the whole log, because the last entries may have been acknowledged without this member's knowledge. */

@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { gunzipSync } from "node:zlib";
 import { KeyValue } from "@kvorum/proto";
-import { memoryBucket } from "../backup/bolt/bucket-source.ts";
-import { encodeRevisionKey } from "../backup/buckets/key-bucket.ts";
-import { buildImage } from "../backup/testing/images.ts";
+import { memoryBucket } from "../snapshot-file/bolt/bucket-source.ts";
+import { encodeRevisionKey } from "../snapshot-file/buckets/key-bucket.ts";
+import { buildImage } from "../snapshot-file/testing/images.ts";
 import { writeFully } from "../env/file-io.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { MemoryFileSystem } from "../env/memory-file-system.ts";
@@ -22,7 +22,7 @@ async function createDisk(content: Uint8Array): Promise<FileSystem> {
 }
 
 const etcdSnapshot = gunzipSync(
-  readFileSync(join(import.meta.dirname, "../backup/testdata/etcd-3.7.1.db.gz")),
+  readFileSync(join(import.meta.dirname, "../snapshot-file/testdata/etcd-3.7.1.db.gz")),
 );
 
 test("the hash of a file saved by etcd 3.7.1 matches the output of etcdutl 3.7.1", async () => {

@@ -3,9 +3,9 @@
  * three times: to find the compact revision, to find the latest version of each key, and to compute the hash.
  */
 import { KeyValue } from "@kvorum/proto";
-import type { BucketEntry } from "../backup/bolt/bucket-source.ts";
-import { BUCKET_NAME } from "../backup/buckets/names.ts";
-import { FileSource } from "../backup/random-access-source.ts";
+import type { BucketEntry } from "../snapshot-file/bolt/bucket-source.ts";
+import { BUCKET_NAME } from "../snapshot-file/buckets/names.ts";
+import { FileSource } from "../lib/random-access-source.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { bytesToKey } from "../lib/bytes.ts";
 import { crc32c } from "../lib/crc32c.ts";

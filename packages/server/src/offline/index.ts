@@ -7,31 +7,31 @@ import type { LogLevel } from "../env/env.ts";
 import { createNodeEnv } from "../env/node-env.ts";
 import { RootFileSystem } from "../env/root-file-system.ts";
 import type { IssuedClientCertificate } from "../pki/issuer.ts";
-import type { ArchiveOptions, BackupArchive, RestoredState } from "./archive/api.ts";
+import type { ArchiveOptions, BackupArchive, RestoredState } from "../backup/restore/api.ts";
 import type { FileDifference } from "./compare-files.ts";
 import type { DefragmentResult } from "./defragment.ts";
 import type { FileHash } from "./hash-kv.ts";
 import type { IssueOptions } from "./issue-certificate.ts";
-import type { ArchiveComparison, ArchivedWrites } from "./rescue/compare-archive.ts";
-import type { RecoverableData } from "./rescue/find-survivors.ts";
-import type { DataLocation } from "./rescue/opened-directory.ts";
+import type { ArchiveComparison, ArchivedWrites } from "../rescue/offline/compare-archive.ts";
+import type { RecoverableData } from "../rescue/offline/find-survivors.ts";
+import type { DataLocation } from "../rescue/offline/opened-directory.ts";
 import type { RestoreDeps, RestoreOptions } from "./restore.ts";
 import type { SnapshotContents } from "./snapshot-contents.ts";
 import type { SnapshotStatus } from "./status.ts";
 
 export { dumpWal, type WalDumpItem } from "../wal/dump-wal.ts";
 export { openObject, type OpenedObject } from "./objects.ts";
-export type { RestoreTarget } from "../backup-archive/restore-plan.ts";
-export type { RetentionPolicy } from "../backup-archive/retention.ts";
-export type { TimelineSummary } from "../backup-archive/summary.ts";
-export type * from "./archive/api.ts";
+export type { RestoreTarget } from "../backup/format/restore-plan.ts";
+export type { RetentionPolicy } from "../backup/format/retention.ts";
+export type { TimelineSummary } from "../backup/format/summary.ts";
+export type * from "../backup/restore/api.ts";
 export type { FileDifference } from "./compare-files.ts";
 export type { DefragmentResult } from "./defragment.ts";
 export type { FileHash } from "./hash-kv.ts";
-export type { ArchiveComparison } from "./rescue/compare-archive.ts";
-export type { RecoverableData } from "./rescue/find-survivors.ts";
-export type { DataLocation } from "./rescue/opened-directory.ts";
-export type { Survivor } from "./rescue/survivor.ts";
+export type { ArchiveComparison } from "../rescue/offline/compare-archive.ts";
+export type { RecoverableData } from "../rescue/offline/find-survivors.ts";
+export type { DataLocation } from "../rescue/offline/opened-directory.ts";
+export type { Survivor } from "../rescue/offline/survivor.ts";
 export type { RestoreOptions } from "./restore.ts";
 export type { PurgedVersions, SnapshotContents } from "./snapshot-contents.ts";
 export type { SnapshotStatus } from "./status.ts";
@@ -86,11 +86,11 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<void> {
 
 /** Opens a backup archive at a `file://` or `s3://` URL. Rejects if the URL or the identities are malformed. */
 export async function openArchive(url: string, options: ArchiveOptions): Promise<BackupArchive> {
-  const { parseStoreUrl } = await import("../object-store/store-url.ts");
-  const { openObjectStore } = await import("../object-store/open-store.ts");
-  const { ArchiveReader } = await import("./archive/archive-reader.ts");
+  const { parseStoreUrl } = await import("../backup/store/store-url.ts");
+  const { openObjectStore } = await import("../backup/store/open-store.ts");
+  const { ArchiveReader } = await import("../backup/restore/archive-reader.ts");
   const { identities, environment } = options;
-  const age = identities === undefined ? undefined : await import("../backup-archive/age.ts");
+  const age = identities === undefined ? undefined : await import("../backup/format/age.ts");
   const decryptor = await age?.createDecryptor(identities!);
   const deps = await createDeps("warn", options.storageEngine);
   const store = await openObjectStore(parseStoreUrl(url), deps.env, environment);
@@ -102,7 +102,7 @@ export async function loadSnapshot(
   path: string,
   options: { readonly workDirectory: string; readonly skipHashCheck?: boolean },
 ): Promise<RestoredState> {
-  const { loadSnapshotFile } = await import("./archive/restored-state.ts");
+  const { loadSnapshotFile } = await import("../backup/restore/restored-state.ts");
   return loadSnapshotFile(await createDeps("warn"), path, options);
 }
 
@@ -169,16 +169,16 @@ export async function openRescue(
   locations: readonly DataLocation[],
   certificate: { readonly cert?: Buffer | undefined; readonly key?: Buffer | undefined } = {},
 ): Promise<Rescue> {
-  const { createPeerProbe } = await import("./rescue/require-members-stopped.ts");
-  const { findSurvivors } = await import("./rescue/find-survivors.ts");
-  const { rescueNewest } = await import("./rescue/rescue.ts");
+  const { createPeerProbe } = await import("../rescue/offline/require-members-stopped.ts");
+  const { findSurvivors } = await import("../rescue/offline/find-survivors.ts");
+  const { rescueNewest } = await import("../rescue/offline/rescue.ts");
   const deps = await createDeps("error");
   const { cert, key } = certificate;
   const probe = createPeerProbe(() => ({ cert, key }));
   const recoverable = await findSurvivors(deps, locations, probe);
   let archived: ArchivedWrites | undefined;
   const compareArchive: Rescue["compareArchive"] = async (url, options) => {
-    const { compareWithArchiveAt } = await import("./rescue/open-archive.ts");
+    const { compareWithArchiveAt } = await import("../rescue/offline/open-archive.ts");
     archived = await compareWithArchiveAt(deps, url, options, recoverable.survivors[0]);
     return archived.comparison;
   };

@@ -1,8 +1,13 @@
-import type { BucketEntry } from "../backup/bolt/bucket-source.ts";
-import { ImageReader } from "../backup/bolt/image-reader.ts";
-import { PageUsage } from "../backup/bolt/page-usage.ts";
-import { DigestSource, hasDigest, isBareImage, SnapshotDigestError } from "../backup/digest.ts";
-import { FileSource, type RandomAccessSource } from "../backup/random-access-source.ts";
+import type { BucketEntry } from "../snapshot-file/bolt/bucket-source.ts";
+import { ImageReader } from "../snapshot-file/bolt/image-reader.ts";
+import { PageUsage } from "../snapshot-file/bolt/page-usage.ts";
+import {
+  DigestSource,
+  hasDigest,
+  isBareImage,
+  SnapshotDigestError,
+} from "../snapshot-file/digest.ts";
+import { FileSource, type RandomAccessSource } from "../lib/random-access-source.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
 

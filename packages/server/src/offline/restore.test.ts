@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RangeRequest, type RangeResponse } from "@kvorum/proto";
-import { type BucketSource, memoryBucket } from "../backup/bolt/bucket-source.ts";
-import { encodeRevisionKey } from "../backup/buckets/key-bucket.ts";
-import { openSnapshotStream } from "../backup/snapshot-stream.ts";
-import { collect } from "../backup/testing/images.ts";
+import { type BucketSource, memoryBucket } from "../snapshot-file/bolt/bucket-source.ts";
+import { encodeRevisionKey } from "../snapshot-file/buckets/key-bucket.ts";
+import { openSnapshotStream } from "../snapshot-file/snapshot-stream.ts";
+import { collect } from "../snapshot-file/testing/images.ts";
 import { createPrivateDirectory } from "../env/private-directory.ts";
 import { crc32c } from "../lib/crc32c.ts";
-import { ClusterSettings } from "../member/settings/cluster-settings.ts";
+import { ClusterSettings } from "../state/cluster-settings.ts";
 import { computeClusterId } from "../membership/member.ts";
 import { type HashResult } from "../mvcc/store.ts";
 import { buckets } from "../storage/buckets.ts";

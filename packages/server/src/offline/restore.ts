@@ -8,20 +8,20 @@
  * belonging to another cluster.
  */
 import type { StorageEngine } from "@kvorum/proto";
-import { FileSource } from "../backup/random-access-source.ts";
+import { FileSource } from "../lib/random-access-source.ts";
 import type { Env } from "../env/env.ts";
 import { createPrivateDirectory } from "../env/private-directory.ts";
 import { parseInitialCluster } from "../lib/initial-cluster.ts";
 import { parseUrlList } from "../lib/member-url.ts";
 import { quote } from "../lib/value-error.ts";
-import { encodeApplied } from "../member/apply/applied.ts";
+import { encodeApplied } from "../state/applied.ts";
 import { bootstrap, type BootstrapState } from "../member/bootstrap/bootstrap.ts";
 import {
   type ImportResult,
   importSnapshot,
   importVerifiedSnapshot,
   StoreImport,
-} from "../member/snapshots/store-import.ts";
+} from "../snapshot-file/store-import.ts";
 import { Cluster } from "../membership/cluster.ts";
 import { decodeMemberChange, type MemberChange } from "../membership/member-change.ts";
 import { computeRestoredClusterId, formatId } from "../membership/member.ts";

@@ -6,11 +6,11 @@ import {
   describeRole,
   describeUser,
 } from "../auth/account-digests.ts";
-import { BUCKET_NAME } from "../backup/buckets/names.ts";
-import { FileSource } from "../backup/random-access-source.ts";
+import { BUCKET_NAME } from "../snapshot-file/buckets/names.ts";
+import { FileSource } from "../lib/random-access-source.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { bytesToKey } from "../lib/bytes.ts";
-import type { StateMachine } from "../member/apply/state-machine.ts";
+import type { StateMachine } from "../state/state-machine.ts";
 import { type KeyInterval, toKeyInterval } from "../mvcc/key-interval.ts";
 import { isTombstoneKey, revisionMain } from "../mvcc/revision.ts";
 import { walkSnapshot } from "./read-snapshot.ts";

@@ -3,7 +3,7 @@
  * key must change together, so each update is first written to a journal, which the next start replays after a crash.
  */
 import { resolve } from "node:path";
-import { JOINED_DIR, savedFileName } from "../config/joined-settings.ts";
+import { JOINED_DIR, savedFileName } from "../join/config/joined-settings.ts";
 import { readFile, replaceFile, tryStat } from "../env/file-io.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { createPrivateDirectory } from "../env/private-directory.ts";

@@ -1,7 +1,7 @@
 /** Token buckets for the limits. They are local: each member enforces a limit on the requests that it receives. */
 import { Limit_Mode as Mode } from "@kvorum/proto";
 import { isWithinPrefix, overlapsPrefix, type RequestRange } from "./request-ranges.ts";
-import type { TargetedLimit, TrafficRules } from "./rules.ts";
+import type { TargetedLimit, TrafficRules } from "../state/traffic-rules.ts";
 
 /** An idle client may use this much of its rate at once. */
 const BURST_MS = 1000;

@@ -16,7 +16,7 @@ import type { Clock, Log } from "../env/env.ts";
 import { killClients } from "./clients.ts";
 import type { RequestKind } from "./request-meter.ts";
 import { keyName, prefixName, type RequestRange, txnRanges } from "./request-ranges.ts";
-import { limitSetting, parseRules, protectionSetting } from "./rules.ts";
+import { limitSetting, parseRules, protectionSetting } from "../state/traffic-rules.ts";
 import { DELAY_MS_MAX, HELD_REQUESTS_MAX } from "./throttle.ts";
 import { reportTop } from "./top.ts";
 import type { Connection } from "./tracked-connection.ts";

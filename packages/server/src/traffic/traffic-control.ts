@@ -4,7 +4,7 @@ import type { Clock, Log } from "../env/env.ts";
 import { Blocks } from "./blocks.ts";
 import { RateLimiter } from "./rate-limiter.ts";
 import { type Credentials, RequestMeter } from "./request-meter.ts";
-import type { TrafficRules } from "./rules.ts";
+import type { TrafficRules } from "../state/traffic-rules.ts";
 import { Throttle } from "./throttle.ts";
 import { type Connection, type Protocol, TrackedConnection } from "./tracked-connection.ts";
 import { clientName, UsageWindow } from "./usage-window.ts";

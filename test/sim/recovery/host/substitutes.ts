@@ -8,7 +8,7 @@ import type * as signals from "../../../../packages/ctl/src/io/signals.ts";
 import type * as workDirectory from "../../../../packages/ctl/src/io/work-directory.ts";
 import type * as nodeEnv from "../../../../packages/server/src/env/node-env.ts";
 import { createPrivateDirectory } from "../../../../packages/server/src/env/private-directory.ts";
-import type * as stores from "../../../../packages/server/src/object-store/open-store.ts";
+import type * as stores from "../../../../packages/server/src/backup/store/open-store.ts";
 import type * as peers from "../../../../packages/server/src/peer/remote-cluster.ts";
 import { withBlobFiles } from "../../../../packages/server/src/storage/blobs/blob-engine.ts";
 import type * as engines from "../../../../packages/server/src/storage/engines.ts";

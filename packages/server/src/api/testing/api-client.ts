@@ -14,7 +14,7 @@ import type { InvariantError } from "../../lib/assert.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import { RpcServer } from "../../rpc/server.ts";
 import { createApi } from "../api.ts";
-import type { JoinConfig } from "../invitations.ts";
+import type { JoinConfig } from "../../join/methods.ts";
 import { closeAfterTest } from "../../testing/close-after-test.ts";
 
 export interface LogLine {

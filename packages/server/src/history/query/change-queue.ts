@@ -3,8 +3,8 @@
  * into typed arrays, because hundreds of thousands of objects would put pressure on the garbage collector.
  */
 import type { MaybeYield } from "../../lib/key-order.ts";
-import type { HistoryVersion } from "../archive/history-version.ts";
-import type { SegmentReader } from "../archive/segment-reader.ts";
+import type { HistoryVersion } from "../segments/history-version.ts";
+import type { SegmentReader } from "../segments/segment-reader.ts";
 
 export interface FoundChange {
   readonly version: HistoryVersion;

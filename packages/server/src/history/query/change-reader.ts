@@ -1,6 +1,6 @@
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
-import { type HistoryVersion, mergeVersions } from "../archive/history-version.ts";
-import type { KeyInterval } from "../archive/segment-reader.ts";
+import { type HistoryVersion, mergeVersions } from "../segments/history-version.ts";
+import type { KeyInterval } from "../segments/segment-reader.ts";
 import type { RevisionMeta } from "../revision-meta/revision-meta-page.ts";
 import { ChangeQueue, type FoundChange } from "./change-queue.ts";
 import { BatchSizer } from "./batch-sizer.ts";
@@ -63,7 +63,7 @@ export class ChangeReader {
   /** Sorted changes that have not been returned yet. Valid only for the view version in `#version`. */
   #queue: ChangeQueue | undefined;
   #version = -1;
-  /** The head of `#queue`, whose archived records have been prefetched. */
+  /** The head of `#queue`, whose records in segments have been prefetched. */
   #prefetched: FoundChange[] = [];
   #records = new Map<HistoryVersion, Uint8Array>();
 

@@ -3,8 +3,8 @@ import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { StoreReplacedError } from "../../mvcc/replaceable-backend.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 import type { Slicer } from "../../lib/steps.ts";
-import type { Purge } from "../archive/purges.ts";
-import type { KeyInterval } from "../archive/segment-reader.ts";
+import type { Purge } from "../segments/purges.ts";
+import type { KeyInterval } from "../segments/segment-reader.ts";
 import type { TimedRevision } from "../revision-meta/revision-meta-store.ts";
 import {
   ChangeReader,
@@ -134,13 +134,13 @@ export class HistoryReader {
   /** Discards unreadable segments and retries without them. */
   async #read<T>(work: (view: HistoryView) => Promise<T>): Promise<T> {
     for (;;) {
-      const { archive } = this.#sources();
+      const { history } = this.#sources();
       try {
-        return await archive.read(() => work(this.#currentView()));
+        return await history.read(() => work(this.#currentView()));
       } catch (error) {
         const unreadable = this.#view?.readers.findLast((reader) => reader.isUnreadable);
         if (unreadable === undefined) throw error;
-        await archive.discardThrough(unreadable.segment, error);
+        await history.discardThrough(unreadable.segment, error);
         this.#view = undefined;
       }
     }
@@ -148,9 +148,9 @@ export class HistoryReader {
 
   #currentView(): HistoryView {
     const sources = this.#sources();
-    const { archive, store } = sources;
+    const { history, store } = sources;
     if (store.state !== this.#state) throw new StoreReplacedError();
-    if (this.#view?.version !== archive.version) {
+    if (this.#view?.version !== history.version) {
       this.#view = new HistoryView(sources, this.#slicer);
     }
     return this.#view;

@@ -1,6 +1,6 @@
 /**
- * A point-in-time view of all known versions, both in the store's index and in the archive. It is valid only
- * while the archive's read lock is held.
+ * A point-in-time view of all known versions, both in the store's index and in the segments. It is valid only
+ * while the history's read lock is held.
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
@@ -9,11 +9,11 @@ import type { StoreState } from "../../mvcc/store-state.ts";
 import type { Scheduler } from "../../mvcc/scheduler.ts";
 import type { Slicer } from "../../lib/steps.ts";
 import { TimeSlicer } from "../../mvcc/time-slicer.ts";
-import type { Archive } from "../archive/archive.ts";
-import { intersection, union } from "../archive/key-ranges.ts";
-import type { HistoryVersion, VersionStream } from "../archive/history-version.ts";
-import type { Purge } from "../archive/purges.ts";
-import type { KeyInterval, SegmentReader } from "../archive/segment-reader.ts";
+import type { HistoryStore } from "../segments/history-store.ts";
+import { intersection, union } from "../segments/key-ranges.ts";
+import type { HistoryVersion, VersionStream } from "../segments/history-version.ts";
+import type { Purge } from "../segments/purges.ts";
+import type { KeyInterval, SegmentReader } from "../segments/segment-reader.ts";
 import type { RevisionMeta } from "../revision-meta/revision-meta-page.ts";
 import type { RevisionMetaStore } from "../revision-meta/revision-meta-store.ts";
 import { hidesValueAt } from "./hidden-versions.ts";
@@ -22,7 +22,7 @@ import { liveVersions } from "./live-versions.ts";
 export interface HistorySources {
   readonly store: { readonly state: StoreState };
   readonly revisionMeta: RevisionMetaStore;
-  readonly archive: Archive;
+  readonly history: HistoryStore;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
 }
@@ -33,7 +33,7 @@ export class HistoryView {
   readonly slicer: Slicer;
   /** The oldest revision that can be read. */
   readonly oldestRevision: number;
-  /** The archive version at which the view was created. */
+  /** The history version at which the view was created. */
   readonly version: number;
   readonly readers: readonly SegmentReader[];
   readonly compactedTo: number;
@@ -41,16 +41,16 @@ export class HistoryView {
   readonly purges: readonly Purge[];
   readonly purgeCount: number;
 
-  constructor({ store, revisionMeta, archive, clock, scheduler }: HistorySources, slicer?: Slicer) {
+  constructor({ store, revisionMeta, history, clock, scheduler }: HistorySources, slicer?: Slicer) {
     this.state = store.state;
     this.revisionMeta = revisionMeta;
     this.slicer = slicer ?? new TimeSlicer(clock, scheduler);
-    this.oldestRevision = archive.oldestRevision;
-    this.compactedTo = archive.compactedTo;
-    this.version = archive.version;
-    this.readers = archive.readers();
-    this.purges = archive.purges;
-    this.purgeCount = archive.purgeCount;
+    this.oldestRevision = history.oldestRevision;
+    this.compactedTo = history.compactedTo;
+    this.version = history.version;
+    this.readers = history.readers();
+    this.purges = history.purges;
+    this.purgeCount = history.purgeCount;
   }
 
   /** Throws the compacted or future-revision error. */
@@ -108,8 +108,8 @@ export class HistoryView {
       this.slicer.count(1, record.length);
     }
     // Read in offset order, because adjacent records share a block.
-    const archived = versions.filter(({ segment }) => segment !== undefined);
-    for (const version of archived.sort((a, b) => a.recordStart - b.recordStart)) {
+    const inSegments = versions.filter(({ segment }) => segment !== undefined);
+    for (const version of inSegments.sort((a, b) => a.recordStart - b.recordStart)) {
       records.set(version, await version.segment!.readRecord(version));
       this.slicer.count(1, version.recordBytes);
       await this.slicer.pause();

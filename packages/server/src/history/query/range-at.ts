@@ -1,7 +1,7 @@
 import { EtcdError, GrpcCode } from "@kvorum/proto";
-import { contains, singleKey } from "../archive/key-ranges.ts";
-import { type HistoryVersion, mergeVersions } from "../archive/history-version.ts";
-import type { KeyInterval } from "../archive/segment-reader.ts";
+import { contains, singleKey } from "../segments/key-ranges.ts";
+import { type HistoryVersion, mergeVersions } from "../segments/history-version.ts";
+import type { KeyInterval } from "../segments/segment-reader.ts";
 import type { RevisionMeta } from "../revision-meta/revision-meta-page.ts";
 import { BatchSizer } from "./batch-sizer.ts";
 import type { HistoryView } from "./history-view.ts";

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { MEMBER } from "../../auth/caller.ts";
 import { createConfState, type Entry } from "../../raft/messages.ts";
 import { StableLog } from "../log/stable-log.ts";
-import { encodeRaftRequest } from "../raft-request.ts";
+import { encodeRaftRequest } from "../../state/raft-request.ts";
 import { campaignTermMin, isOtherOrigin } from "./repeated-restore.ts";
 
 function restoredLog(...entries: Entry[]): StableLog {

@@ -6,7 +6,7 @@ import type { Log } from "../../env/env.ts";
 import { formatId, type Member } from "../../membership/member.ts";
 import type { StableLog } from "../log/stable-log.ts";
 import type { Identity } from "../member-options.ts";
-import { decodeRaftRequest } from "../raft-request.ts";
+import { decodeRaftRequest } from "../../state/raft-request.ts";
 import {
   BOOTSTRAP_TERM,
   type BootstrapOptions,

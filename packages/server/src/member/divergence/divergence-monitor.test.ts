@@ -4,7 +4,7 @@ import { ManualClock, runEventLoop } from "../../env/testing/manual-clock.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
 import { LOCAL_BUILD } from "../../lib/capabilities.ts";
 import { createConfState, createMessage, type Entry, type Message } from "../../raft/messages.ts";
-import { LogHash } from "../apply/log-hash.ts";
+import { LogHash } from "../../state/log-hash.ts";
 import { StableLog } from "../log/stable-log.ts";
 import { DivergenceMonitor, type DivergenceMonitorOptions } from "./divergence-monitor.ts";
 

@@ -18,7 +18,7 @@ import { supports } from "../../lib/capabilities.ts";
 import { createDeferred } from "../../lib/deferred.ts";
 import { formatId } from "../../membership/member.ts";
 import type { Message, NodeId } from "../../raft/messages.ts";
-import type { StateMachine } from "../apply/state-machine.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
 import type { LogReport, Transport } from "../interfaces.ts";
 import { contradicts, type LocalLog, summarizeLog } from "./log-report.ts";
 

@@ -3,7 +3,7 @@ import { AlarmType, EtcdErrors, type MemberFault, type MemberHealth } from "@kvo
 import { checkFile } from "../../env/file-damage.ts";
 import { formatId } from "../../membership/member.ts";
 import { POINTER } from "../../storage/store-pointer.ts";
-import { FENCED } from "../bootstrap/rescue-fence.ts";
+import { FENCED } from "../../rescue/fence.ts";
 import { DIVERGED } from "../divergence/divergence-monitor.ts";
 import type { MemberCore } from "../member-core.ts";
 import { electionTimeoutMs, type MemberDeps, type MemberSettings } from "../member-options.ts";

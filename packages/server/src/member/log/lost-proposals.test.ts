@@ -7,7 +7,7 @@ import { encodeMemberChange } from "../../membership/member-change.ts";
 import { Scheduler } from "../../mvcc/scheduler.ts";
 import { encodeConfChange } from "../../raft/codec.ts";
 import type { Entry } from "../../raft/messages.ts";
-import { decodeRaftRequest } from "../raft-request.ts";
+import { decodeRaftRequest } from "../../state/raft-request.ts";
 import { LostProposals } from "./lost-proposals.ts";
 import { Proposals } from "./proposals.ts";
 import { RequestIds } from "./request-ids.ts";

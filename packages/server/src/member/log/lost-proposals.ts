@@ -12,7 +12,7 @@ import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { decodeMemberChange } from "../../membership/member-change.ts";
 import { decodeConfChangeV1 } from "../../raft/codec.ts";
 import type { Entry } from "../../raft/messages.ts";
-import { decodeRaftRequest } from "../raft-request.ts";
+import { decodeRaftRequest } from "../../state/raft-request.ts";
 import type { PendingProposal, Proposals } from "./proposals.ts";
 
 interface OverwrittenProposal {

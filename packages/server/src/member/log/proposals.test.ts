@@ -5,7 +5,7 @@ import { ANONYMOUS, MEMBER } from "../../auth/caller.ts";
 import type { Reply } from "../../lib/reply.ts";
 import { Scheduler } from "../../mvcc/scheduler.ts";
 import { SimTime } from "../../testing/sim/sim-clock.ts";
-import { encodeRaftRequest } from "../raft-request.ts";
+import { encodeRaftRequest } from "../../state/raft-request.ts";
 import { Proposals } from "./proposals.ts";
 import { RequestIds } from "./request-ids.ts";
 

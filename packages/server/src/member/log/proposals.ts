@@ -18,7 +18,7 @@ import {
   type RaftRequest,
   type RaftRequestKind,
   type RaftRequestKinds,
-} from "../raft-request.ts";
+} from "../../state/raft-request.ts";
 import type { LinearizableReads } from "./linearizable-reads.ts";
 import { isUrgent, ProposalGate, Ticket } from "./proposal-gate.ts";
 import type { RequestIds } from "./request-ids.ts";

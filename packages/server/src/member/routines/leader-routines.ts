@@ -1,14 +1,14 @@
 import { AlarmRequest_AlarmAction, AlarmType } from "@kvorum/proto";
 import { MEMBER } from "../../auth/caller.ts";
 import type { DueCheckpoint } from "../../lease/lessor.ts";
-import type { StateMachine } from "../apply/state-machine.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
 import type { MemberComponents } from "../member-services.ts";
 import type { MaintenanceService } from "../services/maintenance-service.ts";
 import type { MembershipService } from "../services/membership-service.ts";
 import { AutoCompactor } from "./auto-compactor.ts";
 import { CorruptionCheck } from "./corruption-check.ts";
-import { InvitedLearners } from "./invited-learners.ts";
+import { InvitedLearners } from "../../join/invited-learners.ts";
 import { LeaderRoutine } from "./leader-routine.ts";
 import { LeaseExpiry } from "./lease-expiry.ts";
 

@@ -11,7 +11,7 @@ import { MEMBER } from "../../auth/caller.ts";
 import type { Clock, Log } from "../../env/env.ts";
 import type { Lessor } from "../../lease/lessor.ts";
 import { yieldToEventLoop } from "../../mvcc/time-slicer.ts";
-import type { LogLookahead } from "../apply/log-lookahead.ts";
+import type { LogLookahead } from "../log/log-lookahead.ts";
 import type { Proposals } from "../log/proposals.ts";
 
 export interface LeaseExpiryOptions {

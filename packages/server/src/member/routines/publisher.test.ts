@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createNodeEnv } from "../../env/node-env.ts";
 import { Reply } from "../../lib/reply.ts";
-import type { StateMachine } from "../apply/state-machine.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
 import { Publisher } from "./publisher.ts";
 
 /** Returns the requests that a leader proposes on one tick, given the cluster version. */

@@ -7,7 +7,7 @@ import type { Clock, Log } from "../../env/env.ts";
 import { LOCAL_BUILD } from "../../lib/capabilities.ts";
 import { createDeferred } from "../../lib/deferred.ts";
 import { CLUSTER_VERSION, isOlderVersion } from "../../lib/version.ts";
-import type { StateMachine } from "../apply/state-machine.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
 
 export interface PublisherOptions {

@@ -18,7 +18,7 @@ import {
 } from "../../lib/capabilities.ts";
 import { FIRST_VERSION, KVORUM_VERSION, lowestVersion } from "../../lib/version.ts";
 import { formatId } from "../../membership/member.ts";
-import type { StateMachine } from "../apply/state-machine.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
 import type { MemberRelease, Transport } from "../interfaces.ts";
 

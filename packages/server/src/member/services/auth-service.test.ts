@@ -7,7 +7,7 @@ import { MemoryFileSystem } from "../../env/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openBackend } from "../../storage/open-backend.ts";
-import { StateMachine } from "../apply/state-machine.ts";
+import { StateMachine } from "../../state/state-machine.ts";
 import type { Credentials } from "../interfaces.ts";
 import { AuthService, type AuthServiceOptions } from "./auth-service.ts";
 import { KvService, type KvServiceOptions } from "./kv-service.ts";

@@ -17,10 +17,10 @@ import type { LoginCall, Passwords } from "../../auth/passwords.ts";
 import type { KeyRangeRequest } from "../../auth/request-permissions.ts";
 import type { TokenProvider } from "../../auth/token-provider.ts";
 import type { AsyncResult } from "../../lib/reply.ts";
-import type { LogLookahead } from "../apply/log-lookahead.ts";
+import type { LogLookahead } from "../log/log-lookahead.ts";
 import type { ServiceOptions } from "../member-services.ts";
 import type { Credentials } from "../interfaces.ts";
-import type { AuthChangeKind, AuthChanges, EmptyResponse } from "../raft-request.ts";
+import type { AuthChangeKind, AuthChanges, EmptyResponse } from "../../state/raft-request.ts";
 
 export interface AuthServiceOptions extends ServiceOptions {
   readonly lookahead: LogLookahead;

@@ -14,7 +14,7 @@ import {
 import { ANONYMOUS, type Caller, MEMBER } from "../../auth/caller.ts";
 import { putRequest } from "../../mvcc/testing/test-store.ts";
 import { ProtectedPrefixError } from "../../mvcc/txn/protection.ts";
-import { protectionSetting } from "../../traffic/rules.ts";
+import { protectionSetting } from "../../state/traffic-rules.ts";
 import { KvMember } from "../testing/kv-member.ts";
 
 const LEASE = 7n;

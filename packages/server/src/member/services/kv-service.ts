@@ -41,7 +41,7 @@ import {
   measureKeptValues,
   sizeResponse,
 } from "../../mvcc/txn/txn-size.ts";
-import { hasPut, putCost, txnCost } from "../apply/quota.ts";
+import { hasPut, putCost, txnCost } from "../../state/quota.ts";
 import type { ServiceOptions } from "../member-services.ts";
 import type { SpaceGuard } from "../space/space-guard.ts";
 

@@ -7,8 +7,8 @@ import { isMember } from "../../auth/caller.ts";
 import { MEMBER } from "../../auth/caller.ts";
 import { LEASE_TTL_SECONDS_MAX } from "../../lease/lessor.ts";
 import { type AsyncResult, listenTo, Reply } from "../../lib/reply.ts";
-import type { LogLookahead, UnappliedLease } from "../apply/log-lookahead.ts";
-import type { StateMachine } from "../apply/state-machine.ts";
+import type { LogLookahead, UnappliedLease } from "../log/log-lookahead.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
 
 export interface LeaderRenewalsOptions {

@@ -8,7 +8,7 @@ import { ManualClock } from "../../env/testing/manual-clock.ts";
 import { startLongDelete } from "../../mvcc/testing/apply-now.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { openBackend } from "../../storage/open-backend.ts";
-import { StateMachine, type StateMachineOptions } from "../apply/state-machine.ts";
+import { StateMachine, type StateMachineOptions } from "../../state/state-machine.ts";
 import { LeaseService, type LeaseServiceOptions } from "./lease-service.ts";
 
 const LEASE = 7n;

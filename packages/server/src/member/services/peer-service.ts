@@ -10,7 +10,7 @@ import {
 import type { Clock, Log } from "../../env/env.ts";
 import { formatId, type Member as ClusterMember } from "../../membership/member.ts";
 import { type Message, NONE, type NodeId } from "../../raft/messages.ts";
-import type { StateMachine } from "../apply/state-machine.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
 import type { BootstrapOptions } from "../bootstrap/bootstrap.ts";
 import { HOW_TO_RESTORE, howToReplace } from "../bootstrap/recovery-hints.ts";
 import {
@@ -31,10 +31,10 @@ import type {
   PeerHandler,
   SegmentChunkRequest,
 } from "../interfaces.ts";
-import type { RescueMonitor } from "../rescue/rescue-monitor.ts";
-import type { HistoryBackfill } from "../routines/history-backfill.ts";
+import type { RescueMonitor } from "../../rescue/rescue-monitor.ts";
+import type { HistoryBackfill } from "../../history/service/history-backfill.ts";
 import type { LowDiskMonitor } from "../space/low-disk-monitor.ts";
-import type { ErasureService } from "./erasure-service.ts";
+import type { ErasureService } from "../../history/service/erasure-service.ts";
 import type { LeaseService } from "./lease-service.ts";
 import type { MaintenanceService } from "./maintenance-service.ts";
 import type { MembershipService } from "./membership-service.ts";

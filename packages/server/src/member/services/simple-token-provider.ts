@@ -3,7 +3,7 @@ import { hashToken, createSimpleToken } from "../../auth/simple-tokens.ts";
 import type { TokenProvider } from "../../auth/token-provider.ts";
 import type { Random } from "../../env/env.ts";
 import type { AsyncResult } from "../../lib/reply.ts";
-import type { LogLookahead } from "../apply/log-lookahead.ts";
+import type { LogLookahead } from "../log/log-lookahead.ts";
 import type { ServiceOptions } from "../member-services.ts";
 
 export interface SimpleTokenProviderOptions extends ServiceOptions {

@@ -1,5 +1,5 @@
 import type { ReplaceableBackend } from "../../mvcc/replaceable-backend.ts";
-import type { StateMachine } from "../apply/state-machine.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
 import type { SnapshotFile } from "../member-options.ts";
 
 /**

@@ -5,7 +5,7 @@ import type { Log } from "../../env/env.ts";
 import { type LiveExtent, measureLiveExtents } from "../../mvcc/compaction/live-extents.ts";
 import type { Backend } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
-import type { StateMachine } from "../apply/state-machine.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
 
 export interface LiveScan {
   readonly backend: Backend;

@@ -6,7 +6,7 @@
 import { quorumSize } from "@kvorum/proto";
 import type { DiskSpaceMonitor } from "../../env/disk-space-monitor.ts";
 import type { Log } from "../../env/env.ts";
-import type { StateMachine } from "../apply/state-machine.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
 import type { Transport } from "../interfaces.ts";
 
 export interface LowDiskMonitorOptions {

@@ -6,7 +6,7 @@
 import { AlarmRequest_AlarmAction, AlarmType } from "@kvorum/proto";
 import { MEMBER } from "../../auth/caller.ts";
 import type { Log } from "../../env/env.ts";
-import type { AlarmStore } from "../apply/alarm-store.ts";
+import type { AlarmStore } from "../../state/alarm-store.ts";
 import type { Proposals } from "../log/proposals.ts";
 
 export interface SpaceAlarmOptions {

@@ -1,7 +1,7 @@
 /** Measures the store, and rejects writes that would take its live data over the quota. Garbage is not counted. */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Log } from "../../env/env.ts";
-import type { StateMachine } from "../apply/state-machine.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
 import { LiveSize } from "./live-size.ts";
 import type { LowDiskMonitor } from "./low-disk-monitor.ts";

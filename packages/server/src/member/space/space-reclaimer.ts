@@ -7,7 +7,7 @@ import type { Log } from "../../env/env.ts";
 import { sleep } from "../../env/sleep.ts";
 import type { LiveExtent } from "../../mvcc/compaction/live-extents.ts";
 import type { Backend, BucketSpan } from "../../storage/backend.ts";
-import type { StateMachine } from "../apply/state-machine.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
 import type { MaintenanceService } from "../services/maintenance-service.ts";
 import { ExponentialBackoff } from "../leader-transfer/exponential-backoff.ts";
 import type { LiveScan } from "./live-size.ts";

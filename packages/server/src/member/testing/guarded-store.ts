@@ -3,7 +3,7 @@ import { nodeClock } from "../../env/node-env.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
 import type { TestStore } from "../../mvcc/testing/test-store.ts";
 import { Scheduler } from "../../mvcc/scheduler.ts";
-import type { StateMachine } from "../apply/state-machine.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
 import { SpaceGuard, type SpaceGuardOptions } from "../space/space-guard.ts";
 
 export interface GuardedStore {

@@ -4,7 +4,7 @@
  *
  * 1. Wait until no running read is pinned below N.
  * 2. Hash the versions up to N. Members compare these hashes.
- * 3. Scan the index and archive the revisions that are invisible to readers at ≥ N (`VersionArchive`).
+ * 3. Scan the index and record the revisions that are invisible to readers at ≥ N (`VersionRecorder`).
  * 4. Scan the index again and drop them.
  * 5. Scan the stored revisions up to N and drop those missing from the index (`compact-pages.ts`).
  * 6. Mark N as finished.
@@ -38,8 +38,8 @@ export interface CompactionJob {
   readonly isResumed?: boolean;
 }
 
-/** Archives the versions that compactions drop. */
-export interface VersionArchive {
+/** Records the versions that compactions drop. */
+export interface VersionRecorder {
   /** Must be called before a compaction modifies the index. */
   begin(
     state: StoreState,
@@ -68,7 +68,7 @@ export interface CompactionContext {
   /** A compaction yields to the writes that this counts. */
   readonly scheduler?: Scheduler | undefined;
   readonly freeze: () => Promise<FrozenView>;
-  readonly archive?: VersionArchive | undefined;
+  readonly history?: VersionRecorder | undefined;
   /** True once the store is closed or its state is replaced. The job then exits early. */
   readonly isCanceled: () => boolean;
   /**
@@ -94,7 +94,7 @@ export async function runCompaction(
     job.isHashed && !ctx.isCanceled()
       ? await withPageRepair(state, ctx, () => hashBeforeCompaction(state, job, ctx))
       : undefined;
-  const { removed, maxRemovedKeyRevision } = await archiveAndCompactIndex(state, job, ctx);
+  const { removed, maxRemovedKeyRevision } = await recordAndCompactIndex(state, job, ctx);
   if (!ctx.isCanceled()) await ctx.beforeRemoval?.(job.revision, maxRemovedKeyRevision);
   if ((removed > 0 || job.isResumed === true) && !ctx.isCanceled()) {
     await withPageRepair(state, ctx, () => compactPages(state, job.revision, ctx));
@@ -131,12 +131,12 @@ interface IndexCompaction {
   readonly maxRemovedKeyRevision: number;
 }
 
-async function archiveAndCompactIndex(
+async function recordAndCompactIndex(
   state: StoreState,
   job: CompactionJob,
   ctx: CompactionContext,
 ): Promise<IndexCompaction> {
-  const sink = await ctx.archive?.begin(state, job, ctx);
+  const sink = await ctx.history?.begin(state, job, ctx);
   try {
     if (sink?.needsRevisions === true) await reportDropped(state, job.revision, ctx, sink);
     if (!ctx.isCanceled()) await sink?.persist();

@@ -8,7 +8,7 @@ import { MemoryFileSystem } from "../../env/memory-file-system.ts";
 import { createNodeEnv, nodeClock } from "../../env/node-env.ts";
 import { createPrivateDirectory } from "../../env/private-directory.ts";
 import { Lessor } from "../../lease/lessor.ts";
-import { decodeApplied } from "../../member/apply/applied.ts";
+import { decodeApplied } from "../../state/applied.ts";
 import { Cluster } from "../../membership/cluster.ts";
 import { Store } from "../../mvcc/store.ts";
 import type { SnapshotMetadata } from "../../raft/messages.ts";
@@ -105,6 +105,6 @@ export interface RestoredMember {
 
 export function etcdSnapshot(): Buffer {
   return gunzipSync(
-    readFileSync(join(import.meta.dirname, "../../backup/testdata/etcd-3.7.1.db.gz")),
+    readFileSync(join(import.meta.dirname, "../../snapshot-file/testdata/etcd-3.7.1.db.gz")),
   );
 }

@@ -1,16 +1,16 @@
 /** Compares the archive of a run with the committed log and the reference model. */
 import { isDeepStrictEqual } from "node:util";
 import { type BackupStatus, type KeyValue, RangeRequest } from "@kvorum/proto";
-import { Catalog, type Timeline } from "../../backup-archive/catalog.ts";
-import { parseGapName, parseLogName } from "../../backup-archive/layout.ts";
-import { FrameDecoder, type LogBatch } from "../../backup-archive/log-frame.ts";
-import type { RestoreTarget } from "../../backup-archive/restore-plan.ts";
-import { findHoles, findSpans } from "../../backup-archive/spans.ts";
+import { Catalog, type Timeline } from "../../backup/format/catalog.ts";
+import { parseGapName, parseLogName } from "../../backup/format/layout.ts";
+import { FrameDecoder, type LogBatch } from "../../backup/format/log-frame.ts";
+import type { RestoreTarget } from "../../backup/format/restore-plan.ts";
+import { findHoles, findSpans } from "../../backup/format/spans.ts";
 import { MemoryFileSystem } from "../../env/memory-file-system.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
 import type { Prng } from "../../lib/prng.ts";
-import { toArchivedEntry } from "../../member/backup/archived-entries.ts";
-import { ArchiveReader } from "../../offline/archive/archive-reader.ts";
+import { toArchivedEntry } from "../../backup/archiver/archived-entries.ts";
+import { ArchiveReader } from "../../backup/restore/archive-reader.ts";
 import { createRestoreDeps } from "../../offline/testing/restore-host.ts";
 import { MemoryEngines } from "../../storage/memory.ts";
 import { formatKv } from "./checkers.ts";

@@ -1,10 +1,10 @@
 /** Compares a member's history, after snapshots, backfills and purges, with a straight replay of the log. */
 import { type KeyValue, RangeAtRequest, RangeRequest } from "@kvorum/proto";
-import { hasKey } from "../../history/archive/key-ranges.ts";
-import { findPurge, purgesForKey } from "../../history/archive/purges.ts";
+import { hasKey } from "../../history/segments/key-ranges.ts";
+import { findPurge, purgesForKey } from "../../history/segments/purges.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
-import { decodeRaftRequest } from "../../member/raft-request.ts";
+import { decodeRaftRequest } from "../../state/raft-request.ts";
 import { type KeyInterval, toKeyInterval } from "../../mvcc/key-interval.ts";
 import { type CommittedEntry, Violation } from "./commit-record.ts";
 import { ALL_KEYS, type ReferenceModel } from "./reference-model.ts";

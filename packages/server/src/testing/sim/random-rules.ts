@@ -1,7 +1,7 @@
 /** Generates changes to the protections and limits of the noisy client's keys. */
 import { Limit, LimitTarget, SettingsChangeRequest } from "@kvorum/proto";
 import type { Prng } from "../../lib/prng.ts";
-import { limitSetting, protectionSetting } from "../../traffic/rules.ts";
+import { limitSetting, protectionSetting } from "../../state/traffic-rules.ts";
 import { BULK_PREFIX } from "./random-requests.ts";
 
 /** The second lies inside the first. */

@@ -11,16 +11,16 @@ import {
   TxnRequest,
 } from "@kvorum/proto";
 import { isMember } from "../../auth/caller.ts";
-import { deriveTimelineId } from "../../backup-archive/layout.ts";
+import { deriveTimelineId } from "../../backup/format/layout.ts";
 import type { Clock } from "../../env/env.ts";
 import { MemoryFileSystem } from "../../env/memory-file-system.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
-import { encodeApplied } from "../../member/apply/applied.ts";
-import { applyRequest } from "../../member/apply/apply.ts";
-import { AcceptedCommit } from "../../member/apply/restore-store.ts";
-import { StateMachine } from "../../member/apply/state-machine.ts";
-import { importContents } from "../../member/live-restore/restored-store.ts";
-import { decodeRaftRequest, type RaftRequest } from "../../member/raft-request.ts";
+import { encodeApplied } from "../../state/applied.ts";
+import { applyRequest } from "../../state/apply.ts";
+import { AcceptedCommit } from "../../state/restore-store.ts";
+import { StateMachine } from "../../state/state-machine.ts";
+import { importContents } from "../../backup/live-restore/restored-store.ts";
+import { decodeRaftRequest, type RaftRequest } from "../../state/raft-request.ts";
 import { bumpRevision } from "../../mvcc/compaction/compact-marks.ts";
 import { LongWrite } from "../../mvcc/txn/long-write.ts";
 import type { Backend } from "../../storage/backend.ts";

@@ -8,7 +8,7 @@ import {
   type ObjectInfo,
   type ObjectStore,
   ObjectStoreError,
-} from "../../object-store/object-store.ts";
+} from "../../backup/store/object-store.ts";
 import type { SimClock, SimTime } from "./sim-clock.ts";
 
 export interface ArchiveFaults {

@@ -9,10 +9,10 @@ import {
   RestoreRequest,
   type RestoreResponse,
 } from "@kvorum/proto";
-import { Catalog, type Timeline } from "../../backup-archive/catalog.ts";
+import { Catalog, type Timeline } from "../../backup/format/catalog.ts";
 import { createDeferred } from "../../lib/deferred.ts";
 import { Prng } from "../../lib/prng.ts";
-import type { ObjectStore } from "../../object-store/object-store.ts";
+import type { ObjectStore } from "../../backup/store/object-store.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import type { BackupTarget, MemberDeps, MemberSettings } from "../../member/member-options.ts";
 import { CLUSTER_TOKEN, initialMember, randomSettings } from "./cluster-config.ts";

@@ -3,13 +3,13 @@ import assert from "node:assert/strict";
 import { type PasswordHasher, Passwords } from "../../../auth/passwords.ts";
 import { MemoryFileSystem } from "../../../env/memory-file-system.ts";
 import { nodeClock, nodeRandom } from "../../../env/node-env.ts";
-import { applyAuthChange } from "../../../member/apply/apply-auth.ts";
-import { authorize } from "../../../member/entry-kinds.ts";
-import { StateMachine } from "../../../member/apply/state-machine.ts";
+import { applyAuthChange } from "../../../state/apply-auth.ts";
+import { authorize } from "../../../state/entry-kinds.ts";
+import { StateMachine } from "../../../state/state-machine.ts";
 import { MemberApi } from "../../../member/member-api.ts";
 import type { Member } from "../../../member/member.ts";
 import type { MemberInterface } from "../../../member/interfaces.ts";
-import type { RaftRequest } from "../../../member/raft-request.ts";
+import type { RaftRequest } from "../../../state/raft-request.ts";
 import { AuthService, type AuthServiceOptions } from "../../../member/services/auth-service.ts";
 import {
   SimpleTokenProvider,

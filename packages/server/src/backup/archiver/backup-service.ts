@@ -1,0 +1,489 @@
+/**
+ * Chooses the archiver through the log, runs it if it is this member, and reports the state of continuous backup.
+ *
+ * The archiver reports its progress as a log entry, at the intervals in `report-timing.ts`. Another member with a
+ * backup location takes over when the reports stop, or when they show an error that it does not get itself. A report or a
+ * claim takes effect only if no other came first.
+ */
+import {
+  BackupChange,
+  BackupProgress,
+  BackupSnapshotResponse,
+  BackupState,
+  BackupStatus,
+  BackupStatusResponse,
+  EtcdError,
+  GrpcCode,
+} from "@kvorum/proto";
+import { type GetCaller, MEMBER } from "../../auth/caller.ts";
+import { deriveTimelineId } from "../format/layout.ts";
+import { sleep } from "../../env/sleep.ts";
+import { CAPABILITY_SINCE } from "../../lib/capabilities.ts";
+import { formatId } from "../../membership/member.ts";
+import { NONE } from "../../raft/messages.ts";
+import type { BackupStore } from "../../state/backup-store.ts";
+import type { BackupStream } from "../../member/interfaces.ts";
+import type { BackupTarget } from "../../member/member-options.ts";
+import type { MemberComponents } from "../../member/member-services.ts";
+import type { ReleaseTracker } from "../../member/routines/release-tracker.ts";
+import { NONE_VALUE } from "./backup-values.ts";
+import { readReplayTimes } from "./archive-maintenance.ts";
+import { Archiver } from "./archiver.ts";
+import { BackupStandby } from "./backup-standby.ts";
+import { describeMember, toBackupState, withoutTimeline } from "./backup-status.ts";
+import { checkArchive } from "./check-archive.ts";
+import { LagTracker } from "./lag-tracker.ts";
+import { FIXED_TIMING, reportTiming } from "./report-timing.ts";
+import { RetryingTask } from "./retrying-task.ts";
+
+export interface BackupServiceOptions extends MemberComponents {
+  /** Not used during construction. */
+  readonly member: {
+    readonly maintenance: { backup(): Promise<BackupStream> };
+    readonly releases: Pick<ReleaseTracker, "lacking">;
+  };
+}
+
+const PROPOSAL_WAIT_MS = 1_000;
+/** How late a report must be before another member takes over. */
+const TAKEOVER_MS = 2_000;
+/** A follower has more spare capacity than the leader, so it gets to claim first. */
+const LEADER_DELAY_MS = 500;
+/** A member whose location has failed its checks lets the others claim first. */
+const UNFIT_DELAY_MS = 2_000;
+/** A member that lacks entries waits this long for one that has them. */
+const GIVE_UP_MS = 8_000;
+/** After the archiver has failed for this long, the others try the archive themselves. */
+const FAILING_TAKEOVER_MS = 15_000;
+const FAILING_TAKEOVER_MS_MAX = 600_000;
+/** Limits the wait for the archive during shutdown, and in a status request. */
+const ARCHIVE_WAIT_MS = 2_000;
+const POLL_MS = 10;
+
+export class BackupService {
+  readonly #options: BackupServiceOptions;
+  readonly #standby: BackupStandby;
+  readonly #lag = new LagTracker();
+  readonly #proposing: RetryingTask;
+  /** `key` identifies the claim and the timeline that the archiver was started for. */
+  #running:
+    | { readonly archiver: Archiver; readonly key: string; readonly timeline: string }
+    | undefined;
+  #stopping: Promise<unknown> = Promise.resolve();
+  /** The timeline of an archiver that has been stopped, until its requests have ended. */
+  #stoppingTimeline: string | undefined;
+  #sequence = -1;
+  /** Monotonic times since which: there was no report, no report despite work, an error, and missing entries. */
+  readonly #since = { report: 0, work: 0, error: 0, lacking: 0 };
+  /** Like `#since.error`, but not reset by this member's own attempts, nor by a takeover. */
+  #failingSinceMs = 0;
+  #idleReportMs = 0;
+  #nextProbeMs = 0;
+  /** False until this process has applied all that was committed when it started. */
+  #hasCaughtUp = false;
+  #isStopped = false;
+
+  constructor(options: BackupServiceOptions) {
+    const { env } = options.deps;
+    this.#options = options;
+    this.#proposing = new RetryingTask({ name: "replicate the backup's progress", ...env });
+    this.#standby = new BackupStandby(options);
+  }
+
+  /** The Raft log must keep the entries after this index. */
+  get retainedAfter(): number {
+    return this.#standby.unarchived?.retainedAfter ?? Infinity;
+  }
+
+  get isArchiver(): boolean {
+    return this.#backup.record.archiverId === this.#options.opened.identity.memberId;
+  }
+
+  /** True if this member holds no entry up to `index` for the archive's sake. */
+  isArchived(index: number): boolean {
+    const { unarchived } = this.#standby;
+    if (unarchived === undefined || this.#backup.timeline === undefined) return true;
+    this.#running?.archiver.flush(index);
+    const needed = Math.min(index, this.#lastWriteIndex);
+    return this.#backup.progress.archivedIndex >= needed && unarchived.isSpoolClear(needed);
+  }
+
+  tick(nowMs: number): void {
+    if (this.#isStopped) return;
+    if (this.#standby.followSettings(nowMs, this.#running?.archiver)) {
+      this.#stopArchiver();
+      // The archiver gets the same settings, so its last report is no reason to replace it.
+      this.#nextProbeMs = nowMs + FAILING_TAKEOVER_MS;
+    }
+    if (!this.#isEnabled) return;
+    this.#standby.unarchived?.tick(nowMs);
+    this.#observe(nowMs);
+    this.#updateArchiver(nowMs);
+    const { driver } = this.#options.core;
+    const mayGiveUp = nowMs >= this.#since.lacking + GIVE_UP_MS || this.#isAlone;
+    this.#running?.archiver.tick(nowMs, mayGiveUp);
+    if (driver.leader === NONE || driver.isInstalling) return;
+    if (!this.#hasCaughtUp) return this.#proposing.run(() => this.#catchUp());
+    if (!this.#standby.targets.isEnabled) return this.#resignIfOrphaned(nowMs);
+    const { target } = this.#standby.targets;
+    if (target === undefined) return;
+    this.#standby.checkLocation(nowMs);
+    const isLacking = this.#since.lacking < nowMs && !this.#isAlone;
+    const archiver = this.#running?.archiver;
+    if (archiver === undefined) return this.#claimIfDue(target, nowMs, isLacking);
+    // Silence lets a member that has the missing entries take over, once all know which entries those are.
+    const isReported = archiver.progress.archivedIndex === this.#backup.progress.archivedIndex;
+    if (!isLacking || mayGiveUp || !isReported) this.#reportIfDue(archiver, target, nowMs);
+  }
+
+  status(hasQuorum: boolean = this.#hasQuorum): BackupStatus {
+    const { opened, deps } = this.#options;
+    const { record, timeline, lineage, progress: reported } = this.#backup;
+    const nowMs = deps.env.clock.monotonicMs();
+    const [enabled, objection] = [this.#isEnabled, this.#objection];
+    const progress = enabled && timeline === undefined ? withoutTimeline(reported) : reported;
+    const lagMs = enabled && this.#hasWork ? Math.max(1, this.#lag.lagMs(nowMs)) : 0;
+    const { lagLimitMs } = reportTiming(progress.uploadIntervalMs);
+    const member = describeMember(this.#standby, this.isArchiver && timeline !== undefined);
+    const hasArchiver = record.archiverId !== NONE && timeline !== undefined;
+    const name = opened.state.cluster.member(record.archiverId)?.name;
+    const state = toBackupState({
+      progress,
+      hasQuorum,
+      isWaiting: objection !== undefined,
+      hasArchiver,
+      isReportLate: record.sequence === this.#sequence && this.#isReportLate(nowMs),
+      hasSnapshot: this.#hasSnapshot,
+      isChecked: this.#isChecked,
+      isLagging: lagMs > lagLimitMs,
+    });
+    return BackupStatus.create({
+      enabled,
+      state: enabled ? state : BackupState.DISABLED,
+      archiver: hasArchiver ? name || formatId(record.archiverId) : "",
+      timeline: timeline?.id ?? "",
+      ...(timeline?.diverged && {
+        divergedFrom: timeline.parent,
+        divergedTime: timeline.startTime,
+      }),
+      lineage,
+      lagMs,
+      lagLimitMs,
+      spoolBytes: this.#standby.unarchived?.spoolBytes ?? 0,
+      progress: objection ? { ...progress, url: member!.url, error: objection } : progress,
+      member,
+    });
+  }
+
+  /**
+   * Confirms the quorum, repeats the checks of the location, and includes a verification that the archiver has not
+   * noticed yet. It does not wait long for any of them.
+   */
+  async refreshedStatus(): Promise<BackupStatusResponse> {
+    const { clock } = this.#options.deps.env;
+    const endMs = clock.monotonicMs() + ARCHIVE_WAIT_MS;
+    const timeout = sleep(clock, ARCHIVE_WAIT_MS);
+    const caughtUp = (): Promise<boolean> =>
+      this.#catchUp().then(
+        () => true,
+        () => false,
+      );
+    const hasLeader = this.#options.core.driver.leader !== NONE;
+    const hasQuorum = hasLeader && (await Promise.race([caughtUp(), timeout])) === true;
+    // A new archiver normally completes its first check within a moment.
+    const isStarting = (): boolean =>
+      this.#running?.archiver.isChecked === false && this.status().state === BackupState.UNCHECKED;
+    while (isStarting() && clock.monotonicMs() < endMs - ARCHIVE_WAIT_MS / 2) {
+      await sleep(clock, POLL_MS);
+    }
+    const { timeline, progress } = this.#backup;
+    const store = this.#standby.targets.target?.store;
+    const reading =
+      timeline && store && readReplayTimes(store, timeline.id, progress).catch(() => undefined);
+    const [times] = await Promise.all([
+      Promise.race([reading, timeout]),
+      hasQuorum && Promise.race([this.#standby.checks?.refresh(), timeout]),
+    ]);
+    const status = this.status(hasQuorum);
+    return BackupStatusResponse.create({
+      status: { ...status, progress: { ...status.progress!, ...times } },
+    });
+  }
+
+  async requestSnapshot(getCaller: GetCaller): Promise<BackupSnapshotResponse> {
+    if (!this.#isEnabled) {
+      throw new EtcdError(
+        GrpcCode.FailedPrecondition,
+        "continuous backup is not enabled; run `kvorumctl config set backup-to URL`, or start the members with --backup-to",
+      );
+    }
+    const change = BackupChange.create({ requestSnapshot: true });
+    const { index } = await this.#options.core.proposals.submit("backup", change, getCaller());
+    return BackupSnapshotResponse.create({ index });
+  }
+
+  /** Archives the last writes before a shutdown, unless the archive is slow or failing. Never rejects. */
+  async flush(): Promise<void> {
+    const { clock } = this.#options.deps.env;
+    const archiver = this.#running?.archiver;
+    const index = this.#lastWriteIndex;
+    const deadlineMs = clock.monotonicMs() + ARCHIVE_WAIT_MS;
+    archiver?.flush(index);
+    while (archiver !== undefined && archiver.uploadError === undefined && !this.#isStopped) {
+      if (archiver.progress.archivedIndex >= index || clock.monotonicMs() > deadlineMs) return;
+      this.tick(clock.monotonicMs());
+      await sleep(clock, POLL_MS);
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#stopArchiver();
+    await Promise.all([this.#stopping, this.#standby.stop(), this.#proposing.stop()]);
+  }
+
+  get #backup(): BackupStore {
+    return this.#options.opened.state.backup;
+  }
+
+  get #isEnabled(): boolean {
+    return this.#standby.targets.isEnabled || this.#backup.record.archiverId !== NONE;
+  }
+
+  get #lastWriteIndex(): number {
+    return this.#backup.lastWriteIndex(this.#options.opened.state.applied.index);
+  }
+
+  get #isAlone(): boolean {
+    return this.#options.opened.state.cluster.size === 1;
+  }
+
+  get #isSupported(): boolean {
+    return this.#options.member.releases.lacking("backup").length === 0;
+  }
+
+  get #hasOldMember(): boolean {
+    return this.#options.member.releases.lacking("backup-settings").length > 0;
+  }
+
+  get #hasQuorum(): boolean {
+    return this.#hasCaughtUp && this.#options.core.driver.leader !== NONE;
+  }
+
+  /** Why this member must not claim the role, with a remedy. */
+  get #objection(): string | undefined {
+    if (!this.#standby.targets.isEnabled) return undefined;
+    if (this.#isSupported) return this.#standby.objection;
+    return `a member runs a release older than ${CAPABILITY_SINCE.backup}; upgrade it`;
+  }
+
+  get #hasSnapshot(): boolean {
+    const { timeline, progress } = this.#backup;
+    const neededIndex = Math.max(timeline?.startIndex ?? Infinity, progress.requiredSnapshotIndex);
+    return progress.snapshotIndex >= neededIndex;
+  }
+
+  /** True if something is not restorable yet. All members agree on this, so they agree on when a report is late. */
+  get #hasWork(): boolean {
+    return !this.#hasSnapshot || this.#backup.progress.archivedIndex < this.#lastWriteIndex;
+  }
+
+  /** A report may date from the archiver's previous run, so the archiver goes by what it knows itself. */
+  get #isChecked(): boolean | undefined {
+    const { url, checked, uploadIntervalMs } = this.#backup.progress;
+    const { checks } = this.#standby;
+    if (checks?.target.store.url === url && checks.snapshot.error !== "") return false;
+    if (this.isArchiver) return this.#running?.archiver.isChecked === true;
+    return uploadIntervalMs === 0 ? undefined : checked;
+  }
+
+  #observe(nowMs: number): void {
+    const { opened, core } = this.#options;
+    const { record, progress, timeline } = this.#backup;
+    const since = this.#since;
+    // Nobody can report without a leader.
+    if (record.sequence !== this.#sequence || core.driver.leader === NONE) since.report = nowMs;
+    // Only the wall clock knows how long the lag was before this process started.
+    const lastMs = this.#sequence < 0 && (progress.restorableTime || timeline?.startTime);
+    const earlierMs = lastMs ? Math.max(0, opened.state.position.timeMs - lastMs) : 0;
+    if (this.#hasSnapshot) this.#lag.release(progress.archivedIndex);
+    if (this.#hasWork) this.#lag.add(this.#lastWriteIndex, nowMs - earlierMs);
+    if (progress.error === "" || this.#sequence < 0) this.#failingSinceMs = nowMs;
+    this.#sequence = record.sequence;
+    const isSnapshotRequested = record.requestedSnapshotIndex > progress.snapshotIndex;
+    since.work = this.#hasWork || isSnapshotRequested ? Math.max(since.work, since.report) : nowMs;
+    if (!progress.blocked || since.error === 0) since.error = nowMs;
+    const { archivedIndex } = this.#running?.archiver.progress ?? progress;
+    const isLacking =
+      timeline !== undefined && this.#standby.unarchived?.has(archivedIndex) === false;
+    if (!isLacking || since.lacking === 0) since.lacking = nowMs;
+  }
+
+  #updateArchiver(nowMs: number): void {
+    const { deps, opened, member } = this.#options;
+    const { record, timeline } = this.#backup;
+    const [target, unarchived] = [this.#standby.targets.target, this.#standby.unarchived];
+    const key = this.isArchiver && timeline ? `${record.claimIndex} ${timeline.id}` : undefined;
+    if (key === this.#running?.key) return;
+    this.#stopArchiver();
+    if (key === undefined || target === undefined || unarchived?.isReady !== true) return;
+    // After a restart, the log may still hold reports that an archiver with the older progress would undo.
+    if (!this.#hasCaughtUp) return;
+    // A listing during the previous archiver's last merge could miss objects.
+    if (timeline?.id === this.#stoppingTimeline) return;
+    const catchUp = (): Promise<void> => this.#catchUp();
+    const { env } = deps;
+    const openSnapshot = (): Promise<BackupStream> => member.maintenance.backup();
+    const lagMs = (): number => this.#lag.lagMs(env.clock.monotonicMs());
+    const parts = { env, state: opened.state, target, unarchived, openSnapshot, catchUp, lagMs };
+    this.#running = {
+      key,
+      timeline: timeline!.id,
+      archiver: new Archiver({ ...parts, ...opened.identity }),
+    };
+    this.#idleReportMs = nowMs;
+    env.log.info("archiving continuous backups", { url: target.store.url, timeline: timeline?.id });
+  }
+
+  async #catchUp(): Promise<void> {
+    await this.#options.core.reads.wait();
+    this.#hasCaughtUp = true;
+  }
+
+  #stopArchiver(): void {
+    const running = this.#running;
+    if (running === undefined) return;
+    this.#running = undefined;
+    this.#stoppingTimeline = running.timeline;
+    this.#stopping = Promise.all([this.#stopping, running.archiver.stop()]).then(() => {
+      if (this.#stoppingTimeline === running.timeline) this.#stoppingTimeline = undefined;
+    });
+  }
+
+  #reportIfDue(archiver: Archiver, target: BackupTarget, nowMs: number): void {
+    const reported = this.#backup.progress;
+    const { error } = archiver;
+    const blocked = archiver.uploadError !== undefined;
+    const progress = {
+      ...archiver.progress,
+      error,
+      blocked,
+      checked: archiver.isChecked,
+      uploadIntervalMs: Math.ceil(target.uploadIntervalMs),
+      errorSince:
+        error === "" ? 0 : reported.errorSince || this.#options.opened.state.position.timeMs,
+      spoolOverflowed:
+        blocked && reported.snapshotIndex > 0 && this.#standby.unarchived!.hasLostEntries,
+    };
+    const { hash, maintenance } = archiver;
+    // A member of release 0.3.0 would take slower reports for silence.
+    const timing = this.#hasOldMember ? FIXED_TIMING : reportTiming(target.uploadIntervalMs);
+    const isIdleReport = nowMs >= this.#idleReportMs + timing.idleMs;
+    const isBusyReport = nowMs >= this.#since.work + timing.busyMs;
+    // Before the first snapshot, the index follows the reports themselves.
+    const ignored = !maintenance.isConnected && { archivedIndex: reported.archivedIndex };
+    const hasChanged = !isSameProgress({ ...progress, ...ignored }, reported);
+    if (!(hasChanged || isIdleReport || isBusyReport || hash || maintenance.isDiverged)) return;
+    this.#proposing.run(async () => {
+      const newTimeline = maintenance.isDiverged ? this.#createTimelineId() : "";
+      const index = await this.#propose({ progress, hash, newTimeline });
+      if (index === undefined) return;
+      if (archiver.hash === hash) archiver.hash = undefined;
+      if (isIdleReport) this.#idleReportMs = nowMs;
+      if (isIdleReport || hash !== undefined) archiver.include(index);
+    });
+  }
+
+  #claimIfDue(target: BackupTarget, nowMs: number, isLacking: boolean): void {
+    const { opened, core } = this.#options;
+    const { record, timeline, progress: reported } = this.#backup;
+    const isVoter = opened.state.cluster.member(opened.identity.memberId)?.isLearner === false;
+    const isReady = this.#standby.unarchived?.isReady === true;
+    if (!isVoter || !isReady || this.#objection !== undefined) return;
+    const delayMs = core.driver.isLeader && !this.#isAlone ? LEADER_DELAY_MS : 0;
+    const unfitMs = this.#standby.checks?.hasFailed === true && !this.#isAlone ? UNFIT_DELAY_MS : 0;
+    const sinceMs = nowMs - delayMs - unfitMs - (isLacking ? GIVE_UP_MS : 0);
+    const isVacant = record.archiverId === NONE || timeline === undefined;
+    const isDue = isVacant ? sinceMs >= this.#since.report : this.#isReportLate(sinceMs);
+    const isBetter =
+      nowMs > this.#since.error + this.#failingTakeoverMs(nowMs) ||
+      (target.encryptor !== undefined && !reported.encrypted);
+    if (!isDue && (!isBetter || isLacking || nowMs < this.#nextProbeMs)) return;
+    this.#proposing.run(async () => {
+      const { sequence } = record;
+      if (!isDue && !(await this.#canUseArchive(target, nowMs))) return;
+      // The member list must be current, or a member of an older release could be overlooked.
+      await this.#catchUp();
+      if (this.#standby.targets.isOutdated || target !== this.#standby.targets.target) return;
+      if (!this.#isSupported || (isDue && this.#backup.record.sequence !== sequence)) return;
+      const current = this.#backup;
+      const newTimeline = current.timeline === undefined ? this.#createTimelineId() : "";
+      const url = current.progress.url || target.store.url;
+      const own = { url, uploadIntervalMs: Math.ceil(target.uploadIntervalMs) };
+      const progress = { ...current.progress, ...own, blocked: false, checked: false };
+      await this.#propose({ progress, newTimeline });
+    });
+  }
+
+  /** Grows with the error's age, because an error that all members get would otherwise rotate the role without pause. */
+  #failingTakeoverMs(nowMs: number): number {
+    const ageMs = nowMs - this.#failingSinceMs;
+    return Math.min(Math.max(FAILING_TAKEOVER_MS, ageMs / 4), FAILING_TAKEOVER_MS_MAX);
+  }
+
+  async #canUseArchive(target: BackupTarget, nowMs: number): Promise<boolean> {
+    this.#since.error = nowMs;
+    this.#nextProbeMs = nowMs + FAILING_TAKEOVER_MS;
+    return checkArchive(target, this.#backup).then(
+      () => true,
+      () => false,
+    );
+  }
+
+  #isReportLate(nowMs: number): boolean {
+    const { report, work } = this.#since;
+    const { busyMs, idleMs } = reportTiming(this.#backup.progress.uploadIntervalMs);
+    return nowMs > Math.min(work + busyMs, report + idleMs) + TAKEOVER_MS;
+  }
+
+  /** Ends continuous backup if the archiver has lost its location, or is gone and no other member takes over. */
+  #resignIfOrphaned(nowMs: number): void {
+    const { opened, core } = this.#options;
+    const { record, progress, location } = this.#backup;
+    const isGone = opened.state.cluster.isRemoved(record.archiverId) || location === NONE_VALUE;
+    const isOrphaned = isGone && core.driver.isLeader && this.#isReportLate(nowMs - GIVE_UP_MS);
+    if (!this.isArchiver && !isOrphaned) return;
+    this.#proposing.run(async () => {
+      await this.#propose({
+        archiverId: NONE,
+        progress: { ...progress, error: "", errorSince: 0, blocked: false },
+      });
+    });
+  }
+
+  #createTimelineId(): string {
+    const { deps, opened } = this.#options;
+    return deriveTimelineId(formatId(deps.env.random.nextUint64()), opened.state.applied.index);
+  }
+
+  /** Resolves to the entry's index, or to undefined if the change had no effect or may have been lost. */
+  async #propose(fields: Partial<BackupChange>): Promise<number | undefined> {
+    const { opened, core, deps } = this.#options;
+    const { sequence } = this.#backup.record;
+    const change = BackupChange.create({
+      sequence,
+      archiverId: opened.identity.memberId,
+      ...fields,
+    });
+    const submitted = core.proposals.submit("backup", change, MEMBER).then(
+      ({ index, isAccepted }) => (isAccepted ? index : undefined),
+      () => undefined,
+    );
+    // A proposal that was lost in a leader change would time out only after another member has taken over.
+    return Promise.race([submitted, sleep(deps.env.clock, PROPOSAL_WAIT_MS).then(() => undefined)]);
+  }
+}
+
+function isSameProgress(a: BackupProgress, b: BackupProgress): boolean {
+  return BackupProgress.encode(a).equals(BackupProgress.encode(b));
+}

@@ -1,0 +1,304 @@
+/**
+ * Performs this member's part of a live restore. Once the file is staged, it builds a second store in the background
+ * and reports the result through the log. Applying the commit switches to that store. A crash before the switch is
+ * durable leaves the old store, from which the commit is applied again.
+ */
+import { EtcdError, EtcdErrors, type RestoreRecord, RestoreRequest } from "@kvorum/proto";
+import { MEMBER } from "../../auth/caller.ts";
+import type { Log } from "../../env/env.ts";
+import { isOutOfSpace } from "../../env/out-of-space.ts";
+import { sleep } from "../../env/sleep.ts";
+import { toError } from "../../lib/error-code.ts";
+import type { SnapshotMetadata } from "../../raft/messages.ts";
+import type { Backend } from "../../storage/backend.ts";
+import type { StagedStore } from "../../storage/store-dir.ts";
+import { encodeApplied } from "../../state/applied.ts";
+import type { AcceptedCommit } from "../../state/restore-store.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
+import type { Proposals } from "../../member/log/proposals.ts";
+import type { RaftRequest } from "../../state/raft-request.ts";
+import { type RestoreSpace, SpaceShortageError } from "./restore-space.ts";
+import { adoptCluster, importContents } from "./restored-store.ts";
+
+export interface LiveRestorerOptions {
+  readonly memberId: bigint;
+  readonly state: StateMachine;
+  readonly proposals: Pick<Proposals, "submit">;
+  readonly stageStore: () => Promise<StagedStore>;
+  readonly space: Pick<RestoreSpace, "findProblem" | "requireFree">;
+  readonly isLeader: () => boolean;
+  readonly electionTimeoutMs: number;
+  readonly log: Log;
+}
+
+interface BuiltStore {
+  readonly staged: StagedStore;
+  readonly revision: number;
+  readonly sizeBytes: number;
+}
+
+/** A client may reuse an ID, and the generation starts over in a restored store. */
+type RestoreKey = Pick<RestoreRecord, "id" | "generation">;
+
+interface Build extends RestoreKey {
+  /** The store that holds the staged file. */
+  readonly backend: Backend;
+  readonly canceled: AbortController;
+  readonly result: Promise<BuiltStore>;
+}
+
+/** The leader aborts a restore without a step for this long. Saving the previous state happens within this time. */
+const IDLE_MS_MAX = 60 * 60_000;
+const STAGING_IDLE_MS_MAX = 5 * 60_000;
+const RETRY_MS = 1_000;
+
+export class LiveRestorer {
+  readonly #options: LiveRestorerOptions;
+  #build: Build | undefined;
+  /** Settles when the discarded stores are gone and no switch is running. */
+  #settled: Promise<unknown> = Promise.resolve();
+  #isSwitching = false;
+  #isReporting = false;
+  #isStopped = false;
+  #isChecking = false;
+  /** Set once this member has decided to abort a restore. */
+  #abort: { readonly restore: RestoreKey; readonly reason: string } | undefined;
+  #lastStep = { steps: 0, atMs: 0 };
+
+  constructor(options: LiveRestorerOptions) {
+    this.#options = options;
+  }
+
+  /** True while a second store exists. */
+  get isStaging(): boolean {
+    return this.#build !== undefined || this.#isSwitching;
+  }
+
+  /** Why this member is aborting the restore in progress, if it is. */
+  get abortReason(): string | undefined {
+    const abort = this.#abort;
+    return abort !== undefined && this.#isInProgress(abort.restore) ? abort.reason : undefined;
+  }
+
+  /** Call on every tick. A quota of 0 means none. */
+  tick(nowMs: number, quotaBytes: number): void {
+    if (this.#isSwitching || this.#isStopped) return;
+    const { state, memberId } = this.#options;
+    const { id, isPreparing, prepared } = state.restores.record;
+    const isAborting = this.abortReason !== undefined;
+    if (!isAborting) this.#abort = undefined;
+    // The second store goes first, because the abort may need its space to reach the log.
+    this.#discardStale(isAborting ? "" : id);
+    this.#abortIfIdle(nowMs);
+    if (id !== "" && !this.#isChecking) {
+      this.#isChecking = true;
+      void this.#abortIfShort().finally(() => {
+        this.#isChecking = false;
+      });
+    }
+    if (!isPreparing || isAborting) return;
+    this.#build ??= this.#startBuild(id);
+    if (this.#isReporting || prepared.some((report) => report.memberId === memberId)) return;
+    this.#isReporting = true;
+    void this.#report(this.#build, quotaBytes).finally(() => {
+      this.#isReporting = false;
+    });
+  }
+
+  /** Applies a commit. A rejection is fatal, because the other members have switched. */
+  switchStore(
+    accepted: AcceptedCommit,
+    request: RaftRequest,
+    applied: SnapshotMetadata,
+  ): Promise<void> {
+    this.#isSwitching = true;
+    const switching = this.#switchWhenSpaceAllows(accepted, request, applied).finally(() => {
+      this.#isSwitching = false;
+    });
+    this.#settled = Promise.allSettled([this.#settled, switching]);
+    return switching;
+  }
+
+  /** Cancels a build, or waits for a switch that can no longer be canceled. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#discardStale("");
+    await this.#settled;
+  }
+
+  async #switchWhenSpaceAllows(
+    accepted: AcceptedCommit,
+    request: RaftRequest,
+    applied: SnapshotMetadata,
+  ): Promise<void> {
+    const { state, electionTimeoutMs, log } = this.#options;
+    const previousRevision = state.store.currentRevision;
+    let staged: StagedStore | undefined;
+    while (staged === undefined) {
+      try {
+        staged = await this.#complete(accepted, request, applied);
+      } catch (error) {
+        if (!isOutOfSpace(error) || this.#isStopped) throw error;
+        log.warn("a live restore is waiting for free disk space", { error });
+        await sleep(state.clock, RETRY_MS);
+      }
+    }
+    await state.switchTo(staged, () => {
+      // The restored leases could not be renewed until now.
+      if (state.lessor.isPrimary) state.lessor.promote(electionTimeoutMs);
+    });
+    log.warn("replaced the cluster's contents with a restored snapshot", {
+      user: request.caller.user,
+      "previous-revision": previousRevision,
+      revision: state.store.currentRevision,
+    });
+  }
+
+  async #complete(
+    { id, commit }: AcceptedCommit,
+    { caller, timeMs = 0 }: RaftRequest,
+    applied: SnapshotMetadata,
+  ): Promise<StagedStore> {
+    const { state } = this.#options;
+    this.#discardStale(id);
+    const earlier = this.#build;
+    this.#build = undefined;
+    // An earlier failure may have been transient.
+    const built = await earlier?.result.catch(() => undefined);
+    const { staged, revision } = built ?? (await this.#startBuild(id).result);
+    try {
+      const running = await state.freeze();
+      const revisions = {
+        runningRevision: state.store.currentRevision,
+        importedRevision: revision,
+      };
+      const entry = { applied: encodeApplied(applied), timeMs, user: caller.user };
+      try {
+        await adoptCluster(staged.backend, { id, commit, running, ...revisions, ...entry });
+      } finally {
+        await running.close();
+      }
+      return staged;
+    } catch (error) {
+      await staged.discard().catch(() => undefined);
+      throw error;
+    }
+  }
+
+  #startBuild(id: string): Build {
+    const canceled = new AbortController();
+    const result = this.#buildStore(canceled.signal);
+    // The report or the switch handles the error, if either still wants this build.
+    result.catch(() => undefined);
+    const { backend, restores } = this.#options.state;
+    return { id, generation: restores.record.generation, backend, canceled, result };
+  }
+
+  async #buildStore(signal: AbortSignal): Promise<BuiltStore> {
+    const { state, stageStore, space } = this.#options;
+    const source = state.restores.openFile(() => {
+      signal.throwIfAborted();
+      if (this.#isStopped) throw EtcdError.from(EtcdErrors.stopped);
+    });
+    const applied = encodeApplied(state.applied);
+    const staged = await stageStore();
+    try {
+      staged.backend.mayUseBlobFiles = state.backend.mayUseBlobFiles;
+      const revision = await importContents(staged.backend, source, applied, async (bytes) => {
+        // A committed restore cannot be aborted.
+        if (!this.#isSwitching) await space.requireFree(bytes);
+      });
+      return { staged, revision, sizeBytes: staged.backend.appendedBytes };
+    } catch (error) {
+      await staged.discard().catch(() => undefined);
+      throw error;
+    }
+  }
+
+  /** Discards the build unless it belongs to the restore `id` and reads from the live store. */
+  #discardStale(id: string): void {
+    const { state, log } = this.#options;
+    const build = this.#build;
+    if (build === undefined) return;
+    const isSame = build.id === id && build.generation === state.restores.record.generation;
+    if (isSame && build.backend === state.backend) return;
+    this.#build = undefined;
+    build.canceled.abort();
+    const discarding = build.result
+      .then(
+        ({ staged }) => staged.discard(),
+        () => undefined,
+      )
+      .catch((error: unknown) => log.warn("failed to remove a staged store", { error }));
+    this.#settled = Promise.all([this.#settled, discarding]);
+  }
+
+  /** Never rejects. A lost report is repeated on a later tick. */
+  async #report(build: Build, quotaBytes: number): Promise<void> {
+    const { state, memberId } = this.#options;
+    const error = await build.result.then(
+      ({ sizeBytes }) => describeOverQuota(sizeBytes, quotaBytes),
+      (reason: unknown) => {
+        const { message } = toError(reason);
+        if (reason instanceof SpaceShortageError) this.#decideAbort(build, message);
+        return message;
+      },
+    );
+    if (!this.#isSwitching) this.#discardStale(state.restores.record.id);
+    if (build !== this.#build || this.abortReason !== undefined) return;
+    await this.#propose({ id: build.id, prepared: { memberId, error } });
+  }
+
+  /** Never rejects. A lost abort is repeated on a later tick. */
+  async #abortIfShort(): Promise<void> {
+    const { state, space } = this.#options;
+    const { record } = state.restores;
+    const problem = this.abortReason ?? (await space.findProblem());
+    if (problem === undefined || !this.#isInProgress(record)) return;
+    this.#decideAbort(record, problem);
+    await this.#propose({ id: record.id, abort: true, abortReason: problem });
+  }
+
+  #isInProgress({ id, generation }: RestoreKey): boolean {
+    const { record } = this.#options.state.restores;
+    return id === record.id && generation === record.generation;
+  }
+
+  #decideAbort({ id, generation }: RestoreKey, reason: string): void {
+    const restore = { id, generation };
+    if (!this.#isInProgress(restore) || this.abortReason !== undefined) return;
+    this.#abort = { restore, reason };
+    this.#options.log.warn("aborting a live restore", { reason });
+  }
+
+  #abortIfIdle(nowMs: number): void {
+    const { state, isLeader, log } = this.#options;
+    const { steps, record } = state.restores;
+    if (record.id === "" || steps !== this.#lastStep.steps || !isLeader()) {
+      this.#lastStep = { steps, atMs: nowMs };
+    }
+    if (nowMs < this.#lastStep.atMs + (record.isPreparing ? IDLE_MS_MAX : STAGING_IDLE_MS_MAX)) {
+      return;
+    }
+    this.#lastStep = { steps, atMs: nowMs };
+    log.warn("aborting an abandoned live restore");
+    void this.#propose({ id: record.id, abort: true });
+  }
+
+  async #propose(step: Partial<RestoreRequest>): Promise<void> {
+    const { state, proposals } = this.#options;
+    try {
+      await proposals.submit("liveRestore", RestoreRequest.create(step), MEMBER);
+    } catch {
+      await sleep(state.clock, RETRY_MS);
+    }
+  }
+}
+
+function describeOverQuota(sizeBytes: number, quotaBytes: number): string {
+  if (quotaBytes === 0 || sizeBytes < quotaBytes) return "";
+  return (
+    `the snapshot holds ${sizeBytes} bytes, which exceeds the quota of ${quotaBytes}; ` +
+    "raise quota-backend-bytes with kvorumctl config set"
+  );
+}

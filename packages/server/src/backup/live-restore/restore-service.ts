@@ -1,0 +1,133 @@
+/** Validates the steps of a live restore and proposes them. */
+import {
+  EtcdError,
+  GrpcCode,
+  RestoreRequest,
+  RestoreResponse,
+  RestoreResponse_Phase,
+} from "@kvorum/proto";
+import type { GetCaller } from "../../auth/caller.ts";
+import { hasDigest } from "../../snapshot-file/digest.ts";
+import { quote } from "../../lib/value-error.ts";
+import type { MemberRelease, Transport } from "../../member/interfaces.ts";
+import type { LiveRestorer } from "./live-restorer.ts";
+import { describeContents } from "./restore-contents.ts";
+import type { RestoreSpace } from "./restore-space.ts";
+import type { ServiceOptions } from "../../member/member-services.ts";
+
+export interface RestoreServiceOptions extends ServiceOptions {
+  readonly memberId: bigint;
+  readonly transport: Pick<Transport, "activeSince">;
+  readonly space: Pick<RestoreSpace, "checkMembers">;
+  readonly restorer: Pick<LiveRestorer, "abortReason">;
+  /** The members for which only a version string suggests that they can apply a restore. */
+  readonly unproven: () => readonly MemberRelease[];
+  readonly requestBytesMax: number;
+}
+
+const ID = /^[0-9a-f]{16}$/;
+const CHUNK_BYTES_MAX = 256 * 1024;
+const CHUNKS_MAX = 2 ** 22;
+/** A synced watcher waits for the revision after the current one. The compacted revision must exceed that. */
+const BUMP_MIN = 2;
+/** Leaves room for the cluster's own revision and later restores within the safe integers. */
+const REVISION_MAX = 2 ** 50;
+
+function invalid(reason: string): EtcdError {
+  return new EtcdError(GrpcCode.InvalidArgument, reason);
+}
+
+export class RestoreService {
+  readonly #options: RestoreServiceOptions;
+
+  constructor(options: RestoreServiceOptions) {
+    this.#options = options;
+  }
+
+  /** Requires the root role, which is checked again when the entry is applied. */
+  async step(request: RestoreRequest, getCaller: GetCaller): Promise<RestoreResponse> {
+    const { state, proposals } = this.#options;
+    const step = this.#validate(request);
+    if (step === undefined) return this.#describe(request, getCaller);
+    const { id, begin, chunk, commit } = step;
+    const space = begin && (await this.#options.space.checkMembers(begin.totalBytes));
+    const { abortReason } = this.#options.restorer;
+    if (chunk !== undefined && abortReason !== undefined && id === state.restores.record.id) {
+      throw new EtcdError(GrpcCode.FailedPrecondition, abortReason);
+    }
+    if (commit !== undefined) await this.#requireProof(id);
+    const response = await proposals.submit("liveRestore", step, getCaller());
+    return this.#withPending(RestoreResponse.create({ ...response, space }));
+  }
+
+  async #describe({ id, preview }: RestoreRequest, getCaller: GetCaller): Promise<RestoreResponse> {
+    const { state, reads } = this.#options;
+    await reads.wait();
+    const totalBytes = preview?.totalBytes ?? 0;
+    const space = totalBytes > 0 ? await this.#options.space.checkMembers(totalBytes) : undefined;
+    const contents = preview && describeContents(state, getCaller().user);
+    const response = state.restores.describe(id);
+    return this.#withPending(RestoreResponse.create({ ...response, space, contents }));
+  }
+
+  /** Returns undefined if the request has no step. */
+  #validate(request: RestoreRequest): RestoreRequest | undefined {
+    const { id, begin, chunk, prepare, commit, abort, prepared, abortReason } = request;
+    const count = [begin, chunk, prepare, commit, abort].filter(Boolean).length;
+    if (!ID.test(id)) throw invalid("the restore ID must be 16 lowercase hexadecimal digits");
+    if (count > 1 || prepared !== undefined) throw invalid("a request must have at most one step");
+    if (abortReason !== "") throw invalid("only a member can give a reason for an abort");
+    if (count > 0 && request.preview !== undefined) throw invalid("a preview must not have a step");
+    if (commit !== undefined) this.#checkBump(commit.revisionMin, commit.bump);
+    if (begin === undefined) return count === 0 ? undefined : request;
+    const { totalBytes } = begin;
+    const chunkBytes = Math.min(CHUNK_BYTES_MAX, Math.ceil(this.#options.requestBytesMax / 2));
+    if (!hasDigest(totalBytes) || totalBytes > chunkBytes * CHUNKS_MAX) {
+      throw invalid(`${totalBytes} bytes is not the size of a snapshot file with a digest`);
+    }
+    return RestoreRequest.create({ id, begin: { totalBytes, chunkBytes } });
+  }
+
+  #checkBump(revisionMin: number, bump: number): void {
+    if (bump < BUMP_MIN) throw invalid(`the revision bump must be at least ${BUMP_MIN}`);
+    if (Math.max(revisionMin, this.#options.state.store.currentRevision) + bump > REVISION_MAX) {
+      throw invalid(`the bumped revision must not exceed ${REVISION_MAX}`);
+    }
+  }
+
+  /**
+   * Some builds that call themselves 0.3.0 skip the entries of a restore, and would silently keep their contents. Only a
+   * member's own report proves that it is not one of them.
+   */
+  async #requireProof(id: string): Promise<void> {
+    const { state, reads, unproven } = this.#options;
+    await reads.wait();
+    const { id: activeId, prepared } = state.restores.record;
+    // A repeated commit must still learn the outcome of the first.
+    if (id !== activeId) return;
+    const silent = unproven().find(
+      (member) => !prepared.some(({ memberId }) => memberId === member.id),
+    );
+    if (silent === undefined) return;
+    const { name, release, isConnected } = silent;
+    const problem = isConnected ? "has not prepared the restore" : "is down";
+    const remedy = isConnected ? "upgrade it first" : "start it, preferably upgraded, or remove it";
+    throw new EtcdError(
+      GrpcCode.FailedPrecondition,
+      `member ${quote(name)} (${silent.id.toString(16)}) ${problem}, and may run a build of Kvorum ${release} ` +
+        `that would skip the restore and diverge: ${remedy}`,
+    );
+  }
+
+  #withPending(response: RestoreResponse): RestoreResponse {
+    const { state, memberId, transport, unproven } = this.#options;
+    if (response.phase !== RestoreResponse_Phase.PREPARING) return response;
+    const pendingMemberIds = state.cluster
+      .members()
+      .map(({ id }) => id)
+      .filter((id) => id === memberId || transport.activeSince(id) !== undefined)
+      .filter((id) => !response.prepared.some((report) => report.memberId === id));
+    const unprovenMemberIds = unproven().map(({ id }) => id);
+    return RestoreResponse.create({ ...response, pendingMemberIds, unprovenMemberIds });
+  }
+}

@@ -1,0 +1,273 @@
+/** Implements the CLI's operations on an archive. */
+import { createHash } from "node:crypto";
+import { ArchiveError, BadObjectError } from "../format/archive-error.ts";
+import { Branches } from "../format/branches.ts";
+import { Catalog, findTimeline, type Timeline, withoutObjects } from "../format/catalog.ts";
+import type { Findings } from "../format/layout.ts";
+import { planRestore, type RestorePlan, type RestoreTarget } from "../format/restore-plan.ts";
+import { checkIdentity } from "../format/snapshot-objects.ts";
+import { contiguousLogs, latest } from "../format/spans.ts";
+import { summarize, type TimelineSummary } from "../format/summary.ts";
+import { recordVerification } from "../format/verifications.ts";
+import { stayAlive } from "../../env/stay-alive.ts";
+import { createDeferred } from "../../lib/deferred.ts";
+import { toError } from "../../lib/error-code.ts";
+import { formatGoDuration } from "../../lib/go-duration.ts";
+import { createDataDir } from "../../offline/restore.ts";
+import type {
+  ArchiveProgress,
+  BackupArchive,
+  DataDirOptions,
+  PlannedPrune,
+  PlannedRestore,
+  PruneOptions,
+  ReplayOptions,
+  RestoredPoint,
+  RestoredState,
+  TimelineVerification,
+  VerifyOptions,
+} from "./api.ts";
+import { ClockCheck } from "./clock-check.ts";
+import { planPrune } from "./plan-prune.ts";
+import { type ArchiveSource, openArchivedSnapshot, replayLog } from "./replay.ts";
+import type { ReplayedStore } from "./replayed-store.ts";
+import { createStoreDirectory, toRestoredState } from "./restored-state.ts";
+import { type Chain, findChains, verifyTimeline } from "./verify-timeline.ts";
+
+interface Replayed {
+  readonly store: ReplayedStore;
+  readonly point: RestoredPoint;
+  /** The last entry that was applied. */
+  readonly index: number;
+}
+
+function totalBytes(objects: readonly { readonly bytes: number }[]): number {
+  return objects.reduce((sum, { bytes }) => sum + bytes, 0);
+}
+
+function countProgress({ advance }: ArchiveProgress, total: number): (bytes: number) => void {
+  let done = 0;
+  return (bytes) => advance(Math.min((done += bytes), total), total);
+}
+
+export class ArchiveReader implements BackupArchive {
+  readonly url: string;
+  readonly #source: ArchiveSource;
+  readonly #catalog: Catalog;
+  readonly #closed = createDeferred<void>();
+
+  constructor(source: ArchiveSource) {
+    this.url = source.store.url;
+    this.#source = source;
+    this.#catalog = new Catalog(source.store);
+    // A backoff between retries is a timer, which would not keep the process alive.
+    void stayAlive(this.#closed.promise);
+  }
+
+  async timelines(): Promise<TimelineSummary[]> {
+    return summarize(await this.#list());
+  }
+
+  async plan(requested: RestoreTarget): Promise<PlannedRestore> {
+    const timelines = await this.#list();
+    const { timeline, target, snapshot, logs, before, after } = planRestore(timelines, requested);
+    checkIdentity(snapshot, this.#source.decryptor);
+    const lineage = timeline.manifest?.lineage ?? "";
+    const highestRevision = timelines
+      .filter((other) => other === timeline || other.manifest?.lineage === lineage)
+      .flatMap((related) => [...related.snapshots, ...related.logs])
+      .reduce((highest, { revision }) => Math.max(highest, revision), 0);
+    return {
+      target,
+      timeline: timeline.id,
+      lineage,
+      snapshot: { revision: snapshot.revision, timeMs: snapshot.timeMs, bytes: snapshot.bytes },
+      logObjects: logs.length,
+      logBytes: totalBytes(logs),
+      revisionMin: target.revision ?? before.revision,
+      revisionMax: target.revision ?? after.revision,
+      highestRevision,
+      isSuspect:
+        timeline.verifications.findLast(({ method }) => method === "replay")?.hasPassed === false,
+    };
+  }
+
+  restoreDataDir({ target }: PlannedRestore, options: DataDirOptions): Promise<RestoredPoint> {
+    return this.#withFallback(target, options, async (plan, excluded) => {
+      let restored!: RestoredPoint;
+      await createDataDir(this.#source.deps, options, this.url, async (directory) => {
+        const { store, point, index } = await this.#replay(plan, excluded, directory, options);
+        try {
+          await store.finish();
+        } finally {
+          await store.close();
+        }
+        restored = point;
+        const digest = createHash("sha256").update(`${point.timeline} ${index}`).digest();
+        const bump = BigInt(Math.max(0, options.newRevision - point.revision));
+        return { digest, revision: point.revision, bump };
+      });
+      return restored;
+    });
+  }
+
+  load({ target }: PlannedRestore, options: ReplayOptions): Promise<RestoredState> {
+    const { deps } = this.#source;
+    return this.#withFallback(target, options, async (plan, excluded) => {
+      const directory = await createStoreDirectory(deps, options.workDirectory);
+      try {
+        const { store, point } = await this.#replay(plan, excluded, directory, options);
+        return toRestoredState(store, point);
+      } catch (error) {
+        await deps.env.fs.remove(directory);
+        throw error;
+      }
+    });
+  }
+
+  async verify(options: VerifyOptions): Promise<TimelineVerification[]> {
+    const { timeline: id, isLatestOnly, workDirectory } = options;
+    const all = await this.#list();
+    const branches = new Branches(all);
+    const selected =
+      id === undefined
+        ? all.filter((timeline) => !isLatestOnly || branches.isCurrent(timeline))
+        : [findTimeline(all, id)];
+    const selectChains = (timeline: Timeline): Chain[] =>
+      findChains(timeline).slice(isLatestOnly ? -1 : 0);
+    const objects = selected
+      .flatMap(selectChains)
+      .flatMap(({ snapshot, logs }) => [snapshot, ...logs]);
+    const onRead = countProgress(options, totalBytes(objects));
+    const results: TimelineVerification[] = [];
+    for (const listed of selected) {
+      const corrupt = new Set<string>();
+      const check = async (
+        timeline: Timeline,
+      ): Promise<[TimelineVerification, Chain | undefined]> => {
+        const chains = selectChains(timeline);
+        const parts = { timeline, chains, isLatestOnly, workDirectory, onRead, corrupt };
+        return [await verifyTimeline(this.#source, parts), chains.at(-1)];
+      };
+      let [result, last] = await check(listed);
+      if (result.problems.length > 0) {
+        // The archiver may have pruned the oldest snapshot during the check.
+        const relisted = await this.#catalog.timeline(listed.id);
+        const isPruned = relisted.snapshots[0]?.name !== listed.snapshots[0]?.name;
+        if (isPruned) [result, last] = await check(relisted);
+      }
+      if (last === undefined && (id !== undefined || branches.isCurrent(listed))) {
+        result = { ...result, problems: [...result.problems, "there is no full snapshot"] };
+      }
+      const findings = { problems: result.problems, corrupt: [...corrupt] };
+      if (last !== undefined) await this.#record(listed, last, findings, options);
+      results.push(result);
+    }
+    return results;
+  }
+
+  async planPrune(options: PruneOptions): Promise<PlannedPrune> {
+    return planPrune(this.#source, await this.#list(), options);
+  }
+
+  close(): void {
+    this.#source.store.close();
+    this.#closed.resolve();
+  }
+
+  async #list(): Promise<Timeline[]> {
+    const timelines = await this.#catalog.timelines();
+    if (timelines.length > 0) return timelines;
+    throw new ArchiveError(
+      `${this.url} holds no backups; use the URL from the members' --backup-to`,
+    );
+  }
+
+  /** After a missing or corrupt object, tries again without it. An older snapshot may lead to the same point. */
+  async #withFallback<T>(
+    target: RestoreTarget,
+    { warn }: ArchiveProgress,
+    restore: (plan: RestorePlan, excluded: ReadonlySet<string>) => Promise<T>,
+  ): Promise<T> {
+    const excluded = new Set<string>();
+    const causes: string[] = [];
+    for (;;) {
+      const timelines = (await this.#list()).map((timeline) => withoutObjects(timeline, excluded));
+      const plan = planRestore(timelines, target, causes[0]);
+      try {
+        const result = await restore(plan, excluded);
+        for (const cause of causes) warn(`${cause}; restored from other objects`);
+        return result;
+      } catch (error) {
+        if (!(error instanceof BadObjectError) || excluded.has(error.objectName)) throw error;
+        excluded.add(error.objectName);
+        causes.push(error.message);
+      }
+    }
+  }
+
+  async #replay(
+    plan: RestorePlan,
+    excluded: ReadonlySet<string>,
+    directory: string,
+    options: ReplayOptions,
+  ): Promise<Replayed> {
+    const { timeline, target, snapshot, after } = plan;
+    const onRead = countProgress(options, totalBytes([snapshot, ...plan.logs]));
+    // An object's time does not bound the entries after it, so only the requests' own times can end the replay.
+    const clocks = target.timeMs === undefined ? undefined : new ClockCheck(plan, target.timeMs);
+    const logs = clocks === undefined ? plan.logs : contiguousLogs(timeline.logs, snapshot.index);
+    const lastIndex = clocks === undefined ? after.index : latest(after, logs).index;
+    const placement = { directory, workDirectory: options.workDirectory, onRead };
+    const store = await openArchivedSnapshot(this.#source, snapshot, placement);
+    try {
+      const range = { logs, afterIndex: snapshot.index, lastIndex, clocks, excluded, onRead };
+      const result = await replayLog(this.#source, store, {
+        ...target,
+        ...range,
+        afterStamp: snapshot.stamp,
+        timeline: timeline.id,
+      });
+      const skewMs = clocks?.measureSkewMs() ?? 0;
+      if (skewMs > 0) {
+        options.warn(
+          `the members' clocks differed by ${formatGoDuration(skewMs)} at that time; ` +
+            "check the result, or restore to a revision",
+        );
+      }
+      store.recordSource(timeline.id);
+      const { revision, keys } = store;
+      const timeMs = result.timeMs || snapshot.timeMs;
+      const point = {
+        timeline: timeline.id,
+        revision,
+        timeMs,
+        keys,
+        replayedEntries: result.entries,
+      };
+      return { store, point, index: result.index };
+    } catch (error) {
+      await store.close();
+      throw error;
+    }
+  }
+
+  async #record(
+    timeline: Timeline,
+    { snapshot, lastIndex }: Chain,
+    findings: Required<Pick<Findings, "problems" | "corrupt">>,
+    { warn }: ArchiveProgress,
+  ): Promise<void> {
+    const { store, deps } = this.#source;
+    const timeMs = Math.floor(deps.env.clock.wallMs());
+    const outcome = {
+      timeMs,
+      method: "replay",
+      hasPassed: findings.problems.length === 0,
+    } as const;
+    const verification = { ...outcome, snapshotIndex: snapshot.index, lastIndex };
+    await recordVerification(store, timeline, verification, findings).catch((error: unknown) =>
+      warn(`the result was not recorded: ${toError(error).message}`),
+    );
+  }
+}

@@ -1,0 +1,37 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { SettingsChangeRequest } from "@kvorum/proto";
+import { ANONYMOUS } from "../../auth/caller.ts";
+import { StateMachine } from "../../state/state-machine.ts";
+import { toArchivedEntry } from "../archiver/archived-entries.ts";
+import { getRequiredCapability } from "../../state/entry-kinds.ts";
+import { decodeRaftRequest, encodeRaftRequest } from "../../state/raft-request.ts";
+import { openBackend } from "../../storage/open-backend.ts";
+import { protectionSetting } from "../../state/traffic-rules.ts";
+import { createRestoreDeps, RestoreHost } from "../../offline/testing/restore-host.ts";
+import { ReplayedStore } from "./replayed-store.ts";
+
+test("a protection is archived and replayed, and the restored store requires support for it", async (t) => {
+  const { env, engines } = new RestoreHost();
+  const deps = createRestoreDeps(env, engines);
+  await env.fs.mkdir("/store", 0o700);
+  const protection = { prefix: Buffer.from("/a/"), keysMax: 2 };
+  const message = SettingsChangeRequest.create({ set: [protectionSetting(protection)] });
+  const request = { kind: "settingsChange", message, caller: ANONYMOUS } as const;
+  assert.equal(getRequiredCapability(request), "traffic-rules");
+  const data = encodeRaftRequest(1n, request);
+  const archived = toArchivedEntry({ index: 1, term: 1, type: "EntryNormal", data });
+
+  const store = await ReplayedStore.open(deps, "/store");
+  await store.apply(decodeRaftRequest(archived!.data).request!);
+  await store.finish();
+  await store.close();
+
+  const backend = await openBackend(await deps.engines.open("/store"));
+  t.after(() => backend.close());
+  const options = { backend, clock: env.clock, leaseTtlSecondsMin: 0, onFatal: assert.ifError };
+  const state = await StateMachine.load(options);
+  state.store.close();
+  assert.deepEqual(state.protections.all, [protection]);
+  assert.ok(state.cluster.neededCapabilities.includes("traffic-rules"));
+});

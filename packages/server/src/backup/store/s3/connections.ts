@@ -1,0 +1,128 @@
+/** The pooled connections to a bucket's hosts, direct or through a proxy. */
+import { Agent as HttpAgent, type ClientRequest, request } from "node:http";
+import { Agent as HttpsAgent, type RequestOptions } from "node:https";
+import { isIP } from "node:net";
+import type { Duplex } from "node:stream";
+import { createSecureContext, type SecureContext } from "node:tls";
+import { callbackify } from "node:util";
+import type { Clock } from "../../../env/env.ts";
+import type { ChooseProxy, HttpProxy } from "./proxy-settings.ts";
+import { networkFailure, proxyFailure, timeoutFailure } from "./s3-failure.ts";
+
+/** Idle connections close before the servers' own timeouts, and before a NAT forgets them. */
+const AGENT_OPTIONS = { keepAlive: true, timeout: 15_000 };
+/** Shorter than a request's own timeout, so that the error names the proxy. */
+const TUNNEL_TIMEOUT_MS = 9_000;
+
+type OnConnection = (error: Error | null, socket: Duplex) => void;
+
+export interface Route {
+  /** Overrides the URL's host, port and path if the request goes to a proxy. */
+  readonly options: RequestOptions;
+  readonly proxy: HttpProxy | undefined;
+}
+
+/** Lets its owner supply the TLS settings and the underlying socket of each connection. */
+class TlsAgent extends HttpsAgent {
+  readonly #prepare: (options: RequestOptions) => Promise<object>;
+
+  constructor(prepare: (options: RequestOptions) => Promise<object>) {
+    super(AGENT_OPTIONS);
+    this.#prepare = prepare;
+  }
+
+  override createConnection(options: RequestOptions, done: OnConnection): undefined {
+    const connect = async (): Promise<Duplex> =>
+      super.createConnection({ ...options, ...(await this.#prepare(options)) })!;
+    callbackify(connect)(done);
+  }
+}
+
+export class Connections {
+  /** Also serves the credential providers' requests. */
+  readonly https: HttpsAgent = new TlsAgent((options) => this.#prepare(options));
+  readonly #http = new HttpAgent(AGENT_OPTIONS);
+  readonly #toTlsProxy = new TlsAgent(() => Promise.resolve(this.#tlsOptions()));
+  readonly #pendingTunnels = new Set<ClientRequest>();
+  readonly #clock: Clock;
+  #chooseProxy: ChooseProxy = () => undefined;
+  #ca: Buffer | undefined;
+  /** Parsing a CA bundle blocks the event loop, so all connections share the result. */
+  #secureContext: SecureContext | undefined;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Applies to later connections. Without `ca`, Node's own CAs are trusted. */
+  configure(ca: Buffer | undefined, chooseProxy: ChooseProxy): void {
+    const isSame = ca === undefined ? this.#ca === undefined : this.#ca?.equals(ca) === true;
+    if (!isSame) this.#secureContext = undefined;
+    this.#ca = ca;
+    this.#chooseProxy = chooseProxy;
+  }
+
+  /** HTTPS is tunneled. Plain HTTP is forwarded, because proxies commonly allow tunnels only to port 443. */
+  route(url: URL, headers: Readonly<Record<string, string>>): Route {
+    if (url.protocol === "https:") {
+      return { options: { agent: this.https, headers }, proxy: undefined };
+    }
+    const host = url.hostname.replace(/^\[(.*)\]$/, "$1");
+    const proxy = this.#chooseProxy("http", host, Number(url.port || 80));
+    if (proxy === undefined) return { options: { agent: this.#http, headers }, proxy };
+    return { options: this.#viaProxy(proxy, url.href, { ...headers, host: url.host }), proxy };
+  }
+
+  close(): void {
+    for (const tunnel of this.#pendingTunnels) tunnel.destroy();
+    for (const agent of [this.https, this.#http, this.#toTlsProxy]) agent.destroy();
+  }
+
+  #tlsOptions(): { secureContext: SecureContext } {
+    this.#secureContext ??= createSecureContext(this.#ca === undefined ? {} : { ca: this.#ca });
+    return { secureContext: this.#secureContext };
+  }
+
+  async #prepare(options: RequestOptions): Promise<object> {
+    const [host, port] = [options.host ?? "", Number(options.port)];
+    const proxy = this.#chooseProxy("https", host, port);
+    if (proxy === undefined) return this.#tlsOptions();
+    const authority = `${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
+    return { ...this.#tlsOptions(), socket: await this.#openTunnel(proxy, authority) };
+  }
+
+  #viaProxy(proxy: HttpProxy, path: string, headers: Record<string, string>): RequestOptions {
+    const { host, port, isTls, authorization } = proxy;
+    return {
+      protocol: isTls ? "https:" : "http:",
+      agent: isTls ? this.#toTlsProxy : this.#http,
+      hostname: host,
+      port,
+      // The default is the Host header, which names the destination.
+      servername: isIP(host) === 0 ? host : "",
+      path,
+      headers: { ...headers, ...(authorization && { "proxy-authorization": authorization }) },
+    };
+  }
+
+  #openTunnel(proxy: HttpProxy, authority: string): Promise<Duplex> {
+    const options = this.#viaProxy(proxy, authority, { host: authority });
+    const tunnel = request({ ...options, method: "CONNECT" });
+    const timer = this.#clock.setTimer(TUNNEL_TIMEOUT_MS, () =>
+      tunnel.destroy(timeoutFailure(proxy.name, TUNNEL_TIMEOUT_MS)),
+    );
+    this.#pendingTunnels.add(tunnel);
+    return new Promise<Duplex>((resolve, reject) => {
+      tunnel.on("error", (error) => reject(networkFailure(error, proxy.name)));
+      tunnel.on("connect", ({ statusCode = 0 }, socket) => {
+        if (statusCode >= 200 && statusCode < 300) return resolve(socket);
+        socket.destroy();
+        reject(proxyFailure(proxy, statusCode, authority));
+      });
+      tunnel.end();
+    }).finally(() => {
+      timer.cancel();
+      this.#pendingTunnels.delete(tunnel);
+    });
+  }
+}

@@ -1,0 +1,51 @@
+/** The file system for an archive directory, which may belong to another user and may be a network mount. */
+import { lchown, stat } from "node:fs/promises";
+import { dirname } from "node:path";
+import type { File, FileSystem, OpenOptions } from "../../env/file-system.ts";
+import { NodeFileSystem } from "../../env/node-file-system.ts";
+import { RootFileSystem } from "../../env/root-file-system.ts";
+import { errorCode } from "../../lib/error-code.ts";
+
+/** The errors of mounts that squash root or have no owners. */
+const FIXED_OWNER_CODES: ReadonlySet<string | undefined> = new Set([
+  "EPERM",
+  "EACCES",
+  "EINVAL",
+  "ENOTSUP",
+  "ENOSYS",
+]);
+
+/** Returns a file system on which root's files get the owner of their directory. */
+export function sharedFileSystem(fs: FileSystem): FileSystem {
+  const isRealDisk = [NodeFileSystem, RootFileSystem].some((type) => type === fs.constructor);
+  return isRealDisk && fs.uid === 0 ? new SharedFileSystem() : fs;
+}
+
+async function inheritOwner(path: string): Promise<void> {
+  const { uid, gid } = await stat(dirname(path));
+  try {
+    await lchown(path, uid, gid);
+  } catch (error) {
+    if (!FIXED_OWNER_CODES.has(errorCode(error))) throw error;
+  }
+}
+
+/** Unlike `RootFileSystem`, it also works where owners cannot be changed. */
+class SharedFileSystem extends NodeFileSystem {
+  override async open(path: string, options: OpenOptions = {}): Promise<File> {
+    const file = await super.open(path, options);
+    try {
+      if (options.create !== undefined) await inheritOwner(path);
+    } catch (error) {
+      await file.close();
+      await this.unlink(path);
+      throw error;
+    }
+    return file;
+  }
+
+  override async mkdir(path: string, mode: number): Promise<void> {
+    await super.mkdir(path, mode);
+    await inheritOwner(path);
+  }
+}

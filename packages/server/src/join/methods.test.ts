@@ -1,0 +1,57 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { EtcdError, JoinRequest, JoinResponse, type Setting } from "@kvorum/proto";
+import { nodeClock } from "../env/node-env.ts";
+import { SHARED_FLAGS } from "../lib/flag-scopes.ts";
+import type { Call, UnaryHandler } from "../rpc/service.ts";
+import { invitationMethods } from "./methods.ts";
+import { EMPTY_JOIN_CONFIG } from "../api/testing/api-client.ts";
+import { stubPeerRelease, createScriptedMember } from "../api/testing/scripted-member.ts";
+
+/** Sends a join request to a cluster where another member runs the given release. */
+async function sendJoin(
+  release: string,
+  isConnected: boolean,
+  { settings = [], knownFlags = [] }: { settings?: Setting[]; knownFlags?: string[] } = {},
+): Promise<JoinResponse> {
+  const invitations = {
+    ...createScriptedMember({}).invitations,
+    join: () => Promise.resolve(JoinResponse.create({ memberId: 7n })),
+  };
+  const member = createScriptedMember({
+    invitations,
+    releases: stubPeerRelease(release, isConnected),
+  });
+  const methods = invitationMethods(member, {
+    joinConfig: { ...EMPTY_JOIN_CONFIG, settings },
+    clock: nodeClock,
+  });
+  const found = methods.find(({ method }) => method.path.endsWith("/Join"));
+  assert.ok(found?.kind === "unary");
+  const handler = found.handler as UnaryHandler<JoinRequest, JoinResponse>;
+  return handler(JoinRequest.create({ knownFlags }), {} as Call);
+}
+
+test("a join is rejected while any member's release does not support invitations", async () => {
+  const matchesError = (text: RegExp) => (error: unknown) => {
+    assert.ok(error instanceof EtcdError);
+    assert.match(error.message, text);
+    return true;
+  };
+  const connectedMessage = /^member "m3" \(ab\) runs Kvorum 0\.1\.0, .*: upgrade it first$/;
+  await assert.rejects(sendJoin("0.1.0", true), matchesError(connectedMessage));
+  const downMessage =
+    /^member "m3" \(ab\) is down and .* start it with 0\.2\.0 or newer, or remove it$/;
+  await assert.rejects(sendJoin("0.1.0", false), matchesError(downMessage));
+  assert.equal((await sendJoin("0.2.0", false)).memberId, 7n);
+});
+
+test("a joining member receives only the flags that its release knows", async () => {
+  const settings = ["enable-v2", "member-cert-ttl"].map((flag) => ({ flag, value: "1" }));
+  const getFlags = async (knownFlags: string[]): Promise<string[]> => {
+    const response = await sendJoin("0.2.0", true, { settings, knownFlags });
+    return response.settings.map(({ flag }) => flag);
+  };
+  assert.deepEqual(await getFlags([]), ["enable-v2"]);
+  assert.deepEqual(await getFlags([...SHARED_FLAGS]), ["enable-v2", "member-cert-ttl"]);
+});

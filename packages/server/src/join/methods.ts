@@ -1,0 +1,128 @@
+import {
+  GreetResponse,
+  InvitationListResponse,
+  InvitationRevokeResponse,
+  Invitations,
+  type JoinRequest,
+  PreflightResponse,
+  type Setting,
+  WithdrawResponse,
+} from "@kvorum/proto";
+import type { Clock } from "../env/env.ts";
+import { SHARED_SINCE_0_2 } from "../lib/flag-scopes.ts";
+import type { AdmissionConfig, IssueCredentials, MemberInterface } from "../member/interfaces.ts";
+import { type MethodRegistration, unary } from "../rpc/service.ts";
+import { ResponseHeaders } from "../api/response-headers.ts";
+import { scopedUnary } from "../api/caller-scope.ts";
+import { requireClusterSupport } from "../api/cluster-support.ts";
+
+/** The settings and certificates that the daemon provides to joining members. */
+export interface JoinConfig extends AdmissionConfig {
+  /** Returns the PEM certificate of the CA that this member's tokens pin, or an empty string without TLS. */
+  caCert(): Promise<string>;
+  readonly issue: IssueCredentials;
+  /** Returns the flags that the operator must set on a joining member. */
+  neededFlags(): Promise<readonly string[]>;
+  /** Flags that should be identical on all members. */
+  readonly settings: readonly Setting[];
+}
+
+export interface InvitationMethodsOptions {
+  readonly joinConfig: JoinConfig;
+  readonly clock: Clock;
+}
+
+/** The `kvorumpb.Invitations` service, a Kvorum extension. Includes `joinerMethods`. */
+export function invitationMethods(
+  member: MemberInterface,
+  options: InvitationMethodsOptions,
+): MethodRegistration[] {
+  const { joinConfig } = options;
+  const { complete } = new ResponseHeaders(member);
+  return [
+    scopedUnary(
+      member,
+      Invitations.create,
+      async (scoped, request) => {
+        await requireSupport(member);
+        const neededFlags = [...(await joinConfig.neededFlags())];
+        return { ...(await scoped.invitations.create(request, joinConfig.issue)), neededFlags };
+      },
+      complete,
+    ),
+    scopedUnary(
+      member,
+      Invitations.list,
+      async (scoped) =>
+        InvitationListResponse.create({ invitations: await scoped.invitations.list() }),
+      complete,
+    ),
+    scopedUnary(
+      member,
+      Invitations.revoke,
+      async (scoped, { ids }) =>
+        InvitationRevokeResponse.create({ revoked: await scoped.invitations.revoke(ids) }),
+      complete,
+    ),
+    ...joinerMethods(member, options),
+  ];
+}
+
+/** The methods that a joining member calls. It has no user yet; the invitation is its credential. */
+export function joinerMethods(
+  member: MemberInterface,
+  { joinConfig, clock }: InvitationMethodsOptions,
+): MethodRegistration[] {
+  const { complete } = new ResponseHeaders(member);
+  return [
+    unary(
+      Invitations.greet,
+      async () => {
+        const authority = await joinConfig.caCert();
+        return GreetResponse.create({ authority, time: Math.floor(clock.wallMs()) });
+      },
+      complete,
+    ),
+    unary(
+      Invitations.preflight,
+      async (request) => {
+        await requireSupport(member);
+        const peerUrls = await member.invitations.preflight(request, joinConfig);
+        const neededFlags = [...(await joinConfig.neededFlags())];
+        return PreflightResponse.create({
+          settings: settingsFor(request, joinConfig),
+          neededFlags,
+          peerUrls,
+        });
+      },
+      complete,
+    ),
+    unary(
+      Invitations.join,
+      async (request) => {
+        await requireSupport(member);
+        const response = await member.invitations.join(request, joinConfig);
+        return { ...response, settings: settingsFor(request, joinConfig) };
+      },
+      complete,
+    ),
+    unary(
+      Invitations.withdraw,
+      async (request) => {
+        await member.invitations.withdraw(request, joinConfig);
+        return WithdrawResponse.create();
+      },
+      complete,
+    ),
+  ];
+}
+
+function requireSupport(member: MemberInterface): Promise<void> {
+  return requireClusterSupport("invitations", "invitations", member);
+}
+
+/** A member refuses to start with a saved flag that its release does not know. */
+function settingsFor({ knownFlags }: JoinRequest, { settings }: JoinConfig): Setting[] {
+  const known = knownFlags.length > 0 ? knownFlags : SHARED_SINCE_0_2;
+  return settings.filter(({ flag }) => known.includes(flag));
+}

@@ -1,0 +1,234 @@
+/** Applies committed entries one at a time and responds to the clients waiting for them. */
+import { EtcdError } from "@kvorum/proto";
+import { isMember } from "../../auth/caller.ts";
+import type { Log } from "../../env/env.ts";
+import { assert } from "../../lib/assert.ts";
+import { decodeMemberChange, toChangeKind } from "../../membership/member-change.ts";
+import { formatId, type Member } from "../../membership/member.ts";
+import { CorruptRecordError, formatVersions } from "../../mvcc/records/corrupt-records.ts";
+import { LongWrite } from "../../mvcc/txn/long-write.ts";
+import { decodeConfChangeV1 } from "../../raft/codec.ts";
+import type { ConfChange, ConfState, Entry, SnapshotMetadata } from "../../raft/messages.ts";
+import type { PendingProposal, Proposals } from "./proposals.ts";
+import { getRequiredCapability } from "../../state/entry-kinds.ts";
+import type { Transport } from "../interfaces.ts";
+import {
+  type ApplyResponse,
+  decodeRaftRequest,
+  type RaftRequest,
+} from "../../state/raft-request.ts";
+import { type LongApply, afterFinish } from "./apply-queue.ts";
+import { applyRequest } from "../../state/apply.ts";
+import { CannotApplyError } from "../../state/cannot-apply-error.ts";
+import { AcceptedCommit } from "../../state/restore-store.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
+
+export interface EntryApplierOptions {
+  readonly memberId: bigint;
+  readonly state: StateMachine;
+  readonly proposals: Proposals;
+  readonly transport: Transport;
+  readonly learnersMax: number;
+  readonly log: Log;
+  /** Applies a membership change to Raft and returns the resulting configuration. */
+  readonly applyConfChange: (change: ConfChange) => ConfState;
+  readonly onRemoved: () => void;
+  /** Replaces the store with that of a live restore, which is at the position `applied`. */
+  readonly switchStore: (
+    accepted: AcceptedCommit,
+    request: RaftRequest,
+    applied: SnapshotMetadata,
+  ) => Promise<void>;
+}
+
+export class EntryApplier {
+  readonly #options: EntryApplierOptions;
+
+  constructor(options: EntryApplierOptions) {
+    this.#options = options;
+  }
+
+  /** Call once per entry, in order, and only after any long apply has finished. */
+  apply(entry: Entry): LongApply | undefined {
+    const { state } = this.#options;
+    const { index, term } = entry;
+    let { confState } = state.applied;
+    let longApply: LongApply | undefined;
+    assert(index === state.applied.index + 1, `apply ${index} after ${state.applied.index}`);
+    if (entry.type === "EntryConfChange") confState = this.#applyMemberChange(entry);
+    else if (entry.data.length > 0) longApply = this.#applyNormal(entry);
+    assert(entry.type !== "EntryConfChangeV2", `entry ${index} is a joint membership change`);
+    const applied = { index, term, confState };
+    if (longApply === undefined) {
+      state.setApplied(applied, entry);
+      return undefined;
+    }
+    return afterFinish(longApply, () => state.setApplied(applied, entry));
+  }
+
+  #applyNormal({ index, data, term }: Entry): LongApply | undefined {
+    const { proposals } = this.#options;
+    // Skip decoding if the entry was proposed locally and still has the same data buffer.
+    const pending = proposals.findByData(data);
+    if (pending?.request !== undefined) {
+      return this.#applyRequest(pending.id, pending.request, pending, term);
+    }
+    const { id, request } = decodeRaftRequest(data);
+    if (request === undefined) throw CannotApplyError.unknownKind(index);
+    return this.#applyRequest(id, request, proposals.findById(id, data, request.caller), term);
+  }
+
+  /** `pending` is the local proposal waiting for the response, if any. */
+  #applyRequest(
+    id: bigint,
+    request: RaftRequest,
+    pending: PendingProposal | undefined,
+    term: number,
+  ): LongApply | undefined {
+    const { state } = this.#options;
+    if (request.kind === "clusterVersionSet") state.cluster.initOriginId(id);
+    const capability = getRequiredCapability(request);
+    if (capability !== undefined) state.cluster.requireCapability(capability);
+    const isLocal = pending !== undefined;
+    const response = this.#settle(request, pending, () =>
+      // A put's cost does not depend on the data, so it is not worth two clock readings.
+      request.kind === "put"
+        ? applyRequest(state, request, isLocal)
+        : state.scheduler.measure(request.caller, () => applyRequest(state, request, isLocal)),
+    );
+    if (response instanceof LongWrite) return this.#applyLong(response, request, pending);
+    return response && this.#commit(response, request, pending, term);
+  }
+
+  /** Responds with the outcome of `apply`, unless it returns work that remains to be done. */
+  #settle(
+    request: RaftRequest,
+    pending: PendingProposal | undefined,
+    apply: () => ApplyResponse | LongWrite<ApplyResponse> | AcceptedCommit,
+  ): LongWrite<ApplyResponse> | AcceptedCommit | undefined {
+    const { state, proposals } = this.#options;
+    const revisionBefore = state.store.currentRevision;
+    let response: ReturnType<typeof apply>;
+    try {
+      response = apply();
+    } catch (error) {
+      if (error instanceof CorruptRecordError) this.#onCorruptRecord(error);
+      // A rejection is part of the replicated result. Any other error is a bug and is fatal.
+      if (!(error instanceof EtcdError)) throw error;
+      if (pending !== undefined) proposals.settle(pending, undefined, error);
+      return undefined;
+    } finally {
+      recordAuthor(state, request, revisionBefore);
+    }
+    if (response instanceof LongWrite || response instanceof AcceptedCommit) return response;
+    if (pending !== undefined) proposals.settle(pending, response, undefined);
+    return undefined;
+  }
+
+  #commit(
+    accepted: AcceptedCommit,
+    request: RaftRequest,
+    pending: PendingProposal | undefined,
+    term: number,
+  ): LongApply {
+    const { state, proposals, switchStore } = this.#options;
+    const applied = { ...state.applied, index: state.applied.index + 1, term };
+    return {
+      run: () => switchStore(accepted, request, applied),
+      finish: () => {
+        if (pending === undefined) return;
+        proposals.settle(pending, state.restores.describe(accepted.id), undefined);
+      },
+    };
+  }
+
+  /**
+   * Handles an entry that needs a record that is corrupt on this member only. The other members will apply
+   * the request, so rejecting it here would cause divergence, and the member stops instead. A single-member
+   * cluster cannot diverge, so it rejects the request.
+   */
+  #onCorruptRecord({ versions }: CorruptRecordError): void {
+    const { state, log } = this.#options;
+    const { index, confState } = state.applied;
+    const corrupt = formatVersions(versions);
+    if (confState.voters.length + confState.learners.length > 1) {
+      throw CannotApplyError.corruptData(index + 1, corrupt);
+    }
+    log.error("rejected a request that needs a corrupt record", {
+      index: index + 1,
+      damaged: corrupt,
+    });
+  }
+
+  #applyLong(
+    write: LongWrite<ApplyResponse>,
+    request: RaftRequest,
+    pending: PendingProposal | undefined,
+  ): LongApply {
+    const { scheduler, store } = this.#options.state;
+    return {
+      run: () => write.run((ms) => scheduler.onUsage?.(request.caller, ms)),
+      finish: () => void this.#settle(request, pending, () => write.finish()),
+      progress: () => store.counts.applyWork,
+    };
+  }
+
+  #applyMemberChange(entry: Entry): ConfState {
+    const { state, proposals, learnersMax, applyConfChange } = this.#options;
+    const confChange = decodeConfChangeV1(entry.data);
+    const change = decodeMemberChange(confChange.context);
+    const kind = toChangeKind(confChange.type);
+    try {
+      state.cluster.validate(kind, change, learnersMax);
+    } catch (error) {
+      if (!(error instanceof EtcdError)) throw error;
+      proposals.complete(change.requestId, error);
+      return applyConfChange({ ...confChange, nodeId: 0n });
+    }
+    state.cluster.apply(kind, change);
+    // Only a rescue removes a member without a request.
+    if (kind === "remove" && change.requestId === 0n) state.backup.abandonTimelines();
+    const confState = applyConfChange(confChange);
+    this.#afterMemberChange(kind, change.member);
+    proposals.complete(change.requestId, undefined);
+    return confState;
+  }
+
+  #afterMemberChange(kind: "add" | "remove" | "update", member: Member): void {
+    const { memberId, transport, log, onRemoved } = this.#options;
+    const fields = { "member-id": formatId(member.id), "peer-urls": member.peerURLs };
+    log.info(`applied a membership change: ${kind} member`, fields);
+    if (member.id === memberId) {
+      if (kind === "remove") onRemoved();
+    } else if (kind === "remove") {
+      transport.removePeer(member.id);
+    } else {
+      const known = this.#options.state.cluster.member(member.id);
+      transport.addPeer(member.id, known?.peerURLs ?? member.peerURLs);
+    }
+  }
+}
+
+/**
+ * Records the time and author of the latest revision, if the request created one. Requests proposed by the
+ * first release carry no timestamp.
+ */
+function recordAuthor(
+  { store, revisionMeta }: StateMachine,
+  { kind, caller, timeMs = 0 }: RaftRequest,
+  revisionBefore: number,
+): void {
+  if (timeMs === 0) return;
+  // Backups contain no timestamps. Use the member's start time as a time at which the restored revision was current.
+  if (kind === "clusterMemberAttrSet" && revisionBefore > 1) {
+    revisionMeta.observe(revisionBefore, timeMs);
+  }
+  if (store.currentRevision === revisionBefore) return;
+  const isInternal = isMember(caller);
+  const { address = "", name = "" } = caller.client ?? {};
+  revisionMeta.record(store.currentRevision, timeMs, {
+    user: isInternal || caller.user === "" ? name : caller.user,
+    address,
+    leaseExpired: isInternal && kind === "leaseRevoke",
+  });
+}

@@ -1,0 +1,135 @@
+import {
+  BACKUP_SETTINGS,
+  type BackupSetting,
+  CLUSTER_SETTINGS,
+  type ClusterSetting,
+  EtcdError,
+  GrpcCode,
+  parseSize,
+  Setting,
+  SettingsChangeRequest,
+} from "@kvorum/proto";
+import { parseCompaction } from "../config/auto-compaction.ts";
+import { nearestName } from "../config/nearest-name.ts";
+import { quote, ValueError } from "../lib/value-error.ts";
+import { isKnownBackupSetting, normalizeBackupSetting } from "../backup/archiver/backup-values.ts";
+import {
+  formatSettings,
+  parseCount,
+  parseNonNegativeMs,
+  parseQuota,
+  parseSettings,
+  type RawSettings,
+} from "../state/setting-values.ts";
+
+const ALL_SETTINGS: readonly string[] = [...CLUSTER_SETTINGS, ...BACKUP_SETTINGS];
+const MODE = "auto-compaction-mode";
+const RETENTION = "auto-compaction-retention";
+
+interface SettingRule {
+  /** Describes the valid values, for the error message. */
+  readonly expected: string;
+  readonly accepts: (text: string) => boolean;
+}
+
+/** Below this, the files of an empty store could exceed the quota. */
+const QUOTA_BYTES_MIN = 16 * 1024 ** 2;
+const MODES = ["periodic", "revision"];
+
+const SETTING_RULES: Readonly<Record<ClusterSetting, SettingRule>> = {
+  "quota-backend-bytes": {
+    expected: "a size of at least 16MiB, such as 8GiB, or none",
+    accepts: (text) => text === "none" || (parseQuota(text) ?? 0) >= QUOTA_BYTES_MIN,
+  },
+  "auto-compaction-mode": {
+    expected: "periodic or revision",
+    accepts: (text) => MODES.includes(text),
+  },
+  "auto-compaction-retention": {
+    expected: "a duration such as 1h, or a number of revisions in revision mode",
+    accepts: (retention) =>
+      MODES.some((mode) => parseCompaction({ mode, retention }) !== undefined),
+  },
+  "history-retention": {
+    expected: "a duration such as 24h or 7d, or 0 to disable history",
+    accepts: (text) => parseNonNegativeMs(text) !== undefined,
+  },
+  "history-max-bytes": {
+    expected: "a size such as 4GiB",
+    accepts: (text) => parseSize(text) !== undefined,
+  },
+  "max-txn-ops": {
+    expected: "a positive integer",
+    accepts: (text) => (parseCount(text) ?? 0) >= 1,
+  },
+};
+
+/**
+ * Returns the change in the normalized form stored in the log, or throws an `EtcdError` if it is invalid.
+ * `current` holds the existing cluster settings.
+ */
+export function checkChange(
+  { set, unset }: SettingsChangeRequest,
+  current: RawSettings,
+): SettingsChangeRequest {
+  const names = [...set.map(({ flag }) => flag), ...unset];
+  if (names.length === 0) throw invalidArgument("the request specifies no settings");
+  for (const [position, name] of names.entries()) {
+    if (!ALL_SETTINGS.includes(name)) throw unknownSettingError(name);
+    if (names.indexOf(name) !== position) throw invalidArgument(`${name} is specified twice`);
+  }
+  const backup = set.flatMap(({ flag, value }) =>
+    isKnownBackupSetting(flag) ? [[flag, checkBackupValue(flag, value)] as const] : [],
+  );
+  for (const { flag, value } of set) {
+    if (isKnownBackupSetting(flag)) continue;
+    const { expected, accepts } = SETTING_RULES[flag as ClusterSetting];
+    if (!accepts(value)) throw invalidArgument(`${flag} must be ${expected}, got ${quote(value)}`);
+  }
+  const requested = new Map(set.map(({ flag, value }) => [flag, value]));
+  const isCompactionUnset = unset.includes(MODE) || unset.includes(RETENTION);
+  const next = completeCompactionPair(requested, isCompactionUnset ? new Map() : current);
+  const removed = new Set([...unset, ...(isCompactionUnset ? [MODE, RETENTION] : [])]);
+  return SettingsChangeRequest.create({
+    set: [...formatSettings(parseSettings(next)), ...backup].map(([flag, value]) =>
+      Setting.create({ flag, value }),
+    ),
+    unset: [...removed].filter((name) => !next.has(name)),
+  });
+}
+
+/** The compaction mode and retention are only meaningful together, so they are set and unset together. */
+function completeCompactionPair(requested: RawSettings, current: RawSettings): RawSettings {
+  if (!requested.has(MODE) && !requested.has(RETENTION)) return requested;
+  const mode = requested.get(MODE) ?? current.get(MODE) ?? "periodic";
+  const retention = requested.get(RETENTION) ?? current.get(RETENTION);
+  if (retention === undefined) throw invalidArgument(`${MODE} requires ${RETENTION}`);
+  if (parseCompaction({ mode, retention }) === undefined) {
+    const expectedForm = mode === "revision" ? "a number of revisions" : "a duration such as 1h";
+    throw invalidArgument(
+      `in ${mode} mode, ${RETENTION} must be ${expectedForm}, got ${quote(retention)}`,
+    );
+  }
+  return new Map([...requested, [MODE, mode], [RETENTION, retention]]);
+}
+
+function checkBackupValue(name: BackupSetting, text: string): string {
+  try {
+    return normalizeBackupSetting(name, text);
+  } catch (error) {
+    throw error instanceof ValueError ? invalidArgument(`${name}: ${error.message}`) : error;
+  }
+}
+
+function unknownSettingError(name: string): EtcdError {
+  const nearest = nearestName(name.replace(/^--/, ""), ALL_SETTINGS);
+  const hint =
+    nearest === undefined
+      ? `valid settings are ${ALL_SETTINGS.join(", ")}`
+      : `did you mean ${nearest}?`;
+  return invalidArgument(`unknown cluster setting ${quote(name)}: ${hint}`);
+}
+
+function invalidArgument(reason: string): EtcdError {
+  return new EtcdError(GrpcCode.InvalidArgument, reason);
+}

@@ -1,0 +1,65 @@
+/** Changes cluster-wide settings, and lists them alongside this member's own flag values. */
+import {
+  BACKUP_SETTINGS,
+  CLUSTER_SETTINGS,
+  isBackupSetting,
+  type SettingsChangeRequest,
+  SettingsChangeResponse,
+  SettingsListResponse,
+  SettingState,
+} from "@kvorum/proto";
+import type { GetCaller } from "../auth/caller.ts";
+import { isTrafficRule } from "../state/traffic-rules.ts";
+import type { ServiceOptions } from "../member/member-services.ts";
+import { formatBackupValues } from "../backup/archiver/backup-values.ts";
+import {
+  type BackupChangeDeps,
+  checkBackupChange,
+} from "../backup/archiver/check-backup-change.ts";
+import { checkChange } from "./check-change.ts";
+import { type SettingValues, formatSettings } from "../state/setting-values.ts";
+
+export interface SettingsServiceOptions extends ServiceOptions, BackupChangeDeps {
+  readonly flags: SettingValues;
+}
+
+export class SettingsService {
+  readonly #options: SettingsServiceOptions;
+
+  constructor(options: SettingsServiceOptions) {
+    this.#options = options;
+  }
+
+  /** The cluster-wide overrides, keyed by setting name, without traffic rules and those of continuous backup. */
+  get clusterValues(): Readonly<Record<string, string>> {
+    const { rawValues } = this.#options.state.settings;
+    return Object.fromEntries([...rawValues].filter(([name]) => !isTrafficRule(name)));
+  }
+
+  /** Requires the root role, which is checked when the entry is applied. */
+  async change(
+    request: SettingsChangeRequest,
+    getCaller: GetCaller,
+  ): Promise<SettingsChangeResponse> {
+    const { state, proposals, reads } = this.#options;
+    await reads.wait();
+    const change = checkChange(request, state.settings.rawValues);
+    await checkBackupChange(change, state.backup, this.#options);
+    const { header } = await proposals.submit("settingsChange", change, getCaller());
+    return SettingsChangeResponse.create({ header });
+  }
+
+  async list(): Promise<SettingsListResponse> {
+    const { state, reads, flags, backupSource } = this.#options;
+    await reads.wait();
+    const backupFlags = backupSource && formatBackupValues(backupSource.flags);
+    const flagValues = new Map([...formatSettings(flags), ...Object.entries(backupFlags ?? {})]);
+    const settings = [...CLUSTER_SETTINGS, ...BACKUP_SETTINGS].map((name) => {
+      const cluster = isBackupSetting(name)
+        ? (state.backup.record.settings.find(({ flag }) => flag === name)?.value ?? "")
+        : (state.settings.rawValues.get(name) ?? "");
+      return SettingState.create({ name, cluster, own: flagValues.get(name) ?? "" });
+    });
+    return SettingsListResponse.create({ settings });
+  }
+}

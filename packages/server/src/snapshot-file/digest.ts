@@ -1,0 +1,145 @@
+/**
+ * The trailer of a snapshot file: the 32-byte SHA-256 of the preceding database image. An image consists of
+ * whole pages, so a file has a trailer if and only if its size modulo 512 is 32. A database file copied from
+ * a data directory has no trailer.
+ */
+import { createHash } from "node:crypto";
+import type { EntrySlice } from "../lib/entry-slice.ts";
+import type { RandomAccessSource } from "../lib/random-access-source.ts";
+
+export const DIGEST_BYTES = 32;
+
+/** The smallest disk sector: every page size is a multiple of it. */
+const SECTOR_BYTES = 512;
+const READ_BYTES = 1024 * 1024;
+const GAP_BYTES_MAX = 64 * 1024;
+
+export function hasDigest(fileBytes: number): boolean {
+  return fileBytes % SECTOR_BYTES === DIGEST_BYTES;
+}
+
+/**
+ * True for a database file without a trailer. Any other size means that the file has a digest, or was
+ * truncated or extended.
+ */
+export function isBareImage(fileBytes: number): boolean {
+  return fileBytes % SECTOR_BYTES === 0;
+}
+
+/** Size of the file without its trailer, if it has one. */
+export function sizeWithoutDigest(fileBytes: number): number {
+  return hasDigest(fileBytes) ? fileBytes - DIGEST_BYTES : fileBytes;
+}
+
+/** The file has no digest, or its digest does not match its content. The messages match etcd's. */
+export class SnapshotDigestError extends Error {
+  override readonly name = "SnapshotDigestError";
+}
+
+/**
+ * Hashes the bytes read through it as long as the reads are sequential, so that an import does not have to
+ * reread the file to verify it.
+ */
+export class DigestSource implements RandomAccessSource {
+  readonly #inner: RandomAccessSource;
+  readonly #imageBytes: number;
+  readonly #hash = createHash("sha256");
+  /** All bytes before this offset are hashed. */
+  #hashedBytes = 0;
+
+  constructor(inner: RandomAccessSource) {
+    this.#inner = inner;
+    this.#imageBytes = sizeWithoutDigest(inner.size);
+  }
+
+  get name(): string {
+    return this.#inner.name;
+  }
+
+  get size(): number {
+    return this.#inner.size;
+  }
+
+  async read(offset: number, length: number, into?: Buffer): Promise<Uint8Array> {
+    // If this read skips a few bytes, read and hash them too. Otherwise none of the sequential reads that often follow
+    // could be hashed.
+    if (offset > this.#hashedBytes && offset - this.#hashedBytes <= GAP_BYTES_MAX) {
+      await this.#hashUpTo(offset);
+    }
+    const bytes = await this.#inner.read(offset, length, into);
+    this.#hashBytes(bytes, offset);
+    return bytes;
+  }
+
+  /** Hashes the remaining bytes. Throws `SnapshotDigestError` if the digest is missing or does not match. */
+  async verify(): Promise<void> {
+    if (!hasDigest(this.size)) {
+      throw new SnapshotDigestError("snapshot missing hash but --skip-hash-check=false");
+    }
+    await this.#hashUpTo(this.#imageBytes);
+    const expected = await this.#inner.read(this.#imageBytes, DIGEST_BYTES);
+    const actual = this.#hash.digest();
+    if (!actual.equals(expected)) {
+      throw new SnapshotDigestError(
+        `expected sha256 ${formatGoSlice(expected)}, got ${formatGoSlice(actual)}`,
+      );
+    }
+  }
+
+  async #hashUpTo(end: number): Promise<void> {
+    while (this.#hashedBytes < end) {
+      const offset = this.#hashedBytes;
+      const length = Math.min(READ_BYTES, end - offset);
+      this.#hashBytes(await this.#inner.read(offset, length), offset);
+    }
+  }
+
+  #hashBytes(bytes: Uint8Array, offset: number): void {
+    const end = Math.min(offset + bytes.length, this.#imageBytes);
+    if (offset <= this.#hashedBytes && this.#hashedBytes < end) {
+      this.#hash.update(bytes.subarray(this.#hashedBytes - offset, end - offset));
+      this.#hashedBytes = end;
+    }
+  }
+}
+
+function formatGoSlice(bytes: Uint8Array): string {
+  return `[${[...bytes].join(" ")}]`;
+}
+
+/**
+ * SHA-256 over entries of a snapshot file. Unlike the file's trailer, it does not depend on the page layout, so
+ * backups of the same data from different members have the same digest.
+ */
+export class ContentDigest {
+  readonly #data = createHash("sha256");
+  /**
+   * Bucket names and entry lengths are hashed separately from the data, so that entries adjacent in memory need only
+   * one `update` call.
+   */
+  readonly #framing = createHash("sha256");
+  #bucket = "";
+
+  add(bucket: string, entries: readonly EntrySlice[]): void {
+    if (entries.length === 0) return;
+    // Keys are never empty, so a zero length marks the start of a bucket.
+    if (bucket !== this.#bucket) this.#framing.update(`\0\0\0\0${bucket}\0`);
+    this.#bucket = bucket;
+    const lengths = Buffer.allocUnsafe(8 * entries.length);
+    let runStart: number | undefined;
+    entries.forEach((entry, index) => {
+      lengths.writeUInt32BE(entry.keyLength, 8 * index);
+      lengths.writeUInt32BE(entry.valueLength, 8 * index + 4);
+      runStart ??= entry.start;
+      const next = entries[index + 1];
+      if (next?.bytes === entry.bytes && next.start === entry.end) return;
+      this.#data.update(entry.bytes.subarray(runStart, entry.end));
+      runStart = undefined;
+    });
+    this.#framing.update(lengths);
+  }
+
+  finish(): Uint8Array {
+    return this.#data.update(this.#framing.digest()).digest();
+  }
+}

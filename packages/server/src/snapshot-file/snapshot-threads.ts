@@ -1,0 +1,220 @@
+/** Creates snapshot files off the event loop, in worker threads (see `snapshot-thread.ts`). */
+import { on } from "node:events";
+import { Worker } from "node:worker_threads";
+import type { Position } from "../backup/format/layout.ts";
+import { onProcessExit } from "../env/process-exit.ts";
+import { assert } from "../lib/assert.ts";
+import { errorCode } from "../lib/error-code.ts";
+import type { SnapshotFile } from "../member/member-options.ts";
+import { CorruptRecordError, type VersionId } from "../mvcc/records/corrupt-records.ts";
+import type { EngineSharing } from "../storage/engine.ts";
+
+/** Each thread uses a few tens of megabytes and one CPU. */
+const THREADS_MAX = 2;
+/** How long process exit waits for a thread to close the database. */
+const EXIT_WAIT_MS = 2_000;
+
+export interface ThreadScript {
+  readonly url: URL;
+  /** Node flags for the thread, which does not inherit the process's flags. */
+  readonly flags: readonly string[];
+}
+
+const BUNDLED_SCRIPT: ThreadScript = {
+  url: new URL("snapshot-thread.js", import.meta.url),
+  flags: [],
+};
+
+/** Asks a thread to create a snapshot file. */
+export interface BackupRequest {
+  readonly directory: string;
+  readonly requestCounter: Int32Array;
+  /** True to skip corrupt records instead of failing the backup. */
+  readonly isPartial: boolean;
+}
+
+/** The thread's first response to a request: the file size and the records that were skipped. */
+export interface BackupHeader {
+  readonly totalBytes: number;
+  readonly position: Position | undefined;
+  readonly leftOut: readonly VersionId[];
+}
+
+/** Sent instead of a chunk when records are corrupt. No more chunks follow. */
+export interface BackupCorruption {
+  readonly corruptVersions: readonly VersionId[];
+}
+
+/** Tells a thread to close the database, if it is open, and exit. */
+export type StopRequest = "stop";
+
+/** A thread that serves one directory. */
+interface Thread {
+  readonly worker: Worker;
+  /** Resolves when the thread has exited. */
+  readonly exited: Promise<void>;
+  /** 1 from when a request is sent until the thread has closed the database; otherwise 0. */
+  readonly mayHaveOpen: Int32Array;
+  /**
+   * True if the thread has finished its file and can be reused. Reuse is faster, because V8 has already compiled the
+   * code.
+   */
+  isIdle: boolean;
+}
+
+export class SnapshotThreads implements EngineSharing {
+  /** Keyed by the directories of the open databases. */
+  readonly #threads = new Map<string, Set<Thread>>();
+  readonly #script: ThreadScript;
+
+  constructor(script: ThreadScript = BUNDLED_SCRIPT) {
+    this.#script = script;
+  }
+
+  onOpened(directory: string): void {
+    assert(!this.#threads.has(directory), `${directory} is already open`);
+    this.#threads.set(directory, new Set());
+  }
+
+  async onClosing(directory: string): Promise<void> {
+    const threads = this.#threads.get(directory) ?? [];
+    this.#threads.delete(directory);
+    await Promise.all([...threads].map(stopThread));
+  }
+
+  isReadElsewhere(directory: string): boolean {
+    const threads = [...(this.#threads.get(directory) ?? [])];
+    return threads.some(({ mayHaveOpen }) => Atomics.load(mayHaveOpen, 0) === 1);
+  }
+
+  /**
+   * Runs `checkpoint`, then returns a snapshot file of the directory as of that checkpoint. The thread
+   * throttles itself while `requestCounter` keeps changing. Returns undefined if the database is closed, the
+   * thread limit is reached, or the system cannot create another thread.
+   */
+  open(
+    directory: string,
+    checkpoint: () => Promise<unknown>,
+    requestCounter: Int32Array,
+    isPartial = false,
+  ): Promise<SnapshotFile> | undefined {
+    const threads = this.#threads.get(directory);
+    if (threads === undefined) return undefined;
+    const idle = [...threads].find(({ isIdle }) => isIdle);
+    if (idle === undefined && threads.size >= THREADS_MAX) return undefined;
+    const thread = idle ?? this.#start(threads);
+    if (thread === undefined) return undefined;
+    thread.isIdle = false;
+    return requestFile(thread, checkpoint, { directory, requestCounter, isPartial });
+  }
+
+  #start(threads: Set<Thread>): Thread | undefined {
+    const { url, flags } = this.#script;
+    const mayHaveOpen = new Int32Array(new SharedArrayBuffer(4));
+    let worker: Worker;
+    try {
+      worker = new Worker(url, { execArgv: [...flags], workerData: mayHaveOpen });
+    } catch (error) {
+      // The process is at its task limit: systemd's TasksMax, or the pids limit of a pod.
+      if (errorCode(error) === "ERR_WORKER_INIT_FAILED") return undefined;
+      throw error;
+    }
+    const exited = new Promise<void>((resolve) => worker.once("exit", () => resolve()));
+    const thread = { worker, exited, mayHaveOpen, isIdle: false };
+    const unregister = onProcessExit(() => stopThreadSync(thread));
+    threads.add(thread);
+    // The reader of the snapshot file gets the error. This listener prevents a crash if there is no reader.
+    worker.on("error", () => undefined);
+    worker.on("exit", () => {
+      unregister();
+      threads.delete(thread);
+    });
+    return thread;
+  }
+}
+
+/**
+ * Threads are never stopped with `terminate`. It could interrupt the creation of an iterator, which could
+ * then never be closed, and LevelDB aborts the process when a database is closed with an open iterator.
+ */
+function stopThread({ worker, exited }: Thread): Promise<void> {
+  worker.postMessage("stop" satisfies StopRequest);
+  return exited;
+}
+
+/** Called on process exit. Node is about to terminate the thread, which must close the database first. */
+function stopThreadSync(thread: Thread): void {
+  void stopThread(thread);
+  Atomics.wait(thread.mayHaveOpen, 0, 1, EXIT_WAIT_MS);
+}
+
+async function requestFile(
+  thread: Thread,
+  checkpoint: () => Promise<unknown>,
+  request: BackupRequest,
+): Promise<SnapshotFile> {
+  const messages = on(thread.worker, "message", { close: ["exit"] });
+  try {
+    // A new thread loads its code while the checkpoint runs.
+    await checkpoint();
+    Atomics.store(thread.mayHaveOpen, 0, 1);
+    thread.worker.postMessage(request);
+    return new ThreadSnapshotFile(thread, messages, (await nextMessage(messages)) as BackupHeader);
+  } catch (error) {
+    await stopThread(thread);
+    throw error;
+  }
+}
+
+class ThreadSnapshotFile implements SnapshotFile {
+  readonly totalBytes: number;
+  readonly omitted: readonly VersionId[];
+  readonly position: Position | undefined;
+  readonly chunks: AsyncGenerator<Buffer>;
+  readonly #thread: Thread;
+  readonly #messages: AsyncIterator<unknown>;
+  #remainingBytes: number;
+  #isClosed = false;
+
+  constructor(thread: Thread, messages: AsyncIterator<unknown>, header: BackupHeader) {
+    this.#thread = thread;
+    this.#messages = messages;
+    this.totalBytes = header.totalBytes;
+    this.omitted = header.leftOut;
+    this.position = header.position;
+    this.#remainingBytes = header.totalBytes;
+    this.chunks = this.#read();
+  }
+
+  /**
+   * Returns a chunk to the thread. After `close` it is dropped, because the thread would count it as a chunk of its
+   * next file.
+   */
+  release({ buffer }: Buffer): void {
+    if (this.#isClosed) return;
+    this.#thread.worker.postMessage(new Uint8Array(buffer), [buffer as ArrayBuffer]);
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#messages.return?.();
+    if (this.#remainingBytes > 0) await stopThread(this.#thread);
+    else this.#thread.isIdle = true;
+  }
+
+  async *#read(): AsyncGenerator<Buffer> {
+    while (this.#remainingBytes > 0) {
+      const message = (await nextMessage(this.#messages)) as Uint8Array | BackupCorruption;
+      if ("corruptVersions" in message) throw new CorruptRecordError(message.corruptVersions);
+      const { buffer, byteOffset, length } = message;
+      this.#remainingBytes -= length;
+      yield Buffer.from(buffer, byteOffset, length);
+    }
+  }
+}
+
+async function nextMessage(messages: AsyncIterator<unknown>): Promise<unknown> {
+  const result = await messages.next();
+  if (result.done === true) throw new Error("the store was closed during its backup");
+  return (result.value as unknown[])[0];
+}

@@ -1,0 +1,187 @@
+/**
+ * Fills a new store from a snapshot file. Records keep etcd's format, except that the `key` bucket is
+ * split into metadata and records.
+ *
+ * The file's members, cluster version, planned downgrade and Raft log position belong to the source cluster and are
+ * omitted. Cluster-wide settings and the backup lineage carry over to the new cluster.
+ */
+import { ImageReader } from "./bolt/image-reader.ts";
+import { PageUsage } from "./bolt/page-usage.ts";
+import { BUCKET_NAME } from "./buckets/names.ts";
+import { ContentDigest, DigestSource } from "./digest.ts";
+import type { RandomAccessSource } from "../lib/random-access-source.ts";
+import type { EntrySlice } from "../lib/entry-slice.ts";
+import {
+  finishedCompactKey,
+  scheduledCompactKey,
+  bumpedRevisionKey,
+} from "../mvcc/compaction/compact-marks.ts";
+import { type HistoryTarget, importEtcdRecord } from "../mvcc/records/etcd-records.ts";
+import { checkRevisionKey, revisionMain } from "../mvcc/revision.ts";
+import { type Bucket, buckets } from "../storage/buckets.ts";
+import { backupOriginKey } from "../state/backup-store.ts";
+import { restoredPointKey } from "../state/restored-point.ts";
+import { clusterSettingsKey } from "../state/cluster-settings.ts";
+
+/** The bytes buffered before each write to the engine, sized to fit in the CPU cache. */
+const BATCH_BYTES = 1024 * 1024;
+
+/** Buckets that are copied without changes. */
+const COPIED_BUCKETS: Readonly<Record<string, Bucket>> = {
+  [BUCKET_NAME.alarm]: buckets.alarm,
+  [BUCKET_NAME.auth]: buckets.auth,
+  [BUCKET_NAME.authRoles]: buckets.authRoles,
+  [BUCKET_NAME.authUsers]: buckets.authUsers,
+  [BUCKET_NAME.lease]: buckets.lease,
+};
+
+const COMPACT_MARKS: ReadonlySet<string> = new Set(
+  [finishedCompactKey, scheduledCompactKey].map((key) => Buffer.from(key).toString()),
+);
+
+const CLUSTER_KEYS = [clusterSettingsKey, backupOriginKey, restoredPointKey];
+
+/** The store that an import fills. The bytes passed to it are valid only during the call. */
+export interface ImportTarget extends HistoryTarget {
+  put(bucket: Bucket, key: Uint8Array, value: Uint8Array): void;
+  /** Writes the buffered entries. */
+  flush(): Promise<void>;
+  /** Resolves when everything that was flushed is durable. */
+  finish(): Promise<void>;
+  close(): Promise<void>;
+}
+
+export interface ImportResult {
+  /** The main revision of the last write, or 0 if there was none. */
+  readonly revision: number;
+  /** The digest of the imported entries. Omitted entries are not included. */
+  readonly digest: Uint8Array;
+}
+
+export interface BucketImport {
+  /**
+   * Imports the next entries of a bucket, in key order. Resolves when it is ready for more and is done with
+   * these. Rejects with `CorruptionError` or `DecodeError`, or if an earlier write has failed.
+   */
+  write(bucket: string, entries: readonly EntrySlice[]): Promise<void>;
+  /** Resolves when everything is durable. */
+  finish(): Promise<ImportResult>;
+  /** Must always be called, even after a failure. */
+  close(): Promise<void>;
+}
+
+export class StoreImport implements BucketImport {
+  readonly #store: ImportTarget;
+  readonly #digest = new ContentDigest();
+  /** The size of the buffered entries that have not been written to the engine. */
+  #bufferedBytes = 0;
+  #revision = 0;
+  #bumpedRevision: Uint8Array | undefined;
+
+  constructor(store: ImportTarget) {
+    this.#store = store;
+  }
+
+  async write(bucket: string, entries: readonly EntrySlice[]): Promise<void> {
+    if (bucket === BUCKET_NAME.key) {
+      this.#importKeys(entries);
+    } else {
+      this.#importBucket(bucket, entries);
+    }
+    if (this.#bufferedBytes >= BATCH_BYTES) await this.#flush();
+  }
+
+  async finish(): Promise<ImportResult> {
+    const bumpedRevision = this.#bumpedRevision;
+    if (bumpedRevision !== undefined) {
+      this.#store.put(buckets.meta, bumpedRevisionKey, bumpedRevision);
+    }
+    await this.#flush();
+    await this.#store.finish();
+    return { revision: this.#revision, digest: this.#digest.finish() };
+  }
+
+  close(): Promise<void> {
+    return this.#store.close();
+  }
+
+  async #flush(): Promise<void> {
+    this.#bufferedBytes = 0;
+    await this.#store.flush();
+  }
+
+  #importKeys(entries: readonly EntrySlice[]): void {
+    for (const entry of entries) {
+      this.#bufferedBytes += entry.end - entry.start;
+      checkRevisionKey(entry.bytes, entry.start, entry.valueStart);
+      if (entry.valueLength > 0) {
+        importEtcdRecord(this.#store, entry);
+      } else {
+        // `etcdutl snapshot restore --bump-revision` writes a record without a key at the bumped revision, and a
+        // compaction mark with the same revision.
+        this.#bumpedRevision = Buffer.from(entry.key);
+      }
+    }
+    this.#digest.add(BUCKET_NAME.key, entries);
+    const last = entries.at(-1);
+    if (last !== undefined) this.#revision = revisionMain(last.key);
+  }
+
+  #importBucket(name: string, entries: readonly EntrySlice[]): void {
+    for (const entry of entries) {
+      const { key, value } = entry;
+      const bucket = findTargetBucket(name, key);
+      if (bucket === undefined) continue;
+      if (bucket === buckets.meta) checkRevisionKey(value);
+      this.#bufferedBytes += key.length + value.length;
+      this.#store.put(bucket, key, value);
+      this.#digest.add(name, [entry]);
+    }
+  }
+}
+
+/** Returns the store bucket for an entry of the file's bucket `name`, or undefined if the entry is omitted. */
+function findTargetBucket(name: string, key: Uint8Array): Bucket | undefined {
+  if (name === BUCKET_NAME.cluster && CLUSTER_KEYS.some((kept) => kept.equals(key))) {
+    return buckets.cluster;
+  }
+  if (name === BUCKET_NAME.meta && COMPACT_MARKS.has(Buffer.from(key).toString())) {
+    return buckets.meta;
+  }
+  return COPIED_BUCKETS[name];
+}
+
+/**
+ * Passes every entry of a snapshot file to the import and closes it, in one pass that also validates the file's
+ * structure. Throws `CorruptionError` and the import's errors.
+ */
+export async function importSnapshot(
+  source: RandomAccessSource,
+  bucketImport: BucketImport,
+): Promise<ImportResult> {
+  try {
+    const image = await ImageReader.open(source);
+    const usage = new PageUsage(image.meta.highWater);
+    for await (const bucket of image.buckets(usage)) {
+      for await (const entries of image.entries(bucket, usage)) {
+        await bucketImport.write(bucket.name, entries);
+      }
+    }
+    await usage.finish(image.pages);
+    return await bucketImport.finish();
+  } finally {
+    await bucketImport.close();
+  }
+}
+
+/** Also verifies the file's digest, in the same pass. A mismatch takes precedence over any error from the import. */
+export async function importVerifiedSnapshot(
+  source: RandomAccessSource,
+  bucketImport: BucketImport,
+): Promise<ImportResult> {
+  const digest = new DigestSource(source);
+  const importing = importSnapshot(digest, bucketImport);
+  await importing.catch(() => undefined);
+  await digest.verify();
+  return importing;
+}

@@ -1,0 +1,17 @@
+/** Each checkpoint records its revision and time, so that a backup's position comes from the data that it holds. */
+import type { Position } from "../backup/format/layout.ts";
+import type { Backend, FrozenView } from "../storage/backend.ts";
+import { buckets } from "../storage/buckets.ts";
+
+const KEY = Buffer.from("checkpointPosition");
+
+export function writeCheckpointPosition(backend: Pick<Backend, "put">, position: Position): void {
+  backend.put(buckets.meta, KEY, Buffer.from(JSON.stringify(position)));
+}
+
+/** Returns undefined if the checkpoint was written without a position. */
+export function readCheckpointPosition(view: FrozenView): Position | undefined {
+  const stored = view.get(buckets.meta, KEY);
+  const position = stored && (JSON.parse(Buffer.from(stored).toString()) as Position);
+  return position?.index === view.applied.index ? position : undefined;
+}

@@ -1,0 +1,64 @@
+/**
+ * Cluster-wide settings that override each member's flags: a replicated map of names to strings, which
+ * changes only when log entries are applied. It also holds the limits and protected prefixes.
+ *
+ * It is stored in etcd's `cluster` bucket, so backups include it. etcd ignores unknown keys in that bucket. The
+ * settings of continuous backup must stay out of backups, so `BackupStore` holds those.
+ */
+import { isBackupSetting, type SettingsChangeRequest } from "@kvorum/proto";
+import type { Backend } from "../storage/backend.ts";
+import { buckets } from "../storage/buckets.ts";
+import { parseRules, type TrafficRules } from "./traffic-rules.ts";
+import { type PartialSettings, type RawSettings, parseSettings } from "./setting-values.ts";
+
+export const clusterSettingsKey: Buffer = Buffer.from("kvorumSettings");
+
+export class ClusterSettings {
+  readonly #backend: Backend;
+  #rawValues: RawSettings;
+  #values: PartialSettings;
+  #rules: TrafficRules;
+
+  constructor(backend: Backend) {
+    const stored = backend.get(buckets.cluster, clusterSettingsKey);
+    this.#backend = backend;
+    this.#rawValues = stored === undefined ? new Map() : decode(stored);
+    this.#values = parseSettings(this.#rawValues);
+    this.#rules = parseRules(this.#rawValues);
+  }
+
+  /** The unparsed values, keyed by name. Contains only the settings that are set. */
+  get rawValues(): RawSettings {
+    return this.#rawValues;
+  }
+
+  /** The parsed values. A member falls back to its own flag for any that is undefined. */
+  get values(): PartialSettings {
+    return this.#values;
+  }
+
+  /** The limits and protected prefixes. The object is replaced at each change. */
+  get rules(): TrafficRules {
+    return this.#rules;
+  }
+
+  /** Applies a log entry. */
+  change({ set, unset }: SettingsChangeRequest): void {
+    const rawValues = new Map(this.#rawValues);
+    for (const { flag, value } of set) if (!isBackupSetting(flag)) rawValues.set(flag, value);
+    for (const name of unset) rawValues.delete(name);
+    this.#rawValues = rawValues;
+    this.#values = parseSettings(rawValues);
+    this.#rules = parseRules(rawValues);
+    this.#backend.put(buckets.cluster, clusterSettingsKey, encode(rawValues));
+  }
+}
+
+function encode(rawValues: RawSettings): Uint8Array {
+  return Buffer.from(JSON.stringify(Object.fromEntries(rawValues)));
+}
+
+function decode(bytes: Uint8Array): RawSettings {
+  const stored = JSON.parse(Buffer.from(bytes).toString()) as Readonly<Record<string, string>>;
+  return new Map(Object.entries(stored));
+}

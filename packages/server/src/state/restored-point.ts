@@ -1,0 +1,27 @@
+/** `backup restore` leaves the point that it restored in the store, for the manifest of the new cluster's timeline. */
+import type { Backend } from "../storage/backend.ts";
+import { buckets } from "../storage/buckets.ts";
+
+/** In the `cluster` bucket, which snapshot files include. */
+export const restoredPointKey: Buffer = Buffer.from("kvorumRestoredPoint");
+
+export interface TimelinePoint {
+  readonly timeline: string;
+  readonly revision: number;
+}
+
+export function readRestoredPoint(backend: Pick<Backend, "get">): TimelinePoint | undefined {
+  const stored = backend.get(buckets.cluster, restoredPointKey);
+  return stored && (JSON.parse(Buffer.from(stored).toString()) as TimelinePoint);
+}
+
+export function writeRestoredPoint(
+  backend: Pick<Backend, "put">,
+  { timeline, revision }: TimelinePoint,
+): void {
+  backend.put(
+    buckets.cluster,
+    restoredPointKey,
+    Buffer.from(JSON.stringify({ timeline, revision })),
+  );
+}

@@ -1,0 +1,161 @@
+/**
+ * Counts every call, and applies limits and blocks before its handler runs. It wraps the handlers, so it serves gRPC and
+ * the JSON gateway alike.
+ */
+import { type AuthenticateRequest, type EtcdError, Watch, WatchResponse } from "@kvorum/proto";
+import type { AsyncResult, Reply } from "../lib/reply.ts";
+import type { MemberInterface } from "../member/interfaces.ts";
+import { ServerCall } from "../rpc/call.ts";
+import type {
+  BidiRegistration,
+  Call,
+  Interceptor,
+  MethodRegistration,
+  RequestReceiver,
+  ResponseSink,
+} from "../rpc/service.ts";
+import { RpcError, StatusCode } from "../rpc/status.ts";
+import type { RequestKind, RequestMeter } from "./request-meter.ts";
+import type { TrafficControl } from "./traffic-control.ts";
+import { getCredentials, getMeter } from "../api/caller-scope.ts";
+import { type Classifier, getClassifier } from "./request-kinds.ts";
+import { ResponseHeaders } from "../api/response-headers.ts";
+
+const CANCELED = new RpcError(StatusCode.Canceled, "context canceled");
+
+/** A request for one key costs too little to repay reading the clock. */
+function isSimple(meter: RequestMeter): boolean {
+  return meter.ranges.length === 1 && !meter.hasLaterWork;
+}
+
+export class Metering {
+  readonly #member: MemberInterface;
+  readonly #control: TrafficControl;
+  readonly #headers: ResponseHeaders;
+
+  constructor(member: MemberInterface, control: TrafficControl) {
+    this.#member = member;
+    this.#control = control;
+    this.#headers = new ResponseHeaders(member);
+  }
+
+  /** Must precede the interceptors that reject calls, so that those calls count too. */
+  readonly interceptor: Interceptor = {
+    begin: (call) => {
+      const meter = this.#control.open(call.client, call instanceof ServerCall ? "grpc" : "json");
+      call.meter = meter;
+      meter.identify(getCredentials(call));
+      if (call.isOpenEnded) meter.keepOpen();
+    },
+    end: (call) => getMeter(call)?.close(),
+  };
+
+  wrap(registration: MethodRegistration): MethodRegistration {
+    const classifier = getClassifier(registration.method.path);
+    if (registration.kind === "bidi") {
+      const handler: BidiRegistration["handler"] = (call, sink) =>
+        this.#wrapReceiver(registration, call, sink);
+      return { ...registration, handler };
+    }
+    if (registration.kind === "unary") {
+      const { handler } = registration;
+      return {
+        ...registration,
+        handler: (request: unknown, call: Call) => {
+          const wait = this.#admit(classifier, request, call);
+          if (wait === undefined && isSimple(getMeter(call)!)) return handler(request, call);
+          return this.#serve(wait, call, () => handler(request, call));
+        },
+      };
+    }
+    const { handler } = registration;
+    return {
+      ...registration,
+      handler: async (request, call, sink) => {
+        const wait = this.#admit(classifier, request, call);
+        await this.#serve(wait, call, () => handler(request, call, sink));
+      },
+    };
+  }
+
+  #wrapReceiver(
+    { handler, method }: BidiRegistration,
+    call: Call,
+    sink: ResponseSink<unknown>,
+  ): RequestReceiver<unknown> {
+    const classifier = getClassifier(method.path);
+    const receiver = handler(call, sink);
+    const onMessage = (request: unknown): void | AsyncResult<void> => {
+      const wait = this.#admit(classifier, request, call);
+      const handle = (): void | AsyncResult<void> => receiver.onMessage(request);
+      if (wait === undefined || method.path !== Watch.watch.path) {
+        return this.#serve(wait, call, handle);
+      }
+      // Failing the stream would also end the watchers that it already has.
+      const refuse = (error: unknown): void => {
+        if (classifier.kind(request) !== "watch") throw error;
+        const header = this.#headers.create(this.#member.currentRevision);
+        const cancelReason = (error as EtcdError).toRpcString();
+        const fields = { header, watchId: -1, created: true, canceled: true, cancelReason };
+        sink.write(WatchResponse.create(fields));
+      };
+      return wait.then(() => (call.isCanceled ? undefined : this.#time(call, handle)), refuse);
+    };
+    return { concurrency: receiver.concurrency ?? 1, onMessage, onEnd: () => receiver.onEnd() };
+  }
+
+  #admit(classifier: Classifier, request: unknown, call: Call): AsyncResult<void> | undefined {
+    const meter = getMeter(call)!;
+    const kind = classifier.kind(request);
+    const { requestBytes } = call;
+    if (kind === "login") {
+      return meter.admitLogin((request as AuthenticateRequest).name, requestBytes);
+    }
+    const ranges = classifier.ranges(request);
+    if (meter.user !== "" || !this.#member.isAuthEnabled) {
+      return meter.admit(kind, ranges, requestBytes);
+    }
+    return this.#admitUnknown(call, kind, () => meter.admit(kind, ranges, requestBytes));
+  }
+
+  #admitUnknown(
+    call: Call,
+    kind: RequestKind,
+    admit: () => Reply<void> | undefined,
+  ): AsyncResult<void> | undefined {
+    const meter = getMeter(call)!;
+    const credentials = getCredentials(call);
+    if (meter.identify(credentials) || kind === "health" || kind === "renewal") return admit();
+    // The token may be newer than this member's state. Without waiting, a fresh token would evade its user's limit.
+    const verified = this.#member.withCredentials(credentials).verifyCredentials();
+    if (verified === undefined) return admit();
+    return verified.then(() => {
+      meter.identify(credentials);
+      return admit();
+    });
+  }
+
+  #serve<T>(
+    wait: AsyncResult<void> | undefined,
+    call: Call,
+    handle: () => T | AsyncResult<T>,
+  ): T | AsyncResult<T> {
+    if (wait === undefined) return this.#time(call, handle);
+    return wait.then(() => {
+      if (call.isCanceled) throw CANCELED;
+      return this.#time(call, handle);
+    });
+  }
+
+  /** Times the synchronous part of a handler. */
+  #time<T>(call: Call, handle: () => T): T {
+    const meter = getMeter(call)!;
+    const { clock } = this.#control;
+    const startMs = clock.monotonicMs();
+    try {
+      return handle();
+    } finally {
+      meter.worked(clock.monotonicMs() - startMs);
+    }
+  }
+}
