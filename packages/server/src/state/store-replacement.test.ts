@@ -176,8 +176,8 @@ test("stalled readers do not delay the switch, and fail when they resume", async
     return { ...stream, omitted: [], position: undefined, close: () => frozen.close() };
   });
   const history = new HistoryReader(() => {
-    const { store, revisionMeta, archive, clock, scheduler } = state;
-    return { store, revisionMeta, archive: archive!, clock, scheduler };
+    const { store, revisionMeta, history, clock, scheduler } = state;
+    return { store, revisionMeta, history: history!, clock, scheduler };
   });
   const range = { keys: { start: "", end: undefined }, from: 0, to: Infinity, oldestRevision: 0 };
   const rest = { newestFirst: false, limit: Infinity, withPrevious: false, after: undefined };
