@@ -7,7 +7,7 @@
 #   docker run -d --name kvorum -p 127.0.0.1:2379:2379 -v kvorum:/var/lib/kvorum kvorum
 #   docker exec kvorum kvorumctl put greeting hello
 #
-# Tested by `pnpm test:deploy image`, which runs these instructions in a fresh Debian root file system.
+# Tested by `pnpm test deploy image`, which runs these instructions in a fresh Debian root file system.
 
 FROM debian:trixie-slim
 

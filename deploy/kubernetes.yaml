@@ -4,7 +4,7 @@
 #   kubectl apply -f deploy/kubernetes.yaml
 #   kubectl exec kvorum-0 -- kvorumctl endpoint status --cluster -w table
 #
-# In-cluster clients connect to kvorum:2379. Tested by `pnpm test:deploy kubernetes`.
+# In-cluster clients connect to kvorum:2379. Tested by `pnpm test deploy kubernetes`.
 
 # The client Service. It routes only to ready members.
 apiVersion: v1

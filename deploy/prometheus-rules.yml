@@ -6,7 +6,7 @@
 #       static_configs:
 #         - targets: ["10.0.0.1:2379", "10.0.0.2:2379", "10.0.0.3:2379"]
 #
-# Tested by `pnpm test:deploy alerts`.
+# Tested by `pnpm test deploy alerts`.
 
 groups:
   - name: kvorum

@@ -108,11 +108,16 @@ async function nodeMatrix(): Promise<Suite[]> {
 
 if (isLong) process.env["KVORUM_TEST_LONG"] = "1";
 if (isCoreOnly) process.env["KVORUM_TEST_CORE"] = "1";
-process.env["KVORUM_TEST_PROGRAMS"] = await bundlePrograms();
 
 let suites: Suite[] = SUITES.filter((suite) =>
   filters.length === 0 ? tiers.includes(suite.tier) : matchesFilter(suite),
 );
+const unmatched = filters.find((part) => !suites.some(({ name }) => name.includes(part)));
+if (unmatched !== undefined) {
+  console.error(`no suite matches "${unmatched}"; see "pnpm test --help"`);
+  process.exit(2);
+}
+process.env["KVORUM_TEST_PROGRAMS"] = await bundlePrograms();
 if (tiers.includes("extended")) {
   // Built once here, so that concurrent suites do not each compile etcd within their time limit.
   await goTools("etcd", "etcdctl", "everyday", "badrequests", "etcdutl").catch(console.error);

@@ -3,9 +3,9 @@
  * cost a second each, and these tests have no global state.
  *
  * `*.slow.test.ts` files take seconds (long property-based searches, simulations, crash injection at every write).
- * `pnpm test:extended` runs them with `--slow`. `pnpm test:unit` runs them only if a path filter matches them.
+ * `pnpm test extended` runs them with `--slow`. `pnpm test unit` runs them only if a path filter matches them.
  *
- * Usage: `pnpm test:unit [--slow] [--shard=1/2] [path-substring …]`.
+ * Usage: `pnpm test unit [--slow] [--shard=1/2] [path-substring …]`.
  */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";

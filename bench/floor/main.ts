@@ -1,5 +1,5 @@
 /**
- * Measures what Node.js needs for the I/O of a put or a list alone: `pnpm bench:floor`. It is a lower bound for
+ * Measures what Node.js needs for the I/O of a put or a list alone: `pnpm bench floor`. It is a lower bound for
  * a member on this host. See server.mjs.
  */
 import { type ChildProcess, fork } from "node:child_process";

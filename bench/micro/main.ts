@@ -1,5 +1,5 @@
 /**
- * Micro-benchmarks of hot functions: `pnpm bench:micro [name substring]`. Prints nanoseconds (best of several
+ * Micro-benchmarks of hot functions: `pnpm bench micro [name substring]`. Prints nanoseconds (best of several
  * rounds) and bytes allocated per operation. Use it to compare two versions of a function on the same host.
  * Use `pnpm bench` to see the effect on a whole server.
  */

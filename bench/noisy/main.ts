@@ -1,6 +1,6 @@
 /**
  * Runs rows of the noisy-client benchmark in other shapes and sizes, without saving or publishing them:
- * `pnpm bench:noisy [ROW...] [options]`. The default is every row, as `pnpm bench` measures it.
+ * `pnpm bench noisy [ROW...] [options]`. The default is every row, as `pnpm bench` measures it.
  *
  *   --server                 only `etcd` or `kvorum`
  *   --seconds, --runs        the duration of a row, and the number of runs

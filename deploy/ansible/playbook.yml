@@ -3,7 +3,7 @@
 #
 #   ansible-playbook -i inventory.yml playbook.yml -e kvorum_package=/path/to/kvorum-VERSION.tgz
 #
-# Tested by `pnpm test:deploy ansible`.
+# Tested by `pnpm test deploy ansible`.
 
 - name: Install Kvorum
   hosts: kvorum

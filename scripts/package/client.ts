@@ -2,7 +2,7 @@
  * Builds the `@kvorum/client` npm package, which contains the client without the server. @grpc/grpc-js is installed as
  * a dependency.
  *
- * Usage: `pnpm package:client [DIRECTORY]`. The tarball is written to that directory, by default the current one.
+ * Usage: `pnpm build client [DIRECTORY]`. The tarball is written to that directory, by default the current one.
  */
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";

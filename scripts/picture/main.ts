@@ -1,4 +1,4 @@
-/** Records `kvorumctl ui` on a temporary cluster and writes docs/ui.svg: `pnpm picture`. It takes a minute. */
+/** Records `kvorumctl ui` on a temporary cluster and writes docs/ui.svg: `pnpm generate picture`. It takes a minute. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";

@@ -1,4 +1,4 @@
-/** The scenarios of `pnpm test:backup continuous`. */
+/** The scenarios of `pnpm test backup continuous`. */
 import { goTools } from "../harness/go-tools.ts";
 import { deploy } from "../soak/deployment.ts";
 import { type ArchiveLocation, openLocation, type StoreKind } from "./archive-location.ts";

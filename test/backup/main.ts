@@ -1,6 +1,6 @@
 /**
- * Usage: `pnpm test:backup [--keys 100000]` for snapshot files of a large store, or
- * `pnpm test:backup continuous [--store dir|minio|rclone] [--seed 1]`. The last line is `N passed, N failed`.
+ * Usage: `pnpm test backup [--keys 100000]` for snapshot files of a large store, or
+ * `pnpm test backup continuous [--store dir|minio|rclone] [--seed 1]`. The last line is `N passed, N failed`.
  */
 import { parseArgs } from "node:util";
 import { STORE_KINDS } from "./archive-location.ts";
@@ -20,7 +20,7 @@ const mode = positionals.join(" ");
 const store = STORE_KINDS.find((kind) => kind === values.store);
 if (store === undefined || !["", "continuous"].includes(mode) || !/^\d+$/.test(values.seed)) {
   console.error(
-    `usage: pnpm test:backup [--keys N] | continuous [--store ${STORE_KINDS.join("|")}] [--seed N]`,
+    `usage: pnpm test backup [--keys N] | continuous [--store ${STORE_KINDS.join("|")}] [--seed N]`,
   );
   process.exit(2);
 }

@@ -1,4 +1,4 @@
-/** Prints and counts the outcomes of `pnpm test:backup`. */
+/** Prints and counts the outcomes of `pnpm test backup`. */
 export class Results {
   #passed = 0;
   #failed = 0;

@@ -1,5 +1,5 @@
 // @repeat rocksdb
-/** A small subset of `pnpm test:corruption`. */
+/** A small subset of `pnpm test corruption`. */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { serverKind } from "../harness/server-kind.ts";

@@ -2,7 +2,7 @@
  * Applies every corruption in corruptions.ts to the data directory of a stopped member, and starts a member on each
  * result.
  *
- * Usage: `pnpm test:corruption [--keys 600] [--flips 300] [--seed 1] [--at-once 2] [--flips-only]`
+ * Usage: `pnpm test corruption [--keys 600] [--flips 300] [--seed 1] [--at-once 2] [--flips-only]`
  */
 import { parseArgs } from "node:util";
 import { runCorruptionCases } from "./corruption-cases.ts";

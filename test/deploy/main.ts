@@ -2,7 +2,7 @@
  * Tests everything in deploy/: the service under systemd, the image built from the Dockerfile, three members
  * as Compose and Kubernetes would run them, and the alerts and dashboard against Prometheus.
  *
- * Usage: `pnpm test:deploy [part …]`, such as `pnpm test:deploy compose`. A part whose prerequisites are
+ * Usage: `pnpm test deploy [part …]`, such as `pnpm test deploy compose`. A part whose prerequisites are
  * missing on this host is reported as skipped.
  */
 import { accessSync, constants } from "node:fs";

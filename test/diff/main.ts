@@ -1,8 +1,8 @@
 /**
  * Sends the same requests to etcd and Kvorum, and compares every response.
  *
- *   pnpm test:diff --calls 400 --seed 1 --seeds 50    50 sequences of 400 calls, seeds 1 to 50
- *   pnpm test:diff --calls 400 --seed 17 --no-shrink  the first difference for a seed, without shrinking
+ *   pnpm test diff --calls 400 --seed 1 --seeds 50    50 sequences of 400 calls, seeds 1 to 50
+ *   pnpm test diff --calls 400 --seed 17 --no-shrink  the first difference for a seed, without shrinking
  *   --survey                                          all differences for a seed in one run, without shrinking
  *   --api v2                                          the v2 API of etcd 3.5 (--enable-v2)
  *   --transport                                       calls that violate the gRPC protocol

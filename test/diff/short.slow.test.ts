@@ -1,5 +1,5 @@
 // @repeat rocksdb
-/** A short differential run against real etcd. `pnpm test:diff` runs longer ones. */
+/** A short differential run against real etcd. `pnpm test diff` runs longer ones. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { goTools } from "../harness/go-tools.ts";

@@ -1,5 +1,5 @@
 /**
- * A short comparison of the v2 API with etcd 3.5, whose first build takes minutes. `pnpm test:diff --api v2`
+ * A short comparison of the v2 API with etcd 3.5, whose first build takes minutes. `pnpm test diff --api v2`
  * runs longer ones.
  */
 import assert from "node:assert/strict";

@@ -1,7 +1,7 @@
 /**
  * Kills members under load for the given number of rounds.
  *
- * Usage: `node --conditions=source --import tsx test/e2e/kill.ts [--rounds 20]`
+ * Usage: `pnpm test kill [--rounds 20]`
  */
 import { parseArgs } from "node:util";
 import { runKillRounds } from "./kill-rounds.ts";

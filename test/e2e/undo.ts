@@ -1,7 +1,7 @@
 /**
  * Runs random edits, compactions and a member kill, with `undo` to random earlier points.
  *
- * Usage: `node --conditions=source --import tsx test/e2e/undo.ts [--seed 1] [--edits 1000] [--undos 10]`
+ * Usage: `pnpm test undo [--seed 1] [--edits 1000] [--undos 10]`
  */
 import { parseArgs } from "node:util";
 import { runUndoWorkload } from "./undo-workload.ts";

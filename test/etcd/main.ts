@@ -1,9 +1,9 @@
 /**
  * Runs etcd's own end-to-end suites against Kvorum:
  *
- *   pnpm test:etcd                           all of `common`, about a minute per ten tests
- *   pnpm test:etcd --suite e2e               CLI, HTTP, TLS, membership and failures
- *   pnpm test:etcd --suite robustness        linearizability and watches under kills and network faults; fails if
+ *   pnpm test etcd                           all of `common`, about a minute per ten tests
+ *   pnpm test etcd --suite e2e               CLI, HTTP, TLS, membership and failures
+ *   pnpm test etcd --suite robustness        linearizability and watches under kills and network faults; fails if
  *                                            the host is too busy to sustain 100 requests per second
  *   --run 'TestWatch.*'                      run only the matching tests
  *   --count 5                                run every test five times

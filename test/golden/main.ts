@@ -3,7 +3,7 @@
  * All four must produce the same output. `REWRITE=1` records the output of etcdctl against etcd for
  * recorded.slow.test.ts. Commands that etcdctl does not have are compared between the two servers.
  *
- * Usage: `node --conditions=source --import tsx test/golden/main.ts [scenario …]`
+ * Usage: `pnpm test golden [scenario …]`
  */
 import { SCENARIOS } from "./all-scenarios.ts";
 import { compareEntries } from "./compare.ts";

@@ -1,6 +1,6 @@
 /**
  * Compares the output of kvorumctl against Kvorum with the recorded output of etcdctl against etcd,
- * invocation by invocation. kvorumctl runs in-process wherever that makes no difference. `pnpm test:golden`
+ * invocation by invocation. kvorumctl runs in-process wherever that makes no difference. `pnpm test golden`
  * always runs it as a subprocess, and also tests the other three combinations.
  */
 import assert from "node:assert/strict";

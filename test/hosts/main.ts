@@ -2,8 +2,8 @@
  * Runs a scenario on hosts in network namespaces. Needs Linux, root and iproute2. `faults` also needs nftables, and
  * libfaketime for clock jumps.
  *
- * Usage: `pnpm test:hosts lifecycle`, or
- * `pnpm test:hosts faults [--seed N] [--rounds N] [--minutes N] [--action NAME,...] [--fault NAME,...] [--verbose]`
+ * Usage: `pnpm test hosts lifecycle`, or
+ * `pnpm test hosts faults [--seed N] [--rounds N] [--minutes N] [--action NAME,...] [--fault NAME,...] [--verbose]`
  *
  * By default there are enough rounds to draw every selected action and fault. No round starts after
  * `--minutes`, and `--dry-run` only prints the rounds.

@@ -1,7 +1,7 @@
 /**
  * Smoke-tests every documented installation method.
  *
- * Usage: `pnpm test:package [filter]`, such as `pnpm test:package git`. Installing from a URL uses the committed tree,
+ * Usage: `pnpm test package [filter]`, such as `pnpm test package git`. Installing from a URL uses the committed tree,
  * and takes minutes because it builds the package.
  */
 import { execFileSync } from "node:child_process";

@@ -1,10 +1,10 @@
 /**
  * Runs cluster simulations, one per seed.
  *
- *   pnpm test:sim --seeds 500     run seeds 1 to 500 and print only the failures
- *   pnpm test:sim --seed 17       run one seed and print every event
- *   pnpm test:sim --plant         inject bugs, which the checks must detect
- *   pnpm test:sim --backup        give every seed continuous backup and live restores
+ *   pnpm test sim --seeds 500     run seeds 1 to 500 and print only the failures
+ *   pnpm test sim --seed 17       run one seed and print every event
+ *   pnpm test sim --plant         inject bugs, which the checks must detect
+ *   pnpm test sim --backup        give every seed continuous backup and live restores
  *
  * The last line is `N passed, N failed`.
  */

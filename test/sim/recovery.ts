@@ -1,8 +1,8 @@
 /**
  * Runs recovery simulations, one per seed: random kvorumctl commands under every kind of fault.
  *
- *   pnpm test:sim:recovery --seeds 100    run seeds 1 to 100, and print the failures and what the runs covered
- *   pnpm test:sim:recovery --seed 17      run one seed and print every event
+ *   pnpm test sim-recovery --seeds 100    run seeds 1 to 100, and print the failures and what the runs covered
+ *   pnpm test sim-recovery --seed 17      run one seed and print every event
  *
  * The last line is `N passed, N failed`.
  */

@@ -1,4 +1,4 @@
-/** Usage: `pnpm test:soak [--quotas 50] [--quota-mib 256] [--seed 1]` */
+/** Usage: `pnpm test soak [--quotas 50] [--quota-mib 256] [--seed 1]` */
 import { parseArgs } from "node:util";
 import { findKubeApiserver } from "./kube-apiserver.ts";
 import { assertNoLeak } from "./resources.ts";

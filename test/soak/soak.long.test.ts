@@ -1,4 +1,4 @@
-/** A short version of `pnpm test:soak`, without Kubernetes and too short for memory to level off. */
+/** A short version of `pnpm test soak`, without Kubernetes and too short for memory to level off. */
 import { test } from "node:test";
 import { soak } from "./soak.ts";
 

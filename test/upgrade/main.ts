@@ -2,8 +2,8 @@
  * Tests upgrades from earlier releases to the current code: first each release's data directory, then a
  * rolling upgrade of a cluster under load.
  *
- *   pnpm test:upgrade [--puts 2000]
- *   pnpm test:upgrade --plant     inject a data format change without a migration, which must be detected
+ *   pnpm test upgrade [--puts 2000]
+ *   pnpm test upgrade --plant     inject a data format change without a migration, which must be detected
  */
 import { parseArgs } from "node:util";
 import { launcher } from "../harness/server-kind.ts";

@@ -1,4 +1,4 @@
-/** A subset of `pnpm test:upgrade`. */
+/** A subset of `pnpm test upgrade`. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { isReleaseBefore } from "../../packages/server/src/lib/version.ts";

@@ -1,0 +1,191 @@
+/** The programs behind `pnpm build`, `generate`, `test` and `bench`. scripts/main.ts runs them and prints their help. */
+
+export interface Task {
+  /** The arguments that it accepts. The comment at the top of its program has the details. */
+  readonly usage?: string;
+  readonly summary: string;
+  /** Runs first: the compiler, or the compiler and the bundler. */
+  readonly needs?: "compile" | "bundle";
+  /** Node.js arguments of each program, in the order that they run. */
+  readonly programs: readonly (readonly string[])[];
+}
+
+/** The task with the empty name runs if the first argument names no other. */
+export type Tasks = { readonly "": Task } & Readonly<Record<string, Task>>;
+
+const build: Tasks = {
+  "": {
+    summary: "compile the packages, and bundle them into dist/",
+    needs: "bundle",
+    programs: [],
+  },
+  client: {
+    usage: "[DIRECTORY]",
+    summary: "pack the client library as a package of its own",
+    needs: "compile",
+    programs: [["scripts/package/client.ts"]],
+  },
+};
+
+const generate: Tasks = {
+  "": {
+    summary: "the protobuf code, deploy/kvorum.conf.yml and docs/reference/",
+    programs: [
+      ["scripts/generate-proto.ts"],
+      ["scripts/generate-sample-config.ts"],
+      ["scripts/generate-reference.ts"],
+    ],
+  },
+  picture: {
+    summary: "record `kvorumctl ui` as docs/ui.svg",
+    needs: "compile",
+    programs: [["scripts/picture/main.ts"]],
+  },
+};
+
+const test: Tasks = {
+  "": {
+    usage: "[--node MAJOR] [PART-OF-A-PATH ...]",
+    summary: "the core tier, or the suites of any tier that match, such as diff/ or e2e/tls",
+    needs: "compile",
+    programs: [["test/run.ts"]],
+  },
+  extended: {
+    usage: "[PART-OF-A-PATH ...]",
+    summary: "*.slow.test.ts, and the repeats on RocksDB and on other Node.js releases",
+    needs: "compile",
+    programs: [["test/run.ts", "--tiers=extended"]],
+  },
+  long: {
+    usage: "[PART-OF-A-PATH ...]",
+    summary: "both tiers and *.long.test.ts, with more cases in randomized tests",
+    needs: "compile",
+    programs: [["test/run.ts", "--tiers=core,extended,long"]],
+  },
+  unit: {
+    usage: "[--slow] [PART-OF-A-PATH ...]",
+    summary: "the unit tests, in one process",
+    programs: [["test/unit.ts"]],
+  },
+  sim: {
+    usage: "[--seeds N] [--from N] [--seed N] [--backup] [--plant]",
+    summary: "deterministic cluster simulation",
+    programs: [["test/sim/main.ts"]],
+  },
+  "sim-recovery": {
+    usage: "[--seeds N] [--from N] [--seed N]",
+    summary: "random kvorumctl commands on simulated members, with reverted disks and clock jumps",
+    programs: [["test/sim/recovery.ts"]],
+  },
+  etcd: {
+    usage: "[--suite common|e2e|robustness] [--run REGEXP] [--count N] [--ctl kvorumctl]",
+    summary: "etcd's own suites against Kvorum; needs Go",
+    needs: "bundle",
+    programs: [["test/etcd/main.ts"]],
+  },
+  diff: {
+    usage: "[--calls N] [--seed N] [--seeds N] [--api v2] [--transport]",
+    summary: "the same random requests against etcd and Kvorum; needs Go",
+    needs: "compile",
+    programs: [["test/diff/main.ts"]],
+  },
+  golden: {
+    usage: "[SCENARIO ...]",
+    summary: "command lines run by etcdctl and kvorumctl against etcd and Kvorum; needs Go",
+    needs: "compile",
+    programs: [["test/golden/main.ts"]],
+  },
+  upgrade: {
+    usage: "[--puts N] [--plant]",
+    summary: "the data of every release, and a rolling upgrade and rollback under load",
+    needs: "bundle",
+    programs: [["test/upgrade/main.ts"]],
+  },
+  kill: {
+    usage: "[--rounds N]",
+    summary: "members killed under load lose no acknowledged write",
+    needs: "compile",
+    programs: [["test/e2e/kill.ts"]],
+  },
+  undo: {
+    usage: "[--edits N] [--seed N]",
+    summary: "`undo` to random timestamps restores the exact state",
+    needs: "compile",
+    programs: [["test/e2e/undo.ts"]],
+  },
+  corruption: {
+    usage: "[--keys N] [--flips N] [--seed N]",
+    summary: "a member with corrupt files serves correct data or refuses to start",
+    needs: "bundle",
+    programs: [["test/corruption/main.ts"]],
+  },
+  backup: {
+    usage: "[--keys N] | continuous [--store dir|minio|rclone] [--seed N]",
+    summary: "snapshot files between etcd and Kvorum, or restores from a continuous backup",
+    needs: "compile",
+    programs: [["test/backup/main.ts"]],
+  },
+  soak: {
+    usage: "[--quotas N] [--quota-mib N] [--seed N]",
+    summary: "churn and kills under kube-apiserver; needs micromamba or KUBE_APISERVER",
+    needs: "bundle",
+    programs: [["test/soak/main.ts"]],
+  },
+  hosts: {
+    usage: "lifecycle | faults [--seed N] [--rounds N] [--minutes N]",
+    summary: "secure clusters in network namespaces; needs root, iproute2, nftables, libfaketime",
+    needs: "bundle",
+    programs: [["test/hosts/main.ts"]],
+  },
+  package: {
+    usage: "[METHOD]",
+    summary: "installation with npm and pnpm, from a tarball and from a URL",
+    programs: [["test/package/main.ts"]],
+  },
+  platform: {
+    usage: "[windows | NODE-VERSION ...]",
+    summary: "the installed package under Wine and on other Node.js releases; needs root",
+    programs: [["test/platform/main.ts"]],
+  },
+  deploy: {
+    usage: "[PART ...]",
+    summary: "systemd, the image, Compose, Kubernetes, Ansible, alerts, dashboard; needs root",
+    needs: "compile",
+    programs: [["test/deploy/main.ts"]],
+  },
+};
+
+const bench: Tasks = {
+  "": {
+    usage:
+      "[--quick] [--list] [--row NAME] [--runs N] [--seconds N] [--fresh] [--publish] [--report]",
+    summary: "Kvorum against etcd on this host",
+    needs: "bundle",
+    programs: [["bench/main.ts"]],
+  },
+  noisy: {
+    usage: "[ROW ...] [OPTIONS]",
+    summary: "a well-behaved client's latency beside a noisy one",
+    needs: "bundle",
+    programs: [["bench/noisy/main.ts"]],
+  },
+  commands: {
+    summary: "CPU time of short commands, compared with bare Node.js and etcdctl",
+    programs: [["bench/commands.ts"]],
+  },
+  floor: {
+    summary: "the TLS and disk I/O of puts and lists in bare Node.js, as a lower bound",
+    programs: [["bench/floor/main.ts"]],
+  },
+  micro: {
+    usage: "[PART-OF-A-NAME]",
+    summary: "hot functions",
+    programs: [["--expose-gc", "bench/micro/main.ts"]],
+  },
+  decisions: {
+    summary: "the gRPC servers and codecs that docs/decisions.md compares",
+    programs: [["bench/micro/grpc-servers.ts"], ["bench/micro/codecs.ts"]],
+  },
+};
+
+export const SCRIPTS: Readonly<Record<string, Tasks>> = { build, generate, test, bench };
