@@ -193,9 +193,10 @@ const BANS: readonly Ban[] = [
     appliesTo: (file) => inServer(file) && !isEnvOrMain(file),
   },
   {
-    pattern: /^(?!import type\b).*\bfrom "(?:@kvorum\/client|(?:\.\.?\/)+discovery\/)/,
+    pattern:
+      /^(?!import type\b).*\bfrom "(?:@kvorum\/client|(?:\.\.?\/)+(?:discovery|joiner|join\/joiner)\/)/,
     message: "the gRPC client dominates startup time: load it lazily with import()",
-    appliesTo: (file) => inServer(file) && !relativePath(file).includes("/discovery/"),
+    appliesTo: (file) => inServer(file) && !/\/(?:discovery|joiner)\//.test(relativePath(file)),
   },
   {
     pattern: /\b(?:test|it|describe|suite)\.(?:only|skip)\(|\bt\.skip\(\s*\)|\bonly: true/,

@@ -1,7 +1,7 @@
 import { createWriteStream } from "node:fs";
 import { pipeline } from "node:stream/promises";
 import type { BucketSource } from "../../packages/server/src/snapshot-file/bolt/bucket-source.ts";
-import { FileSource } from "../../packages/server/src/lib/random-access-source.ts";
+import { FileSource } from "../../packages/server/src/env/random-access-source.ts";
 import {
   readSnapshotStatus,
   type SnapshotStatus,

@@ -25,7 +25,7 @@ const REPLACED_IN_FILES: Readonly<Record<string, readonly Substitute[]>> = {
   "ctl/src/io/signals.ts": ["trapSignals"],
   "ctl/src/io/work-directory.ts": ["withWorkDirectory"],
   "server/src/env/node-env.ts": ["createNodeEnv"],
-  "server/src/object-store/open-store.ts": ["openObjectStore"],
+  "server/src/backup/store/open-store.ts": ["openObjectStore"],
   "server/src/peer/remote-cluster.ts": ["queryRemoteCluster"],
   "server/src/storage/engines.ts": ["createEngines", "tryLock"],
 };

@@ -4,7 +4,7 @@
  */
 import { KeyValue } from "@kvorum/proto";
 import { BUCKET_NAME } from "../snapshot-file/buckets/names.ts";
-import type { RandomAccessSource } from "../lib/random-access-source.ts";
+import type { RandomAccessSource } from "../env/random-access-source.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { bytesToKey, compareBytes, keyToBytes } from "../lib/bytes.ts";
 import { crc32c } from "../lib/crc32c.ts";

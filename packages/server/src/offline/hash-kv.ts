@@ -5,7 +5,7 @@
 import { KeyValue } from "@kvorum/proto";
 import type { BucketEntry } from "../snapshot-file/bolt/bucket-source.ts";
 import { BUCKET_NAME } from "../snapshot-file/buckets/names.ts";
-import { FileSource } from "../lib/random-access-source.ts";
+import { FileSource } from "../env/random-access-source.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { bytesToKey } from "../lib/bytes.ts";
 import { crc32c } from "../lib/crc32c.ts";

@@ -7,7 +7,7 @@ import {
   isBareImage,
   SnapshotDigestError,
 } from "../snapshot-file/digest.ts";
-import { FileSource, type RandomAccessSource } from "../lib/random-access-source.ts";
+import { FileSource, type RandomAccessSource } from "../env/random-access-source.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
 

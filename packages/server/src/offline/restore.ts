@@ -8,7 +8,7 @@
  * belonging to another cluster.
  */
 import type { StorageEngine } from "@kvorum/proto";
-import { FileSource } from "../lib/random-access-source.ts";
+import { FileSource } from "../env/random-access-source.ts";
 import type { Env } from "../env/env.ts";
 import { createPrivateDirectory } from "../env/private-directory.ts";
 import { parseInitialCluster } from "../lib/initial-cluster.ts";

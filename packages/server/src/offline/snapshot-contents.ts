@@ -7,7 +7,7 @@ import {
   describeUser,
 } from "../auth/account-digests.ts";
 import { BUCKET_NAME } from "../snapshot-file/buckets/names.ts";
-import { FileSource } from "../lib/random-access-source.ts";
+import { FileSource } from "../env/random-access-source.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { bytesToKey } from "../lib/bytes.ts";
 import type { StateMachine } from "../state/state-machine.ts";

@@ -1,5 +1,5 @@
 /** Computes the status of a snapshot file, applying the same checks as a restore. */
-import type { RandomAccessSource } from "../lib/random-access-source.ts";
+import type { RandomAccessSource } from "../env/random-access-source.ts";
 import { readSnapshotStatus, type SnapshotStatus } from "../snapshot-file/snapshot-status.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { StoreImport } from "../snapshot-file/store-import.ts";

@@ -5,7 +5,7 @@
  */
 import { createHash } from "node:crypto";
 import type { EntrySlice } from "../lib/entry-slice.ts";
-import type { RandomAccessSource } from "../lib/random-access-source.ts";
+import type { RandomAccessSource } from "../env/random-access-source.ts";
 
 export const DIGEST_BYTES = 32;
 

@@ -13,7 +13,7 @@ import { PageUsage } from "./bolt/page-usage.ts";
 import { parseRevisionKey } from "./buckets/key-bucket.ts";
 import { META_KEY } from "./buckets/meta-bucket.ts";
 import { BUCKET_NAME } from "./buckets/names.ts";
-import type { RandomAccessSource } from "../lib/random-access-source.ts";
+import type { RandomAccessSource } from "../env/random-access-source.ts";
 
 /** The fields are in the same order as in etcd's JSON output. */
 export interface SnapshotStatus {

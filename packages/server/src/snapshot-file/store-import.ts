@@ -9,7 +9,7 @@ import { ImageReader } from "./bolt/image-reader.ts";
 import { PageUsage } from "./bolt/page-usage.ts";
 import { BUCKET_NAME } from "./buckets/names.ts";
 import { ContentDigest, DigestSource } from "./digest.ts";
-import type { RandomAccessSource } from "../lib/random-access-source.ts";
+import type { RandomAccessSource } from "../env/random-access-source.ts";
 import type { EntrySlice } from "../lib/entry-slice.ts";
 import {
   finishedCompactKey,

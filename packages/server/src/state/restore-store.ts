@@ -14,7 +14,7 @@ import {
   RestoreResponse,
   RestoreResponse_Phase as Phase,
 } from "@kvorum/proto";
-import type { RandomAccessSource } from "../lib/random-access-source.ts";
+import type { RandomAccessSource } from "../env/random-access-source.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";

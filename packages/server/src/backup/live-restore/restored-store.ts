@@ -6,7 +6,7 @@ import type { RestoreCommit } from "@kvorum/proto";
 import { decodeAuth, encodeAuth } from "../../auth/auth-records.ts";
 import { ROOT } from "../../auth/auth-store.ts";
 import { deriveTimelineId } from "../format/layout.ts";
-import type { RandomAccessSource } from "../../lib/random-access-source.ts";
+import type { RandomAccessSource } from "../../env/random-access-source.ts";
 import { purgeLogKey } from "../../history/segments/purges.ts";
 import { RevisionMetaStore } from "../../history/revision-meta/revision-meta-store.ts";
 import { invitationsKey } from "../../state/invitations.ts";

@@ -6,7 +6,7 @@ import { asBuffer } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import type { EntrySlice } from "../../lib/entry-slice.ts";
 import { sizeWithoutDigest } from "../digest.ts";
-import type { RandomAccessSource } from "../../lib/random-access-source.ts";
+import type { RandomAccessSource } from "../../env/random-access-source.ts";
 import { decodeMeta, META_BYTES, type Meta } from "./meta.ts";
 import { decodeLeaf, type LeafElement } from "./page-decoder.ts";
 import { PageReader, type PageVisitor } from "./page-reader.ts";

@@ -1,6 +1,6 @@
-import { readFully } from "../env/file-io.ts";
-import type { File, FileSystem } from "../env/file-system.ts";
-import { CorruptionError } from "./corruption-error.ts";
+import { readFully } from "./file-io.ts";
+import type { File, FileSystem } from "./file-system.ts";
+import { CorruptionError } from "../lib/corruption-error.ts";
 
 /** A fixed-size file that can be read at any offset. */
 export interface RandomAccessSource {
