@@ -1,5 +1,7 @@
-/** The release of Kvorum. A test compares it with package.json. */
-export const KVORUM_VERSION = "0.4.0";
+import { VERSION } from "@kvorum/proto/version";
+
+/** The release of Kvorum. */
+export const KVORUM_VERSION: string = VERSION;
 
 /** The etcd release whose behavior Kvorum follows. Clients query and compare this version. */
 export const ETCD_VERSION = "3.7.1";

@@ -1,0 +1,2 @@
+/** The release of Kvorum. */
+export declare const VERSION: string;
