@@ -4,6 +4,7 @@
  * cache directory if the package is read-only. It may be missing, corrupt or stale, and all read and write
  * errors are ignored.
  */
+const { isAscii } = require("node:buffer");
 const { createHash } = require("node:crypto");
 const fs = require("node:fs");
 const { createRequire } = require("node:module");
@@ -78,14 +79,14 @@ function removePart(file) {
 }
 
 /**
- * Runs the bundle `program`, which contains a content hash in a comment followed by a function. Call the
+ * Runs the bundle `program`, which contains a function followed by a content hash in a comment. Call the
  * returned function once the server is serving: it saves the code cache immediately, because a signal may
  * kill the process.
  */
 exports.run = function run(program) {
   const directory = path.dirname(program);
   const source = readProgram(program);
-  const content = /^\/\/ ([0-9a-f]+)\n/.exec(source)?.[1];
+  const content = /\/\/ ([0-9a-f]+)$/.exec(source.slice(-64))?.[1];
   const locations = cacheLocations(directory, `${process.version}-${process.arch}-${content}`);
   const { script, coverage } = compile(source, program, locations);
   let kept = coverage;
@@ -108,7 +109,11 @@ exports.run = function run(program) {
 
 /** npm installs a Git URL without building it when install scripts are disabled. */
 function readProgram(program) {
-  if (fs.existsSync(program)) return fs.readFileSync(program, "latin1");
+  if (fs.existsSync(program)) {
+    const bytes = fs.readFileSync(program);
+    // Decoding as UTF-8 would cost 3 MB more memory.
+    return bytes.toString(isAscii(bytes) ? "latin1" : "utf8");
+  }
   const name = path.basename(program, ".cjs");
   process.stderr.write(
     `${name} was installed without being built; reinstall it with --ignore-scripts=false\n`,

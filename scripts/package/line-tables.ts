@@ -9,15 +9,6 @@ import {
   type LineTableRow,
 } from "../../packages/server/src/env/line-table.ts";
 
-/** How the written file differs from esbuild's output. */
-export interface Layout {
-  /** The number of characters before the code. */
-  readonly start: number;
-  readonly escape: (code: string) => string;
-}
-
-const UNCHANGED: Layout = { start: 0, escape: (code) => code };
-
 /**
  * Writes the table for `bundle` to `<file>.lines`, unless the bundle has no server code. `outputs` must contain
  * its source map.
@@ -29,25 +20,23 @@ export function writeLineTable(
   file: string,
   bundle: OutputFile,
   outputs: readonly OutputFile[],
-  { start, escape }: Layout = UNCHANGED,
 ): void {
   const { text } = outputs.find(({ path }) => path === `${bundle.path}.map`)!;
   const payload = JSON.parse(text) as SourceMapPayload;
   if (!payload.sources.some(isServerSource)) return;
   const map = new SourceMap(payload);
   const rows: LineTableRow[] = [];
-  let lineStart = start;
+  let lineStart = 0;
   for (const [line, code] of bundle.text.split("\n").entries()) {
-    let [column, offset] = [-1, lineStart - 1];
+    let column = -1;
     for (const before of code.split("(").slice(0, -1)) {
       column += before.length + 1;
-      offset += escape(before).length + 1;
-      const row = { offset, ...sourceOf(map, line, column - 1) };
+      const row = { offset: lineStart + column, ...sourceOf(map, line, column - 1) };
       const last = rows.at(-1);
       if (last?.file === row.file && last.line === row.line) rows.pop();
       rows.push(row);
     }
-    lineStart += escape(code).length + 1;
+    lineStart += code.length + 1;
   }
   writeFileSync(file + LINE_TABLE_SUFFIX, encodeLineTable(rows));
 }

@@ -7,7 +7,7 @@ import { writeFileSync } from "node:fs";
 import { basename, extname, join } from "node:path";
 import { build as bundle, type BuildOptions, type Plugin } from "esbuild";
 import { commonOptions, listInputs, QUIET_AWS_SDK, WITH_SOURCE_MAP } from "./bundles.ts";
-import { type Layout, writeLineTable } from "./line-tables.ts";
+import { writeLineTable } from "./line-tables.ts";
 
 /**
  * These libraries are most of the daemon's code, but few members need them. Loading them lazily, from the file that
@@ -37,18 +37,29 @@ const LAZY_LIBRARIES: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
-/** Bundles the daemon into one file, and its rarely used libraries into others. */
-export async function buildDaemon(root: string, target: string): Promise<string[]> {
-  const options = {
+/** Makes a bundle the function that `bin/compiled.js` calls. */
+const AS_FUNCTION = {
+  banner: { js: "(function(require,importBeside,moduleUrl){" },
+  footer: { js: "})" },
+};
+
+function scriptOptions(root: string, define: Record<string, string> | undefined) {
+  return {
     ...commonOptions(root),
     format: "cjs",
-    // Cached code cannot use dynamic import.
+    // Cached code cannot use dynamic import, even for Node's built-in modules.
     supported: { "dynamic-import": false },
-    define: { ...QUIET_AWS_SDK, "import.meta.url": "moduleUrl" },
+    define: { ...define, "import.meta.url": "moduleUrl" },
     write: false,
   } satisfies BuildOptions;
+}
+
+/** Bundles the daemon into one file, and its rarely used libraries into others. */
+export async function buildDaemon(root: string, target: string): Promise<string[]> {
+  const options = scriptOptions(root, QUIET_AWS_SDK);
   const daemon = await bundle({
     ...options,
+    ...AS_FUNCTION,
     ...WITH_SOURCE_MAP,
     entryPoints: { kvorum: "packages/server/src/main.ts" },
     outdir: target,
@@ -56,7 +67,8 @@ export async function buildDaemon(root: string, target: string): Promise<string[
   });
   const file = join(target, "kvorum.cjs");
   const code = daemon.outputFiles.find(({ path }) => path.endsWith(".js"))!;
-  writeLineTable(file, code, daemon.outputFiles, writeProgram(file, code.text));
+  writeProgram(file, code.text);
+  writeLineTable(file, code, daemon.outputFiles);
   const inputs = listInputs(daemon.metafile);
   for (const [fileName, names] of Object.entries(LAZY_LIBRARIES)) {
     const libraries = await bundle({
@@ -75,63 +87,53 @@ export async function buildDaemon(root: string, target: string): Promise<string[
 }
 
 export async function buildCli(root: string, target: string): Promise<string[]> {
-  const options = commonOptions(root);
   const { metafile, outputFiles } = await bundle({
-    ...options,
-    format: "cjs",
-    // yargs-parser passes this URL to `createRequire` when it loads.
-    define: { ...options.define, "import.meta.url": "moduleUrl" },
+    ...scriptOptions(root, commonOptions(root).define),
+    ...AS_FUNCTION,
     entryPoints: { kvorumctl: "packages/ctl/src/main.ts" },
     outdir: target,
-    write: false,
     plugins: [externalModules, fastNet, lazyStringWidth],
   });
-  // Cached code cannot use dynamic import, even for Node's built-in modules.
-  const text = outputFiles[0]!.text.replaceAll(/\bimport\((?="(?:\.\/|node:))/g, "importBeside(");
-  writeProgram(join(target, "kvorumctl.cjs"), text);
+  writeProgram(join(target, "kvorumctl.cjs"), outputFiles[0]!.text);
   return listInputs(metafile);
 }
 
-/**
- * V8 validates cached code only by source length, so the cache is keyed by a content hash. Non-ASCII characters are
- * escaped because the launcher reads the file as latin1, and esbuild does not escape them in regular expressions.
- */
-function writeProgram(file: string, text: string): Layout {
-  const escape = (code: string): string => code.replaceAll(/[^\0-\x7f]/g, escapeCodeUnit);
-  const ascii = escape(text);
-  const hash = createHash("sha256").update(ascii).digest("hex").slice(0, 16);
-  const head = `// ${hash}\n(function(require,importBeside,moduleUrl){`;
-  writeFileSync(file, `${head}${ascii}\n})`);
-  return { start: head.length, escape };
-}
-
-function escapeCodeUnit(unit: string): string {
-  return `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
+/** V8 validates cached code only by source length, so the last line holds a content hash that keys the cache. */
+function writeProgram(file: string, text: string): void {
+  const hash = createHash("sha256").update(text).digest("hex").slice(0, 16);
+  writeFileSync(file, `${text}// ${hash}`);
 }
 
 const lazyLibraries: Plugin = {
-  name: "rarely",
+  name: "lazy-libraries",
   setup(build) {
     build.onResolve({ filter: /^[@a-z]/ }, ({ path }) => {
       const group = Object.entries(LAZY_LIBRARIES).find(([, names]) => names.includes(path));
-      return group && { path, namespace: "rarely", pluginData: group[0] };
+      return group && { path, namespace: "lazy-libraries", pluginData: group[0] };
     });
-    build.onResolve({ filter: /^/, namespace: "rarely" }, ({ path }) => external(path));
-    build.onLoad({ filter: /^/, namespace: "rarely" }, ({ path, pluginData }) => ({
+    build.onResolve({ filter: /^/, namespace: "lazy-libraries" }, ({ path }) => external(path));
+    build.onLoad({ filter: /^/, namespace: "lazy-libraries" }, ({ path, pluginData }) => ({
       contents: `module.exports = require("./${pluginData as string}")["${path}"]();`,
     }));
   },
 };
 
-/** Keeps the modules that `buildModules` builds out of the CLI bundle. */
+/**
+ * Keeps the ES modules that `buildModules` builds out of the CLI bundle. Each is replaced by a module that exports
+ * `then`, so that importing it dynamically resolves to the module that the launcher imports.
+ */
 const externalModules: Plugin = {
-  name: "elsewhere",
+  name: "external-modules",
   setup(build) {
-    build.onResolve({ filter: /^@kvorum\/server\/offline$/ }, () => external("./offline.js"));
-    const modules = /\/(ink-renderer|grammar-completions)\.tsx?$/;
-    build.onResolve({ filter: modules }, ({ path }) =>
-      external(`./${basename(path, extname(path))}.js`),
+    const filter = /^@kvorum\/server\/offline$|\/(ink-renderer|grammar-completions)\.tsx?$/;
+    build.onResolve({ filter }, ({ path, kind }) =>
+      kind === "dynamic-import"
+        ? { path: basename(path, extname(path)), namespace: "external-modules" }
+        : { errors: [{ text: `${path} is bundled separately; load it with import()` }] },
     );
+    build.onLoad({ filter: /^/, namespace: "external-modules" }, ({ path }) => ({
+      contents: `export const then = (resolve, reject) => importBeside("./${path}.js").then(resolve, reject);`,
+    }));
   },
 };
 
@@ -140,14 +142,14 @@ const externalModules: Plugin = {
  * run time. grpc-js calls it for every address, so skip it for addresses without a colon.
  */
 const fastNet: Plugin = {
-  name: "quick-net",
+  name: "fast-net",
   setup(build) {
     build.onResolve({ filter: /^(node:)?net$/ }, ({ namespace }) =>
-      namespace === "quick-net"
+      namespace === "fast-net"
         ? { path: "node:net", external: true }
-        : { path: "net", namespace: "quick-net" },
+        : { path: "net", namespace: "fast-net" },
     );
-    build.onLoad({ filter: /^net$/, namespace: "quick-net" }, () => ({ contents: FAST_NET }));
+    build.onLoad({ filter: /^net$/, namespace: "fast-net" }, () => ({ contents: FAST_NET }));
   },
 };
 

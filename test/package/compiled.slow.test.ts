@@ -23,7 +23,7 @@ function createBundle(content: string) {
   const dir = makeTempDir("compiled");
   const file = join(dir, "program.cjs");
   const write = (text: string): void =>
-    writeFileSync(file, `// ${Buffer.from(text).toString("hex")}\n(() => console.log("${text}"))`);
+    writeFileSync(file, `(() => console.log("${text}"))\n// ${Buffer.from(text).toString("hex")}`);
   write(content);
   const run = async (env: NodeJS.ProcessEnv = {}): Promise<string> => {
     const code = `require(${JSON.stringify(launcher)}).run(${JSON.stringify(file)})`;
@@ -43,6 +43,10 @@ test("the code cache is saved, and used only for the same content", async () => 
   write("two");
   assert.equal(await run(), "two\n");
   assert.equal(readdirSync(cacheDir).length, 2);
+});
+
+test("a bundle is read as UTF-8", async () => {
+  assert.equal(await createBundle("1 μs").run(), "1 μs\n");
 });
 
 test("a corrupt code cache is rebuilt", async () => {
@@ -117,6 +121,11 @@ test("a bundle that is older than a module is not used", async () => {
     writeFileSync(join(module, "dist/.tsbuildinfo"), "");
     utimesSync(join(module, "dist/.tsbuildinfo"), 1, 1);
   }
+  const manifest = join(dir, "package.json");
+  writeFileSync(manifest, "{}");
+  utimesSync(manifest, 1, Date.now() / 1000 + 60);
+  assert.equal(await checkIsCurrent(), "false", "the version may have changed");
+  utimesSync(manifest, 1, 1);
   assert.equal(await checkIsCurrent(), "true");
   utimesSync(join(compiled[1]!, "dist/.tsbuildinfo"), 1, Date.now() / 1000 + 60);
   assert.equal(await checkIsCurrent(), "false");
