@@ -13,9 +13,9 @@ import type { Release } from "./releases.ts";
 const root = join(import.meta.dirname, "../..");
 const BUILD_TIMEOUT_MS = 240_000;
 
-/** The server's command line without flags, or the reason why it is unavailable. */
+/** The server's command line without flags and the checkout, or the reason why they are unavailable. */
 export type ReleasedBuild =
-  | { readonly skip: false; readonly command: readonly string[] }
+  | { readonly skip: false; readonly command: readonly string[]; readonly dir: string }
   | { readonly skip: string };
 
 function cacheDir(): string {
@@ -76,5 +76,5 @@ export async function releasedBuild(release: Release): Promise<ReleasedBuild> {
       return { skip: `released commit ${release.commit.slice(0, 7)}: ${problem.split("\n")[0]}` };
     }
   }
-  return { skip: false, command: launcher("kvorum", join(dir, "bin")) };
+  return { skip: false, command: launcher("kvorum", join(dir, "bin")), dir };
 }

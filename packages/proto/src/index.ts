@@ -3,6 +3,7 @@ export * from "./member-details.ts";
 export * from "./pki-details.ts";
 export * from "./cluster-settings.ts";
 export * from "./contexts-file.ts";
+export * from "./deprecated.ts";
 export * from "./error-codes.ts";
 export * from "./etcd-error.ts";
 export * from "./gen/auth.ts";

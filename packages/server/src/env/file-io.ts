@@ -6,7 +6,11 @@ import { errorCode } from "../lib/error-code.ts";
  * Reads until `buffer` is full or the file ends, and resolves to the byte count. Reads at most 1 MiB at a
  * time, so that one read does not occupy a thread-pool thread for long.
  */
-export async function readFully(file: File, buffer: Uint8Array, position: number): Promise<number> {
+export async function readFully(
+  file: Pick<File, "read">,
+  buffer: Uint8Array,
+  position: number,
+): Promise<number> {
   let done = 0;
   while (done < buffer.length) {
     const chunk = buffer.subarray(done, done + (1 << 20));

@@ -13,7 +13,7 @@ import type { DefragmentResult } from "./defragment.ts";
 import type { FileHash } from "./hash-kv.ts";
 import type { IssueOptions } from "./issue-certificate.ts";
 import type { ArchiveComparison, ArchivedWrites } from "../rescue/offline/compare-archive.ts";
-import type { RecoverableData } from "../rescue/offline/find-survivors.ts";
+import { addDeprecatedFields, type RecoverableData } from "./deprecated.ts";
 import type { DataLocation } from "../rescue/offline/opened-directory.ts";
 import type { RestoreDeps, RestoreOptions } from "./restore.ts";
 import type { SnapshotContents } from "./snapshot-contents.ts";
@@ -29,9 +29,8 @@ export type { FileDifference } from "./compare-files.ts";
 export type { DefragmentResult } from "./defragment.ts";
 export type { FileHash } from "./hash-kv.ts";
 export type { ArchiveComparison } from "../rescue/offline/compare-archive.ts";
-export type { RecoverableData } from "../rescue/offline/find-survivors.ts";
+export type { DataPlace, Defragmented, RecoverableData, Remains, Survivor } from "./deprecated.ts";
 export type { DataLocation } from "../rescue/offline/opened-directory.ts";
-export type { Survivor } from "../rescue/offline/survivor.ts";
 export type { RestoreOptions } from "./restore.ts";
 export type { PurgedVersions, SnapshotContents } from "./snapshot-contents.ts";
 export type { SnapshotStatus } from "./status.ts";
@@ -159,6 +158,10 @@ export interface Rescue {
    * Can be rerun after an interruption. Rejects if a member is running again or the directory has changed.
    */
   readonly execute: () => Promise<void>;
+  /** @deprecated Use `recoverable`. */
+  readonly remains: RecoverableData;
+  /** @deprecated Use `execute`. */
+  readonly carryOut: () => Promise<void>;
 }
 
 /**
@@ -175,7 +178,7 @@ export async function openRescue(
   const deps = await createDeps("error");
   const { cert, key } = certificate;
   const probe = createPeerProbe(() => ({ cert, key }));
-  const recoverable = await findSurvivors(deps, locations, probe);
+  const recoverable = addDeprecatedFields(await findSurvivors(deps, locations, probe));
   let archived: ArchivedWrites | undefined;
   const compareArchive: Rescue["compareArchive"] = async (url, options) => {
     const { compareWithArchiveAt } = await import("../rescue/offline/open-archive.ts");
@@ -183,5 +186,5 @@ export async function openRescue(
     return archived.comparison;
   };
   const execute = (): Promise<void> => rescueNewest(deps, recoverable, probe, archived?.recovered);
-  return { recoverable, compareArchive, execute };
+  return { recoverable, compareArchive, execute, remains: recoverable, carryOut: execute };
 }

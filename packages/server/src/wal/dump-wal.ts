@@ -1,7 +1,6 @@
-import type { FileSystem } from "../env/file-system.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
 import type { WalRecord } from "./record.ts";
-import { listSegments, readSegmentBytes } from "./segment-files.ts";
+import { listSegments, type ReadOnlyFs, readSegmentBytes } from "./segment-files.ts";
 import { decodeHeader, type SegmentHeader } from "./segment-header.ts";
 import { readSegment } from "./segment-reader.ts";
 
@@ -21,7 +20,7 @@ export type WalDumpItem =
  * modify the files. Corruption is reported as an item after the intact records of its file, and the following
  * files are still dumped.
  */
-export async function* dumpWal(fs: FileSystem, directory: string): AsyncGenerator<WalDumpItem> {
+export async function* dumpWal(fs: ReadOnlyFs, directory: string): AsyncGenerator<WalDumpItem> {
   const segments = await listSegments(fs, directory);
   for (const { path } of segments) {
     yield* dumpSegment(await readSegmentBytes(fs, path), path, path === segments.at(-1)!.path);

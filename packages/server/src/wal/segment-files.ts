@@ -1,8 +1,13 @@
 /** Lists the segment files of a directory, checks that none is missing, and reads them. */
-import type { FileSystem } from "../env/file-system.ts";
+import type { File, FileSystem } from "../env/file-system.ts";
 import { readFully } from "../env/file-io.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
 import { parseSegmentName } from "./segment-header.ts";
+
+/** Programs implement this for `dumpWal`, so it must not grow with `FileSystem`. */
+export interface ReadOnlyFs extends Pick<FileSystem, "readdir"> {
+  open(path: string): Promise<Pick<File, "stat" | "read" | "close">>;
+}
 
 /** Prevents a bogus file size from causing a huge allocation. */
 const SEGMENT_BYTES_MAX = 2 ** 32;
@@ -18,7 +23,7 @@ export interface SegmentFile {
 }
 
 /** Returns the segments in ascending sequence order. Rejects with `CorruptionError` if the sequence has a gap. */
-export async function listSegments(fs: FileSystem, directory: string): Promise<SegmentFile[]> {
+export async function listSegments(fs: ReadOnlyFs, directory: string): Promise<SegmentFile[]> {
   const segments: SegmentFile[] = [];
   for (const name of await fs.readdir(directory)) {
     const numbers = parseSegmentName(name);
@@ -34,7 +39,7 @@ export async function listSegments(fs: FileSystem, directory: string): Promise<S
   return segments;
 }
 
-export async function readSegmentBytes(fs: FileSystem, path: string): Promise<Uint8Array> {
+export async function readSegmentBytes(fs: ReadOnlyFs, path: string): Promise<Uint8Array> {
   const file = await fs.open(path);
   try {
     const { size } = await file.stat();

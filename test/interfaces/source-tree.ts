@@ -1,0 +1,73 @@
+/** A checkout of any release, opened with the TypeScript compiler. */
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { API, type Project } from "typescript/unstable/sync";
+
+interface Manifest {
+  readonly name: string;
+  readonly exports?: Record<string, string | { source?: string; types: string }>;
+}
+
+/** Maps each import path, such as `@kvorum/server/offline`, to its source file. */
+function findEntryPoints(root: string): Map<string, string> {
+  const packages = readdirSync(join(root, "packages")).map((name) => join(root, "packages", name));
+  const entryPoints = new Map<string, string>();
+  for (const dir of [...packages, root]) {
+    const manifest = JSON.parse(readFileSync(join(dir, "package.json"), "utf8")) as Manifest;
+    for (const [path, target] of Object.entries(manifest.exports ?? {})) {
+      if (typeof target === "string") continue;
+      // The root package ships copies of the other packages' declarations.
+      const file =
+        target.source ??
+        target.types.replace(/dist\/types\/(\w+)\/(.*)\.d\.ts$/, "packages/$1/src/$2.ts");
+      entryPoints.set(manifest.name + path.slice(1), join(dir, file));
+    }
+  }
+  return entryPoints;
+}
+
+export class SourceTree {
+  readonly root: string;
+  readonly entryPoints: ReadonlyMap<string, string>;
+  readonly project: Project;
+  readonly #api: API;
+
+  constructor(root: string) {
+    this.root = root;
+    this.entryPoints = findEntryPoints(root);
+    this.#api = new API({ cwd: root });
+    const dir = mkdtempSync(join(tmpdir(), "kvorum-interfaces-"));
+    try {
+      const path = join(dir, "tsconfig.json");
+      const config = {
+        extends: join(root, "tsconfig.check.json"),
+        compilerOptions: { typeRoots: [join(root, "node_modules/@types")] },
+        files: [...this.entryPoints.values()],
+        include: [],
+      };
+      writeFileSync(path, JSON.stringify(config));
+      this.project = this.#api.updateSnapshot({ openProjects: [path] }).getProjects()[0]!;
+    } finally {
+      rmSync(dir, { recursive: true });
+    }
+  }
+
+  /** The text of a package's source files by path, without tests. */
+  sources(name: string): Map<string, string> {
+    const dir = join(this.root, "packages", name, "src");
+    const paths = readdirSync(dir, { recursive: true, encoding: "utf8" })
+      .filter((file) => /\.tsx?$/.test(file) && !/\.test\.|\btesting\b/.test(file))
+      .map((file) => join(dir, file));
+    return new Map(paths.map((path) => [path, readFileSync(path, "utf8")]));
+  }
+
+  /** False for the declarations of Node.js and of libraries. */
+  owns(path: string): boolean {
+    return path.includes("/packages/") && !path.includes("/node_modules/");
+  }
+
+  close(): void {
+    this.#api.close();
+  }
+}
