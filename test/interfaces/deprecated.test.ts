@@ -50,7 +50,7 @@ for (const isColored of [false, true]) {
 test("the offline API of 0.2.0 dumps a log and rescues a member", async (t) => {
   const dataDir = await mkdtemp(join(tmpdir(), "kvorum-deprecated-"));
   t.after(() => rm(dataDir, { recursive: true }));
-  const member = await startMember({ dataDir, flags: { name: "m1" } });
+  const member = await startMember({ dataDir, name: "m1" });
   const client = createClient({ endpoints: [member.clientUrl] });
   await client.kv.put({ key: "a", value: "1" });
   client.close();

@@ -104,8 +104,9 @@ test("the check names each removed item", async (t) => {
   const copy = mkdtempSync(join(tmpdir(), "kvorum-removals-"));
   t.after(() => rmSync(copy, { recursive: true }));
   const filter = (path: string): boolean => !/\/(dist|node_modules)$/.test(path);
-  for (const name of COPIED)
+  for (const name of COPIED) {
     cpSync(join(root, name), join(copy, name), { recursive: true, filter });
+  }
   const packages = readdirSync(join(root, "packages")).map((name) => `packages/${name}`);
   for (const dir of [".", ...packages]) {
     symlinkSync(join(root, dir, "node_modules"), join(copy, dir, "node_modules"));

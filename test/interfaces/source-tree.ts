@@ -9,6 +9,9 @@ interface Manifest {
   readonly exports?: Record<string, string | { source?: string; types: string }>;
 }
 
+/** Entry points that exist only for the other packages. */
+const INTERNAL = new Set(["@kvorum/proto/go"]);
+
 /** Maps each import path, such as `@kvorum/server/offline`, to its source file. */
 function findEntryPoints(root: string): Map<string, string> {
   const packages = readdirSync(join(root, "packages")).map((name) => join(root, "packages", name));
@@ -16,12 +19,13 @@ function findEntryPoints(root: string): Map<string, string> {
   for (const dir of [...packages, root]) {
     const manifest = JSON.parse(readFileSync(join(dir, "package.json"), "utf8")) as Manifest;
     for (const [path, target] of Object.entries(manifest.exports ?? {})) {
-      if (typeof target === "string") continue;
+      const importPath = manifest.name + path.slice(1);
+      if (typeof target === "string" || INTERNAL.has(importPath)) continue;
       // The root package ships copies of the other packages' declarations.
       const file =
         target.source ??
         target.types.replace(/dist\/types\/(\w+)\/(.*)\.d\.ts$/, "packages/$1/src/$2.ts");
-      entryPoints.set(manifest.name + path.slice(1), join(dir, file));
+      entryPoints.set(importPath, join(dir, file));
     }
   }
   return entryPoints;
