@@ -77,6 +77,6 @@ test("the offline API of 0.2.0 dumps a log and rescues a member", async (t) => {
   const { isQuorum, survivors }: Remains = rescue.remains;
   const [{ own, last, leftBehind }] = survivors;
   assert.deepEqual([isQuorum, own.name, leftBehind], [true, "m1", undefined]);
-  assert.equal(last.index, survivors[0].log.lastIndex);
+  assert.equal(last.index, survivors[0].log.lastIndex());
   await rescue.carryOut();
 });
