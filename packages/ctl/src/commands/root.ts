@@ -1,6 +1,7 @@
 import type { CommandSpec } from "../grammar/command-spec.ts";
 import { GLOBAL_FLAGS } from "../grammar/global-flags.ts";
 import * as auth from "./auth/specs.ts";
+import { backup } from "./backup/specs.ts";
 import { cert } from "./cert/specs.ts";
 import { check } from "./check/specs.ts";
 import * as cluster from "./cluster/specs.ts";
@@ -13,7 +14,7 @@ import * as kv from "./kv/specs.ts";
 import { lease } from "./lease/specs.ts";
 import * as maintenance from "./maintenance/specs.ts";
 import { makeMirror } from "./mirror/specs.ts";
-import { backup } from "./snapshot/backup-specs.ts";
+import * as rescue from "./rescue/specs.ts";
 import * as snapshot from "./snapshot/specs.ts";
 import * as traffic from "./traffic/specs.ts";
 import { ui } from "./ui/specs.ts";
@@ -70,7 +71,7 @@ export const ROOT: CommandSpec = {
     concurrency.rwlock,
     concurrency.barrier,
     concurrency.queue,
-    cluster.cluster,
+    rescue.cluster,
     concurrency.semaphore,
     concurrency.groupMembership,
     concurrency.lead,

@@ -1,6 +1,6 @@
 import type { CommandSpec } from "../../grammar/command-spec.ts";
 import { CONSISTENCY_FLAG } from "../shared/flags.ts";
-import { invitation } from "./invitation-specs.ts";
+import { invitation, invite } from "./join/specs.ts";
 
 const group = "Cluster maintenance commands";
 export const moveLeader: CommandSpec = {
@@ -110,33 +110,7 @@ export const member: CommandSpec = {
       ],
       load: async () => (await import("./member.ts")).memberAdd,
     },
-    {
-      name: "invite",
-      use: "invite [options]",
-      short: "Create an invitation for a new member to join",
-      long: `Create an invitation and print the command that starts a new member on another host. The member is promoted
-to voter as soon as it has caught up. Not supported by etcd servers.
-
-Anyone with the invitation can join the cluster, so keep it secret. It can be used once.`,
-      example: `  # Invite a third member, which must start within ten minutes
-  kvorumctl member invite --name m3 --ttl 10m`,
-      extension: true,
-      flags: [
-        {
-          name: "name",
-          kind: "string",
-          usage: "name of the new member (default: the first unused of m1, m2, …)",
-        },
-        {
-          name: "ttl",
-          kind: "duration",
-          unit: "seconds",
-          default: 3600e9,
-          usage: "time until the invitation expires; a plain number means seconds",
-        },
-      ],
-      load: async () => (await import("./member-invite.ts")).memberInvite,
-    },
+    invite,
     invitation,
     {
       name: "remove",
@@ -195,70 +169,4 @@ whether the member is a learner.`,
     replace,
     wait,
   ],
-};
-
-const rescue: CommandSpec = {
-  name: "rescue",
-  use: "rescue [options] <data directory>... | <endpoint>...",
-  short: "Recover from permanent quorum loss",
-  long: `Recover a cluster that has permanently lost its quorum. The command compares the surviving members and turns
-the most up-to-date one into a single-member cluster. That member keeps all its data, and you can then add
-new members.
-
-Stop all surviving members and pass their data directories. Nothing is written until you confirm. If members
-are still running, pass their endpoints instead: the command then shows which one is most up to date and what
-to run on its host.
-
-If the cluster had continuous backup, the command also reads the archive, and recovers the acknowledged writes
-that the member lacks. If it finds writes that it cannot recover, --yes alone changes nothing.
-
-An interrupted recovery is safe to rerun. The excluded members stop serving when they hear of the rescue. To
-rehearse on a copy without affecting them, delete member/RESCUES in the rescued directory before starting it.`,
-  example: `  # Compare the data directories, then recover from the most up-to-date one
-  kvorumctl cluster rescue --dry-run /var/lib/kvorum/m1 /mnt/old-disk/m2
-  kvorumctl cluster rescue /var/lib/kvorum/m1 /mnt/old-disk/m2
-
-  # Find the most up-to-date of the running members
-  kvorumctl cluster rescue 10.0.0.1:2379 10.0.0.2:2379`,
-  extension: true,
-  flags: [
-    { name: "yes", kind: "bool", usage: "skip the confirmation prompt" },
-    {
-      name: "dry-run",
-      kind: "bool",
-      usage: "compare the surviving members without changing anything",
-    },
-    {
-      name: "wal-dir",
-      kind: "string",
-      usage: "the member's --wal-dir, if it used one (only with a single data directory)",
-    },
-    {
-      name: "from",
-      kind: "string",
-      usage:
-        "backup archive: s3://BUCKET/PATH, file:///PATH or a directory (default: the member's)",
-    },
-    {
-      name: "identity",
-      kind: "string",
-      usage: "age key file for an encrypted archive, or - for stdin (default: $KVORUMCTL_IDENTITY)",
-    },
-    {
-      name: "skip-archive",
-      kind: "bool",
-      usage: "do not read the backup archive, and go on without the writes that only it holds",
-    },
-  ],
-  load: async () => (await import("./rescue/rescue.ts")).clusterRescue,
-};
-
-export const cluster: CommandSpec = {
-  name: "cluster",
-  use: "cluster <subcommand>",
-  short: "Recover a cluster that has lost its quorum",
-  example: "  kvorumctl cluster rescue --dry-run /var/lib/kvorum/m1 /mnt/old-disk/m2",
-  group,
-  extension: true,
-  commands: [rescue],
 };

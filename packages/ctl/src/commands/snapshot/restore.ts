@@ -4,11 +4,11 @@ import { basename, dirname, join } from "node:path";
 import type { RestoreOptions } from "@kvorum/server/offline";
 import type { Command } from "../../command.ts";
 import { logLine } from "../../io/log.ts";
-import { hasDigest } from "./digest.ts";
+import { hasDigest } from "../shared/snapshot-digest.ts";
 import { withSnapshotFile } from "../../input/snapshot-input.ts";
 import { withOffline } from "../../offline.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { checkLiveFlags, readDataDirFlags } from "./restore-options.ts";
+import { checkLiveFlags, readDataDirFlags } from "../shared/restore/restore-options.ts";
 
 /**
  * Returns a warning if the database file is inside a data directory. Such a file may lack recent writes, because etcd
@@ -34,9 +34,7 @@ export const snapshotRestore: Command = async (context) => {
     throw badArguments("snapshot restore requires exactly one argument");
   }
   checkLiveFlags(flags, ["dry-run"]);
-  if (flags.bool("live")) {
-    return (await import("./live/restore-file.ts")).restoreFile(context, path);
-  }
+  if (flags.bool("live")) return (await import("./restore-live.ts")).restoreFile(context, path);
   const bumpRevision = flags.bigint("bump-revision");
   const markCompacted = flags.bool("mark-compacted");
   if (bumpRevision > 0n !== markCompacted) {

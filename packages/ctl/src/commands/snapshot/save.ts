@@ -12,7 +12,7 @@ import type { Io } from "../../io/io.ts";
 import { openOutputStream, type OutputStream } from "../../io/output-stream.ts";
 import { openProgress, type Progress } from "../../io/progress.ts";
 import { AtomicFile } from "../../io/atomic-file.ts";
-import { DigestVerifier } from "./digest.ts";
+import { DigestVerifier } from "../shared/snapshot-digest.ts";
 import { ObjectUpload } from "./object-upload.ts";
 import { openSession, type Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";

@@ -1,6 +1,6 @@
 /** The snapshot commands. `save` comes from etcdctl. `status` and `restore` come from etcdutl and need no server. */
 import type { CommandSpec } from "../../grammar/command-spec.ts";
-import { DATA_DIR_FLAGS, LIVE_FLAGS, LIVE_HELP } from "./restore-flags.ts";
+import { DATA_DIR_FLAGS, LIVE_FLAGS, LIVE_HELP } from "../shared/restore/restore-flags.ts";
 
 const SOURCE_HELP = `The snapshot is a file, an s3://BUCKET/KEY URL, or - for stdin, and may be compressed with gzip.`;
 

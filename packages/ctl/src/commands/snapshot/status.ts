@@ -1,7 +1,7 @@
 import { stat } from "node:fs/promises";
 import type { Command } from "../../command.ts";
 import { logLine } from "../../io/log.ts";
-import { hasDigest } from "./digest.ts";
+import { hasDigest } from "../shared/snapshot-digest.ts";
 import { withSnapshotFile } from "../../input/snapshot-input.ts";
 import { withOffline } from "../../offline.ts";
 import { choosePrinter } from "../../session/choose-printer.ts";

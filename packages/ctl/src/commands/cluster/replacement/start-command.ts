@@ -3,7 +3,7 @@ import { EtcdError, GrpcCode, type InvitationInfo } from "@kvorum/proto";
 import { shellQuote } from "../../../io/shell-quote.ts";
 import { summarizeError } from "../../../session/error-summary.ts";
 import type { Session } from "../../../session/session.ts";
-import { formatNeededFlag } from "../member-invite.ts";
+import { formatNeededFlag } from "../join/member-invite.ts";
 import { isManaged } from "./ca-key.ts";
 import type { ClusterView, MemberInfo } from "./cluster-view.ts";
 import { type Replacement, replacementError } from "./next-step.ts";

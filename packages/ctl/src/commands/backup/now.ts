@@ -1,0 +1,80 @@
+/** `backup now`: requests a full snapshot and waits until it is archived. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { type BackupProgress, BackupState, type BackupStatus } from "@kvorum/proto";
+import { isTransient } from "../../bulk/run-bulk-change.ts";
+import type { Command } from "../../command.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { isoTime } from "../../diagnosis/backup-summary.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { formatError } from "../../format-error.ts";
+import { MILLISECOND } from "../../go/duration.ts";
+import { openSpinner } from "../../io/progress.ts";
+import type { Session } from "../../session/session.ts";
+import { badArguments } from "../shared/arguments.ts";
+import { readBackupStatus } from "../shared/read-backup-status.ts";
+import { checkFormat, formatPoint, resultListing } from "../shared/result-listing.ts";
+
+const POLL_MS = 200;
+/** Long enough for the archiver's retries, or for another member to take over. */
+const FAILURE_MS_MAX = 30_000;
+
+function findProblem({ state, archiver, progress }: BackupStatus): string | undefined {
+  if (state === BackupState.WAITING) return progress?.error;
+  if (archiver === "") {
+    return "the cluster has no archiver; start a member that has a backup location";
+  }
+  return progress?.error ? `the archiver ${archiver} is failing: ${progress.error}` : undefined;
+}
+
+async function waitForSnapshot(session: Session, index: number): Promise<BackupProgress> {
+  const { flags } = session;
+  const timeoutMs =
+    flags.changed("command-timeout") && flags.number("command-timeout") / MILLISECOND;
+  const start = performance.now();
+  for (let lastHealthy = start; ; await sleep(POLL_MS)) {
+    let problem: string | undefined;
+    try {
+      const status = await readBackupStatus(session, "continuous backup");
+      const { progress } = status;
+      problem = findProblem(status);
+      if (progress !== undefined && progress.snapshotIndex >= index) {
+        if (status.state !== BackupState.UNCHECKED) return progress;
+        problem = "it has not been found in the archive";
+      }
+    } catch (error) {
+      if (!isTransient(error)) throw error;
+      problem = formatError(error);
+    }
+    const now = performance.now();
+    if (problem === undefined) lastHealthy = now;
+    if (now - lastHealthy > FAILURE_MS_MAX || (timeoutMs && now - start > timeoutMs)) {
+      const reason = problem ?? "--command-timeout has passed";
+      const text = `the snapshot is requested but not archived yet: ${reason}`;
+      throw new CtlError(ExitCode.error, text);
+    }
+  }
+}
+
+export const backupNow: Command = async (context) => {
+  if (context.args.length > 0) throw badArguments("backup now takes no arguments");
+  const session = await context.session();
+  await checkFormat(context, session.printer);
+  await session.checkWritable();
+  if (!(await readBackupStatus(session, "continuous backup")).enabled) {
+    const text =
+      'continuous backup is not enabled; run "config set backup-to URL", start the members with --backup-to, or use "snapshot save"';
+    throw new CtlError(ExitCode.error, text);
+  }
+  const { index } = await session.call((options) => session.client.backup.snapshot(options));
+  const spinner = await openSpinner(context.io, "waiting for the archiver");
+  const archived = await waitForSnapshot(session, index).finally(() => spinner.end());
+  const { url, snapshotRevision: revision, snapshotTime } = archived;
+  return resultListing(
+    [`Archived a snapshot of ${formatPoint(revision, snapshotTime)} to ${url}`],
+    {
+      url,
+      revision,
+      time: isoTime(snapshotTime),
+    },
+  );
+};

@@ -1,0 +1,174 @@
+/** `backup restore --data-dir` and `--output`, which need only the archive. */
+import { dirname } from "node:path";
+import type { CommandContext } from "../../command.ts";
+import type { FlagValues } from "../../grammar/flag-values.ts";
+import { AtomicFile } from "../../io/atomic-file.ts";
+import { type Destination, openOutputStream, type OutputStream } from "../../io/output-stream.ts";
+import { withProgressBar } from "../../io/progress.ts";
+import { shellQuote } from "../../io/shell-quote.ts";
+import { withWorkDirectory } from "../../io/work-directory.ts";
+import type { Listing } from "../../report.ts";
+import { badArguments } from "../shared/arguments.ts";
+import { type DataDirTarget, DEFAULT_BUMP, readBump } from "../shared/restore/restore-options.ts";
+import { resultListing } from "../shared/result-listing.ts";
+import { checkDataDir, checkOutputFile } from "./check-destination.ts";
+import {
+  formatDownload,
+  formatPlanned,
+  formatRestored,
+  type PlannedSource,
+  sourceFields,
+  withRestoredState,
+} from "./planned-source.ts";
+import { withReplayProgress } from "./with-archive.ts";
+
+/**
+ * Returns 0 to keep the restored revision. The default is rounded, so that members that are restored separately agree
+ * even if the archive grows in between.
+ */
+function chooseNewRevision(
+  flags: FlagValues,
+  { plan: { highestRevision } }: PlannedSource,
+): number {
+  const bump = readBump(flags);
+  if (bump === undefined) return (Math.floor(highestRevision / DEFAULT_BUMP) + 2) * DEFAULT_BUMP;
+  return bump === 0 ? 0 : highestRevision + bump;
+}
+
+function formatNewRevision(newRevision: number): string {
+  return newRevision === 0
+    ? "Without a revision bump, clients that saw a later revision must be restarted."
+    : `New revision: ${newRevision}, marked compacted so that watchers list again.`;
+}
+
+function dryRunReport(
+  source: PlannedSource,
+  newRevision: number,
+  destination: { readonly dataDir: string } | { readonly file: string },
+): Listing {
+  const path = "file" in destination ? destination.file : destination.dataDir;
+  const lines = [
+    `Would restore ${formatPlanned(source)} to ${path}`,
+    formatDownload(source),
+    formatNewRevision(newRevision),
+  ];
+  return resultListing(lines, {
+    ...sourceFields(source),
+    newRevision: newRevision || null,
+    ...destination,
+  });
+}
+
+function nextSteps({ name, dataDir, walDir, initialCluster }: DataDirTarget): string[] {
+  const wal = walDir === "" ? "" : ` --wal-dir ${shellQuote(walDir)}`;
+  const names = new Set(initialCluster.split(",").map((member) => member.split("=")[0]));
+  return [
+    'For a cluster with TLS, run "kvorum init" on this directory before its first start.',
+    "Next, start the member with its usual flags, including --backup-to:",
+    `  kvorum --name ${shellQuote(name)} --data-dir ${shellQuote(dataDir)}${wal}`,
+    ...(names.size > 1
+      ? [
+          "Restore the other members of --initial-cluster with the same --timeline and --to revision.",
+        ]
+      : ["Then add each of the other members:", "  kvorumctl member invite --name NAME"]),
+    "Backup settings from config set are not restored. Without --backup-to, set them again:",
+    "  kvorumctl config set backup-to URL    # for an encrypted archive, add: backup-recipients KEYS",
+  ];
+}
+
+export async function restoreToDataDir(
+  { flags, io }: CommandContext,
+  source: PlannedSource,
+  target: DataDirTarget,
+): Promise<Listing> {
+  const { archive, plan } = source;
+  const { dataDir } = target;
+  const newRevision = chooseNewRevision(flags, source);
+  if (flags.bool("dry-run")) {
+    await checkDataDir(target);
+    return dryRunReport(source, newRevision, { dataDir });
+  }
+  const point = await withWorkDirectory([dirname(dataDir)], (workDirectory) =>
+    withReplayProgress(io, `restoring from ${archive.url}`, (progress) =>
+      archive.restoreDataDir(plan, { ...target, ...progress, workDirectory, newRevision }),
+    ),
+  );
+  const lines = [
+    `Restored ${formatRestored(point)}, to ${dataDir}`,
+    formatNewRevision(newRevision),
+    ...nextSteps(target),
+  ];
+  return resultListing(lines, {
+    ...sourceFields(source, point),
+    newRevision: newRevision || null,
+    dataDir,
+  });
+}
+
+/** Opens a pipe before anything else can fail, so that its reader sees EOF. A regular file has no stream. */
+export async function withOutput<T>(
+  { flags }: CommandContext,
+  work: (stream: OutputStream | undefined) => Promise<T>,
+): Promise<T> {
+  const path = flags.string("output");
+  if (/^[a-z0-9]+:\/\//i.test(path)) throw badArguments("--output takes a local file, not a URL");
+  const stream = flags.bool("dry-run") ? undefined : await openOutputStream(path);
+  try {
+    if (stream === undefined) await checkOutputFile(path);
+    if (stream?.isTerminal === true) {
+      throw badArguments(
+        "cannot write a snapshot to a terminal; redirect the output or specify a file",
+      );
+    }
+    if (stream?.isStdout === true && flags.changed("write-out")) {
+      throw badArguments("-w cannot be combined with writing the snapshot to stdout");
+    }
+    return await work(stream);
+  } finally {
+    await stream?.close();
+  }
+}
+
+export async function restoreToFile(
+  context: CommandContext,
+  source: PlannedSource,
+  stream: OutputStream | undefined,
+): Promise<Listing | undefined> {
+  const { flags } = context;
+  const file = flags.string("output");
+  const newRevision = chooseNewRevision(flags, source);
+  if (flags.bool("dry-run")) return dryRunReport(source, newRevision, { file });
+  // Messages must not end up in the snapshot if stderr is redirected to it.
+  const silenced = { err: () => undefined, stderrIsTTY: false };
+  const io =
+    stream?.isStderr === true
+      ? Object.assign(Object.create(context.io) as typeof context.io, silenced)
+      : context.io;
+  const point = await withRestoredState(io, source, async (state) => {
+    const { totalBytes, chunks } = await state.snapshot(newRevision);
+    const write = (destination: Destination): Promise<void> =>
+      withProgressBar(io, { title: "Writing", unit: "bytes" }, async (bar) => {
+        let written = 0;
+        for await (const chunk of chunks) {
+          await destination.append(chunk);
+          bar.advance((written += chunk.length), totalBytes);
+        }
+      });
+    if (stream === undefined) await AtomicFile.write(file, write);
+    else await write(stream).then(() => stream.commit());
+    return state.point;
+  });
+  const lines = [
+    `Restored ${formatRestored(point)}, to ${stream?.isStdout === true ? "stdout" : file}`,
+    formatNewRevision(newRevision),
+  ];
+  if (stream?.isStdout !== true) {
+    return resultListing(lines, {
+      ...sourceFields(source, point),
+      newRevision: newRevision || null,
+      file,
+    });
+  }
+  for (const line of lines) io.err(`${line}\n`);
+  return undefined;
+}

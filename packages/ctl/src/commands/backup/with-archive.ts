@@ -1,0 +1,84 @@
+/** Opens the archive that `--from` names, or else the cluster's, and reports the progress of reading it. */
+import { fileURLToPath } from "node:url";
+import type { BackupArchive, ReplayOptions } from "@kvorum/server/offline";
+import type { CommandContext } from "../../command.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { tryStat } from "../../io/file-identity.ts";
+import type { Io } from "../../io/io.ts";
+import { openProgress, type Progress } from "../../io/progress.ts";
+import { withOffline } from "../../offline.ts";
+import { readArchiveUrl, readIdentities } from "../shared/archive-flags.ts";
+import { readBackupStatus } from "../shared/read-backup-status.ts";
+import { readStorageEngine } from "../shared/restore/restore-options.ts";
+import { checkFormat } from "../shared/result-listing.ts";
+
+interface Location {
+  readonly url: string;
+  /** Set if the archive was found through a cluster that is archiving to it. */
+  readonly clusterTimeline?: string | undefined;
+}
+
+async function findClusterArchive(context: CommandContext): Promise<Location> {
+  const session = await context.session();
+  await checkFormat(context, session.printer);
+  const remedy = "name the archive with --from";
+  const { archiver, progress, timeline } = await readBackupStatus(
+    session,
+    "looking up the archive",
+    remedy,
+  );
+  const url = progress?.url;
+  if (!url) throw new CtlError(ExitCode.error, `the cluster has no backup archive; ${remedy}`);
+  if (url.startsWith("file:") && (await tryStat(fileURLToPath(url))) === undefined) {
+    const host = archiver === "" ? "a member" : archiver;
+    const text = `the cluster's archive, ${url}, is not accessible from here; run this command on the host of ${host}, or ${remedy}`;
+    throw new CtlError(ExitCode.error, text);
+  }
+  return { url, clusterTimeline: (archiver !== "" && timeline) || undefined };
+}
+
+export async function withArchive<T>(
+  context: CommandContext,
+  work: (archive: BackupArchive, clusterTimeline: string | undefined) => Promise<T>,
+): Promise<T> {
+  const { flags, io } = context;
+  const from = readArchiveUrl(context);
+  await checkFormat(context);
+  const storageEngine = flags.has("storage-engine") ? readStorageEngine(flags) : undefined;
+  const identities = await readIdentities(context);
+  const { url, clusterTimeline }: Location = from
+    ? { url: from }
+    : await findClusterArchive(context);
+  const archive = await withOffline((offline) =>
+    offline.openArchive(url, { identities, environment: io.env, storageEngine }),
+  );
+  try {
+    return await work(archive, clusterTimeline);
+  } finally {
+    archive.close();
+  }
+}
+
+type ReplayProgress = Omit<ReplayOptions, "workDirectory"> & Pick<Progress, "log">;
+
+/** Warnings are printed at the end, because the spinner would overwrite them. */
+export async function withReplayProgress<T>(
+  io: Io,
+  title: string,
+  work: (progress: ReplayProgress) => Promise<T>,
+): Promise<T> {
+  const progress = await openProgress(io, title);
+  const warnings = new Set<string>();
+  progress.log(title, {});
+  try {
+    return await work({
+      advance: (bytes, total) => progress.advance(bytes, total),
+      log: (message, fields) => progress.log(message, fields),
+      warn: (message) => void warnings.add(message),
+    });
+  } finally {
+    progress.end();
+    for (const warning of warnings) io.err(`Warning: ${warning}\n`);
+  }
+}

@@ -1,0 +1,53 @@
+/** `member invite`: prints the command that starts a new member. */
+import type { Command } from "../../../command.ts";
+import { badArguments } from "../../shared/arguments.ts";
+import { withUnsupportedMessage } from "../../shared/with-unsupported-message.ts";
+
+const UNSUPPORTED_MESSAGE =
+  "etcd does not support invitations: use member add; Kvorum supports them since 0.2.0";
+const CERTIFICATES_HINT =
+  "The cluster cannot sign certificates (see the --ca-key-file flag), so the new host needs its own: " +
+  "replace each FILE with the path of the corresponding file.\n";
+/** The flags other than TLS files whose values belong to one host. */
+const HOST_FLAGS: Readonly<Record<string, { placeholder: string; hint: string }>> = {
+  "auth-token": {
+    placeholder: "JWT_OPTIONS",
+    hint: "The cluster uses JWTs: copy its key files to the new host, and replace JWT_OPTIONS with the members' --auth-token value.\n",
+  },
+  "listen-client-http-urls": {
+    placeholder: "URLS",
+    hint: "The cluster serves HTTP on separate ports: replace URLS with the new host's.\n",
+  },
+};
+
+/** Formats a flag that the operator must add to the join line, with a placeholder for its value. */
+export function formatNeededFlag(flag: string): string {
+  return `--${flag}=${HOST_FLAGS[flag]?.placeholder ?? "FILE"}`;
+}
+
+export const memberInvite: Command = async ({ args, flags, io, session }) => {
+  if (args.length > 0) throw badArguments("member invite takes no arguments");
+  const ttlSeconds = Math.ceil(flags.number("ttl") / 1e9);
+  if (ttlSeconds < 1) throw badArguments("--ttl must be at least one second");
+  const { client, call } = await session();
+  const invitation = { name: flags.string("name"), ttlSeconds };
+  const { id, token, name, expires, neededFlags } = await withUnsupportedMessage(
+    call((options) => client.cluster.memberInvite(invitation, options)),
+    UNSUPPORTED_MESSAGE,
+  );
+  const command = ["kvorum --join", token, ...neededFlags.map(formatNeededFlag)].join(" ");
+  const hints = neededFlags.map((flag) => HOST_FLAGS[flag]?.hint ?? CERTIFICATES_HINT);
+  for (const hint of new Set(hints)) io.err(hint);
+  return {
+    kind: "listing",
+    lines: () => [command],
+    json: () => ({
+      id,
+      command,
+      token,
+      name,
+      expires: new Date(expires).toISOString(),
+      changed: true,
+    }),
+  };
+};

@@ -1,0 +1,206 @@
+/** Recovers a cluster from the data directories of stopped members. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import type { ArchiveComparison, RecoverableData, Rescue, Survivor } from "@kvorum/server/offline";
+import type { CommandContext } from "../../command.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { sanitize } from "../../diagnosis/format-findings.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { promptYesNo, requireInteractive } from "../../io/confirm.ts";
+import { withOffline } from "../../offline.ts";
+import { hexId } from "../../printers/table-data.ts";
+import { choosePrinter } from "../../session/choose-printer.ts";
+import { tlsOptions } from "../../connection/client-options.ts";
+import {
+  compareStopped,
+  describeArchive,
+  formatWrites,
+  losesWrites,
+  restoreCommand,
+} from "./archive.ts";
+import { type SurvivingMember, rescueReport } from "./report.ts";
+import { formatNextSteps, formatSummary } from "./summary.ts";
+
+const displayName = ({ name, id }: Survivor["self"]): string => name || hexId(id);
+
+function toSurvivingMember({ self, lastEntry, dataDir, ...rest }: Survivor): SurvivingMember {
+  const { appliedIndex, revision, writtenMs } = rest;
+  return {
+    name: displayName(self),
+    term: lastEntry.term,
+    lastIndex: lastEntry.index,
+    appliedIndex,
+    revision,
+    writtenMs,
+    dataDir,
+  };
+}
+
+/** Reports whether a rescue would change nothing. The directory of a single member may still be an outdated copy. */
+function isAlreadyRecovered(
+  { survivors: [newest, ...others] }: RecoverableData,
+  archive: ArchiveComparison,
+): boolean {
+  const isBehind = archive.state === "recoverable" || losesWrites(archive);
+  if (isBehind || newest.hasInvitations) return false;
+  const isSingleMember = newest.members.length === 1 && newest.fenceReason === undefined;
+  return isSingleMember && others.every(({ fenceReason }) => fenceReason !== undefined);
+}
+
+function summarize(
+  { survivors: [newest], lost, mayLackWrites, hasQuorum }: RecoverableData,
+  archive: ArchiveComparison,
+): readonly string[] {
+  const name = displayName(newest.self);
+  if (newest.members.length === 1) {
+    const compared = newest.hasLeftArchive ? [] : describeArchive(archive, sanitize(name));
+    return [`${sanitize(name)} is a cluster of its own already.`, ...compared];
+  }
+  const { revision } = newest;
+  const lines = formatSummary({
+    newest: { name, revision },
+    lost: lost.map(displayName).sort(),
+    mayLackWrites,
+    archive,
+  });
+  const advice =
+    "These members form a quorum: if all of them can be restarted, no recovery is needed.";
+  return hasQuorum ? [...lines, advice] : lines;
+}
+
+function remarks(recoverable: RecoverableData, archive: ArchiveComparison): readonly string[] {
+  const { self, fenceReason, leaving } = recoverable.survivors[0];
+  const name = sanitize(displayName(self));
+  const lines = [...summarize(recoverable, archive)];
+  for (const other of recoverable.diverged) {
+    lines.push(
+      `${sanitize(displayName(other.self))} has diverged from ${name}, and may hold acknowledged writes that it lacks: keep ${sanitize(other.dataDir)}.`,
+    );
+  }
+  if (leaving.includes(self.id)) {
+    lines.push(
+      `The log of ${name} holds its own removal, which the rescue cancels. If the other members committed it, they are not fenced: keep them stopped.`,
+    );
+  }
+  if (fenceReason !== undefined) {
+    const warning = "Writes made since then are missing.";
+    lines.push(`An earlier recovery excluded ${name}: ${sanitize(fenceReason)}. ${warning}`);
+  }
+  for (const { dataDir, reason } of recoverable.damaged) {
+    lines.push(`${sanitize(dataDir)} is corrupt and is left untouched: ${sanitize(reason)}`);
+  }
+  return lines;
+}
+
+function nextSteps(recoverable: RecoverableData): readonly string[] {
+  const { self, dataDir } = recoverable.survivors[0];
+  const hasFile = (flag: string): boolean => existsSync(join(dataDir, "joined", `${flag}.pem`));
+  const needsSigner = hasFile("peer-cert-file") && !hasFile("authority-key-file");
+  return formatNextSteps({
+    name: displayName(self),
+    dataDir,
+    clientUrls: self.clientURLs,
+    needsSigner,
+  });
+}
+
+async function confirmRecovery(
+  { flags, io }: CommandContext,
+  recoverable: RecoverableData,
+  archive: ArchiveComparison,
+): Promise<void> {
+  if (flags.bool("yes") && losesWrites(archive)) {
+    throw new CtlError(
+      ExitCode.error,
+      "nothing was changed, because the backup archive holds writes that the rescue cannot recover " +
+        `(${sanitize(archive.reason ?? "")}): fix that, or pass --skip-archive to go on without them`,
+    );
+  }
+  if (flags.bool("yes")) return;
+  requireInteractive(io);
+  const name = sanitize(displayName(recoverable.survivors[0].self));
+  const writes =
+    archive.state === "recoverable"
+      ? `, and recover ${formatWrites(archive.missingWrites ?? 0)}`
+      : losesWrites(archive)
+        ? ", without the archived writes"
+        : "";
+  const question = `Continue with ${name} as the only member${writes}? All others must rejoin.`;
+  if (await promptYesNo(io, question)) return;
+  throw new CtlError(ExitCode.interrupted, "nothing was changed");
+}
+
+export interface RescuePaths {
+  readonly directories: readonly string[];
+  /** The WAL directory, if a single data directory is given. If empty, the WAL is inside the data directory. */
+  readonly walDir: string;
+}
+
+export async function rescueDirectories(
+  context: CommandContext,
+  { directories, walDir }: RescuePaths,
+): Promise<undefined> {
+  const { flags, path, print } = context;
+  const isText = (await choosePrinter(path, flags)).format === "simple";
+  const paths = directories.map((dataDir) => ({
+    dataDir,
+    walDir: walDir || `${dataDir}/member/wal`,
+  }));
+  const tls = await tlsOptions(flags);
+  const rescue: Rescue = await withOffline((offline) => offline.openRescue(paths, tls));
+  const { recoverable, execute } = rescue;
+  const archive = await compareStopped(context, rescue);
+  const recoveredWrites = archive.state === "recoverable" ? (archive.missingWrites ?? 0) : 0;
+  const restore = losesWrites(archive)
+    ? restoreCommand(archive, flags.string("identity"))
+    : undefined;
+  const restoreSteps =
+    restore === undefined
+      ? []
+      : [
+          "To continue from the archive's data instead, rescue with --skip-archive, start the member, and run this before",
+          "clients write to it:",
+          `  ${restore}`,
+        ];
+  const isDryRun = flags.bool("dry-run");
+  const printReport = (rescued: boolean): Promise<void> =>
+    print(
+      rescueReport(
+        {
+          survivors: recoverable.survivors.map(toSurvivingMember),
+          lost: recoverable.lost.map(displayName).sort(),
+          remarks: [...remarks(recoverable, archive), ...restoreSteps],
+          details: {
+            mayLackWrites: recoverable.mayLackWrites,
+            damaged: recoverable.damaged,
+            diverged: recoverable.diverged.map(({ self }) => displayName(self)),
+            archive: { ...archive, restoreCommand: restore },
+            recoveredWrites: rescued ? recoveredWrites : 0,
+            rescued,
+          },
+        },
+        Date.now(),
+      ),
+    );
+  if (isText || isDryRun) await printReport(false);
+  if (isDryRun) return undefined;
+  if (!isText && (losesWrites(archive) || archive.state === "unreachable")) {
+    const name = sanitize(displayName(recoverable.survivors[0].self));
+    const lines = [...describeArchive(archive, name), ...restoreSteps];
+    context.io.err(`Warning: ${lines.map((line) => line.trim()).join(" ")}\n`);
+  }
+  if (!isAlreadyRecovered(recoverable, archive)) {
+    await confirmRecovery(context, recoverable, archive);
+    await withOffline(() => execute());
+  }
+  const recovered =
+    recoveredWrites === 0 ? [] : [`Recovered ${formatWrites(recoveredWrites)} from the archive.`];
+  if (!isText) await printReport(true);
+  else
+    await print({
+      kind: "listing",
+      lines: () => ["", ...recovered, ...nextSteps(recoverable)],
+      json: () => undefined,
+    });
+  return undefined;
+}

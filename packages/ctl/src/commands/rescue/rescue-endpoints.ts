@@ -1,0 +1,120 @@
+/**
+ * Compares members that are still running without a quorum, and prints the recovery steps. Recovery cannot be done
+ * remotely: a member must be stopped and restarted from its data directory as a single-member cluster.
+ */
+import { quorumSize } from "@kvorum/proto";
+import type { ArchiveComparison } from "@kvorum/server/offline";
+import type { CommandContext } from "../../command.ts";
+import { CtlError, SilentExit } from "../../ctl-error.ts";
+import { findSplitBrain } from "../../diagnosis/checks/split-brain.ts";
+import { Collector } from "../../diagnosis/collect.ts";
+import { responsiveMembers, type ClusterState } from "../../diagnosis/observations.ts";
+import { sanitize } from "../../diagnosis/format-findings.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { shellQuote } from "../../io/shell-quote.ts";
+import { tlsOptions } from "../../connection/client-options.ts";
+import type { Session } from "../../session/session.ts";
+import { hexId } from "../../printers/table-data.ts";
+import { readArchiveUrl } from "../shared/archive-flags.ts";
+import { compareRunning } from "./archive.ts";
+import { type SurvivingMember, rescueReport } from "./report.ts";
+import { joinNames, formatSummary } from "./summary.ts";
+
+function withEndpoints(session: Session, endpoints: readonly string[]): Session {
+  return {
+    ...session,
+    endpoints,
+    createExtraClient: (overrides) => session.createExtraClient({ endpoints, ...overrides }),
+  };
+}
+
+/**
+ * Returns the responsive members, most up to date first (by last log term, then index). Older releases do not report
+ * their last log entry.
+ */
+function runningMembers(state: ClusterState): readonly SurvivingMember[] {
+  return responsiveMembers(state)
+    .map(([member, status]) => ({
+      name: member.name,
+      term: member.about?.lastLogTerm,
+      lastIndex: member.about?.lastLogIndex,
+      appliedIndex: status.raftAppliedIndex,
+      revision: status.header?.revision ?? 0,
+      writtenMs: member.about?.lastWriteMs,
+      endpoint: member.endpoint,
+      dataDir: member.about?.dataDir,
+    }))
+    .toSorted((a, b) => (b.term ?? 0) - (a.term ?? 0) || (b.lastIndex ?? 0) - (a.lastIndex ?? 0));
+}
+
+function checkRecoveryApplies(state: ClusterState, running: readonly SurvivingMember[]): void {
+  if (running.length === 0) throw new CtlError(ExitCode.badConnection, "no member is responding");
+  // Fenced members have no leader either, but rescuing one of them would create yet another cluster.
+  const split = findSplitBrain(state);
+  if (split !== undefined) {
+    throw new CtlError(ExitCode.error, `${sanitize(split.problem)}: see "kvorumctl status"`);
+  }
+  const [, follower] = responsiveMembers(state).find(([, { leader }]) => leader !== 0n) ?? [];
+  if (follower !== undefined) {
+    const leader = state.members.find(({ id }) => id === follower.leader);
+    throw new CtlError(
+      ExitCode.error,
+      `the cluster still has a quorum, led by ${sanitize(leader?.name ?? "another member")}: see "kvorumctl status"`,
+    );
+  }
+  const unsupported = running.find(({ term }) => term === undefined);
+  if (unsupported === undefined) return;
+  throw new CtlError(
+    ExitCode.badFeature,
+    `${sanitize(unsupported.name)} does not report its last log entry: stop all members and pass their data directories; ` +
+      "for etcd members, use --force-new-cluster instead",
+  );
+}
+
+function formatRecoverySteps(
+  [newest, ...others]: readonly SurvivingMember[],
+  { state }: ArchiveComparison,
+  from: string,
+): readonly string[] {
+  if (newest === undefined) return [];
+  const names = [newest, ...others].map(({ name }) => name);
+  return [
+    "",
+    "Nothing was changed, because running members cannot be recovered remotely.",
+    `1. Stop ${joinNames(names)}.`,
+    `2. On the host of ${sanitize(newest.name)}:`,
+    `     kvorumctl cluster rescue ${shellQuote(newest.dataDir ?? "DATA_DIRECTORY")}${from && ` --from ${shellQuote(from)}`}`,
+    ...(state === "ahead" ? ["   That command also recovers the archived writes."] : []),
+  ];
+}
+
+export async function rescueEndpoints(
+  context: CommandContext,
+  endpoints: readonly string[],
+): Promise<undefined> {
+  const session = withEndpoints(await context.session(), endpoints);
+  const state = await new Collector(session, await tlsOptions(session.flags)).collect();
+  const running = runningMembers(state);
+  checkRecoveryApplies(state, running);
+  const [newest] = running;
+  const voters = state.members.filter(({ isLearner }) => !isLearner);
+  const lost = voters.filter(({ status }) => "missing" in status).map(({ name }) => name);
+  const mayLackWrites = lost.length >= quorumSize(voters.length);
+  const [member, status] = responsiveMembers(state).find(
+    ([{ endpoint }]) => endpoint === newest!.endpoint,
+  )!;
+  const archive = await compareRunning(context, {
+    revision: newest!.revision,
+    clusterId: hexId(status.header?.clusterId ?? 0n),
+    backup: member.about?.backup,
+  });
+  const summary = formatSummary({ newest: newest!, lost, mayLackWrites, archive });
+  const report = {
+    survivors: running,
+    lost,
+    remarks: [...summary, ...formatRecoverySteps(running, archive, readArchiveUrl(context))],
+    details: { mayLackWrites, archive, rescued: false },
+  };
+  await context.print(rescueReport(report, Date.now()));
+  throw new SilentExit(ExitCode.attention);
+}

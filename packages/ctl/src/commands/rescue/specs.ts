@@ -1,0 +1,67 @@
+import type { CommandSpec } from "../../grammar/command-spec.ts";
+
+const rescue: CommandSpec = {
+  name: "rescue",
+  use: "rescue [options] <data directory>... | <endpoint>...",
+  short: "Recover from permanent quorum loss",
+  long: `Recover a cluster that has permanently lost its quorum. The command compares the surviving members and turns
+the most up-to-date one into a single-member cluster. That member keeps all its data, and you can then add
+new members.
+
+Stop all surviving members and pass their data directories. Nothing is written until you confirm. If members
+are still running, pass their endpoints instead: the command then shows which one is most up to date and what
+to run on its host.
+
+If the cluster had continuous backup, the command also reads the archive, and recovers the acknowledged writes
+that the member lacks. If it finds writes that it cannot recover, --yes alone changes nothing.
+
+An interrupted recovery is safe to rerun. The excluded members stop serving when they hear of the rescue. To
+rehearse on a copy without affecting them, delete member/RESCUES in the rescued directory before starting it.`,
+  example: `  # Compare the data directories, then recover from the most up-to-date one
+  kvorumctl cluster rescue --dry-run /var/lib/kvorum/m1 /mnt/old-disk/m2
+  kvorumctl cluster rescue /var/lib/kvorum/m1 /mnt/old-disk/m2
+
+  # Find the most up-to-date of the running members
+  kvorumctl cluster rescue 10.0.0.1:2379 10.0.0.2:2379`,
+  extension: true,
+  flags: [
+    { name: "yes", kind: "bool", usage: "skip the confirmation prompt" },
+    {
+      name: "dry-run",
+      kind: "bool",
+      usage: "compare the surviving members without changing anything",
+    },
+    {
+      name: "wal-dir",
+      kind: "string",
+      usage: "the member's --wal-dir, if it used one (only with a single data directory)",
+    },
+    {
+      name: "from",
+      kind: "string",
+      usage:
+        "backup archive: s3://BUCKET/PATH, file:///PATH or a directory (default: the member's)",
+    },
+    {
+      name: "identity",
+      kind: "string",
+      usage: "age key file for an encrypted archive, or - for stdin (default: $KVORUMCTL_IDENTITY)",
+    },
+    {
+      name: "skip-archive",
+      kind: "bool",
+      usage: "do not read the backup archive, and go on without the writes that only it holds",
+    },
+  ],
+  load: async () => (await import("./rescue.ts")).clusterRescue,
+};
+
+export const cluster: CommandSpec = {
+  name: "cluster",
+  use: "cluster <subcommand>",
+  short: "Recover a cluster that has lost its quorum",
+  example: "  kvorumctl cluster rescue --dry-run /var/lib/kvorum/m1 /mnt/old-disk/m2",
+  group: "Cluster maintenance commands",
+  extension: true,
+  commands: [rescue],
+};

@@ -1,0 +1,81 @@
+/** Describes which member is most up to date, which writes may be missing, and what to do next. */
+import type { ArchiveComparison } from "@kvorum/server/offline";
+import { sanitize } from "../../diagnosis/format-findings.ts";
+import { shellQuote } from "../../io/shell-quote.ts";
+import { describeArchive, losesWrites } from "./archive.ts";
+
+/** "m1", "m1 and m2", "m1, m2 and m3". */
+export function joinNames(names: readonly string[]): string {
+  const all = names.map(sanitize);
+  const last = all.pop() ?? "";
+  return all.length === 0 ? last : `${all.join(", ")} and ${last}`;
+}
+
+export interface RescueSummary {
+  readonly newest: { readonly name: string; readonly revision: number };
+  /** The voters whose data is unavailable. */
+  readonly lost: readonly string[];
+  /** True if the lost members form a quorum, so they could have committed writes that no surviving member has. */
+  readonly mayLackWrites: boolean;
+  readonly archive: ArchiveComparison;
+}
+
+export function formatSummary(summary: RescueSummary): readonly string[] {
+  const { newest, lost, mayLackWrites, archive } = summary;
+  const name = sanitize(newest.name);
+  const isRecovered = archive.state === "recoverable";
+  const isBehind = isRecovered || losesWrites(archive);
+  const isUnchecked = archive.state === "skipped" || archive.state === "unreachable";
+  const rank =
+    isBehind || (isUnchecked && mayLackWrites)
+      ? `${name} is the most up-to-date survivor`
+      : `${name} has the newest data`;
+  const revision = (isRecovered ? archive.revision : undefined) ?? newest.revision;
+  const risk = mayLackWrites
+    ? [
+        `Writes after revision ${revision} may be missing if only the lost members had acknowledged them.`,
+      ]
+    : isBehind || lost.length === 0
+      ? []
+      : ["No committed write is missing."];
+  return [
+    lost.length === 0 ? `${rank}, and no member is lost.` : `${rank}. Lost: ${joinNames(lost)}.`,
+    ...describeArchive(archive, name),
+    ...risk,
+    ...(mayLackWrites && archive.state === "none"
+      ? [`${name} knows of no backup archive. If the cluster had one, name it with --from.`]
+      : []),
+  ];
+}
+
+export interface RecoveredMember {
+  readonly name: string;
+  readonly dataDir: string;
+  readonly clientUrls: readonly string[];
+  /** True if the cluster issued its certificate, but it has no CA key. */
+  readonly needsSigner?: boolean;
+}
+
+/** Returns the commands to run after a recovery. */
+export function formatNextSteps({
+  name,
+  dataDir,
+  clientUrls,
+  needsSigner,
+}: RecoveredMember): readonly string[] {
+  const endpoints =
+    clientUrls.length === 0 ? "" : ` --endpoints=${shellQuote(clientUrls.join(","))}`;
+  return [
+    `Start ${sanitize(name)} with its usual flags or service:`,
+    `  kvorum --name ${shellQuote(name)} --data-dir ${shellQuote(dataDir)} …`,
+    ...(needsSigner === true
+      ? [
+          "Unless you start it with --ca-key-file, it needs a new CA to invite members. The old members do not trust",
+          "that CA and so cannot hear of this rescue: keep them stopped.",
+          `  kvorumctl${endpoints} cert rotate-ca`,
+        ]
+      : []),
+    "Then add new members one at a time. This prints the command that starts a member on its host:",
+    `  kvorumctl${endpoints} member invite`,
+  ];
+}

@@ -1,0 +1,27 @@
+import { BackupStatus } from "@kvorum/proto";
+import { isPermissionDenied } from "../../bulk/read-keys.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { formatError } from "../../format-error.ts";
+import type { Store } from "../../keyspace/pages.ts";
+import { withUnsupportedMessage } from "./with-unsupported-message.ts";
+
+/** The errors name `feature`, such as "continuous backup". `alternative` needs neither Kvorum nor the root role. */
+export async function readBackupStatus(
+  { client, call }: Store,
+  feature: string,
+  alternative?: string,
+): Promise<BackupStatus> {
+  const advice = alternative === undefined ? "" : `; ${alternative}`;
+  try {
+    const { status } = await withUnsupportedMessage(
+      call((options) => client.backup.status(options)),
+      `${feature} requires Kvorum 0.3.0 or later, but the endpoint runs etcd or an older release${advice}`,
+    );
+    return status ?? BackupStatus.create({});
+  } catch (error) {
+    if (!isPermissionDenied(error)) throw error;
+    const text = `${formatError(error)}: ${feature} requires the root role${advice}`;
+    throw new CtlError(ExitCode.error, text, { cause: error });
+  }
+}

@@ -1,0 +1,314 @@
+/** The flow of a live restore: check, confirm, stage on the members, save the previous state, commit. */
+import { EtcdError, GrpcCode, type RestorePurge } from "@kvorum/proto";
+import type { SnapshotContents } from "@kvorum/server/offline";
+import type { CommandContext } from "../../../command.ts";
+import { CtlError } from "../../../ctl-error.ts";
+import { ExitCode } from "../../../exit-codes.ts";
+import { formatError } from "../../../format-error.ts";
+import { humanizeBytes } from "../../../go/humanize.ts";
+import { promptYesNo, requireInteractive } from "../../../io/confirm.ts";
+import type { Io } from "../../../io/io.ts";
+import { logLine } from "../../../io/log.ts";
+import { openSpinner } from "../../../io/progress.ts";
+import { shellQuote } from "../../../io/shell-quote.ts";
+import { trapSignals } from "../../../io/signals.ts";
+import { pluralize } from "../../../printers/format-key.ts";
+import type { Listing } from "../../../report.ts";
+import type { Session } from "../../../session/session.ts";
+import { withUnsupportedMessage } from "../with-unsupported-message.ts";
+import { readBackupStatus } from "../read-backup-status.ts";
+import { DEFAULT_BUMP, readBump } from "./restore-options.ts";
+import { checkFormat, type ResultFields, resultListing } from "../result-listing.ts";
+import {
+  effectFields,
+  findEffects,
+  formatEffects,
+  requestPreview,
+  type RestoreEffects,
+} from "./restore-effects.ts";
+import { RestoreSteps, UnknownOutcomeError, type Upload } from "./restore-steps.ts";
+import { choosePreviousFile, savePrevious } from "./save-previous.ts";
+
+/** A cluster that has passed the checks, and the options for restoring into it. */
+export interface LiveRestore {
+  readonly session: Session;
+  readonly lineage: string;
+  readonly timeline: string;
+  readonly memberNames: ReadonlyMap<bigint, string>;
+  readonly previousFile: string | undefined;
+  readonly keepUsers: boolean;
+  readonly bump: number;
+}
+
+export interface LiveSource {
+  /** Describes the restored state, such as "revision 7 of backup.db, 3 keys". */
+  readonly description: string;
+  /** The highest revision that clients of the backed-up cluster may have seen. */
+  readonly revisionMin: number;
+  readonly upload: Upload;
+  readonly readContents: (
+    purges: readonly RestorePurge[],
+  ) => SnapshotContents | Promise<SnapshotContents>;
+}
+
+/** A restore that fits on the members' disks, and what it would do. */
+export interface LivePlan extends LiveSource {
+  /** Undefined if the endpoint cannot report them. */
+  readonly effects: RestoreEffects | undefined;
+  /** The names of the members whose free disk space is unknown. */
+  readonly uncheckedMembers: readonly string[];
+}
+
+export interface LiveOutcome {
+  readonly previousRevision: number;
+  readonly revision: number;
+  /** Undefined if the previous state was not saved. */
+  readonly savedRevision: number | undefined;
+}
+
+const UNSUPPORTED = "--live requires Kvorum 0.3.0 or later on all members";
+const LOCKS_WARNING =
+  "Locks and elections are replaced too. Their holders may not notice before they next renew their leases.";
+/** The WAL, the staged file and the second store, with the storage engine's overhead. */
+const DISK_FACTOR = 3.5;
+
+/** Makes the checks that need no backup data, so that they fail before a long download. */
+export async function checkLiveRestore(context: CommandContext): Promise<LiveRestore> {
+  const { flags, io } = context;
+  const isDryRun = flags.bool("dry-run");
+  const session = await context.session();
+  await checkFormat(context, session.printer);
+  if (!isDryRun) await session.checkWritable();
+  const alternative = "--prefix writes keys back without it";
+  const { lineage, timeline } = await readBackupStatus(session, "--live", alternative);
+  if (!isDryRun && !flags.bool("yes")) requireInteractive(io);
+  // Asking for the state of an unknown restore changes nothing, but fails if a member's release is too old.
+  const probe = { id: "0".repeat(16) };
+  if (!isDryRun) {
+    await withUnsupportedMessage(
+      session.call((options) => session.client.backup.restore(probe, options)),
+      UNSUPPORTED,
+    );
+  }
+  const { members } = await session.call((options) => session.client.cluster.memberList(options));
+  return {
+    session,
+    lineage,
+    timeline,
+    memberNames: new Map(members.map(({ ID, name }) => [ID, name || ID.toString(16)])),
+    previousFile: await choosePreviousFile(flags),
+    keepUsers: flags.bool("keep-users"),
+    bump: readBump(flags) ?? DEFAULT_BUMP,
+  };
+}
+
+function nameOf({ memberNames }: LiveRestore, id: bigint): string {
+  return memberNames.get(id) ?? id.toString(16);
+}
+
+/** Changes nothing. */
+export async function planLiveRestore(live: LiveRestore, source: LiveSource): Promise<LivePlan> {
+  const { session, keepUsers, memberNames } = live;
+  const { contents, space } = await withUnsupportedMessage(
+    requestPreview(session, source.upload.totalBytes),
+    UNSUPPORTED,
+  );
+  const effects =
+    contents &&
+    (await findEffects(session, contents, await source.readContents(contents.purges), keepUsers));
+  const unchecked =
+    space === undefined
+      ? [...memberNames.keys()]
+      : [...space.unmeasuredMemberIds, ...space.unreachableMemberIds];
+  return { ...source, effects, uncheckedMembers: unchecked.map((id) => nameOf(live, id)) };
+}
+
+function describeUnchecked({ uncheckedMembers: names, upload }: LivePlan): string[] {
+  if (names.length === 0) return [];
+  return [
+    `Warning: the free disk space of ${names.join(", ")} is unknown; ` +
+      `every member needs about ${humanizeBytes(DISK_FACTOR * upload.totalBytes)} for the restore`,
+  ];
+}
+
+function describeEffects(live: LiveRestore, plan: LivePlan): string[] {
+  const { description, effects } = plan;
+  const { memberNames, keepUsers, previousFile } = live;
+  return [
+    `all keys and leases of the cluster (${[...memberNames.values()].join(", ")}) with ${description}.`,
+    keepUsers
+      ? "Members, settings, users and roles are kept."
+      : "Members, settings and the credentials of root and the caller are kept. Other users and roles come from the backup.",
+    "The key history is cleared, all tokens are invalidated, and watches end as compacted.",
+    LOCKS_WARNING,
+    previousFile === undefined
+      ? "The current state is NOT saved."
+      : `The current state is first saved to ${previousFile}.`,
+    ...formatEffects(effects),
+    ...describeUnchecked(plan),
+  ];
+}
+
+async function confirm(io: Io, live: LiveRestore, plan: LivePlan): Promise<void> {
+  const [first, ...rest] = describeEffects(live, plan);
+  for (const line of [`This replaces ${first}`, ...rest]) io.err(`${line}\n`);
+  if (!(await promptYesNo(io, "Continue?"))) {
+    throw new CtlError(ExitCode.interrupted, "nothing was changed");
+  }
+}
+
+interface Run {
+  readonly steps: RestoreSteps;
+  readonly signal: AbortSignal;
+  /** Names the current stage. Only a terminal shows `detail`. */
+  readonly show: (stage: string, detail: string) => void;
+}
+
+const formatTransfer = (bytes: number, total: number): string =>
+  `${humanizeBytes(bytes)} of ${humanizeBytes(total)}`;
+
+/** Does everything before the commit, and resolves to the revision of the saved state. */
+async function stage(live: LiveRestore, source: LiveSource, run: Run): Promise<number | undefined> {
+  const { session, previousFile: path } = live;
+  const { steps, signal, show } = run;
+  const { upload } = source;
+  await steps.upload(upload, (bytes) =>
+    show("uploading", formatTransfer(bytes, upload.totalBytes)),
+  );
+  await steps.prepare(
+    (id) => nameOf(live, id),
+    (names) => show("preparing the members", `waiting for ${names.join(", ")}`),
+  );
+  if (path === undefined) return undefined;
+  const onProgress = (bytes: number, total: number): void =>
+    show("saving the previous state", formatTransfer(bytes, total));
+  return savePrevious(session, { path, signal, onProgress });
+}
+
+async function stageAndCommit(
+  live: LiveRestore,
+  source: LiveSource,
+  run: Run,
+): Promise<LiveOutcome> {
+  const { steps, signal, show } = run;
+  let savedRevision: number | undefined;
+  try {
+    savedRevision = await stage(live, source, run);
+    signal.throwIfAborted();
+  } catch (error) {
+    // Nothing can commit the restore now, so a failed abort only delays freeing its space.
+    await steps.abort().catch(() => undefined);
+    throw error;
+  }
+  show("committing", "waiting for the cluster");
+  const { bump, keepUsers } = live;
+  const { previousRevision, revision } = await steps.commit({
+    revisionMin: source.revisionMin,
+    bump,
+    keepUsers,
+  });
+  return { previousRevision, revision, savedRevision };
+}
+
+function explainFailure(
+  error: unknown,
+  { previousFile }: LiveRestore,
+  signal: AbortSignal,
+): CtlError {
+  if (error instanceof UnknownOutcomeError) {
+    const saved = previousFile === undefined ? "" : `; the previous state is in ${previousFile}`;
+    return new CtlError(error.exitCode, `${error.message}${saved}`, {
+      cause: error.cause,
+    });
+  }
+  if (signal.aborted) return new CtlError(ExitCode.interrupted, "interrupted; nothing was changed");
+  const code = error instanceof CtlError ? error.exitCode : ExitCode.error;
+  // A refusal by a member is a complete sentence, without gRPC's prefix.
+  const isRefusal =
+    error instanceof EtcdError &&
+    error.status === undefined &&
+    error.code === GrpcCode.FailedPrecondition;
+  return new CtlError(
+    code,
+    `${isRefusal ? error.message : formatError(error)}; nothing was changed`,
+    { cause: error },
+  );
+}
+
+export async function replaceContents(
+  { flags, io }: CommandContext,
+  live: LiveRestore,
+  plan: LivePlan,
+): Promise<LiveOutcome> {
+  if (!flags.bool("yes")) await confirm(io, live, plan);
+  // A closed pipe or terminal must not end the process between the steps.
+  io.ignoreClosedPipes?.();
+  const spinner = await openSpinner(io, "restoring");
+  const trap = trapSignals(["SIGHUP", "SIGINT", "SIGTERM"]);
+  const { signal } = trap;
+  const { client, call } = live.session;
+  const steps = new RestoreSteps(
+    (request, options) =>
+      call((timeout) => client.backup.restore(request, { ...timeout, ...options })),
+    signal,
+  );
+  let lastStage = "";
+  const show = (name: string, detail: string): void => {
+    spinner.show(`${name}, ${detail}`);
+    if (!io.stderrIsTTY && name !== lastStage) logLine(io, "info", name);
+    lastStage = name;
+  };
+  try {
+    return await stageAndCommit(live, plan, { steps, signal, show });
+  } catch (error) {
+    throw explainFailure(error, live, signal);
+  } finally {
+    trap.release();
+    spinner.end();
+  }
+}
+
+/** A dry run has no `outcome`. */
+export function liveReport(
+  live: LiveRestore,
+  plan: LivePlan,
+  sourceFields: ResultFields,
+  outcome?: LiveOutcome,
+): Listing {
+  const { previousFile } = live;
+  const { description, effects, uncheckedMembers } = plan;
+  const savedRevision = outcome?.savedRevision;
+  const unsaved =
+    savedRevision === undefined ? null : Math.max(0, outcome!.previousRevision - savedRevision);
+  const fields = {
+    ...sourceFields,
+    newRevision: outcome?.revision ?? null,
+    previousRevision: outcome?.previousRevision ?? null,
+    previousFile: previousFile ?? null,
+    unsavedRevisions: unsaved,
+    ...effectFields(effects),
+    uncheckedMembers,
+  };
+  if (outcome === undefined) {
+    const [first, ...rest] = describeEffects(live, plan);
+    return resultListing([`Would replace ${first}`, ...rest], fields);
+  }
+  const lines = [
+    `Restored ${description}, into the running cluster`,
+    `Its revision went from ${outcome.previousRevision} to ${outcome.revision}, marked compacted so that watchers list again.`,
+    LOCKS_WARNING,
+    ...formatEffects(effects),
+    ...describeUnchecked(plan),
+  ];
+  if (previousFile !== undefined) {
+    lines.push(
+      `To return to the previous state: kvorumctl snapshot restore ${shellQuote(previousFile)} --live`,
+    );
+  }
+  if (unsaved) {
+    lines.push(
+      `That file lacks the last ${pluralize(unsaved, "revision")}, written after it was saved.`,
+    );
+  }
+  return resultListing(lines, fields);
+}

@@ -1,0 +1,112 @@
+/** `snapshot restore --live`: restores all keys, or one prefix, from a snapshot file into the running cluster. */
+import { createHash } from "node:crypto";
+import { createReadStream } from "node:fs";
+import { stat } from "node:fs/promises";
+import { checkPreviewFlags } from "../../bulk/run-bulk-change.ts";
+import type { CommandContext } from "../../command.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { withSnapshotFile } from "../../input/snapshot-input.ts";
+import { withWorkDirectory } from "../../io/work-directory.ts";
+import { withOffline } from "../../offline.ts";
+import { formatKeyCount } from "../../printers/format-key.ts";
+import type { Listing } from "../../report.ts";
+import { DIGEST_BYTES, DigestVerifier, hasDigest } from "../shared/snapshot-digest.ts";
+import {
+  checkLiveRestore,
+  liveReport,
+  planLiveRestore,
+  replaceContents,
+} from "../shared/restore/replace-contents.ts";
+import { warnAboutPurgedPrefix } from "../shared/restore/restore-effects.ts";
+import type { Upload } from "../shared/restore/restore-steps.ts";
+import { writeBackPrefix } from "../shared/restore/write-back-prefix.ts";
+
+const READ_BYTES = 1024 * 1024;
+
+/** Opens the file only when it is read, which a dry run never does. */
+async function* readFile(file: string, bytes: number): AsyncIterable<Buffer> {
+  yield* createReadStream(file, { end: bytes - 1, highWaterMark: READ_BYTES });
+}
+
+async function verifyDigest(file: string, name: string): Promise<void> {
+  const digest = new DigestVerifier();
+  for await (const chunk of readFile(file, Infinity)) digest.add(chunk);
+  try {
+    digest.verify();
+  } catch (error) {
+    const problem = hasDigest(digest.size)
+      ? "is corrupt: it does not match its checksum; use another backup"
+      : "has no checksum: it is truncated, or a copy of etcd's database file, which needs --skip-hash-check";
+    throw new CtlError(ExitCode.error, `${name} ${problem}`, { cause: error });
+  }
+}
+
+/** Members always check the digest, so `--skip-hash-check` replaces a missing or wrong one. */
+async function openWithNewDigest(file: string): Promise<Upload> {
+  const { size } = await stat(file);
+  const bytes = hasDigest(size) ? size - DIGEST_BYTES : size;
+  async function* chunks(): AsyncGenerator<Buffer> {
+    const hash = createHash("sha256");
+    for await (const chunk of readFile(file, bytes)) {
+      hash.update(chunk);
+      yield chunk;
+    }
+    yield hash.digest();
+  }
+  return { totalBytes: bytes + DIGEST_BYTES, chunks: chunks() };
+}
+
+async function openUnchanged(file: string): Promise<Upload> {
+  const { size } = await stat(file);
+  return { totalBytes: size, chunks: readFile(file, size) };
+}
+
+async function restorePrefix(context: CommandContext, file: string, name: string): Promise<void> {
+  const skipHashCheck = context.flags.bool("skip-hash-check");
+  await withWorkDirectory(["."], async (workDirectory) => {
+    const state = await withOffline((offline) =>
+      offline.loadSnapshot(file, { workDirectory, skipHashCheck }),
+    );
+    try {
+      context.io.err(`Read revision ${state.point.revision} of ${name}\n`);
+      await warnAboutPurgedPrefix(context, state);
+      await writeBackPrefix(context, state, "run the command again");
+    } finally {
+      await state.close();
+    }
+  });
+}
+
+export async function restoreFile(
+  context: CommandContext,
+  path: string,
+): Promise<Listing | undefined> {
+  const { flags, io } = context;
+  checkPreviewFlags(context);
+  const isDryRun = flags.bool("dry-run");
+  const skipsHashCheck = flags.bool("skip-hash-check");
+  const live = flags.changed("prefix") ? undefined : await checkLiveRestore(context);
+  if (live === undefined && !isDryRun) await (await context.session()).checkWritable();
+  const name = path === "-" ? "stdin" : path;
+  return withSnapshotFile({ io, path, operation: "open", spoolFallbacks: ["."] }, async (file) => {
+    if (!skipsHashCheck) await verifyDigest(file, name);
+    if (live === undefined) {
+      await restorePrefix(context, file, name);
+      return undefined;
+    }
+    const { revision, totalKey: keys } = await withOffline((offline) =>
+      offline.snapshotStatus(file),
+    );
+    const description = `revision ${revision} of ${name}, ${formatKeyCount(keys)}`;
+    const fields = { dryRun: isDryRun, file: path, revision, keys };
+    const plan = await planLiveRestore(live, {
+      description,
+      revisionMin: revision,
+      upload: await (skipsHashCheck ? openWithNewDigest(file) : openUnchanged(file)),
+      readContents: (purges) => withOffline((offline) => offline.snapshotContents(file, purges)),
+    });
+    const outcome = isDryRun ? undefined : await replaceContents(context, live, plan);
+    return liveReport(live, plan, fields, outcome);
+  });
+}
