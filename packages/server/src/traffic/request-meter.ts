@@ -1,9 +1,12 @@
 /** Counts one call, and decides whether each of its requests may proceed. */
+import type { Clock } from "../env/env.ts";
 import type { Reply } from "../lib/reply.ts";
-import { type ActiveLimit, NO_LIMITS } from "./rate-limiter.ts";
+import type { Blocks } from "./blocks.ts";
+import { type ActiveLimit, NO_LIMITS, type RateLimiter } from "./rate-limiter.ts";
 import { isSingleKey, NO_RANGES, type RequestRange } from "./request-ranges.ts";
+import type { Throttle } from "./throttle.ts";
 import type { TrackedConnection } from "./tracked-connection.ts";
-import type { TrafficControl } from "./traffic-control.ts";
+import type { UsageWindow } from "./usage-window.ts";
 
 /**
  * - `health` is never restrained, and neither is `admin` for the root role.
@@ -33,20 +36,42 @@ export interface Credentials {
   readonly certificateName: string | undefined;
 }
 
+/** Identifies the user of a call. No method throws. */
+export interface Users {
+  readonly isEnabled: boolean;
+  findUser(credentials: Credentials): string | undefined;
+  hasUser(user: string): boolean;
+  /** True for everyone while auth is disabled. */
+  isRoot(user: string): boolean;
+}
+
+/** The state that the meters of all calls share. */
+export interface MeterContext {
+  readonly clock: Clock;
+  readonly accounts: Users;
+  readonly usage: UsageWindow;
+  readonly limiter: RateLimiter;
+  readonly throttle: Throttle;
+  readonly blocks: Blocks;
+  /** The time of the latest tick, which saves reading the clock for each request. */
+  readonly tickMs: number;
+  takePasswordMs(): number;
+}
+
 export class RequestMeter {
   readonly connection: TrackedConnection;
   /** The authenticated user, or the name in the certificate while auth is disabled. Empty if unknown. */
   user = "";
   /** The keys that responses and time are counted toward. */
   ranges: readonly RequestRange[] = NO_RANGES;
-  readonly #control: TrafficControl;
+  readonly #control: MeterContext;
   /** Undefined until the first request. */
   #kind: RequestKind | undefined = undefined;
   #isOperatorLogin = false;
   #prepaid: (readonly [limit: ActiveLimit, bytes: number])[] | undefined = undefined;
   #sentBytes = 0;
 
-  constructor(control: TrafficControl, connection: TrackedConnection) {
+  constructor(control: MeterContext, connection: TrackedConnection) {
     this.#control = control;
     this.connection = connection;
     connection.openCalls++;

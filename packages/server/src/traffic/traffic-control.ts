@@ -3,20 +3,15 @@ import type { Caller, ClientIdentity } from "../auth/caller.ts";
 import type { Clock, Log } from "../env/env.ts";
 import { Blocks } from "./blocks.ts";
 import { RateLimiter } from "./rate-limiter.ts";
-import { type Credentials, RequestMeter } from "./request-meter.ts";
+import { type MeterContext, RequestMeter, type Users } from "./request-meter.ts";
 import type { TrafficRules } from "../state/traffic-rules.ts";
 import { Throttle } from "./throttle.ts";
 import { type Connection, type Protocol, TrackedConnection } from "./tracked-connection.ts";
 import { clientName, UsageWindow } from "./usage-window.ts";
 
 /** Looks up users and their permissions for traffic control. No method throws. */
-export interface Accounts {
-  readonly isEnabled: boolean;
-  findUser(credentials: Credentials): string | undefined;
-  hasUser(user: string): boolean;
-  /** True for everyone while auth is disabled, as is `hasAccess`. */
-  isRoot(user: string): boolean;
-  /** True if the user may read or write some key under the prefix. */
+export interface Accounts extends Users {
+  /** True if the user may read or write some key under the prefix, or if auth is disabled. */
   hasAccess(user: string, prefix: Uint8Array): boolean;
 }
 
@@ -34,7 +29,7 @@ export interface MeteredClient extends ClientIdentity {
   readonly meter: RequestMeter | undefined;
 }
 
-export class TrafficControl {
+export class TrafficControl implements MeterContext {
   readonly clock: Clock;
   readonly accounts: Accounts;
   readonly usage: UsageWindow;
@@ -43,7 +38,6 @@ export class TrafficControl {
   readonly blocks: Blocks = new Blocks();
   /** The open connections that have made a call. */
   readonly connections: Map<Connection, TrackedConnection> = new Map();
-  /** The time of the latest tick, which saves reading the clock for each request. */
   tickMs: number;
   #passwordMs = 0;
 

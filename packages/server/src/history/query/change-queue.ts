@@ -3,8 +3,7 @@
  * into typed arrays, because hundreds of thousands of objects would put pressure on the garbage collector.
  */
 import type { MaybeYield } from "../../lib/key-order.ts";
-import type { HistoryVersion } from "../segments/history-version.ts";
-import type { SegmentReader } from "../segments/segment-reader.ts";
+import type { HistoryVersion, SegmentReader } from "../segments/segment-reader.ts";
 
 export interface FoundChange {
   readonly version: HistoryVersion;

@@ -1,7 +1,8 @@
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
-import { type HistoryVersion, mergeVersions } from "../segments/history-version.ts";
-import type { KeyInterval } from "../segments/segment-reader.ts";
 import type { RevisionMeta } from "../revision-meta/revision-meta-page.ts";
+import type { KeyInterval } from "../segments/key-ranges.ts";
+import { mergeVersions } from "../segments/merge-versions.ts";
+import type { HistoryVersion } from "../segments/segment-reader.ts";
 import { ChangeQueue, type FoundChange } from "./change-queue.ts";
 import { BatchSizer } from "./batch-sizer.ts";
 import type { HistoryView } from "./history-view.ts";

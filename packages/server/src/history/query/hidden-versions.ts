@@ -1,7 +1,7 @@
 /** Queries about versions that are still in the store but hidden by purges. */
 import type { KeyIndex } from "../../mvcc/index/key-index.ts";
+import type { KeyInterval } from "../segments/key-ranges.ts";
 import { type Purge, findPurge, purgesForKey } from "../segments/purges.ts";
-import type { KeyInterval } from "../segments/segment-reader.ts";
 import { getEndRevision, type LiveSource } from "./live-versions.ts";
 
 const SLICE_KEYS = 512;

@@ -3,8 +3,8 @@ import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { StoreReplacedError } from "../../mvcc/replaceable-backend.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 import type { Slicer } from "../../lib/steps.ts";
+import type { KeyInterval } from "../segments/key-ranges.ts";
 import type { Purge } from "../segments/purges.ts";
-import type { KeyInterval } from "../segments/segment-reader.ts";
 import type { TimedRevision } from "../revision-meta/revision-meta-store.ts";
 import {
   ChangeReader,

@@ -1,10 +1,10 @@
 import type { KeyIndex } from "../../mvcc/index/key-index.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 import type { Slicer } from "../../lib/steps.ts";
-import { intersection } from "../segments/key-ranges.ts";
-import type { HistoryVersion, VersionStream } from "../segments/history-version.ts";
+import { intersection, type KeyInterval } from "../segments/key-ranges.ts";
+import type { VersionStream } from "../segments/merge-versions.ts";
 import { type Purge, findPurge, purgesForKey } from "../segments/purges.ts";
-import type { KeyInterval } from "../segments/segment-reader.ts";
+import type { HistoryVersion } from "../segments/segment-reader.ts";
 
 const SLICE_KEYS = 512;
 const SLICE_VERSIONS = 2048;

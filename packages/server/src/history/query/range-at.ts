@@ -1,8 +1,8 @@
 import { EtcdError, GrpcCode } from "@kvorum/proto";
-import { contains, singleKey } from "../segments/key-ranges.ts";
-import { type HistoryVersion, mergeVersions } from "../segments/history-version.ts";
-import type { KeyInterval } from "../segments/segment-reader.ts";
+import { contains, type KeyInterval, singleKey } from "../segments/key-ranges.ts";
 import type { RevisionMeta } from "../revision-meta/revision-meta-page.ts";
+import { mergeVersions } from "../segments/merge-versions.ts";
+import type { HistoryVersion } from "../segments/segment-reader.ts";
 import { BatchSizer } from "./batch-sizer.ts";
 import type { HistoryView } from "./history-view.ts";
 

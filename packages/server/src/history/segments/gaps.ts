@@ -3,8 +3,7 @@
  * the segment's directory, so they expire with the segment and are copied to peers with it. The gap for a
  * purge stores the purged range rather than individual keys, because key names may be secret too.
  */
-import { compareByStart, boundingRange } from "./key-ranges.ts";
-import type { KeyInterval } from "./segment-reader.ts";
+import { boundingRange, compareByStart, type KeyInterval } from "./key-ranges.ts";
 
 /** Keys in the range may have had values at revisions in [from, to) that are missing from the segment. */
 export interface Gap extends KeyInterval {

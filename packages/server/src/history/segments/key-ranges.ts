@@ -1,5 +1,10 @@
 /** Set operations on key ranges. */
-import type { KeyInterval } from "./segment-reader.ts";
+
+export interface KeyInterval {
+  readonly start: string;
+  /** Exclusive; undefined for no upper bound. */
+  readonly end: string | undefined;
+}
 
 export function singleKey(key: string): KeyInterval {
   return { start: key, end: `${key}\0` };

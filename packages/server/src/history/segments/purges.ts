@@ -6,8 +6,7 @@
  */
 import type { Backend } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
-import { contains, hasKey, isSingleKey, singleKey } from "./key-ranges.ts";
-import type { KeyInterval } from "./segment-reader.ts";
+import { contains, hasKey, isSingleKey, type KeyInterval, singleKey } from "./key-ranges.ts";
 
 const PURGES_KEY = Buffer.from("purges");
 const PURGED_KEYS_KEY = Buffer.from("purgedKeys");

@@ -1,10 +1,15 @@
 import type { TimeSlicer } from "../../mvcc/time-slicer.ts";
 import { RevisionMetaPage } from "../revision-meta/revision-meta-page.ts";
 import { type Gap, extendGap } from "./gaps.ts";
-import { hasKey } from "./key-ranges.ts";
-import { compareVersions, type HistoryVersion, mergeVersions } from "./history-version.ts";
+import { hasKey, type KeyInterval } from "./key-ranges.ts";
+import { mergeVersions } from "./merge-versions.ts";
 import type { SegmentFiles } from "./segment-files.ts";
-import { type KeyInterval, type Segment, SegmentReader } from "./segment-reader.ts";
+import {
+  compareVersions,
+  type HistoryVersion,
+  type Segment,
+  SegmentReader,
+} from "./segment-reader.ts";
 import type { SegmentWriter } from "./segment-writer.ts";
 
 const ALL_KEYS: KeyInterval = { start: "", end: undefined };

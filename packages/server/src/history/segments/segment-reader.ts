@@ -13,8 +13,7 @@ import {
   type TimedPage,
 } from "../revision-meta/revision-meta-page.ts";
 import type { Gap } from "./gaps.ts";
-import { isSingleKey } from "./key-ranges.ts";
-import type { HistoryVersion } from "./history-version.ts";
+import { isSingleKey, type KeyInterval } from "./key-ranges.ts";
 import {
   decodeDirectory,
   decodeFooter,
@@ -31,10 +30,25 @@ export interface Segment extends SegmentSpan {
   readonly bytes: number;
 }
 
-export interface KeyInterval {
-  readonly start: string;
-  /** Exclusive; undefined for no upper bound. */
-  readonly end: string | undefined;
+/** A version of a key, or a tombstone, without the value. */
+export interface HistoryVersion {
+  /** Latin1-encoded. */
+  readonly key: string;
+  readonly main: number;
+  readonly sub: number;
+  /** 0 for a tombstone. */
+  readonly version: number;
+  readonly created: number;
+  /** Offset of the record in the segment's record stream. Meaningful only to that segment. */
+  readonly recordStart: number;
+  readonly recordBytes: number;
+  /** Undefined if the version has not been compacted. */
+  readonly segment: SegmentReader | undefined;
+}
+
+/** Orders versions by revision. */
+export function compareVersions(a: HistoryVersion, b: HistoryVersion): number {
+  return a.main - b.main || a.sub - b.sub;
 }
 
 const READ_AHEAD_BYTES = 128 * 1024;

@@ -19,8 +19,7 @@ import {
   type RevisionAtRequest,
 } from "@kvorum/proto";
 import type { Caller, GetCaller } from "../../auth/caller.ts";
-import { isSingleKey } from "../segments/key-ranges.ts";
-import type { KeyInterval } from "../segments/segment-reader.ts";
+import { isSingleKey, type KeyInterval } from "../segments/key-ranges.ts";
 import type { RevisionMeta as KnownOrigin } from "../revision-meta/revision-meta-page.ts";
 import { type KeyChange, LargeQuerySlots } from "../query/change-reader.ts";
 import { HistoryReader } from "../query/history-reader.ts";

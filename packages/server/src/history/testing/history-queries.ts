@@ -1,9 +1,9 @@
 /** History queries against a replica, with results formatted as text. */
 import { KeyValue } from "@kvorum/proto";
 import { type ChangesQuery, LargeQuerySlots } from "../query/change-reader.ts";
-import type { KeyInterval } from "../segments/segment-reader.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
 import type { Replica } from "../../state/testing/replica.ts";
+import type { KeyInterval } from "../segments/key-ranges.ts";
 
 const ALL_KEYS = { start: "", end: undefined };
 

@@ -11,7 +11,7 @@
 import { sleep } from "../../env/sleep.ts";
 import type { FrozenView } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
-import type { CompactionContext } from "./compaction.ts";
+import type { JobContext } from "../job-context.ts";
 import { KeyMetaReader } from "../records/key-meta.ts";
 import { encodeRevision } from "../revision.ts";
 import type { StoreState } from "../store-state.ts";
@@ -33,7 +33,7 @@ const PENDING_RETRY_MS = 10;
 export async function compactPages(
   state: StoreState,
   revision: number,
-  ctx: CompactionContext,
+  ctx: JobContext,
 ): Promise<void> {
   const view = await ctx.freeze();
   try {
@@ -46,7 +46,7 @@ export async function compactPages(
 async function scanPages(
   state: StoreState,
   { view, revision }: { readonly view: FrozenView; readonly revision: number },
-  ctx: CompactionContext,
+  ctx: JobContext,
 ): Promise<void> {
   const slicer = new TimeSlicer(ctx.clock, ctx.scheduler);
   const merger = new PageMerger(state, revision);
@@ -69,7 +69,7 @@ async function scanPages(
   if (!ctx.isCanceled()) merger.flush();
 }
 
-async function waitForCheckpoint({ backend }: StoreState, ctx: CompactionContext): Promise<void> {
+async function waitForCheckpoint({ backend }: StoreState, ctx: JobContext): Promise<void> {
   while (backend.pendingBytes > COMPACTION_PENDING_BYTES_MAX && !ctx.isCanceled()) {
     await sleep(ctx.clock, PENDING_RETRY_MS);
   }

@@ -12,8 +12,7 @@
  * The marks in the meta bucket let a restart resume the compaction. Stored revisions are removed in ascending
  * order, so after a crash each key still has its newer revisions and a second scan gives the same result.
  */
-import type { Clock } from "../../env/env.ts";
-import type { FrozenView } from "../../storage/backend.ts";
+import type { JobContext } from "../job-context.ts";
 import { compactPages } from "./compact-pages.ts";
 import { finishedCompactKey, writeCompactRevision } from "./compact-marks.ts";
 import { CorruptRecordError } from "../records/corrupt-records.ts";
@@ -21,7 +20,6 @@ import { type CompactionHash, hashForCompaction } from "../hash.ts";
 import { withPageRepair } from "../records/repair-pages.ts";
 import type { DropRevision, KeyIndex } from "../index/key-index.ts";
 import type { StoreState } from "../store-state.ts";
-import type { Scheduler } from "../scheduler.ts";
 import { TimeSlicer } from "../time-slicer.ts";
 
 const KEYS_PER_SLICE = 256;
@@ -63,14 +61,8 @@ export interface DroppedRevisionSink {
   close(): Promise<void>;
 }
 
-export interface CompactionContext {
-  readonly clock: Clock;
-  /** A compaction yields to the writes that this counts. */
-  readonly scheduler?: Scheduler | undefined;
-  readonly freeze: () => Promise<FrozenView>;
+export interface CompactionContext extends JobContext {
   readonly history?: VersionRecorder | undefined;
-  /** True once the store is closed or its state is replaced. The job then exits early. */
-  readonly isCanceled: () => boolean;
   /**
    * Called before the first stored version is removed. `maxRemovedKeyRevision` is the highest revision of any
    * key that was removed entirely, or 0 if there is none.

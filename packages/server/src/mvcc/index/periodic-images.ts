@@ -11,7 +11,7 @@
  * happens, a new image is written or the reference to the current one is dropped.
  */
 import { sleep } from "../../env/sleep.ts";
-import type { CompactionContext } from "../compaction/compaction.ts";
+import type { JobContext } from "../job-context.ts";
 import {
   dropImage,
   clearImageRefs,
@@ -44,8 +44,7 @@ interface ReferencedImage {
   readonly revision: number;
 }
 
-export interface ImageContext
-  extends Pick<CompactionContext, "clock" | "scheduler" | "freeze" | "isCanceled"> {
+export interface ImageContext extends JobContext {
   /** True during an incremental write, when only some of its changes are in the index. */
   readonly isIncrementalWriteOpen: () => boolean;
 }

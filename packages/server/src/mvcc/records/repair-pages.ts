@@ -10,8 +10,8 @@ import type { Backend, FrozenView } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { entryBatches } from "../../storage/entry-batches.ts";
 import { finishedCompactKey, readCompactRevision } from "../compaction/compact-marks.ts";
-import type { CompactionContext } from "../compaction/compaction.ts";
 import type { KeyIndex } from "../index/key-index.ts";
+import type { JobContext } from "../job-context.ts";
 import { encodePutMeta, encodeTombstoneMeta } from "./key-meta.ts";
 import { encodeRevision, revisionMain, revisionSub } from "../revision.ts";
 import type { StoreState } from "../store-state.ts";
@@ -49,7 +49,7 @@ interface Entry {
  */
 export async function withPageRepair<T>(
   state: StoreState,
-  ctx: CompactionContext,
+  ctx: JobContext,
   task: () => Promise<T>,
 ): Promise<T> {
   try {
@@ -60,7 +60,7 @@ export async function withPageRepair<T>(
   }
 }
 
-export async function needsRepair(ctx: CompactionContext): Promise<boolean> {
+export async function needsRepair(ctx: JobContext): Promise<boolean> {
   const view = await ctx.freeze();
   try {
     return (await findCorruptPages(view, new TimeSlicer(ctx.clock, ctx.scheduler))).length > 0;
@@ -70,7 +70,7 @@ export async function needsRepair(ctx: CompactionContext): Promise<boolean> {
 }
 
 /** Repairs corrupt pages. Resolves to false if nothing was repaired. No compaction may modify pages concurrently. */
-export async function repairPages(state: StoreState, ctx: CompactionContext): Promise<boolean> {
+export async function repairPages(state: StoreState, ctx: JobContext): Promise<boolean> {
   const slicer = new TimeSlicer(ctx.clock, ctx.scheduler);
   for (;;) {
     const { currentRevision } = state;

@@ -1,17 +1,16 @@
 /** Prepares the responses for a revision that is too large to filter and encode in one event-loop iteration. */
 import type { Meter, Steps } from "../../lib/steps.ts";
 import type { Change } from "../change.ts";
-import { encodeEvents, eventBytes, RESPONSE_OVERHEAD_BYTES } from "./watch-response.ts";
+import {
+  encodeEvents,
+  eventBytes,
+  type Fragment,
+  RESPONSE_OVERHEAD_BYTES,
+} from "./watch-response.ts";
 import type { Watcher } from "./watcher.ts";
 
 const STEP_CHANGES = 256;
 const STEP_BYTES = 256 * 1024;
-
-/** The events of one response, and their wire format. */
-export interface Fragment {
-  readonly changes: Change[];
-  readonly chunks: Uint8Array[];
-}
 
 export interface EncodedRevision {
   /** Empty if the watcher's filters reject every change. */

@@ -29,6 +29,12 @@ const FIELDS_BYTES_MAX = 16;
 const SHARED_BYTES_MAX = 1024 * 1024;
 const SHARED_ID_MAX = 1023;
 
+/** The events of one response, and their wire format. */
+export interface Fragment {
+  readonly changes: Change[];
+  readonly chunks: Uint8Array[];
+}
+
 /** Events are decoded only on access, because a gRPC stream sends the encoded bytes. */
 export class EventsResponse implements WatchResponse {
   header: ResponseHeader | undefined;

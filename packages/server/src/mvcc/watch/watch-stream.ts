@@ -14,11 +14,15 @@ import type { LongMessage } from "../../lib/long-message.ts";
 import type { Change } from "../change.ts";
 import type { CorruptRecordError } from "../records/corrupt-records.ts";
 import { type Requester, UNKNOWN_REQUESTER } from "../scheduler.ts";
-import type { Fragment } from "./large-revision.ts";
-import type { Throttled } from "./watch-throttle.ts";
-import type { WatchableStore } from "./watchable-store.ts";
-import { EventsResponse, eventBytes, RESPONSE_OVERHEAD_BYTES } from "./watch-response.ts";
-import { Watcher, type WatcherFilters, type WatcherSpec } from "./watcher.ts";
+import type { Throttled, WatchThrottle } from "./watch-throttle.ts";
+import {
+  eventBytes,
+  EventsResponse,
+  type Fragment,
+  RESPONSE_OVERHEAD_BYTES,
+  type ResponseEncoder,
+} from "./watch-response.ts";
+import { Watcher, type WatcherFilters, type WatcherSpec, type WatcherStream } from "./watcher.ts";
 
 const PROGRESS_WATCH_ID = -1;
 /** Watchers checked for periodic progress notifications per event-loop iteration. */
@@ -32,22 +36,37 @@ export interface WatchSink {
   send(response: WatchResponse, encoded?: Uint8Array | LongMessage): boolean;
 }
 
+/** The store, as its streams use it. */
+export interface StreamOwner {
+  readonly currentRevision: number;
+  readonly encoder: ResponseEncoder;
+  readonly fragmentBytes: number;
+  readonly throttle: WatchThrottle;
+  /** Events sent since startup. */
+  eventsTotal: number;
+  addWatcher(watcher: Watcher): void;
+  removeWatcher(watcher: Watcher): void;
+  /** Runs a callback in a later event-loop iteration. */
+  defer(callback: () => void): void;
+  /** Resumes the blocked watchers of a stream that has capacity again. */
+  unblock(watchers: FifoQueue<Watcher>): void;
+  /** The watchers of a closed stream receive no more events, and are removed in time slices. */
+  removeStream(stream: WatchStream): void;
+}
+
 /** A watcher could not be created. The message is sent to the client as `cancel_reason`. */
 export class WatchCreateError extends Error {
   override readonly name = "WatchCreateError";
 }
 
-export class WatchStream implements Throttled {
-  /** The watchers that are waiting for `resume`. */
+export class WatchStream implements WatcherStream, Throttled {
   readonly blocked: FifoQueue<Watcher> = new FifoQueue();
   /** When the next periodic progress notifications are due. Managed by the store. */
   progressDue: DueEntry<WatchStream> | undefined = undefined;
-  /** Number of unsynced or blocked watchers. Updated by `Watcher.setState`. */
   unsyncedCount = 0;
-  /** The client that catching up is charged to. Known once the stream has had a watcher. */
   requester: Requester = UNKNOWN_REQUESTER;
   #getRequester: (() => Requester) | undefined;
-  readonly #store: WatchableStore;
+  readonly #store: StreamOwner;
   readonly #sink: WatchSink;
   readonly #watchers = new Map<number, Watcher>();
   #nextId = 0;
@@ -60,7 +79,7 @@ export class WatchStream implements Throttled {
   #isProgressRequested = false;
   #progressWatchers = 0;
 
-  constructor(store: WatchableStore, sink: WatchSink, getRequester?: () => Requester) {
+  constructor(store: StreamOwner, sink: WatchSink, getRequester?: () => Requester) {
     this.#getRequester = getRequester;
     this.#store = store;
     this.#sink = sink;
@@ -70,7 +89,6 @@ export class WatchStream implements Throttled {
     return this.#watchers.values();
   }
 
-  /** True if the sink is full. */
   get isPaused(): boolean {
     return this.#isPaused;
   }
@@ -168,7 +186,6 @@ export class WatchStream implements Throttled {
     this.#store.removeStream(this);
   }
 
-  /** Called by the store to send changes at or above the watcher's next revision. The stream must not be paused. */
   sendEvents(watcher: Watcher, revision: number, changes: readonly Change[]): void {
     watcher.wasActive = true;
     const { fragmentBytes } = this.#store;
@@ -187,7 +204,6 @@ export class WatchStream implements Throttled {
     if (start === 0) this.#sendFragment(watcher, revision, { changes }, false);
   }
 
-  /** Like `sendEvents`, for one revision that is already encoded. */
   sendEncoded(watcher: Watcher, revision: number, fragments: readonly Fragment[]): void {
     for (const fragment of fragments) {
       watcher.wasActive = true;
@@ -195,17 +211,14 @@ export class WatchStream implements Throttled {
     }
   }
 
-  /** Called by the store to cancel a watcher whose next revision is compacted. The stream must not be paused. */
   sendCompacted(watcher: Watcher, compactRevision: number): void {
     this.#sendCancel(watcher, { compactRevision });
   }
 
-  /** Called by the store to cancel a watcher whose next change is corrupt. The stream must not be paused. */
   sendCorrupt(watcher: Watcher, error: CorruptRecordError): void {
     this.#sendCancel(watcher, { cancelReason: error.toRpcString() });
   }
 
-  /** Responds to a pending progress request if all watchers are synced. */
   trySendProgress(): void {
     const canSend = this.unsyncedCount === 0 && !this.#isPaused && !this.#isClosed;
     if (!this.#isProgressRequested || !canSend) return;

@@ -16,7 +16,7 @@ import type { Store } from "../store.ts";
 import { TimeSlicer } from "../time-slicer.ts";
 import { ChangeWindow } from "./change-window.ts";
 import { type HeaderFields, ResponseEncoder } from "./watch-response.ts";
-import { type WatchSink, WatchStream } from "./watch-stream.ts";
+import { type StreamOwner, type WatchSink, WatchStream } from "./watch-stream.ts";
 import { WatchSync } from "./watch-sync.ts";
 import { WatchThrottle } from "./watch-throttle.ts";
 import { WatcherGroup } from "./watcher-group.ts";
@@ -56,11 +56,10 @@ export interface WatchCounts {
   readonly slowWatchers: number;
 }
 
-export class WatchableStore {
+export class WatchableStore implements StreamOwner {
   readonly encoder: ResponseEncoder;
   readonly fragmentBytes: number;
   readonly throttle: WatchThrottle;
-  /** Events sent since startup. Incremented by the streams. */
   eventsTotal = 0;
   readonly #options: WatchableOptions;
   readonly #store: Store;
@@ -169,19 +168,16 @@ export class WatchableStore {
     watcher.setState("closed");
   }
 
-  /** Called by streams to run a callback in a later event-loop iteration. */
   defer(callback: () => void): void {
     this.#options.clock.defer(callback);
   }
 
-  /** Called by a stream that has capacity again, to resume its blocked watchers. */
   unblock(watchers: FifoQueue<Watcher>): void {
     for (let watcher = watchers.shift(); watcher !== undefined; watcher = watchers.shift()) {
       this.#sync.add(watcher);
     }
   }
 
-  /** Called by a closed stream. Its watchers receive no more events and are removed in time slices. */
   removeStream(stream: WatchStream): void {
     this.#streams.delete(stream);
     // Otherwise the queue would retain the stream, its call and its connection until the next notification is due.

@@ -1,14 +1,6 @@
 import { FifoQueue } from "../../lib/fifo-queue.ts";
 import { IntervalTree } from "../../lib/interval-tree.ts";
-import type { Watcher } from "./watcher.ts";
-
-/** The keys in [start, end), or only `start`. */
-export interface WatchedRange {
-  readonly start: string;
-  /** Undefined if there is no upper bound or `isPoint` is set. */
-  readonly end: string | undefined;
-  readonly isPoint: boolean;
-}
+import type { WatchedRange, Watcher } from "./watcher.ts";
 
 /** Maps ranges to values. Finding the ranges that contain a key takes time proportional to the number of matches. */
 export class RangeMap<V> {

@@ -1,7 +1,8 @@
-import type { QueueItem } from "../../lib/fifo-queue.ts";
+import type { FifoQueue, QueueItem } from "../../lib/fifo-queue.ts";
 import type { Change } from "../change.ts";
-import type { WatchedRange } from "./watcher-group.ts";
-import type { WatchStream } from "./watch-stream.ts";
+import type { CorruptRecordError } from "../records/corrupt-records.ts";
+import type { Requester } from "../scheduler.ts";
+import type { Fragment } from "./watch-response.ts";
 
 /**
  * The states of a watcher.
@@ -15,6 +16,38 @@ import type { WatchStream } from "./watch-stream.ts";
  */
 export type WatcherState = "synced" | "unsynced" | "blocked" | "closed";
 
+/** The keys in [start, end), or only `start`. */
+export interface WatchedRange {
+  readonly start: string;
+  /** Undefined if there is no upper bound or `isPoint` is set. */
+  readonly end: string | undefined;
+  readonly isPoint: boolean;
+}
+
+/** A watcher's stream, as the store and the sync loop use it. Nothing may be sent while it is paused. */
+export interface WatcherStream {
+  /** The watchers that are waiting for the stream to resume. */
+  readonly blocked: FifoQueue<Watcher>;
+  /** Number of unsynced or blocked watchers. Updated by `Watcher.setState`. */
+  unsyncedCount: number;
+  /** The client that catching up is charged to. Known once the stream has had a watcher. */
+  readonly requester: Requester;
+  /** True if the sink is full. */
+  readonly isPaused: boolean;
+  readonly isClosed: boolean;
+  canSendLive(revision: number): boolean;
+  /** Sends changes at or above the watcher's next revision. */
+  sendEvents(watcher: Watcher, revision: number, changes: readonly Change[]): void;
+  /** Like `sendEvents`, for one revision that is already encoded. */
+  sendEncoded(watcher: Watcher, revision: number, fragments: readonly Fragment[]): void;
+  /** Cancels a watcher whose next revision is compacted. */
+  sendCompacted(watcher: Watcher, compactRevision: number): void;
+  /** Cancels a watcher whose next change is corrupt. */
+  sendCorrupt(watcher: Watcher, error: CorruptRecordError): void;
+  /** Responds to a pending progress request if all watchers are synced. */
+  trySendProgress(): void;
+}
+
 export interface WatcherFilters {
   readonly noPut: boolean;
   readonly noDelete: boolean;
@@ -22,7 +55,7 @@ export interface WatcherFilters {
 
 /** A single watcher on a stream. It is kept small, because there may be 100,000 of them. */
 export class Watcher implements WatchedRange, QueueItem {
-  readonly stream: WatchStream;
+  readonly stream: WatcherStream;
   readonly id: number;
   readonly start: string;
   readonly end: string | undefined;
@@ -45,7 +78,7 @@ export class Watcher implements WatchedRange, QueueItem {
   /** The watcher's position in the `FifoQueue` that holds it. */
   queueIndex = 0;
 
-  constructor(stream: WatchStream, id: number, spec: WatcherSpec) {
+  constructor(stream: WatcherStream, id: number, spec: WatcherSpec) {
     this.stream = stream;
     this.id = id;
     this.start = spec.start;

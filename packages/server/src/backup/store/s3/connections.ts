@@ -6,8 +6,8 @@ import type { Duplex } from "node:stream";
 import { createSecureContext, type SecureContext } from "node:tls";
 import { callbackify } from "node:util";
 import type { Clock } from "../../../env/env.ts";
-import type { ChooseProxy, HttpProxy } from "./proxy-settings.ts";
-import { networkFailure, proxyFailure, timeoutFailure } from "./s3-failure.ts";
+import { type ChooseProxy, type HttpProxy, proxyFailure } from "./proxy-settings.ts";
+import { networkFailure, timeoutFailure } from "./s3-failure.ts";
 
 /** Idle connections close before the servers' own timeouts, and before a NAT forgets them. */
 const AGENT_OPTIONS = { keepAlive: true, timeout: 15_000 };

@@ -2,6 +2,7 @@
 import { withScheme } from "@kvorum/proto";
 import { ValueError } from "../../../lib/value-error.ts";
 import { type Environment, variable } from "./aws-profile.ts";
+import { S3Failure } from "./s3-failure.ts";
 
 export interface HttpProxy {
   readonly host: string;
@@ -63,4 +64,15 @@ function isProxyUrl(text: string): boolean {
   } catch {
     return false;
   }
+}
+
+export function proxyFailure(proxy: HttpProxy, status: number, destination: string): S3Failure {
+  const remedy =
+    status === 407
+      ? `check the user and password in ${proxy.variable}`
+      : "check the proxy's rules, or add the host to NO_PROXY";
+  return new S3Failure(
+    status >= 500 ? "unavailable" : "misconfigured",
+    `${proxy.name} did not connect to ${destination} (HTTP ${status}); ${remedy}`,
+  );
 }

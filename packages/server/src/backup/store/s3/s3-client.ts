@@ -10,12 +10,12 @@ import { ValueError } from "../../../lib/value-error.ts";
 import type { S3Url } from "../store-url.ts";
 import { Connections } from "./connections.ts";
 import { HttpExchange } from "./http-exchange.ts";
+import { proxyFailure } from "./proxy-settings.ts";
 import { redirectTarget } from "./redirect.ts";
 import {
   FINAL_TIMEOUT,
   hasCode,
   notS3Failure,
-  proxyFailure,
   responseFailure,
   S3Failure,
   TIMEOUT,

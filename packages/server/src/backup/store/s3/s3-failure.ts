@@ -4,7 +4,6 @@ import { parseHttpDate } from "../../../env/timestamp.ts";
 import { errorCode } from "../../../lib/error-code.ts";
 import { ValueError } from "../../../lib/value-error.ts";
 import type { ObjectStoreErrorKind } from "../object-store.ts";
-import type { HttpProxy } from "./proxy-settings.ts";
 import { xmlText } from "./xml.ts";
 
 const DETAIL_LENGTH_MAX = 200;
@@ -81,17 +80,6 @@ export function notS3Failure(detail: string): S3Failure {
 export function timeoutFailure(peer: string, ms: number, code: string = TIMEOUT): S3Failure {
   const text = `${peer} has not responded for ${ms / 1000}s; check the server and the network`;
   return new S3Failure("unavailable", text, code);
-}
-
-export function proxyFailure(proxy: HttpProxy, status: number, destination: string): S3Failure {
-  const remedy =
-    status === 407
-      ? `check the user and password in ${proxy.variable}`
-      : "check the proxy's rules, or add the host to NO_PROXY";
-  return new S3Failure(
-    status >= 500 ? "unavailable" : "misconfigured",
-    `${proxy.name} did not connect to ${destination} (HTTP ${status}); ${remedy}`,
-  );
 }
 
 /** A date is compared with the server's own clock. */
