@@ -1,7 +1,7 @@
 /** A machine of the recovery simulation. It traces its member's states, and reports every unexpected exit. */
 import { RangeRequest } from "@kvorum/proto";
-import { MemoryFileSystem } from "../../../packages/server/src/env/memory-file-system.ts";
-import type { DirectoryNode } from "../../../packages/server/src/env/memory-inode.ts";
+import { MemoryFileSystem } from "../../../packages/server/src/env/testing/memory-file-system.ts";
+import type { DirectoryNode } from "../../../packages/server/src/env/testing/memory-inode.ts";
 import {
   type BootstrapOptions,
   StartError,

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nodeClock } from "../env/node-env.ts";
-import { MemoryFileSystem } from "../env/memory-file-system.ts";
-import { MemoryEngines } from "../storage/memory.ts";
+import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
+import { MemoryEngines } from "../storage/testing/memory-engine.ts";
 import { openBackend } from "../storage/open-backend.ts";
 import { AuthStore } from "./auth-store.ts";
 

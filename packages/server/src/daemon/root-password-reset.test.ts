@@ -9,7 +9,7 @@ import {
   type EtcdStatus,
 } from "@kvorum/proto";
 import type { Env } from "../env/env.ts";
-import { MemoryFileSystem } from "../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { silentLog } from "../env/testing/silent-log.ts";
 import { requestRootPassword } from "../offline/root-password-request.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DiskSpaceMonitor } from "./disk-space-monitor.ts";
 import { readFile, replaceFile, tryStat } from "./file-io.ts";
-import { MemoryFileSystem } from "./memory-file-system.ts";
+import { MemoryFileSystem } from "./testing/memory-file-system.ts";
 import { nodeClock, nodeRandom } from "./node-env.ts";
 import { LimitedSpaceFileSystem } from "./testing/limited-space-file-system.ts";
 import { immediateClock } from "./testing/immediate-clock.ts";

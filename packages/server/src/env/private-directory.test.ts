@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../lib/prng.ts";
 import type { Log } from "./env.ts";
-import { MemoryFileSystem } from "./memory-file-system.ts";
+import { MemoryFileSystem } from "./testing/memory-file-system.ts";
 import { nodeClock } from "./node-env.ts";
 import {
   createPrivateDirectory,

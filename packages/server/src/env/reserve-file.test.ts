@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { tryStat } from "./file-io.ts";
-import { MemoryFileSystem } from "./memory-file-system.ts";
+import { MemoryFileSystem } from "./testing/memory-file-system.ts";
 import { nodeClock, nodeRandom } from "./node-env.ts";
 import { ReserveFile } from "./disk-space-monitor.ts";
 

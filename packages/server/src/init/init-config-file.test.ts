@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import { test } from "node:test";
 import { generateSampleFile } from "../config/sample-file.ts";
 import { replaceFile } from "../env/file-io.ts";
-import { MemoryFileSystem } from "../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { checkCompatible, formatConfigFile, readInitConfig } from "./init-config-file.ts";
 import { parseInitOptions } from "./init-options.ts";

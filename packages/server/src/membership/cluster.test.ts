@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
-import { MemoryFileSystem } from "../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
 import type { Backend } from "../storage/backend.ts";
-import { MemoryEngines } from "../storage/memory.ts";
+import { MemoryEngines } from "../storage/testing/memory-engine.ts";
 import { openBackend } from "../storage/open-backend.ts";
 import { Cluster, type MemberChangeKind } from "./cluster.ts";
 import { decodeMemberChange, encodeMemberChange, type MemberChange } from "./member-change.ts";

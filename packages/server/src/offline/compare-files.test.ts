@@ -5,7 +5,7 @@ import { type BucketEntry, memoryBucket } from "../snapshot-file/bolt/bucket-sou
 import { encodeRevisionKey } from "../snapshot-file/buckets/key-bucket.ts";
 import { buildImage } from "../snapshot-file/testing/images.ts";
 import { writeFully } from "../env/file-io.ts";
-import { MemoryFileSystem } from "../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { compareFiles } from "./compare-files.ts";
 

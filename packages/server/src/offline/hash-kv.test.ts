@@ -9,7 +9,7 @@ import { encodeRevisionKey } from "../snapshot-file/buckets/key-bucket.ts";
 import { buildImage } from "../snapshot-file/testing/images.ts";
 import { writeFully } from "../env/file-io.ts";
 import type { FileSystem } from "../env/file-system.ts";
-import { MemoryFileSystem } from "../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { readHashKv } from "./hash-kv.ts";
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { FaultFileSystem, MUTATING_KINDS } from "../env/testing/fault-file-system.ts";
 import { Prng } from "../lib/prng.ts";
 import { checkNoUnfinishedRestore } from "../member/bootstrap/unfinished-restore.ts";
-import { MemoryEngines } from "../storage/memory.ts";
+import { MemoryEngines } from "../storage/testing/memory-engine.ts";
 import { hasWal, openWal } from "../wal/open-wal.ts";
 import { etcdSnapshot, RestoreHost, createRestoreDeps } from "./testing/restore-host.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MemoryFileSystem } from "../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { faultAt, FaultFileSystem, MUTATING_KINDS } from "../env/testing/fault-file-system.ts";
 import { Prng } from "../lib/prng.ts";

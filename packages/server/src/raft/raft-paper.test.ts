@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { InvariantError } from "../lib/assert.ts";
-import { MemoryStorage } from "./memory-storage.ts";
+import { MemoryStorage } from "./testing/memory-storage.ts";
 import { createMessage, type Message } from "./messages.ts";
 import { drain, createEntries, exchange, logTerms, messageFrom } from "./testing/direct.ts";
 import {

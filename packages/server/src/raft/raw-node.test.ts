@@ -14,7 +14,7 @@ import {
   isResponseMessage,
 } from "./messages.ts";
 import { RawNode } from "./raw-node.ts";
-import { MemoryStorage } from "./memory-storage.ts";
+import { MemoryStorage } from "./testing/memory-storage.ts";
 import { exchange, messageFrom } from "./testing/direct.ts";
 import { createPrng } from "./testing/prng.ts";
 import { type Member, startMember, TestCluster } from "./testing/test-cluster.ts";

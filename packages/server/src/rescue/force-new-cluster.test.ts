@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { BackupChange, BackupProgress, InvitationChange } from "@kvorum/proto";
 import { MEMBER } from "../auth/caller.ts";
 import type { Log, Random } from "../env/env.ts";
-import { MemoryFileSystem } from "../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { listStatuses } from "../join/invitation-status.ts";
 import { Invitations } from "../state/invitations.ts";

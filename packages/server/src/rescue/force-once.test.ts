@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MemoryFileSystem } from "../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { silentLog } from "../env/testing/silent-log.ts";
 import { forceOnce } from "./force-new-cluster.ts";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { InvitationChange } from "@kvorum/proto";
-import { MemoryFileSystem } from "../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
-import { MemoryEngines } from "../storage/memory.ts";
+import { MemoryEngines } from "../storage/testing/memory-engine.ts";
 import { openBackend } from "../storage/open-backend.ts";
 import { listStatuses, markerId } from "../join/invitation-status.ts";
 import { hashSecret, Invitations, matchesSecret } from "./invitations.ts";

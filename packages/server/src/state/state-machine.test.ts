@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { hashToken } from "../auth/simple-tokens.ts";
-import { MemoryFileSystem } from "../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { StoreReplacedError } from "../mvcc/replaceable-backend.ts";
 import { createConfState, type SnapshotMetadata } from "../raft/messages.ts";
 import type { Backend } from "../storage/backend.ts";
-import { MemoryEngines } from "../storage/memory.ts";
+import { MemoryEngines } from "../storage/testing/memory-engine.ts";
 import { openBackend } from "../storage/open-backend.ts";
 import { type SimClock, SimTime } from "../testing/sim/sim-clock.ts";
 import { encodeApplied } from "./applied.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { FileSystem } from "../env/file-system.ts";
-import { MemoryFileSystem } from "../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { FaultFileSystem, faultAt } from "../env/testing/fault-file-system.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
@@ -10,7 +10,7 @@ import type { AppliedState, Backend, BucketIterator } from "./backend.ts";
 import { engineKey } from "./bucket-iterator.ts";
 import { buckets, type Bucket } from "./buckets.ts";
 import { ListBatch, type Engine } from "./engine.ts";
-import { MemoryEngines } from "./memory.ts";
+import { MemoryEngines } from "./testing/memory-engine.ts";
 import { openBackend } from "./open-backend.ts";
 import { ringKey } from "./write-behind/applied-record.ts";
 

@@ -4,12 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { FileSystem } from "../env/file-system.ts";
-import { MemoryFileSystem } from "../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { NodeFileSystem } from "../env/node-file-system.ts";
 import { ConcatBatch, ListBatch } from "./engine.ts";
 import { classicLevelOpener } from "./level/classic-level.ts";
-import { MemoryEngines } from "./memory.ts";
+import { MemoryEngines } from "./testing/memory-engine.ts";
 import { engineConformance } from "./testing/engine-conformance.ts";
 
 engineConformance("memory", async () => {

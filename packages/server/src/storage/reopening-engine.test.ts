@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DiskSpaceMonitor } from "../env/disk-space-monitor.ts";
-import { MemoryFileSystem } from "../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { nodeClock, nodeRandom } from "../env/node-env.ts";
 import { LimitedSpaceFileSystem } from "../env/testing/limited-space-file-system.ts";
 import { immediateClock } from "../env/testing/immediate-clock.ts";
@@ -11,7 +11,7 @@ import { createDeferred } from "../lib/deferred.ts";
 import { buckets } from "./buckets.ts";
 import { type Engine, ListBatch } from "./engine.ts";
 import { ReopeningEngine, type ReopeningEngineOptions } from "./reopening-engine.ts";
-import { MemoryEngines } from "./memory.ts";
+import { MemoryEngines } from "./testing/memory-engine.ts";
 import { openStoreDir, type StoreDir } from "./store-dir.ts";
 
 const applied = (index: number) => () => ({ index, term: 1, confState: new Uint8Array(0) });

@@ -8,14 +8,14 @@ import { promisify } from "node:util";
 import { readFile, replaceFile } from "../env/file-io.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { JsonLog } from "../env/json-log.ts";
-import { MemoryFileSystem } from "../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { createNodeEnv, nodeClock } from "../env/node-env.ts";
 import { FaultFileSystem, MUTATING_KINDS, type Fault } from "../env/testing/fault-file-system.ts";
 import { Prng } from "../lib/prng.ts";
 import { buckets } from "./buckets.ts";
 import { ListBatch } from "./engine.ts";
 import { createLevelEngines } from "./level/clone.ts";
-import { MemoryEngines } from "./memory.ts";
+import { MemoryEngines } from "./testing/memory-engine.ts";
 import { openStoreDir, type StoreDir, type StoreDirOptions } from "./store-dir.ts";
 
 const key = Buffer.from("who");

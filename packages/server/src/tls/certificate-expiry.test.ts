@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogFields } from "../env/env.ts";
 import { replaceFile } from "../env/file-io.ts";
-import { MemoryFileSystem } from "../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { ManualClock } from "../env/testing/manual-clock.ts";
 import { silentLog } from "../env/testing/silent-log.ts";

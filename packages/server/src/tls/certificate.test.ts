@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { test } from "node:test";
 import { nodeClock, nodeRandom } from "../env/node-env.ts";
-import { MemoryFileSystem } from "../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { readFile } from "../env/file-io.ts";
 import { getSubjectAltNames } from "./certificate-names.ts";
 import { ensureSelfSigned } from "./self-signed.ts";

@@ -9,7 +9,7 @@ import { connect, type ConnectionOptions } from "node:tls";
 import type { TlsSettings } from "../config/tls-settings.ts";
 import type { LogFields } from "../env/env.ts";
 import { replaceFile } from "../env/file-io.ts";
-import { MemoryFileSystem } from "../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { ManualClock } from "../env/testing/manual-clock.ts";
 import { silentLog } from "../env/testing/silent-log.ts";

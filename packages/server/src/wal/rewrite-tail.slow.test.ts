@@ -1,7 +1,7 @@
 /** After a failed write, the data may exist only in the page cache. Startup must not assume that it is on disk. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MemoryFile } from "../env/memory-file-system.ts";
+import { MemoryFile } from "../env/testing/memory-file-system.ts";
 import {
   FaultFileSystem,
   faultAt,

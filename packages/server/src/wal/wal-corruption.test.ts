@@ -1,7 +1,7 @@
 /** Checks that corruption is reported with its file name, and is never mistaken for a torn write. */
 import assert from "node:assert/strict";
 import { before, describe, test } from "node:test";
-import type { MemoryFileSystem } from "../env/memory-file-system.ts";
+import type { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
 import { Prng } from "../lib/prng.ts";
 import { dumpWal } from "./dump-wal.ts";

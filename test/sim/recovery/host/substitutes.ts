@@ -12,7 +12,7 @@ import type * as stores from "../../../../packages/server/src/backup/store/open-
 import type * as peers from "../../../../packages/server/src/peer/remote-cluster.ts";
 import { withBlobFiles } from "../../../../packages/server/src/storage/blobs/blob-engine.ts";
 import type * as engines from "../../../../packages/server/src/storage/engines.ts";
-import { MemoryEngines } from "../../../../packages/server/src/storage/memory.ts";
+import { MemoryEngines } from "../../../../packages/server/src/storage/testing/memory-engine.ts";
 import { simGrpc } from "./grpc.ts";
 import { getHost } from "./host.ts";
 

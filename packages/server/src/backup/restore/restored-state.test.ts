@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { FIRST_ID } from "../format/testing/test-archive.ts";
 import { collect } from "../../snapshot-file/testing/images.ts";
 import { readRestoredPoint } from "../../state/restored-point.ts";
-import { MemoryEngines } from "../../storage/memory.ts";
+import { MemoryEngines } from "../../storage/testing/memory-engine.ts";
 import { openBackend } from "../../storage/open-backend.ts";
 import { importFile } from "../../offline/restore.ts";
 import { createRestoreDeps } from "../../offline/testing/restore-host.ts";

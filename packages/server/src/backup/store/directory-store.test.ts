@@ -6,7 +6,7 @@ import { constants, tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { MemoryFileSystem } from "../../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { nodeClock, nodeRandom } from "../../env/node-env.ts";
 import { NodeFileSystem } from "../../env/node-file-system.ts";
 import { FaultFileSystem, faultAt } from "../../env/testing/fault-file-system.ts";

@@ -3,7 +3,7 @@
  * it, cause a short write, or simulate a crash at that point.
  */
 import type { File, FileStat, FileSystem, OpenOptions } from "../file-system.ts";
-import { FileSystemError, MemoryFile } from "../memory-file-system.ts";
+import { FileSystemError, MemoryFile } from "./memory-file-system.ts";
 
 const SECTOR_BYTES = 4096;
 

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MemoryFileSystem } from "../../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { Prng } from "../../lib/prng.ts";
 import type { Backend } from "../../storage/backend.ts";
 import { engineKey } from "../../storage/bucket-iterator.ts";
 import { buckets, revisionMetaPrefix } from "../../storage/buckets.ts";
 import { ListBatch } from "../../storage/engine.ts";
-import { MemoryEngines } from "../../storage/memory.ts";
+import { MemoryEngines } from "../../storage/testing/memory-engine.ts";
 import { openBackend } from "../../storage/open-backend.ts";
 import { type Author, type RevisionMeta, RevisionMetaPage } from "./revision-meta-page.ts";
 import { RevisionMetaStore } from "./revision-meta-store.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type FileDamage, lostFile } from "../../env/file-damage.ts";
-import { MemoryFileSystem } from "../../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { FaultFileSystem, type FaultPlan } from "../../env/testing/fault-file-system.ts";
 import { ManualClock, runEventLoop } from "../../env/testing/manual-clock.ts";

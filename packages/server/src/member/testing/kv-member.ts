@@ -4,11 +4,11 @@
  */
 import assert from "node:assert/strict";
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
-import { MemoryFileSystem } from "../../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { ManualClock, runEventLoop } from "../../env/testing/manual-clock.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
-import { MemoryEngines } from "../../storage/memory.ts";
+import { MemoryEngines } from "../../storage/testing/memory-engine.ts";
 import { openBackend } from "../../storage/open-backend.ts";
 import { closeAfterTest } from "../../testing/close-after-test.ts";
 import { ApplyQueue } from "../log/apply-queue.ts";

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import type { File } from "../../env/file-system.ts";
 import { readFile, tryStat, writeFully } from "../../env/file-io.ts";
-import { MemoryFileSystem } from "../../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { FaultFileSystem, MUTATING_KINDS } from "../../env/testing/fault-file-system.ts";
 import { Prng } from "../../lib/prng.ts";

@@ -2,7 +2,7 @@
 import { KeyValue, PutRequest, RangeRequest, type RangeResponse } from "@kvorum/proto";
 import type { Clock, Log } from "../../env/env.ts";
 import type { FileSystem } from "../../env/file-system.ts";
-import { MemoryFileSystem } from "../../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
 import type { Prng } from "../../lib/prng.ts";
@@ -10,7 +10,7 @@ import type { AppliedState, Backend, FrozenView } from "../../storage/backend.ts
 import { buckets } from "../../storage/buckets.ts";
 import { type Engine, ListBatch } from "../../storage/engine.ts";
 import { entryBatches } from "../../storage/entry-batches.ts";
-import { MemoryEngines } from "../../storage/memory.ts";
+import { MemoryEngines } from "../../storage/testing/memory-engine.ts";
 import { openBackend } from "../../storage/open-backend.ts";
 import type { IndexImageOptions } from "../index/image-policy.ts";
 import { toKeyInterval } from "../key-interval.ts";

@@ -3,7 +3,7 @@ import { RotateCaRequest, type RotateCaResponse } from "@kvorum/proto";
 import { savedFileName } from "../../join/config/joined-settings.ts";
 import type { TlsSettings } from "../../config/tls-settings.ts";
 import type { Env } from "../../env/env.ts";
-import { MemoryFileSystem } from "../../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { nodeClock, nodeRandom } from "../../env/node-env.ts";
 import { ManualClock } from "../../env/testing/manual-clock.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";

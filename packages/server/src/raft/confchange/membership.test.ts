@@ -4,7 +4,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { InvariantError } from "../../lib/assert.ts";
 import { encodeConfChange } from "../codec.ts";
-import { MemoryStorage } from "../memory-storage.ts";
+import { MemoryStorage } from "../testing/memory-storage.ts";
 import {
   CONF_CHANGE_TYPES,
   type ConfChangeSingle,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { isRaftError } from "../errors.ts";
-import { MemoryStorage } from "../memory-storage.ts";
+import { MemoryStorage } from "../testing/memory-storage.ts";
 import { createConfState, NO_LIMIT } from "../messages.ts";
 import { createEntries } from "../testing/direct.ts";
 import { entriesSize, entrySize } from "./entry-size.ts";

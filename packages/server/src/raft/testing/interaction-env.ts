@@ -1,7 +1,7 @@
 import { createPrng } from "./prng.ts";
 import type { Config } from "../config.ts";
 import { hex, type Message, type NodeId, type Snapshot } from "../messages.ts";
-import { MemoryStorage } from "../memory-storage.ts";
+import { MemoryStorage } from "./memory-storage.ts";
 import { RawNode } from "../raw-node.ts";
 
 /** A storage whose snapshot always reflects the latest applied entry. */

@@ -11,7 +11,7 @@ import type { AnyConfChange } from "../confchange/conf-change.ts";
 import { decodeMessage, encodeMessage } from "../codec.ts";
 import type { RaftRandom } from "../config.ts";
 import { RaftError } from "../errors.ts";
-import { MemoryStorage } from "../memory-storage.ts";
+import { MemoryStorage } from "./memory-storage.ts";
 import {
   CONF_CHANGE_TYPES,
   createConfState,

@@ -1,7 +1,7 @@
 import type { Config } from "../config.ts";
 import { decodeConfChange, decodeMessage, encodeMessage } from "../codec.ts";
 import { RaftError } from "../errors.ts";
-import { MemoryStorage } from "../memory-storage.ts";
+import { MemoryStorage } from "./memory-storage.ts";
 import { type ConfState, type Entry, type Message, type NodeId, NONE } from "../messages.ts";
 import { RawNode } from "../raw-node.ts";
 import type { ReadState } from "../read-index.ts";

@@ -6,7 +6,7 @@ import { TestArchive } from "../../backup/format/testing/test-archive.ts";
 import { StableLog } from "../../member/log/stable-log.ts";
 import { decodeRaftRequest, encodeRaftRequest } from "../../state/raft-request.ts";
 import { createConfState, type Entry } from "../../raft/messages.ts";
-import { MemoryEngines } from "../../storage/memory.ts";
+import { MemoryEngines } from "../../storage/testing/memory-engine.ts";
 import { createRestoreDeps } from "../../offline/testing/restore-host.ts";
 import { compareWithArchive } from "./compare-archive.ts";
 import type { Survivor } from "./survivor.ts";

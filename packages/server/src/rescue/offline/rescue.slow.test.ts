@@ -5,7 +5,7 @@ import type { FileSystem } from "../../env/file-system.ts";
 import { FaultFileSystem, MUTATING_KINDS } from "../../env/testing/fault-file-system.ts";
 import { crc32c } from "../../lib/crc32c.ts";
 import { checkNotFenced } from "../fence.ts";
-import { MemoryEngines } from "../../storage/memory.ts";
+import { MemoryEngines } from "../../storage/testing/memory-engine.ts";
 import { readWal } from "../../wal/wal-reader.ts";
 import { etcdSnapshot, RestoreHost } from "../../offline/testing/restore-host.ts";
 import type { ProbePeer, ProbeResult } from "./require-members-stopped.ts";

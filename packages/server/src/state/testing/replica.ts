@@ -2,13 +2,13 @@
 import assert from "node:assert/strict";
 import type { Clock } from "../../env/env.ts";
 import type { FileSystem } from "../../env/file-system.ts";
-import { MemoryFileSystem } from "../../env/memory-file-system.ts";
-import type { CrashOutcome } from "../../env/memory-inode.ts";
+import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
+import type { CrashOutcome } from "../../env/testing/memory-inode.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
 import type { Prng } from "../../lib/prng.ts";
 import { HistoryReader } from "../../history/query/history-reader.ts";
-import { MemoryEngines } from "../../storage/memory.ts";
+import { MemoryEngines } from "../../storage/testing/memory-engine.ts";
 import { openBackend } from "../../storage/open-backend.ts";
 import type { LongApply } from "../../member/log/apply-queue.ts";
 import { EntryApplier, type EntryApplierOptions } from "../../member/log/entry-applier.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { readFile } from "../../env/file-io.ts";
-import { MemoryFileSystem } from "../../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { isOutOfSpace } from "../../env/out-of-space.ts";
 import { FaultFileSystem, faultAt } from "../../env/testing/fault-file-system.ts";
@@ -11,7 +11,7 @@ import { SlabArena } from "../../lib/slab-arena.ts";
 import { SlabPool } from "../../lib/slab-pool.ts";
 import { blobHeaderKey, buckets } from "../buckets.ts";
 import { ConcatBatch, type Engine, type EngineSnapshot, ListBatch } from "../engine.ts";
-import { MemoryEngines } from "../memory.ts";
+import { MemoryEngines } from "../testing/memory-engine.ts";
 import { openBackend } from "../open-backend.ts";
 import { engineConformance } from "../testing/engine-conformance.ts";
 import { type BlobOptions, withBlobFiles } from "./blob-engine.ts";

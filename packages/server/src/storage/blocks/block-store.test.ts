@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MemoryFileSystem } from "../../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import type { Backend } from "../backend.ts";
 import { buckets } from "../buckets.ts";
 import { type Engine, ListBatch } from "../engine.ts";
 import { entryBatches } from "../entry-batches.ts";
-import { MemoryEngines } from "../memory.ts";
+import { MemoryEngines } from "../testing/memory-engine.ts";
 import { openBackend } from "../open-backend.ts";
 import { BLOCK_BYTES } from "./record-block.ts";
 

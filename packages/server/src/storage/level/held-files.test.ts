@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { File } from "../../env/file-system.ts";
-import { MemoryFileSystem } from "../../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { createDeferred } from "../../lib/deferred.ts";
 import { HeldFiles, heldFilesMax } from "./held-files.ts";

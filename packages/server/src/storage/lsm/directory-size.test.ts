@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { writeFully } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
-import { MemoryFileSystem } from "../../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { DirectorySize } from "./directory-size.ts";
 

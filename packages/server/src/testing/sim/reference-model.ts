@@ -13,7 +13,7 @@ import {
 import { isMember } from "../../auth/caller.ts";
 import { deriveTimelineId } from "../../backup/format/layout.ts";
 import type { Clock } from "../../env/env.ts";
-import { MemoryFileSystem } from "../../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
 import { encodeApplied } from "../../state/applied.ts";
 import { applyRequest } from "../../state/apply.ts";
@@ -24,7 +24,7 @@ import { decodeRaftRequest, type RaftRequest } from "../../state/raft-request.ts
 import { bumpRevision } from "../../mvcc/compaction/compact-marks.ts";
 import { LongWrite } from "../../mvcc/txn/long-write.ts";
 import type { Backend } from "../../storage/backend.ts";
-import { MemoryEngines } from "../../storage/memory.ts";
+import { MemoryEngines } from "../../storage/testing/memory-engine.ts";
 import { openStoreDir } from "../../storage/store-dir.ts";
 import { type CommittedEntry, Violation } from "./commit-record.ts";
 import type { SeenEvent } from "./history.ts";

@@ -5,7 +5,7 @@
 import type { PasswordHasher } from "../../auth/passwords.ts";
 import { DiskSpaceMonitor } from "../../env/disk-space-monitor.ts";
 import type { Env, Log, LogFields, LogLevel } from "../../env/env.ts";
-import { MemoryFileSystem } from "../../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { Prng } from "../../lib/prng.ts";
 import { type BootstrapOptions, StartError } from "../../member/bootstrap/bootstrap.ts";
 import { MemberApi } from "../../member/member-api.ts";
@@ -18,7 +18,7 @@ import type {
 import { Member } from "../../member/member.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import { withBlobFiles } from "../../storage/blobs/blob-engine.ts";
-import { MemoryEngines } from "../../storage/memory.ts";
+import { MemoryEngines } from "../../storage/testing/memory-engine.ts";
 import { openStoreDir } from "../../storage/store-dir.ts";
 import type { CommitRecorder } from "./commit-record.ts";
 import type { SimClock, SimTime } from "./sim-clock.ts";

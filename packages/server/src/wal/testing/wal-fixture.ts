@@ -1,4 +1,4 @@
-import { MemoryFileSystem } from "../../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { JsonLog } from "../../env/json-log.ts";
 import type { Entry } from "../../raft/messages.ts";

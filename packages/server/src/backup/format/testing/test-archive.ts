@@ -1,7 +1,7 @@
 /** An archive in memory, whose objects a test writes one by one. */
 import assert from "node:assert/strict";
 import type { Env } from "../../../env/env.ts";
-import { MemoryFileSystem } from "../../../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../../../env/testing/memory-file-system.ts";
 import { createNodeEnv, nodeClock } from "../../../env/node-env.ts";
 import { collect } from "../../../snapshot-file/testing/images.ts";
 import { DirectoryStore } from "../../store/directory-store.ts";

@@ -22,7 +22,7 @@ import {
   type RaftRequestKind,
 } from "../../../state/raft-request.ts";
 import { etcdBuckets } from "../../../snapshot-file/etcd-buckets.ts";
-import { MemoryEngines } from "../../../storage/memory.ts";
+import { MemoryEngines } from "../../../storage/testing/memory-engine.ts";
 import { openBackend } from "../../../storage/open-backend.ts";
 import { closeAfterTest } from "../../../testing/close-after-test.ts";
 import { createRestoreDeps } from "../../../offline/testing/restore-host.ts";

@@ -1,7 +1,7 @@
 /** A member with real users and roles but no cluster. Requests are applied immediately. */
 import assert from "node:assert/strict";
 import { type PasswordHasher, Passwords } from "../../../auth/passwords.ts";
-import { MemoryFileSystem } from "../../../env/memory-file-system.ts";
+import { MemoryFileSystem } from "../../../env/testing/memory-file-system.ts";
 import { nodeClock, nodeRandom } from "../../../env/node-env.ts";
 import { applyAuthChange } from "../../../state/apply-auth.ts";
 import { authorize } from "../../../state/entry-kinds.ts";
@@ -15,7 +15,7 @@ import {
   SimpleTokenProvider,
   type SimpleTokenProviderOptions,
 } from "../../../member/services/simple-token-provider.ts";
-import { MemoryEngines } from "../../../storage/memory.ts";
+import { MemoryEngines } from "../../../storage/testing/memory-engine.ts";
 import { openBackend } from "../../../storage/open-backend.ts";
 
 export interface MemberWithUsers {

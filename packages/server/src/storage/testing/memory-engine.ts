@@ -3,12 +3,12 @@
  * given file system, which models durability, latency, crashes and sizes. A batch becomes visible once it is
  * durable. The map is copy-on-write while a snapshot references it.
  */
-import { readFile, readFully, writeFully } from "../env/file-io.ts";
-import type { File, FileSystem } from "../env/file-system.ts";
-import { lowerBound } from "../lib/b-plus-tree.ts";
-import { bytesToKey, getUint32, keyToBytes, putUint32 } from "../lib/bytes.ts";
-import { crc32c } from "../lib/crc32c.ts";
-import { toError } from "../lib/error-code.ts";
+import { readFile, readFully, writeFully } from "../../env/file-io.ts";
+import type { File, FileSystem } from "../../env/file-system.ts";
+import { lowerBound } from "../../lib/b-plus-tree.ts";
+import { bytesToKey, getUint32, keyToBytes, putUint32 } from "../../lib/bytes.ts";
+import { crc32c } from "../../lib/crc32c.ts";
+import { toError } from "../../lib/error-code.ts";
 import {
   type Engine,
   type EngineBatch,
@@ -22,7 +22,7 @@ import {
   type IterateOptions,
   type KeyBounds,
   ListBatch,
-} from "./engine.ts";
+} from "../engine.ts";
 
 /**
  * The journal of the in-memory engine, with one record per batch: `CRC-32C (u32), length (u32), operations`. An

@@ -1,6 +1,6 @@
-import { fail } from "../lib/assert.ts";
-import { RaftError } from "./errors.ts";
-import { limitRange } from "./log/entry-size.ts";
+import { fail } from "../../lib/assert.ts";
+import { RaftError } from "../errors.ts";
+import { limitRange } from "../log/entry-size.ts";
 import {
   type ConfState,
   createConfState,
@@ -9,8 +9,8 @@ import {
   type Entry,
   type HardState,
   type Snapshot,
-} from "./messages.ts";
-import type { LogStorage } from "./storage.ts";
+} from "../messages.ts";
+import type { LogStorage } from "../storage.ts";
 
 /**
  * An in-memory stable log. It is the reference implementation of LogStorage, and also the server's copy of

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Prng } from "../lib/prng.ts";
-import { readFile, replaceFile } from "./file-io.ts";
+import { Prng } from "../../lib/prng.ts";
+import { readFile, replaceFile } from "../file-io.ts";
 import { MemoryFileSystem } from "./memory-file-system.ts";
-import { nodeClock } from "./node-env.ts";
+import { nodeClock } from "../node-env.ts";
 
 test("a loaded image has the earlier files, durably and with their hard links", async () => {
   const fs = new MemoryFileSystem({ clock: nodeClock });

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { InvariantError } from "../lib/assert.ts";
-import { type RaftErrorCode, isRaftError } from "./errors.ts";
+import { InvariantError } from "../../lib/assert.ts";
+import { type RaftErrorCode, isRaftError } from "../errors.ts";
 import { MemoryStorage } from "./memory-storage.ts";
-import { createConfState, EMPTY_BYTES, NO_LIMIT } from "./messages.ts";
-import { createEntries } from "./testing/direct.ts";
+import { createConfState, EMPTY_BYTES, NO_LIMIT } from "../messages.ts";
+import { createEntries } from "./direct.ts";
 
 function hasErrorCode(code: RaftErrorCode): (error: unknown) => boolean {
   return (error) => isRaftError(error, code);
