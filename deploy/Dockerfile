@@ -1,25 +1,41 @@
 # Container image with `kvorum` and `kvorumctl`. Build and run it from the repository root:
 #
-#   npm pack
-#   npm install -g --prefix deploy/image ./kvorum-*.tgz \
-#     @harperfast/rocksdb-js@2.15.0 @harperfast/rocksdb-js-linux-$(node -p process.arch)-glibc@2.15.0
-#   docker build -t kvorum deploy
+#   docker build -f deploy/Dockerfile -t kvorum .
 #   docker run -d --name kvorum -p 127.0.0.1:2379:2379 -v kvorum:/var/lib/kvorum kvorum
 #   docker exec kvorum kvorumctl put greeting hello
 #
 # Tested by `pnpm test deploy image`, which runs these instructions in a fresh Debian root file system.
 
-FROM debian:trixie-slim
+FROM debian:trixie-slim AS base
 
 RUN apt-get update \
  && apt-get install --yes --no-install-recommends nodejs \
- && rm -rf /var/lib/apt/lists/* \
- && useradd --uid 2379 --no-create-home --home-dir /nonexistent kvorum \
+ && rm -rf /var/lib/apt/lists/*
+
+FROM base AS build
+
+RUN apt-get update \
+ && apt-get install --yes --no-install-recommends ca-certificates npm
+
+WORKDIR /src
+COPY . /src
+
+RUN npx -y pnpm@10 install --frozen-lockfile \
+ && npx -y pnpm@10 pack
+
+# npm leaves out the optional RocksDB binding on Node.js 20 unless it is named.
+RUN rocksdb=$(node -p 'require("./package.json").optionalDependencies["@harperfast/rocksdb-js"]') \
+ && npm install --global --prefix /out ./kvorum-*.tgz \
+      "@harperfast/rocksdb-js@$rocksdb" "@harperfast/rocksdb-js-linux-$(node -p process.arch)-glibc@$rocksdb"
+
+FROM base
+
+RUN useradd --uid 2379 --no-create-home --home-dir /nonexistent kvorum \
  && install --directory --owner kvorum --group kvorum --mode 700 /var/lib/kvorum
 
-COPY image /usr/local
+COPY --from=build /out /usr/local
 
-# npm leaves out the optional RocksDB binding on Node.js 20 unless it is named, so check that it is there.
+# An optional dependency that fails to install does not fail npm.
 RUN cd /usr/local/lib/node_modules/kvorum && node -e 'require("@harperfast/rocksdb-js")'
 
 # Location of the V8 code cache, which speeds up startup.

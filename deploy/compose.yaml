@@ -1,6 +1,7 @@
-# A three-member cluster on a single host, for evaluation. It does not survive a host failure. Build the image as
-# described in the Dockerfile, then run from the repository root:
+# A three-member cluster on a single host, for evaluation. It does not survive a host failure. Run from the
+# repository root:
 #
+#   docker build -f deploy/Dockerfile -t kvorum .
 #   docker compose -p kvorum -f deploy/compose.yaml up -d --wait
 #   kvorumctl --endpoints 127.0.0.1:12379,127.0.0.1:22379,127.0.0.1:32379 endpoint status -w table
 #

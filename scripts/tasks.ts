@@ -1,4 +1,4 @@
-/** The programs behind `pnpm build`, `generate`, `test` and `bench`. scripts/main.ts runs them and prints their help. */
+/** The programs behind `pnpm build`, `generate`, `test`, `bench` and `release`, which scripts/main.ts runs. */
 
 export interface Task {
   /** The arguments that it accepts. The comment at the top of its program has the details. */
@@ -188,4 +188,12 @@ const bench: Tasks = {
   },
 };
 
-export const SCRIPTS: Readonly<Record<string, Tasks>> = { build, generate, test, bench };
+const release: Tasks = {
+  "": {
+    usage: "[--dry-run]",
+    summary: "pack this commit into release/, verify it by installing it, and record the release",
+    programs: [["scripts/release/main.ts"]],
+  },
+};
+
+export const SCRIPTS: Readonly<Record<string, Tasks>> = { build, generate, test, bench, release };

@@ -1,9 +1,11 @@
 /** Executes deploy/Dockerfile without Docker, in a Debian root created by debootstrap. */
-import { readFileSync } from "node:fs";
+import { cpSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { makeTempDir } from "../harness/cleanup.ts";
 import { runCommand } from "../harness/run-command.ts";
 
-export const deployDir = join(import.meta.dirname, "../../deploy");
+const checkout = join(import.meta.dirname, "../..");
+export const deployDir = join(checkout, "deploy");
 
 interface Instruction {
   readonly name: string;
@@ -37,10 +39,22 @@ function readInstructions(): Instruction[] {
     });
 }
 
-/** Returns the packages that the build instructions in the Dockerfile's header install beside the tarball. */
-export function namedPackages(): string[] {
-  const text = readFileSync(join(deployDir, "Dockerfile"), "utf8");
-  return text.replace("$(node -p process.arch)", process.arch).match(/@harperfast\S+@\S+/g) ?? [];
+interface Stage {
+  /** An image, or the name of an earlier stage. */
+  readonly from: string;
+  readonly name: string | undefined;
+  readonly instructions: Instruction[];
+}
+
+function readStages(): Stage[] {
+  const stages: Stage[] = [];
+  for (const instruction of readInstructions()) {
+    if (instruction.name === "FROM") {
+      const [from = "", name] = instruction.text.split(" AS ");
+      stages.push({ from, name, instructions: [] });
+    } else stages.at(-1)!.instructions.push(instruction);
+  }
+  return stages;
 }
 
 function parseList(text: string): string[] {
@@ -48,8 +62,9 @@ function parseList(text: string): string[] {
 }
 
 export function imageSettings(): ImageSettings {
-  const last = new Map(readInstructions().map(({ name, text }) => [name, text]));
-  const env = readInstructions().filter(({ name }) => name === "ENV");
+  const { instructions } = readStages().at(-1)!;
+  const last = new Map(instructions.map(({ name, text }) => [name, text]));
+  const env = instructions.filter(({ name }) => name === "ENV");
   return {
     env: {
       PATH,
@@ -60,7 +75,7 @@ export function imageSettings(): ImageSettings {
     entrypoint: parseList(last.get("ENTRYPOINT") ?? "[]"),
     command: parseList(last.get("CMD") ?? "[]"),
     healthcheck: parseList(/CMD (.*)$/.exec(last.get("HEALTHCHECK") ?? "")?.[1] ?? "[]"),
-    volumes: readInstructions().flatMap(({ name, text }) => (name === "VOLUME" ? [text] : [])),
+    volumes: instructions.flatMap(({ name, text }) => (name === "VOLUME" ? [text] : [])),
   };
 }
 
@@ -75,7 +90,10 @@ const METADATA_INSTRUCTIONS = new Set([
   "ENV",
 ]);
 
-/** Like Docker, mounts devices, resolv.conf and /proc for the duration of the build. */
+/**
+ * Like Docker, mounts devices, resolv.conf and /proc for the duration of the build. npm gets the host's registry and
+ * additional CAs, as apt gets its mirror.
+ */
 const BUILD = `
 set -eu
 mount --make-rprivate /
@@ -85,29 +103,61 @@ for device in null zero random urandom; do
 done
 mount -t proc proc "$ROOT/proc"
 mount --bind /etc/resolv.conf "$ROOT/etc/resolv.conf"
-run() { chroot "$ROOT" /usr/bin/env -i PATH="${PATH}" DEBIAN_FRONTEND=noninteractive /bin/sh -c "$1"; }
+mount -t tmpfs tmpfs "$ROOT/run"
+cp "\${NODE_EXTRA_CA_CERTS:-/dev/null}" "$ROOT/run/ca.pem"
+registry=$(npm config get registry)
+workdir=/
+run() {
+  chroot "$ROOT" /usr/bin/env -i -C "$workdir" PATH="${PATH}" HOME=/root DEBIAN_FRONTEND=noninteractive \\
+    npm_config_registry="$registry" NODE_EXTRA_CA_CERTS=/run/ca.pem /bin/sh -c "$1"
+}
 `;
 
-/** Builds the image's file system in `root`. `context` is the build context directory. */
-export async function buildImage(root: string, context: string): Promise<void> {
-  const steps: string[] = [];
-  for (const { name, text } of readInstructions()) {
-    if (name === "FROM") await bootstrap(root, text);
-    else if (name === "RUN") steps.push(`run ${quote(text)}`);
-    else if (name === "WORKDIR") steps.push(`mkdir -p "$ROOT"${quote(text)}`);
-    else if (name === "COPY") {
-      const [from = "", to = ""] = text.split(/\s+/);
-      steps.push(`mkdir -p "$ROOT"${quote(to)}`);
-      steps.push(`cp -a --no-preserve=ownership "$CONTEXT"/${quote(from)}/. "$ROOT"${quote(to)}/`);
-    } else if (!METADATA_INSTRUCTIONS.has(name)) {
-      throw new Error(`unsupported Dockerfile instruction: ${name} ${text}`);
-    }
+/** Copies the files that .dockerignore admits and Git does not ignore, as in a clean checkout. */
+async function createContext(): Promise<string> {
+  const context = makeTempDir("context");
+  const patterns = readFileSync(join(checkout, ".dockerignore"), "utf8").split("\n");
+  const admitted = patterns.filter((line) => line.startsWith("!")).map((line) => line.slice(1));
+  const list = ["ls-files", "-z", "--cached", "--others", "--exclude-standard", ...admitted];
+  for (const file of (await mustRun("git", ["-C", checkout, ...list])).split("\0").slice(0, -1)) {
+    if (existsSync(join(checkout, file))) cpSync(join(checkout, file), join(context, file));
   }
-  const namespaces = ["--mount", "--pid", "--fork", "--kill-child"];
-  await mustRun("unshare", [...namespaces, "bash", "-c", BUILD + steps.join("\n")], {
-    ROOT: root,
-    CONTEXT: context,
-  });
+  return context;
+}
+
+/** Translates an instruction into shell commands. `roots` has the file systems of the earlier stages. */
+function toShell({ name, text }: Instruction, roots: ReadonlyMap<string, string>): string {
+  if (name === "RUN") return `run ${quote(text)}`;
+  if (name === "WORKDIR") return `workdir=${quote(text)}; mkdir -p "$ROOT$workdir"`;
+  if (METADATA_INSTRUCTIONS.has(name)) return "";
+  const [, stage, from, to] = /^(?:--from=(\S+) )?(\S+) (\/\S*)$/.exec(text) ?? [];
+  if (name !== "COPY" || from === undefined || to === undefined) {
+    throw new Error(`unsupported Dockerfile instruction: ${name} ${text}`);
+  }
+  const source = `${stage === undefined ? '"$CONTEXT"' : quote(roots.get(stage)!)}/${quote(from)}`;
+  const target = `"$ROOT"${quote(to)}`;
+  return `mkdir -p ${target}; cp -a --no-preserve=ownership ${source}/. ${target}/`;
+}
+
+/** Builds every stage, and returns the file system of the last one. */
+export async function buildImage(): Promise<string> {
+  const context = await createContext();
+  const roots = new Map<string, string>();
+  let root = "";
+  for (const { from, name, instructions } of readStages()) {
+    root = makeTempDir("image");
+    const parent = roots.get(from);
+    if (parent === undefined) await bootstrap(root, from);
+    else await mustRun("cp", ["-a", `${parent}/.`, root]);
+    const script = BUILD + instructions.map((each) => toShell(each, roots)).join("\n");
+    const namespaces = ["--mount", "--pid", "--fork", "--kill-child"];
+    await mustRun("unshare", [...namespaces, "bash", "-c", script], {
+      ROOT: root,
+      CONTEXT: context,
+    });
+    if (name !== undefined) roots.set(name, root);
+  }
+  return root;
 }
 
 const quote = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;

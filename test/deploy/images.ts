@@ -1,10 +1,9 @@
 /** Provides container images, built either from deploy/Dockerfile or from the host's root file system. */
-import { chmodSync, copyFileSync, mkdirSync, symlinkSync } from "node:fs";
+import { chmodSync, copyFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { makeTempDir } from "../harness/cleanup.ts";
-import { INSTALLERS, packTarball } from "../package/installed.ts";
 import type { Image } from "./containers.ts";
-import { buildImage, imageSettings, namedPackages } from "./dockerfile.ts";
+import { buildImage, imageSettings } from "./dockerfile.ts";
 
 const root = join(import.meta.dirname, "../..");
 
@@ -23,14 +22,7 @@ export function hostAsImage(): Image {
   };
 }
 
-/** Builds the image from deploy/Dockerfile and the packed tarball. Takes a minute and downloads Debian packages. */
+/** Builds the image from deploy/Dockerfile. Takes minutes, and downloads Debian and npm packages. */
 export async function dockerfileImage(): Promise<Image> {
-  const [context, files] = [makeTempDir("context"), makeTempDir("image")];
-  const installed = join(context, "image");
-  mkdirSync(installed);
-  for (const source of [await packTarball(), ...namedPackages()]) {
-    await INSTALLERS["npm -g"](source, installed);
-  }
-  await buildImage(files, context);
-  return { root: files, settings: imageSettings(), mounts: {} };
+  return { root: await buildImage(), settings: imageSettings(), mounts: {} };
 }

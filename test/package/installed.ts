@@ -5,6 +5,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { VERSION } from "@kvorum/proto/version";
 import { Screen } from "../ctl/screen.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
@@ -57,6 +58,13 @@ export async function packTarball(): Promise<string> {
   const name = /"filename": "([^"]+)"/.exec(stdout)?.[1];
   assert.ok(name !== undefined, `npm pack reported no file:\n${stdout}`);
   return join(dir, name);
+}
+
+/** Builds the tarball of the standalone client from the compiler's output, and returns its path. */
+export async function packClient(): Promise<string> {
+  const dir = makeTempDir("tarball");
+  const build = ["--conditions=source", "--import", "tsx", "scripts/package/client.ts", dir];
+  return join(dir, (await mustRun("node", build, { cwd: root })).stdout.trim());
 }
 
 /** pnpm needs explicit permission to build a package from a URL. The tarball is already built. */
@@ -112,8 +120,10 @@ const LIBRARY = `
 /** Starts a member from the installed package, and performs a put, a snapshot and a restore. */
 export async function checkInstalled(binDir: string, dir: string): Promise<void> {
   const env = { PATH: `${binDir}:${PATH}` };
-  const { stdout } = await mustRun("kvorum", ["--version"], { cwd: dir, env });
-  assert.match(stdout, /^Kvorum Version: \d/m);
+  const daemon = await mustRun("kvorum", ["--version"], { cwd: dir, env });
+  assert.equal(/^Kvorum Version: (.*)$/m.exec(daemon.stdout)?.[1], VERSION);
+  const cli = await mustRun("kvorumctl", ["version"], { cwd: dir, env });
+  assert.equal(/^kvorumctl version: (.*)$/m.exec(cli.stdout)?.[1], VERSION);
   const work = join(dir, "work");
   mkdirSync(work);
   writeFileSync(join(work, "everyday.sh"), SMOKE_SCRIPT);
@@ -161,13 +171,11 @@ export async function checkUi(binDir: string): Promise<void> {
  * Checks that code next to the installed package can import the library and the client, and that the compiler
  * finds their types.
  */
-export async function checkLibrary(binDir: string): Promise<void> {
+export async function checkLibrary(binDir: string, client?: string): Promise<void> {
   const dir = join(dirname(binDir), "..");
   // Do this first: the standalone client package installs grpc-js, which would hide a dependency on its types.
   await compile(dir, 'export * as server from "kvorum"; export * from "kvorum/client";');
-  const build = ["--conditions=source", "--import", "tsx", "scripts/package/client.ts", dir];
-  const file = (await mustRun("node", build, { cwd: root })).stdout.trim();
-  await mustRun("npm", ["install", join(dir, file)], { cwd: dir });
+  await mustRun("npm", ["install", client ?? (await packClient())], { cwd: dir });
   await compile(dir, LIBRARY);
   const { stdout } = await mustRun("node", ["library.mjs"], { cwd: dir });
   assert.equal(stdout, "b\nb\n");

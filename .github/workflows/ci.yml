@@ -1,0 +1,47 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_call:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ci-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    env:
+      KVORUM_RAFT_VECTORS: ${{ github.workspace }}/../raft
+      KVORUM_HPACK_VECTORS: ${{ github.workspace }}/../hpack-test-case
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # The upgrade tests build earlier releases from the history.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: ./.github/actions/setup
+      - name: Fetch the test vectors
+        run: |
+          git clone --depth 1 --branch v3.7.0 https://github.com/etcd-io/raft "$KVORUM_RAFT_VECTORS"
+          git clone --depth 1 https://github.com/http2jp/hpack-test-case "$KVORUM_HPACK_VECTORS"
+      - run: .ci/run
+
+  image:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: docker build -f deploy/Dockerfile -t kvorum .
+      - run: docker compose -p kvorum -f deploy/compose.yaml up -d --wait
+      - run: docker compose -p kvorum -f deploy/compose.yaml exec -T m1 kvorumctl put greeting hello
+      - if: failure()
+        run: docker compose -p kvorum -f deploy/compose.yaml logs
