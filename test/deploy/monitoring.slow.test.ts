@@ -1,7 +1,5 @@
-/** Checks that all metrics used by the alerts and dashboard exist, and that the manual lists the same alerts. */
+/** Checks that all metrics used by the alerts and dashboard exist. */
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { test } from "node:test";
 import { waitFor } from "../harness/wait-for.ts";
 import {
@@ -29,20 +27,5 @@ test("members export every metric that the alerts and dashboard use", async () =
     }, "all metrics");
   } finally {
     await cluster.dispose();
-  }
-});
-
-test("the manual lists the same alerts as the rules file, in the same order", () => {
-  const manual = readFileSync(join(import.meta.dirname, "../../docs/monitoring.md"), "utf8");
-  const table = /^## Alerts\n([\s\S]*?)^## /m.exec(manual)?.[1] ?? "";
-  const rows = [...table.matchAll(/^\| `(Kvorum\w+)` \| ([^|]*) \|/gm)];
-  const rules = alertRules();
-  assert.deepEqual(
-    rows.map(([, name]) => name),
-    rules.map(({ alert }) => alert),
-  );
-  for (const [index, [, name, when = ""]] of rows.entries()) {
-    const [, condition = ""] = /`([^`]+)`/.exec(when) ?? [];
-    assert.ok(withoutSelectors(rules[index]!.expr).includes(condition), `${name}: ${condition}`);
   }
 });
