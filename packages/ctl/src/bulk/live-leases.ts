@@ -4,7 +4,7 @@
  * of a live lease counts.
  */
 import { toBuffer } from "@kvorum/proto";
-import { fromBytes } from "../go/byte-string.ts";
+import { fromBytes } from "@kvorum/proto/go";
 import type { Difference } from "../history/diff-ranges.ts";
 import { prefixRange } from "../input/key-range.ts";
 import { readPages, type Store } from "../keyspace/pages.ts";

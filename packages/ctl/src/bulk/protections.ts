@@ -3,9 +3,9 @@
  * that is sent in batches would pass a generous protection, or stop halfway at a strict one.
  */
 import { EtcdError, GrpcCode, type Protection } from "@kvorum/proto";
+import { fromBytes } from "@kvorum/proto/go";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import { fromBytes } from "../go/byte-string.ts";
 import { startsWith } from "../input/key-range.ts";
 import { formatCommand } from "../io/shell-quote.ts";
 import type { Store } from "../keyspace/pages.ts";

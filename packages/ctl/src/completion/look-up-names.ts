@@ -1,7 +1,7 @@
 /** Looks up the names of existing keys, members, leases, users, roles and contexts for completion. */
 import { Auth, BACKUP_SETTINGS, CLUSTER_SETTINGS } from "@kvorum/proto";
+import { fromBytes } from "@kvorum/proto/go";
 import { contextsPath, readContexts } from "../contexts/context-file.ts";
-import { fromBytes } from "../go/byte-string.ts";
 import type { ResourceKind } from "../grammar/command-spec.ts";
 import type { Io } from "../io/io.ts";
 import { type KeyRange, prefixEnd, prefixRange } from "../input/key-range.ts";

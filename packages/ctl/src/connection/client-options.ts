@@ -1,7 +1,7 @@
 import type { ClientOptions, TlsOptions, NoLeaderError, UnreachableError } from "@kvorum/client";
+import { MILLISECOND } from "@kvorum/proto/go";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import { MILLISECOND } from "../go/duration.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
 import type { Login } from "./token-source.ts";

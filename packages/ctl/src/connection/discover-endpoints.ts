@@ -1,6 +1,6 @@
 /** Discovers endpoints from a domain's SRV records. */
 import { lookUpService } from "@kvorum/client";
-import { quote } from "../go/quote.ts";
+import { quote } from "@kvorum/proto/go";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
 

@@ -1,8 +1,8 @@
 /** The source of auth tokens: a flag, or a user name and password that the server exchanges for a token. */
 import { type ClientOptions, type Credentials, passwordToken } from "@kvorum/client";
+import { MILLISECOND } from "@kvorum/proto/go";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import { MILLISECOND } from "../go/duration.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
 import { promptPasswords } from "./password.ts";

@@ -3,9 +3,9 @@
  * --endpoints. Each endpoint is checked just before its first write, so reads and unused endpoints cost nothing.
  */
 import type { Client, ClientOptions, Identity } from "@kvorum/client";
+import { MILLISECOND } from "@kvorum/proto/go";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import { MILLISECOND } from "../go/duration.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
 import { type ClusterMatch, ContextCluster, type Target } from "./context-cluster.ts";

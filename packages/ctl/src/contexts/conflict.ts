@@ -8,10 +8,10 @@
  */
 import type { ClientOptions } from "@kvorum/client";
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { MILLISECOND } from "@kvorum/proto/go";
 import { CtlError } from "../ctl-error.ts";
 import { formatError } from "../format-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import { MILLISECOND } from "../go/duration.ts";
 import { toEnvName } from "../grammar/environment.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";

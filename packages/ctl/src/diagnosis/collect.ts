@@ -1,9 +1,9 @@
 /** Queries all members concurrently for the observations that the checks need. It never modifies the cluster. */
 import { parseEndpoint, type TlsOptions } from "@kvorum/client";
 import type { Member, PeerLink, ResponseHeader } from "@kvorum/proto";
+import { MILLISECOND } from "@kvorum/proto/go";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import { MILLISECOND } from "../go/duration.ts";
 import { hexId } from "../printers/table-data.ts";
 import type { Session } from "../session/session.ts";
 import {

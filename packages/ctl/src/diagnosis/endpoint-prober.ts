@@ -8,7 +8,7 @@ import {
   type MemberDetails,
   type StatusResponse,
 } from "@kvorum/proto";
-import { MILLISECOND } from "../go/duration.ts";
+import { MILLISECOND } from "@kvorum/proto/go";
 import { hexId } from "../printers/table-data.ts";
 import type { Session } from "../session/session.ts";
 import {

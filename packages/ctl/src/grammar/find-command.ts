@@ -3,7 +3,7 @@
  * typos. This precedes flag parsing, because the command determines which flags exist.
  */
 import { distance } from "fastest-levenshtein";
-import { quote } from "../go/quote.ts";
+import { quote } from "@kvorum/proto/go";
 import {
   allFlags,
   leafCommand,

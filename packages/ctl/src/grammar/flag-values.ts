@@ -1,7 +1,14 @@
 /** Parses flag values and provides typed access to them by flag name. */
 import { parseDuration, parseDurationMs, parseSizeWithUnit } from "@kvorum/proto";
-import { formatDurationError, formatDuration } from "../go/duration.ts";
-import { type Parsed, parseBool, parseInt64, parseUint64, toSafeNumber } from "../go/strconv.ts";
+import {
+  formatDuration,
+  formatDurationError,
+  parseBool,
+  type Parsed,
+  parseInt64,
+  parseUint64,
+  toSafeNumber,
+} from "@kvorum/proto/go";
 import type { FlagKind, FlagSpec, FlagValue } from "./command-spec.ts";
 
 const ZERO: Readonly<Record<FlagKind, FlagValue>> = {

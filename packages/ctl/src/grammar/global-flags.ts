@@ -1,5 +1,5 @@
 /** The flags that every command accepts. They are listed by `kvorumctl options`, not by `--help`. */
-import { SECOND } from "../go/duration.ts";
+import { SECOND } from "@kvorum/proto/go";
 import type { FlagSpec } from "./command-spec.ts";
 
 const FORMAT_NAMES = ["fields", "json", "protobuf", "simple", "table"];

@@ -1,5 +1,5 @@
 /** Renders help and usage text in Cobra's format. */
-import { quote } from "../go/quote.ts";
+import { quote } from "@kvorum/proto/go";
 import {
   leafCommand,
   type CommandPath,

@@ -7,7 +7,7 @@
  * requires it: between two etcdctl flags in an etcdctl command.
  */
 import { looksLikeFlag } from "@kvorum/proto";
-import { quote, quoteRune } from "../go/quote.ts";
+import { quote, quoteRune } from "@kvorum/proto/go";
 import {
   type FlagSpec,
   type FlagValue,

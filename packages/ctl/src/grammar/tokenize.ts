@@ -10,8 +10,7 @@
  * Arguments are rewritten without regard to their neighbors. yargs-parser decides which ones are flags, values and
  * positionals, and `original` undoes the rewrite for the last two.
  */
-import { quoteRune } from "../go/quote.ts";
-import { parseBool } from "../go/strconv.ts";
+import { parseBool, quoteRune } from "@kvorum/proto/go";
 import type { FlagSpec } from "./command-spec.ts";
 
 export interface Grammar {

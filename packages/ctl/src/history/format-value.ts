@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { isUtf8 } from "node:buffer";
 import { toBuffer } from "@kvorum/proto";
-import { quote } from "../go/quote.ts";
+import { quote } from "@kvorum/proto/go";
 import type { Style } from "../io/style.ts";
 import { formatKey } from "../printers/format-key.ts";
 

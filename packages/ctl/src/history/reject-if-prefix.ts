@@ -1,8 +1,8 @@
 /** Distinguishes a prefix that was given without `--prefix` from a key that has no history. */
+import { toBytes } from "@kvorum/proto/go";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { EtcdError } from "@kvorum/proto";
-import { toBytes } from "../go/byte-string.ts";
 import { singleKeyRange, prefixRange } from "../input/key-range.ts";
 import { formatKey } from "../printers/format-key.ts";
 import { PinnedReader, type Store } from "../keyspace/pages.ts";

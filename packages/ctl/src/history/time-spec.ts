@@ -3,8 +3,7 @@
  * Ambiguous input is rejected with an error that lists both interpretations, because a wrong guess would show or
  * restore the wrong data.
  */
-import { quote } from "../go/quote.ts";
-import type { Parsed } from "../go/strconv.ts";
+import { type Parsed, quote } from "@kvorum/proto/go";
 import {
   localZone,
   toTimestamps,

@@ -1,6 +1,6 @@
+import { fromBytes } from "@kvorum/proto/go";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import { fromBytes } from "../go/byte-string.ts";
 import type { KeyRange } from "../input/key-range.ts";
 import { formatKey } from "../printers/format-key.ts";
 import type { Store } from "../keyspace/pages.ts";

@@ -1,7 +1,7 @@
 /** Compares two values line by line, in the unified format. */
 import type { structuredPatch } from "diff";
 import type { KeyValue } from "@kvorum/proto";
-import { fromBytes } from "../go/byte-string.ts";
+import { fromBytes } from "@kvorum/proto/go";
 import type { Style } from "../io/style.ts";
 import { formatKey } from "../printers/format-key.ts";
 import type { Difference } from "./diff-ranges.ts";

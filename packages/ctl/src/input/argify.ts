@@ -1,7 +1,7 @@
 /** Splits a line like etcdctl's interactive modes: on whitespace, with 'literal' and "escaped" quoting. */
+import { unquotePrefix } from "@kvorum/proto/go";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import { unquotePrefix } from "../go/quote.ts";
 
 const WORD = /"(?:[^"\\]|\\.)*"|'[^']*'|[^'"\t\n\f\r ][^\t\n\f\r ]*[^'"\t\n\f\r ]?/g;
 

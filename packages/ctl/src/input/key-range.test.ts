@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fromBytes } from "../go/byte-string.ts";
+import { fromBytes } from "@kvorum/proto/go";
 import {
   fromKeyRange,
   type KeyRange,

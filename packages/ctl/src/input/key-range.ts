@@ -1,5 +1,5 @@
 import { type KeyRange, prefixEnd } from "@kvorum/proto";
-import { toBytes } from "../go/byte-string.ts";
+import { toBytes } from "@kvorum/proto/go";
 
 export { type KeyRange, prefixEnd };
 

@@ -3,8 +3,8 @@
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import type { Readable } from "node:stream";
+import { fromBytes } from "@kvorum/proto/go";
 import { ExitCode } from "../exit-codes.ts";
-import { fromBytes } from "../go/byte-string.ts";
 import { formatOsError } from "./os-error.ts";
 import { isStdoutFile, STDOUT } from "./stdout.ts";
 import { type Style, detectStyle } from "./style.ts";

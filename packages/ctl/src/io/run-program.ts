@@ -1,6 +1,6 @@
 /** Runs a child process like etcdctl does: it inherits stdout and stderr, and has no stdin unless input is provided. */
 import { type ChildProcess, spawn } from "node:child_process";
-import { quote } from "../go/quote.ts";
+import { quote } from "@kvorum/proto/go";
 
 /** Describes a child process failure, with Go's wording. */
 export interface ProgramFailure {

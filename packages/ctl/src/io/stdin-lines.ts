@@ -1,6 +1,6 @@
 /** Reads lines from a stream, preserving bytes that are not valid UTF-8. */
 import type { Readable } from "node:stream";
-import { fromBytes } from "../go/byte-string.ts";
+import { fromBytes } from "@kvorum/proto/go";
 
 const NEWLINE = 0x0a;
 

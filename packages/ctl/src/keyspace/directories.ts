@@ -1,8 +1,8 @@
 /** Presents keys as a tree. A directory is a key prefix that ends with the separator, like "/" in a path. */
 import { type KeyValue, toBuffer } from "@kvorum/proto";
+import { toBytes } from "@kvorum/proto/go";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import { toBytes } from "../go/byte-string.ts";
 import { type KeyRange, prefixEnd, startsWith, prefixRange } from "../input/key-range.ts";
 import { nextKey, PinnedReader, type Store } from "./pages.ts";
 

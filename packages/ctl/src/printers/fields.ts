@@ -10,7 +10,7 @@ import {
   type TxnResponse,
   type WatchResponse,
 } from "@kvorum/proto";
-import { quote } from "../go/quote.ts";
+import { quote } from "@kvorum/proto/go";
 import type { ReportOf } from "../report.ts";
 import type { Output } from "./output.ts";
 import { createPrinter, type Printer } from "./printer.ts";

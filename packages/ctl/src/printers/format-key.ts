@@ -1,7 +1,7 @@
 /** Formats keys and values for output: text as is, and binary data losslessly. */
 import { isUtf8 } from "node:buffer";
 import { toBuffer } from "@kvorum/proto";
-import { quote } from "../go/quote.ts";
+import { quote } from "@kvorum/proto/go";
 
 /** Characters that cannot move the cursor or change colors. */
 const PRINTABLE = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u;

@@ -1,5 +1,5 @@
 /** Buffers a printed report: arbitrary bytes for stdout, and lines for stderr. */
-import { fromBytes } from "../go/byte-string.ts";
+import { fromBytes } from "@kvorum/proto/go";
 import { escapeLine, renderMarkers } from "../io/escape.ts";
 import { type Style, unstyled } from "../io/style.ts";
 

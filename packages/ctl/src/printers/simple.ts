@@ -14,7 +14,7 @@ import {
   type Permission,
   Permission_Type,
 } from "@kvorum/proto";
-import { quote } from "../go/quote.ts";
+import { quote } from "@kvorum/proto/go";
 import type { ReportOf } from "../report.ts";
 import type { Output, Part } from "./output.ts";
 import { createPrinter, type Printer } from "./printer.ts";

@@ -4,6 +4,7 @@
  */
 import { type CallOptions, type Client, type ClientOptions, createClient } from "@kvorum/client";
 import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
+import { MILLISECOND } from "@kvorum/proto/go";
 import {
   chooseContexts,
   withContextDefaults,
@@ -12,7 +13,6 @@ import {
 import { CtlError, SilentExit } from "../ctl-error.ts";
 import { formatError } from "../format-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import { MILLISECOND } from "../go/duration.ts";
 import {
   type CommandPath,
   type FlagSpec,

@@ -1,6 +1,6 @@
 import { EtcdError, GrpcCode } from "@kvorum/proto";
+import { quote } from "@kvorum/proto/go";
 import { type Capability, CAPABILITY_SINCE, supports } from "../lib/capabilities.ts";
-import { quote } from "../lib/value-error.ts";
 import type { MemberInterface, MemberRelease } from "../member/interfaces.ts";
 
 /**

@@ -7,10 +7,9 @@ import {
   type TxnRequest,
   type TxnResponse,
 } from "@kvorum/proto";
+import { formatDurationMs, quote } from "@kvorum/proto/go";
 import type { Clock, Log, LogFields } from "../env/env.ts";
 import { formatTimestamp } from "../env/timestamp.ts";
-import { formatGoDuration } from "../lib/go-duration.ts";
-import { quoteBytes } from "../lib/quote-bytes.ts";
 import type { Call, Interceptor } from "../rpc/service.ts";
 
 const SAMPLE_FIRST = 100;
@@ -43,7 +42,7 @@ export function requestLog({ clock, log, slowMs }: RequestLogOptions): Intercept
       }
       const fields = {
         "start time": formatTimestamp(nowMs - tookMs),
-        "time spent": formatGoDuration(tookMs),
+        "time spent": formatDurationMs(tookMs),
         remote: call.peer,
         ...(call.meter?.user ? { user: call.meter.user } : {}),
         "response type": call.path,
@@ -155,7 +154,7 @@ function formatField(field: FieldInfo, value: unknown, lengthMax: number): strin
   if (value instanceof Uint8Array) {
     if (name === "value") return `value_size:${value.length}`;
     const shown = value.subarray(0, lengthMax);
-    return `${name}:${quoteBytes(shown)}${shown.length < value.length ? "..." : ""}`;
+    return `${name}:${quote(shown)}${shown.length < value.length ? "..." : ""}`;
   }
   const label = Object.entries(enumType ?? {}).find(([, number]) => number === value)?.[0];
   return `${name}:${label ?? String(value)}`;

@@ -10,8 +10,9 @@ import {
   statSync,
   writeSync,
 } from "node:fs";
+import { quote } from "@kvorum/proto/go";
 import { errorCode, toError } from "../lib/error-code.ts";
-import { quote, ValueError } from "../lib/value-error.ts";
+import { ValueError } from "../lib/value-error.ts";
 
 const MODE = 0o600;
 const LINE_FEED = 0x0a;

@@ -1,6 +1,6 @@
 import { BACKUP_INTERVAL_LIMITS } from "@kvorum/proto";
+import { formatDurationMs } from "@kvorum/proto/go";
 import { parseRecipients } from "../backup/format/recipients.ts";
-import { formatGoDuration } from "../lib/go-duration.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { parseStoreUrl, type StoreUrl } from "../backup/store/store-url.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
@@ -30,16 +30,16 @@ export function backupSettings(flags: FlagSet): BackupSettings {
   const snapshotIntervalMs = flags.get("backup-snapshot-interval", "duration");
   if (retentionMs < 0) {
     throw new ValueError(
-      `--backup-retention must be >=0 (set to ${formatGoDuration(retentionMs)})`,
+      `--backup-retention must be >=0 (set to ${formatDurationMs(retentionMs)})`,
     );
   }
   if (snapshotIntervalMs < snapshotMsMin) {
-    const value = formatGoDuration(snapshotIntervalMs);
+    const value = formatDurationMs(snapshotIntervalMs);
     throw new ValueError(`--backup-snapshot-interval must be at least 1s (set to ${value})`);
   }
   const uploadIntervalMs = flags.get("backup-upload-interval", "duration");
   if (uploadIntervalMs < uploadMsMin || uploadIntervalMs > uploadMsMax) {
-    const value = formatGoDuration(uploadIntervalMs);
+    const value = formatDurationMs(uploadIntervalMs);
     throw new ValueError(`--backup-upload-interval must be between 100ms and 1h (set to ${value})`);
   }
   return {

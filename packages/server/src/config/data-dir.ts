@@ -1,5 +1,6 @@
 import { STORAGE_ENGINES, type StorageEngine } from "@kvorum/proto";
-import { quote, ValueError } from "../lib/value-error.ts";
+import { quote } from "@kvorum/proto/go";
+import { ValueError } from "../lib/value-error.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
 
 /** Returns the configured data directory, or the default derived from the member name. */

@@ -1,6 +1,6 @@
 /** Server feature gates: names, defaults and the `A=true,B=false` syntax of `--feature-gates`. */
-import { quote, ValueError } from "../lib/value-error.ts";
-import { parseGoBool } from "./go-values.ts";
+import { ValueError } from "../lib/value-error.ts";
+import { parseBool } from "@kvorum/proto/go";
 
 type Stage = "ALPHA" | "BETA";
 
@@ -34,10 +34,9 @@ function parseGateList(text: string): Map<string, boolean> {
     const name = (equals < 0 ? item : item.slice(0, equals)).trim();
     if (equals < 0) throw new ValueError(`missing bool value for ${name}`);
     const word = item.slice(equals + 1).trim();
-    const value = parseGoBool(word);
-    if (value === undefined) {
-      const reason = `strconv.ParseBool: parsing ${quote(word)}: invalid syntax`;
-      throw new ValueError(`invalid value of ${name}=${word}, err: ${reason}`);
+    const { value, error } = parseBool(word);
+    if (error !== undefined) {
+      throw new ValueError(`invalid value of ${name}=${word}, err: ${error}`);
     }
     explicit.set(name, value);
   }

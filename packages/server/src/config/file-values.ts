@@ -1,6 +1,7 @@
 /** Converts configuration file values according to their flag's type. */
 import { parseDurationMs } from "@kvorum/proto";
-import { quote, ValueError } from "../lib/value-error.ts";
+import { quote } from "@kvorum/proto/go";
+import { ValueError } from "../lib/value-error.ts";
 import type { FlagDefinition } from "./flags/definition.ts";
 import type { FlagKind } from "./flags/flag-kinds.ts";
 import { unitHint } from "./flags/flag-units.ts";

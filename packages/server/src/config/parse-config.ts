@@ -2,6 +2,7 @@
  * Converts the command line, environment variables and an optional file into a `Config`, or into output to
  * print before exiting. Pure: it reads only through `ConfigInput`, and never writes or logs.
  */
+import { formatDurationMs, quote } from "@kvorum/proto/go";
 import { captureCallSite } from "../lib/call-site.ts";
 import { applyConfigFile, FileUrlError } from "./config-file.ts";
 import { buildConfig, type Config } from "./config.ts";
@@ -9,9 +10,8 @@ import { applyEnvironment, type Environment, ShadowedVariableError } from "./env
 import { ExitCode } from "./exit-codes.ts";
 import { FlagSet, FlagSyntaxError, HelpRequested } from "./flags/flag-set.ts";
 import { FLAGS } from "./flags/flags.ts";
-import { quote, ValueError } from "../lib/value-error.ts";
+import { ValueError } from "../lib/value-error.ts";
 import { redact, redactArguments } from "../lib/redact.ts";
-import { formatGoDuration } from "../lib/go-duration.ts";
 import { formatHelp, USAGE, type VersionInfo, formatVersion } from "./help.ts";
 import { resolveJoin } from "../join/config/join-settings.ts";
 import { findJoinSource } from "../join/config/join-source.ts";
@@ -231,7 +231,7 @@ function raisedTimeoutNotices(config: Config, flags: FlagSet): ConfigNotice[] {
     .map(([name, ms]) => ({
       level: "info",
       site: captureCallSite(),
-      msg: `${name} increased to minimum value: ${formatGoDuration(ms)}`,
+      msg: `${name} increased to minimum value: ${formatDurationMs(ms)}`,
       fields: {},
     }));
 }

@@ -1,5 +1,6 @@
 /** TLS settings for client or peer connections, built from the corresponding flags. */
-import { quote, ValueError } from "../lib/value-error.ts";
+import { quote } from "@kvorum/proto/go";
+import { ValueError } from "../lib/value-error.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
 
 /** File paths are unresolved, and empty if not set. */

@@ -1,6 +1,7 @@
 /** Validates that certificates, CAs and URLs are consistent. */
+import { quote } from "@kvorum/proto/go";
 import { isSecureUrl, type MemberUrl } from "../lib/member-url.ts";
-import { quote, ValueError } from "../lib/value-error.ts";
+import { ValueError } from "../lib/value-error.ts";
 import { captureCallSite } from "../lib/call-site.ts";
 import { clientListenUrls, type Config } from "./config.ts";
 import type { FlagSet } from "./flags/flag-set.ts";

@@ -1,11 +1,11 @@
 /** Validates the combination of settings, in etcd's order and with its messages. */
 import { parseDurationMs } from "@kvorum/proto";
+import { formatDurationMs, quote } from "@kvorum/proto/go";
 import { parseCompaction } from "./auto-compaction.ts";
 import type { Config } from "./config.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
 import { FLAGS } from "./flags/flags.ts";
-import { quote, ValueError } from "../lib/value-error.ts";
-import { formatGoDuration } from "../lib/go-duration.ts";
+import { ValueError } from "../lib/value-error.ts";
 import { isSocketUrl, joinUrls, type MemberUrl, addressKey } from "../lib/member-url.ts";
 import { checkTracing } from "./tracing-settings.ts";
 import { checkTls } from "./validate-tls.ts";
@@ -180,13 +180,13 @@ function checkRanges(config: Config, flags: FlagSet): void {
   const intervalMs = flags.get("compact-hash-check-time", "duration");
   if (intervalMs <= 0) {
     throw new ValueError(
-      `--compact-hash-check-time must be >0 (set to ${formatGoDuration(intervalMs)})`,
+      `--compact-hash-check-time must be >0 (set to ${formatDurationMs(intervalMs)})`,
     );
   }
   for (const name of ["history-retention", "join-timeout"]) {
     const value = flags.get(name, "duration");
     if (value >= 0) continue;
-    throw new ValueError(`--${name} must be >=0 (set to ${formatGoDuration(value)})`);
+    throw new ValueError(`--${name} must be >=0 (set to ${formatDurationMs(value)})`);
   }
   for (const [name, value] of [
     ["max-learners", config.maxLearners],

@@ -5,12 +5,13 @@
 import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
 import { EtcdError } from "@kvorum/proto";
 import type * as Jose from "jose";
+import { quote } from "@kvorum/proto/go";
 import type { Caller } from "../auth/caller.ts";
 import type { TokenSigner, VerifiedToken } from "../auth/signed-token-provider.ts";
 import type { AuthTokenSettings, JwtSettings } from "../config/auth-token.ts";
 import type { Env } from "../env/env.ts";
 import { readFile } from "../env/file-io.ts";
-import { quote, ValueError } from "../lib/value-error.ts";
+import { ValueError } from "../lib/value-error.ts";
 
 const GRPC_UNKNOWN = 2;
 

@@ -4,6 +4,7 @@
  */
 import { hostname, networkInterfaces } from "node:os";
 import { dirname, join, resolve } from "node:path";
+import { quote } from "@kvorum/proto/go";
 import { getStorageEngine } from "../config/data-dir.ts";
 import {
   JOINED_DIR,
@@ -17,7 +18,7 @@ import type { Env } from "../env/env.ts";
 import { toError } from "../lib/error-code.ts";
 import { NEWER_FLAGS } from "../lib/flag-scopes.ts";
 import { joinUrls } from "../lib/member-url.ts";
-import { quote, ValueError } from "../lib/value-error.ts";
+import { ValueError } from "../lib/value-error.ts";
 import { computeClusterId, computeMemberId, formatId } from "../membership/member.ts";
 import type { Survivor } from "../rescue/offline/survivor.ts";
 import { createClusterPki } from "../pki/bootstrap.ts";

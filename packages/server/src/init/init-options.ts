@@ -3,6 +3,7 @@ import { isIP } from "node:net";
 import { platform, userInfo } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { CONTEXT_NAME, contextsPath } from "@kvorum/proto";
+import { quote } from "@kvorum/proto/go";
 import type { Environment } from "../config/environment.ts";
 import { supported } from "../config/flags/definition.ts";
 import type { FlagSet } from "../config/flags/flag-set.ts";
@@ -10,7 +11,7 @@ import { FLAGS } from "../config/flags/flags.ts";
 import { parseSubcommand, type Subcommand } from "../config/flags/subcommand.ts";
 import { SERVICE_DATA_DIR } from "../config/sample-file.ts";
 import { withAbsolutePaths } from "../env/absolute-paths.ts";
-import { quote, ValueError } from "../lib/value-error.ts";
+import { ValueError } from "../lib/value-error.ts";
 
 /** The configuration file of deploy/kvorum.service. */
 export const SERVICE_CONFIG_FILE = "/etc/kvorum/kvorum.conf.yml";

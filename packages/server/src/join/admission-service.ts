@@ -8,6 +8,7 @@ import {
   JoinResponse,
   withScheme,
 } from "@kvorum/proto";
+import { quote } from "@kvorum/proto/go";
 import { MEMBER } from "../auth/caller.ts";
 import type { Env } from "../env/env.ts";
 import { formatTimestamp } from "../env/timestamp.ts";
@@ -19,7 +20,7 @@ import {
 } from "./invitation-status.ts";
 import { alreadyUsedError, type Invitation, matchesSecret } from "../state/invitations.ts";
 import { parseUrlList } from "../lib/member-url.ts";
-import { quote, ValueError } from "../lib/value-error.ts";
+import { ValueError } from "../lib/value-error.ts";
 import { formatId, type Member } from "../membership/member.ts";
 import type { StateMachine } from "../state/state-machine.ts";
 import type { AdmissionConfig } from "../member/interfaces.ts";

@@ -7,11 +7,11 @@ import {
   InvitationCreateResponse,
   type InvitationInfo,
 } from "@kvorum/proto";
+import { quote } from "@kvorum/proto/go";
 import type { GetCaller } from "../auth/caller.ts";
 import { getStatus, type InvitationStatus, listStatuses, markerId } from "./invitation-status.ts";
 import { hashSecret } from "../state/invitations.ts";
 import { encodeJoinToken } from "../lib/join-token.ts";
-import { quote } from "../lib/value-error.ts";
 import type { Member } from "../membership/member.ts";
 import type { IssueCredentials } from "../member/interfaces.ts";
 import { AdmissionService, type AdmissionServiceOptions, checkName } from "./admission-service.ts";

@@ -2,6 +2,7 @@
  * Validates JSON syntax with the error messages of Go's `encoding/json`, which is the first parser that a
  * request goes through in etcd.
  */
+import { quoteRune } from "@kvorum/proto/go";
 import type { Meter, Steps } from "../lib/steps.ts";
 import { ValueError } from "../lib/value-error.ts";
 
@@ -35,20 +36,6 @@ export function isSpace(byte: number | undefined): boolean {
 
 function isDigit(byte: number | undefined): boolean {
   return byte !== undefined && byte >= ZERO && byte <= NINE;
-}
-
-const GO_ESCAPES: ReadonlyMap<number, string> = new Map(
-  ["a", "b", "t", "n", "v", "f", "r"].map((letter, index) => [7 + index, `\\${letter}`]),
-)
-  .set(0x27, String.raw`\'`)
-  .set(BACKSLASH, String.raw`\\`);
-
-/** Formats a byte like Go, which treats it as a Latin-1 character. */
-function quoteByte(byte: number): string {
-  const hex = byte.toString(16);
-  if (byte < SPACE || byte === 0x7f) return GO_ESCAPES.get(byte) ?? `\\x${hex.padStart(2, "0")}`;
-  if ((byte > 0x7f && byte <= 0xa0) || byte === 0xad) return `\\u00${hex}`;
-  return GO_ESCAPES.get(byte) ?? String.fromCharCode(byte);
 }
 
 /** Throws `ValueError` unless the bytes are a single JSON value, optionally surrounded by whitespace. */
@@ -89,7 +76,8 @@ class SyntaxChecker {
   #unexpected(where: string): ValueError {
     const byte = this.#bytes[this.#offset];
     if (byte === undefined) return new ValueError("unexpected EOF");
-    return new ValueError(`invalid character '${quoteByte(byte)}' ${where}`);
+    // Go formats the byte as a Latin-1 character.
+    return new ValueError(`invalid character ${quoteRune(String.fromCharCode(byte))} ${where}`);
   }
 
   /** Reads a scalar, or descends into objects and arrays until it reaches their first value. */

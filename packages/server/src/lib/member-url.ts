@@ -2,8 +2,9 @@
  * URLs of listeners and members. etcd accepts the URLs that Go's `url.Parse` accepts, so this parser follows
  * Go's checks and error messages for the mistakes that an operator is likely to make.
  */
+import { quote } from "@kvorum/proto/go";
 import { redact } from "./redact.ts";
-import { quote, ValueError } from "./value-error.ts";
+import { ValueError } from "./value-error.ts";
 
 export type UrlScheme = "http" | "https" | "unix" | "unixs";
 

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { quote } from "@kvorum/proto/go";
 import { encodeJoinToken } from "./join-token.ts";
 import { parseUrlList } from "./member-url.ts";
 import { redact, redactArguments } from "./redact.ts";
@@ -37,6 +38,14 @@ test("passwords in URLs and flags are hidden", () => {
     assert.throws(() => parseUrlList(url), {
       message: /^parse "http:\/\/u:<hidden>@h:1": expected/,
     });
+  }
+});
+
+test("a password is hidden after white space that quoting has escaped", () => {
+  for (const space of ["\t", "\n", "\u00a0"]) {
+    for (const secret of ["u:s3cret@h:2379", "--discovery-password=s3cret"]) {
+      assert.doesNotMatch(redact(quote(`a${space}${secret}`)), /s3cret/);
+    }
   }
 });
 

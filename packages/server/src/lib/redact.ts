@@ -11,9 +11,11 @@ const SEARCHED_LENGTH_MAX = 16 * 1024;
 /** The name of a flag or variable whose whole value is secret. `--discovery-user` may hold `user:password`. */
 const SECRET_NAME = "[\\w-]{0,40}(?:pass(?:w(?:or)?d)?|secret|discovery[-_]user)";
 const SECRET_SETTING = new RegExp(`^${SECRET_NAME}$|PASSWORD`, "i");
+/** White space, which may have been escaped by quoting. */
+const SPACE = String.raw`\s|\\[fnrtv]|\\u[0-9a-f]{4}`;
 /** A secret flag with its value. The value ends with the enclosing quotes, or else with the line. */
 const SECRET_ASSIGNMENT = new RegExp(
-  `(")(-${SECRET_NAME}[= :])(?:\\\\.|[^"\\\\])+|(^|\\s)(-${SECRET_NAME}=).+`,
+  `(")(-${SECRET_NAME}[= :])(?:\\\\.|[^"\\\\])+|(^|${SPACE})(-${SECRET_NAME}=).+`,
   "gi",
 );
 /** Digits after the colon are usually a port, so spaces are not taken to be part of such a password. */
@@ -21,7 +23,7 @@ const URL_PASSWORD =
   /(:\/\/[^\s/:"[]*:)(?:(?!\d+\b)(?:(?!:\/\/|" ).){0,256}|(?:(?!:\/\/)\S){0,256})@/g;
 /** As in `user:password@host:2379`, without a scheme. */
 const ENDPOINT_PASSWORD =
-  /((?:^|[\s",=[])[\w.-]{1,256}:)(?!\/\/)[^\s",]{1,256}@(?=[\w.[\]:-]{1,256}:\d+\b)/g;
+  /((?:^|[\s",=[\\])[\w.-]{1,256}:)(?!\/\/)[^\s",]{1,256}@(?=[\w.[\]:-]{1,256}:\d+\b)/g;
 const TOKEN = /kvorum\d_(?:ey[\w-]{0,8192}|[\w-]{20,8192})/g;
 const BASE64_RUN = /[\w-]{20,}/g;
 /** The JSON inside a join token, at its start and around its secret. */

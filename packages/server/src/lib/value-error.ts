@@ -8,8 +8,3 @@ export class ValueError extends Error {
     super(redact(message), options);
   }
 }
-
-/** Quotes a string like Go's `%q`. */
-export function quote(text: string): string {
-  return JSON.stringify(text);
-}

@@ -3,7 +3,7 @@
  * checkpoints and snapshots. Circular dependencies are wired through callbacks that resolve their target when called.
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
-import { formatGoDuration } from "../lib/go-duration.ts";
+import { formatDurationMs } from "@kvorum/proto/go";
 import type { Member as ClusterMember } from "../membership/member.ts";
 import { type Entry, type Message, NONE } from "../raft/messages.ts";
 import type { RawNode } from "../raft/raw-node.ts";
@@ -213,8 +213,8 @@ export class MemberCore {
       slowMs,
       onSlow: (tookMs) =>
         log.warn("apply request took too long", {
-          took: formatGoDuration(tookMs),
-          "expected-duration": formatGoDuration(slowMs),
+          took: formatDurationMs(tookMs),
+          "expected-duration": formatDurationMs(slowMs),
         }),
       onFatal,
     });

@@ -4,12 +4,13 @@
  * directory cannot be part of that rename. It is written first, and the next run removes its files if the commit never
  * happened.
  */
+import { quote } from "@kvorum/proto/go";
 import { readFile, replaceFile, tryStat } from "../env/file-io.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { pathWithin } from "../env/path-within.ts";
 import { createPrivateDirectory } from "../env/private-directory.ts";
 import { errorCode } from "../lib/error-code.ts";
-import { quote, ValueError } from "../lib/value-error.ts";
+import { ValueError } from "../lib/value-error.ts";
 import { BOOTSTRAP_TERM } from "../member/bootstrap/bootstrap.ts";
 import {
   hasUnfinishedRestore,

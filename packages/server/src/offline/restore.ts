@@ -8,12 +8,12 @@
  * belonging to another cluster.
  */
 import type { StorageEngine } from "@kvorum/proto";
+import { quote } from "@kvorum/proto/go";
 import { FileSource } from "../env/random-access-source.ts";
 import type { Env } from "../env/env.ts";
 import { createPrivateDirectory } from "../env/private-directory.ts";
 import { parseInitialCluster } from "../lib/initial-cluster.ts";
 import { parseUrlList } from "../lib/member-url.ts";
-import { quote } from "../lib/value-error.ts";
 import { encodeApplied } from "../state/applied.ts";
 import { bootstrap, type BootstrapState } from "../member/bootstrap/bootstrap.ts";
 import {

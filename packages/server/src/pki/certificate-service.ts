@@ -7,11 +7,11 @@ import {
   type RotateCaRequest,
   type RotateCaResponse,
 } from "@kvorum/proto";
+import { quote } from "@kvorum/proto/go";
 import type { Env } from "../env/env.ts";
 import { formatTimestamp } from "../env/timestamp.ts";
 import { toError } from "../lib/error-code.ts";
 import { Mutex } from "../lib/mutex.ts";
-import { quote } from "../lib/value-error.ts";
 import { getFingerprint } from "../tls/fingerprint.ts";
 import { Admission, type AdmissionOptions } from "./admission.ts";
 import { getSchedule, parseCertificates } from "./certificates.ts";

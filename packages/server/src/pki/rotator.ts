@@ -11,9 +11,9 @@ import {
   RotateCaResponse,
   type RotationPhase,
 } from "@kvorum/proto";
+import { quote } from "@kvorum/proto/go";
 import type { Env } from "../env/env.ts";
 import { assert } from "../lib/assert.ts";
-import { quote } from "../lib/value-error.ts";
 import { getFingerprint } from "../tls/fingerprint.ts";
 import { isIssuedBy } from "../tls/revocation.ts";
 import type { SigningCa } from "../tls/signing-ca.ts";

@@ -9,9 +9,10 @@ import {
   Setting,
   SettingsChangeRequest,
 } from "@kvorum/proto";
+import { quote } from "@kvorum/proto/go";
 import { parseCompaction } from "../config/auto-compaction.ts";
 import { nearestName } from "../config/nearest-name.ts";
-import { quote, ValueError } from "../lib/value-error.ts";
+import { ValueError } from "../lib/value-error.ts";
 import { isKnownBackupSetting, normalizeBackupSetting } from "../backup/archiver/backup-values.ts";
 import {
   formatSettings,

@@ -1,11 +1,11 @@
 /** The cluster-wide settings, and conversions between their parsed and text forms. */
 import { type ClusterSetting, parseDurationMs, parseSize } from "@kvorum/proto";
+import { formatDurationMs } from "@kvorum/proto/go";
 import {
   type AutoCompaction,
   type CompactionFlags,
   parseCompaction,
 } from "../config/auto-compaction.ts";
-import { formatGoDuration } from "../lib/go-duration.ts";
 
 export interface SettingValues {
   /** 0 disables the quota. */
@@ -110,7 +110,7 @@ export function parseNonNegativeMs(text: string): number | undefined {
 /** Formats as Go does, without trailing zero units: `24h`, `1h30m`, `0`. Release 0.2.0 cannot parse days. */
 export function formatDuration(ms: number): string {
   if (ms === 0) return "0";
-  return formatGoDuration(ms)
+  return formatDurationMs(ms)
     .replace(/(?<=m)0s$/, "")
     .replace(/(?<=h)0m$/, "");
 }

@@ -4,11 +4,12 @@ import { readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { connect } from "node:tls";
 import type { ServiceAddress } from "@kvorum/client";
+import { quote } from "@kvorum/proto/go";
 import { supported } from "../config/flags/definition.ts";
 import type { FlagSet } from "../config/flags/flag-set.ts";
 import { parseSubcommand, type Subcommand } from "../config/flags/subcommand.ts";
 import type { Env, Log } from "../env/env.ts";
-import { quote, ValueError } from "../lib/value-error.ts";
+import { ValueError } from "../lib/value-error.ts";
 import { formatAddress, TcpProxy } from "./tcp-proxy.ts";
 
 const FLAGS = [

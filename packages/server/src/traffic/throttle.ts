@@ -3,8 +3,8 @@
  * the member as much as before.
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { quote } from "@kvorum/proto/go";
 import type { Clock, Log } from "../env/env.ts";
-import { quoteBytes } from "../lib/quote-bytes.ts";
 import { Reply } from "../lib/reply.ts";
 import { counter, gauge, labels, type MetricFamily } from "../metrics/metric-family.ts";
 import type { ActiveLimit } from "./rate-limiter.ts";
@@ -119,7 +119,7 @@ export class Throttle {
     if (nowMs - active.lastLoggedMs < LOG_INTERVAL_MS) return;
     active.lastLoggedMs = nowMs;
     const { target } = active.limit;
-    const limit = target.user === "" ? `prefix ${quoteBytes(target.prefix)}` : `user ${user}`;
+    const limit = target.user === "" ? `prefix ${quote(target.prefix)}` : `user ${user}`;
     this.#log.warn("requests exceed a limit", { limit, outcome, user, remote: address });
   }
 }

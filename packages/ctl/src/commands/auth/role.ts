@@ -1,6 +1,6 @@
 import { Auth, Permission, Permission_Type } from "@kvorum/proto";
+import { fromBytes } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
-import { fromBytes } from "../../go/byte-string.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import {
   fromKeyRange,

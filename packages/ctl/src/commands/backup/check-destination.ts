@@ -1,9 +1,9 @@
 /** Checks the destination of a restore without modifying it, for a dry run and before a long download. */
 import { access, constants, readdir } from "node:fs/promises";
 import { dirname, relative, resolve, sep } from "node:path";
+import { quote } from "@kvorum/proto/go";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { quote } from "../../go/quote.ts";
 import { followLinks, tryStat } from "../../io/file-identity.ts";
 import { withOsError } from "../../io/os-error.ts";
 import { badArguments } from "../shared/arguments.ts";

@@ -1,13 +1,13 @@
 /** `backup now`: requests a full snapshot and waits until it is archived. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { type BackupProgress, BackupState, type BackupStatus } from "@kvorum/proto";
+import { MILLISECOND } from "@kvorum/proto/go";
 import { isTransient } from "../../bulk/run-bulk-change.ts";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { isoTime } from "../../diagnosis/backup-summary.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { formatError } from "../../format-error.ts";
-import { MILLISECOND } from "../../go/duration.ts";
 import { openSpinner } from "../../io/progress.ts";
 import type { Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";

@@ -1,9 +1,9 @@
 /** `backup prune`: deletes what is beyond a retention limit, or a whole timeline. */
 import type { PlannedPrune, PruneOptions } from "@kvorum/server/offline";
+import { MILLISECOND } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { MILLISECOND } from "../../go/duration.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { promptYesNo, requireInteractive } from "../../io/confirm.ts";

@@ -1,4 +1,4 @@
-import { parseUint64 } from "../../go/strconv.ts";
+import { parseUint64 } from "@kvorum/proto/go";
 import { badArguments } from "../shared/arguments.ts";
 import type { MemberPki } from "../shared/signers.ts";
 

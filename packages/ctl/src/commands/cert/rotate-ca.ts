@@ -1,9 +1,9 @@
 /** `cert rotate-ca`: moves the cluster to a new CA, and with `--finish` stops trusting the old one. */
+import { MILLISECOND } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { shortFingerprint, unfinishedRotation } from "../../diagnosis/cluster-pki.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { MILLISECOND } from "../../go/duration.ts";
 import type { Listing } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { addSigner, type MemberPki, readMemberPki } from "../shared/signers.ts";

@@ -1,10 +1,10 @@
 /** `check datascale`: measures a member's memory usage for a data set of known size. */
+import { MILLISECOND } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import { SilentExit } from "../../ctl-error.ts";
 import { valueOf } from "../../diagnosis/observations.ts";
 import { parseMetrics, readPage } from "../../diagnosis/member-http.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { MILLISECOND } from "../../go/duration.ts";
 import { openSpinner } from "../../io/progress.ts";
 import { trapSignals } from "../../io/signals.ts";
 import { tlsOptions } from "../../connection/client-options.ts";

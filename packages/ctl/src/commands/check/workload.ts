@@ -1,9 +1,9 @@
 import { CompactionRequest, DeleteRangeRequest, RangeRequest } from "@kvorum/proto";
 import type { Client } from "@kvorum/client";
+import { quote } from "@kvorum/proto/go";
 import type { CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { quote } from "../../go/quote.ts";
 import { prefixRange } from "../../input/key-range.ts";
 
 export type LoadModel = "s" | "m" | "l" | "xl";

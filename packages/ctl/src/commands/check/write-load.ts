@@ -3,8 +3,8 @@ import { setMaxListeners } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
 import { PutRequest } from "@kvorum/proto";
 import type { Client } from "@kvorum/client";
+import { toBytes } from "@kvorum/proto/go";
 import { formatError } from "../../format-error.ts";
-import { toBytes } from "../../go/byte-string.ts";
 
 export interface WriteLoad {
   /** Each client has one write in flight at a time. */

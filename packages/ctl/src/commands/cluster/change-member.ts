@@ -3,13 +3,13 @@
  * number is treated as an ID, so that a script written for etcdctl never selects a member by name.
  */
 import { EtcdError, EtcdErrors, type Member } from "@kvorum/proto";
+import { parseUint64 } from "@kvorum/proto/go";
 import { CtlError, Explanation } from "../../ctl-error.ts";
 import type { Observation } from "../../diagnosis/observations.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { NO_RESPONSE, Prober } from "../../diagnosis/prober.ts";
 import { formatError } from "../../format-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { parseUint64 } from "../../go/strconv.ts";
 import { hexId } from "../../printers/table-data.ts";
 import type { MemberOutcome } from "../../report.ts";
 import type { Session } from "../../session/session.ts";

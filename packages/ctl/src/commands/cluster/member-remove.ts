@@ -6,10 +6,10 @@ import {
   type MemberListResponse,
   type MemberRemoveResponse,
 } from "@kvorum/proto";
+import { parseUint64 } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { Prober } from "../../diagnosis/prober.ts";
-import { parseUint64 } from "../../go/strconv.ts";
 import type { Io } from "../../io/io.ts";
 import { hexId } from "../../printers/table-data.ts";
 import type { Report } from "../../report.ts";

@@ -1,12 +1,12 @@
 /** `member wait`: waits until a member is a running voter that has caught up. */
 import { setTimeout as pause } from "node:timers/promises";
+import { formatDuration, MILLISECOND } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { LAG_ENTRIES_MAX } from "../../diagnosis/checks/membership.ts";
 import { formatFault } from "../../diagnosis/checks/faults.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { formatDuration, MILLISECOND } from "../../go/duration.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { summarizeError } from "../../session/error-summary.ts";
 import { badArguments } from "../shared/arguments.ts";

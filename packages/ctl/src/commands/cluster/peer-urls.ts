@@ -1,5 +1,5 @@
 /** Checks peer URLs like etcd's client, before a member is added or updated. */
-import { quote } from "../../go/quote.ts";
+import { quote } from "@kvorum/proto/go";
 
 const SCHEME = /^([a-zA-Z][a-zA-Z0-9+.-]*):(?:\/\/([^/?#]*))?([^?#]*)/;
 const HOST_AND_PORT = /^(?:\[[^\]]*\]|[^:[\]]*):[^:]*$/;

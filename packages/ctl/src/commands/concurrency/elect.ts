@@ -1,9 +1,9 @@
 import { RangeResponse } from "@kvorum/proto";
 import { Election } from "@kvorum/client";
+import { toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { toBytes } from "../../go/byte-string.ts";
 import { type HeldLease, withLease } from "./held-lease.ts";
 import { badArguments } from "../shared/arguments.ts";
 

@@ -1,8 +1,8 @@
 /** `group join`: holds a group membership while a program runs, or until interrupted. */
 import { Group, type Membership } from "@kvorum/client";
+import { fromBytes, toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
-import { fromBytes, toBytes } from "../../go/byte-string.ts";
 import { runProgram } from "../../io/run-program.ts";
 import { type SignalTrap, trapSignals } from "../../io/signals.ts";
 import { badArguments } from "../shared/arguments.ts";

@@ -1,7 +1,7 @@
 /** `group members`: lists a group's members and, with `--watch`, follows membership changes. */
 import { Group, type GroupMember } from "@kvorum/client";
+import { toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
-import { toBytes } from "../../go/byte-string.ts";
 import { formatKey, textField } from "../../printers/format-key.ts";
 import { trapSignals } from "../../io/signals.ts";
 import { alignLines } from "../../printers/columns.ts";

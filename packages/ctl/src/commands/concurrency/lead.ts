@@ -1,10 +1,10 @@
 /** `lead`: runs a program on one host at a time, and terminates it when leadership is lost. */
 import { hostname } from "node:os";
 import type { Election, LeaderWork } from "@kvorum/client";
+import { fromBytes, toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { fromBytes, toBytes } from "../../go/byte-string.ts";
 import type { ProgramFailure } from "../../io/run-program.ts";
 import { trapSignals } from "../../io/signals.ts";
 import { badArguments } from "../shared/arguments.ts";

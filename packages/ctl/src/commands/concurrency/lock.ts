@@ -1,8 +1,8 @@
 import { Mutex, type QueueLock, type Session, RwLock, Semaphore } from "@kvorum/client";
+import { fromBytes, toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { fromBytes, toBytes } from "../../go/byte-string.ts";
 import { runProgram } from "../../io/run-program.ts";
 import {
   type HeldLease,

@@ -1,9 +1,9 @@
 import { Queue, type WaitOptions } from "@kvorum/client";
 import { type KeyValue, RangeResponse } from "@kvorum/proto";
+import { toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { toBytes } from "../../go/byte-string.ts";
 import { runUntilAborted } from "../../io/run-until-aborted.ts";
 import { withLease, leaseTimingFromFlags } from "./held-lease.ts";
 import { badArguments } from "../shared/arguments.ts";

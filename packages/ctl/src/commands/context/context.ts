@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import { withScheme } from "@kvorum/proto";
+import { MILLISECOND, quote } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import {
   type Context,
@@ -15,8 +16,6 @@ import { chooseContexts } from "../../contexts/choose-context.ts";
 import { pruneCachedIds } from "../../contexts/cluster-id-cache.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { MILLISECOND } from "../../go/duration.ts";
-import { quote } from "../../go/quote.ts";
 import type { FlagValue } from "../../grammar/command-spec.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { CONTEXT_FLAGS } from "../../grammar/global-flags.ts";

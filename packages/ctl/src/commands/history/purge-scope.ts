@@ -1,8 +1,8 @@
 /** Decides whether the name given to `history purge` is one key or a prefix. */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { toBytes } from "@kvorum/proto/go";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { toBytes } from "../../go/byte-string.ts";
 import type { Io } from "../../io/io.ts";
 import { type KeyRange, singleKeyRange, prefixRange } from "../../input/key-range.ts";
 import { formatKey } from "../../printers/format-key.ts";

@@ -1,9 +1,9 @@
+import { toBytes } from "@kvorum/proto/go";
 import { planCopy } from "./plan-copy.ts";
 import { checkPreviewFlags, runBulkChange } from "../../bulk/run-bulk-change.ts";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { toBytes } from "../../go/byte-string.ts";
 import { formatKeyCount, formatKey } from "../../printers/format-key.ts";
 import { rejectIfPrefix } from "../../history/reject-if-prefix.ts";
 import { badArguments } from "../shared/arguments.ts";

@@ -1,10 +1,9 @@
 /** `export`: writes keys as human-readable text that suits diffs and version control. */
+import { quote, toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
-import { quote } from "../../go/quote.ts";
-import { toBytes } from "../../go/byte-string.ts";
 import { type KeyRange, prefixRange } from "../../input/key-range.ts";
 import { formatKeyCount } from "../../printers/format-key.ts";
 import { FORMAT_NAMES, type FormatName, loadFormat } from "../../keyspace/files/formats.ts";

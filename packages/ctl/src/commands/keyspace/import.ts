@@ -1,10 +1,9 @@
 /** `import` and `apply`: write keys from a file. */
+import { quote, toBytes } from "@kvorum/proto/go";
 import { planFileSync } from "./plan-file-sync.ts";
 import { resolvePruneScope } from "./prune-scope.ts";
 import { checkPreviewFlags, runBulkChange, type Totals } from "../../bulk/run-bulk-change.ts";
 import type { Command, CommandContext } from "../../command.ts";
-import { toBytes } from "../../go/byte-string.ts";
-import { quote } from "../../go/quote.ts";
 import { withProgressBar } from "../../io/progress.ts";
 import { startsWith } from "../../input/key-range.ts";
 import { INPUT_FORMATS } from "../../keyspace/files/formats.ts";

@@ -1,7 +1,7 @@
 import type { KeyValue } from "@kvorum/proto";
+import { toBytes } from "@kvorum/proto/go";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { toBytes } from "../../go/byte-string.ts";
 import type { ProgressBar } from "../../io/progress.ts";
 import { singleKeyRange, startsWith, prefixRange } from "../../input/key-range.ts";
 import { formatKey } from "../../printers/format-key.ts";

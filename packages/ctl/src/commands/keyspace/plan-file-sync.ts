@@ -1,8 +1,8 @@
 /** Plans the changes that sync keys to match a file. Keys that already match are left unchanged. */
 import type { KeyValue } from "@kvorum/proto";
+import { fromBytes } from "@kvorum/proto/go";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { fromBytes } from "../../go/byte-string.ts";
 import type { ProgressBar } from "../../io/progress.ts";
 import { prefixRange } from "../../input/key-range.ts";
 import type { KeyFile } from "../../keyspace/files/key-file.ts";

@@ -1,6 +1,6 @@
 /** `tree`: prints the keys under a prefix as a tree. */
+import { toBytes } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
-import { toBytes } from "../../go/byte-string.ts";
 import type { Style } from "../../io/style.ts";
 import { formatKeyCount, formatKey, textField } from "../../printers/format-key.ts";
 import { readEntries, type Entry } from "../../keyspace/directories.ts";

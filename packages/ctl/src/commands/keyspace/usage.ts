@@ -2,7 +2,7 @@
  * Sums the sizes of keys and values per directory. Values are discarded after reading; only the totals are retained.
  */
 import type { KeyValue } from "@kvorum/proto";
-import { toBytes } from "../../go/byte-string.ts";
+import { toBytes } from "@kvorum/proto/go";
 import { prefixRange, startsWith } from "../../input/key-range.ts";
 import { DirectorySplitter } from "../../keyspace/directories.ts";
 import { readPages, type Store } from "../../keyspace/pages.ts";

@@ -1,8 +1,8 @@
 import { CompactionRequest } from "@kvorum/proto";
+import { parseInt64, toSafeNumber } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { parseInt64, toSafeNumber } from "../../go/strconv.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { printResult } from "../shared/print-result.ts";
 

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { DeleteRangeRequest } from "@kvorum/proto";
+import { quote } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
-import { quote } from "../../go/quote.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import type { Io } from "../../io/io.ts";
 import {

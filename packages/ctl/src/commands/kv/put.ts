@@ -1,7 +1,6 @@
 import { PutRequest } from "@kvorum/proto";
+import { fromBytes, parseInt64, toBytes } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
-import { fromBytes, toBytes } from "../../go/byte-string.ts";
-import { parseInt64 } from "../../go/strconv.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { badArguments, unwrapParsed } from "../shared/arguments.ts";
 

@@ -3,11 +3,9 @@
  * even when the operand is a number.
  */
 import { Compare, Compare_CompareResult, Compare_CompareTarget } from "@kvorum/proto";
+import { parseInt64, quote, toBytes, toSafeNumber, unquotePrefix } from "@kvorum/proto/go";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { toBytes } from "../../go/byte-string.ts";
-import { quote, unquotePrefix } from "../../go/quote.ts";
-import { parseInt64, toSafeNumber } from "../../go/strconv.ts";
 
 const OPERATORS: Readonly<Record<string, number>> = {
   "=": Compare_CompareResult.EQUAL,

@@ -1,8 +1,8 @@
 import type { EtcdError } from "@kvorum/proto";
+import { parseInt64, toSafeNumber } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { parseInt64, toSafeNumber } from "../../go/strconv.ts";
 import { toSeconds } from "../../grammar/flag-values.ts";
 import { badArguments, parseLeaseId, unwrapParsed } from "../shared/arguments.ts";
 import { formatError } from "../../format-error.ts";

@@ -13,11 +13,11 @@ import {
   type WatchResponse,
 } from "@kvorum/proto";
 import { type Client, putOp } from "@kvorum/client";
+import { toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { formatError, formatWatchError } from "../../format-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { toBytes } from "../../go/byte-string.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { prefixRange, startsWith } from "../../input/key-range.ts";
 import { formatKeyCount } from "../../printers/format-key.ts";

@@ -1,10 +1,10 @@
 /** `cluster rescue`: recovers from the most up-to-date member after quorum loss. */
 import { existsSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { quote } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { quote } from "../../go/quote.ts";
 import { badArguments } from "../shared/arguments.ts";
 
 const ENDPOINT = /^(?:https?|unixs?):\/\/.|^[^/]+:\d+$/;

@@ -1,7 +1,6 @@
+import { type Parsed, parseInt64, quote } from "@kvorum/proto/go";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { type Parsed, parseInt64 } from "../../go/strconv.ts";
-import { quote } from "../../go/quote.ts";
 
 export function badArguments(message: string): CtlError {
   return new CtlError(ExitCode.badArgs, message);

@@ -2,10 +2,10 @@
 import { isUtf8 } from "node:buffer";
 import { putOp } from "@kvorum/client";
 import type { KeyValue } from "@kvorum/proto";
+import { toBytes } from "@kvorum/proto/go";
 import { CtlError } from "../../ctl-error.ts";
 import { formatError } from "../../format-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { toBytes } from "../../go/byte-string.ts";
 import { DraftFile, editorCommand, openEditor } from "../../io/editor.ts";
 import {
   ConcurrentModificationError,

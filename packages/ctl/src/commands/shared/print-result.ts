@@ -1,6 +1,6 @@
 /** Prints a command's result: etcdctl's text for any `--write-out`, or structured data for `--output`. */
+import { formatDuration } from "@kvorum/proto/go";
 import type { CommandContext } from "../../command.ts";
-import { formatDuration } from "../../go/duration.ts";
 
 export function printResult(
   { flags, io, print }: Pick<CommandContext, "flags" | "io" | "print">,

@@ -1,10 +1,10 @@
 import { EtcdError, GrpcCode } from "@kvorum/proto";
 import type { OpenedObject } from "@kvorum/server/offline";
+import { MILLISECOND } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { formatError } from "../../format-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { MILLISECOND } from "../../go/duration.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import { isObjectUrl, openObjectUrl } from "../../input/object-url.ts";
 import { LINE_BREAK } from "../../io/escape.ts";

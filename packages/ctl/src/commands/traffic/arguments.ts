@@ -1,9 +1,8 @@
 /** Parses the arguments that select clients and limits, and the rates of a limit. */
 import { isIP } from "node:net";
 import { type LimitTarget, parseSize } from "@kvorum/proto";
+import { quote, toBytes } from "@kvorum/proto/go";
 import type { CommandContext } from "../../command.ts";
-import { toBytes } from "../../go/byte-string.ts";
-import { quote } from "../../go/quote.ts";
 import { fullCommandName, leafCommand } from "../../grammar/command-spec.ts";
 import { badArguments } from "../shared/arguments.ts";
 

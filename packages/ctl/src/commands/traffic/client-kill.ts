@@ -1,5 +1,6 @@
 /** `client kill` and `client unblock`: close connections on all members, and keep a client out for a while. */
 import type { ClientKillResponse } from "@kvorum/proto";
+import { MILLISECOND } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { formatClient } from "../../diagnosis/traffic/client-name.ts";
@@ -12,7 +13,6 @@ import {
 } from "../../diagnosis/traffic/member-finder.ts";
 import { withoutPort } from "../../diagnosis/traffic/observe-traffic.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { MILLISECOND } from "../../go/duration.ts";
 import { isInteractive, promptYesNo } from "../../io/confirm.ts";
 import { pluralize } from "../../printers/format-key.ts";
 import type { Listing } from "../../report.ts";

@@ -1,14 +1,13 @@
 /** Selects the members for `client` commands, and formats their connections and blocks. */
 import type { ClientBlock, ClientFilter, ConnectionInfo, WatchedRange } from "@kvorum/proto";
+import { formatDuration, MILLISECOND, quote } from "@kvorum/proto/go";
 import type { CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { groupBy } from "../../diagnosis/group-by.ts";
 import { formatClient } from "../../diagnosis/traffic/client-name.ts";
 import { type FoundMember, openMemberFinder } from "../../diagnosis/traffic/member-finder.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { formatDuration, MILLISECOND } from "../../go/duration.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
-import { quote } from "../../go/quote.ts";
 import { isOpenEnded, prefixEnd } from "../../input/key-range.ts";
 import { formatAge } from "../../printers/format-age.ts";
 import { formatKey, textField } from "../../printers/format-key.ts";

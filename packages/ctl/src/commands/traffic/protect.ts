@@ -1,7 +1,7 @@
 /** `protect`, `protect list` and `protect remove`: manage the prefixes that are protected from mass deletion. */
 import type { Protection } from "@kvorum/proto";
+import { toBytes } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
-import { toBytes } from "../../go/byte-string.ts";
 import { prefixRange } from "../../input/key-range.ts";
 import { formatKeyCount, formatPrefix, textField } from "../../printers/format-key.ts";
 import type { Listing } from "../../report.ts";

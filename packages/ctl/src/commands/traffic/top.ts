@@ -1,4 +1,5 @@
 /** `top`: shows the heaviest clients, prefixes and keys of all members. */
+import { quote } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import {
   type Load,
@@ -15,7 +16,6 @@ import {
   SECTIONS,
   type TopSample,
 } from "../../diagnosis/traffic/top-sample.ts";
-import { quote } from "../../go/quote.ts";
 import { alignLines } from "../../printers/columns.ts";
 import type { Listing } from "../../report.ts";
 import { openSession } from "../../session/session.ts";

@@ -1,5 +1,5 @@
+import { quote } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
-import { quote } from "../../go/quote.ts";
 import { findCommand } from "../../grammar/find-command.ts";
 import {
   formatHelp,

@@ -1,5 +1,5 @@
+import { quote } from "@kvorum/proto/go";
 import type { CommandSpec } from "../../grammar/command-spec.ts";
-import { quote } from "../../go/quote.ts";
 
 const group = "Utility commands";
 const SHELLS = ["bash", "zsh", "fish", "powershell"];

@@ -2,7 +2,7 @@
  * Parses the keys to watch and the command to run for each event. The keys come from the arguments or the environment.
  */
 import type { WatchOptions } from "@kvorum/client";
-import { quote } from "../../go/quote.ts";
+import { quote } from "@kvorum/proto/go";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { type KeyRange, singleKeyRange, rangeBetween, prefixRange } from "../../input/key-range.ts";
 import { badArguments } from "../shared/arguments.ts";

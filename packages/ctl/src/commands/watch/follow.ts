@@ -1,9 +1,9 @@
 /** Prints the responses of a watch, and runs the user's command for each event. */
 import { EMPTY_BYTES, type Event, ResponseHeader, WatchResponse } from "@kvorum/proto";
 import { WatchCompactedError, type Watcher } from "@kvorum/client";
+import { quote } from "@kvorum/proto/go";
 import { SilentExit } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { quote } from "../../go/quote.ts";
 import type { Io } from "../../io/io.ts";
 import { runProgram } from "../../io/run-program.ts";
 import type { CommandContext } from "../../command.ts";

@@ -1,7 +1,7 @@
 /** The `--output` formats. They support every kind of report, because they all render plain data. */
+import { quote } from "@kvorum/proto/go";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { quote } from "../../go/quote.ts";
 import type { Report } from "../../report.ts";
 import type { Output } from "../output.ts";
 import type { Printer } from "../printer.ts";

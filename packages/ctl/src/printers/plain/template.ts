@@ -3,9 +3,9 @@
  * entry of the response, one per line. `{{.value.spec.size}}` selects a field of a JSON value. Conditions and
  * functions are not supported; programs that need them should use JSON output.
  */
+import { quote } from "@kvorum/proto/go";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { quote } from "../../go/quote.ts";
 import type { Output, Part } from "../output.ts";
 import { type Document, getEntries, type Fields, formatInline } from "./document.ts";
 import { StoredValue } from "./stored-value.ts";

@@ -3,7 +3,7 @@
  * its first keys, so the cost does not depend on the size of the subdirectories.
  */
 import type { KeyValue, RangeResponse } from "@kvorum/proto";
-import { fromBytes } from "../../go/byte-string.ts";
+import { fromBytes } from "@kvorum/proto/go";
 import { prefixEnd, prefixRange, startsWith } from "../../input/key-range.ts";
 import { DirectorySplitter } from "../../keyspace/directories.ts";
 import { nextKey, type Store } from "../../keyspace/pages.ts";

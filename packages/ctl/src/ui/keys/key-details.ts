@@ -1,7 +1,7 @@
 /** Loads the value and the history of one key. */
 import type { KeyValue } from "@kvorum/proto";
+import { fromBytes } from "@kvorum/proto/go";
 import { singleKeyRange } from "../../input/key-range.ts";
-import { fromBytes } from "../../go/byte-string.ts";
 import type { Store } from "../../keyspace/pages.ts";
 import { type Change } from "../../history/history.ts";
 import { openHistory } from "../../history/open-history.ts";

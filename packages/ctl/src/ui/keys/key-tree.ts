@@ -1,5 +1,5 @@
 /** The keys as a tree of expandable directories. Only visible rows are loaded. */
-import { toBytes } from "../../go/byte-string.ts";
+import { toBytes } from "@kvorum/proto/go";
 import { startsWith, prefixRange } from "../../input/key-range.ts";
 import { formatKey } from "../../printers/format-key.ts";
 import type { UiContext } from "../context.ts";

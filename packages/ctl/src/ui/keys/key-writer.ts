@@ -1,7 +1,7 @@
 /** Performs all of the UI's key writes. Not instantiated with `--read-only`. */
 import { deleteOp, putOp } from "@kvorum/client";
 import type { RequestOp } from "@kvorum/proto";
-import { fromBytes } from "../../go/byte-string.ts";
+import { fromBytes } from "@kvorum/proto/go";
 import { singleKeyRange, prefixRange } from "../../input/key-range.ts";
 import { formatKeyCount, formatKey } from "../../printers/format-key.ts";
 import {

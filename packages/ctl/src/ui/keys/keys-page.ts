@@ -1,5 +1,5 @@
 /** The keys page: a tree of keys, next to the selected key's value or history. */
-import { fromBytes, toBytes } from "../../go/byte-string.ts";
+import { fromBytes, toBytes } from "@kvorum/proto/go";
 import { startsWith } from "../../input/key-range.ts";
 import { formatKeyCount, formatKey } from "../../printers/format-key.ts";
 import { type Hint, type Page, READ_ONLY_MESSAGE, type UiContext } from "../context.ts";

@@ -1,6 +1,6 @@
 /** Formats values for display: text as it is, JSON pretty-printed, and binary data as a hex dump. */
 import { isUtf8 } from "node:buffer";
-import { fromBytes } from "../../go/byte-string.ts";
+import { fromBytes } from "@kvorum/proto/go";
 import { prettyJsonLines } from "../../history/pretty-json.ts";
 import { toDisplayLines } from "../../history/format-value.ts";
 

@@ -1,7 +1,7 @@
 /** The live page: a feed of the changes under a prefix. */
 import type { Watcher } from "@kvorum/client";
 import type { Event } from "@kvorum/proto";
-import { fromBytes, toBytes } from "../../go/byte-string.ts";
+import { fromBytes, toBytes } from "@kvorum/proto/go";
 import { prefixRange } from "../../input/key-range.ts";
 import { formatKey } from "../../printers/format-key.ts";
 import { formatAge } from "../../printers/format-age.ts";

@@ -3,8 +3,7 @@
  * briefly, so that the user sees the deletion. All times are milliseconds from the same clock.
  */
 import type { Event, KeyValue } from "@kvorum/proto";
-import { fromBytes } from "../../go/byte-string.ts";
-import { quote } from "../../go/quote.ts";
+import { fromBytes, quote } from "@kvorum/proto/go";
 
 export const DELETED_VISIBLE_MS = 5_000;
 

@@ -6,8 +6,9 @@ import {
   parseDurationMs,
   type Setting,
 } from "@kvorum/proto";
+import { quote } from "@kvorum/proto/go";
 import { parseRecipients } from "../format/recipients.ts";
-import { quote, ValueError } from "../../lib/value-error.ts";
+import { ValueError } from "../../lib/value-error.ts";
 import { parseStoreUrl, type StoreUrl } from "../store/store-url.ts";
 import { formatDuration, parseCount } from "../../state/setting-values.ts";
 

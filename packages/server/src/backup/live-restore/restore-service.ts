@@ -6,9 +6,9 @@ import {
   RestoreResponse,
   RestoreResponse_Phase,
 } from "@kvorum/proto";
+import { quote } from "@kvorum/proto/go";
 import type { GetCaller } from "../../auth/caller.ts";
 import { hasDigest } from "../../snapshot-file/digest.ts";
-import { quote } from "../../lib/value-error.ts";
 import type { MemberRelease, Transport } from "../../member/interfaces.ts";
 import type { LiveRestorer } from "./live-restorer.ts";
 import { describeContents } from "./restore-contents.ts";

@@ -1,5 +1,6 @@
 /** Implements the CLI's operations on an archive. */
 import { createHash } from "node:crypto";
+import { formatDurationMs } from "@kvorum/proto/go";
 import { ArchiveError, BadObjectError } from "../format/archive-error.ts";
 import { Branches } from "../format/branches.ts";
 import { Catalog, findTimeline, type Timeline, withoutObjects } from "../format/catalog.ts";
@@ -12,7 +13,6 @@ import { recordVerification } from "../format/verifications.ts";
 import { stayAlive } from "../../env/stay-alive.ts";
 import { createDeferred } from "../../lib/deferred.ts";
 import { toError } from "../../lib/error-code.ts";
-import { formatGoDuration } from "../../lib/go-duration.ts";
 import { createDataDir } from "../../offline/restore.ts";
 import type {
   ArchiveProgress,
@@ -231,7 +231,7 @@ export class ArchiveReader implements BackupArchive {
       const skewMs = clocks?.measureSkewMs() ?? 0;
       if (skewMs > 0) {
         options.warn(
-          `the members' clocks differed by ${formatGoDuration(skewMs)} at that time; ` +
+          `the members' clocks differed by ${formatDurationMs(skewMs)} at that time; ` +
             "check the result, or restore to a revision",
         );
       }

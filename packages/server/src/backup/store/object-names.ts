@@ -1,4 +1,4 @@
-import { quote } from "../../lib/value-error.ts";
+import { quote } from "@kvorum/proto/go";
 import { type ObjectInfo, ObjectStoreError } from "./object-store.ts";
 import { objectUrl } from "./store-url.ts";
 

@@ -1,5 +1,6 @@
 /** Parses the URL of an object store. Errors never quote the URL, because a malformed one may contain credentials. */
-import { quote, ValueError } from "../../lib/value-error.ts";
+import { quote } from "@kvorum/proto/go";
+import { ValueError } from "../../lib/value-error.ts";
 
 export interface DirectoryUrl {
   readonly scheme: "file";

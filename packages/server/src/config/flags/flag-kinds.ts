@@ -1,8 +1,16 @@
 /** Parses and compares the values of each kind of flag. */
 import { parseDurationMs } from "@kvorum/proto";
+import {
+  OUT_OF_RANGE,
+  parseBool,
+  type Parsed,
+  parseInt64,
+  parseUint64,
+  quote,
+  toSafeNumber,
+} from "@kvorum/proto/go";
 import { type FeatureGates, parseFeatureGates } from "../feature-gates.ts";
-import { quote, ValueError } from "../../lib/value-error.ts";
-import { type IntegerRange, parseGoBool, parseGoInteger } from "../go-values.ts";
+import { ValueError } from "../../lib/value-error.ts";
 import { type MemberUrl, parseUrlList } from "../../lib/member-url.ts";
 
 /** Durations are in milliseconds; `ignored` flags have no value. */
@@ -25,22 +33,16 @@ export interface FlagValueByKind {
 export type FlagKind = keyof FlagValueByKind;
 export type FlagValue = FlagValueByKind[FlagKind];
 
-const INT64: IntegerRange = { min: -(2n ** 63n), max: 2n ** 63n - 1n };
-const UINT64: IntegerRange = { min: 0n, max: 2n ** 64n - 1n };
-const UINT32: IntegerRange = { min: 0n, max: 2n ** 32n - 1n };
-
-function parseInteger(text: string, range: IntegerRange): number {
-  const parsed = parseGoInteger(text, range);
-  if (parsed === "syntax") throw new ValueError("parse error");
-  if (parsed === "range") throw new ValueError("value out of range");
-  return parsed;
+/** Go's `flag` shortens the errors of `strconv`. Values above 2^53 are clamped, since they mean "no limit". */
+function toInteger({ value, error }: Parsed<bigint>): number {
+  if (error === undefined) return toSafeNumber(value);
+  throw new ValueError(error.endsWith(OUT_OF_RANGE) ? OUT_OF_RANGE : "parse error");
 }
 
 function parseUint32(text: string): number {
-  const parsed = parseGoInteger(text, UINT32);
-  if (typeof parsed === "number") return parsed;
-  const reason = parsed === "range" ? "value out of range" : "invalid syntax";
-  throw new ValueError(`strconv.ParseUint: parsing ${quote(text)}: ${reason}`);
+  const { value, error } = parseUint64(text, 0, 32);
+  if (error !== undefined) throw new ValueError(error);
+  return Number(value);
 }
 
 function orParseError<T>(value: T | undefined): T {
@@ -76,13 +78,13 @@ export function parseFlagValue(
 ): FlagValue {
   switch (kind) {
     case "bool":
-      return orParseError(parseGoBool(text));
+      return orParseError(parseBool(text).value);
     case "string":
       return text;
     case "int":
-      return parseInteger(text, INT64);
+      return toInteger(parseInt64(text, 0));
     case "uint":
-      return parseInteger(text, UINT64);
+      return toInteger(parseUint64(text, 0));
     case "uint32":
       return parseUint32(text);
     case "duration":

@@ -2,6 +2,7 @@
  * The parts of Go's `flag` package that the server needs: parsing, error messages, and tracking which flags were set.
  */
 import { looksLikeFlag, toGoDuration } from "@kvorum/proto";
+import { quote } from "@kvorum/proto/go";
 import {
   type FlagKind,
   type FlagValue,
@@ -12,7 +13,7 @@ import {
 import type { FlagDefinition } from "./definition.ts";
 import { unitHint } from "./flag-units.ts";
 import { redactArguments } from "../../lib/redact.ts";
-import { quote, ValueError } from "../../lib/value-error.ts";
+import { ValueError } from "../../lib/value-error.ts";
 
 /** A command line that Go's `flag` would reject. The message is the line that Go prints. */
 export class FlagSyntaxError extends Error {

@@ -1,5 +1,6 @@
 /** Settings that a member saves in its data directory when it joins, so that a restart needs no flags. */
-import { quote, ValueError } from "../../lib/value-error.ts";
+import { quote } from "@kvorum/proto/go";
+import { ValueError } from "../../lib/value-error.ts";
 import type { FlagSet } from "../../config/flags/flag-set.ts";
 import { FLAGS } from "../../config/flags/flags.ts";
 

@@ -3,9 +3,9 @@
  * Only reads that need such a record fail.
  */
 import { EtcdError, GrpcCode } from "@kvorum/proto";
+import { quote } from "@kvorum/proto/go";
 import type { Log } from "../../env/env.ts";
 import { keyToBytes } from "../../lib/bytes.ts";
-import { quoteBytes } from "../../lib/quote-bytes.ts";
 import { bucketName, buckets } from "../../storage/buckets.ts";
 
 export interface VersionId {
@@ -30,7 +30,7 @@ export function formatVersions(versions: readonly VersionId[]): string {
 
 function formatKey(key: string): string {
   const isLong = key.length > KEY_BYTES_MAX;
-  return `${quoteBytes(keyToBytes(key.slice(0, KEY_BYTES_MAX)))}${isLong ? "…" : ""}`;
+  return `${quote(keyToBytes(key.slice(0, KEY_BYTES_MAX)))}${isLong ? "…" : ""}`;
 }
 
 /**

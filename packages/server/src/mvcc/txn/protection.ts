@@ -1,7 +1,7 @@
 /** Rejects a request that would delete too many keys under a protected prefix. It runs in apply, so every member agrees. */
 import { EtcdError, GrpcCode, PROTECTED_PREFIX_MESSAGE } from "@kvorum/proto";
+import { quote } from "@kvorum/proto/go";
 import { bytesToKey } from "../../lib/bytes.ts";
-import { quoteBytes } from "../../lib/quote-bytes.ts";
 import type { Meter, Steps } from "../../lib/steps.ts";
 import { countLive } from "../index/scan.ts";
 import type { TreeIndex } from "../index/tree-index.ts";
@@ -17,7 +17,7 @@ export class ProtectedPrefixError extends EtcdError {
   constructor({ prefix, keysMax }: Protection) {
     super(
       GrpcCode.FailedPrecondition,
-      `${PROTECTED_PREFIX_MESSAGE} ${quoteBytes(prefix)} allows one request to delete at most ${keysMax} of its keys, ` +
+      `${PROTECTED_PREFIX_MESSAGE} ${quote(prefix)} allows one request to delete at most ${keysMax} of its keys, ` +
         "so nothing was changed: delete fewer, or raise the limit with kvorumctl protect PREFIX --max-deletes N",
     );
   }

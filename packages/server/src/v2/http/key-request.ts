@@ -1,13 +1,12 @@
 /** Parses and validates the parameters of a `/v2/keys` request. */
 import { posix } from "node:path";
-import { parseGoBool } from "../../config/go-values.ts";
+import { parseBool, parseUint64, toSafeNumber } from "@kvorum/proto/go";
 import type { V2Request } from "../route.ts";
 import { TreeError, type TreeErrorCode } from "../tree-error.ts";
 import { parseForm } from "./form.ts";
 
 const PREFIX = "/v2/keys";
 const FORM_TYPE = "application/x-www-form-urlencoded";
-const UINT64_MAX = 2n ** 64n - 1n;
 
 export interface KeyRequest {
   readonly method: string;
@@ -105,7 +104,7 @@ class Form {
 
   flag(name: string): boolean {
     const text = this.text(name);
-    const value = text === undefined ? false : parseGoBool(text);
+    const value = text === undefined ? false : parseBool(text).value;
     if (value === undefined) throw invalidValueError(209, name);
     return value;
   }
@@ -114,8 +113,9 @@ class Form {
   number(name: string, code: TreeErrorCode): number | undefined {
     const text = this.text(name);
     if (text === undefined) return undefined;
-    if (!/^\d+$/.test(text) || BigInt(text) > UINT64_MAX) throw invalidValueError(code, name);
-    return Math.min(Number(text), Number.MAX_SAFE_INTEGER);
+    const { value } = parseUint64(text, 10);
+    if (value === undefined) throw invalidValueError(code, name);
+    return toSafeNumber(value);
   }
 }
 

@@ -1,8 +1,8 @@
 /**
  * `/v2/stats`: statistics about the member and its peer connections. Fields that Kvorum does not measure are omitted.
  */
+import { formatDurationMs } from "@kvorum/proto/go";
 import { formatTimestamp } from "../../env/timestamp.ts";
-import { formatGoDuration } from "../../lib/go-duration.ts";
 import { notAllowed, type V2Response, type V2Route } from "../route.ts";
 import type { StoreCounts } from "./store-counts.ts";
 
@@ -62,7 +62,7 @@ export function createStatsRoute({ statistics, counts, watchers }: StatsOptions)
 function selfStats({ id, name, startedMs, nowMs, isLeader, leader }: MemberStatistics): object {
   const leaderInfo = leader && {
     leader: leader.id.toString(16),
-    uptime: formatGoDuration(nowMs - leader.sinceMs),
+    uptime: formatDurationMs(nowMs - leader.sinceMs),
     startTime: formatTimestamp(leader.sinceMs),
   };
   return {

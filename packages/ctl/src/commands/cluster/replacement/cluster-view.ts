@@ -1,12 +1,12 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Client } from "@kvorum/client";
 import type { KeyHolder, Member, MemberDetails, StatusResponse } from "@kvorum/proto";
+import { MILLISECOND } from "@kvorum/proto/go";
 import { tlsOptions } from "../../../connection/client-options.ts";
 import { EndpointProber } from "../../../diagnosis/endpoint-prober.ts";
 import { parseMetrics, readPage } from "../../../diagnosis/member-http.ts";
 import { type RelayedReport, valueOf } from "../../../diagnosis/observations.ts";
 import { Prober } from "../../../diagnosis/prober.ts";
-import { MILLISECOND } from "../../../go/duration.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import type { Session } from "../../../session/session.ts";
 import {

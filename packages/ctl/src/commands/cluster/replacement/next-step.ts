@@ -5,10 +5,10 @@
  * A member that is down is removed first: it only counts against the quorum, and etcd rejects new members
  * while a voter is down. A member that may be running remains a voter until the new member is promoted.
  */
+import { parseUint64 } from "@kvorum/proto/go";
 import { CtlError } from "../../../ctl-error.ts";
 import { sanitize } from "../../../diagnosis/format-findings.ts";
 import { ExitCode } from "../../../exit-codes.ts";
-import { parseUint64 } from "../../../go/strconv.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import type { MemberInfo } from "./cluster-view.ts";
 

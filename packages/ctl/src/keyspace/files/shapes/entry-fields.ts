@@ -1,5 +1,5 @@
 /** The fields of one entry, in any of the formats that list keys. */
-import { parseInt64, parseUint64 } from "../../../go/strconv.ts";
+import { parseInt64, parseUint64 } from "@kvorum/proto/go";
 import { toSafeJson } from "../../../plain-json.ts";
 import { InputError } from "../input-error.ts";
 import { isScalar, type Member, findMember, type Node } from "../syntax/tree.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { parseDuration } from "@kvorum/proto";
-import { formatDurationError, formatDuration } from "./duration.ts";
+import { parseDuration } from "../units.ts";
+import { formatDurationError, formatDuration, formatDurationMs } from "./duration.ts";
 
 const formatCases: readonly (readonly [number, string])[] = [
   [0, "0s"],
@@ -19,6 +19,11 @@ for (const [nanoseconds, text] of formatCases) {
   test(`formats ${nanoseconds} ns as ${text}`, () =>
     assert.equal(formatDuration(nanoseconds), text));
 }
+
+test("formats milliseconds, including fractions and years", () => {
+  const formatted = [0, 0.5, 1.1, 59_999.999_999_9, -1000, 3650 * 86_400_000].map(formatDurationMs);
+  assert.deepEqual(formatted, ["0s", "500µs", "1.1ms", "1m0s", "-1s", "87600h0m0s"]);
+});
 
 const parseCases: readonly (readonly [string, number])[] = [
   ["0", 0],

@@ -1,5 +1,5 @@
 /** Go durations, represented as numbers of nanoseconds (exact up to 104 days). */
-import type { DurationError } from "@kvorum/proto";
+import type { DurationError } from "../units.ts";
 import { quote } from "./quote.ts";
 
 const MICROSECOND = 1e3;
@@ -29,6 +29,10 @@ export function formatDuration(nanoseconds: number): string {
   if (minutes === 0) return sign + seconds;
   if (minutes < 60) return `${sign}${minutes}m${seconds}`;
   return `${sign}${Math.floor(minutes / 60)}h${minutes % 60}m${seconds}`;
+}
+
+export function formatDurationMs(milliseconds: number): string {
+  return formatDuration(milliseconds * MILLISECOND);
 }
 
 /** The error text of Go's time.ParseDuration for a text that `parseDuration` rejected. */

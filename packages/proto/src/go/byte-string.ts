@@ -15,7 +15,7 @@ function isEscape(text: string, index: number): boolean {
 }
 
 /** Length in bytes of the valid UTF-8 sequence at `index`; 0 when there is none. */
-export function utf8SequenceLength(bytes: Uint8Array, index: number): number {
+function utf8SequenceLength(bytes: Uint8Array, index: number): number {
   const first = bytes[index] ?? 0;
   const length = first < 0x80 ? 1 : first < 0xc2 ? 0 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
   if (length < 2) return length;
@@ -27,18 +27,18 @@ export function utf8SequenceLength(bytes: Uint8Array, index: number): number {
 export function fromBytes(bytes: Uint8Array): string {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (isUtf8(buffer)) return buffer.toString("utf8");
-  const parts: string[] = [];
+  let text = "";
+  let start = 0;
   for (let i = 0; i < buffer.length; ) {
     const length = utf8SequenceLength(buffer, i);
     if (length === 0) {
-      parts.push(String.fromCharCode(ESCAPE_BASE + (buffer[i] ?? 0)));
-      i++;
-    } else {
-      parts.push(buffer.toString("utf8", i, i + length));
-      i += length;
+      if (start < i) text += buffer.toString("utf8", start, i);
+      text += String.fromCharCode(ESCAPE_BASE + (buffer[i] ?? 0));
+      start = i + 1;
     }
+    i += Math.max(length, 1);
   }
-  return parts.join("");
+  return text + buffer.toString("utf8", start);
 }
 
 /** Reverses `fromBytes`. Any other text is encoded as UTF-8. */

@@ -36,9 +36,14 @@ test("base 0 infers the base from the prefix", () => {
     ["-0x10", -16n],
   ];
   for (const [text, value] of cases) assert.deepEqual(parseInt64(text, 0), { value }, text);
-  for (const text of ["_1", "1_", "0x", "089", "abc"]) {
+  for (const text of ["_1", "1_", "0x", "089", "abc", "1__0", "0x__1", "0__7", "1.0"]) {
     assert.deepEqual(parseInt64(text, 0), { error: syntaxError("ParseInt", text) }, text);
   }
+});
+
+test("parseUint64 checks the range of a narrower type", () => {
+  assert.deepEqual(parseUint64("4294967295", 0, 32), { value: 2n ** 32n - 1n });
+  assert.match(parseUint64("4294967296", 0, 32).error ?? "", /value out of range$/);
 });
 
 test("parseBool accepts only Go's spellings", () => {

@@ -1,5 +1,5 @@
 /** Quotes and unquotes strings like Go's `%q`. */
-import { fromBytes, toBytes, utf8SequenceLength } from "./byte-string.ts";
+import { fromBytes, toBytes } from "./byte-string.ts";
 
 const SHORT_ESCAPES: Readonly<Record<string, string>> = {
   "\x07": "\\a",
@@ -12,60 +12,33 @@ const SHORT_ESCAPES: Readonly<Record<string, string>> = {
   "\\": "\\\\",
   '"': '\\"',
 };
-const PRINTABLE = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]$/u;
+/** Matches text that needs no escaping. Testing it first saves compiling the Unicode classes below. */
+const PLAIN_ASCII = /^[ !#-[\]-~]*$/;
+const NEEDS_ESCAPE = /["\\]|[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu;
 
 const hex = (value: number, digits: number): string => value.toString(16).padStart(digits, "0");
 
-function quoteCharacter(character: string): string {
+function escapeCharacter(character: string): string {
   const short = SHORT_ESCAPES[character];
   if (short !== undefined) return short;
   const point = character.codePointAt(0) ?? 0;
-  if (point >= 0x20 && point < 0x7f) return character;
-  if (point < 0x80) return `\\x${hex(point, 2)}`;
-  if (PRINTABLE.test(character)) return character;
+  const isInvalidByte = point >= 0xdc80 && point <= 0xdcff;
+  if (point < 0x80 || isInvalidByte) return `\\x${hex(point & 0xff, 2)}`;
   return point < 0x10000 ? `\\u${hex(point, 4)}` : `\\U${hex(point, 8)}`;
 }
 
-/** Built lazily: it adds a millisecond to startup, and most commands quote nothing. */
-let asciiTable: readonly string[] | undefined;
-
-function quotedAscii(): readonly string[] {
-  asciiTable ??= Array.from({ length: 0x80 }, (_, code) =>
-    quoteCharacter(String.fromCharCode(code)),
-  );
-  return asciiTable;
-}
-
-/** Matches text that needs no escaping. */
-const NO_ESCAPES_NEEDED = /^[ !#-[\]-~]*$/;
-
 /** Quotes bytes or text like Go's `%q`. */
 export function quote(value: Uint8Array | string): string {
-  if (typeof value === "string" && NO_ESCAPES_NEEDED.test(value)) return `"${value}"`;
-  const bytes =
-    typeof value === "string"
-      ? toBytes(value)
-      : Buffer.from(value.buffer, value.byteOffset, value.byteLength);
-  const ascii = bytes.toString("latin1");
-  if (NO_ESCAPES_NEEDED.test(ascii)) return `"${ascii}"`;
-  const table = quotedAscii();
-  let quoted = "";
-  for (let i = 0; i < bytes.length; ) {
-    const byte = bytes[i] as number;
-    const length = byte < 0x80 ? 1 : utf8SequenceLength(bytes, i);
-    if (byte < 0x80) quoted += table[byte];
-    else if (length === 0) quoted += `\\x${hex(byte, 2)}`;
-    else quoted += quoteCharacter(bytes.toString("utf8", i, i + length));
-    i += Math.max(length, 1);
-  }
-  return `"${quoted}"`;
+  if (typeof value === "string" && PLAIN_ASCII.test(value)) return `"${value}"`;
+  const text = fromBytes(typeof value === "string" ? toBytes(value) : value);
+  return `"${PLAIN_ASCII.test(text) ? text : text.replaceAll(NEEDS_ESCAPE, escapeCharacter)}"`;
 }
 
 /** Quotes one character like Go's `%q` quotes a rune: 'x'. */
 export function quoteRune(character: string): string {
   if (character === "'") return "'\\''";
   if (character === '"') return `'"'`;
-  return `'${quoteCharacter(character)}'`;
+  return `'${quote(character).slice(1, -1)}'`;
 }
 
 const UNESCAPED_BYTES: Readonly<Record<string, number>> = {
