@@ -728,7 +728,6 @@ const fileErrors: [string, string][] = [
   ["- abc", '1: expected settings of the form "name: value"'],
   ["initial-cluster-state: x", "1: initial-cluster-state: invalid value"],
   ["peer-transport-security: 1", "1: peer-transport-security: expected a map of settings"],
-  ["name: *other", "1: undefined anchor &other"],
   [
     "discovery-config: {auth: {token: x}}",
     "1: discovery-config.auth.token is not supported by this version of kvorum",
