@@ -1,7 +1,6 @@
 /**
  * Maintains the published results. bench/published.json holds the latest summary of every benchmark, and the tables and
- * the chart of docs/benchmarks.md are rendered from it. Rerunning some benchmarks therefore preserves the results of
- * the others.
+ * the chart in docs/ are rendered from it. Rerunning some benchmarks therefore preserves the results of the others.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -11,7 +10,7 @@ import type { BenchmarkResult } from "./results.ts";
 import { summarize, type Summary } from "./summary.ts";
 
 const DATA_PATH = join(import.meta.dirname, "published.json");
-const PAGE_PATH = join(import.meta.dirname, "../docs/benchmarks.md");
+const PAGES = ["docs/benchmarks.md", "docs/reference/benchmark-results.md"];
 const CHART_PATH = join(import.meta.dirname, "../docs/benchmarks.svg");
 
 /** Matches a generated table in the page. The opening marker lists the benchmarks to include. */
@@ -30,7 +29,7 @@ function readPublished(): Published {
 }
 
 /**
- * Returns the contents of the page and the chart, by path. Throws if a benchmark is missing from the data or the page.
+ * Returns the contents of the pages and the chart, by path. Throws if a benchmark is missing from the data or the pages.
  */
 export function renderPublished(): ReadonlyMap<string, string> {
   const published = readPublished();
@@ -49,17 +48,18 @@ export function renderPublished(): ReadonlyMap<string, string> {
     const table = markdownTable(rows.flatMap(({ metrics }) => metrics));
     return [open, table, `<sub>${setups}</sub>`, close].join("\n\n");
   };
-  const page = readFileSync(PAGE_PATH, "utf8").replace(TABLE, renderTable);
+  const pages = PAGES.map((page) => join(import.meta.dirname, "..", page)).map(
+    (path) => [path, readFileSync(path, "utf8").replace(TABLE, renderTable)] as const,
+  );
   if (unused.size > 0) {
-    throw new Error(`add these rows to a marker in docs/benchmarks.md: ${[...unused].join(", ")}`);
+    throw new Error(
+      `add these rows to a marker in ${PAGES.join(" or ")}: ${[...unused].join(", ")}`,
+    );
   }
-  return new Map([
-    [PAGE_PATH, page],
-    [CHART_PATH, renderChart((name) => published[name]?.metrics)],
-  ]);
+  return new Map([...pages, [CHART_PATH, renderChart((name) => published[name]?.metrics)]]);
 }
 
-/** Replaces the published summaries of these benchmarks, then rewrites the page and the chart. */
+/** Replaces the published summaries of these benchmarks, then rewrites the pages and the chart. */
 export function publish(results: readonly BenchmarkResult[]): void {
   const published = readPublished();
   for (const { name, setup, metrics } of results) {

@@ -1,4 +1,4 @@
-# Prometheus alerting rules, described in docs/monitoring.md. Add this file to `rule_files`, and scrape the members with
+# Prometheus alerting rules, described in docs/reference/alerts.md. Add this file to `rule_files`, and scrape the members with
 # a job named `kvorum`:
 #
 #   scrape_configs:
