@@ -7,8 +7,7 @@ import type { Prng } from "../../../packages/server/src/lib/prng.ts";
 import type {
   BackupSource,
   BackupTarget,
-  MemberDeps,
-} from "../../../packages/server/src/member/member-options.ts";
+} from "../../../packages/server/src/backup/archiver/backup-target.ts";
 import type { ObjectStore } from "../../../packages/server/src/backup/store/object-store.ts";
 import { parseStoreUrl } from "../../../packages/server/src/backup/store/store-url.ts";
 import {
@@ -18,6 +17,7 @@ import {
 import type { SimClock, SimTime } from "../../../packages/server/src/testing/sim/sim-clock.ts";
 import type { Machine } from "./machine.ts";
 import type { State } from "./trace.ts";
+import type { KvorumDeps } from "../../../packages/server/src/features.ts";
 
 export const ARCHIVE_URL = "s3://backups/main";
 export const OTHER_ARCHIVE_URL = "s3://backups/other";
@@ -60,7 +60,7 @@ export class Archives {
   }
 
   /** A run is far shorter than the retention period, so nothing may ever be pruned. */
-  memberDeps(name: string, clock: SimClock): Partial<MemberDeps> {
+  memberDeps(name: string, clock: SimClock): Partial<KvorumDeps> {
     const flags = {
       url: parseStoreUrl(ARCHIVE_URL),
       recipients: [],
@@ -96,7 +96,7 @@ export class Archives {
   /** Records what a member of the production cluster reports as restorable. */
   observe({ port, states }: Machine): void {
     if (port?.isReady !== true || port.member.health.unavailableReason !== undefined) return;
-    const { timeline, progress } = port.member.backup.status();
+    const { timeline, progress } = port.member.features.backup.service.status();
     const { url, restorableRevision: revision, snapshotIndex } = progress!;
     const key = `${url} ${timeline} ${revision}`;
     // Until a new timeline has a snapshot, the report is still about its predecessor.

@@ -80,11 +80,15 @@ export async function checkHistory(world: World, machine: Machine): Promise<void
   if (wasDiskFull || !states.has(revision)) return;
   while (states.has(revision - 1)) revision--;
   const expected = states.get(revision)!;
-  const problem = await world.requestAt(machine, async ({ history }) => {
-    const { reach } = await history.revisionAt({ revision: 0, time: 0 });
+  const problem = await world.requestAt(machine, async ({ features, getCaller }) => {
+    const history = features.history.service;
+    const { reach } = await history.revisionAt({ revision: 0, time: 0 }, getCaller);
     if (reach!.revision > revision) return `reaches only revision ${reach!.revision}`;
     const parts = [];
-    for await (const { kvs } of history.rangeAt(RangeAtRequest.create({ ...ALL_KEYS, revision })))
+    for await (const { kvs } of history.rangeAt(
+      RangeAtRequest.create({ ...ALL_KEYS, revision }),
+      getCaller,
+    ))
       parts.push(kvs);
     const { values } = toState(revision, parts.flat());
     world.count("checked history");
@@ -97,7 +101,7 @@ export async function checkHistory(world: World, machine: Machine): Promise<void
 
 export function checkNotFenced(world: World): void {
   for (const { name, member, mayBeFenced } of world.production) {
-    if (member?.rescues.isFenced === true && !mayBeFenced) {
+    if (member?.features.rescue.monitor.isFenced === true && !mayBeFenced) {
       world.fail(`${name} is fenced, but no rescue has left it out`);
     }
   }

@@ -9,10 +9,10 @@ import type { Env } from "../../../packages/server/src/env/env.ts";
 import type { PathHandler } from "../../../packages/server/src/http/client-http.ts";
 import { type LongMessage, toBytes } from "../../../packages/server/src/lib/long-message.ts";
 import { MemberApi } from "../../../packages/server/src/member/member-api.ts";
-import type { Member } from "../../../packages/server/src/member/member.ts";
 import { formatFamilies } from "../../../packages/server/src/metrics/text-format.ts";
 import type { Call, ResponseSink } from "../../../packages/server/src/rpc/service.ts";
 import type { SimClock } from "../../../packages/server/src/testing/sim/sim-clock.ts";
+import type { KvorumMember } from "../../../packages/server/src/features.ts";
 
 export type Metadata = Map<string, string | Uint8Array>;
 
@@ -38,31 +38,29 @@ export const OPEN_ADMISSION: Pick<JoinConfig, "isOpen" | "prepareFiles"> = {
 };
 
 export class ClientPort {
-  readonly member: Member;
+  readonly member: KvorumMember;
   isReady = false;
   readonly #clock: SimClock;
   readonly #api: Api;
   readonly #diagnosis: PathHandler;
 
-  constructor(member: Member, env: Env, clock: SimClock, onViolation: (error: Error) => void) {
+  constructor(
+    member: KvorumMember,
+    env: Env,
+    clock: SimClock,
+    onViolation: (error: Error) => void,
+  ) {
     this.member = member;
     this.#clock = clock;
     const getDetails = (): MemberDetails => this.#details();
-    const caCert = (): Promise<string> => Promise.resolve("");
-    const issue: JoinConfig["issue"] = () =>
-      Promise.resolve({
-        secret: env.random.bytes(16),
-        caFingerprint: "",
-        certificate: Buffer.of(),
-      });
-    const neededFlags = (): Promise<string[]> => Promise.resolve([]);
+    const api = MemberApi.forClients(member);
     this.#api = createApi({
-      member: MemberApi.forClients(member),
+      member: api,
       clock,
       log: env.log,
       slowRequestMs: Infinity,
       getDetails,
-      joinConfig: { ...OPEN_ADMISSION, caCert, issue, neededFlags, settings: [] },
+      extensions: member.apiExtensions(api),
       onInvariantViolation: onViolation,
     });
     this.#diagnosis = createDiagnosisHandler(member, getDetails, clock);

@@ -14,10 +14,10 @@ import {
   WatchCreateRequest,
 } from "@kvorum/proto";
 import { WaitQueue } from "../../../packages/server/src/api/concurrency/wait-queue.ts";
-import type { MemberInterface } from "../../../packages/server/src/member/interfaces.ts";
 import { ALL_KEYS } from "../../../packages/server/src/testing/sim/reference-model.ts";
 import { toText } from "./trace.ts";
 import type { World } from "./world.ts";
+import type { SimApi } from "../../../packages/server/src/testing/sim/sim-member.ts";
 
 /** The prefix that operators roll back. It holds registers, data and the lock. */
 export const APP_PREFIX = "/app/";
@@ -204,10 +204,11 @@ export class Clients {
 
   #readSlowly(): Promise<unknown> {
     const world = this.#world;
-    const open = async (api: MemberInterface): Promise<AsyncIterable<unknown>> => {
+    const open = async (api: SimApi): Promise<AsyncIterable<unknown>> => {
       const roll = world.prng.nextInt(3);
       if (roll === 0) return (await api.backup()).chunks;
-      if (roll === 1) return api.history.changes(ChangesRequest.create(ALL_KEYS));
+      if (roll === 1)
+        return api.features.history.service.changes(ChangesRequest.create(ALL_KEYS), api.getCaller);
       const revision = Math.max(1, api.currentRevision - world.prng.nextInt(50));
       return api.rangeStream(RangeRequest.create({ ...ALL_KEYS, revision }));
     };

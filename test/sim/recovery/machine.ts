@@ -6,8 +6,6 @@ import {
   type BootstrapOptions,
   StartError,
 } from "../../../packages/server/src/member/bootstrap/bootstrap.ts";
-import type { MemberDeps } from "../../../packages/server/src/member/member-options.ts";
-import type { Member } from "../../../packages/server/src/member/member.ts";
 import type { RescueReply, RescueReport } from "../../../packages/server/src/membership/rescue.ts";
 import { CLUSTER_TOKEN } from "../../../packages/server/src/testing/sim/cluster-config.ts";
 import { ALL_KEYS } from "../../../packages/server/src/testing/sim/reference-model.ts";
@@ -17,6 +15,7 @@ import type { SimNetwork } from "../../../packages/server/src/testing/sim/sim-ne
 import { ClientPort } from "./client-port.ts";
 import { type State, toState } from "./trace.ts";
 import type { World } from "./world.ts";
+import type { KvorumMember, KvorumDeps } from "../../../packages/server/src/features.ts";
 
 export const PREVIOUS_RELEASE = "0.3.0";
 
@@ -61,7 +60,7 @@ export class Machine {
   readonly #world: World;
   readonly #diskLatencyMs: number;
   #sim: SimMember | undefined;
-  #process: { clock: SimClock; deps: MemberDeps; port?: ClientPort; state?: State } | undefined;
+  #process: { clock: SimClock; deps: KvorumDeps; port?: ClientPort; state?: State } | undefined;
   #wallSkewMs = 0;
   #wasDiskFull = false;
 
@@ -82,7 +81,7 @@ export class Machine {
     return this.#sim?.isRetired === false ? this.#sim : undefined;
   }
 
-  get member(): Member | undefined {
+  get member(): KvorumMember | undefined {
     return this.sim?.member;
   }
 
@@ -138,7 +137,7 @@ export class Machine {
     const { member, id } = this;
     if (member === undefined || id === undefined) return;
     for (const peer of member.core.members) {
-      if (peer.id !== id && !member.rescues.isExcluded(peer.id)) {
+      if (peer.id !== id && !member.features.rescue.monitor.isExcluded(peer.id)) {
         this.network.transmit(id, peer.id, () => {});
       }
     }
@@ -263,7 +262,9 @@ export class Machine {
     const isCut = network.isDisconnected(from, to) || network.isDisconnected(to, from);
     if (member === undefined || isCut) return undefined;
     const isRemoved = network.node(to)?.isRemoved(from) === true;
-    const reply = structuredClone(member.rescues.respond(structuredClone(report), isRemoved));
+    const reply = structuredClone(
+      member.features.rescue.monitor.respond(structuredClone(report), isRemoved),
+    );
     await clock.sleep(network.delayMs());
     return reply;
   }

@@ -45,7 +45,9 @@ export class Operator {
   async join(machine: Machine, token: string): Promise<boolean> {
     const world = this.#world;
     const request = this.#toJoinRequest(token, machine.name);
-    const response = await world.request((api) => api.invitations.join(request, OPEN_ADMISSION));
+    const response = await world.request((api) =>
+      api.features.join.service.admissions.join(request, OPEN_ADMISSION),
+    );
     if (response === undefined) return false;
     const { memberId, members } = response;
     const initialCluster = members.map(({ ID, name, peerURLs }) => ({
@@ -164,7 +166,7 @@ export class Operator {
       await kvorumctl(world, `member remove --force ${failed.ID.toString(16)}`);
     }
     if (members === undefined || failed !== undefined) return false;
-    if (serving[0]?.member?.backup.status().enabled === false) {
+    if (serving[0]?.member?.features.backup.service.status().enabled === false) {
       await kvorumctl(world, "config unset -- backup-to");
       return false;
     }
@@ -200,7 +202,9 @@ export class Operator {
     const world = this.#world;
     for (const token of this.#obsoleteInvitations.splice(0)) {
       const request = this.#toJoinRequest(token, "latecomer");
-      const urls = await world.request((api) => api.invitations.preflight(request, OPEN_ADMISSION));
+      const urls = await world.request((api) =>
+        api.features.join.service.admissions.preflight(request, OPEN_ADMISSION),
+      );
       world.count("checked invitation");
       if (urls !== undefined) world.fail(`invitation ${request.invitation} outlives a rescue`);
     }

@@ -132,7 +132,7 @@ class RecoveryRun {
       if (elapsedMs % IMAGE_INTERVAL_MS === 0 && !this.#clients.isCalm) machine.saveImage();
     }
     for (const { member } of this.#operator.trials) {
-      const timeline = member?.backup.status().timeline;
+      const timeline = member?.features.backup.service.status().timeline;
       if (timeline) world.archives.trials.add(timeline);
     }
     checkNotFenced(world);
@@ -216,7 +216,7 @@ class RecoveryRun {
     const [machine] = await this.#operator.findServing();
     const revision = machine?.sim?.api?.currentRevision ?? Infinity;
     for (const endMs = world.time.nowMs + RECOVERY_MS; ; ) {
-      const status = machine?.member?.backup.status();
+      const status = machine?.member?.features.backup.service.status();
       await world.clock.sleep(OBSERVE_MS);
       if ((status?.progress?.restorableRevision ?? 0) >= revision) return status?.timeline;
       if (world.time.nowMs < endMs) continue;

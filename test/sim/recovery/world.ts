@@ -2,7 +2,6 @@
 import { InvariantError } from "../../../packages/server/src/lib/assert.ts";
 import { Prng } from "../../../packages/server/src/lib/prng.ts";
 import type { AsyncResult } from "../../../packages/server/src/lib/reply.ts";
-import type { MemberInterface } from "../../../packages/server/src/member/interfaces.ts";
 import type { MemberSettings } from "../../../packages/server/src/member/member-options.ts";
 import { randomSettings } from "../../../packages/server/src/testing/sim/cluster-config.ts";
 import { Violation } from "../../../packages/server/src/testing/sim/commit-record.ts";
@@ -12,8 +11,9 @@ import { SimNetwork } from "../../../packages/server/src/testing/sim/sim-network
 import { Archives } from "./archives.ts";
 import { Machine } from "./machine.ts";
 import { Trace } from "./trace.ts";
+import type { SimApi } from "../../../packages/server/src/testing/sim/sim-member.ts";
 
-export type Request<T> = (api: MemberInterface) => T | AsyncResult<T>;
+export type Request<T> = (api: SimApi) => T | AsyncResult<T>;
 
 const REQUEST_TIMEOUT_MS = 2_000;
 

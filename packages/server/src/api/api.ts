@@ -2,26 +2,19 @@
 import { EtcdError, EtcdErrors, type MemberDetails } from "@kvorum/proto";
 import type { Clock, Log } from "../env/env.ts";
 import { InvariantError } from "../lib/assert.ts";
-import type { MemberInterface, TrafficControl } from "../member/interfaces.ts";
+import type { ApiExtension, MemberInterface } from "../member/interfaces.ts";
 import type { Interceptor, MethodRegistration } from "../rpc/service.ts";
 import { RpcError } from "../rpc/status.ts";
 import { authMethods } from "./auth.ts";
-import { backupMethods } from "../backup/methods.ts";
-import { certificateMethods, type CertificateOperations } from "../pki/methods.ts";
 import { clusterMethods } from "./cluster.ts";
 import { electionMethods } from "./concurrency/election.ts";
 import { lockMethods } from "./concurrency/lock.ts";
 import { healthMethods } from "./health.ts";
-import { historyMethods } from "../history/service/methods.ts";
 import { clientVersionGuard, leaderGuard, learnerGuard } from "./interceptors.ts";
-import { invitationMethods, type JoinConfig, joinerMethods } from "../join/methods.ts";
 import { kvMethods } from "./kv.ts";
 import { leaseMethods } from "./lease.ts";
 import { maintenanceMethods } from "./maintenance.ts";
-import { Metering } from "../traffic/metering.ts";
 import { requestLog } from "./request-log.ts";
-import { settingsMethods } from "../settings/methods.ts";
-import { trafficMethods } from "../traffic/methods.ts";
 import { watchMethods } from "./watch.ts";
 
 export interface ApiOptions {
@@ -32,11 +25,8 @@ export interface ApiOptions {
   readonly slowRequestMs: number;
   /** Returns the extra details that a client can request in a `Status` call. */
   readonly getDetails: () => MemberDetails;
-  readonly joinConfig: JoinConfig;
-  /** Undefined if the member has no certificate from a CA. */
-  readonly certificates?: CertificateOperations | undefined;
-  /** If omitted, calls are neither counted nor limited. */
-  readonly traffic?: TrafficControl;
+  /** Kvorum's own services. */
+  readonly extensions: readonly ApiExtension[];
   /** Called when a handler throws an `InvariantError`. Must terminate the process. */
   readonly onInvariantViolation: (error: InvariantError) => void;
 }
@@ -55,29 +45,24 @@ export interface Api {
 export const REQUEST_OVERHEAD_BYTES: number = 512 * 1024;
 
 export function createApi(options: ApiOptions): Api {
-  const { member, log, joinConfig, traffic } = options;
-  const metering = traffic && new Metering(member, traffic);
+  const { member, log, extensions } = options;
+  const methods = [
+    ...kvMethods(member),
+    ...watchMethods(member, options.clock),
+    ...leaseMethods(member),
+    ...clusterMethods(member),
+    ...maintenanceMethods(member, options),
+    ...authMethods(member),
+    ...lockMethods(member),
+    ...electionMethods(member),
+    ...healthMethods(member, options.clock),
+    ...extensions.flatMap((extension) => extension.methods),
+  ];
   return {
-    methods: [
-      ...kvMethods(member),
-      ...watchMethods(member, options.clock),
-      ...leaseMethods(member),
-      ...clusterMethods(member),
-      ...maintenanceMethods(member, options),
-      ...authMethods(member),
-      ...lockMethods(member),
-      ...electionMethods(member),
-      ...healthMethods(member, options.clock),
-      ...historyMethods(member),
-      ...invitationMethods(member, { joinConfig, clock: options.clock }),
-      ...settingsMethods(member),
-      ...trafficMethods(member),
-      ...backupMethods(member),
-      ...certificateMethods(member, options.certificates),
-    ].map((method) => metering?.wrap(method) ?? method),
-    joinerMethods: joinerMethods(member, { joinConfig, clock: options.clock }),
+    methods: extensions.reduce((inner, { wrap }) => (wrap ? inner.map(wrap) : inner), methods),
+    joinerMethods: extensions.flatMap(({ joinerMethods = [] }) => joinerMethods),
     interceptors: [
-      ...(metering === undefined ? [] : [metering.interceptor]),
+      ...extensions.flatMap(({ interceptor }) => interceptor ?? []),
       requestLog({ clock: options.clock, log, slowMs: options.slowRequestMs }),
       learnerGuard(member),
       clientVersionGuard,

@@ -3,7 +3,7 @@
  * disabled, all requests on a connection share one scoped member, which keeps the overhead low.
  */
 import type { AsyncResult } from "../lib/reply.ts";
-import type { Credentials, MemberInterface, RequestMeter } from "../member/interfaces.ts";
+import type { Credentials, MemberInterface, CallMeter } from "../member/interfaces.ts";
 import {
   type Call,
   type MethodRegistration,
@@ -82,8 +82,8 @@ export function scopedServerStream<Request, Response>(
 }
 
 /** Undefined in a server that does not count its calls. */
-export function getMeter(call: Call): RequestMeter | undefined {
-  return call.meter as RequestMeter | undefined;
+export function getMeter(call: Call): CallMeter | undefined {
+  return call.meter as CallMeter | undefined;
 }
 
 /** etcd's `token` metadata key takes precedence over `authorization`. */

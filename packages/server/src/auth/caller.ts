@@ -32,3 +32,10 @@ export type GetCaller = () => Caller;
 export function isMember({ user, authRevision }: Caller): boolean {
   return authRevision === 0 && user === MEMBER.user;
 }
+
+const PORT = /:\d+$/;
+
+/** The IP address in `host:port`; empty if unknown. */
+export function getHost(address: string): string {
+  return PORT.test(address) ? address.replace(PORT, "").replace(/^\[(.*)\]$/, "$1") : "";
+}

@@ -1,21 +1,36 @@
 import { Backup } from "@kvorum/proto";
-import type { MemberInterface } from "../member/interfaces.ts";
-import type { MethodRegistration } from "../rpc/service.ts";
 import { unaryWithHeader } from "../api/caller-scope.ts";
 import { requireClusterSupport } from "../api/cluster-support.ts";
+import type { MemberInterface } from "../member/interfaces.ts";
+import type { MethodRegistration } from "../rpc/service.ts";
+import type { BackupService } from "./archiver/backup-service.ts";
+import type { RestoreService } from "./live-restore/restore-service.ts";
 
-/** The `kvorumpb.Backup` service, a Kvorum extension. */
-export function backupMethods(member: MemberInterface): MethodRegistration[] {
+export interface BackupServices {
+  readonly service: BackupService;
+  readonly restores: RestoreService;
+}
+
+/** The `kvorumpb.Backup` service. */
+export function backupMethods(
+  member: MemberInterface,
+  { service, restores }: BackupServices,
+): MethodRegistration[] {
   const handle = unaryWithHeader(member);
   return [
-    handle(Backup.status, (scoped) => scoped.continuousBackup.status()),
+    handle(Backup.status, (scoped) => {
+      scoped.checkRoot();
+      return service.refreshedStatus();
+    }),
     handle(Backup.snapshot, async (scoped) => {
       await requireClusterSupport("backup", "continuous backup", scoped);
-      return scoped.continuousBackup.snapshot();
+      scoped.checkRoot();
+      return service.requestSnapshot(scoped.getCaller);
     }),
     handle(Backup.restore, async (scoped, request) => {
       await requireClusterSupport("live-restore", "live restore", scoped);
-      return scoped.continuousBackup.restore(request);
+      scoped.checkRoot();
+      return restores.step(request, scoped.getCaller);
     }),
   ];
 }

@@ -2,7 +2,7 @@
 import type { MemberDetails } from "@kvorum/proto";
 import { type Api, createApi, REQUEST_OVERHEAD_BYTES } from "../api/api.ts";
 import { getCredentials } from "../api/caller-scope.ts";
-import type { CertificateOperations } from "../pki/methods.ts";
+import { certificateMethods } from "../pki/methods.ts";
 import type { Audit } from "../audit/audit.ts";
 import type { Config } from "../config/config.ts";
 import { type FeatureGates, getGateStage } from "../config/feature-gates.ts";
@@ -14,13 +14,12 @@ import { Gateway } from "../json-gateway/gateway.ts";
 import type { InvariantError } from "../lib/assert.ts";
 import { clientSlicer } from "../member/client-slicer.ts";
 import { MemberApi } from "../member/member-api.ts";
-import type { Member } from "../member/member.ts";
+import type { KvorumMember } from "../features.ts";
 import { type MetricFamily, gauge, labels } from "../metrics/metric-family.ts";
 import { formatFamilies } from "../metrics/text-format.ts";
 import type { Pki } from "../pki/pki.ts";
 import type { Interceptor } from "../rpc/service.ts";
 import type { PeerStatistics } from "../v2/http/stats-route.ts";
-import { createJoinConfig } from "../join/join-config.ts";
 import { memberDetailsMetrics } from "./member-details.ts";
 import { createDebugEndpoints } from "./debug-endpoints.ts";
 import { createDiagnosisHandler } from "./diagnosis.ts";
@@ -52,22 +51,22 @@ export interface ClientService {
 }
 
 export async function createClientService(
-  member: Member,
+  member: KvorumMember,
   options: ClientServiceOptions,
 ): Promise<ClientService> {
   const { config, env, onInvariantViolation, peerMetrics, getDetails, pki } = options;
   const debugging = await createDebugEndpoints(member, options);
   const interceptors = [...options.interceptors, ...debugging.interceptors];
+  const clientApi = MemberApi.forClients(member);
+  const certificates = certificateMethods(clientApi, pki);
   const baseApi = createApi({
-    member: MemberApi.forClients(member),
+    member: clientApi,
     clock: env.clock,
     log: env.log,
     slowRequestMs: config.warningUnaryRequestMs,
-    traffic: member.traffic.control,
     onInvariantViolation,
     getDetails,
-    joinConfig: createJoinConfig(options),
-    certificates: pki && certificateOperations(pki),
+    extensions: [...member.apiExtensions(clientApi), { methods: certificates }],
   });
   const { audit } = options;
   const unaudited = { ...baseApi, interceptors: [...interceptors, ...baseApi.interceptors] };
@@ -82,7 +81,6 @@ export async function createClientService(
     metrics: () =>
       formatFamilies([
         ...member.metrics(),
-        ...member.traffic.control.throttle.metrics(),
         ...peerMetrics(),
         ...rpc.read(),
         ...options.limits.metrics(),
@@ -105,17 +103,8 @@ export async function createClientService(
   return { api, http, pathHandlers, audit };
 }
 
-function certificateOperations(pki: Pki): CertificateOperations {
-  return {
-    issue: (request) => pki.service.issue(request),
-    addSigner: (memberId) => pki.service.addSigner(memberId),
-    rotateCa: (request) => pki.service.rotateCa(request),
-    trust: () => pki.trust(),
-  };
-}
-
 function createGateway(
-  member: Member,
+  member: KvorumMember,
   api: Api,
   { config, env, limits }: ClientServiceOptions,
 ): Gateway {

@@ -12,13 +12,9 @@ import type { Env } from "../env/env.ts";
 import { readEventLoopBusyMs } from "../env/event-loop.ts";
 import { createMonitoringHttp } from "../http/client-http.ts";
 import type { MemberUrl } from "../lib/member-url.ts";
-import {
-  type Identity,
-  type MemberDeps,
-  type MemberDisks,
-  requestTimeoutMs,
-} from "../member/member-options.ts";
-import { Member } from "../member/member.ts";
+import { type Identity, type MemberDisks, requestTimeoutMs } from "../member/member-options.ts";
+import { type KvorumDeps, type KvorumMember, startMember } from "../features.ts";
+import { createJoinConfig } from "../join/join-config.ts";
 import type { PeerHandler, Transport } from "../member/interfaces.ts";
 import { formatId } from "../membership/member.ts";
 import { Dialer } from "../peer/dialer.ts";
@@ -68,7 +64,7 @@ export class Daemon {
   readonly #localAddress: string | undefined;
   readonly #clients: ClientServers;
   readonly #metricsPorts: MetricsPorts;
-  #member: Member | undefined;
+  #member: KvorumMember | undefined;
   #disks: MemberDisks | undefined;
   #tls: TlsConfigs | undefined;
   #tracing: Tracing | undefined;
@@ -179,7 +175,7 @@ export class Daemon {
     const closed = this.#clients.close();
     await this.#member?.transferLeadership();
     await Promise.all([closed, this.#clients.stop(STOP_GRACE_MS)]);
-    await Promise.all([this.#member?.backup.flush(), this.#audit?.close()]);
+    await Promise.all([this.#member?.flush(), this.#audit?.close()]);
     await Promise.all([this.#metricsPorts.close(), this.#tracing?.close()]);
     await this.#tls?.pki?.close();
     await this.#member?.stop();
@@ -193,7 +189,7 @@ export class Daemon {
     const { config, env } = this.#options;
     if (config.auditLog === "") return;
     const { Audit } = await import("../audit/audit.ts");
-    const getMember = (): Member | undefined => this.#member;
+    const getMember = (): KvorumMember | undefined => this.#member;
     const audit = Audit.open(config.auditLog, { name: config.name, env, getMember });
     this.#audit = audit;
     for (const [port, tls] of Object.entries({ client: clients, peer: peers })) {
@@ -202,7 +198,7 @@ export class Daemon {
     }
   }
 
-  async #startMember(): Promise<Member> {
+  async #startMember(): Promise<KvorumMember> {
     const { config, env, onStopped } = this.#options;
     const { clock, fs, log } = env;
     const dataDir = resolve(config.dataDir);
@@ -216,11 +212,12 @@ export class Daemon {
     const diskSpace = disks.data;
     const anyMember = (): ConnectionOptions => this.#tls?.peers?.dialAnyMemberOptions() ?? {};
     const rescueDialer = new Dialer(anyMember, this.#localAddress);
-    const deps: MemberDeps = {
+    const deps: KvorumDeps = {
       env,
       openStore: () =>
         diskSpace.retryWhileFull(() => openStoreDir({ env, dataDir, engines, diskSpace })),
       disks,
+      joinConfig: createJoinConfig({ config, env, pki: this.#tls?.pki }),
       readBusyMs: readEventLoopBusyMs,
       passwordHashing: new Bcrypt(config.bcryptCost),
       tokenSigner: await openTokenSigner(config.authToken, env),
@@ -245,10 +242,10 @@ export class Daemon {
       // has no effect.
       "v2-deprecation": "write-only",
     });
-    return Member.start(settings, deps);
+    return startMember(settings, deps);
   }
 
-  async #startPki(member: Member, { pki, clients, peers }: TlsConfigs): Promise<void> {
+  async #startPki(member: KvorumMember, { pki, clients, peers }: TlsConfigs): Promise<void> {
     const host = this.#peerHost;
     if (pki === undefined || host === undefined) return;
     const { connectToPeer } = await import("../pki/peer-connector.ts");
@@ -300,7 +297,7 @@ export class Daemon {
       transport,
       log,
       certificates,
-      rescues: () => this.#member?.rescues,
+      rescues: () => this.#member?.features.rescue.monitor,
       streamIdleTimeoutMs: readTimeoutMs,
     });
     return transport;

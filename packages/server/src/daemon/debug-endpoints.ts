@@ -6,7 +6,7 @@ import { openFilesMax, type ProcessUsage, readProcessUsage } from "../env/proces
 import type { DocumentSource, HttpDocument } from "../http/client-http.ts";
 import { RecentRequests } from "../http/recent-requests.ts";
 import { redact, redactArguments } from "../lib/redact.ts";
-import type { Member } from "../member/member.ts";
+import type { KvorumMember } from "../features.ts";
 import { hex } from "../raft/messages.ts";
 import type { Status } from "../raft/status.ts";
 import type { Interceptor } from "../rpc/service.ts";
@@ -18,13 +18,13 @@ export interface DebugEndpoints {
 }
 
 export async function createDebugEndpoints(
-  member: Member,
+  member: KvorumMember,
   { config, env }: { readonly config: Config; readonly env: Env },
 ): Promise<DebugEndpoints> {
   const isDebug = env.log.enabled("debug");
   const settings = (): Readonly<Record<string, string>> => ({
     ...effectiveSettings(config),
-    ...member.settings.clusterValues,
+    ...member.features.settings.service.clusterValues,
   });
   const documents = new Map<string, DocumentSource>([
     ["/debug/vars", () => debugVars(readProcessUsage(), member.core.node.status(), settings())],

@@ -65,7 +65,7 @@ export function createDiagnosisHandler(
     isReady: () => isReady,
     getPeer: (id) => member.core.transport.peer(id),
   });
-  member.diagnose = () => handler.report(true);
+  member.addHooks({ diagnose: () => handler.report(true) });
   return handler;
 }
 

@@ -6,26 +6,12 @@ import { type MetricFamily, gauge, labels } from "../metrics/metric-family.ts";
 import type { Pki } from "../pki/pki.ts";
 import type { TlsConfigs } from "./tls-configs.ts";
 
-type DescribedMember = Pick<
-  Member,
-  | "dataDirectory"
-  | "health"
-  | "lastEntry"
-  | "lastWriteMs"
-  | "releases"
-  | "rescues"
-  | "divergence"
-  | "backup"
-  | "storageEngine"
->;
-
 export function getMemberDetails(
-  member: DescribedMember,
+  member: Member,
   { clients, peers, pki }: TlsConfigs,
   refused: readonly RejectedMember[],
 ): MemberDetails {
-  const { dataDirectory: dataDir, lastEntry, lastWriteMs, releases, rescues, backup } = member;
-  const backupStatus = backup.status();
+  const { dataDirectory: dataDir, lastEntry, lastWriteMs, releases } = member;
   return {
     version: KVORUM_VERSION,
     clusterVersion: releases.lowestRelease,
@@ -35,12 +21,11 @@ export function getMemberDetails(
     ...(lastWriteMs !== undefined && { lastWriteMs }),
     dataDir,
     storageEngine: member.storageEngine,
-    rescue: rescues.details,
     divergence: member.divergence.details,
     health: member.health.details,
     ...(refused.length > 0 && { refused }),
     ...(pki !== undefined && { pki: pki.details }),
-    ...((backupStatus.enabled || backupStatus.timeline !== "") && { backup: backupStatus }),
+    ...member.featureDetails(),
   };
 }
 

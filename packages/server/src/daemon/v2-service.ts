@@ -5,7 +5,7 @@ import type { Config } from "../config/config.ts";
 import type { Env } from "../env/env.ts";
 import { readProcessUsage } from "../env/process-usage.ts";
 import { clientSlicer } from "../member/client-slicer.ts";
-import type { Member } from "../member/member.ts";
+import type { KvorumMember } from "../features.ts";
 import { MemberApi } from "../member/member-api.ts";
 import type { RpcError } from "../rpc/status.ts";
 import { authRoute } from "../v2/auth/auth-route.ts";
@@ -37,15 +37,17 @@ export interface V2ServiceOptions {
   readonly errorToStatus: (error: unknown) => RpcError;
 }
 
-export function createV2Service(member: Member, options: V2ServiceOptions): V2Http {
+export function createV2Service(member: KvorumMember, options: V2ServiceOptions): V2Http {
   const { config, env, errorToStatus, audit } = options;
   const api = MemberApi.forClients(member);
   const authenticator = new BasicAuthenticator(env.random);
+  const history = member.features.history.service;
   const counts = new StoreCounts();
   const sequenceNumbers = new SequenceNumbers();
   const keys = createKeysRoute({
     getTree: (caller, slicer) => new KeyTree(caller, env.clock, sequenceNumbers, slicer),
-    wait: (caller, request, slicer) => waitForEvents(caller, env.clock, request, slicer),
+    wait: (caller, request, slicer) =>
+      waitForEvents({ member: caller, history }, env.clock, request, slicer),
     raftIndex: () => member.core.driver.basicStatus().commit,
     counts,
   });
@@ -58,7 +60,7 @@ export function createV2Service(member: Member, options: V2ServiceOptions): V2Ht
     member: api,
     authenticate: (...request) => authenticator.authenticate(api, ...request),
     slicerFor: (client, credentials) => clientSlicer(member, client, credentials),
-    openMeter: (client) => member.traffic.control.open(client, "v2"),
+    openMeter: (client) => member.features.traffic.control.open(client, "v2"),
     audit: audit && ((client) => audit.observeV2(client)),
     routes: new Map([
       ["/v2/keys", keys],
@@ -76,7 +78,7 @@ export function createV2Service(member: Member, options: V2ServiceOptions): V2Ht
 }
 
 function getStatistics(
-  { identity, core: { driver }, isLeader }: Member,
+  { identity, core: { driver }, isLeader }: KvorumMember,
   { config, env: { clock }, peerTraffic }: V2ServiceOptions,
 ): MemberStatistics {
   const { leader: id, leaderKnownMs } = driver;

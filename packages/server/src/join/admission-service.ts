@@ -6,6 +6,7 @@ import {
   InvitationChange,
   type JoinRequest,
   JoinResponse,
+  type SettingFile,
   withScheme,
 } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
@@ -23,15 +24,25 @@ import { parseUrlList } from "../lib/member-url.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { formatId, type Member } from "../membership/member.ts";
 import type { StateMachine } from "../state/state-machine.ts";
-import type { AdmissionConfig } from "../member/interfaces.ts";
 import type { Identity } from "../member/member-options.ts";
-import type { ServiceOptions } from "../member/member-services.ts";
+import type { ServiceOptions } from "../member/services/service-options.ts";
 import type { MembershipService } from "../member/services/membership-service.ts";
 
 /** The name is used in `--initial-cluster` and in a path. */
 const NAME_PATTERN = /^[\w][\w.-]*$/;
 /** The maximum clock skew. Certificates and leases are unreliable beyond it. */
 const CLOCK_SKEW_MS_MAX = 10 * 60 * 1000;
+
+/** The daemon's part in admitting a member. */
+export interface AdmissionConfig {
+  /** True if neither clients nor members need a certificate. If auth is also disabled, joining needs no invitation. */
+  readonly isOpen: boolean;
+  /**
+   * Called after the invitation is verified and before the membership changes. Rejects if the request is invalid or no
+   * signer is reachable. The result is called once the learner is added, and returns the files that it needs.
+   */
+  prepareFiles(request: JoinRequest): Promise<(memberId: bigint) => Promise<SettingFile[]>>;
+}
 
 export interface AdmissionServiceOptions extends ServiceOptions {
   readonly identity: Identity;

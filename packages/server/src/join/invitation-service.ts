@@ -11,14 +11,19 @@ import { quote } from "@kvorum/proto/go";
 import type { GetCaller } from "../auth/caller.ts";
 import { getStatus, type InvitationStatus, listStatuses, markerId } from "./invitation-status.ts";
 import { hashSecret } from "../state/invitations.ts";
-import { encodeJoinToken } from "../lib/join-token.ts";
+import { encodeJoinToken, type JoinToken } from "../lib/join-token.ts";
 import type { Member } from "../membership/member.ts";
-import type { IssueCredentials } from "../member/interfaces.ts";
 import { AdmissionService, type AdmissionServiceOptions, checkName } from "./admission-service.ts";
 
 const TTL_SECONDS = 60 * 60;
 const TTL_SECONDS_MAX = 30 * 24 * 60 * 60;
 const ID_BYTES = 6;
+
+/** Creates the credentials of a `JoinToken`, valid until the invitation expires. */
+export type IssueCredentials = (invitation: {
+  readonly id: string;
+  readonly expiresMs: number;
+}) => Promise<Pick<JoinToken, "secret" | "caFingerprint" | "certificate">>;
 
 export class InvitationService {
   readonly admissions: AdmissionService;

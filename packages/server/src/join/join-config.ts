@@ -6,7 +6,7 @@ import { clientListenUrls, type Config } from "../config/config.ts";
 import type { Env } from "../env/env.ts";
 import { readFile } from "../env/file-io.ts";
 import { isSecureUrl } from "../lib/member-url.ts";
-import type { IssueCredentials } from "../member/interfaces.ts";
+import type { IssueCredentials } from "./invitation-service.ts";
 import type { Pki } from "../pki/pki.ts";
 import { getFingerprint } from "../tls/fingerprint.ts";
 

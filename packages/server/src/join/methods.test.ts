@@ -1,12 +1,14 @@
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { test } from "node:test";
-import { EtcdError, JoinRequest, JoinResponse, type Setting } from "@kvorum/proto";
+import { EtcdError, JoinRequest, JoinResponse, type Setting, Invitations } from "@kvorum/proto";
 import { nodeClock } from "../env/node-env.ts";
 import { SHARED_FLAGS } from "../lib/flag-scopes.ts";
-import type { Call, UnaryHandler } from "../rpc/service.ts";
 import { invitationMethods } from "./methods.ts";
-import { EMPTY_JOIN_CONFIG } from "../api/testing/api-client.ts";
 import { stubPeerRelease, createScriptedMember } from "../api/testing/scripted-member.ts";
+import { callUnary } from "../api/testing/call-unary.ts";
+import type { InvitationService } from "./invitation-service.ts";
+import { createOpenJoinConfig } from "./testing/open-join-config.ts";
 
 /** Sends a join request to a cluster where another member runs the given release. */
 async function sendJoin(
@@ -14,22 +16,14 @@ async function sendJoin(
   isConnected: boolean,
   { settings = [], knownFlags = [] }: { settings?: Setting[]; knownFlags?: string[] } = {},
 ): Promise<JoinResponse> {
-  const invitations = {
-    ...createScriptedMember({}).invitations,
-    join: () => Promise.resolve(JoinResponse.create({ memberId: 7n })),
-  };
-  const member = createScriptedMember({
-    invitations,
-    releases: stubPeerRelease(release, isConnected),
-  });
-  const methods = invitationMethods(member, {
-    joinConfig: { ...EMPTY_JOIN_CONFIG, settings },
+  const admissions = { join: () => Promise.resolve(JoinResponse.create({ memberId: 7n })) };
+  const member = createScriptedMember({ releases: stubPeerRelease(release, isConnected) });
+  const { methods } = invitationMethods(member, {
+    service: { admissions } as unknown as InvitationService,
+    joinConfig: { ...createOpenJoinConfig({ bytes: randomBytes }), settings },
     clock: nodeClock,
   });
-  const found = methods.find(({ method }) => method.path.endsWith("/Join"));
-  assert.ok(found?.kind === "unary");
-  const handler = found.handler as UnaryHandler<JoinRequest, JoinResponse>;
-  return handler(JoinRequest.create({ knownFlags }), {} as Call);
+  return callUnary(methods, Invitations.join, JoinRequest.create({ knownFlags }));
 }
 
 test("a join is rejected while any member's release does not support invitations", async () => {

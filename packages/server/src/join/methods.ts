@@ -10,10 +10,12 @@ import {
 } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { SHARED_SINCE_0_2 } from "../lib/flag-scopes.ts";
-import type { AdmissionConfig, IssueCredentials, MemberInterface } from "../member/interfaces.ts";
+import type { MemberInterface, ApiExtension } from "../member/interfaces.ts";
+import type { IssueCredentials, InvitationService } from "./invitation-service.ts";
+import type { AdmissionConfig } from "./admission-service.ts";
 import { type MethodRegistration, unary } from "../rpc/service.ts";
 import { ResponseHeaders } from "../api/response-headers.ts";
-import { scopedUnary } from "../api/caller-scope.ts";
+import { unaryWithHeader } from "../api/caller-scope.ts";
 import { requireClusterSupport } from "../api/cluster-support.ts";
 
 /** The settings and certificates that the daemon provides to joining members. */
@@ -28,50 +30,47 @@ export interface JoinConfig extends AdmissionConfig {
 }
 
 export interface InvitationMethodsOptions {
+  readonly service: InvitationService;
   readonly joinConfig: JoinConfig;
   readonly clock: Clock;
 }
 
-/** The `kvorumpb.Invitations` service, a Kvorum extension. Includes `joinerMethods`. */
+/** The `kvorumpb.Invitations` service. */
 export function invitationMethods(
   member: MemberInterface,
   options: InvitationMethodsOptions,
-): MethodRegistration[] {
-  const { joinConfig } = options;
-  const { complete } = new ResponseHeaders(member);
-  return [
-    scopedUnary(
-      member,
-      Invitations.create,
-      async (scoped, request) => {
-        await requireSupport(member);
-        const neededFlags = [...(await joinConfig.neededFlags())];
-        return { ...(await scoped.invitations.create(request, joinConfig.issue)), neededFlags };
-      },
-      complete,
-    ),
-    scopedUnary(
-      member,
-      Invitations.list,
-      async (scoped) =>
-        InvitationListResponse.create({ invitations: await scoped.invitations.list() }),
-      complete,
-    ),
-    scopedUnary(
-      member,
-      Invitations.revoke,
-      async (scoped, { ids }) =>
-        InvitationRevokeResponse.create({ revoked: await scoped.invitations.revoke(ids) }),
-      complete,
-    ),
-    ...joinerMethods(member, options),
+): ApiExtension {
+  const { service, joinConfig } = options;
+  const handle = unaryWithHeader(member);
+  const joinerMethods = createJoinerMethods(member, options);
+  const methods = [
+    handle(Invitations.create, async (scoped, request) => {
+      await requireSupport(member);
+      const neededFlags = [...(await joinConfig.neededFlags())];
+      scoped.checkRoot();
+      return {
+        ...(await service.create(request, joinConfig.issue, scoped.getCaller)),
+        neededFlags,
+      };
+    }),
+    handle(Invitations.list, async (scoped) => {
+      scoped.checkRoot();
+      return InvitationListResponse.create({ invitations: await service.list() });
+    }),
+    handle(Invitations.revoke, async (scoped, { ids }) => {
+      scoped.checkRoot();
+      const revoked = await service.revoke(ids, scoped.getCaller);
+      return InvitationRevokeResponse.create({ revoked });
+    }),
+    ...joinerMethods,
   ];
+  return { methods, joinerMethods };
 }
 
 /** The methods that a joining member calls. It has no user yet; the invitation is its credential. */
-export function joinerMethods(
+function createJoinerMethods(
   member: MemberInterface,
-  { joinConfig, clock }: InvitationMethodsOptions,
+  { service: { admissions }, joinConfig, clock }: InvitationMethodsOptions,
 ): MethodRegistration[] {
   const { complete } = new ResponseHeaders(member);
   return [
@@ -87,7 +86,7 @@ export function joinerMethods(
       Invitations.preflight,
       async (request) => {
         await requireSupport(member);
-        const peerUrls = await member.invitations.preflight(request, joinConfig);
+        const peerUrls = await admissions.preflight(request, joinConfig);
         const neededFlags = [...(await joinConfig.neededFlags())];
         return PreflightResponse.create({
           settings: settingsFor(request, joinConfig),
@@ -101,7 +100,7 @@ export function joinerMethods(
       Invitations.join,
       async (request) => {
         await requireSupport(member);
-        const response = await member.invitations.join(request, joinConfig);
+        const response = await admissions.join(request, joinConfig);
         return { ...response, settings: settingsFor(request, joinConfig) };
       },
       complete,
@@ -109,7 +108,7 @@ export function joinerMethods(
     unary(
       Invitations.withdraw,
       async (request) => {
-        await member.invitations.withdraw(request, joinConfig);
+        await admissions.withdraw(request, joinConfig);
         return WithdrawResponse.create();
       },
       complete,

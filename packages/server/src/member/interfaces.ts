@@ -16,30 +16,15 @@ import type {
   AuthRoleGetResponse,
   AuthRoleListResponse,
   AuthStatusResponse,
-  BackupSnapshotResponse,
-  BackupStatusResponse,
-  ChangesRequest,
-  ChangesResponse,
   AuthUserGetResponse,
   AuthUserListResponse,
-  ClientKillRequest,
-  ClientKillResponse,
-  ClientListRequest,
-  ClientListResponse,
   CompactionRequest,
   CompactionResponse,
   DeleteRangeRequest,
   DeleteRangeResponse,
-  EraseRequest,
-  EraseResponse,
   HashKVRequest,
   HashKVResponse,
   HashResponse,
-  InvitationCreateRequest,
-  InvitationCreateResponse,
-  InvitationInfo,
-  JoinRequest,
-  JoinResponse,
   LeaseGrantRequest,
   LeaseGrantResponse,
   LeaseLeasesResponse,
@@ -47,54 +32,35 @@ import type {
   LeaseRevokeResponse,
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
-  LimitListResponse,
   LocalReport,
   Member as MemberMessage,
-  ProtectionListResponse,
-  PurgeRequest,
-  PurgeResponse,
   MemberFault,
   PutRequest,
   PutResponse,
-  RangeAtRequest,
-  RangeAtResponse,
   RangeRequest,
   RangeResponse,
-  RestoreRequest,
-  RestoreResponse,
-  RevisionAtRequest,
-  RevisionAtResponse,
-  RuleChangeResponse,
-  Setting,
-  SettingFile,
-  SettingsChangeRequest,
-  SettingsChangeResponse,
-  SettingsListResponse,
   StatusResponse,
-  TopRequest,
-  TopResponse,
   TxnRequest,
   TxnResponse,
   WatchCreateRequest,
+  WatchResponse,
 } from "@kvorum/proto";
 import type { LoginCall } from "../auth/passwords.ts";
-import type { Position } from "../backup/format/layout.ts";
+import type { Position } from "../state/checkpoint-position.ts";
 import type { OfferedSegment } from "../history/segments/backfill.ts";
 import type { Build } from "../lib/capabilities.ts";
-import type { JoinToken } from "../lib/join-token.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
 import type { AsyncResult } from "../lib/reply.ts";
 import type { Member } from "../membership/member.ts";
 import type { HeaderFields } from "../mvcc/watch/watch-response.ts";
 import type { WatchSink } from "../mvcc/watch/watch-stream.ts";
 import type { Message, NodeId } from "../raft/messages.ts";
-import type { RequestMeter } from "../traffic/request-meter.ts";
 import type { AuthChangeKind, AuthChanges, EmptyResponse } from "../state/raft-request.ts";
+import type { GetCaller } from "../auth/caller.ts";
+import type { Interceptor, MethodRegistration } from "../rpc/service.ts";
 
 export type { OfferedSegment } from "../history/segments/backfill.ts";
 export type { HeaderFields } from "../mvcc/watch/watch-response.ts";
-export type { RequestMeter } from "../traffic/request-meter.ts";
-export type { TrafficControl } from "../traffic/traffic-control.ts";
 export { getRequiredCapability } from "../state/entry-kinds.ts";
 export type { AuthChangeKind, AuthChanges } from "../state/raft-request.ts";
 
@@ -202,75 +168,6 @@ export interface WatchInterface {
   readonly currentRevision: number;
 }
 
-/** Key history: the `kvorumpb.History` service. */
-export interface HistoryInterface {
-  changes(request: ChangesRequest): AsyncIterable<ChangesResponse>;
-  rangeAt(request: RangeAtRequest): AsyncIterable<RangeAtResponse>;
-  revisionAt(request: RevisionAtRequest): Promise<RevisionAtResponse>;
-  purge(request: PurgeRequest): Promise<PurgeResponse>;
-  erase(request: EraseRequest): AsyncIterable<EraseResponse>;
-  /** Reports whether a lease expiry created the revision. Available until the revision is compacted. */
-  isLeaseExpiry(revision: number): boolean;
-}
-
-/** Creates the credentials of a `JoinToken`, valid until the invitation expires. */
-export type IssueCredentials = (invitation: {
-  readonly id: string;
-  readonly expiresMs: number;
-}) => Promise<Pick<JoinToken, "secret" | "caFingerprint" | "certificate">>;
-
-/** The daemon's part in admitting a member. */
-export interface AdmissionConfig {
-  /** True if neither clients nor members need a certificate. If auth is also disabled, joining needs no invitation. */
-  readonly isOpen: boolean;
-  /**
-   * Called after the invitation is verified and before the membership changes. Rejects if the request is invalid or no
-   * signer is reachable. The result is called once the learner is added, and returns the files that it needs.
-   */
-  prepareFiles(request: JoinRequest): Promise<(memberId: bigint) => Promise<SettingFile[]>>;
-}
-
-/** Joining members: the `kvorumpb.Invitations` service. */
-export interface InvitationInterface {
-  /** `issue` creates the credentials that the joining member authenticates with. */
-  create(
-    request: InvitationCreateRequest,
-    issue: IssueCredentials,
-  ): Promise<InvitationCreateResponse>;
-  list(): Promise<InvitationInfo[]>;
-  /** Returns the IDs of the invitations that were pending. */
-  revoke(ids: readonly string[]): Promise<string[]>;
-  /** Verifies a join request without changing anything. Returns the peer URLs that the member would get. */
-  preflight(request: JoinRequest, config: AdmissionConfig): Promise<string[]>;
-  join(request: JoinRequest, config: AdmissionConfig): Promise<JoinResponse>;
-  withdraw(request: JoinRequest, config: AdmissionConfig): Promise<void>;
-}
-
-/** Cluster-wide settings: the `kvorumpb.Settings` service. */
-export interface SettingsInterface {
-  change(request: SettingsChangeRequest): Promise<SettingsChangeResponse>;
-  list(): Promise<SettingsListResponse>;
-}
-
-/** The `kvorumpb.Traffic` service. */
-export interface TrafficInterface {
-  top(request: TopRequest): TopResponse;
-  clientList(request: ClientListRequest): ClientListResponse;
-  clientKill(request: ClientKillRequest): ClientKillResponse;
-  limitList(): Promise<LimitListResponse>;
-  protectionList(): Promise<ProtectionListResponse>;
-  setRule(setting: Setting): Promise<RuleChangeResponse>;
-  /** `missing` is the error message if there is no such rule. */
-  unsetRule(name: string, missing: string): Promise<RuleChangeResponse>;
-}
-
-/** The `kvorumpb.Backup` service. */
-export interface ContinuousBackupInterface {
-  status(): Promise<BackupStatusResponse>;
-  snapshot(): Promise<BackupSnapshotResponse>;
-  restore(request: RestoreRequest): Promise<RestoreResponse>;
-}
-
 /** The build of another member that holds cluster data. */
 export interface MemberRelease extends Build {
   readonly id: bigint;
@@ -280,12 +177,32 @@ export interface MemberRelease extends Build {
   readonly isConnected: boolean;
 }
 
+/** Counts the load of one call. */
+export interface CallMeter {
+  readonly connection: { readonly transport: ClientConnection; readonly host: string };
+  /** True if the request may cause work after its handler has returned, which must be traced back to this meter. */
+  readonly hasLaterWork: boolean;
+  /** Names the user. */
+  identify(credentials: Credentials): void;
+  checkedPassword(isCorrect: boolean): void;
+  openWatchers(): WatcherMeter;
+}
+
+/** Counts the events of one stream's watchers. */
+export interface WatcherMeter {
+  add(watchId: number, request: WatchCreateRequest): void;
+  remove(watchId: number): void;
+  /** Call before sending a response. */
+  sending(response: WatchResponse): void;
+  close(): void;
+}
+
 export interface Credentials {
   readonly token: string | undefined;
   /** The name in the client certificate. Used only if there is no token and certificate authentication is enabled. */
   readonly certificateName: string | undefined;
   /** The meter of the call that carried the credentials. Work and watchers are counted on it. */
-  readonly meter?: RequestMeter | undefined;
+  readonly meter?: CallMeter | undefined;
 }
 
 /** The source of a request, as recorded in key history. All requests on a connection share one object. */
@@ -305,11 +222,6 @@ export interface MemberInterface
     MaintenanceInterface,
     WatchInterface {
   readonly isAuthEnabled: boolean;
-  readonly history: HistoryInterface;
-  readonly invitations: InvitationInterface;
-  readonly settings: SettingsInterface;
-  readonly traffic: TrafficInterface;
-  readonly continuousBackup: ContinuousBackupInterface;
   /** Returns the other members' releases, after catching up with what they have published. */
   releases(): Promise<readonly MemberRelease[]>;
   /** Returns the member scoped to these credentials. Requests are rejected if they are invalid or expired. */
@@ -317,9 +229,13 @@ export interface MemberInterface
   /** Returns the member scoped to a client that does not need to authenticate. */
   withClient(client: ClientConnection): MemberInterface;
   /** Returns the same scope, with its work and watchers counted on the meter. Also names the meter's user. */
-  withMeter(meter: RequestMeter): MemberInterface;
+  withMeter(meter: CallMeter): MemberInterface;
+  /** The client's identity. Throws an `EtcdError` if its credentials are invalid or have expired. */
+  readonly getCaller: GetCaller;
   /** Throws unless the client has the root role. For operations that are handled outside the member. */
   checkRoot(): void;
+  /** Throws unless the client is authenticated. */
+  checkUser(): void;
   /**
    * Must be awaited before each client request, because the client may have just authenticated with another
    * member and this one may not know the token yet. Returns undefined if no wait is needed.
@@ -339,6 +255,17 @@ export interface MemberInterface
    * removes the listener.
    */
   onLeaderLost(listener: () => void): () => void;
+}
+
+/** An addition to etcd's API. Its handlers check permissions themselves. */
+export interface ApiExtension {
+  readonly methods: readonly MethodRegistration[];
+  /** The methods that are also open to a client with an invitation certificate. */
+  readonly joinerMethods?: readonly MethodRegistration[];
+  /** Runs before the API's own interceptors. */
+  readonly interceptor?: Interceptor;
+  /** Wraps the handler of every method, including etcd's. */
+  readonly wrap?: (method: MethodRegistration) => MethodRegistration;
 }
 
 /** One member's step in erasing purged values from all members' files. */

@@ -37,45 +37,38 @@ import type {
   TxnResponse,
   WatchCreateRequest,
 } from "@kvorum/proto";
-import { ANONYMOUS, type Caller, MEMBER, type GetCaller } from "../auth/caller.ts";
+import { ANONYMOUS, type Caller, MEMBER, type GetCaller, getHost } from "../auth/caller.ts";
 import type { LoginCall } from "../auth/passwords.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
 import type { AsyncResult } from "../lib/reply.ts";
-import { MeteredWatchers } from "../traffic/metered-watchers.ts";
-import { getHost } from "../traffic/tracked-connection.ts";
-import type { MeteredClient } from "../traffic/traffic-control.ts";
 import type { Member } from "./member.ts";
 import type {
   AddedMember,
   BackupStream,
   ClientConnection,
-  ContinuousBackupInterface,
   Credentials,
   HeaderFields,
-  HistoryInterface,
-  InvitationInterface,
   MemberInterface,
   MemberRelease,
-  RequestMeter,
-  SettingsInterface,
-  TrafficInterface,
   WatchSink,
   WatchStreamInterface,
+  CallMeter,
+  WatcherMeter,
 } from "./interfaces.ts";
 import type { AuthChangeKind, AuthChanges, EmptyResponse } from "../state/raft-request.ts";
 
 const NO_CREDENTIALS: Credentials = { token: undefined, certificateName: undefined };
 
 export class MemberApi implements MemberInterface {
+  readonly getCaller: GetCaller;
   readonly #member: Member;
   readonly #credentials: Credentials;
-  readonly #getCaller: GetCaller;
   #byClient: WeakMap<ClientConnection, MemberInterface> | undefined;
 
   private constructor(member: Member, credentials: Credentials, getCaller: GetCaller) {
     this.#member = member;
     this.#credentials = credentials;
-    this.#getCaller = getCaller;
+    this.getCaller = getCaller;
   }
 
   /** The API for unauthenticated clients. */
@@ -97,7 +90,7 @@ export class MemberApi implements MemberInterface {
     const { meter } = credentials;
     const source = connection ?? meter?.connection.transport;
     const address = meter?.connection.host ?? getHost(source?.address ?? "");
-    const client: MeteredClient = { address, name: "", connection: source?.id, meter };
+    const client = { address, name: "", connection: source?.id, meter };
     // List the fields instead of spreading: this runs several times per request, and a spread would dominate its cost.
     const getCaller = (): Caller => {
       const { user, authRevision } = auth.resolveCaller(credentials);
@@ -119,7 +112,7 @@ export class MemberApi implements MemberInterface {
     return scoped;
   }
 
-  withMeter(meter: RequestMeter): MemberInterface {
+  withMeter(meter: CallMeter): MemberInterface {
     const { transport, host: address } = meter.connection;
     const { token, certificateName } = this.#credentials;
     const credentials = { token, certificateName, meter };
@@ -129,82 +122,9 @@ export class MemberApi implements MemberInterface {
     }
     const { id: connection, certificateName: name = "" } = transport;
     if (!this.isAuthEnabled) meter.identify({ token, certificateName: name });
-    const client: MeteredClient = { address, name, connection, meter };
+    const client = { address, name, connection, meter };
     const caller = { ...ANONYMOUS, client };
     return new MemberApi(this.#member, credentials, () => caller);
-  }
-
-  get traffic(): TrafficInterface {
-    const service = this.#member.traffic;
-    return {
-      top: (request) => service.top(request, this.#getCaller()),
-      clientList: (request) => service.clientList(request, this.#getCaller()),
-      clientKill: (request) => service.clientKill(request, this.#getCaller()),
-      limitList: () => service.limitList(this.#getCaller),
-      protectionList: () => service.protectionList(this.#getCaller),
-      setRule: (setting) => service.setRule(setting, this.#getCaller),
-      unsetRule: (name, missing) => service.unsetRule(name, missing, this.#getCaller),
-    };
-  }
-
-  get history(): HistoryInterface {
-    const service = this.#member.history;
-    return {
-      changes: (request) => service.changes(request, this.#getCaller),
-      rangeAt: (request) => service.rangeAt(request, this.#getCaller),
-      revisionAt: (request) => service.revisionAt(request, this.#getCaller),
-      purge: (request) => service.purge(request, this.#getCaller),
-      erase: (request) => {
-        this.checkRoot();
-        return this.#member.erasure.eraseAll(request, this.#getCaller);
-      },
-      isLeaseExpiry: (revision) => service.isExpiry(revision),
-    };
-  }
-
-  get invitations(): InvitationInterface {
-    const service = this.#member.invitations;
-    return {
-      create: async (request, issue) => {
-        this.checkRoot();
-        return service.create(request, issue, this.#getCaller);
-      },
-      list: async () => {
-        this.checkRoot();
-        return service.list();
-      },
-      revoke: async (ids) => {
-        this.checkRoot();
-        return service.revoke(ids, this.#getCaller);
-      },
-      preflight: (request, config) => service.admissions.preflight(request, config),
-      join: (request, config) => service.admissions.join(request, config),
-      withdraw: (request, config) => service.admissions.withdraw(request, config),
-    };
-  }
-
-  get settings(): SettingsInterface {
-    const service = this.#member.settings;
-    return {
-      change: async (request) => {
-        this.checkRoot();
-        return service.change(request, this.#getCaller);
-      },
-      list: async () => {
-        this.#checkUser();
-        return service.list();
-      },
-    };
-  }
-
-  get continuousBackup(): ContinuousBackupInterface {
-    const { backup, restores } = this.#member;
-    this.checkRoot();
-    return {
-      status: () => backup.refreshedStatus(),
-      snapshot: () => backup.requestSnapshot(this.#getCaller),
-      restore: (request) => restores.step(request, this.#getCaller),
-    };
   }
 
   async releases(): Promise<readonly MemberRelease[]> {
@@ -213,7 +133,11 @@ export class MemberApi implements MemberInterface {
   }
 
   checkRoot(): void {
-    this.#member.auth.checkRoot(this.#getCaller);
+    this.#member.auth.checkRoot(this.getCaller);
+  }
+
+  checkUser(): void {
+    this.#member.auth.checkUser(this.getCaller);
   }
 
   verifyCredentials(): AsyncResult<void> | undefined {
@@ -253,50 +177,50 @@ export class MemberApi implements MemberInterface {
   }
 
   range(request: RangeRequest, memory?: ReadMemory): AsyncResult<RangeResponse> | RangeResponse {
-    return this.#member.kv.range(request, this.#getCaller, memory);
+    return this.#member.kv.range(request, this.getCaller, memory);
   }
 
   rangeStream(request: RangeRequest, memory?: ReadMemory): AsyncIterable<RangeResponse> {
-    return this.#member.kv.rangeStream(request, this.#getCaller, memory);
+    return this.#member.kv.rangeStream(request, this.getCaller, memory);
   }
 
   put(request: PutRequest): AsyncResult<PutResponse> {
-    return this.#member.kv.put(request, this.#getCaller);
+    return this.#member.kv.put(request, this.getCaller);
   }
 
   deleteRange(request: DeleteRangeRequest, memory?: ReadMemory): AsyncResult<DeleteRangeResponse> {
-    return this.#member.kv.deleteRange(request, this.#getCaller, memory);
+    return this.#member.kv.deleteRange(request, this.getCaller, memory);
   }
 
   txn(request: TxnRequest, memory?: ReadMemory): AsyncResult<TxnResponse> {
-    return this.#member.kv.txn(request, this.#getCaller, memory);
+    return this.#member.kv.txn(request, this.getCaller, memory);
   }
 
   compact(request: CompactionRequest): Promise<CompactionResponse> {
-    return this.#member.kv.compact(request, this.#getCaller);
+    return this.#member.kv.compact(request, this.getCaller);
   }
 
   leaseGrant(request: LeaseGrantRequest): AsyncResult<LeaseGrantResponse> {
-    return this.#member.leases.leaseGrant(request, this.#getCaller);
+    return this.#member.leases.leaseGrant(request, this.getCaller);
   }
 
   leaseRevoke(request: LeaseRevokeRequest): AsyncResult<LeaseRevokeResponse> {
-    return this.#member.leases.leaseRevoke(request, this.#getCaller);
+    return this.#member.leases.leaseRevoke(request, this.getCaller);
   }
 
   leaseRenew(id: bigint): AsyncResult<number> {
-    return this.#member.leases.leaseRenew(id, this.#getCaller);
+    return this.#member.leases.leaseRenew(id, this.getCaller);
   }
 
   leaseTimeToLive(
     request: LeaseTimeToLiveRequest,
     memory?: ReadMemory,
   ): Promise<LeaseTimeToLiveResponse> {
-    return this.#member.leases.leaseTimeToLive(request, this.#getCaller, memory);
+    return this.#member.leases.leaseTimeToLive(request, this.getCaller, memory);
   }
 
   leaseLeases(memory?: ReadMemory): Promise<LeaseLeasesResponse> {
-    return this.#member.leases.leaseLeases(this.#getCaller, memory);
+    return this.#member.leases.leaseLeases(this.getCaller, memory);
   }
 
   async authenticate(
@@ -316,7 +240,7 @@ export class MemberApi implements MemberInterface {
     kind: K,
     request: AuthChanges[K]["message"],
   ): Promise<EmptyResponse> {
-    return this.#member.auth.change(kind, request, this.#getCaller);
+    return this.#member.auth.change(kind, request, this.getCaller);
   }
 
   authStatus(): Promise<AuthStatusResponse> {
@@ -324,19 +248,19 @@ export class MemberApi implements MemberInterface {
   }
 
   userGet(name: string): Promise<AuthUserGetResponse> {
-    return this.#member.auth.userGet(name, this.#getCaller);
+    return this.#member.auth.userGet(name, this.getCaller);
   }
 
   userList(): Promise<AuthUserListResponse> {
-    return this.#member.auth.userList(this.#getCaller);
+    return this.#member.auth.userList(this.getCaller);
   }
 
   roleGet(role: string): Promise<AuthRoleGetResponse> {
-    return this.#member.auth.roleGet(role, this.#getCaller);
+    return this.#member.auth.roleGet(role, this.getCaller);
   }
 
   roleList(): Promise<AuthRoleListResponse> {
-    return this.#member.auth.roleList(this.#getCaller);
+    return this.#member.auth.roleList(this.getCaller);
   }
 
   async memberAdd(peerURLs: string[], isLearner: boolean): Promise<AddedMember> {
@@ -360,18 +284,18 @@ export class MemberApi implements MemberInterface {
   }
 
   async memberList(linearizable: boolean): Promise<MemberMessage[]> {
-    this.#checkUser();
+    this.checkUser();
     return this.#member.membership.memberList(linearizable);
   }
 
   status(): StatusResponse {
-    this.#checkUser();
+    this.checkUser();
     return this.#member.maintenance.status();
   }
 
   async alarm(request: AlarmRequest): Promise<AlarmResponse> {
-    this.#checkUser();
-    return this.#member.maintenance.alarm(request, this.#getCaller);
+    this.checkUser();
+    return this.#member.maintenance.alarm(request, this.getCaller);
   }
 
   async hash(): Promise<HashResponse> {
@@ -400,8 +324,7 @@ export class MemberApi implements MemberInterface {
   }
 
   openWatchStream(sink: WatchSink): WatchStreamInterface {
-    const { meter } = this.#credentials;
-    const metered = meter && new MeteredWatchers(meter);
+    const metered = this.#credentials.meter?.openWatchers();
     const stream = this.#member.watches.openStream(
       {
         send(response, encoded) {
@@ -409,15 +332,11 @@ export class MemberApi implements MemberInterface {
           return sink.send(response, encoded);
         },
       },
-      this.#getCaller,
+      this.getCaller,
     );
     return new CheckedWatchStream(stream, metered, (request) =>
-      this.#member.auth.checkRange(request, this.#getCaller),
+      this.#member.auth.checkRange(request, this.getCaller),
     );
-  }
-
-  #checkUser(): void {
-    this.#member.auth.checkUser(this.#getCaller);
   }
 }
 
@@ -428,11 +347,11 @@ const SMALLEST_KEY = Buffer.of(0);
 class CheckedWatchStream implements WatchStreamInterface {
   readonly #stream: WatchStreamInterface;
   readonly #check: (request: WatchCreateRequest) => void;
-  readonly #metered: MeteredWatchers | undefined;
+  readonly #metered: WatcherMeter | undefined;
 
   constructor(
     stream: WatchStreamInterface,
-    metered: MeteredWatchers | undefined,
+    metered: WatcherMeter | undefined,
     check: (request: WatchCreateRequest) => void,
   ) {
     this.#metered = metered;
@@ -449,7 +368,7 @@ class CheckedWatchStream implements WatchStreamInterface {
   }
 
   cancel(watchId: number): boolean {
-    this.#metered?.watchers.delete(watchId);
+    this.#metered?.remove(watchId);
     return this.#stream.cancel(watchId);
   }
 

@@ -12,9 +12,6 @@ import { EntryApplier } from "./log/entry-applier.ts";
 import { LogLookahead } from "./log/log-lookahead.ts";
 import { campaignTermMin } from "./bootstrap/repeated-restore.ts";
 import { authorize } from "../state/entry-kinds.ts";
-import { LiveRestorer } from "../backup/live-restore/live-restorer.ts";
-import { RestoreSpace, walSegmentBytes } from "../backup/live-restore/restore-space.ts";
-import { UploadReleaser } from "../backup/live-restore/upload-releaser.ts";
 import { LinearizableReads } from "./log/linearizable-reads.ts";
 import { LostProposals } from "./log/lost-proposals.ts";
 import { Proposals } from "./log/proposals.ts";
@@ -33,6 +30,7 @@ import type { PeerHandler, Transport } from "./interfaces.ts";
 import type { RaftRequest } from "../state/raft-request.ts";
 import { Checkpointer } from "./snapshots/checkpointer.ts";
 import { installSnapshot, SnapshotTransfer } from "./snapshots/snapshot-transfer.ts";
+import type { MemberHooks } from "./hooks.ts";
 
 const SLOW_APPLY_MS = 100;
 
@@ -51,10 +49,7 @@ export interface MemberContext {
   readonly onRemoved: () => void;
   /** Applying pauses while this returns true. It must return false by the next checkpoint, which resumes applying. */
   readonly isApplyThrottled: () => boolean;
-  /** The log after this index is retained for continuous backup. */
-  readonly retainedAfter: () => number;
-  /** True if continuous backup needs no entry up to this index. */
-  readonly isArchived: (index: number) => boolean;
+  readonly hooks: Readonly<MemberHooks>;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -69,8 +64,6 @@ export class MemberCore {
   readonly applyQueue: ApplyQueue;
   readonly checkpointer: Checkpointer;
   readonly snapshots: SnapshotTransfer;
-  readonly restorer: LiveRestorer;
-  readonly restoreSpace: RestoreSpace;
   readonly #context: MemberContext;
   readonly #applier: EntryApplier;
   readonly #lostProposals: LostProposals;
@@ -109,8 +102,6 @@ export class MemberCore {
       delegateSnapshots: context.delegateSnapshots,
       log,
     });
-    this.restoreSpace = this.#createRestoreSpace();
-    this.restorer = this.#createRestorer();
     this.#applier = new EntryApplier({
       memberId: id,
       state,
@@ -120,7 +111,7 @@ export class MemberCore {
       log,
       applyConfChange: (change) => this.node.applyConfChange(change),
       onRemoved: context.onRemoved,
-      switchStore: (...commit) => this.restorer.switchStore(...commit),
+      switchStore: (...commit) => context.hooks.switchStore(...commit),
     });
     this.applyQueue = this.#createApplyQueue();
     this.checkpointer = this.#createCheckpointer();
@@ -170,33 +161,6 @@ export class MemberCore {
     });
   }
 
-  #createRestorer(): LiveRestorer {
-    const { settings, deps, opened } = this.#context;
-    return new LiveRestorer({
-      electionTimeoutMs: electionTimeoutMs(settings),
-      memberId: opened.identity.memberId,
-      state: opened.state,
-      proposals: this.proposals,
-      stageStore: () => opened.store.stageStore(),
-      space: this.restoreSpace,
-      isLeader: () => this.driver.isLeader,
-      log: deps.env.log,
-    });
-  }
-
-  #createRestoreSpace(): RestoreSpace {
-    const { settings, deps, opened } = this.#context;
-    return new RestoreSpace({
-      memberId: opened.identity.memberId,
-      state: opened.state,
-      transport: this.transport,
-      fs: deps.env.fs,
-      dataDirectory: opened.store.dataDirectory,
-      settings,
-      isLow: () => deps.disks?.data.isLow === true || deps.disks?.log.isLow === true,
-    });
-  }
-
   #createApplyQueue(): ApplyQueue {
     const { settings, deps, onFatal } = this.#context;
     const { clock, log } = deps.env;
@@ -235,7 +199,7 @@ export class MemberCore {
         await state.activated;
         return written;
       },
-      retainedAfter: this.#context.retainedAfter,
+      retainedAfter: () => this.#context.hooks.retainedAfter(),
       raftApplied: () => this.driver.basicStatus().applied,
       snapshotCount: settings.snapshotCount,
       catchupEntries: settings.catchupEntries,
@@ -246,14 +210,7 @@ export class MemberCore {
   }
 
   #createDriver(): RaftDriver {
-    const { settings, deps, opened, isArchived, onFatal, onTick } = this.#context;
-    const uploads = new UploadReleaser({
-      ...opened,
-      checkpointer: this.checkpointer,
-      bytesMin: walSegmentBytes(settings) / 8,
-      canRelease: (index) => !this.driver.isInstalling && isArchived(index),
-      log: deps.env.log,
-    });
+    const { settings, deps, opened, onFatal, onTick } = this.#context;
     return new RaftDriver({
       id: opened.identity.memberId,
       node: this.node,
@@ -269,10 +226,7 @@ export class MemberCore {
       installSnapshot: (message) => this.#installSnapshot(message),
       sendSnapshot: (message) => this.#sendSnapshot(message),
       onLeaderChange: (leader, isLeader) => this.#onLeaderChange(leader, isLeader),
-      onTick: (nowMs) => {
-        uploads.tick();
-        onTick(nowMs);
-      },
+      onTick,
       onFatal,
     });
   }
@@ -359,8 +313,17 @@ export class MemberCore {
     this.#connectPeers();
   }
 
-  start(): void {
-    this.driver.start();
+  /** Fails pending requests at once. `components` settles when the rest of the member no longer needs the store. */
+  async stop(components: Promise<unknown>): Promise<void> {
+    this.driver.stop();
+    this.applyQueue.stop();
+    this.proposals.stop();
+    this.reads.stop();
+    await Promise.all([this.transport.close(), components]);
+    await this.driver.waitForInstall();
+    await this.checkpointer.stop();
+    await this.snapshots.close();
+    this.state.store.close();
   }
 
   /** Returns the most likely cause of a timeout, classified as in etcd. */

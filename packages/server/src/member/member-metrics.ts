@@ -8,8 +8,6 @@ import { formatId } from "../membership/member.ts";
 import { counter, type MetricFamily, gauge, histogram, labels } from "../metrics/metric-family.ts";
 import type { WatchableStore } from "../mvcc/watch/watchable-store.ts";
 import { NONE } from "../raft/messages.ts";
-import { backupMetrics } from "../backup/archiver/backup-metrics.ts";
-import type { BackupService } from "../backup/archiver/backup-service.ts";
 import type { MemberCore } from "./member-core.ts";
 import type { OpenedMember } from "./open-member.ts";
 import type { LeaseExpiry } from "./routines/lease-expiry.ts";
@@ -29,7 +27,6 @@ export interface MetricSources {
   readonly leaderTransfer: Pick<LeaderTransfer, "counts">;
   readonly membership: MembershipService;
   readonly maintenance: MaintenanceService;
-  readonly backup: BackupService;
 }
 
 export function memberMetrics(member: MetricSources): MetricFamily[] {
@@ -41,7 +38,6 @@ export function memberMetrics(member: MetricSources): MetricFamily[] {
     ...watchMetrics(member),
     ...leaseMetrics(member),
     ...diskMetrics(member),
-    ...backupMetrics(member.backup.status(), member.backup.isArchiver),
   ];
 }
 

@@ -1,22 +1,15 @@
 import type { PasswordHasher } from "../auth/passwords.ts";
 import type { TokenSigner } from "../auth/signed-token-provider.ts";
-import type { SnapshotStream } from "../snapshot-file/snapshot-stream.ts";
-import type { Encryptor } from "../backup/format/cipher.ts";
-import type { Position } from "../backup/format/layout.ts";
-import type { RetentionPolicy } from "../backup/format/retention.ts";
+import type { SnapshotFile } from "../snapshot-file/snapshot-stream.ts";
 import type { DiskSpaceMonitor } from "../env/disk-space-monitor.ts";
 import type { Env } from "../env/env.ts";
-import type { RescueReply, RescueReport } from "../membership/rescue.ts";
-import type { VersionId } from "../mvcc/records/corrupt-records.ts";
-import type { ObjectStore } from "../backup/store/object-store.ts";
-import type { StoreUrl } from "../backup/store/store-url.ts";
 import type { Entry } from "../raft/messages.ts";
 import type { Backend } from "../storage/backend.ts";
 import type { StagedStore } from "../storage/store-dir.ts";
 import type { BootstrapOptions } from "./bootstrap/bootstrap.ts";
 import type { PeerHandler, Transport } from "./interfaces.ts";
-import type { BackupValues } from "../backup/archiver/backup-values.ts";
 import type { AutoCompaction } from "../config/auto-compaction.ts";
+import type { SettingValues } from "../state/setting-values.ts";
 
 export interface MemberSettings {
   readonly name: string;
@@ -108,39 +101,10 @@ export interface Identity {
   readonly clusterId: bigint;
 }
 
-/** A backup that is being written. */
-export interface SnapshotFile extends Omit<SnapshotStream, "imageBytes"> {
-  /** Corrupt records omitted from the backup. Empty unless a partial backup was requested. */
-  readonly omitted: readonly VersionId[];
-  readonly position: Position | undefined;
-  /** Must be called when done with the backup, whether or not it completed. */
-  close(): Promise<void>;
-}
-
 /** Monitors for the data and WAL disks. They are the same object if the WAL is in the data directory. */
 export interface MemberDisks {
   readonly data: DiskSpaceMonitor;
   readonly log: DiskSpaceMonitor;
-}
-
-/** Where and how this member archives, if it is chosen. */
-export interface BackupTarget {
-  /** The member closes it when it stops. */
-  readonly store: ObjectStore;
-  readonly encryptor: Encryptor | undefined;
-  readonly retention: RetentionPolicy;
-  readonly snapshotIntervalMs: number;
-  /** The time between the starts of two log uploads, unless a full batch is waiting. */
-  readonly uploadIntervalMs: number;
-  readonly spoolBytesMax: number;
-}
-
-/** Opens the targets that the cluster's backup settings call for. */
-export interface BackupSource {
-  /** This member's own values, which apply where the cluster sets none. */
-  readonly flags: BackupValues;
-  /** Does not contact the location. The caller closes the store. */
-  readonly open: (values: BackupValues & { readonly url: StoreUrl }) => Promise<BackupTarget>;
 }
 
 export interface MemberDeps {
@@ -151,15 +115,7 @@ export interface MemberDeps {
   /** Called once, before any message is sent. */
   readonly connect: (identity: Identity, host: PeerHandler) => Transport;
   readonly bootstrap: BootstrapOptions;
-  /** Sends a report to a peer URL, and never rejects. If unset, the member does not detect rescues. */
-  readonly exchangeRescueReports?: (
-    identity: Identity & { readonly originId: () => bigint | undefined },
-    url: string,
-    report: RescueReport,
-  ) => Promise<RescueReply>;
   readonly passwordHashing: PasswordHasher;
-  /** Returns the total time for which the event loop has been busy. */
-  readonly readBusyMs?: () => number;
   /** Signs tokens. If unset, members use simple tokens, which they keep in memory. */
   readonly tokenSigner?: TokenSigner | undefined;
   /**
@@ -173,10 +129,6 @@ export interface MemberDeps {
     responseCount: Int32Array,
     isPartial: boolean,
   ) => Promise<SnapshotFile> | undefined;
-  /** Set by `--backup-to`. */
-  readonly backup?: BackupTarget | undefined;
-  /** If unset, the member ignores the cluster's backup settings. */
-  readonly backupSource?: BackupSource | undefined;
   readonly observer?: MemberObserver;
   /**
    * Called when the member stops on its own, either because it was removed from the cluster (`failure` is
@@ -198,4 +150,18 @@ export function requestTimeoutMs(settings: MemberSettings): number {
 /** The minimum lease TTL: 1.5 election timeouts, rounded up to whole seconds, as in etcd. */
 export function leaseTtlSecondsMin(settings: MemberSettings): number {
   return Math.ceil((electionTimeoutMs(settings) * 3) / 2 / 1000);
+}
+
+const HISTORY_RETENTION_MS = 24 * 60 * 60 * 1000;
+const HISTORY_BYTES_MAX = 4 * 1024 ** 3;
+
+/** The member's own values for the settings that the cluster can override. */
+export function getFlagValues({
+  quotaBytes,
+  txnOpsMax,
+  autoCompaction,
+  historyRetentionMs = HISTORY_RETENTION_MS,
+  historyBytesMax = HISTORY_BYTES_MAX,
+}: MemberSettings): SettingValues {
+  return { quotaBytes, txnOpsMax, autoCompaction, historyRetentionMs, historyBytesMax };
 }

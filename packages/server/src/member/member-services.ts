@@ -1,92 +1,47 @@
+/** Creates the components of a member from the parts that they share. */
 import { Passwords } from "../auth/passwords.ts";
 import { SignedTokenProvider } from "../auth/signed-token-provider.ts";
-import type { StateMachine } from "../state/state-machine.ts";
-import type { BackupService } from "../backup/archiver/backup-service.ts";
 import { LeaderTransfer } from "./leader-transfer/leader-transfer.ts";
-import type { LinearizableReads } from "./log/linearizable-reads.ts";
-import type { Proposals } from "./log/proposals.ts";
-import type { MemberCore } from "./member-core.ts";
-import { type MemberSettings, type MemberDeps, requestTimeoutMs } from "./member-options.ts";
-import type { OpenedMember } from "./open-member.ts";
+import { requestTimeoutMs } from "./member-options.ts";
 import type { LeaseExpiry } from "./routines/lease-expiry.ts";
 import { AuthService } from "./services/auth-service.ts";
-import { ErasureService } from "../history/service/erasure-service.ts";
-import { HistoryService } from "../history/service/history-service.ts";
-import { InvitationService } from "../join/invitation-service.ts";
 import { KvService } from "./services/kv-service.ts";
 import { LeaseService } from "./services/lease-service.ts";
 import { MaintenanceService } from "./services/maintenance-service.ts";
 import { MembershipService } from "./services/membership-service.ts";
 import { ReconfigurationGuard } from "./services/reconfiguration-guard.ts";
-import {
-  RestoreService,
-  type RestoreServiceOptions,
-} from "../backup/live-restore/restore-service.ts";
-import { SettingsService } from "../settings/settings-service.ts";
 import { SimpleTokenProvider } from "./services/simple-token-provider.ts";
-import { TrafficService } from "../traffic/traffic-service.ts";
-import { getFlagValues } from "../settings/local-flags.ts";
-import { Eraser } from "../history/service/eraser.ts";
-import type { LowDiskMonitor } from "./space/low-disk-monitor.ts";
-import type { SpaceGuard } from "./space/space-guard.ts";
+import type { MemberParts } from "./feature.ts";
+import { type HeaderFields } from "./interfaces.ts";
+import { WatchableStore } from "../mvcc/watch/watchable-store.ts";
+import { NONE } from "../raft/messages.ts";
+import { DivergenceMonitor } from "./divergence/divergence-monitor.ts";
+import { Publisher } from "./routines/publisher.ts";
+import { ReleaseTracker } from "./routines/release-tracker.ts";
 
-/** The components of a member that are created before its services. */
-export interface MemberComponents {
-  readonly settings: MemberSettings;
-  readonly deps: MemberDeps;
-  readonly opened: OpenedMember;
-  readonly core: MemberCore;
-  readonly space: SpaceGuard;
-  readonly disk: LowDiskMonitor;
-}
-
-/** The options that most services share. */
-export interface ServiceOptions {
-  readonly state: StateMachine;
-  readonly proposals: Proposals;
-  readonly reads: LinearizableReads;
-}
-
-function serviceOptions({ opened, core }: MemberComponents): ServiceOptions {
-  return { state: opened.state, proposals: core.proposals, reads: core.reads };
-}
-
-export function createKv(parts: MemberComponents): KvService {
+export function createKv(parts: MemberParts): KvService {
   const { txnOpsMax, requestBytesMax } = parts.settings;
-  const { space } = parts;
-  return new KvService({ ...serviceOptions(parts), space, txnOpsMax, requestBytesMax });
+  return new KvService({ ...parts, txnOpsMax, requestBytesMax });
 }
 
-export function createLeases(parts: MemberComponents, expiry: LeaseExpiry): LeaseService {
+export function createLeases(parts: MemberParts, expiry: LeaseExpiry): LeaseService {
   const { driver, transport, lookahead } = parts.core;
   const { random, clock } = parts.deps.env;
   const timeoutMs = requestTimeoutMs(parts.settings);
-  const options = { driver, space: parts.space, transport, random, clock, timeoutMs };
+  const options = { driver, transport, random, clock, timeoutMs };
   const isRevoking = (id: bigint): boolean => expiry.isRevoking(id);
-  return new LeaseService({ ...serviceOptions(parts), lookahead, ...options, isRevoking });
+  return new LeaseService({ ...parts, lookahead, ...options, isRevoking });
 }
 
-export function createTraffic(parts: MemberComponents, getAuth: () => AuthService): TrafficService {
-  const { env, readBusyMs } = parts.deps;
-  return new TrafficService({
-    ...serviceOptions(parts),
-    clock: env.clock,
-    log: env.log,
-    readBusyMs,
-    resolveCaller: (credentials) => getAuth().resolveCaller(credentials),
-    hasLeader: () => parts.core.driver.leader !== 0n,
-  });
-}
-
-export function createAuth(parts: MemberComponents, { control }: TrafficService): AuthService {
+export function createAuth(parts: MemberParts): AuthService {
   const { env, passwordHashing, tokenSigner } = parts.deps;
   const passwords = new Passwords({
     hash: (password) => passwordHashing.hash(password),
     matches: (password, hash) =>
-      control.timePassword(() => passwordHashing.matches(password, hash)),
+      parts.hooks.checkPassword(() => passwordHashing.matches(password, hash)),
   });
   const { usesCertificates = false } = parts.settings;
-  const options = { ...serviceOptions(parts), lookahead: parts.core.lookahead };
+  const options = { ...parts, lookahead: parts.core.lookahead };
   const tokens =
     tokenSigner === undefined
       ? new SimpleTokenProvider({ ...options, random: env.random })
@@ -94,23 +49,7 @@ export function createAuth(parts: MemberComponents, { control }: TrafficService)
   return new AuthService({ ...options, passwords, tokens, usesCertificates });
 }
 
-export function createHistory(parts: MemberComponents): HistoryService {
-  return new HistoryService(serviceOptions(parts));
-}
-
-export function createErasure(
-  { deps, opened, core }: MemberComponents,
-  maintenance: MaintenanceService,
-  backup: BackupService,
-): ErasureService {
-  const { proposals, reads, transport } = core;
-  const { state, identity } = opened;
-  const eraser = new Eraser({ opened, core, maintenance, backup });
-  const parts = { state, proposals, reads, transport, eraser };
-  return new ErasureService({ ...parts, memberId: identity.memberId, log: deps.env.log });
-}
-
-export function createMembership(components: MemberComponents): MembershipService {
+export function createMembership(components: MemberParts): MembershipService {
   const { settings, deps, opened, core } = components;
   const { ids, driver, proposals, reads, transport } = core;
   const { clock } = deps.env;
@@ -122,35 +61,8 @@ export function createMembership(components: MemberComponents): MembershipServic
   return new MembershipService({ ...parts, learnersMax });
 }
 
-export function createInvitations(
-  { deps, opened, core }: MemberComponents,
-  membership: MembershipService,
-): InvitationService {
-  const { state, identity } = opened;
-  const { proposals, reads } = core;
-  return new InvitationService({ identity, state, proposals, reads, membership, env: deps.env });
-}
-
-export function createSettings(parts: MemberComponents): SettingsService {
-  const { env, backupSource } = parts.deps;
-  const backup = { backupSource, clock: env.clock, memberId: parts.opened.identity.memberId };
-  const flags = getFlagValues(parts.settings);
-  return new SettingsService({ ...serviceOptions(parts), ...backup, flags });
-}
-
-export function createRestores(
-  parts: MemberComponents,
-  unproven: RestoreServiceOptions["unproven"],
-): RestoreService {
-  const { transport, restorer, restoreSpace: space } = parts.core;
-  const { settings, opened } = parts;
-  const { requestBytesMax } = settings;
-  const options = { transport, restorer, space, unproven, requestBytesMax };
-  return new RestoreService({ ...serviceOptions(parts), ...opened.identity, ...options });
-}
-
 export function createLeaderTransfer(
-  { settings, deps, opened, core }: MemberComponents,
+  { settings, deps, opened, core }: MemberParts,
   maintenance: MaintenanceService,
 ): LeaderTransfer {
   const { state, wal, identity } = opened;
@@ -169,18 +81,73 @@ export function createLeaderTransfer(
   });
 }
 
-export function createMaintenance(parts: MemberComponents): MaintenanceService {
-  const { settings, deps, opened, core, space, disk } = parts;
+export function createMaintenance(parts: MemberParts): MaintenanceService {
+  const { settings, deps, opened, core } = parts;
   const { state, store, measurements } = opened;
   return new MaintenanceService({
-    ...serviceOptions(parts),
+    ...parts,
     measurements,
     driver: core.driver,
-    space,
-    disk,
     clock: deps.env.clock,
     transferTimeoutMs: requestTimeoutMs(settings),
     openSnapshotFile: (checkpoint, isPartial) =>
       deps.openSnapshotFile?.(store.directory, checkpoint, state.scheduler.completed, isPartial),
+  });
+}
+
+/** A watch message may exceed the size limit for requests by this much, as in etcd. */
+const FRAGMENT_OVERHEAD_BYTES = 512 * 1024;
+
+export function createWatches(
+  { settings, deps, state }: MemberParts,
+  headerFields: () => HeaderFields,
+  onFatal: (error: unknown) => void,
+): WatchableStore {
+  return new WatchableStore({
+    ...deps.env,
+    store: state.store,
+    scheduler: state.scheduler,
+    headerFields,
+    fragmentBytes: settings.requestBytesMax + FRAGMENT_OVERHEAD_BYTES,
+    progressIntervalMs: settings.watchProgressIntervalMs,
+    onFatal,
+  });
+}
+
+export function createDivergenceMonitor(
+  { deps, opened, core: { node, transport, driver } }: MemberParts,
+  halt: () => void,
+): DivergenceMonitor {
+  return new DivergenceMonitor({
+    ...opened,
+    ...deps.env,
+    memberId: opened.identity.memberId,
+    node,
+    transport,
+    deliver: (messages) => driver.receive(messages),
+    halt,
+  });
+}
+
+export function createReleases(parts: MemberParts): ReleaseTracker {
+  const { deps, opened, core } = parts;
+  return new ReleaseTracker({
+    ...parts,
+    memberId: opened.identity.memberId,
+    transport: core.transport,
+    hasLeader: () => core.driver.leader !== NONE,
+    log: deps.env.log,
+  });
+}
+
+export function createPublisher(parts: MemberParts): Publisher {
+  const { settings, deps, opened, core } = parts;
+  return new Publisher({
+    ...parts,
+    ...deps.env,
+    memberId: opened.identity.memberId,
+    name: settings.name,
+    clientURLs: settings.clientURLs,
+    isLeader: () => core.driver.isLeader,
   });
 }

@@ -1,19 +1,18 @@
 /**
- * A running member: the core, plus the services used by clients and peers. `start` returns once the member is
- * participating in Raft, and `ready` resolves once it can serve clients.
+ * A running member: the core, the services used by clients and peers, and the features. `start` returns once the
+ * member is participating in Raft, and `ready` resolves once it can serve clients.
  */
-import type { EtcdStatus } from "@kvorum/proto";
+import type { EtcdStatus, MemberDetails } from "@kvorum/proto";
 import { ignoreNoSpace, isOutOfSpace } from "../env/out-of-space.ts";
 import { toError } from "../lib/error-code.ts";
 import { formatId } from "../membership/member.ts";
 import type { MetricFamily } from "../metrics/metric-family.ts";
-import { WatchableStore } from "../mvcc/watch/watchable-store.ts";
+import type { WatchableStore } from "../mvcc/watch/watchable-store.ts";
 import { LostEntriesError } from "../raft/errors.ts";
 import { NONE } from "../raft/messages.ts";
-import { BackupService } from "../backup/archiver/backup-service.ts";
 import { StartError } from "./bootstrap/bootstrap.ts";
 import { describeLostEntries } from "./bootstrap/recovery-hints.ts";
-import { DIVERGED, DivergenceMonitor } from "./divergence/divergence-monitor.ts";
+import { DIVERGED, type DivergenceMonitor } from "./divergence/divergence-monitor.ts";
 import { HealthMonitor } from "./health/health-monitor.ts";
 import type { LogPosition } from "./log/stable-log.ts";
 import { MemberCore } from "./member-core.ts";
@@ -26,91 +25,75 @@ import {
 } from "./member-options.ts";
 import {
   createAuth,
-  createErasure,
-  createHistory,
-  createInvitations,
+  createDivergenceMonitor,
   createKv,
   createLeaderTransfer,
   createLeases,
   createMaintenance,
   createMembership,
-  createRestores,
-  createSettings,
-  createTraffic,
+  createPublisher,
+  createReleases,
+  createWatches,
 } from "./member-services.ts";
+import type { Component, Feature, FeatureHost, MemberParts, RunningFeature } from "./feature.ts";
+import { DEFAULT_HOOKS, type MemberHooks } from "./hooks.ts";
+import { assert } from "../lib/assert.ts";
 import { type OpenedMember, openMember } from "./open-member.ts";
-import type { HeaderFields } from "./interfaces.ts";
-import { createRescueMonitor } from "../rescue/create-rescue-monitor.ts";
-import type { RescueMonitor } from "../rescue/rescue-monitor.ts";
-import type { AutoCompactor } from "./routines/auto-compactor.ts";
+import type { ApiExtension, HeaderFields, MemberInterface } from "./interfaces.ts";
 import type { CorruptionCheck } from "./routines/corruption-check.ts";
 import { maybeDefragment } from "./routines/maybe-defragment.ts";
-import { HistoryBackfill } from "../history/service/history-backfill.ts";
 import { LeaderLossMonitor } from "./routines/leader-loss-monitor.ts";
-import type { LeaderRoutine } from "./routines/leader-routine.ts";
 import {
-  createAutoCompactor,
   createCorruptionCheck,
   createLeaderRoutines,
   createLeaseExpiry,
 } from "./routines/leader-routines.ts";
 import type { LeaseExpiry } from "./routines/lease-expiry.ts";
-import { Publisher } from "./routines/publisher.ts";
-import { ReleaseTracker } from "./routines/release-tracker.ts";
+import type { Publisher } from "./routines/publisher.ts";
+import type { ReleaseTracker } from "./routines/release-tracker.ts";
 import type { AuthService } from "./services/auth-service.ts";
-import type { ErasureService } from "../history/service/erasure-service.ts";
-import type { HistoryService } from "../history/service/history-service.ts";
-import type { InvitationService } from "../join/invitation-service.ts";
 import type { KvService } from "./services/kv-service.ts";
 import type { LeaseService } from "./services/lease-service.ts";
 import type { MaintenanceService } from "./services/maintenance-service.ts";
 import type { MembershipService } from "./services/membership-service.ts";
 import { PeerService } from "./services/peer-service.ts";
-import type { RestoreService } from "../backup/live-restore/restore-service.ts";
-import type { SettingsService } from "../settings/settings-service.ts";
-import type { TrafficService } from "../traffic/traffic-service.ts";
-import { getFlagValues, logOverriddenFlags } from "../settings/local-flags.ts";
 import { SpaceReclaimer } from "./space/space-reclaimer.ts";
 import { LowDiskMonitor } from "./space/low-disk-monitor.ts";
 import { SpaceGuard } from "./space/space-guard.ts";
 import type { LeaderTransfer } from "./leader-transfer/leader-transfer.ts";
 
-export class Member {
+type FeatureList = Readonly<Record<string, Feature>>;
+type Attached<F extends FeatureList> = {
+  readonly [Name in keyof F]: ReturnType<F[Name]["attach"]>;
+};
+
+export class Member<F extends FeatureList = FeatureList> {
   readonly identity: Identity;
   readonly core: MemberCore;
   readonly kv: KvService;
   readonly leases: LeaseService;
   readonly auth: AuthService;
-  readonly history: HistoryService;
-  readonly erasure: ErasureService;
-  readonly backfill: HistoryBackfill;
   readonly membership: MembershipService;
-  readonly invitations: InvitationService;
-  readonly settings: SettingsService;
-  readonly traffic: TrafficService;
   readonly maintenance: MaintenanceService;
-  readonly backup: BackupService;
-  readonly restores: RestoreService;
   readonly watches: WatchableStore;
   readonly leaderLoss: LeaderLossMonitor;
   readonly leaderTransfer: LeaderTransfer;
   readonly disk: LowDiskMonitor;
   readonly health: HealthMonitor;
   readonly releases: ReleaseTracker;
-  readonly rescues: RescueMonitor;
   readonly divergence: DivergenceMonitor;
-  /** Set by the daemon, because the report includes its listeners and certificates. */
-  diagnose: PeerService["diagnose"] | undefined;
+  readonly features: Attached<F>;
   readonly #settings: MemberSettings;
   readonly #deps: MemberDeps;
   readonly #opened: OpenedMember;
+  readonly #hooks: MemberHooks = { ...DEFAULT_HOOKS };
   readonly #space: SpaceGuard;
-  readonly #reclaimer: SpaceReclaimer;
   readonly #leaseExpiry: LeaseExpiry;
   readonly #publisher: Publisher;
-  readonly #compactor: AutoCompactor;
   readonly #corruptionCheck: CorruptionCheck;
-  readonly #routines: readonly LeaderRoutine[];
+  readonly #features: RunningFeature[] = [];
+  /** Ticked and stopped in this order. */
+  readonly #components: readonly Component[];
   #stopping: Promise<void> | undefined;
   #isRemoved = false;
   #hasFailed = false;
@@ -120,23 +103,26 @@ export class Member {
    * Loads or bootstraps the member and starts it. Rejects with StartError for problems that need operator
    * action, and with CorruptionError or an engine error if the data directory is unusable.
    */
-  static async start(settings: MemberSettings, deps: MemberDeps): Promise<Member> {
-    const started: { member?: Member } = {};
+  static async start<F extends FeatureList>(
+    settings: MemberSettings,
+    deps: MemberDeps,
+    features: F,
+  ): Promise<Member<F>> {
+    const started: { member?: Member<F> } = {};
     const onFatal = (error: unknown): void => {
       if (started.member === undefined) deps.onStopped(toError(error));
       else started.member.#fail(error);
     };
-    const opened = await openMember(settings, deps, onFatal);
-    const member = new Member(settings, deps, opened, onFatal);
+    const opened = await openMember(settings, deps, Object.values(features), onFatal);
+    const member = new Member({ settings, deps, opened }, features, onFatal);
     started.member = member;
     opened.state.startHistory();
-    logOverriddenFlags(getFlagValues(settings), opened.state.settings.rawValues, deps.env.log);
     // Measure the size before serving any Status request, because etcdctl divides by it.
     await member.#space.measure();
     member.core.connect();
-    member.rescues.start();
+    for (const feature of member.#features) feature.start?.();
     if (settings.initialCorruptCheck === true) await member.#corruptionCheck.checkAtStart();
-    member.core.start();
+    member.core.driver.start();
     member.#publisher.start();
     void member.#defragment(settings.defragmentGainBytesMin ?? 0);
     // The previous run may have applied this member's removal and stopped before acting on it.
@@ -145,70 +131,86 @@ export class Member {
   }
 
   private constructor(
-    settings: MemberSettings,
-    deps: MemberDeps,
-    opened: OpenedMember,
+    base: Pick<MemberParts, "settings" | "deps" | "opened">,
+    features: F,
     onFatal: (error: unknown) => void,
   ) {
+    const { settings, deps, opened } = base;
+    const { state } = opened;
     this.identity = opened.identity;
     this.#settings = settings;
     this.#deps = deps;
     this.#opened = opened;
-    const { state } = opened;
-    this.core = new MemberCore({
-      settings,
-      deps,
-      opened,
-      host: this.#createPeerService(),
-      onTick: (nowMs) => this.#tick(nowMs),
-      isApplyThrottled: () => this.#space.isApplyThrottled,
-      retainedAfter: () => this.backup.retainedAfter,
-      isArchived: (index) => this.backup.isArchived(index),
-      onSnapshotApplied: () => this.#publisher.onSnapshotApplied(),
-      delegateSnapshots: () => !this.#hasFailed && this.leaderTransfer.delegateSnapshots(),
-      onRemoved: () => this.#onRemoved(),
-      onFatal,
-    });
+    this.core = this.#createCore(onFatal);
     this.disk = this.#createLowDiskMonitor();
     this.#space = this.#createSpaceGuard();
-    const components = { core: this.core, space: this.#space, disk: this.disk };
-    const parts = { settings, deps, opened, ...components };
+    const { core, disk } = this;
+    const { proposals, reads } = core;
+    const space = this.#space;
+    const parts = { ...base, state, proposals, reads, core, space, disk, hooks: this.#hooks };
     this.health = new HealthMonitor(parts, this);
     this.kv = createKv(parts);
     this.#leaseExpiry = createLeaseExpiry(parts);
     this.leases = createLeases(parts, this.#leaseExpiry);
-    this.traffic = createTraffic(parts, () => this.auth);
-    this.auth = createAuth(parts, this.traffic);
-    this.history = createHistory(parts);
+    this.auth = createAuth(parts);
     this.membership = createMembership(parts);
-    this.invitations = createInvitations(parts, this.membership);
-    this.settings = createSettings(parts);
     this.maintenance = createMaintenance(parts);
-    this.backup = new BackupService({ ...parts, member: this });
-    this.restores = createRestores(parts, () => this.releases.unproven("live-restore"));
-    this.erasure = createErasure(parts, this.maintenance, this.backup);
-    const { transport } = this.core;
-    this.backfill = new HistoryBackfill({ state, transport, log: deps.env.log });
-    this.#reclaimer = new SpaceReclaimer({
-      state,
-      space: this.#space,
-      disk: this.disk,
-      maintenance: this.maintenance,
-      log: deps.env.log,
-    });
-    this.watches = this.#createWatches(onFatal);
+    this.watches = createWatches(parts, () => this.headerFields(), onFatal);
     this.leaderLoss = new LeaderLossMonitor({
       electionTimeoutMs: electionTimeoutMs(settings),
       hasLeader: () => this.leaderId !== NONE,
     });
     this.leaderTransfer = createLeaderTransfer(parts, this.maintenance);
-    this.#publisher = this.#createPublisher();
-    this.releases = this.#createReleases();
-    this.rescues = createRescueMonitor(parts, this, () => this.#stopWith(undefined));
-    this.divergence = this.#createDivergenceMonitor();
-    this.#compactor = createAutoCompactor(parts);
+    this.#publisher = createPublisher(parts);
+    this.releases = createReleases(parts);
+    this.divergence = createDivergenceMonitor(parts, () => this.#halt(DIVERGED));
     this.#corruptionCheck = createCorruptionCheck(parts, this.maintenance);
-    this.#routines = createLeaderRoutines(parts, this.#corruptionCheck, this.membership);
+    this.features = this.#attach(features, parts);
+    this.#components = [
+      state,
+      disk,
+      this.health,
+      space,
+      new SpaceReclaimer({ ...parts, maintenance: this.maintenance, log: deps.env.log }),
+      { tick: () => core.checkpointer.tick() },
+      this.#leaseExpiry,
+      this.leaderTransfer,
+      this.#publisher,
+      this.releases,
+      this.divergence,
+      this.leaderLoss,
+      ...createLeaderRoutines(parts, this.#corruptionCheck),
+      this.watches,
+      ...this.#features,
+    ];
+  }
+
+  #attach(features: F, parts: MemberParts): Attached<F> {
+    const { auth, membership, maintenance, releases, ready } = this;
+    const host: FeatureHost = {
+      ...parts,
+      auth,
+      membership,
+      maintenance,
+      releases,
+      ready,
+      halt: (reason) => this.#halt(reason),
+      stop: () => this.#stopWith(undefined),
+    };
+    const entries = Object.entries(features).map(([name, feature]) => {
+      const running = feature.attach(host);
+      this.#features.push(running);
+      this.addHooks(running.hooks ?? {});
+      return [name, running];
+    });
+    return Object.fromEntries(entries) as Attached<F>;
+  }
+
+  addHooks(hooks: Partial<MemberHooks>): void {
+    for (const name of Object.keys(hooks) as (keyof MemberHooks)[]) {
+      assert(this.#hooks[name] === DEFAULT_HOOKS[name], `the hook ${name} has two providers`);
+    }
+    Object.assign(this.#hooks, hooks);
   }
 
   /**
@@ -278,7 +280,7 @@ export class Member {
   }
 
   metrics(): MetricFamily[] {
-    return memberMetrics({
+    const own = memberMetrics({
       opened: this.#opened,
       core: this.core,
       watches: this.watches,
@@ -288,8 +290,24 @@ export class Member {
       leaderTransfer: this.leaderTransfer,
       membership: this.membership,
       maintenance: this.maintenance,
-      backup: this.backup,
     });
+    return [...own, ...this.#features.flatMap((feature) => feature.metrics?.() ?? [])];
+  }
+
+  featureDetails(): Partial<MemberDetails> {
+    return this.#features.reduce<Partial<MemberDetails>>(
+      (details, feature) => ({ ...details, ...feature.details?.() }),
+      {},
+    );
+  }
+
+  apiExtensions(api: MemberInterface): ApiExtension[] {
+    return this.#features.flatMap((feature) => feature.api?.(api) ?? []);
+  }
+
+  /** Call before a planned shutdown, after the last client request. Never rejects. */
+  async flush(): Promise<void> {
+    await Promise.all(this.#features.map(async (feature) => feature.flush?.()));
   }
 
   /** Transfers leadership if this member is the leader and there is another voter. Never rejects. */
@@ -297,8 +315,8 @@ export class Member {
     if (!this.#hasFailed) await this.leaderTransfer.transferLeadership();
   }
 
-  /** Leaves Raft but keeps running, so that the member can report why. Requests that need a quorum fail with `reason`. */
-  halt(reason: EtcdStatus): void {
+  /** See `FeatureHost.halt`. */
+  #halt(reason: EtcdStatus): void {
     this.#publisher.stop();
     this.core.proposals.stop(reason);
     this.core.reads.stop(reason);
@@ -316,22 +334,9 @@ export class Member {
   }
 
   async #shutDown(): Promise<void> {
-    const { proposals, reads, driver, applyQueue, checkpointer, snapshots, transport } = this.core;
     this.disk.stopWaiting();
-    this.health.stop();
-    this.#publisher.stop();
-    this.backfill.stop();
-    const backupStopped = this.backup.stop();
-    driver.stop();
-    applyQueue.stop();
-    proposals.stop();
-    reads.stop();
-    await Promise.all([transport.close(), this.rescues.stop(), this.core.restorer.stop()]);
-    await driver.waitForInstall();
-    await checkpointer.stop();
-    await snapshots.close();
-    this.#opened.state.store.close();
-    await backupStopped;
+    await this.core.stop(Promise.all(this.#components.map(async (part) => part.stop?.())));
+    for (const feature of this.#features) await feature.close?.();
     // On a full disk, the unwritten data is either in the WAL or not needed.
     if (!this.#hasFailed) await ignoreNoSpace(this.#persistState());
     await ignoreNoSpace(this.#opened.wal.close());
@@ -342,30 +347,6 @@ export class Member {
     const { state } = this.#opened;
     await state.checkpoint();
     await state.store.saveImage();
-  }
-
-  #tick(nowMs: number): void {
-    this.#opened.state.leaseClock.tick();
-    this.disk.tick(nowMs);
-    this.traffic.control.tick(nowMs);
-    this.health.tick(nowMs);
-    this.#space.tick(nowMs);
-    this.#reclaimer.tick(nowMs);
-    this.core.checkpointer.tick();
-    this.#leaseExpiry.tick(nowMs);
-    this.leaderTransfer.tick(nowMs);
-    this.#publisher.tick();
-    this.releases.tick(nowMs);
-    this.divergence.tick(nowMs);
-    this.leaderLoss.tick(nowMs);
-    this.#compactor.tick(nowMs);
-    for (const routine of this.#routines) routine.tick(nowMs);
-    this.watches.tick();
-    void this.#opened.state.history?.tick(this.#opened.state.scheduler);
-    this.backfill.tick(nowMs);
-    this.backup.tick(nowMs);
-    this.core.restorer.tick(nowMs, this.#space.quotaBytes);
-    this.#opened.state.tokens.tick(nowMs);
   }
 
   /**
@@ -405,28 +386,24 @@ export class Member {
     );
   }
 
-  #createPeerService(): PeerService {
-    const { clock, log } = this.#deps.env;
-    return new PeerService({
-      ...this.#opened,
-      member: () => this,
-      fetchMembership: this.#deps.bootstrap.fetchMembership,
-      clock,
-      log,
-      onRemoved: () => this.#onRemoved(),
-    });
-  }
-
-  #createWatches(onFatal: (error: unknown) => void): WatchableStore {
-    const { clock, random } = this.#deps.env;
-    return new WatchableStore({
-      store: this.#opened.state.store,
-      scheduler: this.#opened.state.scheduler,
-      clock,
-      random,
-      headerFields: () => this.headerFields(),
-      fragmentBytes: this.#settings.requestBytesMax + FRAGMENT_OVERHEAD_BYTES,
-      progressIntervalMs: this.#settings.watchProgressIntervalMs,
+  #createCore(onFatal: (error: unknown) => void): MemberCore {
+    const [deps, opened, hooks] = [this.#deps, this.#opened, this.#hooks];
+    const onRemoved = (): void => this.#onRemoved();
+    const { fetchMembership } = deps.bootstrap;
+    const peer = { ...opened, ...deps.env, member: () => this, hooks, fetchMembership, onRemoved };
+    return new MemberCore({
+      settings: this.#settings,
+      deps,
+      opened,
+      hooks,
+      host: new PeerService(peer),
+      onTick: (nowMs) => {
+        for (const component of this.#components) component.tick?.(nowMs);
+      },
+      isApplyThrottled: () => this.#space.isApplyThrottled,
+      onSnapshotApplied: () => this.#publisher.onSnapshotApplied(),
+      delegateSnapshots: () => !this.#hasFailed && this.leaderTransfer.delegateSnapshots(),
+      onRemoved,
       onFatal,
     });
   }
@@ -454,46 +431,4 @@ export class Member {
       log: env.log,
     });
   }
-
-  #createDivergenceMonitor(): DivergenceMonitor {
-    const { node, transport, driver } = this.core;
-    return new DivergenceMonitor({
-      ...this.#opened,
-      ...this.#deps.env,
-      memberId: this.identity.memberId,
-      node,
-      transport,
-      deliver: (messages) => driver.receive(messages),
-      halt: () => this.halt(DIVERGED),
-    });
-  }
-
-  #createReleases(): ReleaseTracker {
-    const { proposals, transport } = this.core;
-    return new ReleaseTracker({
-      memberId: this.identity.memberId,
-      state: this.#opened.state,
-      transport,
-      proposals,
-      hasLeader: () => this.leaderId !== NONE,
-      log: this.#deps.env.log,
-    });
-  }
-
-  #createPublisher(): Publisher {
-    const { clock, log } = this.#deps.env;
-    return new Publisher({
-      memberId: this.identity.memberId,
-      name: this.#settings.name,
-      clientURLs: this.#settings.clientURLs,
-      state: this.#opened.state,
-      proposals: this.core.proposals,
-      isLeader: () => this.isLeader,
-      clock,
-      log,
-    });
-  }
 }
-
-/** A watch message may exceed the size limit for requests by this much, as in etcd. */
-const FRAGMENT_OVERHEAD_BYTES = 512 * 1024;

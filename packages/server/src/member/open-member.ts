@@ -13,23 +13,14 @@ import type { WalContent } from "../wal/wal-reader.ts";
 import type { Wal } from "../wal/wal.ts";
 import { StateMachine } from "../state/state-machine.ts";
 import { continueLog, checkStoreNotStale } from "./continue-log.ts";
-import {
-  forceNewCluster,
-  forceOnce,
-  type ForceOptions,
-  loadRescueRecord,
-} from "../rescue/force-new-cluster.ts";
 import { bootstrap, StartError } from "./bootstrap/bootstrap.ts";
-import { saveArchiveFlag } from "../rescue/recorded-archive.ts";
-import { checkNotFenced } from "../rescue/fence.ts";
-import { NO_RESCUES, type RescueRecord } from "../rescue/rescue-record.ts";
 import { isUnusedRestore, checkNoEarlierRestore } from "./bootstrap/repeated-restore.ts";
 import { checkRestoredMembership } from "./bootstrap/restored-membership.ts";
 import { checkNoUnfinishedRestore } from "./bootstrap/unfinished-restore.ts";
 import { StableLog } from "./log/stable-log.ts";
 import { Measurements } from "./measurements.ts";
-import { getFlagValues } from "../settings/local-flags.ts";
 import {
+  getFlagValues,
   type Identity,
   leaseTtlSecondsMin,
   type MemberSettings,
@@ -43,7 +34,18 @@ export interface OpenedMember extends LoadedMember {
   readonly stableLog: StableLog;
   /** Peers to connect to before they appear in the log. */
   readonly remotes: readonly Member[];
-  readonly rescueRecord: RescueRecord;
+  /** True if the data directory had no WAL. */
+  readonly isFirstStart: boolean;
+  /** True if the log had no entries before this start. */
+  readonly wasLogEmpty: boolean;
+}
+
+/** Additional steps in opening a data directory. A rejection fails the start. */
+export interface OpenSteps {
+  /** Called for a directory that has a WAL, before anything is written. */
+  checkRestart?(dataDirectory: string): Promise<void>;
+  /** Called before Raft reads the log, so it may append entries. */
+  open?(opened: OpenedMember): Promise<void>;
 }
 
 /** Large enough that the WAL never rejects an entry. Raft already bounds the entries in flight. */
@@ -53,6 +55,7 @@ const WAL_QUEUE_BYTES_MAX = 1024 * 1024 * 1024;
 export async function openMember(
   settings: MemberSettings,
   deps: MemberDeps,
+  steps: readonly OpenSteps[],
   onFatal: (error: unknown) => void,
 ): Promise<OpenedMember> {
   const { dataDirectory } = deps.bootstrap;
@@ -66,15 +69,14 @@ export async function openMember(
     // An aborted start closes the store, which makes a resumed compaction fail.
     if (!isAborted) onFatal(error);
   });
-  const opening = openExistingWal(settings, deps, { measurements, store, loading });
+  const opening = openExistingWal(settings, deps, { measurements, store, loading, steps });
   try {
     const [state, log] = await Promise.all([loading, opening]);
     const opened =
       log === undefined
         ? await start(settings, deps, { measurements, store, state })
-        : await restart(settings, deps, { measurements, store, state }, log);
-    const archiveUrl = deps.backupSource?.flags.url?.text ?? "";
-    await saveArchiveFlag(deps.env.fs, store.dataDirectory, archiveUrl);
+        : await restart(deps, { measurements, store, state }, log);
+    for (const step of steps) await step.open?.(opened);
     return opened;
   } catch (error) {
     isAborted = true;
@@ -118,6 +120,7 @@ interface LoadingMember {
   readonly measurements: Measurements;
   readonly store: MemberStore;
   readonly loading: Promise<StateMachine>;
+  readonly steps: readonly OpenSteps[];
 }
 
 /**
@@ -127,13 +130,13 @@ interface LoadingMember {
 async function openExistingWal(
   settings: MemberSettings,
   deps: MemberDeps,
-  { measurements, store, loading }: LoadingMember,
+  { measurements, store, loading, steps }: LoadingMember,
 ): Promise<OpenedWal | undefined> {
   const { walDirectory } = settings;
   const env = walEnv(deps);
   if (await hasWal(env.fs, walDirectory)) {
     const beforeWriting = async (content: WalContent): Promise<void> => {
-      await checkNotFenced(env.fs, store.dataDirectory);
+      for (const step of steps) await step.checkRestart?.(store.dataDirectory);
       checkStoreNotStale((await loading).applied, content, { store, walDirectory });
       await store.accept();
     };
@@ -189,14 +192,11 @@ async function start(
     hardState,
     checkpoint: loaded.state.applied,
   });
-  // A new cluster has no members to remove. Record `--force-new-cluster` anyway, so that the next start ignores it.
-  await forceOnce({ ...forceOptions(settings, deps, loaded), force: async () => undefined });
   const identity = { memberId, clusterId };
-  return { identity, ...loaded, wal, stableLog, remotes, rescueRecord: NO_RESCUES };
+  return { identity, ...loaded, wal, stableLog, remotes, isFirstStart: true, wasLogEmpty: true };
 }
 
 async function restart(
-  settings: MemberSettings,
   deps: MemberDeps,
   loaded: LoadedMember,
   { wal, ...content }: OpenedWal,
@@ -210,28 +210,9 @@ async function restart(
     await checkNoEarlierRestore(identity, members, fetchMembership);
     await checkRestoredMembership({ clusterId, members }, deps.bootstrap, deps.env.log);
   }
-  const isLogEmpty = stableLog.lastIndex() === 0;
-  const remotes = isLogEmpty ? await retryBootstrap(deps, identity, { wal, stableLog }) : [];
-  const { state, store } = loaded;
-  const log = { wal, stableLog };
-  const member = { identity, state, log, env: deps.env, dataDir: store.dataDirectory };
-  await forceOnce({
-    ...forceOptions(settings, deps, loaded),
-    force: async () => {
-      if (!isLogEmpty) await forceNewCluster({ ...member, fetchMembership });
-    },
-  });
-  const rescueRecord = await loadRescueRecord(member);
-  return { identity, ...loaded, wal, stableLog, remotes, rescueRecord };
-}
-
-function forceOptions(
-  settings: MemberSettings,
-  { env }: MemberDeps,
-  { store }: LoadedMember,
-): Omit<ForceOptions, "force"> {
-  const directory = `${store.dataDirectory}/member`;
-  return { env, isRequested: settings.forceNewCluster === true, directory };
+  const wasLogEmpty = stableLog.lastIndex() === 0;
+  const remotes = wasLogEmpty ? await retryBootstrap(deps, identity, { wal, stableLog }) : [];
+  return { identity, ...loaded, wal, stableLog, remotes, isFirstStart: false, wasLogEmpty };
 }
 
 /**

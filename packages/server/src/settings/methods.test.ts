@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { EtcdError, SettingsChangeRequest, SettingsChangeResponse } from "@kvorum/proto";
-import type { Call, UnaryHandler } from "../rpc/service.ts";
+import { EtcdError, SettingsChangeRequest, SettingsChangeResponse, Settings } from "@kvorum/proto";
 import { settingsMethods } from "./methods.ts";
 import { stubPeerRelease, createScriptedMember } from "../api/testing/scripted-member.ts";
+import { callUnary } from "../api/testing/call-unary.ts";
 
 /** Changes a setting in a cluster where another member runs the given release. */
 async function change(release: string, request = SettingsChangeRequest.create()): Promise<unknown> {
@@ -12,12 +12,10 @@ async function change(release: string, request = SettingsChangeRequest.create())
     list: () => Promise.reject(new Error("not expected")),
   };
   const methods = settingsMethods(
-    createScriptedMember({ settings, releases: stubPeerRelease(release) }),
+    createScriptedMember({ releases: stubPeerRelease(release) }),
+    settings,
   );
-  const found = methods.find(({ method }) => method.path.endsWith("/Change"));
-  assert.ok(found?.kind === "unary");
-  const handler = found.handler as UnaryHandler<SettingsChangeRequest, SettingsChangeResponse>;
-  return handler(request, { client: {} } as Call);
+  return callUnary(methods, Settings.change, request);
 }
 
 test("a settings change is rejected while any member's release does not support it", async () => {

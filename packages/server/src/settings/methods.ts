@@ -3,9 +3,13 @@ import type { MemberInterface } from "../member/interfaces.ts";
 import type { MethodRegistration } from "../rpc/service.ts";
 import { unaryWithHeader } from "../api/caller-scope.ts";
 import { requireClusterSupport } from "../api/cluster-support.ts";
+import type { SettingsService } from "./settings-service.ts";
 
-/** The `kvorumpb.Settings` service, a Kvorum extension. */
-export function settingsMethods(member: MemberInterface): MethodRegistration[] {
+/** The `kvorumpb.Settings` service. */
+export function settingsMethods(
+  member: MemberInterface,
+  service: Pick<SettingsService, "change" | "list">,
+): MethodRegistration[] {
   const handle = unaryWithHeader(member);
   return [
     handle(Settings.change, async (scoped, request) => {
@@ -13,8 +17,12 @@ export function settingsMethods(member: MemberInterface): MethodRegistration[] {
       if ([...request.set.map(({ flag }) => flag), ...request.unset].some(isBackupSetting)) {
         await requireClusterSupport("backup-settings", "cluster-wide backup settings", scoped);
       }
-      return scoped.settings.change(request);
+      scoped.checkRoot();
+      return service.change(request, scoped.getCaller);
     }),
-    handle(Settings.list, (scoped) => scoped.settings.list()),
+    handle(Settings.list, (scoped) => {
+      scoped.checkUser();
+      return service.list();
+    }),
   ];
 }

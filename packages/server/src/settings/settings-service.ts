@@ -10,7 +10,7 @@ import {
 } from "@kvorum/proto";
 import type { GetCaller } from "../auth/caller.ts";
 import { isTrafficRule } from "../state/traffic-rules.ts";
-import type { ServiceOptions } from "../member/member-services.ts";
+import type { ServiceOptions } from "../member/services/service-options.ts";
 import { formatBackupValues } from "../backup/archiver/backup-values.ts";
 import {
   type BackupChangeDeps,
@@ -18,6 +18,7 @@ import {
 } from "../backup/archiver/check-backup-change.ts";
 import { checkChange } from "./check-change.ts";
 import { type SettingValues, formatSettings } from "../state/setting-values.ts";
+import type { Log } from "../env/env.ts";
 
 export interface SettingsServiceOptions extends ServiceOptions, BackupChangeDeps {
   readonly flags: SettingValues;
@@ -34,6 +35,17 @@ export class SettingsService {
   get clusterValues(): Readonly<Record<string, string>> {
     const { rawValues } = this.#options.state.settings;
     return Object.fromEntries([...rawValues].filter(([name]) => !isTrafficRule(name)));
+  }
+
+  /** Logs one line listing the flags that cluster settings override. */
+  logOverriddenFlags(log: Log): void {
+    const local = formatSettings(this.#options.flags);
+    const overridden = [...this.#options.state.settings.rawValues].filter(
+      ([name, text]) => local.has(name) && local.get(name) !== text,
+    );
+    if (overridden.length === 0) return;
+    const fields = overridden.map(([name, text]) => [name, `${text}, not ${local.get(name)}`]);
+    log.info("cluster settings override this member's flags", Object.fromEntries(fields));
   }
 
   /** Requires the root role, which is checked when the entry is applied. */

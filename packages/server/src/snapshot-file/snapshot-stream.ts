@@ -7,6 +7,8 @@ import type { BucketSource } from "./bolt/bucket-source.ts";
 import { planImage, writeImage } from "./bolt/image-writer.ts";
 import { PageSlabs } from "./bolt/page-slabs.ts";
 import { DIGEST_BYTES } from "./digest.ts";
+import type { VersionId } from "../mvcc/records/corrupt-records.ts";
+import type { Position } from "../state/checkpoint-position.ts";
 
 export interface SnapshotStream {
   /** Size of the database image; etcd counts `remaining_bytes` down from it. */
@@ -48,4 +50,13 @@ async function* withDigest(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer
     yield chunk;
   }
   yield hash.digest();
+}
+
+/** A snapshot file that is being written. */
+export interface SnapshotFile extends Omit<SnapshotStream, "imageBytes"> {
+  /** Corrupt records omitted from the file. Empty unless a partial file was requested. */
+  readonly omitted: readonly VersionId[];
+  readonly position: Position | undefined;
+  /** Must be called when done with the file, whether or not it completed. */
+  close(): Promise<void>;
 }

@@ -1,11 +1,11 @@
 /** Creates snapshot files off the event loop, in worker threads (see `snapshot-thread.ts`). */
 import { on } from "node:events";
 import { Worker } from "node:worker_threads";
-import type { Position } from "../backup/format/layout.ts";
+import type { Position } from "../state/checkpoint-position.ts";
 import { onProcessExit } from "../env/process-exit.ts";
 import { assert } from "../lib/assert.ts";
 import { errorCode } from "../lib/error-code.ts";
-import type { SnapshotFile } from "../member/member-options.ts";
+import type { SnapshotFile } from "./snapshot-stream.ts";
 import { CorruptRecordError, type VersionId } from "../mvcc/records/corrupt-records.ts";
 import type { EngineSharing } from "../storage/engine.ts";
 

@@ -1,7 +1,16 @@
 /** Each checkpoint records its revision and time, so that a backup's position comes from the data that it holds. */
-import type { Position } from "../backup/format/layout.ts";
 import type { Backend, FrozenView } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
+
+/** The state after a log entry. */
+export interface Position {
+  readonly index: number;
+  readonly revision: number;
+  /** By the archiving member's clock. The entry was committed no later than this. */
+  readonly timeMs: number;
+  /** Identifies the history up to the entry. Absent if the member did not know it, and from release 0.3.0. */
+  readonly stamp?: string | undefined;
+}
 
 const KEY = Buffer.from("checkpointPosition");
 

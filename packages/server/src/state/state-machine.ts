@@ -7,7 +7,7 @@ import type { Protection } from "@kvorum/proto";
 import { AuthStore } from "../auth/auth-store.ts";
 import { RequestPermissions } from "../auth/request-permissions.ts";
 import { SimpleTokens } from "../auth/simple-tokens.ts";
-import type { Position } from "../backup/format/layout.ts";
+import { type Position, writeCheckpointPosition } from "./checkpoint-position.ts";
 import type { Clock, Log } from "../env/env.ts";
 import {
   HistoryStore,
@@ -41,7 +41,6 @@ import { ClusterSettings } from "./cluster-settings.ts";
 import { AlarmStore } from "./alarm-store.ts";
 import { decodeApplied, encodeApplied } from "./applied.ts";
 import { BackupStore } from "./backup-store.ts";
-import { writeCheckpointPosition } from "./checkpoint-position.ts";
 import { LogHash } from "./log-hash.ts";
 import { RestoreStore } from "./restore-store.ts";
 import { YieldingView } from "./yielding-view.ts";
@@ -241,6 +240,11 @@ export class StateMachine {
   startHistory(): void {
     const { state, compacted } = this.#store;
     void this.history?.start(state, compactionMarks(this.backend), compacted);
+  }
+
+  tick(nowMs: number): void {
+    this.leaseClock.tick();
+    this.tokens.tick(nowMs);
   }
 
   /** Call after applying each entry. */

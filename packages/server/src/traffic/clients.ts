@@ -10,7 +10,8 @@ import {
 } from "@kvorum/proto";
 import { BLOCK_MS_MAX, type BlockTarget } from "./blocks.ts";
 import type { Viewer } from "./top.ts";
-import { getHost, type TrackedConnection } from "./tracked-connection.ts";
+import { type TrackedConnection } from "./tracked-connection.ts";
+import { getHost } from "../auth/caller.ts";
 import type { TrafficControl } from "./traffic-control.ts";
 
 const LISTED_DEFAULT = 1000;

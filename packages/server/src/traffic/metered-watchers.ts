@@ -1,14 +1,20 @@
 /** Tracks the watchers of one stream, so that they can be listed and their events count toward their keys. */
 import type { WatchResponse } from "@kvorum/proto";
-import type { RequestMeter } from "./request-meter.ts";
+import type { WatcherMeter } from "../member/interfaces.ts";
 import { detachRange, NO_RANGES, type RequestRange } from "./request-ranges.ts";
-import type { WatcherSet } from "./tracked-connection.ts";
+import type { TrackedConnection, WatcherSet } from "./tracked-connection.ts";
 
-export class MeteredWatchers implements WatcherSet {
+interface StreamMeter {
+  readonly connection: TrackedConnection;
+  readonly user: string;
+  ranges: readonly RequestRange[];
+}
+
+export class MeteredWatchers implements WatcherSet, WatcherMeter {
   readonly watchers: Map<number, { readonly ranges: readonly RequestRange[] }> = new Map();
-  readonly #meter: RequestMeter;
+  readonly #meter: StreamMeter;
 
-  constructor(meter: RequestMeter) {
+  constructor(meter: StreamMeter) {
     this.#meter = meter;
     meter.connection.watchStreams.add(this);
   }
@@ -21,7 +27,10 @@ export class MeteredWatchers implements WatcherSet {
     this.watchers.set(watchId, { ranges: [detachRange(range)] });
   }
 
-  /** Call before sending a response. */
+  remove(watchId: number): void {
+    this.watchers.delete(watchId);
+  }
+
   sending({ watchId, canceled }: WatchResponse): void {
     this.#meter.ranges = this.watchers.get(watchId)?.ranges ?? NO_RANGES;
     if (canceled) this.watchers.delete(watchId);

@@ -17,11 +17,15 @@ import type {
 import { RpcError, StatusCode } from "../rpc/status.ts";
 import type { RequestKind, RequestMeter } from "./request-meter.ts";
 import type { TrafficControl } from "./traffic-control.ts";
-import { getCredentials, getMeter } from "../api/caller-scope.ts";
+import { getCredentials } from "../api/caller-scope.ts";
 import { type Classifier, getClassifier } from "./request-kinds.ts";
 import { ResponseHeaders } from "../api/response-headers.ts";
 
 const CANCELED = new RpcError(StatusCode.Canceled, "context canceled");
+
+function getMeter(call: Call): RequestMeter | undefined {
+  return call.meter as RequestMeter | undefined;
+}
 
 /** A request for one key costs too little to repay reading the clock. */
 function isSimple(meter: RequestMeter): boolean {

@@ -9,36 +9,48 @@ import {
 } from "../state/traffic-rules.ts";
 import { unaryWithHeader } from "../api/caller-scope.ts";
 import { requireClusterSupport } from "../api/cluster-support.ts";
+import type { TrafficService } from "./traffic-service.ts";
 
-/** The `kvorumpb.Traffic` service, a Kvorum extension. */
-export function trafficMethods(member: MemberInterface): MethodRegistration[] {
+/** The `kvorumpb.Traffic` service. */
+export function trafficMethods(
+  member: MemberInterface,
+  service: TrafficService,
+): MethodRegistration[] {
   const handle = unaryWithHeader(member);
   return [
-    handle(Traffic.top, (scoped, request) => scoped.traffic.top(request)),
-    handle(Traffic.clientList, (scoped, request) => scoped.traffic.clientList(request)),
-    handle(Traffic.clientKill, (scoped, request) => scoped.traffic.clientKill(request)),
-    handle(Traffic.limitList, (scoped) => scoped.traffic.limitList()),
+    handle(Traffic.top, (scoped, request) => service.top(request, scoped.getCaller())),
+    handle(Traffic.clientList, (scoped, request) =>
+      service.clientList(request, scoped.getCaller()),
+    ),
+    handle(Traffic.clientKill, (scoped, request) =>
+      service.clientKill(request, scoped.getCaller()),
+    ),
+    handle(Traffic.limitList, (scoped) => service.limitList(scoped.getCaller)),
     handle(Traffic.limitSet, async (scoped, { limit }) => {
       scoped.checkRoot();
       const setting = limitSetting(limit);
       await requireClusterSupport("traffic-rules", "limits", scoped);
-      return scoped.traffic.setRule(setting);
+      return service.setRule(setting, scoped.getCaller);
     }),
     handle(Traffic.limitUnset, (scoped, { target }) => {
       scoped.checkRoot();
       const missing = `the ${target?.user ? "user" : "prefix"} has no limit`;
-      return scoped.traffic.unsetRule(limitName(target), missing);
+      return service.unsetRule(limitName(target), missing, scoped.getCaller);
     }),
-    handle(Traffic.protectionList, (scoped) => scoped.traffic.protectionList()),
+    handle(Traffic.protectionList, (scoped) => service.protectionList(scoped.getCaller)),
     handle(Traffic.protectionSet, async (scoped, { protection }) => {
       scoped.checkRoot();
       const setting = protectionSetting(protection);
       await requireClusterSupport("traffic-rules", "protected prefixes", scoped);
-      return scoped.traffic.setRule(setting);
+      return service.setRule(setting, scoped.getCaller);
     }),
     handle(Traffic.protectionUnset, (scoped, { prefix }) => {
       scoped.checkRoot();
-      return scoped.traffic.unsetRule(protectionName(prefix), "the prefix is not protected");
+      return service.unsetRule(
+        protectionName(prefix),
+        "the prefix is not protected",
+        scoped.getCaller,
+      );
     }),
   ];
 }

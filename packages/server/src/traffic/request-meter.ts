@@ -7,6 +7,8 @@ import { isSingleKey, NO_RANGES, type RequestRange } from "./request-ranges.ts";
 import type { Throttle } from "./throttle.ts";
 import type { TrackedConnection } from "./tracked-connection.ts";
 import type { UsageWindow } from "./usage-window.ts";
+import type { CallMeter, Credentials } from "../member/interfaces.ts";
+import { MeteredWatchers } from "./metered-watchers.ts";
 
 /**
  * - `health` is never restrained, and neither is `admin` for the root role.
@@ -31,11 +33,6 @@ const REQUEST_MS = 0.02;
 const PROPOSAL_MS = 0.04;
 const BYTE_MS = 2e-6;
 
-export interface Credentials {
-  readonly token: string | undefined;
-  readonly certificateName: string | undefined;
-}
-
 /** Identifies the user of a call. No method throws. */
 export interface Users {
   readonly isEnabled: boolean;
@@ -58,7 +55,7 @@ export interface MeterContext {
   takePasswordMs(): number;
 }
 
-export class RequestMeter {
+export class RequestMeter implements CallMeter {
   readonly connection: TrackedConnection;
   /** The authenticated user, or the name in the certificate while auth is disabled. Empty if unknown. */
   user = "";
@@ -77,7 +74,6 @@ export class RequestMeter {
     connection.openCalls++;
   }
 
-  /** True if the request may cause work after its handler has returned, which must be traced back to this meter. */
   get hasLaterWork(): boolean {
     const { ranges } = this;
     if (ranges.length === 0) return this.#kind === "login";
@@ -180,6 +176,10 @@ export class RequestMeter {
     const ms = this.#control.takePasswordMs();
     if (isCorrect && this.#isOperatorLogin) this.connection.loginMs = ms;
     else this.worked(ms);
+  }
+
+  openWatchers(): MeteredWatchers {
+    return new MeteredWatchers(this);
   }
 
   /** Marks a call that can stay open for long, so that `client kill` finds it by its user. */

@@ -3,8 +3,8 @@ import { type ClientFilter, ConnectionInfo, WatchedRange } from "@kvorum/proto";
 import { NAME_BYTES_MAX, type RequestRange } from "./request-ranges.ts";
 import type { UsageRow } from "./usage-table.ts";
 import { clientName, type UsageWindow } from "./usage-window.ts";
+import { getHost } from "../auth/caller.ts";
 
-const PORT = /:\d+$/;
 const LISTED_WATCHES_MAX = 10;
 
 export type Protocol = "grpc" | "json" | "v2";
@@ -25,11 +25,6 @@ export interface Connection {
 export interface WatcherSet {
   readonly user: string;
   readonly watchers: ReadonlyMap<number, { readonly ranges: readonly RequestRange[] }>;
-}
-
-/** The IP address in `host:port`; empty if unknown. */
-export function getHost(address: string): string {
-  return PORT.test(address) ? address.replace(PORT, "").replace(/^\[(.*)\]$/, "$1") : "";
 }
 
 export class TrackedConnection {

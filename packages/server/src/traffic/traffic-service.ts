@@ -29,7 +29,7 @@ import { checkRuleCount } from "../state/traffic-rules.ts";
 import { reportTop, type Viewer } from "./top.ts";
 import { type Accounts, TrafficControl } from "./traffic-control.ts";
 import type { Credentials } from "../member/interfaces.ts";
-import type { ServiceOptions } from "../member/member-services.ts";
+import type { ServiceOptions } from "../member/services/service-options.ts";
 
 export interface TrafficServiceOptions extends ServiceOptions, Pick<Env, "clock" | "log"> {
   /** Throws an `EtcdError` for invalid credentials. */

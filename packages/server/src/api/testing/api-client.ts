@@ -14,7 +14,6 @@ import type { InvariantError } from "../../lib/assert.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import { RpcServer } from "../../rpc/server.ts";
 import { createApi } from "../api.ts";
-import type { JoinConfig } from "../../join/methods.ts";
 import { closeAfterTest } from "../../testing/close-after-test.ts";
 
 export interface LogLine {
@@ -43,15 +42,6 @@ export interface Failure {
   readonly text: string;
 }
 
-export const EMPTY_JOIN_CONFIG: JoinConfig = {
-  isOpen: true,
-  caCert: () => Promise.resolve(""),
-  issue: () => Promise.reject(new Error("not expected")),
-  neededFlags: () => Promise.resolve([]),
-  settings: [],
-  prepareFiles: () => Promise.resolve(() => Promise.resolve([])),
-};
-
 export const MEMBER_DETAILS: MemberDetails = {
   version: "1.2.3",
   clusterVersion: "1.2.0",
@@ -77,7 +67,7 @@ export async function serveApi(member: MemberInterface, options: ServeOptions = 
     log: recordLog(lines),
     slowRequestMs: options.slowRequestMs ?? 60_000,
     getDetails: () => MEMBER_DETAILS,
-    joinConfig: EMPTY_JOIN_CONFIG,
+    extensions: [],
     onInvariantViolation: (error) => violations.push(error),
   });
   const server = new RpcServer({

@@ -1,6 +1,7 @@
 /** A stub member. Methods that the test does not override throw "not scripted". */
 import { EtcdError, type WatchCreateRequest, WatchResponse } from "@kvorum/proto";
 import type { MemberInterface, WatchSink, WatchStreamInterface } from "../../member/interfaces.ts";
+import { ANONYMOUS } from "../../auth/caller.ts";
 
 export const CLUSTER_ID = 0xcdf818194e3a8c32n;
 export const MEMBER_ID = 0x8e9e05c52164694dn;
@@ -93,37 +94,12 @@ export function createScriptedMember(script: Partial<ScriptedMember> = {}): Scri
     withCredentials: () => member,
     withClient: () => member,
     withMeter: () => member,
-    traffic: {
-      top: notScripted,
-      clientList: notScripted,
-      clientKill: notScripted,
-      limitList: notScripted,
-      protectionList: notScripted,
-      setRule: notScripted,
-      unsetRule: notScripted,
-    },
-    history: {
-      changes: notScripted,
-      rangeAt: notScripted,
-      revisionAt: notScripted,
-      purge: notScripted,
-      erase: notScripted,
-      isLeaseExpiry: () => false,
-    },
-    invitations: {
-      create: notScripted,
-      list: notScripted,
-      revoke: notScripted,
-      preflight: notScripted,
-      join: notScripted,
-      withdraw: notScripted,
-    },
-    settings: { change: notScripted, list: notScripted },
-    continuousBackup: { status: notScripted, snapshot: notScripted, restore: notScripted },
     releases: notScripted,
     checkLinearizable: () => Promise.resolve(),
     verifyCredentials: () => undefined,
+    getCaller: () => ANONYMOUS,
     checkRoot: () => undefined,
+    checkUser: () => undefined,
     authenticate: notScripted,
     changeAuth: notScripted,
     authStatus: notScripted,

@@ -32,7 +32,7 @@ import { contiguousLogs } from "../format/spans.ts";
 import { describeDamage } from "../format/summary.ts";
 import { recordVerification } from "../format/verifications.ts";
 import type { Env } from "../../env/env.ts";
-import type { BackupTarget } from "../../member/member-options.ts";
+import type { BackupTarget } from "./backup-target.ts";
 import { loadBranch } from "./timeline-manifests.ts";
 
 export interface ArchiveCleanerOptions {

@@ -8,11 +8,11 @@ import {
   conflictName,
   encodeDocument,
   parseVerificationName,
-  type Position,
   type SnapshotObject,
   type Verification,
   verificationDirectory,
 } from "../format/layout.ts";
+import type { Position } from "../../state/checkpoint-position.ts";
 import type { LoadedObject } from "../format/log-objects.ts";
 import { readEnd, RunningClock } from "../format/running-time.ts";
 import { contiguousLogs, findSpans } from "../format/spans.ts";
@@ -20,7 +20,7 @@ import { describeDamage } from "../format/summary.ts";
 import type { Env } from "../../env/env.ts";
 import type { ObjectStore } from "../store/object-store.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
-import type { BackupTarget } from "../../member/member-options.ts";
+import type { BackupTarget } from "./backup-target.ts";
 import { ArchiveCleaner } from "./archive-cleaner.ts";
 import { checkArchive } from "./check-archive.ts";
 import { type Divergence, findDivergence } from "./history-check.ts";

@@ -25,7 +25,9 @@ async function write(cluster: SimCluster, count: number, value: string): Promise
 
 async function takeSnapshot(world: SimWorld, cluster: SimCluster): Promise<void> {
   await write(cluster, 1, "1");
-  const { index } = await cluster.api.continuousBackup.snapshot();
+  const { index } = await cluster.api.features.backup.service.requestSnapshot(
+    cluster.api.getCaller,
+  );
   await world.waitFor("the snapshot", () => cluster.status.progress!.snapshotIndex >= index);
   await world.clock.sleep(1_000);
 }

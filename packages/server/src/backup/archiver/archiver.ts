@@ -5,7 +5,8 @@
 import { BackupHash, BackupProgress, type BackupTimeline } from "@kvorum/proto";
 import { endIndex } from "../format/branches.ts";
 import { Catalog, type Timeline } from "../format/catalog.ts";
-import { encodeDocument, gapName, logDirectory, type Position } from "../format/layout.ts";
+import { encodeDocument, gapName, logDirectory } from "../format/layout.ts";
+import type { Position } from "../../state/checkpoint-position.ts";
 import { FrameEncoder } from "../format/log-frame.ts";
 import { LogObjects } from "../format/log-objects.ts";
 import { publishSnapshot, uploadSnapshot } from "../format/snapshot-objects.ts";
@@ -16,7 +17,7 @@ import { formatId } from "../../membership/member.ts";
 import { withGap } from "../../state/backup-store.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import type { BackupStream } from "../../member/interfaces.ts";
-import type { BackupTarget } from "../../member/member-options.ts";
+import type { BackupTarget } from "./backup-target.ts";
 import { ArchiveMaintenance } from "./archive-maintenance.ts";
 import { reportTiming } from "./report-timing.ts";
 import { RetryingTask } from "./retrying-task.ts";

@@ -106,7 +106,7 @@ test("a restarted archiver does not undo the reports that it has yet to reapply"
     await world.clock.sleep(5_000);
     const snapshotIndex = (): number => cluster.status.progress!.snapshotIndex;
     const first = snapshotIndex();
-    await cluster.api.continuousBackup.snapshot();
+    await cluster.api.features.backup.service.requestSnapshot(cluster.api.getCaller);
     await world.waitFor("the report", () => snapshotIndex() > first, 1);
     const second = snapshotIndex();
     world.archive.faults = ARCHIVE_OUTAGE;
@@ -157,7 +157,11 @@ test("erasure fails while the archive still needs the log, and causes no gap", (
     const erase = async (): Promise<string[]> => {
       const errors: string[] = [];
       const request = { compactRevision: 0, force: true };
-      for await (const { error } of cluster.api.history.erase(request)) errors.push(error);
+      for await (const { error } of cluster.api.features.history.erasure.eraseAll(
+        request,
+        cluster.api.getCaller,
+      ))
+        errors.push(error);
       return errors;
     };
     await cluster.whenArchived();
@@ -183,7 +187,7 @@ test("tokens and invitations stay out of the archive", () =>
     await machines[0]!.member!.core.proposals.submit("invitation", invitation, MEMBER);
     const root = await logIn(api, "root", "the password");
     await put(root, "a", "a visible value");
-    const { index } = await root.continuousBackup.snapshot();
+    const { index } = await cluster.api.features.backup.service.requestSnapshot(root.getCaller);
     await world.waitFor("the snapshot", () => cluster.status.progress!.snapshotIndex >= index);
     const log = Buffer.concat(record.entries.map(({ entry }) => entry.data));
     const archived = Buffer.concat(world.archive.written.map(([, data]) => data));

@@ -23,26 +23,16 @@ import { formatId } from "../../membership/member.ts";
 import { NONE } from "../../raft/messages.ts";
 import type { BackupStore } from "../../state/backup-store.ts";
 import type { BackupStream } from "../../member/interfaces.ts";
-import type { BackupTarget } from "../../member/member-options.ts";
-import type { MemberComponents } from "../../member/member-services.ts";
-import type { ReleaseTracker } from "../../member/routines/release-tracker.ts";
+import type { BackupTarget } from "./backup-target.ts";
 import { NONE_VALUE } from "./backup-values.ts";
 import { readReplayTimes } from "./archive-maintenance.ts";
 import { Archiver } from "./archiver.ts";
-import { BackupStandby } from "./backup-standby.ts";
+import { type BackupHost, BackupStandby } from "./backup-standby.ts";
 import { describeMember, toBackupState, withoutTimeline } from "./backup-status.ts";
 import { checkArchive } from "./check-archive.ts";
 import { LagTracker } from "./lag-tracker.ts";
 import { FIXED_TIMING, reportTiming } from "./report-timing.ts";
 import { RetryingTask } from "./retrying-task.ts";
-
-export interface BackupServiceOptions extends MemberComponents {
-  /** Not used during construction. */
-  readonly member: {
-    readonly maintenance: { backup(): Promise<BackupStream> };
-    readonly releases: Pick<ReleaseTracker, "lacking">;
-  };
-}
 
 const PROPOSAL_WAIT_MS = 1_000;
 /** How late a report must be before another member takes over. */
@@ -61,7 +51,7 @@ const ARCHIVE_WAIT_MS = 2_000;
 const POLL_MS = 10;
 
 export class BackupService {
-  readonly #options: BackupServiceOptions;
+  readonly #options: BackupHost;
   readonly #standby: BackupStandby;
   readonly #lag = new LagTracker();
   readonly #proposing: RetryingTask;
@@ -83,7 +73,7 @@ export class BackupService {
   #hasCaughtUp = false;
   #isStopped = false;
 
-  constructor(options: BackupServiceOptions) {
+  constructor(options: BackupHost) {
     const { env } = options.deps;
     this.#options = options;
     this.#proposing = new RetryingTask({ name: "replicate the backup's progress", ...env });
@@ -259,11 +249,11 @@ export class BackupService {
   }
 
   get #isSupported(): boolean {
-    return this.#options.member.releases.lacking("backup").length === 0;
+    return this.#options.releases.lacking("backup").length === 0;
   }
 
   get #hasOldMember(): boolean {
-    return this.#options.member.releases.lacking("backup-settings").length > 0;
+    return this.#options.releases.lacking("backup-settings").length > 0;
   }
 
   get #hasQuorum(): boolean {
@@ -320,7 +310,7 @@ export class BackupService {
   }
 
   #updateArchiver(nowMs: number): void {
-    const { deps, opened, member } = this.#options;
+    const { deps, opened, maintenance } = this.#options;
     const { record, timeline } = this.#backup;
     const [target, unarchived] = [this.#standby.targets.target, this.#standby.unarchived];
     const key = this.isArchiver && timeline ? `${record.claimIndex} ${timeline.id}` : undefined;
@@ -333,7 +323,7 @@ export class BackupService {
     if (timeline?.id === this.#stoppingTimeline) return;
     const catchUp = (): Promise<void> => this.#catchUp();
     const { env } = deps;
-    const openSnapshot = (): Promise<BackupStream> => member.maintenance.backup();
+    const openSnapshot = (): Promise<BackupStream> => maintenance.backup();
     const lagMs = (): number => this.#lag.lagMs(env.clock.monotonicMs());
     const parts = { env, state: opened.state, target, unarchived, openSnapshot, catchUp, lagMs };
     this.#running = {

@@ -9,7 +9,7 @@ import { saveSnapshot } from "../../testing/sim/restore-operator.ts";
 import { ARCHIVE_OUTAGE, NO_ARCHIVE_FAULTS, SimArchive } from "../../testing/sim/sim-archive.ts";
 import type { SimClock } from "../../testing/sim/sim-clock.ts";
 import { type Flags, put, type SimCluster, SimWorld } from "../../testing/sim/sim-cluster.ts";
-import type { BackupSource } from "../../member/member-options.ts";
+import type { BackupSource } from "./backup-target.ts";
 import { overrideBackupValues } from "./backup-values.ts";
 
 const [A, B] = ["s3://a", "s3://b"];
@@ -100,11 +100,14 @@ function scenario(name: string, flags: Values, run: (scene: Scene) => Promise<vo
 }
 
 async function set({ api }: SimCluster, values: Values, unset: string[] = []): Promise<void> {
-  await api.settings.change(SettingsChangeRequest.create({ set: toSettings(values), unset }));
+  await api.features.settings.service.change(
+    SettingsChangeRequest.create({ set: toSettings(values), unset }),
+    api.getCaller,
+  );
 }
 
 function statuses({ machines }: SimCluster): BackupStatus[] {
-  return machines.flatMap(({ member }) => member?.backup.status() ?? []);
+  return machines.flatMap(({ member }) => member?.features.backup.service.status() ?? []);
 }
 
 async function whenRestorable({ world, cluster }: Scene, url: string): Promise<void> {
@@ -204,7 +207,7 @@ scenario("a bad value changes nothing, and is not echoed", { "backup-to": A }, a
       return !error.message.includes("hunter2");
     });
   }
-  const { settings } = await cluster.api.settings.list();
+  const { settings } = await cluster.api.features.settings.service.list();
   assert.ok(settings.every(({ cluster: value }) => value === ""));
 });
 
@@ -326,7 +329,8 @@ scenario(
     const { world, buckets, cluster } = scene;
     const { objects } = buckets.at(A);
     const ask = async (position: number): Promise<number> =>
-      (await cluster.machines[position]!.api!.continuousBackup.status()).status!.state;
+      (await cluster.machines[position]!.api!.features.backup.service.refreshedStatus()).status!
+        .state;
     await whenRestorable(scene, A);
     await world.clock.sleep(5_000);
     objects.delete([...objects.keys()].find((name) => name.endsWith(".db"))!);

@@ -4,7 +4,8 @@
  */
 import { DirectoryStore } from "../store/directory-store.ts";
 import type { BackupStore } from "../../state/backup-store.ts";
-import type { MemberComponents } from "../../member/member-services.ts";
+import type { FeatureHost } from "../../member/feature.ts";
+import type { BackupDeps } from "./backup-target.ts";
 import { LOG_BYTES_MAX } from "../../member/snapshots/checkpointer.ts";
 import type { Archiver } from "./archiver.ts";
 import { LocationChecks } from "./location-checks.ts";
@@ -14,19 +15,21 @@ import { RetryingTask } from "./retrying-task.ts";
 import { TargetSelector } from "./target-selector.ts";
 import { UnarchivedLog } from "./unarchived-log.ts";
 
+export type BackupHost = FeatureHost & { readonly deps: BackupDeps };
+
 /** Before a change of location, the log is uploaded to the old one, unless that stalls for this long. */
 const DRAIN_STALL_MS = 10_000;
 
 export class BackupStandby {
   readonly targets: TargetSelector;
-  readonly #parts: MemberComponents;
+  readonly #parts: BackupHost;
   readonly #spoolRemoval: RetryingTask;
   #unarchived: UnarchivedLog | undefined;
   #checks: LocationChecks | undefined;
   #rescueGuard: RescueGuard | undefined;
   #drain: { readonly index: number; archivedIndex: number; deadlineMs: number } | undefined;
 
-  constructor(parts: MemberComponents) {
+  constructor(parts: BackupHost) {
     const { env, backup: initial, backupSource: source } = parts.deps;
     this.#parts = parts;
     this.#spoolRemoval = new RetryingTask({ name: "remove the backup spool", ...env });

@@ -1,21 +1,47 @@
-import type { BackupSettings } from "../../config/backup-settings.ts";
 import type { Env } from "../../env/env.ts";
 import { processVariables } from "../../env/process-usage.ts";
-import type { BackupSource, BackupTarget, MemberDeps } from "../../member/member-options.ts";
 import type { StoreUrl } from "../store/store-url.ts";
+import type { Encryptor } from "../format/cipher.ts";
+import type { RetentionPolicy } from "../format/retention.ts";
+import type { ObjectStore } from "../store/object-store.ts";
+import type { BackupValues } from "./backup-values.ts";
+
+/** Where and how this member archives, if it is chosen. */
+export interface BackupTarget {
+  /** The member closes it when it stops. */
+  readonly store: ObjectStore;
+  readonly encryptor: Encryptor | undefined;
+  readonly retention: RetentionPolicy;
+  readonly snapshotIntervalMs: number;
+  /** The time between the starts of two log uploads, unless a full batch is waiting. */
+  readonly uploadIntervalMs: number;
+  readonly spoolBytesMax: number;
+}
+
+/** Opens the targets that the cluster's backup settings call for. */
+export interface BackupSource {
+  /** This member's own values, which apply where the cluster sets none. */
+  readonly flags: BackupValues;
+  /** Does not contact the location. The caller closes the store. */
+  readonly open: (values: BackupValues & { readonly url: StoreUrl }) => Promise<BackupTarget>;
+}
+
+export interface BackupDeps {
+  /** Set by `--backup-to`. */
+  readonly backup?: BackupTarget | undefined;
+  /** If unset, the member ignores the cluster's backup settings. */
+  readonly backupSource?: BackupSource | undefined;
+}
 
 /** Does not contact the archive: a member must start even while it is unreachable. */
-export async function backupDeps(
-  flags: BackupSettings,
-  env: Env,
-): Promise<Pick<MemberDeps, "backup" | "backupSource">> {
+export async function backupDeps(flags: BackupValues, env: Env): Promise<BackupDeps> {
   const { url } = flags;
   const open: BackupSource["open"] = (values) => openBackupTarget(values, env);
   return { backup: url && (await open({ ...flags, url })), backupSource: { flags, open } };
 }
 
 async function openBackupTarget(
-  settings: BackupSettings & { readonly url: StoreUrl },
+  settings: BackupValues & { readonly url: StoreUrl },
   env: Env,
 ): Promise<BackupTarget> {
   const { url, recipients, retentionMs: ageMs, retentionCount: count } = settings;

@@ -3,7 +3,7 @@ import { Catalog } from "../format/catalog.ts";
 import { snapshotDirectory } from "../format/layout.ts";
 import { formatId } from "../../membership/member.ts";
 import type { BackupStore } from "../../state/backup-store.ts";
-import type { BackupTarget } from "../../member/member-options.ts";
+import type { BackupTarget } from "./backup-target.ts";
 
 /** Rejects if the archive is unreachable, belongs to another cluster, or would get plaintext beside encrypted data. */
 export async function checkArchive(target: BackupTarget, backup: BackupStore): Promise<void> {

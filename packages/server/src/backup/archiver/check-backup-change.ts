@@ -4,7 +4,7 @@ import { sleep } from "../../env/sleep.ts";
 import { toError } from "../../lib/error-code.ts";
 import { type BackupStore, withChange } from "../../state/backup-store.ts";
 import { checkAccess } from "./check-archive.ts";
-import type { BackupSource, BackupTarget } from "../../member/member-options.ts";
+import type { BackupSource, BackupTarget } from "./backup-target.ts";
 import { overrideBackupValues } from "./backup-values.ts";
 
 export interface BackupChangeDeps {

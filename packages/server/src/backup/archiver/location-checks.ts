@@ -7,7 +7,7 @@ import { snapshotDirectory } from "../format/layout.ts";
 import type { Clock } from "../../env/env.ts";
 import { toError } from "../../lib/error-code.ts";
 import type { BackupStore } from "../../state/backup-store.ts";
-import type { BackupTarget } from "../../member/member-options.ts";
+import type { BackupTarget } from "./backup-target.ts";
 import { checkAccess } from "./check-archive.ts";
 
 export interface LocationChecksOptions {

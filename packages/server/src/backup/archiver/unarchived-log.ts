@@ -4,7 +4,8 @@
  * spool on disk, and once that is full they are given up: a backup never blocks writes.
  */
 import { BadObjectError } from "../format/archive-error.ts";
-import type { LogObject, Position } from "../format/layout.ts";
+import type { LogObject } from "../format/layout.ts";
+import type { Position } from "../../state/checkpoint-position.ts";
 import {
   type ArchivedEntry,
   FrameDecoder,

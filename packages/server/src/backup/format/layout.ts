@@ -5,19 +5,10 @@
 import { createHash } from "node:crypto";
 import type { Clock } from "../../env/env.ts";
 import { BadObjectError } from "./archive-error.ts";
+import type { Position } from "../../state/checkpoint-position.ts";
 
 export const ARCHIVE_FORMAT = 1;
 export const TIMELINES = "timelines/";
-
-/** The state after a log entry. */
-export interface Position {
-  readonly index: number;
-  readonly revision: number;
-  /** By the archiving member's clock. The entry was committed no later than this. */
-  readonly timeMs: number;
-  /** Identifies the history up to the entry. Absent if the member did not know it, and from release 0.3.0. */
-  readonly stamp?: string | undefined;
-}
 
 /** A reading of the wall clock, and of the running time that retention goes by. Release 0.3.0 wrote only the first. */
 export interface Moment {

@@ -15,7 +15,8 @@ import { readVarint, varintEnd, writeVarint } from "../../lib/varint.ts";
 import { KVORUM_VERSION } from "../../lib/version.ts";
 import { BadObjectError, missingIdentityError } from "./archive-error.ts";
 import { DecryptionError, type Decryptor, type Encryptor } from "./cipher.ts";
-import type { Moment, Position } from "./layout.ts";
+import type { Moment } from "./layout.ts";
+import type { Position } from "../../state/checkpoint-position.ts";
 
 export interface ArchivedEntry {
   readonly index: number;

@@ -2,7 +2,8 @@
 import { ArchiveError } from "./archive-error.ts";
 import { ambiguityError, Branches, formatTime, ranSideBySide } from "./branches.ts";
 import { findTimeline, type Timeline } from "./catalog.ts";
-import type { LogObject, Position, SnapshotObject } from "./layout.ts";
+import type { LogObject, SnapshotObject } from "./layout.ts";
+import type { Position } from "../../state/checkpoint-position.ts";
 import {
   contiguousLogs,
   findHoles,

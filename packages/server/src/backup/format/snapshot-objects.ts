@@ -6,12 +6,12 @@ import { BadObjectError, missingIdentityError } from "./archive-error.ts";
 import type { Decryptor, Encryptor } from "./cipher.ts";
 import {
   encodeDocument,
-  type Position,
   snapshotDirectory,
   type SnapshotManifest,
   type SnapshotObject,
   snapshotStem,
 } from "./layout.ts";
+import type { Position } from "../../state/checkpoint-position.ts";
 import { toBadObject } from "./log-objects.ts";
 
 export interface SnapshotUpload {

@@ -1,7 +1,8 @@
 /** Describes timelines by what can be restored from them, and tells which ones are current. */
 import { Branches } from "./branches.ts";
 import { findLostSnapshots, type Timeline, withoutObjects } from "./catalog.ts";
-import type { Position, Verification } from "./layout.ts";
+import type { Verification } from "./layout.ts";
+import type { Position } from "../../state/checkpoint-position.ts";
 import { findHoles, findSpans, type Hole } from "./spans.ts";
 
 export interface TimelineSummary {

@@ -8,11 +8,14 @@ import {
   RestoreRequest,
   RestoreResponse_Phase as Phase,
   WatchCreateRequest,
+  Backup,
 } from "@kvorum/proto";
 import { findLeftovers } from "../../testing/sim/check-restores.ts";
 import { saveSnapshot } from "../../testing/sim/restore-operator.ts";
 import { addAdmin, get, logIn, put, SimWorld } from "../../testing/sim/sim-cluster.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
+import { callUnary } from "../../api/testing/call-unary.ts";
+import { backupMethods } from "../methods.ts";
 
 async function addUser(api: MemberInterface, name: string): Promise<void> {
   await api.changeAuth("authUserAdd", AuthUserAddRequest.create({ name, password: name }));
@@ -77,8 +80,9 @@ test("only a user with the root role can restore", () =>
     const root = await logIn(cluster.api, "root", "new");
     const id = await cluster.prepareRestore(file, root);
     const request = RestoreRequest.create({ id, commit: RestoreCommit.create({ bump: 2 }) });
-    const user = await logIn(cluster.api, "recent", "recent");
-    await assert.rejects(async () => user.continuousBackup.restore(request), /permission denied/);
+    const { token } = await cluster.api.authenticate({ name: "recent", password: "recent" });
+    const methods = backupMethods(cluster.api, cluster.api.features.backup);
+    await assert.rejects(callUnary(methods, Backup.restore, request, token), /permission denied/);
     assert.equal(await get(root, "a"), "later");
   }));
 
@@ -120,7 +124,10 @@ test("a restored lease is not renewed if its revocation follows the restore in t
     // The commit is still being written when the lease expires, so the revocation follows it in the log.
     machines[0]!.stallDisk(3_000);
     const { length } = cluster.record.entries;
-    const restored = api.continuousBackup.restore(RestoreRequest.create({ id, commit }));
+    const restored = api.features.backup.restores.step(
+      RestoreRequest.create({ id, commit }),
+      api.getCaller,
+    );
     await world.clock.sleep(3_000);
     await world.waitFor("the switch", () => cluster.record.entries.length > length, 0.01);
     await assert.rejects(async () => api.leaseRenew(ID), /lease not found/);
@@ -134,7 +141,10 @@ test("the leader aborts an abandoned restore, which frees its space", () =>
     const id = await cluster.prepareRestore(await saveSnapshot(cluster.api));
     assert.equal((await findLeftovers(machine)).length, 2);
     await world.clock.sleep(61 * 60_000);
-    const { phase } = await cluster.api.continuousBackup.restore(RestoreRequest.create({ id }));
+    const { phase } = await cluster.api.features.backup.restores.step(
+      RestoreRequest.create({ id }),
+      cluster.api.getCaller,
+    );
     assert.equal(phase, Phase.NONE);
     assert.deepEqual(await findLeftovers(machine), []);
   }));

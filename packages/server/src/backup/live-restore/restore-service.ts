@@ -13,7 +13,7 @@ import type { MemberRelease, Transport } from "../../member/interfaces.ts";
 import type { LiveRestorer } from "./live-restorer.ts";
 import { describeContents } from "./restore-contents.ts";
 import type { RestoreSpace } from "./restore-space.ts";
-import type { ServiceOptions } from "../../member/member-services.ts";
+import type { ServiceOptions } from "../../member/services/service-options.ts";
 
 export interface RestoreServiceOptions extends ServiceOptions {
   readonly memberId: bigint;

@@ -54,7 +54,10 @@ function run(t: TestContext, body: (scenario: Scenario) => Promise<void>): Promi
     const cluster = await world.startCluster(flags, flags, flags);
     await put(cluster.api, "a", "own");
     const step: Scenario["step"] = (fields) =>
-      cluster.api.continuousBackup.restore(RestoreRequest.create({ id: ID, ...fields }));
+      cluster.api.features.backup.restores.step(
+        RestoreRequest.create({ id: ID, ...fields }),
+        cluster.api.getCaller,
+      );
     const begin = () => step({ begin: { totalBytes: file.length, chunkBytes: 0 } });
     const upload = async (): Promise<void> => {
       for (const chunk of splitFile(file, (await begin()).chunkBytes)) await step({ chunk });
@@ -72,8 +75,10 @@ function run(t: TestContext, body: (scenario: Scenario) => Promise<void>): Promi
 }
 
 function makeOld(t: TestContext, { member }: SimMember): void {
-  t.mock.method(member!.core.restoreSpace, "budget", () => Promise.reject(new Error("not found")));
-  t.mock.method(member!.core.restoreSpace, "findProblem", async () => undefined);
+  t.mock.method(member!.features.backup.restoreSpace, "budget", () =>
+    Promise.reject(new Error("not found")),
+  );
+  t.mock.method(member!.features.backup.restoreSpace, "findProblem", async () => undefined);
 }
 
 test("a restore that does not fit on another member does not begin", (t) =>
@@ -125,7 +130,7 @@ test("a member aborts the upload once the rest no longer fits, and the WAL relea
 test("a member aborts the restore if its second store would fill the disk", (t) =>
   run(t, async ({ cluster, upload, step, whenAborted }) => {
     await upload();
-    const { restoreSpace } = cluster.machines[1]!.member!.core;
+    const { restoreSpace } = cluster.machines[1]!.member!.features.backup;
     t.mock.method(restoreSpace, "findProblem", async () => undefined);
     await leaveFree(cluster.machines[1]!, 1.25 * MIB);
     await step({ prepare: true });
@@ -157,7 +162,11 @@ test("the commit waits for proof from a member that only calls itself 0.3.0", (t
   run(t, async ({ world, cluster, upload, step }) => {
     const id = initialMemberId("m3");
     cluster.network.releases.set(id, "0.3.0");
-    const ignoring = t.mock.method(cluster.machines[2]!.member!.core.restorer, "tick", () => {});
+    const ignoring = t.mock.method(
+      cluster.machines[2]!.member!.features.backup.restorer,
+      "tick",
+      () => {},
+    );
     await upload();
     await step({ prepare: true });
     await world.clock.sleep(2_000);

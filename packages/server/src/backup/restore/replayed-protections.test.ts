@@ -84,7 +84,9 @@ test("a replay rejects the deletes that a protection in the snapshot rejected", 
     await setProtected(cluster, true);
     await put(cluster.api, "last", "");
     const revision = cluster.api.currentRevision;
-    const { index } = await cluster.api.continuousBackup.snapshot();
+    const { index } = await cluster.api.features.backup.service.requestSnapshot(
+      cluster.api.getCaller,
+    );
     await world.waitFor("the snapshot", () => cluster.status.progress!.snapshotIndex >= index);
     await failToDelete(cluster);
     assert.deepEqual(await replay(world, cluster, revision), ["/a/1", "/a/2", "last"]);

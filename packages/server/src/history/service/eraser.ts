@@ -12,18 +12,8 @@ import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 import { sleep } from "../../env/sleep.ts";
 import { Mutex } from "../../lib/mutex.ts";
 import type { Backend } from "../../storage/backend.ts";
-import type { BackupService } from "../../backup/archiver/backup-service.ts";
-import type { MemberCore } from "../../member/member-core.ts";
-import type { OpenedMember } from "../../member/open-member.ts";
 import type { EraseStep } from "../../member/interfaces.ts";
-import type { MaintenanceService } from "../../member/services/maintenance-service.ts";
-
-export interface EraserOptions {
-  readonly opened: Pick<OpenedMember, "state" | "store" | "wal">;
-  readonly core: Pick<MemberCore, "checkpointer" | "driver" | "snapshots" | "restorer">;
-  readonly maintenance: Pick<MaintenanceService, "isBackingUp">;
-  readonly backup: Pick<BackupService, "isArchived" | "retainedAfter">;
-}
+import type { FeatureHost } from "../../member/feature.ts";
 
 /** Timeouts for the member's own progress, and for readers that pin its files. */
 const PROGRESS_TIMEOUT_MS = 60_000;
@@ -36,12 +26,12 @@ const DISK_REASON = "its disk is full or too slow";
 const PINNED_REASON = "a backup, a snapshot transfer or a long read pins its files";
 
 export class Eraser {
-  readonly #options: EraserOptions;
+  readonly #options: FeatureHost;
   readonly #jobs = new Mutex();
   /** The last completed erasure. Valid until a snapshot replaces the store. */
   #erased: { readonly backend: Backend; readonly step: EraseStep } | undefined;
 
-  constructor(options: EraserOptions) {
+  constructor(options: FeatureHost) {
     this.#options = options;
   }
 
@@ -92,10 +82,10 @@ export class Eraser {
     // The old segments may end with uncommitted or unapplied entries that exist nowhere else.
     const isCovered = (): boolean => checkpointer.durableIndex >= Math.max(index, last);
     await this.#waitUntil(isCovered, PROGRESS_TIMEOUT_MS, "its log has uncommitted entries");
-    const isArchived = (): boolean => this.#options.backup.isArchived(Math.max(index, last));
+    const isArchived = (): boolean => this.#options.hooks.isArchived(Math.max(index, last));
     await this.#waitUntil(isArchived, PINNED_TIMEOUT_MS, "continuous backup still needs its log");
     // The archiver's latest reports hold no values, and dropping them would leave a gap.
-    await checkpointer.releaseLog(Math.min(index, this.#options.backup.retainedAfter), last);
+    await checkpointer.releaseLog(Math.min(index, this.#options.hooks.retainedAfter()), last);
     await wal.removeBroken();
   }
 
@@ -122,9 +112,9 @@ export class Eraser {
 
   async #eraseOtherStores(): Promise<void> {
     const { store, state } = this.#options.opened;
-    const { driver, snapshots, restorer } = this.#options.core;
+    const { driver, snapshots } = this.#options.core;
     const isStaging = (): boolean =>
-      snapshots.isReceiving || driver.isInstalling || restorer.isStaging;
+      snapshots.isReceiving || driver.isInstalling || this.#options.hooks.isStaging();
     // A reopened engine retains its previous directory for existing readers.
     await this.#withTimeout(state.backend.snapshotsClosed(), PINNED_TIMEOUT_MS, PINNED_REASON);
     const areRemoved = async (): Promise<boolean> => {

@@ -26,7 +26,7 @@ import { HistoryReader } from "../query/history-reader.ts";
 import { assert } from "../../lib/assert.ts";
 import { keyToBytes } from "../../lib/bytes.ts";
 import { toKeyInterval } from "../../mvcc/key-interval.ts";
-import type { ServiceOptions } from "../../member/member-services.ts";
+import type { ServiceOptions } from "../../member/services/service-options.ts";
 
 export class HistoryService {
   readonly #options: ServiceOptions;

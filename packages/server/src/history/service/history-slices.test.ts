@@ -11,7 +11,10 @@ test("a key with more versions than one slice holds is listed completely, with i
   const list = async (): Promise<string[]> => {
     const listed: string[] = [];
     const request = ChangesRequest.create({ key: Buffer.from("a"), rangeEnd: Buffer.from("d") });
-    for await (const { changes } of member.api.history.changes(request)) {
+    for await (const { changes } of member.api.features.history.service.changes(
+      request,
+      member.api.getCaller,
+    )) {
       listed.push(...changes.map(({ event }) => toText(event!.kv!.key)));
     }
     return listed;

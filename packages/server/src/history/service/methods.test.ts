@@ -1,21 +1,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { PurgeRequest, PurgeResponse } from "@kvorum/proto";
-import type { Call, UnaryHandler } from "../../rpc/service.ts";
-import { historyMethods } from "./methods.ts";
+import { PurgeRequest, PurgeResponse, History } from "@kvorum/proto";
+import { historyMethods, type HistoryServices } from "./methods.ts";
 import { stubPeerRelease, createScriptedMember } from "../../api/testing/scripted-member.ts";
+import { callUnary } from "../../api/testing/call-unary.ts";
 
 /** Purges history in a cluster where another member runs the given release. */
 async function purge(release: string): Promise<unknown> {
-  const purged = () => Promise.resolve(PurgeResponse.create());
-  const history = { ...createScriptedMember({}).history, purge: purged };
-  const methods = historyMethods(
-    createScriptedMember({ history, releases: stubPeerRelease(release) }),
-  );
-  const found = methods.find(({ method }) => method.path.endsWith("/Purge"));
-  assert.ok(found?.kind === "unary");
-  const handler = found.handler as UnaryHandler<PurgeRequest, PurgeResponse>;
-  return handler(PurgeRequest.create(), { client: {} } as Call);
+  const service = {
+    purge: (_request, _getCaller) => Promise.resolve(PurgeResponse.create()),
+  } as HistoryServices["service"];
+  const member = createScriptedMember({ releases: stubPeerRelease(release) });
+  const methods = historyMethods(member, { service } as HistoryServices);
+  return callUnary(methods, History.purge, PurgeRequest.create());
 }
 
 test("a purge is rejected while any member's release does not support it", async () => {

@@ -10,27 +10,38 @@ import {
 } from "../../api/caller-scope.ts";
 import { requireClusterSupport } from "../../api/cluster-support.ts";
 import { waitForWritable } from "../../api/wait-for-writable.ts";
+import type { ErasureService } from "./erasure-service.ts";
+import type { HistoryService } from "./history-service.ts";
 
-/** The `kvorumpb.History` service, a Kvorum extension. */
-export function historyMethods(member: MemberInterface): MethodRegistration[] {
+export interface HistoryServices {
+  readonly service: HistoryService;
+  readonly erasure: ErasureService;
+}
+
+/** The `kvorumpb.History` service. */
+export function historyMethods(
+  member: MemberInterface,
+  { service, erasure }: HistoryServices,
+): MethodRegistration[] {
   const headers = new ResponseHeaders(member);
   const handle = unaryWithHeader(member);
   return [
     scopedServerStream(member, History.changes, (scoped, request, stream) =>
-      sendAll(scoped.history.changes(request), headers, stream),
+      sendAll(service.changes(request, scoped.getCaller), headers, stream),
     ),
     scopedServerStream(member, History.rangeAt, (scoped, request, stream) =>
-      sendAll(scoped.history.rangeAt(request), headers, stream),
+      sendAll(service.rangeAt(request, scoped.getCaller), headers, stream),
     ),
-    handle(History.revisionAt, (scoped, request) => scoped.history.revisionAt(request)),
+    handle(History.revisionAt, (scoped, request) => service.revisionAt(request, scoped.getCaller)),
     handle(History.purge, async (scoped, request) => {
       // A member on an older release would skip the purge and, once upgraded, retain the purged versions.
       await requireClusterSupport("history", "history", scoped);
-      return scoped.history.purge(request);
+      return service.purge(request, scoped.getCaller);
     }),
     scopedServerStream(member, History.erase, async (scoped, request, { call, sink }) => {
+      scoped.checkRoot();
       // There is only one short response per member, so flow control is unnecessary.
-      for await (const response of scoped.history.erase(request)) {
+      for await (const response of erasure.eraseAll(request, scoped.getCaller)) {
         if (call.isCanceled) return;
         sink.write(headers.complete(response));
       }

@@ -3,26 +3,14 @@ import { AlarmType, EtcdErrors, type MemberFault, type MemberHealth } from "@kvo
 import { checkFile } from "../../env/file-damage.ts";
 import { formatId } from "../../membership/member.ts";
 import { POINTER } from "../../storage/store-pointer.ts";
-import { FENCED } from "../../rescue/fence.ts";
 import { DIVERGED } from "../divergence/divergence-monitor.ts";
-import type { MemberCore } from "../member-core.ts";
-import { electionTimeoutMs, type MemberDeps, type MemberSettings } from "../member-options.ts";
-import type { OpenedMember } from "../open-member.ts";
-import type { LowDiskMonitor } from "../space/low-disk-monitor.ts";
+import { electionTimeoutMs } from "../member-options.ts";
 import { ApplyStallDetector } from "./apply-stall-detector.ts";
 import { StorageMonitor } from "./storage-monitor.ts";
-
-export interface HealthMonitorOptions {
-  readonly settings: MemberSettings;
-  readonly deps: MemberDeps;
-  readonly opened: OpenedMember;
-  readonly core: MemberCore;
-  readonly disk: LowDiskMonitor;
-}
+import type { MemberParts } from "../feature.ts";
 
 /** The components that detect faults as part of their own work. */
 export interface FaultSources {
-  readonly rescues: { readonly isFenced: boolean };
   readonly divergence: { readonly isHalted: boolean };
   readonly leaderLoss: { readonly isLost: boolean };
   readonly leaderTransfer: { readonly isDiskStalled: boolean };
@@ -38,12 +26,12 @@ const APPLY_STALLED: MemberFault = {
 };
 
 export class HealthMonitor {
-  readonly #options: HealthMonitorOptions;
+  readonly #options: MemberParts;
   readonly #sources: FaultSources;
   readonly #storage: StorageMonitor;
   readonly #apply: ApplyStallDetector;
 
-  constructor(options: HealthMonitorOptions, sources: FaultSources) {
+  constructor(options: MemberParts, sources: FaultSources) {
     this.#options = options;
     this.#sources = sources;
     const { settings, deps, opened } = options;
@@ -75,8 +63,9 @@ export class HealthMonitor {
   }
 
   #knownFaults(): MemberFault[] {
-    const { rescues, divergence, leaderLoss, leaderTransfer } = this.#sources;
-    if (rescues.isFenced) return [{ kind: "fenced", message: FENCED.message }];
+    const { divergence, leaderLoss, leaderTransfer } = this.#sources;
+    const haltFault = this.#options.hooks.haltFault();
+    if (haltFault !== undefined) return [haltFault];
     if (divergence.isHalted) return [{ kind: "diverged", message: DIVERGED.message }];
     const faults: MemberFault[] = [];
     if (leaderLoss.isLost) faults.push({ kind: "noLeader", message: EtcdErrors.noLeader.message });

@@ -3,23 +3,20 @@ import { MEMBER } from "../../auth/caller.ts";
 import type { DueCheckpoint } from "../../lease/lessor.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
-import type { MemberComponents } from "../member-services.ts";
+import type { Component, MemberParts } from "../feature.ts";
 import type { MaintenanceService } from "../services/maintenance-service.ts";
-import type { MembershipService } from "../services/membership-service.ts";
 import { AutoCompactor } from "./auto-compactor.ts";
 import { CorruptionCheck } from "./corruption-check.ts";
-import { InvitedLearners } from "../../join/invited-learners.ts";
 import { LeaderRoutine } from "./leader-routine.ts";
 import { LeaseExpiry } from "./lease-expiry.ts";
 
 const LEASE_CHECKPOINT_INTERVAL_MS = 500;
-const LEARNER_CHECK_INTERVAL_MS = 500;
 const ALARM_CHECK_INTERVAL_MS = 5_000;
 
 /** Maximum lease checkpoints per log entry. */
 const LEASES_PER_ENTRY = 1000;
 
-export function createAutoCompactor(parts: MemberComponents): AutoCompactor {
+function createAutoCompactor(parts: MemberParts): AutoCompactor {
   const { settings, deps, opened, core } = parts;
   const { state } = opened;
   return new AutoCompactor({
@@ -32,7 +29,7 @@ export function createAutoCompactor(parts: MemberComponents): AutoCompactor {
 }
 
 export function createCorruptionCheck(
-  { deps, opened, core }: MemberComponents,
+  { deps, opened, core }: MemberParts,
   maintenance: MaintenanceService,
 ): CorruptionCheck {
   const { state, identity } = opened;
@@ -52,30 +49,23 @@ export function createCorruptionCheck(
   });
 }
 
-export function createLeaseExpiry({ deps, opened, core }: MemberComponents): LeaseExpiry {
+export function createLeaseExpiry({ deps, opened, core }: MemberParts): LeaseExpiry {
   const { lookahead, proposals } = core;
   const { clock, log } = deps.env;
   return new LeaseExpiry({ lessor: opened.state.lessor, lookahead, proposals, clock, log });
 }
 
 export function createLeaderRoutines(
-  { settings, deps, opened, core }: MemberComponents,
+  parts: MemberParts,
   corruptionCheck: CorruptionCheck,
-  membership: MembershipService,
-): LeaderRoutine[] {
+): Component[] {
+  const { settings, deps, opened, core } = parts;
   const { state } = opened;
   const { lessor } = state;
   const { clock, log } = deps.env;
-  const invited = new InvitedLearners({
-    state: opened.state,
-    driver: core.driver,
-    membership,
-    timeoutMs: settings.joinTimeoutMs ?? 0,
-    clock,
-    log,
-  });
   const common = { isLeader: () => core.driver.isLeader, clock, log };
   return [
+    createAutoCompactor(parts),
     new LeaderRoutine({
       name: "check for corruption",
       intervalMs: settings.corruptionCheckMs ?? 0,
@@ -92,12 +82,6 @@ export function createLeaderRoutines(
       name: "checkpoint leases",
       intervalMs: settings.leaseCheckpoints === true ? LEASE_CHECKPOINT_INTERVAL_MS : 0,
       run: () => saveLeaseCheckpoints((limit) => lessor.dueCheckpoints(limit), core.proposals),
-      ...common,
-    }),
-    new LeaderRoutine({
-      name: "promote invited members",
-      intervalMs: LEARNER_CHECK_INTERVAL_MS,
-      run: () => invited.check(),
       ...common,
     }),
     new LeaderRoutine({

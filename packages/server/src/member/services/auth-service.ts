@@ -18,7 +18,7 @@ import type { KeyRangeRequest } from "../../auth/request-permissions.ts";
 import type { TokenProvider } from "../../auth/token-provider.ts";
 import type { AsyncResult } from "../../lib/reply.ts";
 import type { LogLookahead } from "../log/log-lookahead.ts";
-import type { ServiceOptions } from "../member-services.ts";
+import type { ServiceOptions } from "./service-options.ts";
 import type { Credentials } from "../interfaces.ts";
 import type { AuthChangeKind, AuthChanges, EmptyResponse } from "../../state/raft-request.ts";
 

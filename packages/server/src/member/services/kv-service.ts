@@ -42,7 +42,7 @@ import {
   sizeResponse,
 } from "../../mvcc/txn/txn-size.ts";
 import { hasPut, putCost, txnCost } from "../../state/quota.ts";
-import type { ServiceOptions } from "../member-services.ts";
+import type { ServiceOptions } from "./service-options.ts";
 import type { SpaceGuard } from "../space/space-guard.ts";
 
 /** Target chunk size for a streamed range, chosen so that the data is still in the CPU cache when it is sent. */

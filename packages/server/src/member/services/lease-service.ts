@@ -25,7 +25,7 @@ import { runSliced } from "../../lib/steps.ts";
 import { NONE } from "../../raft/messages.ts";
 import { leaseGrantCost } from "../../state/quota.ts";
 import type { LogLookahead } from "../log/log-lookahead.ts";
-import type { ServiceOptions } from "../member-services.ts";
+import type { ServiceOptions } from "./service-options.ts";
 import { getShare } from "../log/caller-share.ts";
 import type { RaftDriver } from "../log/raft-driver.ts";
 import type { PeerRequests, Transport } from "../interfaces.ts";

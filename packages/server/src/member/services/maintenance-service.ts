@@ -15,7 +15,7 @@ import {
   StatusResponse,
 } from "@kvorum/proto";
 import type { GetCaller } from "../../auth/caller.ts";
-import { openSnapshotStream } from "../../snapshot-file/snapshot-stream.ts";
+import { openSnapshotStream, type SnapshotFile } from "../../snapshot-file/snapshot-stream.ts";
 import type { Clock } from "../../env/env.ts";
 import { sleep } from "../../env/sleep.ts";
 import { ETCD_VERSION, STORAGE_VERSION } from "../../lib/version.ts";
@@ -28,10 +28,9 @@ import { NONE } from "../../raft/messages.ts";
 import type { FrozenView } from "../../storage/backend.ts";
 import { readCheckpointPosition } from "../../state/checkpoint-position.ts";
 import { YieldingView } from "../../state/yielding-view.ts";
-import type { ServiceOptions } from "../member-services.ts";
+import type { ServiceOptions } from "./service-options.ts";
 import type { RaftDriver } from "../log/raft-driver.ts";
 import { type Measurements, timed } from "../measurements.ts";
-import type { SnapshotFile } from "../member-options.ts";
 import type { BackupStream } from "../interfaces.ts";
 import { openBoundSnapshotFile } from "../snapshots/bound-snapshot-file.ts";
 import { etcdBuckets, hashBuckets } from "../../snapshot-file/etcd-buckets.ts";

@@ -31,29 +31,23 @@ import type {
   PeerHandler,
   SegmentChunkRequest,
 } from "../interfaces.ts";
-import type { RescueMonitor } from "../../rescue/rescue-monitor.ts";
-import type { HistoryBackfill } from "../../history/service/history-backfill.ts";
 import type { LowDiskMonitor } from "../space/low-disk-monitor.ts";
-import type { ErasureService } from "../../history/service/erasure-service.ts";
 import type { LeaseService } from "./lease-service.ts";
 import type { MaintenanceService } from "./maintenance-service.ts";
 import type { MembershipService } from "./membership-service.ts";
+import type { MemberHooks } from "../hooks.ts";
 
 /** The parts of the member that peer requests use. */
 interface PeerServiceMember {
   readonly identity: Identity;
   readonly leaderId: bigint;
   readonly isLeader: boolean;
-  readonly diagnose: PeerHandler["diagnose"] | undefined;
-  readonly core: Pick<MemberCore, "driver" | "restoreSpace" | "snapshots" | "transport">;
+  readonly core: Pick<MemberCore, "driver" | "snapshots" | "transport">;
   readonly membership: Pick<MembershipService, "promoteAsLeader">;
   readonly leases: Pick<LeaseService, "renewAsLeader" | "timeToLiveAsLeader">;
   readonly maintenance: Pick<MaintenanceService, "hashKV">;
   readonly disk: Pick<LowDiskMonitor, "isLow">;
-  readonly erasure: Pick<ErasureService, "poll">;
-  readonly backfill: Pick<HistoryBackfill, "offer" | "chunk">;
   readonly divergence: Pick<DivergenceMonitor, "receive" | "requireSameHistory" | "respond">;
-  readonly rescues: Pick<RescueMonitor, "isEnabled" | "isFenced" | "isExcluded" | "confirmRemoval">;
 }
 
 export interface PeerServiceOptions {
@@ -62,6 +56,7 @@ export interface PeerServiceOptions {
   readonly fetchMembership: BootstrapOptions["fetchMembership"];
   /** A function, because this service is created before the member is fully constructed. */
   readonly member: () => PeerServiceMember;
+  readonly hooks: Readonly<MemberHooks>;
   readonly state: StateMachine;
   readonly clock: Clock;
   readonly log: Log;
@@ -139,17 +134,14 @@ export class PeerService implements PeerHandler {
   }
 
   isRemoved(id: bigint): boolean {
-    const { state, member } = this.#options;
-    return state.cluster.isRemoved(id) || member().rescues.isExcluded(id);
+    const { state, hooks } = this.#options;
+    return state.cluster.isRemoved(id) || hooks.isExcluded(id);
   }
 
-  /** A peer also reports a removal after it was rescued, in which case the rescue monitor decides what happens. */
   removedFromCluster(reporterId: bigint): void {
-    const { rescues } = this.#options.member();
-    if (!rescues.isEnabled) return this.#handleRemovalReport(reporterId, true);
-    void rescues.confirmRemoval(reporterId).then((isConfirmed) => {
-      if (!rescues.isFenced) this.#handleRemovalReport(reporterId, isConfirmed);
-    });
+    this.#options.hooks.checkRemoval(reporterId, (isConfirmed) =>
+      this.#handleRemovalReport(reporterId, isConfirmed),
+    );
   }
 
   /**
@@ -254,17 +246,15 @@ export class PeerService implements PeerHandler {
   }
 
   restoreSpace(totalBytes: number): Promise<DiskBudget[]> {
-    return this.#options.member().core.restoreSpace.budget(totalBytes);
+    return this.#options.hooks.restoreSpace(totalBytes);
   }
 
-  async diagnose(): Promise<LocalReport> {
-    const { diagnose } = this.#options.member();
-    if (diagnose === undefined) throw new EtcdError(GrpcCode.Unavailable, "the member is starting");
-    return diagnose();
+  diagnose(): Promise<LocalReport> {
+    return this.#options.hooks.diagnose();
   }
 
   erase(step: EraseStep): Promise<boolean> {
-    return this.#options.member().erasure.poll(step);
+    return this.#options.hooks.erase(step);
   }
 
   compareLog(report: LogReport): Promise<LogReport> {
@@ -272,11 +262,11 @@ export class PeerService implements PeerHandler {
   }
 
   historySegments(index: number): Promise<OfferedSegment[]> {
-    return this.#options.member().backfill.offer(index);
+    return this.#options.hooks.historySegments(index);
   }
 
   historyChunk(request: SegmentChunkRequest): Promise<Uint8Array> {
-    return this.#options.member().backfill.chunk(request);
+    return this.#options.hooks.historyChunk(request);
   }
 }
 

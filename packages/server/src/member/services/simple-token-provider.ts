@@ -4,7 +4,7 @@ import type { TokenProvider } from "../../auth/token-provider.ts";
 import type { Random } from "../../env/env.ts";
 import type { AsyncResult } from "../../lib/reply.ts";
 import type { LogLookahead } from "../log/log-lookahead.ts";
-import type { ServiceOptions } from "../member-services.ts";
+import type { ServiceOptions } from "./service-options.ts";
 
 export interface SimpleTokenProviderOptions extends ServiceOptions {
   readonly lookahead: LogLookahead;

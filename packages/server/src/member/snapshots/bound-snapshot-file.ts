@@ -1,6 +1,6 @@
 import type { ReplaceableBackend } from "../../mvcc/replaceable-backend.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
-import type { SnapshotFile } from "../member-options.ts";
+import type { SnapshotFile } from "../../snapshot-file/snapshot-stream.ts";
 
 /**
  * Opens a backup that ends with `StoreReplacedError` if the store is replaced. A backup thread reads the store's

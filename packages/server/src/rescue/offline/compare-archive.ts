@@ -5,7 +5,8 @@
 import { ArchiveError } from "../../backup/format/archive-error.ts";
 import { Branches } from "../../backup/format/branches.ts";
 import { Catalog, type Timeline } from "../../backup/format/catalog.ts";
-import { logDirectory, type LogObject, type Position } from "../../backup/format/layout.ts";
+import { logDirectory, type LogObject } from "../../backup/format/layout.ts";
+import type { Position } from "../../state/checkpoint-position.ts";
 import { FrameDecoder } from "../../backup/format/log-frame.ts";
 import { LogObjects } from "../../backup/format/log-objects.ts";
 import { readLog } from "../../backup/format/log-reader.ts";

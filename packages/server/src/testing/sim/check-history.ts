@@ -3,11 +3,11 @@ import { type KeyValue, RangeAtRequest, RangeRequest } from "@kvorum/proto";
 import { hasKey } from "../../history/segments/key-ranges.ts";
 import { findPurge, purgesForKey } from "../../history/segments/purges.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
-import type { MemberInterface } from "../../member/interfaces.ts";
 import { decodeRaftRequest } from "../../state/raft-request.ts";
 import { type KeyInterval, toKeyInterval } from "../../mvcc/key-interval.ts";
 import { type CommittedEntry, Violation } from "./commit-record.ts";
 import { ALL_KEYS, type ReferenceModel } from "./reference-model.ts";
+import type { SimApi } from "./sim-member.ts";
 
 const SAMPLES = 8;
 
@@ -17,17 +17,23 @@ const SAMPLES = 8;
  */
 export async function checkHistory(
   name: string,
-  api: MemberInterface,
+  api: SimApi,
   model: ReferenceModel,
 ): Promise<void> {
   const { store, purges } = model.state;
-  const { reach } = await api.history.revisionAt({ revision: 0, time: 0 });
+  const { reach } = await api.features.history.service.revisionAt(
+    { revision: 0, time: 0 },
+    api.getCaller,
+  );
   const step = Math.ceil(store.currentRevision / SAMPLES);
   for (let revision = reach!.revision || 1; revision <= store.currentRevision; revision += step) {
     const found: KeyValue[] = [];
     const unknown: KeyInterval[] = [];
     const request = { ...ALL_KEYS, revision };
-    for await (const part of api.history.rangeAt(RangeAtRequest.create(request))) {
+    for await (const part of api.features.history.service.rangeAt(
+      RangeAtRequest.create(request),
+      api.getCaller,
+    )) {
       found.push(...part.kvs);
       unknown.push(...part.unknown.map(({ key, rangeEnd }) => toKeyInterval(key, rangeEnd)));
     }

@@ -1,7 +1,7 @@
 /** Configures continuous backup for the members of a run, and injects the faults of their archive. */
 import type { BackupStatus } from "@kvorum/proto";
 import type { Prng } from "../../lib/prng.ts";
-import type { BackupTarget } from "../../member/member-options.ts";
+import type { BackupTarget } from "../../backup/archiver/backup-target.ts";
 import {
   ARCHIVE_OUTAGE,
   type ArchiveFaults,
@@ -66,7 +66,7 @@ export class ContinuousBackup {
   status(members: readonly SimMember[]): BackupStatus | undefined {
     return members
       .find(({ name, member }) => this.#names.has(name) && member?.isLearner === false)
-      ?.member?.backup.status();
+      ?.member?.features.backup.service.status();
   }
 
   async injectFaults(): Promise<void> {

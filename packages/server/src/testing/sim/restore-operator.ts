@@ -11,12 +11,11 @@ import {
   RestoreResponse_Phase as Phase,
 } from "@kvorum/proto";
 import type { Prng } from "../../lib/prng.ts";
-import type { MemberInterface } from "../../member/interfaces.ts";
 import { Violation } from "./commit-record.ts";
 import type { History } from "./history.ts";
 import { collect } from "./sim-archive.ts";
 import type { SimClock } from "./sim-clock.ts";
-import type { SimMember } from "./sim-member.ts";
+import type { SimMember, SimApi } from "./sim-member.ts";
 
 export interface RestoreOperatorOptions {
   readonly members: () => readonly SimMember[];
@@ -38,7 +37,7 @@ const BEGIN_TIMEOUT_MS = 4_000;
 /** After this many polls, the operator commits without the members that have not prepared. */
 const POLLS_MAX = 20;
 
-export async function saveSnapshot(api: MemberInterface): Promise<Buffer> {
+export async function saveSnapshot(api: SimApi): Promise<Buffer> {
   return collect((await api.backup()).chunks);
 }
 
@@ -148,19 +147,21 @@ export class RestoreOperator {
     const timeoutMs = step.begin === undefined ? REQUEST_TIMEOUT_MS : BEGIN_TIMEOUT_MS;
     return this.#retry(
       (api) =>
-        api.continuousBackup.restore(RestoreRequest.create(step)).catch((error: unknown) => {
-          const isRefused =
-            error instanceof EtcdError && error.code === GrpcCode.FailedPrecondition;
-          if (!isRefused) throw error;
-          this.#options.report(`a restore step fails: ${error.message}`);
-          return undefined;
-        }),
+        api.features.backup.restores
+          .step(RestoreRequest.create(step), api.getCaller)
+          .catch((error: unknown) => {
+            const isRefused =
+              error instanceof EtcdError && error.code === GrpcCode.FailedPrecondition;
+            if (!isRefused) throw error;
+            this.#options.report(`a restore step fails: ${error.message}`);
+            return undefined;
+          }),
       timeoutMs,
     );
   }
 
   async #retry<T>(
-    request: (api: MemberInterface) => Promise<T>,
+    request: (api: SimApi) => Promise<T>,
     timeoutMs = REQUEST_TIMEOUT_MS,
   ): Promise<T> {
     const { members, clock, prng, history } = this.#options;

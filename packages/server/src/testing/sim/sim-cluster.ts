@@ -13,15 +13,17 @@ import { Catalog, type Timeline } from "../../backup/format/catalog.ts";
 import { createDeferred } from "../../lib/deferred.ts";
 import { Prng } from "../../lib/prng.ts";
 import type { ObjectStore } from "../../backup/store/object-store.ts";
-import type { MemberInterface } from "../../member/interfaces.ts";
-import type { BackupTarget, MemberDeps, MemberSettings } from "../../member/member-options.ts";
+import type { MemberSettings } from "../../member/member-options.ts";
+import type { BackupTarget } from "../../backup/archiver/backup-target.ts";
 import { CLUSTER_TOKEN, initialMember, randomSettings } from "./cluster-config.ts";
 import { CommitRecorder } from "./commit-record.ts";
 import { splitFile } from "./restore-operator.ts";
 import { SimArchive } from "./sim-archive.ts";
 import { type SimClock, SimTime } from "./sim-clock.ts";
-import { SimMember } from "./sim-member.ts";
+import { SimMember, type SimApi } from "./sim-member.ts";
 import { SimNetwork } from "./sim-network.ts";
+import type { KvorumDeps } from "../../features.ts";
+import type { MemberInterface } from "../../member/interfaces.ts";
 
 /** A member's flags. Without `backup`, it has no `--backup-to`. */
 export interface Flags {
@@ -29,7 +31,7 @@ export interface Flags {
   /** Changes the member's view of the archive. */
   readonly store?: Partial<ObjectStore>;
   readonly settings?: Partial<MemberSettings>;
-  readonly deps?: (clock: SimClock) => Partial<MemberDeps>;
+  readonly deps?: (clock: SimClock) => Partial<KvorumDeps>;
 }
 
 const POLL_MS = 50;
@@ -98,13 +100,13 @@ export class SimCluster {
   }
 
   /** The first member's API, without credentials. */
-  get api(): MemberInterface {
+  get api(): SimApi {
     return this.machines[0]!.api!;
   }
 
   /** As the first member sees it. */
   get status(): BackupStatus {
-    return this.machines[0]!.member!.backup.status();
+    return this.machines[0]!.member!.features.backup.service.status();
   }
 
   /** Crashes a member, and starts it with other flags. */
@@ -129,7 +131,10 @@ export class SimCluster {
   async prepareRestore(file: Buffer, api: MemberInterface = this.api): Promise<string> {
     const id = Buffer.from(this.#world.prng.bytes(8)).toString("hex");
     const step = (fields: Partial<RestoreRequest>): Promise<RestoreResponse> =>
-      api.continuousBackup.restore(RestoreRequest.create({ id, ...fields }));
+      this.api.features.backup.restores.step(
+        RestoreRequest.create({ id, ...fields }),
+        api.getCaller,
+      );
     const { chunkBytes } = await step({ begin: { totalBytes: file.length, chunkBytes: 0 } });
     for (const chunk of splitFile(file, chunkBytes)) await step({ chunk });
     await step({ prepare: true });
@@ -137,10 +142,17 @@ export class SimCluster {
     return id;
   }
 
-  async restore(file: Buffer, api = this.api, keepUsers = false): Promise<RestoreResponse> {
+  async restore(
+    file: Buffer,
+    api: MemberInterface = this.api,
+    keepUsers = false,
+  ): Promise<RestoreResponse> {
     const id = await this.prepareRestore(file, api);
     const commit = RestoreCommit.create({ bump: 10, keepUsers });
-    return api.continuousBackup.restore(RestoreRequest.create({ id, commit }));
+    return this.api.features.backup.restores.step(
+      RestoreRequest.create({ id, commit }),
+      api.getCaller,
+    );
   }
 
   #createMachine(position: number): SimMember {

@@ -9,13 +9,8 @@ import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { Prng } from "../../lib/prng.ts";
 import { type BootstrapOptions, StartError } from "../../member/bootstrap/bootstrap.ts";
 import { MemberApi } from "../../member/member-api.ts";
-import type {
-  BackupTarget,
-  MemberSettings,
-  MemberDeps,
-  MemberStore,
-} from "../../member/member-options.ts";
-import { Member } from "../../member/member.ts";
+import type { MemberSettings, MemberStore } from "../../member/member-options.ts";
+import type { BackupTarget } from "../../backup/archiver/backup-target.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import { withBlobFiles } from "../../storage/blobs/blob-engine.ts";
 import { MemoryEngines } from "../../storage/testing/memory-engine.ts";
@@ -25,6 +20,8 @@ import type { SimClock, SimTime } from "./sim-clock.ts";
 import { NoWalSyncFileSystem, SimDisk } from "./sim-disk.ts";
 import { withReadDelay } from "./sim-engines.ts";
 import type { SimNetwork } from "./sim-network.ts";
+import { type KvorumMember, type KvorumDeps, startMember } from "../../features.ts";
+import { createOpenJoinConfig } from "../../join/testing/open-join-config.ts";
 
 export interface SimMemberOptions {
   readonly name: string;
@@ -51,7 +48,7 @@ export interface SimMemberOptions {
   /** The disk of an earlier member on the same machine. By default the member gets an empty one. */
   readonly files?: MemoryFileSystem;
   /** Called at each start, to replace some of the dependencies of the new process. */
-  readonly deps?: (clock: SimClock, defaults: MemberDeps) => Partial<MemberDeps>;
+  readonly deps?: (clock: SimClock, defaults: KvorumDeps) => Partial<KvorumDeps>;
   /** Called when the member retires by itself: it was removed, or refuses to start with this error. */
   readonly onRetired?: (refusal: StartError | undefined) => void;
   readonly report: (event: string) => void;
@@ -62,7 +59,7 @@ export interface SimMemberOptions {
 interface Incarnation {
   readonly clock: SimClock;
   readonly disk: SimDisk;
-  member: Member | undefined;
+  member: KvorumMember | undefined;
   store?: MemberStore;
   isStopping: boolean;
 }
@@ -76,6 +73,9 @@ const PLAIN_PASSWORDS: PasswordHasher = {
   hash: async (password) => password,
   matches: async (password, hash) => password === hash,
 };
+
+/** The client API, and the features' services, which tests call without their RPC handlers. */
+export type SimApi = MemberInterface & Pick<KvorumMember, "features">;
 
 export class SimMember {
   readonly name: string;
@@ -100,12 +100,14 @@ export class SimMember {
   }
 
   /** The member's client API, or undefined while it is not running. */
-  get api(): MemberInterface | undefined {
+  get api(): SimApi | undefined {
     const member = this.#incarnation?.member;
-    return member === undefined ? undefined : MemberApi.forClients(member);
+    return member === undefined
+      ? undefined
+      : Object.assign(MemberApi.forClients(member), { features: member.features });
   }
 
-  get member(): Member | undefined {
+  get member(): KvorumMember | undefined {
     return this.#incarnation?.member;
   }
 
@@ -148,7 +150,7 @@ export class SimMember {
     report(`${this.name} starts`);
     const defaults = this.#createDeps(incarnation);
     const deps = { ...defaults, ...this.#options.deps?.(clock, defaults) };
-    Member.start(this.#options.settings, deps).then(
+    startMember(this.#options.settings, deps).then(
       (member) => {
         incarnation.member = member;
       },
@@ -280,7 +282,7 @@ export class SimMember {
     });
   }
 
-  #createDeps(incarnation: Incarnation): MemberDeps {
+  #createDeps(incarnation: Incarnation): KvorumDeps {
     const { network, record, prng, bootstrap, onViolation, report, time, applyMs } = this.#options;
     const fs = incarnation.disk;
     const random = new Prng(prng.nextUint64());
@@ -311,6 +313,7 @@ export class SimMember {
     return {
       env,
       bootstrap,
+      joinConfig: createOpenJoinConfig(random),
       passwordHashing: PLAIN_PASSWORDS,
       openStore: async () => {
         incarnation.store = await diskMonitor.retryWhileFull(() =>

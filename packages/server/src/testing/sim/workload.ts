@@ -23,12 +23,12 @@ import {
 import { ANONYMOUS } from "../../auth/caller.ts";
 import type { Prng } from "../../lib/prng.ts";
 import type { AsyncResult } from "../../lib/reply.ts";
-import type { MemberInterface, WatchStreamInterface } from "../../member/interfaces.ts";
+import type { WatchStreamInterface } from "../../member/interfaces.ts";
 import type { History, WatchRecord } from "./history.ts";
 import { NoisyClient } from "./noisy-client.ts";
 import { randomRuleChange } from "./random-rules.ts";
 import type { SimClock } from "./sim-clock.ts";
-import type { SimMember } from "./sim-member.ts";
+import type { SimMember, SimApi } from "./sim-member.ts";
 
 export interface WorkloadOptions {
   readonly members: () => readonly SimMember[];
@@ -88,10 +88,7 @@ export class Workload {
     this.#running = false;
   }
 
-  async #runClient(
-    thinkMs: number,
-    send: (api: MemberInterface) => Promise<unknown>,
-  ): Promise<void> {
+  async #runClient(thinkMs: number, send: (api: SimApi) => Promise<unknown>): Promise<void> {
     const { prng, clock, history } = this.#options;
     while (this.#running) {
       await clock.sleep(prng.nextFloat() * thinkMs);
@@ -105,7 +102,7 @@ export class Workload {
     }
   }
 
-  async #sendRandomRequest(api: MemberInterface): Promise<void> {
+  async #sendRandomRequest(api: SimApi): Promise<void> {
     const roll = this.#options.prng.nextInt(100);
     if (roll < 40) await this.#put(api);
     else if (roll < 50) await this.#txn(api);
@@ -115,7 +112,7 @@ export class Workload {
     else await this.#compact(api);
   }
 
-  async #put(api: MemberInterface): Promise<void> {
+  async #put(api: SimApi): Promise<void> {
     const requestText = this.#uniqueValue();
     const request = PutRequest.create({ key: bytes(this.#randomKey()), value: bytes(requestText) });
     await this.#write(requestText, api.put(request));
@@ -141,7 +138,7 @@ export class Workload {
   }
 
   /** Writes the same value to two keys, but only if the first key exists. Otherwise it writes a third key. */
-  async #txn(api: MemberInterface): Promise<void> {
+  async #txn(api: SimApi): Promise<void> {
     const requestText = this.#uniqueValue();
     const first = this.#randomKey();
     const put = (key: string): RequestOp =>
@@ -163,7 +160,7 @@ export class Workload {
     await this.#write(requestText, api.txn(request));
   }
 
-  async #delete(api: MemberInterface): Promise<void> {
+  async #delete(api: SimApi): Promise<void> {
     const { prng } = this.#options;
     const rangeEnd = prng.chance(0.3) ? this.#randomKey() : "";
     const request = {
@@ -174,7 +171,7 @@ export class Workload {
     await this.#withTimeout(api.deleteRange(DeleteRangeRequest.create(request)));
   }
 
-  async #read(api: MemberInterface, serializable: boolean): Promise<void> {
+  async #read(api: SimApi, serializable: boolean): Promise<void> {
     const { clock, history, prng } = this.#options;
     const allKeys = prng.chance(0.3);
     const key = allKeys ? "k" : this.#randomKey();
@@ -197,7 +194,7 @@ export class Workload {
     await this.#withTimeout(proposals.submit("settingsChange", randomRuleChange(prng), ANONYMOUS));
   }
 
-  async #compact(api: MemberInterface): Promise<void> {
+  async #compact(api: SimApi): Promise<void> {
     const lag = this.#options.prng.nextInt(40);
     const revision = api.currentRevision - lag;
     if (revision > 0) await this.#withTimeout(api.compact(CompactionRequest.create({ revision })));
@@ -219,7 +216,7 @@ export class Workload {
     }
   }
 
-  #watch(api: MemberInterface): WatchStreamInterface {
+  #watch(api: SimApi): WatchStreamInterface {
     const { prng, history } = this.#options;
     const startRevision = Math.max(1, api.currentRevision + 10 - prng.nextInt(40));
     const allKeys = prng.chance(0.5);
@@ -336,43 +333,50 @@ export class Workload {
     return !this.#running;
   }
 
-  async #purge(api: MemberInterface): Promise<void> {
+  async #purge(api: SimApi): Promise<void> {
     const { prng } = this.#options;
     const key = this.#randomKey();
     const rangeEnd = bytes(prng.chance(0.5) ? "" : `${key}~`);
-    const { header } = await api.history.purge({ key: bytes(key), rangeEnd });
+    const { header } = await api.features.history.service.purge(
+      { key: bytes(key), rangeEnd },
+      api.getCaller,
+    );
     if (prng.chance(0.3)) return;
     const compactRevision = prng.chance(0.5) ? (header?.revision ?? 0) : 0;
-    for await (const _ of api.history.erase({ compactRevision, force: true })) continue;
+    for await (const _ of api.features.history.erasure.eraseAll(
+      { compactRevision, force: true },
+      api.getCaller,
+    ))
+      continue;
   }
 
-  async #hash(api: MemberInterface | undefined): Promise<void> {
+  async #hash(api: SimApi | undefined): Promise<void> {
     await api?.hashKV(HashKVRequest.create({ revision: 0 }));
   }
 
   /** Takes a backup, and sometimes stops reading it before the end. */
-  async #backUp(api: MemberInterface | undefined): Promise<void> {
+  async #backUp(api: SimApi | undefined): Promise<void> {
     const { prng } = this.#options;
     const backup = await api?.backup();
     if (backup === undefined) return;
     for await (const _ of backup.chunks) if (prng.chance(0.3)) return;
   }
 
-  async #withApi<T>(request: (api: MemberInterface) => AsyncResult<T>): Promise<T | undefined> {
+  async #withApi<T>(request: (api: SimApi) => AsyncResult<T>): Promise<T | undefined> {
     const api = await this.#connect();
     if (api === undefined) return undefined;
     const pending = await this.#withTimeout(request(api));
     return pending === TIMED_OUT ? undefined : pending;
   }
 
-  #randomApi(): MemberInterface | undefined {
+  #randomApi(): SimApi | undefined {
     const { members, prng } = this.#options;
     const all = members();
     return all[prng.nextInt(all.length)]?.api;
   }
 
   /** Picks a random member for a request. If the member is paused, waits until it resumes. */
-  async #connect(): Promise<MemberInterface | undefined> {
+  async #connect(): Promise<SimApi | undefined> {
     const { members, prng } = this.#options;
     const all = members();
     const member = all[prng.nextInt(all.length)];

@@ -8,12 +8,8 @@ import { keyToBytes } from "../../lib/bytes.ts";
 import type { ReadMemory } from "../../lib/read-memory.ts";
 import type { Slicer } from "../../lib/steps.ts";
 import { slicedText, waitForDrain } from "../../lib/sliced-text.ts";
-import type {
-  ClientConnection,
-  Credentials,
-  MemberInterface,
-  RequestMeter,
-} from "../../member/interfaces.ts";
+import type { ClientConnection, Credentials, MemberInterface } from "../../member/interfaces.ts";
+import type { RequestMeter } from "../../traffic/request-meter.ts";
 import { type Client, getClient } from "../../rpc/client.ts";
 import { Http1Delivery } from "../../rpc/http1-delivery.ts";
 import { sendResponse } from "../../rpc/http1-response.ts";

@@ -9,7 +9,13 @@ test("watchers are not notified of a TTL change", async () => {
   await client.set("/x", { value: "1" });
   await client.set("/dir/y", { value: "1" });
   const wait = { path: "/", recursive: true, stream: true, waitIndex: 0 };
-  const events = await member.runUntilSettled(waitForEvents(member.api, member.clock, wait));
+  const events = await member.runUntilSettled(
+    waitForEvents(
+      { member: member.api, history: member.api.features.history.service },
+      member.clock,
+      wait,
+    ),
+  );
   await client.set("/x", { ttl: 20, refresh: true });
   await client.set("/x", { ttl: 50, refresh: true, prevExist: true });
   await client.set("/dir", { dir: true, ttl: 20, prevExist: true });

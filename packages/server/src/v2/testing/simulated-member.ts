@@ -2,10 +2,9 @@
 import assert from "node:assert/strict";
 import { PutRequest, RangeRequest, toText } from "@kvorum/proto";
 import { Prng } from "../../lib/prng.ts";
-import type { MemberInterface } from "../../member/interfaces.ts";
 import { CommitRecorder } from "../../testing/sim/commit-record.ts";
 import { type SimClock, SimTime } from "../../testing/sim/sim-clock.ts";
-import { SimMember } from "../../testing/sim/sim-member.ts";
+import { SimMember, type SimApi } from "../../testing/sim/sim-member.ts";
 import { SimNetwork } from "../../testing/sim/sim-network.ts";
 
 const NAME = "m1";
@@ -75,7 +74,7 @@ export class SimulatedMember {
   }
 
   /** The member as an unauthenticated v3 client sees it. */
-  get api(): MemberInterface {
+  get api(): SimApi {
     return this.#member.api!;
   }
 

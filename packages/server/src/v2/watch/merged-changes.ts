@@ -1,8 +1,7 @@
 import { EtcdError } from "@kvorum/proto";
 import { createDeferred } from "../../lib/deferred.ts";
 import type { Slicer } from "../../lib/steps.ts";
-import type { MemberInterface } from "../../member/interfaces.ts";
-import { type KeyChange, RangeChanges } from "./range-changes.ts";
+import { type KeyChange, RangeChanges, type ChangeSource } from "./range-changes.ts";
 import type { WatchedRange } from "./watched-path.ts";
 
 /** Merges the changes of several key ranges in revision order. */
@@ -15,17 +14,12 @@ export class MergedChanges {
    * Starts at revision `from`. Omits the ranges that the client may not read, and throws an `EtcdError` if it may read
    * none.
    */
-  constructor(
-    member: MemberInterface,
-    ranges: readonly WatchedRange[],
-    from: number,
-    slicer: Slicer,
-  ) {
+  constructor(source: ChangeSource, ranges: readonly WatchedRange[], from: number, slicer: Slicer) {
     const onUpdate = (): void => this.#update.resolve();
     let rejection: EtcdError | undefined;
     for (const range of ranges) {
       try {
-        this.#ranges.push(new RangeChanges({ member, range, from, onUpdate, slicer }));
+        this.#ranges.push(new RangeChanges({ ...source, range, from, onUpdate, slicer }));
       } catch (error) {
         if (!(error instanceof EtcdError)) throw error;
         rejection = error;

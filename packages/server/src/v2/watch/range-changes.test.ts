@@ -20,6 +20,7 @@ test("a watch pauses once a megabyte of changes is unread", () => {
   const range = { key: Buffer.from("/"), rangeEnd: Buffer.from("0"), deletionsOnly: false };
   const changes = new RangeChanges({
     member,
+    history: { changes: () => assert.fail("not expected"), isExpiry: () => false },
     range,
     from: 2,
     slicer: UNSLICED,

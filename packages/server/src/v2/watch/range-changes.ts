@@ -21,6 +21,7 @@ import type { Slicer } from "../../lib/steps.ts";
 import type { MemberInterface, WatchStreamInterface } from "../../member/interfaces.ts";
 import { TreeError } from "../tree-error.ts";
 import type { WatchedRange } from "./watched-path.ts";
+import type { HistoryService } from "../../history/service/history-service.ts";
 
 /** Limits on the changes buffered for the reader. The buffer may exceed them to complete a revision. */
 const BUFFERED_CHANGES_MAX = 1000;
@@ -43,8 +44,13 @@ interface Change {
   readonly origin?: Origin;
 }
 
-export interface RangeChangesOptions {
+/** The member, scoped to the client, and the history for revisions that it has compacted. */
+export interface ChangeSource {
   readonly member: MemberInterface;
+  readonly history: Pick<HistoryService, "changes" | "isExpiry">;
+}
+
+export interface RangeChangesOptions extends ChangeSource {
   readonly range: WatchedRange;
   readonly from: number;
   readonly slicer: Slicer;
@@ -141,7 +147,7 @@ export class RangeChanges {
    * notifying the watchers.
    */
   #isExpiry(revision: number): boolean {
-    return this.#options.member.history.isLeaseExpiry(revision);
+    return this.#options.history.isExpiry(revision);
   }
 
   #watch(): void {
@@ -215,13 +221,13 @@ export class RangeChanges {
   }
 
   async #readHistory(): Promise<void> {
-    const { member, range, onUpdate } = this.#options;
+    const { member, history, range, onUpdate } = this.#options;
     const fromRevision = this.#syncedRevision + 1;
     const toRevision = member.currentRevision;
     const { key, rangeEnd, deletionsOnly } = range;
     const revisions = { fromRevision, toRevision };
     const request = ChangesRequest.create({ key, rangeEnd, ...revisions, prevKv: true });
-    for await (const { reach, changes } of member.history.changes(request)) {
+    for await (const { reach, changes } of history.changes(request, member.getCaller)) {
       if (reach !== undefined && fromRevision <= reach.revision) {
         const cause = `the requested history has been cleared [${reach.revision + 1}/${fromRevision}]`;
         throw new TreeError(401, cause, toRevision);

@@ -18,10 +18,12 @@ import type { WatchSink } from "../../mvcc/watch/watch-stream.ts";
 import type { TestWatch } from "../../mvcc/testing/test-watch.ts";
 import type { TreeEvent } from "../tree.ts";
 import { waitForEvents, type WaitOptions } from "./wait-for-events.ts";
+import type { ChangeSource } from "./range-changes.ts";
 
 interface Fixture {
   readonly member: ScriptedMember;
   readonly watch: TestWatch;
+  readonly history: ChangeSource["history"];
 }
 
 async function open(): Promise<Fixture> {
@@ -30,7 +32,11 @@ async function open(): Promise<Fixture> {
   Object.defineProperty(member, "currentRevision", currentRevision);
   member.range = async ({ key, rangeEnd, revision }) =>
     watch.t.range(Buffer.from(key).toString(), Buffer.from(rangeEnd).toString(), { revision });
-  return { member, watch };
+  return {
+    member,
+    watch,
+    history: { changes: () => assert.fail("not expected"), isExpiry: () => false },
+  };
 }
 
 interface Reader {
@@ -40,12 +46,12 @@ interface Reader {
 }
 
 async function wait(
-  { member }: Fixture,
+  fixture: Fixture,
   path: string,
   options: Partial<WaitOptions> = {},
 ): Promise<Reader> {
   const defaults = { recursive: false, stream: false, waitIndex: 0 };
-  const events = await waitForEvents(member, nodeClock, { path, ...defaults, ...options });
+  const events = await waitForEvents(fixture, nodeClock, { path, ...defaults, ...options });
   const iterator = events[Symbol.asyncIterator]();
   const read = async (count = Infinity): Promise<string[]> => {
     const found: string[] = [];
@@ -164,7 +170,7 @@ test("a key deleted with its lease is reported as expired", async () => {
   const { t } = fixture.watch;
   t.put("/a", "1");
   const expired = await wait(fixture, "/a");
-  fixture.member.history.isLeaseExpiry = (revision) => revision === 3;
+  fixture.history.isExpiry = (revision) => revision === 3;
   t.delete("/a");
   assert.deepEqual(await expired.read(), ["expire /a@3"]);
 });
@@ -182,9 +188,9 @@ test("a slow reader of a stream misses nothing", async () => {
 });
 
 /** Stubs a history of the keys `/a` and `b`, as a member would read it after a compaction. */
-function stubHistory({ member }: Fixture, reachRevision: number): void {
+function stubHistory({ history }: Fixture, reachRevision: number): void {
   const all = ["/a", "b", "/a", "b"].map((key, position) => ({ key, modRevision: position + 2 }));
-  member.history.changes = async function* ({ key, fromRevision, toRevision }) {
+  history.changes = async function* ({ key, fromRevision, toRevision }) {
     yield ChangesResponse.create({ reach: Reach.create({ revision: reachRevision }) });
     for (const { key: name, modRevision } of all) {
       const isIncluded = modRevision >= fromRevision && modRevision <= toRevision;
@@ -226,12 +232,12 @@ test("a watch is rejected if its history is trimmed while it starts", async () =
   for (const key of ["/a", "b", "/a", "b"]) t.put(key, "new");
   await t.store.compact(5);
   stubHistory(fixture, 4);
-  const { history } = fixture.member;
+  const { history } = fixture;
   const changes = history.changes.bind(history);
   const requests = new Set<string>();
-  history.changes = async function* (request) {
+  history.changes = async function* (request, getCaller) {
     const range = Buffer.from(request.key).toString();
-    if (requests.has(range)) return yield* changes(request);
+    if (requests.has(range)) return yield* changes(request, getCaller);
     requests.add(range);
     yield ChangesResponse.create({ reach: Reach.create({ revision: 2 }) });
     throw EtcdError.from(EtcdErrors.compacted);

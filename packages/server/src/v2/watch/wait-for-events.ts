@@ -2,7 +2,6 @@
 import { EtcdError, type KeyValue } from "@kvorum/proto";
 import type { Slicer } from "../../lib/steps.ts";
 import { UNSLICED } from "../../lib/sliced-text.ts";
-import type { MemberInterface } from "../../member/interfaces.ts";
 import { revisionsAfterWrite, directoryNode, toIndexFields, fileNode } from "../keys/change.ts";
 import type { TreeClock } from "../keys/key-tree.ts";
 import { NodeTtls, type TtlFields } from "../keys/node-ttls.ts";
@@ -12,6 +11,7 @@ import type { TreeEvent, Action, TreeNode } from "../tree.ts";
 import { MergedChanges } from "./merged-changes.ts";
 import { endsStep, type NodeChange, toNodeChanges } from "./node-changes.ts";
 import { WatchedPath } from "./watched-path.ts";
+import type { ChangeSource } from "./range-changes.ts";
 
 export interface WaitOptions {
   readonly path: string;
@@ -23,15 +23,16 @@ export interface WaitOptions {
 
 /** Resolves once the history is known to contain every requested event. Rejects with a `TreeError` if it does not. */
 export async function waitForEvents(
-  member: MemberInterface,
+  source: ChangeSource,
   clock: TreeClock,
   { path, recursive, stream, waitIndex }: WaitOptions,
   slicer: Slicer = UNSLICED,
 ): Promise<EventSource> {
+  const { member } = source;
   const watched = new WatchedPath(path, recursive);
   const currentRevision = member.currentRevision;
   const changes = new MergedChanges(
-    member,
+    source,
     watched.ranges,
     waitIndex || currentRevision + 1,
     slicer,

@@ -16,13 +16,13 @@ import {
   gapName,
   logDirectory,
   type LogObject,
-  type Position,
   type SnapshotObject,
   type TimelineManifest,
   timelineManifestName,
   type Verification,
   verificationName,
 } from "../layout.ts";
+import type { Position } from "../../../state/checkpoint-position.ts";
 import { FrameEncoder, type LogBatch } from "../log-frame.ts";
 import { LogObjects } from "../log-objects.ts";
 import { publishSnapshot, type SnapshotUpload, uploadSnapshot } from "../snapshot-objects.ts";

@@ -1,9 +1,9 @@
 /** A state machine that archives its own log, with clocks that a test controls. */
-import type { MessageType } from "@kvorum/proto";
-import { BackupChange, EtcdError, PutRequest } from "@kvorum/proto";
+import { type MessageType, BackupChange, EtcdError, PutRequest } from "@kvorum/proto";
 import { MEMBER } from "../../../auth/caller.ts";
 import type { Decryptor } from "../../format/cipher.ts";
-import type { LogObject, Position, SnapshotObject } from "../../format/layout.ts";
+import type { LogObject, SnapshotObject } from "../../format/layout.ts";
+import type { Position } from "../../../state/checkpoint-position.ts";
 import type { ArchivedEntry, LogBatch } from "../../format/log-frame.ts";
 import type { RestoreTarget } from "../../format/restore-plan.ts";
 import {

@@ -1,0 +1,89 @@
+/** Continuous backup and live restore: the parts of `kvorumctl backup` that run in a member. */
+import type { Feature, FeatureHost, RunningFeature } from "../member/feature.ts";
+import { electionTimeoutMs } from "../member/member-options.ts";
+import { backupMetrics } from "./archiver/backup-metrics.ts";
+import { BackupService } from "./archiver/backup-service.ts";
+import type { BackupDeps } from "./archiver/backup-target.ts";
+import { LiveRestorer } from "./live-restore/live-restorer.ts";
+import { RestoreService } from "./live-restore/restore-service.ts";
+import { RestoreSpace, walSegmentBytes } from "./live-restore/restore-space.ts";
+import { UploadReleaser } from "./live-restore/upload-releaser.ts";
+import { backupMethods, type BackupServices } from "./methods.ts";
+
+export interface RunningBackup extends RunningFeature, BackupServices {
+  readonly restorer: LiveRestorer;
+  readonly restoreSpace: RestoreSpace;
+}
+
+export function backupFeature(deps: BackupDeps): Feature<RunningBackup> {
+  return {
+    attach(host) {
+      const service = new BackupService({ ...host, deps: { ...host.deps, ...deps } });
+      const { restores, restorer, restoreSpace, uploads } = createLiveRestore(host);
+      let stopped: Promise<void> | undefined;
+      return {
+        service,
+        restores,
+        restorer,
+        restoreSpace,
+        tick(nowMs) {
+          uploads.tick();
+          service.tick(nowMs);
+          restorer.tick(nowMs, host.space.quotaBytes);
+        },
+        flush: () => service.flush(),
+        stop() {
+          stopped = service.stop();
+          return restorer.stop();
+        },
+        close: async () => stopped,
+        api: (member) => ({ methods: backupMethods(member, { service, restores }) }),
+        metrics: () => backupMetrics(service.status(), service.isArchiver),
+        details() {
+          const backup = service.status();
+          return backup.enabled || backup.timeline !== "" ? { backup } : {};
+        },
+        hooks: {
+          retainedAfter: () => service.retainedAfter,
+          isArchived: (index) => service.isArchived(index),
+          isStaging: () => restorer.isStaging,
+          switchStore: (...commit) => restorer.switchStore(...commit),
+          restoreSpace: (totalBytes) => restoreSpace.budget(totalBytes),
+        },
+      };
+    },
+  };
+}
+
+function createLiveRestore(host: FeatureHost) {
+  const { settings, deps, opened, core, hooks, releases } = host;
+  const { transport, driver, checkpointer } = core;
+  const parts = { ...host, ...deps.env, memberId: opened.identity.memberId, transport };
+  const restoreSpace = new RestoreSpace({
+    ...parts,
+    dataDirectory: opened.store.dataDirectory,
+    isLow: () => deps.disks?.data.isLow === true || deps.disks?.log.isLow === true,
+  });
+  const restorer = new LiveRestorer({
+    ...parts,
+    space: restoreSpace,
+    electionTimeoutMs: electionTimeoutMs(settings),
+    stageStore: () => opened.store.stageStore(),
+    isLeader: () => driver.isLeader,
+  });
+  const restores = new RestoreService({
+    ...parts,
+    space: restoreSpace,
+    restorer,
+    unproven: () => releases.unproven("live-restore"),
+    requestBytesMax: settings.requestBytesMax,
+  });
+  const uploads = new UploadReleaser({
+    ...parts,
+    wal: opened.wal,
+    checkpointer,
+    bytesMin: walSegmentBytes(settings) / 8,
+    canRelease: (index) => !driver.isInstalling && hooks.isArchived(index),
+  });
+  return { restores, restorer, restoreSpace, uploads };
+}

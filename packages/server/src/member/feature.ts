@@ -1,0 +1,68 @@
+/** The interface through which everything beyond etcd's core plugs into a member. `../features.ts` lists the features. */
+import type { EtcdStatus, MemberDetails } from "@kvorum/proto";
+import type { MetricFamily } from "../metrics/metric-family.ts";
+import type { MemberHooks } from "./hooks.ts";
+import type { ApiExtension, MemberInterface } from "./interfaces.ts";
+import type { MemberCore } from "./member-core.ts";
+import type { MemberDeps, MemberSettings } from "./member-options.ts";
+import type { OpenedMember, OpenSteps } from "./open-member.ts";
+import type { ReleaseTracker } from "./routines/release-tracker.ts";
+import type { AuthService } from "./services/auth-service.ts";
+import type { MaintenanceService } from "./services/maintenance-service.ts";
+import type { MembershipService } from "./services/membership-service.ts";
+import type { ServiceOptions } from "./services/service-options.ts";
+import type { LowDiskMonitor } from "./space/low-disk-monitor.ts";
+import type { SpaceGuard } from "./space/space-guard.ts";
+
+export interface Feature<Running extends RunningFeature = RunningFeature> extends OpenSteps {
+  /** Called once the member is assembled, before it contacts its peers. */
+  attach(host: FeatureHost): Running;
+}
+
+/** A part of a running member. */
+export interface Component {
+  /** Called on every Raft tick, with the monotonic time. */
+  tick?(nowMs: number): void;
+  /** Called when the member shuts down. The store stays open until the result settles. */
+  stop?(): void | Promise<void>;
+}
+
+export interface RunningFeature extends Component {
+  /** Called once the peers are known to the transport, before Raft starts. */
+  start?(): void;
+  /** Called before a planned shutdown, after the last client request. Never rejects. */
+  flush?(): Promise<void>;
+  /** Awaited during a shutdown once the store is closed, for work that only ends when its reads fail. */
+  close?(): Promise<void>;
+  api?(member: MemberInterface): ApiExtension;
+  metrics?(): MetricFamily[];
+  /** The feature's part of the report behind `kvorumctl status`. */
+  details?(): Partial<MemberDetails>;
+  readonly hooks?: Partial<MemberHooks>;
+}
+
+/** The parts of a member that are created before its services. */
+export interface MemberParts extends ServiceOptions {
+  readonly settings: MemberSettings;
+  readonly deps: MemberDeps;
+  readonly opened: OpenedMember;
+  readonly core: MemberCore;
+  readonly space: SpaceGuard;
+  readonly disk: LowDiskMonitor;
+  /** Complete only once all features are attached. */
+  readonly hooks: Readonly<MemberHooks>;
+}
+
+/** Everything that a feature may use of its member. */
+export interface FeatureHost extends MemberParts {
+  readonly auth: AuthService;
+  readonly membership: MembershipService;
+  readonly maintenance: MaintenanceService;
+  readonly releases: ReleaseTracker;
+  /** See `Member.ready`. */
+  readonly ready: Promise<void>;
+  /** Leaves Raft but keeps running, so that the member can report why. Requests that need a quorum fail with `reason`. */
+  readonly halt: (reason: EtcdStatus) => void;
+  /** Shuts the member down, as if it had been removed. */
+  readonly stop: () => void;
+}

@@ -1,0 +1,45 @@
+/** Traffic control: counts each client's load, and enforces limits and blocks before a request reaches the member. */
+import type { Feature, RunningFeature } from "../member/feature.ts";
+import { NONE } from "../raft/messages.ts";
+import { Metering } from "./metering.ts";
+import { trafficMethods } from "./methods.ts";
+import type { TrafficControl } from "./traffic-control.ts";
+import { TrafficService } from "./traffic-service.ts";
+
+export interface TrafficDeps {
+  /** Returns the total time for which the event loop has been busy. */
+  readonly readBusyMs?: () => number;
+}
+
+export interface RunningTraffic extends RunningFeature {
+  readonly control: TrafficControl;
+}
+
+export function trafficFeature({ readBusyMs }: TrafficDeps): Feature<RunningTraffic> {
+  return {
+    attach(host) {
+      const service = new TrafficService({
+        ...host,
+        ...host.deps.env,
+        readBusyMs,
+        resolveCaller: (credentials) => host.auth.resolveCaller(credentials),
+        hasLeader: () => host.core.driver.leader !== NONE,
+      });
+      const { control } = service;
+      return {
+        control,
+        tick: (nowMs) => control.tick(nowMs),
+        api(member) {
+          const metering = new Metering(member, control);
+          return {
+            methods: trafficMethods(member, service),
+            interceptor: metering.interceptor,
+            wrap: (method) => metering.wrap(method),
+          };
+        },
+        metrics: () => control.throttle.metrics(),
+        hooks: { checkPassword: (check) => control.timePassword(check) },
+      };
+    },
+  };
+}
