@@ -16,6 +16,7 @@ import type { History } from "./history.ts";
 import { collect } from "./sim-archive.ts";
 import type { SimClock } from "./sim-clock.ts";
 import type { SimMember, SimApi } from "./sim-member.ts";
+import type { MemberInterface } from "../../member/interfaces.ts";
 
 export interface RestoreOperatorOptions {
   readonly members: () => readonly SimMember[];
@@ -37,7 +38,7 @@ const BEGIN_TIMEOUT_MS = 4_000;
 /** After this many polls, the operator commits without the members that have not prepared. */
 const POLLS_MAX = 20;
 
-export async function saveSnapshot(api: SimApi): Promise<Buffer> {
+export async function saveSnapshot(api: MemberInterface): Promise<Buffer> {
   return collect((await api.backup()).chunks);
 }
 
