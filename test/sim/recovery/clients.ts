@@ -207,8 +207,9 @@ export class Clients {
     const open = async (api: SimApi): Promise<AsyncIterable<unknown>> => {
       const roll = world.prng.nextInt(3);
       if (roll === 0) return (await api.backup()).chunks;
-      if (roll === 1)
+      if (roll === 1) {
         return api.features.history.service.changes(ChangesRequest.create(ALL_KEYS), api.getCaller);
+      }
       const revision = Math.max(1, api.currentRevision - world.prng.nextInt(50));
       return api.rangeStream(RangeRequest.create({ ...ALL_KEYS, revision }));
     };
