@@ -1,17 +1,21 @@
 /**
- * Generates one packages/proto/src/gen/*.ts file for each packages/proto/proto/*.proto file. Run it after changing a
- * .proto file, and commit the result.
+ * Generates one packages/proto/src/gen/*.ts file for each packages/proto/proto/*.proto file, and an index. Run it after
+ * changing a .proto file, and commit the result.
  *
  * protobufjs is used only to parse the schema. The generated code is static and imports only packages/proto/src/wire.
  */
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
+import { fileURLToPath } from "node:url";
 import protobuf from "protobufjs";
+import { checkRoutes, readOptions } from "./proto-options.ts";
 
 type Field = protobuf.Field;
 
 const protoDir = join(import.meta.dirname, "../packages/proto/proto");
 const genDir = join(import.meta.dirname, "../packages/proto/src/gen");
+/** Describes RPCs to the generator, and has no messages that are ever sent. */
+const OPTIONS_FILE = "options.proto";
 const HEADER = "// Written by scripts/generate-proto.ts. Do not edit: change the .proto file.\n";
 
 interface ScalarKind {
@@ -291,6 +295,13 @@ function emitEnum(object: protobuf.Enum): string {
   );
 }
 
+function emitOptions(method: protobuf.Method): string {
+  const lines = Object.entries(readOptions(method)).map(
+    ([name, value]) => `      ${name}: ${JSON.stringify(value)},\n`,
+  );
+  return `    options: {\n${lines.join("")}    },\n`;
+}
+
 function emitService(service: protobuf.Service): string {
   const full = fullName(service);
   const types = service.methodsArray.map((method) => ({
@@ -301,14 +312,14 @@ function emitService(service: protobuf.Service): string {
   const shape = types.map(
     ({ method, request, response }) =>
       `${doc(method.comment, "  ")}  readonly ${lowerFirst(method.name)}: ` +
-      `MethodDefinition<${request}, ${response}>;\n`,
+      `ApiMethod<${request}, ${response}>;\n`,
   );
   const values = types.map(
     ({ method, request, response }) =>
       `  ${lowerFirst(method.name)}: {\n    path: "/${full}/${method.name}",\n` +
       `    service: "${full}",\n    name: "${method.name}",\n    requestType: ${request},\n` +
       `    responseType: ${response},\n    requestStream: ${method.requestStream === true},\n` +
-      `    responseStream: ${method.responseStream === true},\n  },\n`,
+      `    responseStream: ${method.responseStream === true},\n${emitOptions(method)}  },\n`,
   );
   return (
     `${doc(service.comment, "")}export const ${service.name}: {\n${shape.join("")}} = {\n` +
@@ -362,7 +373,7 @@ function emitImports(code: string, file: string, fileByName: Map<string, string>
 
 function wireImports(code: string): string {
   const lines: string[] = [];
-  const typeNames = ["MessageType", "MethodDefinition"].filter((name) => code.includes(`${name}<`));
+  const typeNames = ["ApiMethod", "MessageType"].filter((name) => code.includes(`${name}<`));
   lines.push(`import type { ${typeNames.join(", ")} } from "../wire/message-type.ts";`);
   const empty = code.includes("EMPTY_BYTES") ? ", EMPTY_BYTES" : "";
   lines.push(`import { type BinaryReader, decodeWith${empty} } from "../wire/reader.ts";`);
@@ -370,9 +381,26 @@ function wireImports(code: string): string {
   return `${lines.join("\n")}\n`;
 }
 
+function emitIndex(files: readonly string[], services: readonly protobuf.Service[]): string {
+  const from = (file: string): string => `from "./${basename(file, ".proto")}.ts";\n`;
+  return [
+    HEADER,
+    'import type { ApiMethod } from "../wire/message-type.ts";\n',
+    ...services.map(({ name, filename }) => `import { ${name} } ${from(filename!)}`),
+    "\n",
+    ...files.map((file) => `export * ${from(file)}`),
+    "\nexport const SERVICES: readonly Readonly<Record<string, ApiMethod>>[] = [\n",
+    ...services.map(({ name }) => `  ${name},\n`),
+    "];\n",
+  ].join("");
+}
+
 function loadSchema(files: readonly string[]): protobuf.Root {
   const root = new protobuf.Root();
-  root.resolvePath = (_origin, target) => join(protoDir, basename(target));
+  root.resolvePath = (_origin, target) =>
+    target.startsWith("google/")
+      ? fileURLToPath(import.meta.resolve(`protobufjs/${target}`))
+      : join(protoDir, target);
   root.loadSync([...files], { keepCase: true, alternateCommentMode: true });
   root.resolveAll();
   return root;
@@ -380,7 +408,7 @@ function loadSchema(files: readonly string[]): protobuf.Root {
 
 function generate(): void {
   const files = readdirSync(protoDir)
-    .filter((name) => name.endsWith(".proto"))
+    .filter((name) => name.endsWith(".proto") && name !== OPTIONS_FILE)
     .sort();
   const root = loadSchema(files);
   const fileByName = new Map<string, string>();
@@ -393,8 +421,11 @@ function generate(): void {
       fileByName.set(name, file);
     }
   }
-  rmSync(genDir, { recursive: true, force: true });
-  mkdirSync(genDir, { recursive: true });
+  const allServices = files
+    .flatMap((file) => findDefinitions(file, root))
+    .filter((object) => object instanceof protobuf.Service);
+  checkRoutes(allServices.flatMap((service) => service.methodsArray));
+  const modules = new Map([["index.ts", emitIndex(files, allServices)]]);
   for (const file of files) {
     // Services come last, because they use the messages' constants when the module loads.
     const definitions = findDefinitions(file, root);
@@ -402,9 +433,13 @@ function generate(): void {
     const types = definitions.filter((object) => !(object instanceof protobuf.Service));
     const code = [...types, ...services].map(emit).join("\n");
     const header = readFileSync(join(protoDir, file), "utf8").match(/^\/\/ (.*)/)?.[1];
-    const top = `${HEADER}// ${header}\n${wireImports(code)}${emitImports(code, file, fileByName)}\n`;
-    writeFileSync(join(genDir, `${basename(file, ".proto")}.ts`), top + code);
+    const top = `${HEADER}// ${header ?? file}\n${wireImports(code)}${emitImports(code, file, fileByName)}\n`;
+    modules.set(`${basename(file, ".proto")}.ts`, top + code);
   }
+  // An error in the schema has been thrown by now, and has left the previous output intact.
+  rmSync(genDir, { recursive: true, force: true });
+  mkdirSync(genDir, { recursive: true });
+  for (const [name, text] of modules) writeFileSync(join(genDir, name), text);
 }
 
 generate();

@@ -65,6 +65,20 @@ test("a string instead of an array of endpoints is rejected before dialing", (t)
   assert.throws(() => client.setEndpoints(text), rejection);
 });
 
+test("a stream is repeated only if its RPC is declared idempotent", async (t) => {
+  let attempts = 0;
+  const server = new ScriptedServer().unary(rpc.History.erase, () => {
+    if (++attempts % 2 === 1) throw toStatus(unavailable);
+    return rpc.EraseResponse.create();
+  });
+  const client = connect(t, { endpoints: [(await start(t, server)).endpoint] });
+  const { erase } = rpc.History;
+  assert.equal((await client.stream(erase, {}).next()).done, false);
+  const write: typeof erase = { ...erase, options: { ...erase.options, idempotency: "unknown" } };
+  await assert.rejects(client.stream(write, {}).next(), withStatus(unavailable));
+  assert.equal(attempts, 3);
+});
+
 describe("unary calls", () => {
   test("a read fails over to another server", async (t) => {
     const bad = await start(t, unavailableServer());

@@ -6,24 +6,10 @@ export * from "./contexts-file.ts";
 export * from "./deprecated.ts";
 export * from "./error-codes.ts";
 export * from "./etcd-error.ts";
-export * from "./gen/auth.ts";
-export * from "./gen/backup.ts";
-export * from "./gen/certificates.ts";
-export * from "./gen/election.ts";
-export * from "./gen/health.ts";
-export * from "./gen/history.ts";
-export * from "./gen/internal.ts";
-export * from "./gen/invitation.ts";
-export * from "./gen/kv.ts";
-export * from "./gen/lock.ts";
-export * from "./gen/membership.ts";
-export * from "./gen/profile.ts";
-export * from "./gen/restore.ts";
-export * from "./gen/rpc.ts";
-export * from "./gen/settings.ts";
-export * from "./gen/traffic.ts";
+export * from "./gen/index.ts";
 export * from "./grpc-status.ts";
 export * from "./looks-like-flag.ts";
+export * from "./methods.ts";
 export * from "./queue.ts";
 export * from "./quorum.ts";
 export * from "./requests/bytes.ts";
@@ -37,7 +23,14 @@ export * from "./rescue-details.ts";
 export * from "./storage-engines.ts";
 export * from "./units.ts";
 export * from "./with-scheme.ts";
-export type { FieldInfo, FieldKind, MessageType, MethodDefinition } from "./wire/message-type.ts";
+export type {
+  ApiMethod,
+  FieldInfo,
+  FieldKind,
+  MessageType,
+  MethodDefinition,
+  MethodOptions,
+} from "./wire/message-type.ts";
 export {
   BinaryReader,
   DecodeError,

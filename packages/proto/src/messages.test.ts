@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import { describe, test } from "node:test";
+import { fileURLToPath } from "node:url";
 import fc from "fast-check";
 import protobuf from "protobufjs";
 import * as proto from "./index.ts";
@@ -13,7 +14,10 @@ type Type = MessageType<Message>;
 const protoDir = join(import.meta.dirname, "../proto");
 const files = readdirSync(protoDir).filter((name) => name.endsWith(".proto"));
 const schema = new protobuf.Root();
-schema.resolvePath = (_origin, target) => join(protoDir, basename(target));
+schema.resolvePath = (_origin, target) =>
+  target.startsWith("google/")
+    ? fileURLToPath(import.meta.resolve(`protobufjs/${target}`))
+    : join(protoDir, target);
 schema.loadSync(files, { keepCase: true });
 schema.resolveAll();
 
@@ -22,6 +26,12 @@ const types = Object.values(proto).filter(
 ) as unknown as Type[];
 
 function messageNames(object: protobuf.ReflectionObject): string[] {
+  // Method options are never sent, so they have no codecs.
+  if (
+    object.name === "google" ||
+    (object.filename?.endsWith("options.proto") && object instanceof protobuf.Type)
+  )
+    return [];
   const nested = object instanceof protobuf.Namespace ? object.nestedArray : [];
   const descendants = nested.flatMap(messageNames);
   return object instanceof protobuf.Type ? [object.fullName.slice(1), ...descendants] : descendants;

@@ -146,7 +146,7 @@ export class Invoker {
     };
     const { iterator, first } = await this.withRetries(
       method.path,
-      "repeatable",
+      method.options?.idempotency === "unknown" ? "nonRepeatable" : "repeatable",
       scope,
       { ...options, check },
       open,

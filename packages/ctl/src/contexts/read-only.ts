@@ -5,61 +5,17 @@ import {
   AlarmRequest_AlarmAction,
   Auth,
   Backup,
-  Certificates,
-  Cluster,
   type DowngradeRequest,
   DowngradeRequest_DowngradeAction,
-  Election,
-  Health,
-  History,
-  Invitations,
+  findMethod,
   KV,
-  Lease,
   Maintenance,
   type RequestOp,
   type RestoreRequest,
-  Settings,
-  Traffic,
   type TxnRequest,
 } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-
-/** The read-only methods. All others count as writes, so a new method is blocked by default. */
-const READ_METHODS: ReadonlySet<string> = new Set(
-  [
-    KV.range,
-    KV.rangeStream,
-    Lease.leaseTimeToLive,
-    Lease.leaseLeases,
-    Cluster.memberList,
-    Maintenance.status,
-    Maintenance.hash,
-    Maintenance.hashKV,
-    Maintenance.snapshot,
-    Auth.authenticate,
-    Auth.authStatus,
-    Auth.userGet,
-    Auth.userList,
-    Auth.roleGet,
-    Auth.roleList,
-    Election.leader,
-    Election.observe,
-    Health.check,
-    Health.watch,
-    History.changes,
-    History.rangeAt,
-    History.revisionAt,
-    Settings.list,
-    Backup.status,
-    Invitations.list,
-    Certificates.trust,
-    Traffic.top,
-    Traffic.clientList,
-    Traffic.limitList,
-    Traffic.protectionList,
-  ].map(({ path }) => path),
-);
 
 function isWriteOp({ requestPut, requestDeleteRange, requestTxn }: RequestOp): boolean {
   if (requestTxn !== undefined) return hasWrites(requestTxn);
@@ -80,8 +36,11 @@ export function isMutation(method: string, request: object): boolean {
       return (request as RestoreRequest).preview === undefined;
     case Maintenance.downgrade.path:
       return (request as DowngradeRequest).action !== DowngradeRequest_DowngradeAction.VALIDATE;
+    case Auth.authenticate.path:
+      // It creates a token, but reading requires one.
+      return false;
     default:
-      return !READ_METHODS.has(method);
+      return findMethod(method)?.options.idempotency !== "no-side-effects";
   }
 }
 

@@ -1,6 +1,6 @@
 // Written by scripts/generate-proto.ts. Do not edit: change the .proto file.
 // Continuous backup, and restoring into a running cluster.
-import type { MessageType, MethodDefinition } from "../wire/message-type.ts";
+import type { ApiMethod, MessageType } from "../wire/message-type.ts";
 import { type BinaryReader, decodeWith } from "../wire/reader.ts";
 import { type BinaryWriter, encodeWith } from "../wire/writer.ts";
 import { Setting } from "./invitation.ts";
@@ -1499,15 +1499,12 @@ function readBackupTimeline(r: BinaryReader, end: number, target?: BackupTimelin
 
 /** Every method requires the root role. */
 export const Backup: {
-  /** Works without a quorum. JSON: /v3/kvorum/backup/status. */
-  readonly status: MethodDefinition<BackupStatusRequest, BackupStatusResponse>;
-  /** Asks the archiver for a full snapshot, and returns without waiting for it. JSON: /v3/kvorum/backup/snapshot. */
-  readonly snapshot: MethodDefinition<BackupSnapshotRequest, BackupSnapshotResponse>;
-  /**
-   * Performs one step of a live restore. Steps are idempotent, and any member accepts them.
-   * JSON: /v3/kvorum/backup/restore.
-   */
-  readonly restore: MethodDefinition<RestoreRequest, RestoreResponse>;
+  /** Works without a quorum. */
+  readonly status: ApiMethod<BackupStatusRequest, BackupStatusResponse>;
+  /** Asks the archiver for a full snapshot, and returns without waiting for it. */
+  readonly snapshot: ApiMethod<BackupSnapshotRequest, BackupSnapshotResponse>;
+  /** Performs one step of a live restore. Steps are idempotent, and any member accepts them. */
+  readonly restore: ApiMethod<RestoreRequest, RestoreResponse>;
 } = {
   status: {
     path: "/kvorumpb.Backup/Status",
@@ -1517,6 +1514,13 @@ export const Backup: {
     responseType: BackupStatusResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/kvorum/backup/status"],
+      traffic: "admin",
+      audit: {"category":"access","name":"backup.status","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   snapshot: {
     path: "/kvorumpb.Backup/Snapshot",
@@ -1526,6 +1530,13 @@ export const Backup: {
     responseType: BackupSnapshotResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/kvorum/backup/snapshot"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"backup.snapshot","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   restore: {
     path: "/kvorumpb.Backup/Restore",
@@ -1535,5 +1546,12 @@ export const Backup: {
     responseType: RestoreResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/kvorum/backup/restore"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"restore","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
 };

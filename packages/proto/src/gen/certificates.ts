@@ -1,6 +1,6 @@
 // Written by scripts/generate-proto.ts. Do not edit: change the .proto file.
 // Certificates that the cluster issues itself. A signer is a member that holds the key of a trusted CA.
-import type { MessageType, MethodDefinition } from "../wire/message-type.ts";
+import type { ApiMethod, MessageType } from "../wire/message-type.ts";
 import { type BinaryReader, decodeWith, EMPTY_BYTES } from "../wire/reader.ts";
 import { type BinaryWriter, encodeWith } from "../wire/writer.ts";
 import { ResponseHeader } from "./rpc.ts";
@@ -794,20 +794,20 @@ function readStaleClient(r: BinaryReader, end: number, target?: StaleClient): St
 }
 
 export const Certificates: {
-  /** Signs a client certificate for a user. The responding member must be a signer. JSON: /v3/kvorum/cert/issue. */
-  readonly issue: MethodDefinition<CertificateIssueRequest, CertificateIssueResponse>;
-  /** Sends the CA key to another member. The responding member must be a signer. JSON: /v3/kvorum/cert/add-signer. */
-  readonly addSigner: MethodDefinition<AddSignerRequest, AddSignerResponse>;
+  /** Signs a client certificate for a user. The responding member must be a signer. */
+  readonly issue: ApiMethod<CertificateIssueRequest, CertificateIssueResponse>;
+  /** Sends the CA key to another member. The responding member must be a signer. */
+  readonly addSigner: ApiMethod<AddSignerRequest, AddSignerResponse>;
   /**
    * Advances a CA rotation as far as it can, and starts one if none is in progress and `finish` is false. Repeat the
-   * request until `waiting_for` is empty. JSON: /v3/kvorum/cert/rotate-ca.
+   * request until `waiting_for` is empty.
    */
-  readonly rotateCa: MethodDefinition<RotateCaRequest, RotateCaResponse>;
+  readonly rotateCa: ApiMethod<RotateCaRequest, RotateCaResponse>;
   /**
    * Returns the CAs that clients should trust, and the clients of the responding member that still use a CA that is
-   * being retired. JSON: /v3/kvorum/cert/trust.
+   * being retired.
    */
-  readonly trust: MethodDefinition<TrustRequest, TrustResponse>;
+  readonly trust: ApiMethod<TrustRequest, TrustResponse>;
 } = {
   issue: {
     path: "/kvorumpb.Certificates/Issue",
@@ -817,6 +817,13 @@ export const Certificates: {
     responseType: CertificateIssueResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/kvorum/cert/issue"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"cert.issue","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   addSigner: {
     path: "/kvorumpb.Certificates/AddSigner",
@@ -826,6 +833,13 @@ export const Certificates: {
     responseType: AddSignerResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/kvorum/cert/add-signer"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"cert.add-signer","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   rotateCa: {
     path: "/kvorumpb.Certificates/RotateCa",
@@ -835,6 +849,13 @@ export const Certificates: {
     responseType: RotateCaResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/kvorum/cert/rotate-ca"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"cert.rotate-ca","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   trust: {
     path: "/kvorumpb.Certificates/Trust",
@@ -844,5 +865,12 @@ export const Certificates: {
     responseType: TrustResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/kvorum/cert/trust"],
+      traffic: "admin",
+      audit: {"category":"access","name":"cert.trust","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
 };

@@ -1,6 +1,6 @@
 // Written by scripts/generate-proto.ts. Do not edit: change the .proto file.
 // Leader election among clients, on top of keys and leases.
-import type { MessageType, MethodDefinition } from "../wire/message-type.ts";
+import type { ApiMethod, MessageType } from "../wire/message-type.ts";
 import { type BinaryReader, decodeWith, EMPTY_BYTES } from "../wire/reader.ts";
 import { type BinaryWriter, encodeWith } from "../wire/writer.ts";
 import { KeyValue } from "./kv.ts";
@@ -608,13 +608,13 @@ function readProclaimResponse(r: BinaryReader, end: number, target?: ProclaimRes
 
 export const Election: {
   /** Waits until the caller leads the election `name`. */
-  readonly campaign: MethodDefinition<CampaignRequest, CampaignResponse>;
+  readonly campaign: ApiMethod<CampaignRequest, CampaignResponse>;
   /** Changes the leader's value without an election. */
-  readonly proclaim: MethodDefinition<ProclaimRequest, ProclaimResponse>;
-  readonly leader: MethodDefinition<LeaderRequest, LeaderResponse>;
+  readonly proclaim: ApiMethod<ProclaimRequest, ProclaimResponse>;
+  readonly leader: ApiMethod<LeaderRequest, LeaderResponse>;
   /** Streams every new leader, and every new value of the leader. */
-  readonly observe: MethodDefinition<LeaderRequest, LeaderResponse>;
-  readonly resign: MethodDefinition<ResignRequest, ResignResponse>;
+  readonly observe: ApiMethod<LeaderRequest, LeaderResponse>;
+  readonly resign: ApiMethod<ResignRequest, ResignResponse>;
 } = {
   campaign: {
     path: "/v3electionpb.Election/Campaign",
@@ -624,6 +624,13 @@ export const Election: {
     responseType: CampaignResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/election/campaign"],
+      traffic: "write",
+      audit: {"category":"access","name":"election.campaign","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   proclaim: {
     path: "/v3electionpb.Election/Proclaim",
@@ -633,6 +640,13 @@ export const Election: {
     responseType: ProclaimResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/election/proclaim"],
+      traffic: "write",
+      audit: {"category":"access","name":"election.proclaim","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   leader: {
     path: "/v3electionpb.Election/Leader",
@@ -642,6 +656,13 @@ export const Election: {
     responseType: LeaderResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/election/leader"],
+      traffic: "read",
+      audit: {"category":"access","name":"election.leader","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   observe: {
     path: "/v3electionpb.Election/Observe",
@@ -651,6 +672,13 @@ export const Election: {
     responseType: LeaderResponse,
     requestStream: false,
     responseStream: true,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/election/observe"],
+      traffic: "watch",
+      audit: {"category":"access","name":"election.observe","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   resign: {
     path: "/v3electionpb.Election/Resign",
@@ -660,5 +688,12 @@ export const Election: {
     responseType: ResignResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/election/resign"],
+      traffic: "write",
+      audit: {"category":"access","name":"election.resign","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
 };

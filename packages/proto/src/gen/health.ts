@@ -1,6 +1,6 @@
 // Written by scripts/generate-proto.ts. Do not edit: change the .proto file.
 // The standard gRPC health checking protocol.
-import type { MessageType, MethodDefinition } from "../wire/message-type.ts";
+import type { ApiMethod, MessageType } from "../wire/message-type.ts";
 import { type BinaryReader, decodeWith } from "../wire/reader.ts";
 import { type BinaryWriter, encodeWith } from "../wire/writer.ts";
 
@@ -123,8 +123,8 @@ export const HealthCheckResponse_ServingStatus = {
 } as const;
 
 export const Health: {
-  readonly check: MethodDefinition<HealthCheckRequest, HealthCheckResponse>;
-  readonly watch: MethodDefinition<HealthCheckRequest, HealthCheckResponse>;
+  readonly check: ApiMethod<HealthCheckRequest, HealthCheckResponse>;
+  readonly watch: ApiMethod<HealthCheckRequest, HealthCheckResponse>;
 } = {
   check: {
     path: "/grpc.health.v1.Health/Check",
@@ -134,6 +134,13 @@ export const Health: {
     responseType: HealthCheckResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "no-side-effects",
+      routes: [],
+      traffic: "health",
+      audit: {"category":"access","name":"health.check","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   watch: {
     path: "/grpc.health.v1.Health/Watch",
@@ -143,5 +150,12 @@ export const Health: {
     responseType: HealthCheckResponse,
     requestStream: false,
     responseStream: true,
+    options: {
+      idempotency: "no-side-effects",
+      routes: [],
+      traffic: "health",
+      audit: {"category":"access","name":"health.watch","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
 };

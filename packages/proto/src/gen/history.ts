@@ -1,6 +1,6 @@
 // Written by scripts/generate-proto.ts. Do not edit: change the .proto file.
 // Key history: what changed, when, and by whom, including compacted revisions.
-import type { MessageType, MethodDefinition } from "../wire/message-type.ts";
+import type { ApiMethod, MessageType } from "../wire/message-type.ts";
 import { type BinaryReader, decodeWith, EMPTY_BYTES } from "../wire/reader.ts";
 import { type BinaryWriter, encodeWith } from "../wire/writer.ts";
 import { Event, KeyValue } from "./kv.ts";
@@ -1478,29 +1478,27 @@ function readEraseResponse(r: BinaryReader, end: number, target?: EraseResponse)
 /** Reads require read permission on the whole range, as Range does. */
 export const History: {
   /**
-   * Streams the changes of a range of keys, deletions included. JSON: /v3/kvorum/history/changes. If
-   * from_revision is within the retained history, but is trimmed before its changes are read, the stream fails
-   * with "required revision has been compacted".
+   * Streams the changes of a range of keys, deletions included. If from_revision is within the retained history,
+   * but is trimmed before its changes are read, the stream fails with "required revision has been compacted".
    */
-  readonly changes: MethodDefinition<ChangesRequest, ChangesResponse>;
+  readonly changes: ApiMethod<ChangesRequest, ChangesResponse>;
   /**
-   * Streams a range of keys as it was at a revision or a time. JSON: /v3/kvorum/history/range. Fails with
-   * Aborted if a purge or corruption makes more of the range unknown than the first response reported.
+   * Streams a range of keys as it was at a revision or a time. Fails with Aborted if a purge or corruption makes
+   * more of the range unknown than the first response reported.
    */
-  readonly rangeAt: MethodDefinition<RangeAtRequest, RangeAtResponse>;
-  /** Finds the revision of a time, or the time of a revision. JSON: /v3/kvorum/history/revision. */
-  readonly revisionAt: MethodDefinition<RevisionAtRequest, RevisionAtResponse>;
+  readonly rangeAt: ApiMethod<RangeAtRequest, RangeAtResponse>;
+  /** Finds the revision of a time, or the time of a revision. */
+  readonly revisionAt: ApiMethod<RevisionAtRequest, RevisionAtResponse>;
   /**
    * Permanently removes the history of a key range on all members. Requires write permission on the whole
-   * range. JSON: /v3/kvorum/history/purge.
+   * range.
    */
-  readonly purge: MethodDefinition<PurgeRequest, PurgeResponse>;
+  readonly purge: ApiMethod<PurgeRequest, PurgeResponse>;
   /**
    * Makes every member rewrite its files, so that they hold no purged value that a compaction has dropped.
    * Sends one response for each member, when it is done or has failed. Requires the root role. Idempotent.
-   * JSON: /v3/kvorum/history/erase.
    */
-  readonly erase: MethodDefinition<EraseRequest, EraseResponse>;
+  readonly erase: ApiMethod<EraseRequest, EraseResponse>;
 } = {
   changes: {
     path: "/kvorumpb.History/Changes",
@@ -1510,6 +1508,13 @@ export const History: {
     responseType: ChangesResponse,
     requestStream: false,
     responseStream: true,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/kvorum/history/changes"],
+      traffic: "read",
+      audit: {"category":"access","name":"history.changes","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   rangeAt: {
     path: "/kvorumpb.History/RangeAt",
@@ -1519,6 +1524,13 @@ export const History: {
     responseType: RangeAtResponse,
     requestStream: false,
     responseStream: true,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/kvorum/history/range"],
+      traffic: "read",
+      audit: {"category":"access","name":"history.range","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   revisionAt: {
     path: "/kvorumpb.History/RevisionAt",
@@ -1528,6 +1540,13 @@ export const History: {
     responseType: RevisionAtResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/kvorum/history/revision"],
+      traffic: "read",
+      audit: {"category":"access","name":"history.revision","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   purge: {
     path: "/kvorumpb.History/Purge",
@@ -1537,6 +1556,13 @@ export const History: {
     responseType: PurgeResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/kvorum/history/purge"],
+      traffic: "write",
+      audit: {"category":"admin","name":"history.purge","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   erase: {
     path: "/kvorumpb.History/Erase",
@@ -1546,5 +1572,12 @@ export const History: {
     responseType: EraseResponse,
     requestStream: false,
     responseStream: true,
+    options: {
+      idempotency: "idempotent",
+      routes: ["/v3/kvorum/history/erase"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"history.erase","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
 };

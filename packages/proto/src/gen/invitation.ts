@@ -1,6 +1,6 @@
 // Written by scripts/generate-proto.ts. Do not edit: change the .proto file.
 // Joining a cluster by invitation: `kvorum --join TOKEN`.
-import type { MessageType, MethodDefinition } from "../wire/message-type.ts";
+import type { ApiMethod, MessageType } from "../wire/message-type.ts";
 import { type BinaryReader, decodeWith, EMPTY_BYTES } from "../wire/reader.ts";
 import { type BinaryWriter, encodeWith } from "../wire/writer.ts";
 import { Member, ResponseHeader } from "./rpc.ts";
@@ -1324,34 +1324,24 @@ function readInvitationChange(r: BinaryReader, end: number, target?: InvitationC
 }
 
 export const Invitations: {
-  /** Creates an invitation for one new member. Requires the root role. JSON: /v3/kvorum/invitation/create. */
-  readonly create: MethodDefinition<InvitationCreateRequest, InvitationCreateResponse>;
-  /**
-   * Returns what a joining member needs to verify the cluster. Requires no authentication. JSON:
-   * /v3/kvorum/invitation/greet.
-   */
-  readonly greet: MethodDefinition<GreetRequest, GreetResponse>;
+  /** Creates an invitation for one new member. Requires the root role. */
+  readonly create: ApiMethod<InvitationCreateRequest, InvitationCreateResponse>;
+  /** Returns what a joining member needs to verify the cluster. Requires no authentication. */
+  readonly greet: ApiMethod<GreetRequest, GreetResponse>;
   /**
    * Adds the caller as a learner and returns its startup configuration. The leader promotes it once it has
    * caught up. Authenticated by an invitation instead of a user. A cluster that requires neither user
-   * authentication nor client certificates accepts members without an invitation. JSON:
-   * /v3/kvorum/invitation/join.
+   * authentication nor client certificates accepts members without an invitation.
    */
-  readonly join: MethodDefinition<JoinRequest, JoinResponse>;
-  /**
-   * Verifies a join request and returns the cluster's requirements, without changing anything. Authenticated like `Join`.
-   * JSON: /v3/kvorum/invitation/preflight.
-   */
-  readonly preflight: MethodDefinition<JoinRequest, PreflightResponse>;
-  /**
-   * Undoes a `Join` whose member has not started, so that the invitation can be used again. Authenticated like `Join`.
-   * JSON: /v3/kvorum/invitation/withdraw.
-   */
-  readonly withdraw: MethodDefinition<JoinRequest, WithdrawResponse>;
-  /** Lists the invitations, without their secrets. Requires the root role. JSON: /v3/kvorum/invitation/list. */
-  readonly list: MethodDefinition<InvitationListRequest, InvitationListResponse>;
-  /** Revokes invitations, so that they admit no member. Requires the root role. JSON: /v3/kvorum/invitation/revoke. */
-  readonly revoke: MethodDefinition<InvitationRevokeRequest, InvitationRevokeResponse>;
+  readonly join: ApiMethod<JoinRequest, JoinResponse>;
+  /** Verifies a join request and returns the cluster's requirements, without changing anything. Authenticated like `Join`. */
+  readonly preflight: ApiMethod<JoinRequest, PreflightResponse>;
+  /** Undoes a `Join` whose member has not started, so that the invitation can be used again. Authenticated like `Join`. */
+  readonly withdraw: ApiMethod<JoinRequest, WithdrawResponse>;
+  /** Lists the invitations, without their secrets. Requires the root role. */
+  readonly list: ApiMethod<InvitationListRequest, InvitationListResponse>;
+  /** Revokes invitations, so that they admit no member. Requires the root role. */
+  readonly revoke: ApiMethod<InvitationRevokeRequest, InvitationRevokeResponse>;
 } = {
   create: {
     path: "/kvorumpb.Invitations/Create",
@@ -1361,6 +1351,13 @@ export const Invitations: {
     responseType: InvitationCreateResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/kvorum/invitation/create"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"invitation.create","hasSecrets":true,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   greet: {
     path: "/kvorumpb.Invitations/Greet",
@@ -1370,6 +1367,13 @@ export const Invitations: {
     responseType: GreetResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/kvorum/invitation/greet"],
+      traffic: "admin",
+      audit: {"category":"access","name":"invitation.greet","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   join: {
     path: "/kvorumpb.Invitations/Join",
@@ -1379,6 +1383,13 @@ export const Invitations: {
     responseType: JoinResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/kvorum/invitation/join"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"member.join","hasSecrets":true,"isInvited":true},
+      isOnLearner: false,
+    },
   },
   preflight: {
     path: "/kvorumpb.Invitations/Preflight",
@@ -1388,6 +1399,13 @@ export const Invitations: {
     responseType: PreflightResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/kvorum/invitation/preflight"],
+      traffic: "admin",
+      audit: {"category":"access","name":"member.preflight","hasSecrets":true,"isInvited":true},
+      isOnLearner: false,
+    },
   },
   withdraw: {
     path: "/kvorumpb.Invitations/Withdraw",
@@ -1397,6 +1415,13 @@ export const Invitations: {
     responseType: WithdrawResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/kvorum/invitation/withdraw"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"member.withdraw","hasSecrets":true,"isInvited":true},
+      isOnLearner: false,
+    },
   },
   list: {
     path: "/kvorumpb.Invitations/List",
@@ -1406,6 +1431,13 @@ export const Invitations: {
     responseType: InvitationListResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/kvorum/invitation/list"],
+      traffic: "admin",
+      audit: {"category":"access","name":"invitation.list","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   revoke: {
     path: "/kvorumpb.Invitations/Revoke",
@@ -1415,5 +1447,12 @@ export const Invitations: {
     responseType: InvitationRevokeResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/kvorum/invitation/revoke"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"invitation.revoke","hasSecrets":true,"isInvited":false},
+      isOnLearner: false,
+    },
   },
 };

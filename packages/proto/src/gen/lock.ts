@@ -1,6 +1,6 @@
 // Written by scripts/generate-proto.ts. Do not edit: change the .proto file.
 // Distributed locks on top of keys and leases.
-import type { MessageType, MethodDefinition } from "../wire/message-type.ts";
+import type { ApiMethod, MessageType } from "../wire/message-type.ts";
 import { type BinaryReader, decodeWith, EMPTY_BYTES } from "../wire/reader.ts";
 import { type BinaryWriter, encodeWith } from "../wire/writer.ts";
 import { ResponseHeader } from "./rpc.ts";
@@ -254,8 +254,8 @@ function readUnlockResponse(r: BinaryReader, end: number, target?: UnlockRespons
 
 export const Lock: {
   /** Waits until the caller owns the lock `name`. The lock is held while the returned key exists. */
-  readonly lock: MethodDefinition<LockRequest, LockResponse>;
-  readonly unlock: MethodDefinition<UnlockRequest, UnlockResponse>;
+  readonly lock: ApiMethod<LockRequest, LockResponse>;
+  readonly unlock: ApiMethod<UnlockRequest, UnlockResponse>;
 } = {
   lock: {
     path: "/v3lockpb.Lock/Lock",
@@ -265,6 +265,13 @@ export const Lock: {
     responseType: LockResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/lock/lock"],
+      traffic: "write",
+      audit: {"category":"access","name":"lock.lock","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   unlock: {
     path: "/v3lockpb.Lock/Unlock",
@@ -274,5 +281,12 @@ export const Lock: {
     responseType: UnlockResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/lock/unlock"],
+      traffic: "write",
+      audit: {"category":"access","name":"lock.unlock","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
 };

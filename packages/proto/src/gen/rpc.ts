@@ -1,6 +1,6 @@
 // Written by scripts/generate-proto.ts. Do not edit: change the .proto file.
 // The client API of the etcd v3 protocol, with the packages, names and numbers of etcd 3.7.
-import type { MessageType, MethodDefinition } from "../wire/message-type.ts";
+import type { ApiMethod, MessageType } from "../wire/message-type.ts";
 import { type BinaryReader, decodeWith, EMPTY_BYTES } from "../wire/reader.ts";
 import { type BinaryWriter, encodeWith } from "../wire/writer.ts";
 import { Permission, UserAddOptions } from "./auth.ts";
@@ -6887,20 +6887,17 @@ function readAuthRoleRevokePermissionResponse(r: BinaryReader, end: number, targ
 }
 
 export const KV: {
-  readonly range: MethodDefinition<RangeRequest, RangeResponse>;
-  /**
-   * The same response as Range, in chunks that are read at one revision. gRPC only: there is no JSON
-   * mapping.
-   */
-  readonly rangeStream: MethodDefinition<RangeRequest, RangeStreamResponse>;
+  readonly range: ApiMethod<RangeRequest, RangeResponse>;
+  /** The same response as Range, in chunks that are read at one revision. */
+  readonly rangeStream: ApiMethod<RangeRequest, RangeStreamResponse>;
   /** Raises the revision by one, even when the value does not change. */
-  readonly put: MethodDefinition<PutRequest, PutResponse>;
+  readonly put: ApiMethod<PutRequest, PutResponse>;
   /** All deletions of a request share one revision. The revision does not change when no key matches. */
-  readonly deleteRange: MethodDefinition<DeleteRangeRequest, DeleteRangeResponse>;
+  readonly deleteRange: ApiMethod<DeleteRangeRequest, DeleteRangeResponse>;
   /** All operations of the chosen branch take effect in one revision. */
-  readonly txn: MethodDefinition<TxnRequest, TxnResponse>;
+  readonly txn: ApiMethod<TxnRequest, TxnResponse>;
   /** Removes the history below a revision. */
-  readonly compact: MethodDefinition<CompactionRequest, CompactionResponse>;
+  readonly compact: ApiMethod<CompactionRequest, CompactionResponse>;
 } = {
   range: {
     path: "/etcdserverpb.KV/Range",
@@ -6910,6 +6907,13 @@ export const KV: {
     responseType: RangeResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/kv/range"],
+      traffic: "read",
+      audit: {"category":"access","name":"kv.range","hasSecrets":false,"isInvited":false},
+      isOnLearner: true,
+    },
   },
   rangeStream: {
     path: "/etcdserverpb.KV/RangeStream",
@@ -6919,6 +6923,13 @@ export const KV: {
     responseType: RangeStreamResponse,
     requestStream: false,
     responseStream: true,
+    options: {
+      idempotency: "no-side-effects",
+      routes: [],
+      traffic: "read",
+      audit: {"category":"access","name":"kv.range","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   put: {
     path: "/etcdserverpb.KV/Put",
@@ -6928,6 +6939,13 @@ export const KV: {
     responseType: PutResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/kv/put"],
+      traffic: "write",
+      audit: {"category":"access","name":"kv.put","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   deleteRange: {
     path: "/etcdserverpb.KV/DeleteRange",
@@ -6937,6 +6955,13 @@ export const KV: {
     responseType: DeleteRangeResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/kv/deleterange"],
+      traffic: "write",
+      audit: {"category":"access","name":"kv.delete","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   txn: {
     path: "/etcdserverpb.KV/Txn",
@@ -6946,6 +6971,13 @@ export const KV: {
     responseType: TxnResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/kv/txn"],
+      traffic: "write",
+      audit: {"category":"access","name":"kv.txn","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   compact: {
     path: "/etcdserverpb.KV/Compact",
@@ -6955,12 +6987,19 @@ export const KV: {
     responseType: CompactionResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/kv/compaction"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"compact","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
 };
 
 export const Watch: {
   /** One stream carries any number of watches. */
-  readonly watch: MethodDefinition<WatchRequest, WatchResponse>;
+  readonly watch: ApiMethod<WatchRequest, WatchResponse>;
 } = {
   watch: {
     path: "/etcdserverpb.Watch/Watch",
@@ -6970,17 +7009,24 @@ export const Watch: {
     responseType: WatchResponse,
     requestStream: true,
     responseStream: true,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/watch"],
+      traffic: "watch",
+      audit: {"category":"access","name":"watch.create","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
 };
 
 export const Lease: {
-  readonly leaseGrant: MethodDefinition<LeaseGrantRequest, LeaseGrantResponse>;
+  readonly leaseGrant: ApiMethod<LeaseGrantRequest, LeaseGrantResponse>;
   /** Deletes the attached keys in one revision. */
-  readonly leaseRevoke: MethodDefinition<LeaseRevokeRequest, LeaseRevokeResponse>;
+  readonly leaseRevoke: ApiMethod<LeaseRevokeRequest, LeaseRevokeResponse>;
   /** Responses come in the order of the requests. */
-  readonly leaseKeepAlive: MethodDefinition<LeaseKeepAliveRequest, LeaseKeepAliveResponse>;
-  readonly leaseTimeToLive: MethodDefinition<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse>;
-  readonly leaseLeases: MethodDefinition<LeaseLeasesRequest, LeaseLeasesResponse>;
+  readonly leaseKeepAlive: ApiMethod<LeaseKeepAliveRequest, LeaseKeepAliveResponse>;
+  readonly leaseTimeToLive: ApiMethod<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse>;
+  readonly leaseLeases: ApiMethod<LeaseLeasesRequest, LeaseLeasesResponse>;
 } = {
   leaseGrant: {
     path: "/etcdserverpb.Lease/LeaseGrant",
@@ -6990,6 +7036,13 @@ export const Lease: {
     responseType: LeaseGrantResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/lease/grant"],
+      traffic: "grant",
+      audit: {"category":"access","name":"lease.grant","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   leaseRevoke: {
     path: "/etcdserverpb.Lease/LeaseRevoke",
@@ -6999,6 +7052,13 @@ export const Lease: {
     responseType: LeaseRevokeResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/lease/revoke","/v3/kv/lease/revoke"],
+      traffic: "write",
+      audit: {"category":"access","name":"lease.revoke","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   leaseKeepAlive: {
     path: "/etcdserverpb.Lease/LeaseKeepAlive",
@@ -7008,6 +7068,13 @@ export const Lease: {
     responseType: LeaseKeepAliveResponse,
     requestStream: true,
     responseStream: true,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/lease/keepalive"],
+      traffic: "renewal",
+      audit: {"category":"access","name":"lease.keep-alive","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   leaseTimeToLive: {
     path: "/etcdserverpb.Lease/LeaseTimeToLive",
@@ -7017,6 +7084,13 @@ export const Lease: {
     responseType: LeaseTimeToLiveResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/lease/timetolive","/v3/kv/lease/timetolive"],
+      traffic: "read",
+      audit: {"category":"access","name":"lease.time-to-live","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   leaseLeases: {
     path: "/etcdserverpb.Lease/LeaseLeases",
@@ -7026,16 +7100,23 @@ export const Lease: {
     responseType: LeaseLeasesResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/lease/leases","/v3/kv/lease/leases"],
+      traffic: "read",
+      audit: {"category":"access","name":"lease.list","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
 };
 
 export const Cluster: {
-  readonly memberAdd: MethodDefinition<MemberAddRequest, MemberAddResponse>;
-  readonly memberRemove: MethodDefinition<MemberRemoveRequest, MemberRemoveResponse>;
-  readonly memberUpdate: MethodDefinition<MemberUpdateRequest, MemberUpdateResponse>;
-  readonly memberList: MethodDefinition<MemberListRequest, MemberListResponse>;
+  readonly memberAdd: ApiMethod<MemberAddRequest, MemberAddResponse>;
+  readonly memberRemove: ApiMethod<MemberRemoveRequest, MemberRemoveResponse>;
+  readonly memberUpdate: ApiMethod<MemberUpdateRequest, MemberUpdateResponse>;
+  readonly memberList: ApiMethod<MemberListRequest, MemberListResponse>;
   /** Makes a learner a voter. */
-  readonly memberPromote: MethodDefinition<MemberPromoteRequest, MemberPromoteResponse>;
+  readonly memberPromote: ApiMethod<MemberPromoteRequest, MemberPromoteResponse>;
 } = {
   memberAdd: {
     path: "/etcdserverpb.Cluster/MemberAdd",
@@ -7045,6 +7126,13 @@ export const Cluster: {
     responseType: MemberAddResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/cluster/member/add"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"member.add","hasSecrets":true,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   memberRemove: {
     path: "/etcdserverpb.Cluster/MemberRemove",
@@ -7054,6 +7142,13 @@ export const Cluster: {
     responseType: MemberRemoveResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/cluster/member/remove"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"member.remove","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   memberUpdate: {
     path: "/etcdserverpb.Cluster/MemberUpdate",
@@ -7063,6 +7158,13 @@ export const Cluster: {
     responseType: MemberUpdateResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/cluster/member/update"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"member.update","hasSecrets":true,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   memberList: {
     path: "/etcdserverpb.Cluster/MemberList",
@@ -7072,6 +7174,13 @@ export const Cluster: {
     responseType: MemberListResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/cluster/member/list"],
+      traffic: "health",
+      audit: {"category":"access","name":"member.list","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   memberPromote: {
     path: "/etcdserverpb.Cluster/MemberPromote",
@@ -7081,21 +7190,28 @@ export const Cluster: {
     responseType: MemberPromoteResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/cluster/member/promote"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"member.promote","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
 };
 
 /** Status, Defragment, Hash, HashKV, Snapshot and MoveLeader concern the member that receives the call. */
 export const Maintenance: {
-  readonly alarm: MethodDefinition<AlarmRequest, AlarmResponse>;
-  readonly status: MethodDefinition<StatusRequest, StatusResponse>;
-  readonly defragment: MethodDefinition<DefragmentRequest, DefragmentResponse>;
+  readonly alarm: ApiMethod<AlarmRequest, AlarmResponse>;
+  readonly status: ApiMethod<StatusRequest, StatusResponse>;
+  readonly defragment: ApiMethod<DefragmentRequest, DefragmentResponse>;
   /** Hash of the whole backend, for tests. To compare members, use HashKV. */
-  readonly hash: MethodDefinition<HashRequest, HashResponse>;
+  readonly hash: ApiMethod<HashRequest, HashResponse>;
   /** Hash of all key-value versions up to a revision. */
-  readonly hashKV: MethodDefinition<HashKVRequest, HashKVResponse>;
-  readonly snapshot: MethodDefinition<SnapshotRequest, SnapshotResponse>;
-  readonly moveLeader: MethodDefinition<MoveLeaderRequest, MoveLeaderResponse>;
-  readonly downgrade: MethodDefinition<DowngradeRequest, DowngradeResponse>;
+  readonly hashKV: ApiMethod<HashKVRequest, HashKVResponse>;
+  readonly snapshot: ApiMethod<SnapshotRequest, SnapshotResponse>;
+  readonly moveLeader: ApiMethod<MoveLeaderRequest, MoveLeaderResponse>;
+  readonly downgrade: ApiMethod<DowngradeRequest, DowngradeResponse>;
 } = {
   alarm: {
     path: "/etcdserverpb.Maintenance/Alarm",
@@ -7105,6 +7221,13 @@ export const Maintenance: {
     responseType: AlarmResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/maintenance/alarm"],
+      traffic: "health",
+      audit: {"category":"admin","name":"alarm","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   status: {
     path: "/etcdserverpb.Maintenance/Status",
@@ -7114,6 +7237,13 @@ export const Maintenance: {
     responseType: StatusResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/maintenance/status"],
+      traffic: "health",
+      audit: {"category":"access","name":"status","hasSecrets":false,"isInvited":false},
+      isOnLearner: true,
+    },
   },
   defragment: {
     path: "/etcdserverpb.Maintenance/Defragment",
@@ -7123,6 +7253,13 @@ export const Maintenance: {
     responseType: DefragmentResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/maintenance/defragment"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"defragment","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   hash: {
     path: "/etcdserverpb.Maintenance/Hash",
@@ -7132,6 +7269,13 @@ export const Maintenance: {
     responseType: HashResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/maintenance/hash"],
+      traffic: "read",
+      audit: {"category":"access","name":"hash","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   hashKV: {
     path: "/etcdserverpb.Maintenance/HashKV",
@@ -7141,6 +7285,13 @@ export const Maintenance: {
     responseType: HashKVResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/maintenance/hashkv"],
+      traffic: "read",
+      audit: {"category":"access","name":"hashkv","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   snapshot: {
     path: "/etcdserverpb.Maintenance/Snapshot",
@@ -7150,6 +7301,13 @@ export const Maintenance: {
     responseType: SnapshotResponse,
     requestStream: false,
     responseStream: true,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/maintenance/snapshot"],
+      traffic: "read",
+      audit: {"category":"admin","name":"snapshot.save","hasSecrets":false,"isInvited":false},
+      isOnLearner: true,
+    },
   },
   moveLeader: {
     path: "/etcdserverpb.Maintenance/MoveLeader",
@@ -7159,6 +7317,13 @@ export const Maintenance: {
     responseType: MoveLeaderResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/maintenance/transfer-leadership"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"move-leader","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   downgrade: {
     path: "/etcdserverpb.Maintenance/Downgrade",
@@ -7168,27 +7333,34 @@ export const Maintenance: {
     responseType: DowngradeResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/maintenance/downgrade"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"downgrade","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
 };
 
 export const Auth: {
-  readonly authEnable: MethodDefinition<AuthEnableRequest, AuthEnableResponse>;
-  readonly authDisable: MethodDefinition<AuthDisableRequest, AuthDisableResponse>;
-  readonly authStatus: MethodDefinition<AuthStatusRequest, AuthStatusResponse>;
-  readonly authenticate: MethodDefinition<AuthenticateRequest, AuthenticateResponse>;
-  readonly userAdd: MethodDefinition<AuthUserAddRequest, AuthUserAddResponse>;
-  readonly userGet: MethodDefinition<AuthUserGetRequest, AuthUserGetResponse>;
-  readonly userList: MethodDefinition<AuthUserListRequest, AuthUserListResponse>;
-  readonly userDelete: MethodDefinition<AuthUserDeleteRequest, AuthUserDeleteResponse>;
-  readonly userChangePassword: MethodDefinition<AuthUserChangePasswordRequest, AuthUserChangePasswordResponse>;
-  readonly userGrantRole: MethodDefinition<AuthUserGrantRoleRequest, AuthUserGrantRoleResponse>;
-  readonly userRevokeRole: MethodDefinition<AuthUserRevokeRoleRequest, AuthUserRevokeRoleResponse>;
-  readonly roleAdd: MethodDefinition<AuthRoleAddRequest, AuthRoleAddResponse>;
-  readonly roleGet: MethodDefinition<AuthRoleGetRequest, AuthRoleGetResponse>;
-  readonly roleList: MethodDefinition<AuthRoleListRequest, AuthRoleListResponse>;
-  readonly roleDelete: MethodDefinition<AuthRoleDeleteRequest, AuthRoleDeleteResponse>;
-  readonly roleGrantPermission: MethodDefinition<AuthRoleGrantPermissionRequest, AuthRoleGrantPermissionResponse>;
-  readonly roleRevokePermission: MethodDefinition<AuthRoleRevokePermissionRequest, AuthRoleRevokePermissionResponse>;
+  readonly authEnable: ApiMethod<AuthEnableRequest, AuthEnableResponse>;
+  readonly authDisable: ApiMethod<AuthDisableRequest, AuthDisableResponse>;
+  readonly authStatus: ApiMethod<AuthStatusRequest, AuthStatusResponse>;
+  readonly authenticate: ApiMethod<AuthenticateRequest, AuthenticateResponse>;
+  readonly userAdd: ApiMethod<AuthUserAddRequest, AuthUserAddResponse>;
+  readonly userGet: ApiMethod<AuthUserGetRequest, AuthUserGetResponse>;
+  readonly userList: ApiMethod<AuthUserListRequest, AuthUserListResponse>;
+  readonly userDelete: ApiMethod<AuthUserDeleteRequest, AuthUserDeleteResponse>;
+  readonly userChangePassword: ApiMethod<AuthUserChangePasswordRequest, AuthUserChangePasswordResponse>;
+  readonly userGrantRole: ApiMethod<AuthUserGrantRoleRequest, AuthUserGrantRoleResponse>;
+  readonly userRevokeRole: ApiMethod<AuthUserRevokeRoleRequest, AuthUserRevokeRoleResponse>;
+  readonly roleAdd: ApiMethod<AuthRoleAddRequest, AuthRoleAddResponse>;
+  readonly roleGet: ApiMethod<AuthRoleGetRequest, AuthRoleGetResponse>;
+  readonly roleList: ApiMethod<AuthRoleListRequest, AuthRoleListResponse>;
+  readonly roleDelete: ApiMethod<AuthRoleDeleteRequest, AuthRoleDeleteResponse>;
+  readonly roleGrantPermission: ApiMethod<AuthRoleGrantPermissionRequest, AuthRoleGrantPermissionResponse>;
+  readonly roleRevokePermission: ApiMethod<AuthRoleRevokePermissionRequest, AuthRoleRevokePermissionResponse>;
 } = {
   authEnable: {
     path: "/etcdserverpb.Auth/AuthEnable",
@@ -7198,6 +7370,13 @@ export const Auth: {
     responseType: AuthEnableResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/auth/enable"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"auth.enable","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   authDisable: {
     path: "/etcdserverpb.Auth/AuthDisable",
@@ -7207,6 +7386,13 @@ export const Auth: {
     responseType: AuthDisableResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/auth/disable"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"auth.disable","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   authStatus: {
     path: "/etcdserverpb.Auth/AuthStatus",
@@ -7216,6 +7402,13 @@ export const Auth: {
     responseType: AuthStatusResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/auth/status"],
+      traffic: "admin",
+      audit: {"category":"access","name":"auth.status","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   authenticate: {
     path: "/etcdserverpb.Auth/Authenticate",
@@ -7225,6 +7418,13 @@ export const Auth: {
     responseType: AuthenticateResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/auth/authenticate"],
+      traffic: "login",
+      audit: {"category":"login","name":"login","hasSecrets":true,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   userAdd: {
     path: "/etcdserverpb.Auth/UserAdd",
@@ -7234,6 +7434,13 @@ export const Auth: {
     responseType: AuthUserAddResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/auth/user/add"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"user.add","hasSecrets":true,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   userGet: {
     path: "/etcdserverpb.Auth/UserGet",
@@ -7243,6 +7450,13 @@ export const Auth: {
     responseType: AuthUserGetResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/auth/user/get"],
+      traffic: "admin",
+      audit: {"category":"access","name":"user.get","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   userList: {
     path: "/etcdserverpb.Auth/UserList",
@@ -7252,6 +7466,13 @@ export const Auth: {
     responseType: AuthUserListResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/auth/user/list"],
+      traffic: "admin",
+      audit: {"category":"access","name":"user.list","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   userDelete: {
     path: "/etcdserverpb.Auth/UserDelete",
@@ -7261,6 +7482,13 @@ export const Auth: {
     responseType: AuthUserDeleteResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/auth/user/delete"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"user.delete","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   userChangePassword: {
     path: "/etcdserverpb.Auth/UserChangePassword",
@@ -7270,6 +7498,13 @@ export const Auth: {
     responseType: AuthUserChangePasswordResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/auth/user/changepw"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"user.change-password","hasSecrets":true,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   userGrantRole: {
     path: "/etcdserverpb.Auth/UserGrantRole",
@@ -7279,6 +7514,13 @@ export const Auth: {
     responseType: AuthUserGrantRoleResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/auth/user/grant"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"user.grant-role","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   userRevokeRole: {
     path: "/etcdserverpb.Auth/UserRevokeRole",
@@ -7288,6 +7530,13 @@ export const Auth: {
     responseType: AuthUserRevokeRoleResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/auth/user/revoke"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"user.revoke-role","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   roleAdd: {
     path: "/etcdserverpb.Auth/RoleAdd",
@@ -7297,6 +7546,13 @@ export const Auth: {
     responseType: AuthRoleAddResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/auth/role/add"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"role.add","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   roleGet: {
     path: "/etcdserverpb.Auth/RoleGet",
@@ -7306,6 +7562,13 @@ export const Auth: {
     responseType: AuthRoleGetResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/auth/role/get"],
+      traffic: "admin",
+      audit: {"category":"access","name":"role.get","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   roleList: {
     path: "/etcdserverpb.Auth/RoleList",
@@ -7315,6 +7578,13 @@ export const Auth: {
     responseType: AuthRoleListResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/auth/role/list"],
+      traffic: "admin",
+      audit: {"category":"access","name":"role.list","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   roleDelete: {
     path: "/etcdserverpb.Auth/RoleDelete",
@@ -7324,6 +7594,13 @@ export const Auth: {
     responseType: AuthRoleDeleteResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/auth/role/delete"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"role.delete","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   roleGrantPermission: {
     path: "/etcdserverpb.Auth/RoleGrantPermission",
@@ -7333,6 +7610,13 @@ export const Auth: {
     responseType: AuthRoleGrantPermissionResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/auth/role/grant"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"role.grant-permission","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   roleRevokePermission: {
     path: "/etcdserverpb.Auth/RoleRevokePermission",
@@ -7342,5 +7626,12 @@ export const Auth: {
     responseType: AuthRoleRevokePermissionResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/auth/role/revoke"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"role.revoke-permission","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
 };

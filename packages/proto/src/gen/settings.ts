@@ -1,6 +1,6 @@
 // Written by scripts/generate-proto.ts. Do not edit: change the .proto file.
 // Cluster-wide settings, which override the flags of individual members.
-import type { MessageType, MethodDefinition } from "../wire/message-type.ts";
+import type { ApiMethod, MessageType } from "../wire/message-type.ts";
 import { type BinaryReader, decodeWith } from "../wire/reader.ts";
 import { type BinaryWriter, encodeWith } from "../wire/writer.ts";
 import { Setting } from "./invitation.ts";
@@ -318,10 +318,10 @@ function readSettingState(r: BinaryReader, end: number, target?: SettingState): 
 }
 
 export const Settings: {
-  /** Sets and unsets settings atomically. Requires the root role. JSON: /v3/kvorum/settings/change. */
-  readonly change: MethodDefinition<SettingsChangeRequest, SettingsChangeResponse>;
-  /** Returns the cluster-wide values and the flags of the responding member. JSON: /v3/kvorum/settings/list. */
-  readonly list: MethodDefinition<SettingsListRequest, SettingsListResponse>;
+  /** Sets and unsets settings atomically. Requires the root role. */
+  readonly change: ApiMethod<SettingsChangeRequest, SettingsChangeResponse>;
+  /** Returns the cluster-wide values and the flags of the responding member. */
+  readonly list: ApiMethod<SettingsListRequest, SettingsListResponse>;
 } = {
   change: {
     path: "/kvorumpb.Settings/Change",
@@ -331,6 +331,13 @@ export const Settings: {
     responseType: SettingsChangeResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/kvorum/settings/change"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"settings.change","hasSecrets":true,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   list: {
     path: "/kvorumpb.Settings/List",
@@ -340,5 +347,12 @@ export const Settings: {
     responseType: SettingsListResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/kvorum/settings/list"],
+      traffic: "admin",
+      audit: {"category":"access","name":"settings.list","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
 };

@@ -1,6 +1,6 @@
 // Written by scripts/generate-proto.ts. Do not edit: change the .proto file.
 // Shows which clients load a member, and restrains them.
-import type { MessageType, MethodDefinition } from "../wire/message-type.ts";
+import type { ApiMethod, MessageType } from "../wire/message-type.ts";
 import { type BinaryReader, decodeWith, EMPTY_BYTES } from "../wire/reader.ts";
 import { type BinaryWriter, encodeWith } from "../wire/writer.ts";
 import { ResponseHeader } from "./rpc.ts";
@@ -2092,25 +2092,24 @@ function readRuleChangeResponse(r: BinaryReader, end: number, target?: RuleChang
 export const Traffic: {
   /**
    * Returns the heaviest clients, prefixes and keys of the last few seconds. A user without the root role sees only
-   * its own clients, and the prefixes and keys that it may read. JSON: /v3/kvorum/traffic/top.
+   * its own clients, and the prefixes and keys that it may read.
    */
-  readonly top: MethodDefinition<TopRequest, TopResponse>;
-  /** Lists open connections. A user without the root role sees only its own. JSON: /v3/kvorum/client/list. */
-  readonly clientList: MethodDefinition<ClientListRequest, ClientListResponse>;
-  /** Closes connections, except the caller's. Requires the root role. JSON: /v3/kvorum/client/kill. */
-  readonly clientKill: MethodDefinition<ClientKillRequest, ClientKillResponse>;
-  /** Adds a limit, or replaces the one with the same target. JSON: /v3/kvorum/limit/set. */
-  readonly limitSet: MethodDefinition<LimitSetRequest, RuleChangeResponse>;
-  /** Fails with NotFound if the target has no limit. JSON: /v3/kvorum/limit/unset. */
-  readonly limitUnset: MethodDefinition<LimitUnsetRequest, RuleChangeResponse>;
-  /** JSON: /v3/kvorum/limit/list. */
-  readonly limitList: MethodDefinition<LimitListRequest, LimitListResponse>;
-  /** Adds a protection, or replaces the one with the same prefix. JSON: /v3/kvorum/protection/set. */
-  readonly protectionSet: MethodDefinition<ProtectionSetRequest, RuleChangeResponse>;
-  /** Fails with NotFound if the prefix is not protected. JSON: /v3/kvorum/protection/unset. */
-  readonly protectionUnset: MethodDefinition<ProtectionUnsetRequest, RuleChangeResponse>;
-  /** Lists those that overlap the caller's permissions. JSON: /v3/kvorum/protection/list. */
-  readonly protectionList: MethodDefinition<ProtectionListRequest, ProtectionListResponse>;
+  readonly top: ApiMethod<TopRequest, TopResponse>;
+  /** Lists open connections. A user without the root role sees only its own. */
+  readonly clientList: ApiMethod<ClientListRequest, ClientListResponse>;
+  /** Closes connections, except the caller's. Requires the root role. */
+  readonly clientKill: ApiMethod<ClientKillRequest, ClientKillResponse>;
+  /** Adds a limit, or replaces the one with the same target. */
+  readonly limitSet: ApiMethod<LimitSetRequest, RuleChangeResponse>;
+  /** Fails with NotFound if the target has no limit. */
+  readonly limitUnset: ApiMethod<LimitUnsetRequest, RuleChangeResponse>;
+  readonly limitList: ApiMethod<LimitListRequest, LimitListResponse>;
+  /** Adds a protection, or replaces the one with the same prefix. */
+  readonly protectionSet: ApiMethod<ProtectionSetRequest, RuleChangeResponse>;
+  /** Fails with NotFound if the prefix is not protected. */
+  readonly protectionUnset: ApiMethod<ProtectionUnsetRequest, RuleChangeResponse>;
+  /** Lists those that overlap the caller's permissions. */
+  readonly protectionList: ApiMethod<ProtectionListRequest, ProtectionListResponse>;
 } = {
   top: {
     path: "/kvorumpb.Traffic/Top",
@@ -2120,6 +2119,13 @@ export const Traffic: {
     responseType: TopResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/kvorum/traffic/top"],
+      traffic: "admin",
+      audit: {"category":"access","name":"top","hasSecrets":false,"isInvited":false},
+      isOnLearner: true,
+    },
   },
   clientList: {
     path: "/kvorumpb.Traffic/ClientList",
@@ -2129,6 +2135,13 @@ export const Traffic: {
     responseType: ClientListResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/kvorum/client/list"],
+      traffic: "admin",
+      audit: {"category":"access","name":"client.list","hasSecrets":false,"isInvited":false},
+      isOnLearner: true,
+    },
   },
   clientKill: {
     path: "/kvorumpb.Traffic/ClientKill",
@@ -2138,6 +2151,13 @@ export const Traffic: {
     responseType: ClientKillResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/kvorum/client/kill"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"client.kill","hasSecrets":false,"isInvited":false},
+      isOnLearner: true,
+    },
   },
   limitSet: {
     path: "/kvorumpb.Traffic/LimitSet",
@@ -2147,6 +2167,13 @@ export const Traffic: {
     responseType: RuleChangeResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/kvorum/limit/set"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"limit.set","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   limitUnset: {
     path: "/kvorumpb.Traffic/LimitUnset",
@@ -2156,6 +2183,13 @@ export const Traffic: {
     responseType: RuleChangeResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/kvorum/limit/unset"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"limit.unset","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   limitList: {
     path: "/kvorumpb.Traffic/LimitList",
@@ -2165,6 +2199,13 @@ export const Traffic: {
     responseType: LimitListResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/kvorum/limit/list"],
+      traffic: "admin",
+      audit: {"category":"access","name":"limit.list","hasSecrets":false,"isInvited":false},
+      isOnLearner: true,
+    },
   },
   protectionSet: {
     path: "/kvorumpb.Traffic/ProtectionSet",
@@ -2174,6 +2215,13 @@ export const Traffic: {
     responseType: RuleChangeResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/kvorum/protection/set"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"protection.set","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   protectionUnset: {
     path: "/kvorumpb.Traffic/ProtectionUnset",
@@ -2183,6 +2231,13 @@ export const Traffic: {
     responseType: RuleChangeResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/kvorum/protection/unset"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"protection.unset","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
   protectionList: {
     path: "/kvorumpb.Traffic/ProtectionList",
@@ -2192,5 +2247,12 @@ export const Traffic: {
     responseType: ProtectionListResponse,
     requestStream: false,
     responseStream: false,
+    options: {
+      idempotency: "no-side-effects",
+      routes: ["/v3/kvorum/protection/list"],
+      traffic: "admin",
+      audit: {"category":"access","name":"protection.list","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
   },
 };

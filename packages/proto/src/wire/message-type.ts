@@ -68,4 +68,27 @@ export interface MethodDefinition<Request, Response> {
   readonly responseType: MessageType<Response>;
   readonly requestStream: boolean;
   readonly responseStream: boolean;
+  /** Absent from a definition that was written by hand. */
+  readonly options?: MethodOptions;
+}
+
+/** A generated method definition. */
+export interface ApiMethod<Request = unknown, Response = unknown>
+  extends MethodDefinition<Request, Response> {
+  readonly options: MethodOptions;
+}
+
+/** The options of an RPC in its .proto file, with their defaults filled in. options.proto documents them. */
+export interface MethodOptions {
+  readonly idempotency: "unknown" | "no-side-effects" | "idempotent";
+  /** The paths of the JSON gateway. */
+  readonly routes: readonly string[];
+  readonly traffic: "admin" | "read" | "write" | "watch" | "grant" | "renewal" | "login" | "health";
+  readonly audit: {
+    readonly category: "admin" | "access" | "login";
+    readonly name: string;
+    readonly hasSecrets: boolean;
+    readonly isInvited: boolean;
+  };
+  readonly isOnLearner: boolean;
 }

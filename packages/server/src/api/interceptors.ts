@@ -1,4 +1,4 @@
-import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, findMethod } from "@kvorum/proto";
 import type { MemberInterface } from "../member/interfaces.ts";
 import type { Call, Interceptor } from "../rpc/service.ts";
 import { RpcError } from "../rpc/status.ts";
@@ -7,22 +7,11 @@ import { RpcError } from "../rpc/status.ts";
 const REQUIRE_LEADER = "hasleader";
 const CLIENT_API_VERSION = "client-api-version";
 
-/** The methods a learner serves. The Range handler further restricts it to serializable reads. */
-const LEARNER_METHODS: ReadonlySet<string> = new Set([
-  "/etcdserverpb.Maintenance/Status",
-  "/etcdserverpb.Maintenance/Snapshot",
-  "/etcdserverpb.KV/Range",
-  "/kvorumpb.Traffic/Top",
-  "/kvorumpb.Traffic/ClientList",
-  "/kvorumpb.Traffic/ClientKill",
-  "/kvorumpb.Traffic/LimitList",
-]);
-
-/** Rejects most requests on a learner, which does not vote and may lag far behind. */
+/** Rejects most RPCs on a learner, which may lag far behind. The Range handler also rejects linearizable reads. */
 export function learnerGuard(member: MemberInterface): Interceptor {
   return {
     begin(call) {
-      if (member.isLearner && !LEARNER_METHODS.has(call.path)) {
+      if (member.isLearner && findMethod(call.path)?.options.isOnLearner !== true) {
         throw EtcdError.from(EtcdErrors.notSupportedForLearner);
       }
     },

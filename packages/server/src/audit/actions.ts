@@ -1,4 +1,7 @@
-/** Classifies every RPC for the audit log. A test fails for an RPC that has no row here. */
+/**
+ * The audit action of each RPC. Its category and name are the `audit` option in the .proto file. A row here adds fields of
+ * the request to the record; an RPC without a row is recorded without any.
+ */
 import {
   AlarmRequest_AlarmAction,
   AlarmType,
@@ -8,7 +11,6 @@ import {
   Cluster,
   DowngradeRequest_DowngradeAction,
   Election,
-  Health,
   History,
   Invitations,
   type JoinRequest,
@@ -16,16 +18,17 @@ import {
   Lease,
   Limit_Mode,
   type LimitTarget,
+  listMethods,
   Lock,
   Maintenance,
   type MethodDefinition,
+  type MethodOptions,
   Permission_Type,
   type RestoreRequest,
   Settings,
   Traffic,
-  Watch,
 } from "@kvorum/proto";
-import type { Category, Target } from "./record.ts";
+import type { Target } from "./record.ts";
 import {
   bytesField,
   clientText,
@@ -46,37 +49,22 @@ interface Rules<Request, Response> {
   readonly isRead?: (request: Request, response: Response | undefined) => boolean;
   /** Replaces the action's name, for an RPC that has several uses. */
   readonly nameOf?: (request: Request) => string | undefined;
-  /** The request may hold a secret that an error message would repeat. */
-  readonly hasSecrets?: true;
-  /** The credential is an invitation, not a user's. */
-  readonly isInvited?: true;
 }
 
-export interface Action extends Rules<unknown, unknown> {
-  readonly category: Exclude<Category, "audit">;
+type Declared = MethodOptions["audit"];
+
+export interface Action extends Rules<unknown, unknown>, Partial<Declared> {
+  readonly category: Declared["category"];
   readonly name: string;
 }
 
-const inCategory =
-  (category: Action["category"]) =>
-  <Request, Response>(
-    method: MethodDefinition<Request, Response>,
-    name: string,
-    target?: Rules<Request, Response>["target"],
-    rules?: Omit<Rules<Request, Response>, "target">,
-  ): readonly [path: string, action: Action] => [
-    method.path,
-    { category, name, target, ...rules } as Action,
-  ];
-
-/** Recorded whatever the outcome. */
-const admin = inCategory("admin");
-const login = inCategory("login");
-/** Recorded only if denied. */
-const access = inCategory("access");
-
-const SECRET = { hasSecrets: true } as const;
-const INVITED = { hasSecrets: true, isInvited: true } as const;
+function row<Request, Response>(
+  method: MethodDefinition<Request, Response>,
+  target: Rules<Request, Response>["target"],
+  rules?: Omit<Rules<Request, Response>, "target">,
+): readonly [path: string, rules: Rules<unknown, unknown>] {
+  return [method.path, { target, ...rules } as Rules<unknown, unknown>];
+}
 
 const userNamed = ({ name }: { name: string }): Target => ({ user: clientText(name) });
 const roleNamed = ({ role }: { role: string }): Target => ({ role: clientText(role) });
@@ -101,92 +89,63 @@ function restoreStep({ begin, prepare, commit, abort }: RestoreRequest): string 
 }
 
 const AUTH = [
-  login(Auth.authenticate, "login", userNamed, SECRET),
-  admin(Auth.authEnable, "auth.enable"),
-  admin(Auth.authDisable, "auth.disable"),
-  admin(Auth.userAdd, "user.add", userNamed, SECRET),
-  admin(Auth.userDelete, "user.delete", userNamed),
-  admin(Auth.userChangePassword, "user.change-password", userNamed, SECRET),
-  admin(Auth.userGrantRole, "user.grant-role", (request) => ({
+  row(Auth.authenticate, userNamed),
+  row(Auth.userAdd, userNamed),
+  row(Auth.userDelete, userNamed),
+  row(Auth.userChangePassword, userNamed),
+  row(Auth.userGrantRole, (request) => ({
     user: clientText(request.user),
     ...roleNamed(request),
   })),
-  admin(Auth.userRevokeRole, "user.revoke-role", (request) => ({
+  row(Auth.userRevokeRole, (request) => ({
     ...userNamed(request),
     ...roleNamed(request),
   })),
-  admin(Auth.roleAdd, "role.add", ({ name }) => roleNamed({ role: name })),
-  admin(Auth.roleDelete, "role.delete", roleNamed),
-  admin(Auth.roleGrantPermission, "role.grant-permission", ({ name, perm }) => ({
+  row(Auth.roleAdd, ({ name }) => roleNamed({ role: name })),
+  row(Auth.roleDelete, roleNamed),
+  row(Auth.roleGrantPermission, ({ name, perm }) => ({
     role: clientText(name),
     ...(perm && { permission: enumName(Permission_Type, perm.permType), ...rangeTarget(perm) }),
   })),
-  admin(Auth.roleRevokePermission, "role.revoke-permission", (request) => ({
+  row(Auth.roleRevokePermission, (request) => ({
     ...roleNamed(request),
     ...rangeTarget(request),
   })),
-  access(Auth.authStatus, "auth.status"),
-  access(Auth.userGet, "user.get", userNamed),
-  access(Auth.userList, "user.list"),
-  access(Auth.roleGet, "role.get", roleNamed),
-  access(Auth.roleList, "role.list"),
+  row(Auth.userGet, userNamed),
+  row(Auth.roleGet, roleNamed),
 ];
 
 const MEMBERSHIP = [
-  admin(
-    Cluster.memberAdd,
-    "member.add",
-    ({ peerURLs, isLearner }, response) => ({
-      ...(response?.member && memberById(response.member)),
-      peer_urls: urlList(peerURLs),
-      learner: isLearner,
-    }),
-    SECRET,
-  ),
-  admin(
-    Cluster.memberUpdate,
-    "member.update",
-    (request) => ({ ...memberById(request), peer_urls: urlList(request.peerURLs) }),
-    SECRET,
-  ),
-  admin(Cluster.memberRemove, "member.remove", memberById),
-  admin(Cluster.memberPromote, "member.promote", memberById),
-  access(Cluster.memberList, "member.list"),
-  admin(
-    Invitations.create,
-    "invitation.create",
-    ({ name, ttl, peerUrls }, response) => ({
-      invitation: response?.id,
-      name: clientText(response?.name ?? name),
-      peer_urls: urlList(peerUrls),
-      ttl,
-    }),
-    SECRET,
-  ),
-  admin(
-    Invitations.revoke,
-    "invitation.revoke",
-    ({ ids }, response) => ({ invitations: firstItems(response?.revoked ?? ids).map(clientText) }),
-    SECRET,
-  ),
-  admin(
-    Invitations.join,
-    "member.join",
-    (request, response) => ({
-      ...joiner(request),
-      member_id: response && hexId(response.memberId),
-    }),
-    INVITED,
-  ),
-  admin(Invitations.withdraw, "member.withdraw", joiner, INVITED),
-  access(Invitations.preflight, "member.preflight", joiner, INVITED),
-  access(Invitations.greet, "invitation.greet"),
-  access(Invitations.list, "invitation.list"),
-  admin(Certificates.issue, "cert.issue", ({ user, ttl }) => ({ user: clientText(user), ttl })),
-  admin(Certificates.addSigner, "cert.add-signer", ({ memberId: ID }) => memberById({ ID })),
-  admin(
+  row(Cluster.memberAdd, ({ peerURLs, isLearner }, response) => ({
+    ...(response?.member && memberById(response.member)),
+    peer_urls: urlList(peerURLs),
+    learner: isLearner,
+  })),
+  row(Cluster.memberUpdate, (request) => ({
+    ...memberById(request),
+    peer_urls: urlList(request.peerURLs),
+  })),
+  row(Cluster.memberRemove, memberById),
+  row(Cluster.memberPromote, memberById),
+  row(Invitations.create, ({ name, ttl, peerUrls }, response) => ({
+    invitation: response?.id,
+    name: clientText(response?.name ?? name),
+    peer_urls: urlList(peerUrls),
+    ttl,
+  })),
+  row(Invitations.revoke, ({ ids }, response) => ({
+    invitations: firstItems(response?.revoked ?? ids).map(clientText),
+  })),
+  row(Invitations.join, (request, response) => ({
+    ...joiner(request),
+    member_id: response && hexId(response.memberId),
+  })),
+  row(Invitations.withdraw, joiner),
+  row(Invitations.preflight, joiner),
+  row(Certificates.issue, ({ user, ttl }) => ({ user: clientText(user), ttl })),
+  row(Certificates.addSigner, ({ memberId: ID }) => memberById({ ID })),
+  row(
     Certificates.rotateCa,
-    "cert.rotate-ca",
     ({ finish, signers }, response) => ({
       finish,
       signers: firstItems(signers).map(hexId),
@@ -194,23 +153,15 @@ const MEMBERSHIP = [
     }),
     { isRead: (_request, response) => response?.changed === false },
   ),
-  access(Certificates.trust, "cert.trust"),
 ];
 
 const MAINTENANCE = [
-  admin(
-    Settings.change,
-    "settings.change",
-    ({ set, unset }, response) => ({
-      set: firstItems(set).map((setting) => settingTarget(setting, response !== undefined)),
-      unset: firstItems(unset).map(settingName),
-    }),
-    SECRET,
-  ),
-  access(Settings.list, "settings.list"),
-  admin(
+  row(Settings.change, ({ set, unset }, response) => ({
+    set: firstItems(set).map((setting) => settingTarget(setting, response !== undefined)),
+    unset: firstItems(unset).map(settingName),
+  })),
+  row(
     Maintenance.alarm,
-    "alarm",
     ({ action, alarm, memberID }) => ({
       action: enumName(AlarmRequest_AlarmAction, action),
       alarm: enumName(AlarmType, alarm),
@@ -218,21 +169,14 @@ const MAINTENANCE = [
     }),
     { isRead: ({ action }) => action === AlarmRequest_AlarmAction.GET },
   ),
-  admin(KV.compact, "compact", ({ revision }) => ({ revision })),
-  admin(Maintenance.defragment, "defragment"),
-  admin(Maintenance.moveLeader, "move-leader", ({ targetID: ID }) => memberById({ ID })),
-  admin(Maintenance.snapshot, "snapshot.save"),
-  admin(Maintenance.downgrade, "downgrade", ({ action, version }) => ({
+  row(KV.compact, ({ revision }) => ({ revision })),
+  row(Maintenance.moveLeader, ({ targetID: ID }) => memberById({ ID })),
+  row(Maintenance.downgrade, ({ action, version }) => ({
     action: enumName(DowngradeRequest_DowngradeAction, action),
     version: clientText(version),
   })),
-  access(Maintenance.status, "status"),
-  access(Maintenance.hash, "hash"),
-  access(Maintenance.hashKV, "hashkv"),
-  admin(Backup.snapshot, "backup.snapshot"),
-  admin(
+  row(
     Backup.restore,
-    "restore",
     (request) => ({
       id: clientText(request.id),
       step: restoreStep(request),
@@ -241,9 +185,8 @@ const MAINTENANCE = [
     }),
     { isRead: (request) => restoreStep(request) === undefined },
   ),
-  access(Backup.status, "backup.status"),
-  admin(History.purge, "history.purge", rangeTarget),
-  admin(History.erase, "history.erase", ({ compactRevision, force }) => ({
+  row(History.purge, rangeTarget),
+  row(History.erase, ({ compactRevision, force }) => ({
     compact_revision: compactRevision,
     force,
   })),
@@ -261,9 +204,8 @@ function limited(target: LimitTarget | undefined): Target {
 }
 
 const TRAFFIC = [
-  admin(
+  row(
     Traffic.clientKill,
-    "client.kill",
     ({ filter, blockMs, unblock }, response) => ({
       connection: filter?.connection || undefined,
       address: clientText(filter?.address ?? "") || undefined,
@@ -274,55 +216,42 @@ const TRAFFIC = [
     }),
     { nameOf: ({ unblock }) => (unblock ? "client.unblock" : undefined) },
   ),
-  admin(Traffic.limitSet, "limit.set", ({ limit }) => ({
+  row(Traffic.limitSet, ({ limit }) => ({
     ...limited(limit?.target),
     requests_per_second: limit?.requestsPerSecond,
     bytes_per_second: limit?.bytesPerSecond,
     mode: limit && enumName(Limit_Mode, limit.mode),
   })),
-  admin(Traffic.limitUnset, "limit.unset", ({ target }) => limited(target)),
-  admin(Traffic.protectionSet, "protection.set", ({ protection }) => ({
+  row(Traffic.limitUnset, ({ target }) => limited(target)),
+  row(Traffic.protectionSet, ({ protection }) => ({
     ...(protection && prefixTarget(protection)),
     keys_max: protection?.keysMax,
   })),
-  admin(Traffic.protectionUnset, "protection.unset", prefixTarget),
-  access(Traffic.top, "top"),
-  access(Traffic.clientList, "client.list"),
-  access(Traffic.limitList, "limit.list"),
-  access(Traffic.protectionList, "protection.list"),
+  row(Traffic.protectionUnset, prefixTarget),
 ];
 
 const DATA = [
-  access(KV.range, "kv.range", rangeTarget),
-  access(KV.rangeStream, "kv.range", rangeTarget),
-  access(KV.put, "kv.put", rangeTarget),
-  access(KV.deleteRange, "kv.delete", rangeTarget),
-  access(KV.txn, "kv.txn", txnTarget),
-  access(Watch.watch, "watch.create"),
-  access(Lease.leaseGrant, "lease.grant"),
-  access(Lease.leaseRevoke, "lease.revoke", leaseById),
-  access(Lease.leaseKeepAlive, "lease.keep-alive"),
-  access(Lease.leaseTimeToLive, "lease.time-to-live", leaseById),
-  access(Lease.leaseLeases, "lease.list"),
-  access(Lock.lock, "lock.lock", byName),
-  access(Lock.unlock, "lock.unlock", rangeTarget),
-  access(Election.campaign, "election.campaign", byName),
-  access(Election.proclaim, "election.proclaim", byLeader),
-  access(Election.leader, "election.leader", byName),
-  access(Election.observe, "election.observe", byName),
-  access(Election.resign, "election.resign", byLeader),
-  access(History.changes, "history.changes", rangeTarget),
-  access(History.rangeAt, "history.range", rangeTarget),
-  access(History.revisionAt, "history.revision"),
-  access(Health.check, "health.check"),
-  access(Health.watch, "health.watch"),
+  row(KV.range, rangeTarget),
+  row(KV.rangeStream, rangeTarget),
+  row(KV.put, rangeTarget),
+  row(KV.deleteRange, rangeTarget),
+  row(KV.txn, txnTarget),
+  row(Lease.leaseRevoke, leaseById),
+  row(Lease.leaseTimeToLive, leaseById),
+  row(Lock.lock, byName),
+  row(Lock.unlock, rangeTarget),
+  row(Election.campaign, byName),
+  row(Election.proclaim, byLeader),
+  row(Election.leader, byName),
+  row(Election.observe, byName),
+  row(Election.resign, byLeader),
+  row(History.changes, rangeTarget),
+  row(History.rangeAt, rangeTarget),
 ];
 
+const ROWS = new Map([...AUTH, ...MEMBERSHIP, ...MAINTENANCE, ...TRAFFIC, ...DATA]);
+
 /** By RPC path. */
-export const ACTIONS: ReadonlyMap<string, Action> = new Map([
-  ...AUTH,
-  ...MEMBERSHIP,
-  ...MAINTENANCE,
-  ...TRAFFIC,
-  ...DATA,
-]);
+export const ACTIONS: ReadonlyMap<string, Action> = new Map(
+  listMethods().map(({ path, options }) => [path, { ...options.audit, ...ROWS.get(path) }]),
+);

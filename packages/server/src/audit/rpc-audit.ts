@@ -124,7 +124,7 @@ export class RpcAudit implements Interceptor {
   }
 }
 
-/** An RPC without a row is treated as administrative, so that it cannot go unrecorded. */
+/** An RPC that no .proto file declares is treated as administrative, so that it cannot go unrecorded. */
 function getAction(path: string): Action {
   return ACTIONS.get(path) ?? { category: "admin", name: path, hasSecrets: true };
 }

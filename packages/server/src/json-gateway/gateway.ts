@@ -3,7 +3,7 @@
  * interceptors as gRPC calls. Streaming methods respond with one message per line.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { Auth } from "@kvorum/proto";
+import { type ApiMethod, Auth, listMethods } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { runSliced, type Slicer } from "../lib/steps.ts";
 import { UNSLICED } from "../lib/sliced-text.ts";
@@ -26,13 +26,15 @@ import { readRequest } from "./json-request.ts";
 import { JSON_TYPE, JsonSink } from "./json-sink.ts";
 import { JsonSplitter } from "./json-splitter.ts";
 import { isSpace } from "./json-syntax.ts";
-import { type AnyMethod, findMethod } from "./routes.ts";
 
 const NOT_FOUND = 5;
 const INVALID_ARGUMENT = 3;
 /** JSON is larger than the equivalent gRPC message because of base64 and field names. */
 const JSON_SIZE_FACTOR = 2;
 const INLINE_BYTES_MAX = 8 * 1024;
+const ROUTES: ReadonlyMap<string, ApiMethod> = new Map(
+  listMethods().flatMap((method) => method.options.routes.map((route) => [route, method] as const)),
+);
 
 export interface GatewayOptions {
   readonly methods: readonly MethodRegistration[];
@@ -54,7 +56,7 @@ interface Exchange {
   readonly request: IncomingMessage;
   readonly call: HttpCall;
   readonly sink: JsonSink;
-  readonly method: AnyMethod;
+  readonly method: ApiMethod;
   readonly getSlicer: () => Slicer;
 }
 
@@ -74,7 +76,7 @@ export class Gateway {
   }
 
   serve(path: string, request: IncomingMessage, response: ServerResponse): void {
-    const method = findMethod(path);
+    const method = ROUTES.get(path);
     const registration = this.#registrations.get(method?.path ?? "");
     if (method === undefined || registration === undefined) {
       return rejectRequest(request, response, new RpcError(NOT_FOUND, "Not Found"));
@@ -93,7 +95,7 @@ export class Gateway {
 
   #open(
     registration: MethodRegistration,
-    method: AnyMethod,
+    method: ApiMethod,
     request: IncomingMessage,
     response: ServerResponse,
   ): Exchange {
@@ -219,7 +221,7 @@ export class Gateway {
  * Reports whether the client appears to rely on its certificate for authentication: it has one, and neither
  * sends a token nor requests one.
  */
-function reliesOnCertificate({ socket, headers }: IncomingMessage, method: AnyMethod): boolean {
+function reliesOnCertificate({ socket, headers }: IncomingMessage, method: ApiMethod): boolean {
   if (headers.authorization !== undefined || method.path === Auth.authenticate.path) return false;
   return getClient(socket).certificateName !== undefined;
 }

@@ -9,7 +9,6 @@ import { bidi } from "../rpc/service.ts";
 import type { RpcError } from "../rpc/status.ts";
 import { HttpCall } from "./http-call.ts";
 import { JsonSink } from "./json-sink.ts";
-import type { AnyMethod } from "./routes.ts";
 
 class FakeResponse extends EventEmitter {
   writableEnded = false;
@@ -43,16 +42,12 @@ function setUp(headers: Record<string, string>) {
     interceptors: [{ end: (_call, code) => void ended.push(code) }],
     onAbort: (status: RpcError) => sink.end(status),
   });
-  const sink = new JsonSink(
-    response as unknown as ServerResponse,
-    Watch.watch as unknown as AnyMethod,
-    {
-      getSlicer: () => UNSLICED,
-      onError: assert.ifError,
-      onMessage: (bytes) => call.sending(bytes),
-      onEnd: (status) => call.markEnded(status),
-    },
-  );
+  const sink = new JsonSink(response as unknown as ServerResponse, Watch.watch, {
+    getSlicer: () => UNSLICED,
+    onError: assert.ifError,
+    onMessage: (bytes) => call.sending(bytes),
+    onEnd: (status) => call.markEnded(status),
+  });
   call.intercept();
   return { call, sink, clock, response, ended };
 }

@@ -1,4 +1,5 @@
 import type { ServerResponse } from "node:http";
+import type { ApiMethod } from "@kvorum/proto";
 import type { LongMessage } from "../lib/long-message.ts";
 import type { Slicer } from "../lib/steps.ts";
 import { slicedText, waitForDrain } from "../lib/sliced-text.ts";
@@ -7,7 +8,6 @@ import { Http1Delivery } from "../rpc/http1-delivery.ts";
 import type { ResponseSink } from "../rpc/service.ts";
 import type { RpcError } from "../rpc/status.ts";
 import { errorBody, toHttpStatus } from "./http-status.ts";
-import type { AnyMethod } from "./routes.ts";
 import { wireToJson } from "./wire-to-json.ts";
 
 export const JSON_TYPE = { "content-type": "application/json" };
@@ -33,7 +33,7 @@ export interface JsonSinkOptions {
 export class JsonSink implements ResponseSink<unknown> {
   readonly delivery: Http1Delivery;
   readonly #response: ServerResponse;
-  readonly #method: AnyMethod;
+  readonly #method: ApiMethod;
   readonly #options: JsonSinkOptions;
   #drainListener: (() => void) | undefined = undefined;
   /** The messages of a stream that are not fully written yet, oldest first. */
@@ -41,7 +41,7 @@ export class JsonSink implements ResponseSink<unknown> {
   /** Set once the call has ended: the text that follows the queued messages. */
   #lastLine: string | undefined = undefined;
 
-  constructor(response: ServerResponse, method: AnyMethod, options: JsonSinkOptions) {
+  constructor(response: ServerResponse, method: ApiMethod, options: JsonSinkOptions) {
     this.#response = response;
     this.delivery = new Http1Delivery(response);
     this.#method = method;

@@ -1,15 +1,11 @@
-/** Classifies each RPC for counting and for limits. */
+/** Classifies requests for counting and for limits. The kind is the `traffic` option in the .proto file. */
 import {
-  Auth,
-  Cluster,
   Election,
-  Health,
+  findMethod,
   History,
   KV,
-  Lease,
   type LeaderKey,
   Lock,
-  Maintenance,
   type MethodDefinition,
   prefixRange,
   type RangeRequest,
@@ -31,11 +27,10 @@ const SLASH = Buffer.from("/");
 
 function define<Request, Response>(
   method: MethodDefinition<Request, Response>,
-  kind: RequestKind | Classifier<Request>["kind"],
-  ranges: Classifier<Request>["ranges"] = () => NO_RANGES,
-): readonly [path: string, classifier: Classifier] {
-  const classifier = { kind: typeof kind === "string" ? () => kind : kind, ranges };
-  return [method.path, classifier as Classifier];
+  ranges: Classifier<Request>["ranges"],
+  kind?: Classifier<Request>["kind"],
+): readonly [path: string, classifier: Partial<Classifier>] {
+  return [method.path, { ranges, kind } as Partial<Classifier>];
 }
 
 const own = (request: RequestRange): RequestRange[] => [request];
@@ -56,46 +51,32 @@ function txnKind({ success, failure }: TxnRequest): RequestKind {
   return isRead(success) && isRead(failure) ? "read" : "write";
 }
 
-const CLASSIFIERS: ReadonlyMap<string, Classifier> = new Map([
-  define(KV.range, rangeKind, own),
-  define(KV.rangeStream, "read", detached),
-  define(KV.put, "write", own),
-  define(KV.deleteRange, "write", own),
-  define(KV.txn, txnKind, (request) => txnRanges(request)),
+/** Only for RPCs that limits on prefixes apply to, or whose kind depends on the request. */
+const BY_REQUEST: ReadonlyMap<string, Partial<Classifier>> = new Map([
+  define(KV.range, own, rangeKind),
+  define(KV.rangeStream, detached),
+  define(KV.put, own),
+  define(KV.deleteRange, own),
+  define(KV.txn, (request) => txnRanges(request), txnKind),
   define(
     Watch.watch,
-    ({ createRequest }) => (createRequest === undefined ? "control" : "watch"),
     ({ createRequest }) => (createRequest === undefined ? NO_RANGES : detached(createRequest)),
+    ({ createRequest }) => (createRequest === undefined ? "control" : "watch"),
   ),
-  define(Lease.leaseGrant, "grant"),
-  define(Lease.leaseKeepAlive, "renewal"),
-  define(Lease.leaseRevoke, "write"),
-  define(Lease.leaseTimeToLive, "read"),
-  define(Lease.leaseLeases, "read"),
-  define(Lock.lock, "write", waiters),
-  define(Lock.unlock, "write", own),
-  define(Election.campaign, "write", waiters),
-  define(Election.proclaim, "write", leaderKey),
-  define(Election.resign, "write", leaderKey),
-  define(Election.leader, "read", waiters),
-  define(Election.observe, "watch", waiters),
-  define(History.changes, "read", detached),
-  define(History.rangeAt, "read", detached),
-  define(History.revisionAt, "read"),
-  define(History.purge, "write", own),
-  define(Maintenance.snapshot, "read"),
-  define(Maintenance.hash, "read"),
-  define(Maintenance.hashKV, "read"),
-  define(Auth.authenticate, "login"),
-  define(Health.check, "health"),
-  define(Health.watch, "health"),
-  define(Maintenance.status, "health"),
-  define(Maintenance.alarm, "health"),
-  define(Cluster.memberList, "health"),
+  define(Lock.lock, waiters),
+  define(Lock.unlock, own),
+  define(Election.campaign, waiters),
+  define(Election.proclaim, leaderKey),
+  define(Election.resign, leaderKey),
+  define(Election.leader, waiters),
+  define(Election.observe, waiters),
+  define(History.changes, detached),
+  define(History.rangeAt, detached),
+  define(History.purge, own),
 ]);
 
-const ADMINISTRATIVE: Classifier = { kind: () => "admin", ranges: () => NO_RANGES };
-
 export function getClassifier(path: string): Classifier {
-  return CLASSIFIERS.get(path) ?? ADMINISTRATIVE;
+  const declared = findMethod(path)?.options.traffic ?? "admin";
+  const { kind = () => declared, ranges = () => NO_RANGES } = BY_REQUEST.get(path) ?? {};
+  return { kind, ranges };
 }

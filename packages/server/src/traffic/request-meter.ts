@@ -1,5 +1,6 @@
 /** Counts one call, and decides whether each of its requests may proceed. */
 import type { Clock } from "../env/env.ts";
+import type { MethodOptions } from "@kvorum/proto";
 import type { Reply } from "../lib/reply.ts";
 import type { Blocks } from "./blocks.ts";
 import { type ActiveLimit, NO_LIMITS, type RateLimiter } from "./rate-limiter.ts";
@@ -14,16 +15,7 @@ import { MeteredWatchers } from "./metered-watchers.ts";
  * - `health` is never restrained, and neither is `admin` for the root role.
  * - `renewal` and `control` (a message that manages a stream) can be blocked, but not limited.
  */
-export type RequestKind =
-  | "read"
-  | "write"
-  | "watch"
-  | "grant"
-  | "renewal"
-  | "control"
-  | "login"
-  | "admin"
-  | "health";
+export type RequestKind = MethodOptions["traffic"] | "control";
 
 /**
  * Typical costs of the work that requests share and that cannot be timed for each: the transport, the log, and encoding.
