@@ -67,12 +67,12 @@ test("a string instead of an array of endpoints is rejected before dialing", (t)
 
 test("a stream is repeated only if its RPC is declared idempotent", async (t) => {
   let attempts = 0;
-  const server = new ScriptedServer().unary(rpc.History.erase, () => {
+  const { erase } = rpc.History;
+  const server = new ScriptedServer().unary({ ...erase, responseStream: false }, () => {
     if (++attempts % 2 === 1) throw toStatus(unavailable);
     return rpc.EraseResponse.create();
   });
   const client = connect(t, { endpoints: [(await start(t, server)).endpoint] });
-  const { erase } = rpc.History;
   assert.equal((await client.stream(erase, {}).next()).done, false);
   const write: typeof erase = { ...erase, options: { ...erase.options, idempotency: "unknown" } };
   await assert.rejects(client.stream(write, {}).next(), withStatus(unavailable));
