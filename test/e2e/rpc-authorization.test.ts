@@ -80,8 +80,9 @@ before(async () => {
   anonymous = connect();
   await anonymous.call(Lease.leaseGrant, { ID, TTL: 3600 });
   await anonymous.kv.put({ key, lease: ID });
-  for (const name of ["root", "nobody"])
+  for (const name of ["root", "nobody"]) {
     await anonymous.call(Auth.userAdd, { name, password: "pw" });
+  }
   await anonymous.call(Auth.userGrantRole, { user: "root", role: "root" });
   await anonymous.call(Auth.authEnable, {});
 });
@@ -109,8 +110,9 @@ async function assertServesOnly(client: Client, allowed: readonly rpc.ApiMethod[
   for (const method of rpc.listMethods()) {
     const expected = allowed.includes(method) ? "served" : "denied";
     const outcome = await getOutcome(client, method);
-    if (outcome !== expected)
+    if (outcome !== expected) {
       unexpected.push(`${method.path} must be ${expected}, but was: ${outcome}`);
+    }
   }
   assert.deepEqual(unexpected, []);
 }

@@ -1,6 +1,6 @@
 /** Counts one call, and decides whether each of its requests may proceed. */
-import type { Clock } from "../env/env.ts";
 import type { MethodOptions } from "@kvorum/proto";
+import type { Clock } from "../env/env.ts";
 import type { Reply } from "../lib/reply.ts";
 import type { Blocks } from "./blocks.ts";
 import { type ActiveLimit, NO_LIMITS, type RateLimiter } from "./rate-limiter.ts";
