@@ -55,7 +55,8 @@ import type { Member } from "../membership/member.ts";
 import type { HeaderFields } from "../mvcc/watch/watch-response.ts";
 import type { WatchSink } from "../mvcc/watch/watch-stream.ts";
 import type { Message, NodeId } from "../raft/messages.ts";
-import type { AuthChangeKind, AuthChanges, EmptyResponse } from "../state/raft-request.ts";
+import type { AuthChangeKind, AuthChanges } from "../state/raft-request.ts";
+import type { EmptyResponse } from "../state/apply.ts";
 import type { GetCaller } from "../auth/caller.ts";
 import type { Interceptor, MethodRegistration } from "../rpc/service.ts";
 

@@ -55,7 +55,8 @@ import type {
   CallMeter,
   WatcherMeter,
 } from "./interfaces.ts";
-import type { AuthChangeKind, AuthChanges, EmptyResponse } from "../state/raft-request.ts";
+import type { AuthChangeKind, AuthChanges } from "../state/raft-request.ts";
+import type { EmptyResponse } from "../state/apply.ts";
 
 const NO_CREDENTIALS: Credentials = { token: undefined, certificateName: undefined };
 

@@ -1,6 +1,6 @@
 /**
- * Applies log entries to the state machine. Applying is deterministic: it reads only the entry and the
- * replicated state, so every member gets the same result, including errors.
+ * Applies the entries that need more than their row in `entry-kinds.ts`. Applying is deterministic: it reads only the
+ * entry and the replicated state, so every member gets the same result, including errors.
  */
 import {
   AlarmRequest_AlarmAction,
@@ -21,6 +21,8 @@ import {
   type PutRequest,
   ResponseHeader,
   type TxnRequest,
+  type DeleteRangeResponse,
+  type PutResponse,
 } from "@kvorum/proto";
 import { type Caller, isMember } from "../auth/caller.ts";
 import { applyDeleteRange, applyPut } from "../mvcc/txn/apply-kv.ts";
@@ -33,74 +35,35 @@ import {
 } from "../mvcc/txn/apply-txn.ts";
 import { toKeyInterval } from "../mvcc/key-interval.ts";
 import { LongWrite, type Preparation } from "../mvcc/txn/long-write.ts";
-import {
-  type ApplyResponse,
-  authorize,
-  type CompactionResult,
-  type PurgeResult,
-} from "./entry-kinds.ts";
-import type { RaftRequest } from "./raft-request.ts";
-import { applyAuthChange } from "./apply-auth.ts";
+import type { Purge } from "../history/segments/purges.ts";
 import { hasPut } from "./quota.ts";
-import type { AcceptedCommit } from "./restore-store.ts";
 import type { StateMachine } from "./state-machine.ts";
 
-/**
- * Applies one request. Throws an EtcdError, leaving the state unchanged, if the request is rejected. `isLocal` means
- * that a client of this member is waiting for the response. If a `LongWrite` is returned, the caller must run
- * and finish it before applying anything else. The same holds for the store switch of an `AcceptedCommit`.
- */
-export function applyRequest(
-  state: StateMachine,
-  request: RaftRequest,
-  isLocal: boolean,
-): ApplyResponse | LongWrite<ApplyResponse> | AcceptedCommit {
-  if (state.auth.isEnabled) authorize(state, request);
-  switch (request.kind) {
-    case "put":
-      return handlePut(state, request.message, isLocal);
-    case "txn":
-      return handleTxn(state, request.message, isLocal);
-    case "deleteRange":
-      return handleDeleteRange(state, request.message, isLocal);
-    case "leaseGrant":
-      return handleLeaseGrant(state, request.message, request.caller);
-    case "leaseRevoke":
-      return handleLeaseRevoke(state, request.message, request.caller);
-    case "compaction":
-      return handleCompaction(state, request.message);
-    case "historyPurge":
-      return handlePurge(state, request.message);
-    case "invitation":
-      state.invitations.change(
-        request.message,
-        (id) => state.cluster.member(id)?.isLearner === true,
-      );
-      return { header: header(state) };
-    case "settingsChange":
-      state.settings.change(request.message);
-      state.backup.changeSettings(request.message);
-      return { header: header(state) };
-    case "backup":
-      return state.backup.change(request.message, state.applied.index + 1, request.timeMs ?? 0);
-    case "liveRestore":
-      return state.restores.step(request.message);
-    case "alarm":
-      return handleAlarm(state, request.message);
-    case "clusterVersionSet":
-      state.cluster.setVersion(request.message.ver);
-      return undefined;
-    case "clusterMemberAttrSet":
-      return setAttributes(state, request.message);
-    case "leaseCheckpoint":
-      return checkpointLeases(state, request.message);
-    default:
-      applyAuthChange(state, request);
-      return { header: header(state) };
-  }
+export interface EmptyResponse {
+  readonly header: ResponseHeader;
 }
 
-function setAttributes(state: StateMachine, request: ClusterMemberAttrSetRequest): undefined {
+/** The result of a compaction, which is returned before the revisions are removed in the background. */
+export interface CompactionResult {
+  readonly header: ResponseHeader;
+  /** Resolves when the compacted revisions are removed from the store. */
+  readonly removed: Promise<void>;
+}
+
+/** The result of a purge. The member responds once `removed` has resolved. */
+export interface PurgeResult {
+  readonly header: ResponseHeader;
+  /** Resolves to the number of removed versions, once they are gone from this member's disk. */
+  readonly removed: Promise<number>;
+  readonly purge: Purge;
+  /** Earlier purges, which had already hidden some versions. */
+  readonly earlier: readonly Purge[];
+}
+
+export function setAttributes(
+  state: StateMachine,
+  request: ClusterMemberAttrSetRequest,
+): undefined {
   const { memberID, memberAttributes, release, capabilities, restartsLogHash } = request;
   const build = {
     ...(release !== "" && { release }),
@@ -114,17 +77,20 @@ function setAttributes(state: StateMachine, request: ClusterMemberAttrSetRequest
   if (restartsLogHash) state.logHash.restart(state.applied.index + 1);
 }
 
-function checkpointLeases(state: StateMachine, { checkpoints }: LeaseCheckpointRequest): undefined {
+export function checkpointLeases(
+  state: StateMachine,
+  { checkpoints }: LeaseCheckpointRequest,
+): undefined {
   for (const { ID, remainingTTL } of checkpoints) state.lessor.checkpoint(ID, remainingTTL);
 }
 
-function handlePut(state: StateMachine, request: PutRequest, isLocal: boolean): ApplyResponse {
+export function handlePut(state: StateMachine, request: PutRequest, isLocal: boolean): PutResponse {
   checkCorruptAlarm(state);
   checkNoSpaceAlarm(state);
   return applyPut(state.store, withoutUnusedRead(request, isLocal), state.lessor);
 }
 
-function handleTxn(
+export function handleTxn(
   state: StateMachine,
   request: TxnRequest,
   isLocal: boolean,
@@ -136,11 +102,11 @@ function handleTxn(
 }
 
 /** The result for a range of keys is that of a transaction with this one operation. */
-function handleDeleteRange(
+export function handleDeleteRange(
   state: StateMachine,
   request: DeleteRangeRequest,
   isLocal: boolean,
-): ApplyResponse | LongWrite<TxnResult> {
+): DeleteRangeResponse | TxnResult | LongWrite<TxnResult> {
   checkCorruptAlarm(state);
   const { store } = state;
   if (request.rangeEnd.length > 0) {
@@ -170,7 +136,10 @@ function startWrite<T>(
   );
 }
 
-function handleCompaction(state: StateMachine, request: CompactionRequest): CompactionResult {
+export function handleCompaction(
+  state: StateMachine,
+  request: CompactionRequest,
+): CompactionResult {
   checkCorruptAlarm(state);
   const removed = state.store.compact(request.revision);
   return { header: header(state), removed };
@@ -180,7 +149,7 @@ function handleCompaction(state: StateMachine, request: CompactionRequest): Comp
  * Removes all overwritten and deleted versions in the range from the history. Those that are still in the store are
  * left out of the segments when they are compacted.
  */
-function handlePurge(state: StateMachine, { key, rangeEnd }: PurgeRequest): PurgeResult {
+export function handlePurge(state: StateMachine, { key, rangeEnd }: PurgeRequest): PurgeResult {
   checkCorruptAlarm(state);
   const revision = state.store.currentRevision;
   const { start, end } = toKeyInterval(key, rangeEnd);
@@ -191,7 +160,7 @@ function handlePurge(state: StateMachine, { key, rangeEnd }: PurgeRequest): Purg
   return { header: header(state), removed, purge: record, earlier };
 }
 
-function handleLeaseGrant(
+export function handleLeaseGrant(
   state: StateMachine,
   request: LeaseGrantRequest,
   caller: Caller,
@@ -203,7 +172,7 @@ function handleLeaseGrant(
 }
 
 /** Revokes the lease and deletes its keys, in order and in a single revision. No protection stops an expiry. */
-function handleLeaseRevoke(
+export function handleLeaseRevoke(
   state: StateMachine,
   { ID }: LeaseRevokeRequest,
   caller: Caller,
@@ -223,7 +192,7 @@ function handleLeaseRevoke(
   });
 }
 
-function handleAlarm(state: StateMachine, request: AlarmRequest): AlarmResponse {
+export function handleAlarm(state: StateMachine, request: AlarmRequest): AlarmResponse {
   const { action, memberID, alarm: type } = request;
   const response = AlarmResponse.create({ header: header(state) });
   switch (action) {
@@ -242,6 +211,10 @@ function handleAlarm(state: StateMachine, request: AlarmRequest): AlarmResponse 
       break;
   }
   return response;
+}
+
+export function emptyResponse(state: StateMachine): EmptyResponse {
+  return { header: header(state) };
 }
 
 function header(state: StateMachine): ResponseHeader {

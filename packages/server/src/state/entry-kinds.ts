@@ -1,4 +1,4 @@
-/** Every kind of request that the log can hold, and the rules for each. The compiler rejects a kind without a row. */
+/** Every kind of request that the log can hold, and how each is applied. The compiler rejects a kind without a row. */
 import {
   type AlarmRequest,
   AlarmRequest_AlarmAction,
@@ -31,41 +31,37 @@ import {
   type PurgeRequest,
   type PutRequest,
   type PutResponse,
-  type ResponseHeader,
   type RestoreRequest,
   type RestoreResponse,
   type SettingsChangeRequest,
   type TxnRequest,
+  EtcdError,
+  EtcdErrors,
 } from "@kvorum/proto";
 import type { TxnResult } from "../mvcc/txn/apply-txn.ts";
-import type { AuthStore } from "../auth/auth-store.ts";
 import type { Caller } from "../auth/caller.ts";
-import type { RequestPermissions } from "../auth/request-permissions.ts";
-import type { Purge } from "../history/segments/purges.ts";
 import type { Capability } from "../lib/capabilities.ts";
 import { isTrafficRule } from "./traffic-rules.ts";
 import type { BackupChangeResult } from "./backup-store.ts";
-
-export interface EmptyResponse {
-  readonly header: ResponseHeader;
-}
-
-/** The result of a compaction, which is returned before the revisions are removed in the background. */
-export interface CompactionResult {
-  readonly header: ResponseHeader;
-  /** Resolves when the compacted revisions are removed from the store. */
-  readonly removed: Promise<void>;
-}
-
-/** The result of a purge. The member responds once `removed` has resolved. */
-export interface PurgeResult {
-  readonly header: ResponseHeader;
-  /** Resolves to the number of removed versions, once they are gone from this member's disk. */
-  readonly removed: Promise<number>;
-  readonly purge: Purge;
-  /** Earlier purges, which had already hidden some versions. */
-  readonly earlier: readonly Purge[];
-}
+import type { LongWrite } from "../mvcc/txn/long-write.ts";
+import {
+  checkpointLeases,
+  type CompactionResult,
+  emptyResponse,
+  type EmptyResponse,
+  handleAlarm,
+  handleCompaction,
+  handleDeleteRange,
+  handleLeaseGrant,
+  handleLeaseRevoke,
+  handlePurge,
+  handlePut,
+  handleTxn,
+  type PurgeResult,
+  setAttributes,
+} from "./apply.ts";
+import type { AcceptedCommit } from "./restore-store.ts";
+import type { StateMachine } from "./state-machine.ts";
 
 /** Requests that change users and roles, or enable or disable authentication. */
 export interface AuthChanges {
@@ -107,79 +103,162 @@ export interface RaftRequestKinds extends AuthChanges {
 export type RaftRequestKind = keyof RaftRequestKinds;
 export type ApplyResponse = RaftRequestKinds[RaftRequestKind]["response"];
 
-interface Authorities {
-  readonly auth: AuthStore;
-  readonly permissions: RequestPermissions;
+type Authorities = Pick<StateMachine, "auth" | "permissions">;
+type Messages = { [K in RaftRequestKind]: RaftRequestKinds[K]["message"] };
+type Responses = { [K in RaftRequestKind]: RaftRequestKinds[K]["response"] };
+
+interface Request<K extends RaftRequestKind> {
+  readonly kind: K;
+  readonly message: Messages[K];
+  readonly caller: Caller;
+  readonly timeMs?: number;
 }
 
-interface EntryKind<Message> {
+interface EntryKind<K extends RaftRequestKind> {
   /**
    * The capability that applying the entry needs; undefined if every release can. The request is rejected while a
    * member lacks it, and once the log holds such an entry, members without it receive no more entries.
    */
-  readonly capability: Capability | ((message: Message) => Capability) | undefined;
+  readonly capability: Capability | ((message: Messages[K]) => Capability) | undefined;
   /** Throws an `EtcdError`. Every member checks this when it applies the entry, because permissions may have changed. */
-  readonly authorize: (state: Authorities, caller: Caller, message: Message) => void;
+  readonly authorize: (state: Authorities, caller: Caller, message: Messages[K]) => void;
   /** False if the entry changes nothing that a snapshot file holds. Some of those contain secrets. */
   readonly isArchived: boolean;
+  /** See `applyRequest`. */
+  readonly apply: (
+    state: StateMachine,
+    request: Request<K>,
+    isLocal: boolean,
+  ) => Responses[K] | LongWrite<Responses[K]> | AcceptedCommit;
 }
-
-type Messages = { [K in RaftRequestKind]: RaftRequestKinds[K]["message"] };
 
 const requireRoot = ({ auth }: Authorities, caller: Caller): void => auth.checkRoot(caller);
 const requireUser = ({ auth }: Authorities, caller: Caller): void => auth.checkUser(caller);
 
-export const ENTRY_KINDS: { readonly [K in RaftRequestKind]: EntryKind<Messages[K]> } = {
+function authChange<K extends AuthChangeKind>(
+  change: (state: StateMachine, message: Messages[K]) => void,
+) {
+  const apply = (state: StateMachine, { message }: Request<K>): EmptyResponse => {
+    change(state, message);
+    return emptyResponse(state);
+  };
+  return { capability: undefined, authorize: requireRoot, isArchived: true, apply };
+}
+
+export const ENTRY_KINDS: { readonly [K in RaftRequestKind]: EntryKind<K> } = {
   put: {
     capability: undefined,
     authorize: ({ permissions }, caller, message) => permissions.put(caller, message),
     isArchived: true,
+    apply: (state, { message }, isLocal) => handlePut(state, message, isLocal),
   },
   deleteRange: {
     capability: undefined,
     authorize: ({ permissions }, caller, message) => permissions.deleteRange(caller, message),
     isArchived: true,
+    apply: (state, { message }, isLocal) => handleDeleteRange(state, message, isLocal),
   },
   txn: {
     capability: undefined,
     authorize: ({ permissions }, caller, message) => permissions.txn(caller, message),
     isArchived: true,
+    apply: (state, { message }, isLocal) => handleTxn(state, message, isLocal),
   },
-  leaseGrant: { capability: undefined, authorize: requireUser, isArchived: true },
+  leaseGrant: {
+    capability: undefined,
+    authorize: requireUser,
+    isArchived: true,
+    apply: (state, { message, caller }) => handleLeaseGrant(state, message, caller),
+  },
   leaseRevoke: {
     capability: undefined,
     authorize: ({ permissions }, caller, { ID }) => permissions.lease(caller, "write", ID),
     isArchived: true,
+    apply: (state, { message, caller }) => handleLeaseRevoke(state, message, caller),
   },
   alarm: {
     capability: undefined,
     authorize: (state, caller, { action }) =>
       (action === AlarmRequest_AlarmAction.GET ? requireUser : requireRoot)(state, caller),
     isArchived: true,
+    apply: (state, { message }) => handleAlarm(state, message),
   },
-  authEnable: { capability: undefined, authorize: requireRoot, isArchived: true },
-  authDisable: { capability: undefined, authorize: requireRoot, isArchived: true },
-  authUserAdd: { capability: undefined, authorize: requireRoot, isArchived: true },
-  authUserDelete: { capability: undefined, authorize: requireRoot, isArchived: true },
-  authUserChangePassword: { capability: undefined, authorize: requireRoot, isArchived: true },
-  authUserGrantRole: { capability: undefined, authorize: requireRoot, isArchived: true },
-  authUserRevokeRole: { capability: undefined, authorize: requireRoot, isArchived: true },
-  authRoleAdd: { capability: undefined, authorize: requireRoot, isArchived: true },
-  authRoleDelete: { capability: undefined, authorize: requireRoot, isArchived: true },
-  authRoleGrantPermission: { capability: undefined, authorize: requireRoot, isArchived: true },
-  authRoleRevokePermission: { capability: undefined, authorize: requireRoot, isArchived: true },
-  compaction: { capability: undefined, authorize: requireRoot, isArchived: true },
-  leaseCheckpoint: { capability: undefined, authorize: requireRoot, isArchived: true },
-  authenticate: { capability: undefined, authorize: requireUser, isArchived: false },
-  clusterVersionSet: { capability: undefined, authorize: requireRoot, isArchived: false },
-  clusterMemberAttrSet: { capability: undefined, authorize: requireRoot, isArchived: false },
+  authEnable: authChange(({ auth }) => auth.enable()),
+  authDisable: authChange(({ auth, tokens }) => {
+    auth.disable();
+    tokens.invalidateAll();
+  }),
+  authUserAdd: authChange(({ auth }, { name, hashedPassword, options }) =>
+    auth.addUser(name, Buffer.from(hashedPassword, "base64"), options?.noPassword === true),
+  ),
+  authUserDelete: authChange(({ auth, tokens }, { name }) => {
+    auth.deleteUser(name);
+    tokens.invalidateUser(name);
+  }),
+  authUserChangePassword: authChange(({ auth, tokens }, { name, hashedPassword }) => {
+    auth.changePassword(name, Buffer.from(hashedPassword, "base64"));
+    tokens.invalidateUser(name);
+  }),
+  authUserGrantRole: authChange(({ auth }, { user, role }) => auth.grantRole(user, role)),
+  authUserRevokeRole: authChange(({ auth }, { name, role }) => auth.revokeRole(name, role)),
+  authRoleAdd: authChange(({ auth }, { name }) => auth.addRole(name)),
+  authRoleDelete: authChange(({ auth }, { role }) => auth.deleteRole(role)),
+  authRoleGrantPermission: authChange(({ auth }, { name, perm }) =>
+    auth.grantPermission(name, perm),
+  ),
+  authRoleRevokePermission: authChange(({ auth }, message) =>
+    auth.revokePermission(message.role, message),
+  ),
+  compaction: {
+    capability: undefined,
+    authorize: requireRoot,
+    isArchived: true,
+    apply: (state, { message }) => handleCompaction(state, message),
+  },
+  leaseCheckpoint: {
+    capability: undefined,
+    authorize: requireRoot,
+    isArchived: true,
+    apply: (state, { message }) => checkpointLeases(state, message),
+  },
+  authenticate: {
+    capability: undefined,
+    authorize: requireUser,
+    isArchived: false,
+    apply: (state, { message }) => {
+      if (!state.auth.isEnabled) throw EtcdError.from(EtcdErrors.authNotEnabled);
+      state.tokens.assign(message.simpleToken, message.name);
+      return emptyResponse(state);
+    },
+  },
+  clusterVersionSet: {
+    capability: undefined,
+    authorize: requireRoot,
+    isArchived: false,
+    apply: ({ cluster }, { message }) => void cluster.setVersion(message.ver),
+  },
+  clusterMemberAttrSet: {
+    capability: undefined,
+    authorize: requireRoot,
+    isArchived: false,
+    apply: (state, { message }) => setAttributes(state, message),
+  },
   historyPurge: {
     capability: "history",
     authorize: ({ permissions }, caller, message) =>
       permissions.deleteRange(caller, { ...message, prevKv: false }),
     isArchived: false,
+    apply: (state, { message }) => handlePurge(state, message),
   },
-  invitation: { capability: "invitations", authorize: requireRoot, isArchived: false },
+  invitation: {
+    capability: "invitations",
+    authorize: requireRoot,
+    isArchived: false,
+    apply: (state, { message }) => {
+      state.invitations.change(message, (id) => state.cluster.member(id)?.isLearner === true);
+      return emptyResponse(state);
+    },
+  },
   settingsChange: {
     capability: ({ set }) => {
       if (set.some(({ flag }) => isTrafficRule(flag))) return "traffic-rules";
@@ -187,19 +266,44 @@ export const ENTRY_KINDS: { readonly [K in RaftRequestKind]: EntryKind<Messages[
     },
     authorize: requireRoot,
     isArchived: true,
+    apply: (state, { message }) => {
+      state.settings.change(message);
+      state.backup.changeSettings(message);
+      return emptyResponse(state);
+    },
   },
-  backup: { capability: "backup", authorize: requireRoot, isArchived: true },
-  liveRestore: { capability: "live-restore", authorize: requireRoot, isArchived: false },
+  backup: {
+    capability: "backup",
+    authorize: requireRoot,
+    isArchived: true,
+    apply: ({ backup, applied }, { message, timeMs = 0 }) =>
+      backup.change(message, applied.index + 1, timeMs),
+  },
+  liveRestore: {
+    capability: "live-restore",
+    authorize: requireRoot,
+    isArchived: false,
+    apply: ({ restores }, { message }) => restores.step(message),
+  },
 };
 
-interface Request<K extends RaftRequestKind> {
-  readonly kind: K;
-  readonly message: Messages[K];
+/**
+ * Applies one request. Throws an EtcdError, leaving the state unchanged, if the request is rejected. `isLocal` means
+ * that a client of this member is waiting for the response. If a `LongWrite` is returned, the caller must run
+ * and finish it before applying anything else. The same holds for the store switch of an `AcceptedCommit`.
+ */
+export function applyRequest<K extends RaftRequestKind>(
+  state: StateMachine,
+  request: Request<K>,
+  isLocal: boolean,
+): ApplyResponse | LongWrite<ApplyResponse> | AcceptedCommit {
+  if (state.auth.isEnabled) authorize(state, request);
+  return ENTRY_KINDS[request.kind].apply(state, request, isLocal);
 }
 
 export function authorize<K extends RaftRequestKind>(
   state: Authorities,
-  { kind, message, caller }: Request<K> & { readonly caller: Caller },
+  { kind, message, caller }: Request<K>,
 ): void {
   ENTRY_KINDS[kind].authorize(state, caller, message);
 }
@@ -207,7 +311,7 @@ export function authorize<K extends RaftRequestKind>(
 export function getRequiredCapability<K extends RaftRequestKind>({
   kind,
   message,
-}: Request<K>): Capability | undefined {
+}: Pick<Request<K>, "kind" | "message">): Capability | undefined {
   const { capability } = ENTRY_KINDS[kind];
   return typeof capability === "function" ? capability(message) : capability;
 }

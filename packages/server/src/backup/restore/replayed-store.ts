@@ -17,7 +17,7 @@ import { stayAlive } from "../../env/stay-alive.ts";
 import { createDeferred } from "../../lib/deferred.ts";
 import { toError } from "../../lib/error-code.ts";
 import { encodeApplied } from "../../state/applied.ts";
-import { applyRequest } from "../../state/apply.ts";
+import { applyRequest } from "../../state/entry-kinds.ts";
 import { saveRecordCounts, StateMachine } from "../../state/state-machine.ts";
 import { writeRestoredPoint } from "../../state/restored-point.ts";
 import type { RaftRequest } from "../../state/raft-request.ts";

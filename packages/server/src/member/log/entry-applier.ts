@@ -10,7 +10,7 @@ import { LongWrite } from "../../mvcc/txn/long-write.ts";
 import { decodeConfChangeV1 } from "../../raft/codec.ts";
 import type { ConfChange, ConfState, Entry, SnapshotMetadata } from "../../raft/messages.ts";
 import type { PendingProposal, Proposals } from "./proposals.ts";
-import { getRequiredCapability } from "../../state/entry-kinds.ts";
+import { getRequiredCapability, applyRequest } from "../../state/entry-kinds.ts";
 import type { Transport } from "../interfaces.ts";
 import {
   type ApplyResponse,
@@ -18,7 +18,6 @@ import {
   type RaftRequest,
 } from "../../state/raft-request.ts";
 import { type LongApply, afterFinish } from "./apply-queue.ts";
-import { applyRequest } from "../../state/apply.ts";
 import { CannotApplyError } from "../../state/cannot-apply-error.ts";
 import { AcceptedCommit } from "../../state/restore-store.ts";
 import type { StateMachine } from "../../state/state-machine.ts";

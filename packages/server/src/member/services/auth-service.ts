@@ -20,7 +20,8 @@ import type { AsyncResult } from "../../lib/reply.ts";
 import type { LogLookahead } from "../log/log-lookahead.ts";
 import type { ServiceOptions } from "./service-options.ts";
 import type { Credentials } from "../interfaces.ts";
-import type { AuthChangeKind, AuthChanges, EmptyResponse } from "../../state/raft-request.ts";
+import type { AuthChangeKind, AuthChanges } from "../../state/raft-request.ts";
+import type { EmptyResponse } from "../../state/apply.ts";
 
 export interface AuthServiceOptions extends ServiceOptions {
   readonly lookahead: LogLookahead;

@@ -16,7 +16,7 @@ import type { Clock } from "../../env/env.ts";
 import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
 import { encodeApplied } from "../../state/applied.ts";
-import { applyRequest } from "../../state/apply.ts";
+import { applyRequest } from "../../state/entry-kinds.ts";
 import { AcceptedCommit } from "../../state/restore-store.ts";
 import { StateMachine } from "../../state/state-machine.ts";
 import { importContents } from "../../backup/live-restore/restored-store.ts";

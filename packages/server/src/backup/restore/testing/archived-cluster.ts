@@ -14,7 +14,7 @@ import {
 import { openSnapshotStream } from "../../../snapshot-file/snapshot-stream.ts";
 import { collect } from "../../../snapshot-file/testing/images.ts";
 import { createPrivateDirectory } from "../../../env/private-directory.ts";
-import { applyRequest } from "../../../state/apply.ts";
+import { applyRequest } from "../../../state/entry-kinds.ts";
 import { StateMachine } from "../../../state/state-machine.ts";
 import {
   encodeRaftRequest,

@@ -3,8 +3,7 @@ import assert from "node:assert/strict";
 import { type PasswordHasher, Passwords } from "../../../auth/passwords.ts";
 import { MemoryFileSystem } from "../../../env/testing/memory-file-system.ts";
 import { nodeClock, nodeRandom } from "../../../env/node-env.ts";
-import { applyAuthChange } from "../../../state/apply-auth.ts";
-import { authorize } from "../../../state/entry-kinds.ts";
+import { applyRequest } from "../../../state/entry-kinds.ts";
 import { StateMachine } from "../../../state/state-machine.ts";
 import { MemberApi } from "../../../member/member-api.ts";
 import type { Member } from "../../../member/member.ts";
@@ -47,9 +46,7 @@ export async function openMemberWithUsers(): Promise<MemberWithUsers> {
     message: unknown,
     caller: RaftRequest["caller"],
   ): Promise<void> => {
-    const request = { kind, message, caller } as RaftRequest;
-    if (state.auth.isEnabled) authorize(state, request);
-    applyAuthChange(state, request as Parameters<typeof applyAuthChange>[1]);
+    applyRequest(state, { kind, message, caller } as RaftRequest, true);
   };
   const parts = {
     state,
