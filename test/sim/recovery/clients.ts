@@ -206,7 +206,7 @@ export class Clients {
     const world = this.#world;
     const open = async (api: SimApi): Promise<AsyncIterable<unknown>> => {
       const roll = world.prng.nextInt(3);
-      if (roll === 0) return (await api.backup()).chunks;
+      if (roll === 0) return (await api.snapshot()).chunks;
       if (roll === 1) {
         return api.features.history.service.changes(ChangesRequest.create(ALL_KEYS), api.getCaller);
       }

@@ -3,12 +3,12 @@ import type { Call } from "../rpc/service.ts";
 
 const MIB = 1024 * 1024;
 /** Covers the file layout, read-ahead buffers, and blobs queued for the socket. */
-const BACKUP_BYTES = 16 * MIB;
+const SNAPSHOT_BYTES = 16 * MIB;
 /** Covers a batch of records and the positions found by a history query. */
 const SCAN_BYTES = 4 * MIB;
 
-export function admitBackup(call: Call): Promise<void> {
-  return call.hold("backup", BACKUP_BYTES);
+export function admitSnapshot(call: Call): Promise<void> {
+  return call.hold("backup", SNAPSHOT_BYTES);
 }
 
 /** Admits a hash or a history query. */

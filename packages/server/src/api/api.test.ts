@@ -326,7 +326,7 @@ for (const bodyBytes of [0, 1, 128 * 1024, 128 * 1024 + 1, 400_000]) {
     let isReleased = false;
     return withApi(
       {
-        backup: () =>
+        snapshot: () =>
           Promise.resolve({
             totalBytes: file.length,
             version: "3.7.0",
@@ -374,7 +374,7 @@ test("an unread snapshot stream blocks, and is released when the client disconne
   });
   await withApi(
     {
-      backup: () =>
+      snapshot: () =>
         Promise.resolve({
           totalBytes: 64 * 1024 * 1024 + 32,
           version: "3.7.0",

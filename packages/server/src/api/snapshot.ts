@@ -1,11 +1,11 @@
-/** Streams a backup as blobs, each with the number of bytes remaining, followed by a final digest message. */
+/** Streams a snapshot file as blobs, each with the number of bytes remaining, followed by a final digest message. */
 import { SnapshotResponse } from "@kvorum/proto";
 import type { Log } from "../env/env.ts";
 import { assert } from "../lib/assert.ts";
 import type { LongMessage } from "../lib/long-message.ts";
 import { VARINT_BYTES_MAX, writeVarint } from "../lib/varint.ts";
-import type { BackupStream, MemberInterface } from "../member/interfaces.ts";
-import { admitBackup } from "./admission.ts";
+import type { SnapshotFileStream, MemberInterface } from "../member/interfaces.ts";
+import { admitSnapshot } from "./admission.ts";
 import type { ResponseStream } from "./caller-scope.ts";
 import { waitForWritable } from "./wait-for-writable.ts";
 
@@ -19,7 +19,7 @@ const DIGEST_BYTES = 32;
 /** Protobuf tag of the `blob` field. */
 const BLOB_TAG = 0x1a;
 
-/** Request metadata by which a client accepts a backup that omits corrupt records. */
+/** Request metadata by which a client accepts a snapshot file that omits corrupt records. */
 const PARTIAL_HEADER = "kvorum-partial";
 /** Response metadata that lists the omitted records, in UTF-8. */
 const OMITTED_HEADER = "kvorum-left-out-bin";
@@ -80,23 +80,23 @@ export async function sendSnapshot(
   log: Log,
   stream: Stream,
 ): Promise<void> {
-  await admitBackup(stream.call);
-  const backup = await member.backup(stream.call.get(PARTIAL_HEADER) === "true");
-  if (backup.omitted !== "") {
-    log.warn("database snapshot omits corrupt records", { "left-out": backup.omitted });
-    stream.call.setHeader(OMITTED_HEADER, Buffer.from(backup.omitted));
+  await admitSnapshot(stream.call);
+  const snapshot = await member.snapshot(stream.call.get(PARTIAL_HEADER) === "true");
+  if (snapshot.omitted !== "") {
+    log.warn("database snapshot omits corrupt records", { "left-out": snapshot.omitted });
+    stream.call.setHeader(OMITTED_HEADER, Buffer.from(snapshot.omitted));
   }
-  const fields = { "total-bytes": backup.totalBytes, "storage-version": backup.version };
+  const fields = { "total-bytes": snapshot.totalBytes, "storage-version": snapshot.version };
   log.info("sending database snapshot to client", fields);
-  await sendBlobs(backup, stream);
+  await sendBlobs(snapshot, stream);
   if (stream.call.isCanceled) return;
   stream.sink.end();
   log.info("successfully sent database snapshot to client", fields);
 }
 
-async function sendBlobs(backup: BackupStream, { call, sink }: Stream): Promise<void> {
-  const bodyBytes = backup.totalBytes - DIGEST_BYTES;
-  const { version } = backup;
+async function sendBlobs(snapshot: SnapshotFileStream, { call, sink }: Stream): Promise<void> {
+  const bodyBytes = snapshot.totalBytes - DIGEST_BYTES;
+  const { version } = snapshot;
   const body = new BlobSplitter();
   const digest: Buffer[] = [];
   let received = 0;
@@ -105,10 +105,10 @@ async function sendBlobs(backup: BackupStream, { call, sink }: Stream): Promise<
   const emit = (blob: Blob): void => {
     sent += blob.bytes;
     const remainingBytes = bodyBytes - sent;
-    const release = (): void => blob.releasable.forEach((chunk) => backup.release(chunk));
+    const release = (): void => blob.releasable.forEach((chunk) => snapshot.release(chunk));
     sink.writeEncoded(blobMessage(blob, { remainingBytes, version }, release));
   };
-  for await (const chunk of backup.chunks) {
+  for await (const chunk of snapshot.chunks) {
     const bodyLength = Math.max(0, Math.min(chunk.length, bodyBytes - received));
     received += chunk.length;
     // The digest is copied, because a chunk may be reused as soon as its part of the body is sent.
@@ -122,8 +122,8 @@ async function sendBlobs(backup: BackupStream, { call, sink }: Stream): Promise<
     if (call.isCanceled) return;
   }
   assert(
-    received === backup.totalBytes,
-    `backup declared ${backup.totalBytes} bytes but produced ${received}`,
+    received === snapshot.totalBytes,
+    `snapshot declared ${snapshot.totalBytes} bytes but produced ${received}`,
   );
   sink.write(SnapshotResponse.create({ blob: Buffer.concat(digest), version }));
 }

@@ -205,8 +205,11 @@ export class Daemon {
     const walDirectory =
       config.walDir === "" ? join(dataDir, "member", "wal") : resolve(config.walDir);
     const settings = memberSettings(config, walDirectory);
-    const backups = new SnapshotThreads();
-    const engines = createEngines({ clock, fs, log, sharing: backups }, config.storageEngine);
+    const snapshotThreads = new SnapshotThreads();
+    const engines = createEngines(
+      { clock, fs, log, sharing: snapshotThreads },
+      config.storageEngine,
+    );
     const disks = memberDisks(env, dataDir, walDirectory);
     this.#disks = disks;
     const diskSpace = disks.data;
@@ -227,7 +230,7 @@ export class Daemon {
       connect: (identity, host) => this.#connect(identity, host, requestTimeoutMs(settings)),
       exchangeRescueReports: (...call) => exchangeRescueReports(rescueDialer, ...call),
       ...(await backupDeps(config.backup, env)),
-      openSnapshotFile: (...snapshot) => backups.open(...snapshot),
+      openSnapshotFile: (...snapshot) => snapshotThreads.open(...snapshot),
       onStopped,
     };
     log.info("starting an etcd server", {

@@ -115,13 +115,13 @@ export interface AuthInterface {
   roleList(): Promise<AuthRoleListResponse>;
 }
 
-/** A backup stream: the bytes of an etcd snapshot file, including its digest. */
-export interface BackupStream {
+/** The bytes of an etcd snapshot file, including its digest. */
+export interface SnapshotFileStream {
   /** The file size including the digest. Known before the first chunk. */
   readonly totalBytes: number;
   /** Storage version, e.g. `3.7.0`. */
   readonly version: string;
-  /** Lists the corrupt records omitted from the backup. Empty if there are none. */
+  /** Lists the corrupt records omitted from the file. Empty if there are none. */
   readonly omitted: string;
   /** The state that the file holds. Known only in a cluster with continuous backup. */
   readonly position?: Position | undefined;
@@ -140,7 +140,7 @@ export interface MaintenanceInterface {
   defragment(): Promise<void>;
   moveLeader(targetId: bigint): Promise<void>;
   /** The stream fails on corrupt records, unless `isPartial` is set, in which case it omits them. */
-  backup(isPartial?: boolean): Promise<BackupStream>;
+  snapshot(isPartial?: boolean): Promise<SnapshotFileStream>;
 }
 
 export { WatchCreateError, type WatchSink } from "../mvcc/watch/watch-stream.ts";

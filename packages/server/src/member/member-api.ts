@@ -44,7 +44,7 @@ import type { AsyncResult } from "../lib/reply.ts";
 import type { Member } from "./member.ts";
 import type {
   AddedMember,
-  BackupStream,
+  SnapshotFileStream,
   ClientConnection,
   Credentials,
   HeaderFields,
@@ -319,9 +319,9 @@ export class MemberApi implements MemberInterface {
     return this.#member.maintenance.moveLeader(targetId);
   }
 
-  async backup(isPartial = false): Promise<BackupStream> {
+  async snapshot(isPartial = false): Promise<SnapshotFileStream> {
     this.checkRoot();
-    return this.#member.maintenance.backup(isPartial);
+    return this.#member.maintenance.snapshot(isPartial);
   }
 
   openWatchStream(sink: WatchSink): WatchStreamInterface {

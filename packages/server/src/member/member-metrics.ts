@@ -318,12 +318,12 @@ function diskMetrics(member: MetricSources): MetricFamily[] {
 }
 
 function maintenanceMetrics({ measurements }: OpenedMember): MetricFamily[] {
-  const { backupAtMs } = measurements;
+  const { snapshotSavedAtMs } = measurements;
   return [
     gauge(
       "kvorum_last_backup_time_seconds",
       "Unix time when a client last fetched a complete snapshot from this member since startup.",
-      backupAtMs === undefined ? [] : [[labels({}), Math.floor(backupAtMs / 1000)]],
+      snapshotSavedAtMs === undefined ? [] : [[labels({}), Math.floor(snapshotSavedAtMs / 1000)]],
     ),
     histogram(
       "etcd_disk_backend_defrag_duration_seconds",
@@ -333,7 +333,7 @@ function maintenanceMetrics({ measurements }: OpenedMember): MetricFamily[] {
     histogram(
       "etcd_disk_backend_snapshot_duration_seconds",
       "Time taken to stream a snapshot to a client.",
-      measurements.backup,
+      measurements.saveSnapshot,
     ),
     histogram("etcd_mvcc_hash_duration_seconds", "Duration of a Hash request.", measurements.hash),
     histogram(

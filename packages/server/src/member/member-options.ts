@@ -119,9 +119,9 @@ export interface MemberDeps {
   /** Signs tokens. If unset, members use simple tokens, which they keep in memory. */
   readonly tokenSigner?: TokenSigner | undefined;
   /**
-   * Creates a backup off the event loop. It calls `checkpoint`, then reads that checkpoint or a later one from
+   * Creates a snapshot file off the event loop. It calls `checkpoint`, then reads that checkpoint or a later one from
    * `directory`. `responseCount` counts the requests served in the meantime. `isPartial` omits corrupt records. If this
-   * function is unset or returns undefined, the member creates the backup on the event loop, in time slices.
+   * function is unset or returns undefined, the member creates the snapshot file on the event loop, in time slices.
    */
   readonly openSnapshotFile?: (
     directory: string,

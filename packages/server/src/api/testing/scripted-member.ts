@@ -129,7 +129,7 @@ export function createScriptedMember(script: Partial<ScriptedMember> = {}): Scri
     hashKV: notScripted,
     defragment: notScripted,
     moveLeader: notScripted,
-    backup: notScripted,
+    snapshot: notScripted,
   };
   return Object.assign(member, script);
 }

@@ -16,7 +16,7 @@ import { sleep } from "../../env/sleep.ts";
 import { formatId } from "../../membership/member.ts";
 import { withGap } from "../../state/backup-store.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
-import type { BackupStream } from "../../member/interfaces.ts";
+import type { SnapshotFileStream } from "../../member/interfaces.ts";
 import type { BackupTarget } from "./backup-target.ts";
 import { ArchiveMaintenance } from "./archive-maintenance.ts";
 import { reportTiming } from "./report-timing.ts";
@@ -29,7 +29,7 @@ export interface ArchiverOptions {
   readonly state: StateMachine;
   readonly target: BackupTarget;
   readonly unarchived: UnarchivedLog;
-  readonly openSnapshot: () => Promise<BackupStream>;
+  readonly openSnapshot: () => Promise<SnapshotFileStream>;
   /** Resolves when everything that was committed before the call has been applied. */
   readonly catchUp: () => Promise<unknown>;
   /** The age of the oldest write that cannot be restored. */
@@ -399,7 +399,10 @@ export class Archiver {
     return archivedIndex >= index && reported.requiredSnapshotIndex === requiredSnapshotIndex;
   }
 
-  async *#releasing(stream: BackupStream, iterator: AsyncIterator<Buffer>): AsyncGenerator<Buffer> {
+  async *#releasing(
+    stream: SnapshotFileStream,
+    iterator: AsyncIterator<Buffer>,
+  ): AsyncGenerator<Buffer> {
     for (let next = await iterator.next(); next.done !== true; next = await iterator.next()) {
       if (this.#isStopped) throw new Error("the member is no longer the archiver");
       yield next.value;

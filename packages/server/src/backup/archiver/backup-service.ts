@@ -22,7 +22,7 @@ import { CAPABILITY_SINCE } from "../../lib/capabilities.ts";
 import { formatId } from "../../membership/member.ts";
 import { NONE } from "../../raft/messages.ts";
 import type { BackupStore } from "../../state/backup-store.ts";
-import type { BackupStream } from "../../member/interfaces.ts";
+import type { SnapshotFileStream } from "../../member/interfaces.ts";
 import type { BackupTarget } from "./backup-target.ts";
 import { NONE_VALUE } from "./backup-values.ts";
 import { readReplayTimes } from "./archive-maintenance.ts";
@@ -323,7 +323,7 @@ export class BackupService {
     if (timeline?.id === this.#stoppingTimeline) return;
     const catchUp = (): Promise<void> => this.#catchUp();
     const { env } = deps;
-    const openSnapshot = (): Promise<BackupStream> => maintenance.backup();
+    const openSnapshot = (): Promise<SnapshotFileStream> => maintenance.snapshot();
     const lagMs = (): number => this.#lag.lagMs(env.clock.monotonicMs());
     const parts = { env, state: opened.state, target, unarchived, openSnapshot, catchUp, lagMs };
     this.#running = {

@@ -93,7 +93,7 @@ export class Eraser {
     const { maintenance } = this.#options;
     // The engine retains deleted data for older views, and a backup opens its view in another thread.
     await this.#waitUntil(
-      () => !maintenance.isBackingUp,
+      () => !maintenance.isSavingSnapshot,
       PINNED_TIMEOUT_MS,
       "a running backup pins its files",
     );

@@ -218,7 +218,7 @@ function recordAuthor(
   revisionBefore: number,
 ): void {
   if (timeMs === 0) return;
-  // Backups contain no timestamps. Use the member's start time as a time at which the restored revision was current.
+  // Snapshot files contain no timestamps. The restored revision was current when the member started.
   if (kind === "clusterMemberAttrSet" && revisionBefore > 1) {
     revisionMeta.observe(revisionBefore, timeMs);
   }

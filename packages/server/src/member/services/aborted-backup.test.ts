@@ -16,11 +16,11 @@ test("an aborted backup closes without waiting for its reader, and the next read
   const measurements = { backup: { observe: () => undefined } };
   const options = { state, measurements, clock: nodeClock, openSnapshotFile: async () => file };
   const service = new MaintenanceService(options as unknown as MaintenanceServiceOptions);
-  const chunks = (await service.backup()).chunks[Symbol.asyncIterator]();
+  const chunks = (await service.snapshot()).chunks[Symbol.asyncIterator]();
   await chunks.next();
-  assert.equal(service.isBackingUp, true);
-  service.abortBackups(new Error("low disk"));
-  while (service.isBackingUp) await yieldToEventLoop(nodeClock);
+  assert.equal(service.isSavingSnapshot, true);
+  service.abortSnapshots(new Error("low disk"));
+  while (service.isSavingSnapshot) await yieldToEventLoop(nodeClock);
   assert.equal(file.close.mock.callCount(), 1);
   await assert.rejects(chunks.next(), /low disk/);
 });

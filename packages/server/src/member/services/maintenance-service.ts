@@ -1,4 +1,4 @@
-/** Serves per-member maintenance requests: status, hashes, backups, leader transfer and defragmentation. */
+/** Serves per-member maintenance requests: status, hashes, snapshot files, leader transfer and defragmentation. */
 import {
   AlarmRequest_AlarmAction,
   type AlarmMember,
@@ -31,7 +31,7 @@ import { YieldingView } from "../../state/yielding-view.ts";
 import type { ServiceOptions } from "./service-options.ts";
 import type { RaftDriver } from "../log/raft-driver.ts";
 import { type Measurements, timed } from "../measurements.ts";
-import type { BackupStream } from "../interfaces.ts";
+import type { SnapshotFileStream } from "../interfaces.ts";
 import { openBoundSnapshotFile } from "../snapshots/bound-snapshot-file.ts";
 import { etcdBuckets, hashBuckets } from "../../snapshot-file/etcd-buckets.ts";
 import type { LowDiskMonitor } from "../space/low-disk-monitor.ts";
@@ -56,7 +56,7 @@ const TRANSFER_POLL_MS = 10;
 export class MaintenanceService {
   readonly #options: MaintenanceServiceOptions;
   #defragmentations = 0;
-  readonly #backups = new Set<AbortController>();
+  readonly #snapshots = new Set<AbortController>();
   #reopening: Promise<void> = Promise.resolve();
 
   constructor(options: MaintenanceServiceOptions) {
@@ -181,18 +181,18 @@ export class MaintenanceService {
     }
   }
 
-  get isBackingUp(): boolean {
-    return this.#backups.size > 0;
+  get isSavingSnapshot(): boolean {
+    return this.#snapshots.size > 0;
   }
 
-  /** Releases the views of all running backups, and fails their streams with `reason`. */
-  abortBackups(reason: Error): void {
-    for (const backup of this.#backups) backup.abort(reason);
+  /** Releases the views of all open snapshot files, and fails their streams with `reason`. */
+  abortSnapshots(reason: Error): void {
+    for (const snapshot of this.#snapshots) snapshot.abort(reason);
   }
 
   /**
-   * Must not be called during a backup, because the backup thread reads the engine's current directory. New backups
-   * wait until the store has reopened.
+   * Must not be called while a snapshot file is read, because the snapshot thread reads the engine's current directory.
+   * New files wait until the store has reopened.
    */
   async reopenStore(): Promise<void> {
     const reopening = this.#options.state.backend.reopen();
@@ -200,18 +200,18 @@ export class MaintenanceService {
     await reopening;
   }
 
-  async backup(isPartial = false): Promise<BackupStream> {
+  async snapshot(isPartial = false): Promise<SnapshotFileStream> {
     const { clock, measurements, state } = this.#options;
     const startMs = clock.monotonicMs();
     const hasLostFiles = (await state.backend.findDamage()).some(({ kind }) => kind === "lost");
     // This writes a checkpoint.
     if (!hasLostFiles) await state.store.repairPages();
-    const backup = new AbortController();
-    this.#backups.add(backup);
+    const snapshot = new AbortController();
+    this.#snapshots.add(snapshot);
     const { backend } = state;
     const file = await this.#openFile(isPartial, hasLostFiles).catch((error: unknown) => {
       backend.noteError(error);
-      this.#backups.delete(backup);
+      this.#snapshots.delete(snapshot);
       throw error;
     });
     const { corruptRecords: corrupt } = state.store;
@@ -221,12 +221,12 @@ export class MaintenanceService {
       else backend.noteError(error);
     };
     const read = trackOutcome(file.chunks, onError, () => {
-      measurements.backupAtMs = clock.wallMs();
+      measurements.snapshotSavedAtMs = clock.wallMs();
     });
-    const chunks = withCleanup(read, backup.signal, async () => {
-      this.#backups.delete(backup);
+    const chunks = withCleanup(read, snapshot.signal, async () => {
+      this.#snapshots.delete(snapshot);
       await file.close();
-      measurements.backup.observe((clock.monotonicMs() - startMs) / 1000);
+      measurements.saveSnapshot.observe((clock.monotonicMs() - startMs) / 1000);
     });
     const release = (chunk: Buffer): void => file.release(chunk);
     const { totalBytes, position } = file;
@@ -256,7 +256,7 @@ export class MaintenanceService {
     return view === undefined ? state.freeze() : new YieldingView(view, clock, state.scheduler);
   }
 
-  /** Creates the backup in time slices on the event loop. */
+  /** Creates the snapshot file in time slices on the event loop. */
   async #openFileInline(view: FrozenView, isPartial: boolean): Promise<SnapshotFile> {
     const omitted: VersionId[] = [];
     try {

@@ -3,8 +3,8 @@ import type { StateMachine } from "../../state/state-machine.ts";
 import type { SnapshotFile } from "../../snapshot-file/snapshot-stream.ts";
 
 /**
- * Opens a backup that ends with `StoreReplacedError` if the store is replaced. A backup thread reads the store's
- * directory, and so bypasses the backend that gives all other readers this guarantee.
+ * Opens a snapshot file that ends with `StoreReplacedError` if the store is replaced. A snapshot thread reads
+ * the store's directory, and so bypasses the backend that gives all other readers this guarantee.
  */
 export async function openBoundSnapshotFile(
   state: Pick<StateMachine, "activated" | "backend">,

@@ -40,9 +40,9 @@ async function createReclaimer(store: TestStore, log = silentLog) {
   const { guard, state } = await createGuardedStore(store, 32 * MB);
   const disk = { isLow: false, isFull: false, needsAlarm: false };
   const maintenance = {
-    isBackingUp: false,
+    isSavingSnapshot: false,
     isDefragmenting: false,
-    abortBackups: () => void (maintenance.isBackingUp = false),
+    abortSnapshots: () => void (maintenance.isSavingSnapshot = false),
     reopenStore: () => store.backend.reopen(),
   };
   const reclaimer = new SpaceReclaimer({
@@ -79,12 +79,12 @@ for (const valueBytes of [1_000, 500_000]) {
 
 test("a backup is aborted only when the garbage that it pins fills the disk", async (t) => {
   const { tick, disk, maintenance } = await createReclaimer(await createChurnedStore(t, 500_000));
-  maintenance.isBackingUp = true;
+  maintenance.isSavingSnapshot = true;
   await tick(0);
-  assert.equal(maintenance.isBackingUp, true);
+  assert.equal(maintenance.isSavingSnapshot, true);
   disk.isLow = true;
   await tick(0);
-  assert.equal(maintenance.isBackingUp, false);
+  assert.equal(maintenance.isSavingSnapshot, false);
 });
 
 test("a failed pass is logged, and retried after a backoff", async (t) => {

@@ -20,7 +20,7 @@ export interface SpaceReclaimerOptions {
   readonly disk: Pick<LowDiskMonitor, "isFull" | "isLow" | "needsAlarm">;
   readonly maintenance: Pick<
     MaintenanceService,
-    "abortBackups" | "isBackingUp" | "isDefragmenting" | "reopenStore"
+    "abortSnapshots" | "isSavingSnapshot" | "isDefragmenting" | "reopenStore"
   >;
   readonly log: Log;
 }
@@ -45,7 +45,7 @@ const STEP_LIVE_BYTES = 32 * MIB;
 export class SpaceReclaimer {
   readonly #options: SpaceReclaimerOptions;
   #isRunning = false;
-  #garbageBeforeBackup = 0;
+  #garbageBeforeSnapshot = 0;
   /** The store's removed-revision count at the last pass. */
   #reclaimedTotal = -1;
   #restoreId = "";
@@ -61,9 +61,9 @@ export class SpaceReclaimer {
   tick(nowMs: number): void {
     const { disk, maintenance, space, state } = this.#options;
     const { scan } = space.live;
-    // A running backup pins all deleted data, so a pass would free nothing.
-    if (maintenance.isBackingUp) return this.#limitPinnedGarbage();
-    this.#garbageBeforeBackup = this.#garbageBytes;
+    // An open snapshot file pins all deleted data, so a pass would free nothing.
+    if (maintenance.isSavingSnapshot) return this.#limitPinnedGarbage();
+    this.#garbageBeforeSnapshot = this.#garbageBytes;
     if (this.#isRunning || maintenance.isDefragmenting || scan === undefined) return;
     if (scan.removedTotal !== this.#reclaimedTotal || scan.restoreId !== this.#restoreId) {
       this.#reclaimBackoff = createBackoff();
@@ -86,13 +86,13 @@ export class SpaceReclaimer {
 
   #limitPinnedGarbage(): void {
     const { disk, log, maintenance, space } = this.#options;
-    const pinnedBytes = this.#garbageBytes - this.#garbageBeforeBackup;
+    const pinnedBytes = this.#garbageBytes - this.#garbageBeforeSnapshot;
     const allowance = disk.isFull || disk.needsAlarm ? 0 : space.sizeInUseBytes;
     if (!disk.isLow || pinnedBytes < Math.max(TOLERATED_BYTES_MIN, allowance)) return;
     log.warn("aborting a slow backup, because the garbage it pins is filling the disk", {
       "pinned-bytes": pinnedBytes,
     });
-    maintenance.abortBackups(EtcdError.from(EtcdErrors.noSpace));
+    maintenance.abortSnapshots(EtcdError.from(EtcdErrors.noSpace));
   }
 
   get #garbageBytes(): number {
@@ -139,7 +139,7 @@ export class SpaceReclaimer {
     for (const step of await planSteps(backend, extents)) {
       // Idle half the time to leave disk bandwidth for the WAL, unless writes outpace reclamation.
       if (this.#garbageBytes < space.sizeInUseBytes) await sleep(state.clock, stepMs);
-      if (!this.#isLive(backend) || maintenance.isBackingUp) return;
+      if (!this.#isLive(backend) || maintenance.isSavingSnapshot) return;
       const startMs = state.clock.monotonicMs();
       await backend.defragment(step);
       stepMs = state.clock.monotonicMs() - startMs;
