@@ -62,12 +62,10 @@ import { LowDiskMonitor } from "./space/low-disk-monitor.ts";
 import { SpaceGuard } from "./space/space-guard.ts";
 import type { LeaderTransfer } from "./leader-transfer/leader-transfer.ts";
 
-type FeatureList = Readonly<Record<string, Feature>>;
-type Attached<F extends FeatureList> = {
-  readonly [Name in keyof F]: ReturnType<F[Name]["attach"]>;
-};
+type Features = Readonly<Record<string, RunningFeature>>;
+type Unattached<F extends Features> = { readonly [Name in keyof F]: Feature<F[Name]> };
 
-export class Member<F extends FeatureList = FeatureList> {
+export class Member<F extends Features = Features> {
   readonly identity: Identity;
   readonly core: MemberCore;
   readonly kv: KvService;
@@ -82,7 +80,7 @@ export class Member<F extends FeatureList = FeatureList> {
   readonly health: HealthMonitor;
   readonly releases: ReleaseTracker;
   readonly divergence: DivergenceMonitor;
-  readonly features: Attached<F>;
+  readonly features: F;
   readonly #settings: MemberSettings;
   readonly #deps: MemberDeps;
   readonly #opened: OpenedMember;
@@ -103,10 +101,10 @@ export class Member<F extends FeatureList = FeatureList> {
    * Loads or bootstraps the member and starts it. Rejects with StartError for problems that need operator
    * action, and with CorruptionError or an engine error if the data directory is unusable.
    */
-  static async start<F extends FeatureList>(
+  static async start<F extends Features>(
     settings: MemberSettings,
     deps: MemberDeps,
-    features: F,
+    features: Unattached<F>,
   ): Promise<Member<F>> {
     const started: { member?: Member<F> } = {};
     const onFatal = (error: unknown): void => {
@@ -132,7 +130,7 @@ export class Member<F extends FeatureList = FeatureList> {
 
   private constructor(
     base: Pick<MemberParts, "settings" | "deps" | "opened">,
-    features: F,
+    features: Unattached<F>,
     onFatal: (error: unknown) => void,
   ) {
     const { settings, deps, opened } = base;
@@ -185,7 +183,7 @@ export class Member<F extends FeatureList = FeatureList> {
     ];
   }
 
-  #attach(features: F, parts: MemberParts): Attached<F> {
+  #attach(features: Unattached<F>, parts: MemberParts): F {
     const { auth, membership, maintenance, releases, ready } = this;
     const host: FeatureHost = {
       ...parts,
@@ -197,13 +195,13 @@ export class Member<F extends FeatureList = FeatureList> {
       halt: (reason) => this.#halt(reason),
       stop: () => this.#stopWith(undefined),
     };
-    const entries = Object.entries(features).map(([name, feature]) => {
+    const entries = Object.entries<Feature>(features).map(([name, feature]) => {
       const running = feature.attach(host);
       this.#features.push(running);
       this.addHooks(running.hooks ?? {});
       return [name, running];
     });
-    return Object.fromEntries(entries) as Attached<F>;
+    return Object.fromEntries(entries) as F;
   }
 
   addHooks(hooks: Partial<MemberHooks>): void {

@@ -6,7 +6,9 @@ import { HistoryBackfill } from "./history-backfill.ts";
 import { HistoryService } from "./history-service.ts";
 import { historyMethods, type HistoryServices } from "./methods.ts";
 
-export function historyFeature(): Feature<RunningFeature & HistoryServices> {
+export interface RunningHistory extends RunningFeature, HistoryServices {}
+
+export function historyFeature(): Feature<RunningHistory> {
   return {
     attach(host) {
       const { state } = host;

@@ -6,14 +6,14 @@ import { TestStore } from "../../mvcc/testing/test-store.ts";
 import { yieldToEventLoop } from "../../mvcc/time-slicer.ts";
 import { MaintenanceService, type MaintenanceServiceOptions } from "./maintenance-service.ts";
 
-test("an aborted backup closes without waiting for its reader, and the next read fails", async (t) => {
+test("an aborted snapshot file closes without waiting for its reader, and the next read fails", async (t) => {
   const { store, backend } = await TestStore.open();
   const state = { store, backend: new ReplaceableBackend(backend) };
   async function* endless() {
     for (;;) yield Buffer.alloc(1);
   }
   const file = { chunks: endless(), omitted: [], close: t.mock.fn(async () => {}) };
-  const measurements = { backup: { observe: () => undefined } };
+  const measurements = { saveSnapshot: { observe: () => undefined } };
   const options = { state, measurements, clock: nodeClock, openSnapshotFile: async () => file };
   const service = new MaintenanceService(options as unknown as MaintenanceServiceOptions);
   const chunks = (await service.snapshot()).chunks[Symbol.asyncIterator]();
