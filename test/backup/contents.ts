@@ -5,7 +5,10 @@ import { KeyValue } from "@kvorum/proto";
 import { parseRevisionKey } from "../../packages/server/src/snapshot-file/buckets/key-bucket.ts";
 import { BUCKET_NAME } from "../../packages/server/src/snapshot-file/buckets/names.ts";
 import { NodeFileSystem } from "../../packages/server/src/env/node-file-system.ts";
-import { readVerified, walkSnapshot } from "../../packages/server/src/offline/read-snapshot.ts";
+import {
+  readVerified,
+  walkSnapshot,
+} from "../../packages/server/src/snapshot-file/offline/read-snapshot.ts";
 
 /** Maps each key to the result of `describePair`. */
 export type Pairs = ReadonlyMap<string, string>;

@@ -8,16 +8,16 @@ import { createNodeEnv } from "../env/node-env.ts";
 import { RootFileSystem } from "../env/root-file-system.ts";
 import type { IssuedClientCertificate } from "../pki/issuer.ts";
 import type { ArchiveOptions, BackupArchive, RestoredState } from "../backup/restore/api.ts";
-import type { FileDifference } from "./compare-files.ts";
+import type { FileDifference } from "../snapshot-file/offline/compare-files.ts";
 import type { DefragmentResult } from "./defragment.ts";
-import type { FileHash } from "./hash-kv.ts";
+import type { FileHash } from "../snapshot-file/offline/hash-kv.ts";
 import type { IssueOptions } from "./issue-certificate.ts";
 import type { ArchiveComparison, ArchivedWrites } from "../rescue/offline/compare-archive.ts";
 import { addDeprecatedFields, type RecoverableData } from "./deprecated.ts";
 import type { DataLocation } from "../rescue/offline/opened-directory.ts";
-import type { RestoreDeps, RestoreOptions } from "./restore.ts";
-import type { SnapshotContents } from "./snapshot-contents.ts";
-import type { SnapshotStatus } from "./status.ts";
+import type { RestoreDeps, RestoreOptions } from "../snapshot-file/offline/restore.ts";
+import type { SnapshotContents } from "../snapshot-file/offline/snapshot-contents.ts";
+import type { SnapshotStatus } from "../snapshot-file/offline/status.ts";
 
 export { dumpWal, type WalDumpItem } from "../wal/dump-wal.ts";
 export { openObject, type OpenedObject } from "./objects.ts";
@@ -25,15 +25,18 @@ export type { RestoreTarget } from "../backup/format/restore-plan.ts";
 export type { RetentionPolicy } from "../backup/format/retention.ts";
 export type { TimelineSummary } from "../backup/format/summary.ts";
 export type * from "../backup/restore/api.ts";
-export type { FileDifference } from "./compare-files.ts";
+export type { FileDifference } from "../snapshot-file/offline/compare-files.ts";
 export type { DefragmentResult } from "./defragment.ts";
-export type { FileHash } from "./hash-kv.ts";
+export type { FileHash } from "../snapshot-file/offline/hash-kv.ts";
 export type { ArchiveComparison } from "../rescue/offline/compare-archive.ts";
 export type { DataPlace, Defragmented, RecoverableData, Remains, Survivor } from "./deprecated.ts";
 export type { DataLocation } from "../rescue/offline/opened-directory.ts";
-export type { RestoreOptions } from "./restore.ts";
-export type { PurgedVersions, SnapshotContents } from "./snapshot-contents.ts";
-export type { SnapshotStatus } from "./status.ts";
+export type { RestoreOptions } from "../snapshot-file/offline/restore.ts";
+export type {
+  PurgedVersions,
+  SnapshotContents,
+} from "../snapshot-file/offline/snapshot-contents.ts";
+export type { SnapshotStatus } from "../snapshot-file/offline/status.ts";
 
 const ROOT = 0;
 
@@ -47,7 +50,7 @@ async function createDeps(logLevel: LogLevel, engine?: StorageEngine): Promise<R
 
 /** Throws if the file is missing or is not a valid bbolt database. */
 export async function snapshotStatus(path: string): Promise<SnapshotStatus> {
-  const { readStatus } = await import("./status.ts");
+  const { readStatus } = await import("../snapshot-file/offline/status.ts");
   return readStatus(createNodeEnv({ logLevel: "warn" }).fs, path);
 }
 
@@ -55,7 +58,7 @@ export async function snapshotStatus(path: string): Promise<SnapshotStatus> {
  * Returns the hash of a snapshot file's history at a revision (0 for the latest). Like etcdutl, it ignores the digest.
  */
 export async function hashKv(path: string, revision: number): Promise<FileHash> {
-  const { readHashKv } = await import("./hash-kv.ts");
+  const { readHashKv } = await import("../snapshot-file/offline/hash-kv.ts");
   return readHashKv(createNodeEnv({ logLevel: "warn" }).fs, path, revision);
 }
 
@@ -64,13 +67,13 @@ export async function snapshotContents(
   path: string,
   purges: readonly RestorePurge[],
 ): Promise<SnapshotContents> {
-  const { readFileContents } = await import("./snapshot-contents.ts");
+  const { readFileContents } = await import("../snapshot-file/offline/snapshot-contents.ts");
   return readFileContents(createNodeEnv({ logLevel: "warn" }).fs, path, purges);
 }
 
 /** Returns the keys that differ between two snapshot files, in order. Throws like `snapshotStatus`. */
 export async function compareSnapshots(before: string, after: string): Promise<FileDifference[]> {
-  const { compareFiles } = await import("./compare-files.ts");
+  const { compareFiles } = await import("../snapshot-file/offline/compare-files.ts");
   return compareFiles(createNodeEnv({ logLevel: "warn" }).fs, before, after);
 }
 
@@ -79,7 +82,7 @@ export async function compareSnapshots(before: string, after: string): Promise<F
  * leaves no files behind. Errors use etcdutl's messages where they exist.
  */
 export async function restoreSnapshot(options: RestoreOptions): Promise<void> {
-  const { restoreInto } = await import("./restore.ts");
+  const { restoreInto } = await import("../snapshot-file/offline/restore.ts");
   return restoreInto(await createDeps("warn", options.storageEngine), options);
 }
 

@@ -3,11 +3,11 @@
  * with the nearest restorable point where one exists. Times are milliseconds since the Unix epoch.
  */
 import type { KeyValue, RestorePurge, StorageEngine } from "@kvorum/proto";
-import type { SnapshotContents } from "../../offline/snapshot-contents.ts";
+import type { SnapshotContents } from "../../snapshot-file/offline/snapshot-contents.ts";
 import type { RestoreTarget } from "../format/restore-plan.ts";
 import type { RetentionPolicy } from "../format/retention.ts";
 import type { TimelineSummary } from "../format/summary.ts";
-import type { MemberOptions } from "../../offline/restore.ts";
+import type { MemberOptions } from "../../snapshot-file/offline/restore.ts";
 
 export interface ArchiveOptions {
   /** The text of an age identity file. Only `plan`, `verify` and the restores need it. */

@@ -31,8 +31,11 @@ import type { FrozenView } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { entryBatches } from "../../storage/entry-batches.ts";
 import { openBackend } from "../../storage/open-backend.ts";
-import type { RestoreDeps } from "../../offline/restore.ts";
-import { readStateContents, type SnapshotContents } from "../../offline/snapshot-contents.ts";
+import type { RestoreDeps } from "../../snapshot-file/offline/restore.ts";
+import {
+  readStateContents,
+  type SnapshotContents,
+} from "../../snapshot-file/offline/snapshot-contents.ts";
 
 /** A compaction pauses above this many pending bytes. */
 const CHECKPOINT_BYTES = COMPACTION_PENDING_BYTES_MAX;

@@ -9,32 +9,32 @@
  */
 import type { StorageEngine } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
-import { FileSource } from "../env/random-access-source.ts";
-import type { Env } from "../env/env.ts";
-import { createPrivateDirectory } from "../env/private-directory.ts";
-import { parseInitialCluster } from "../lib/initial-cluster.ts";
-import { parseUrlList } from "../lib/member-url.ts";
-import { encodeApplied } from "../state/applied.ts";
-import { bootstrap, type BootstrapState } from "../member/bootstrap/bootstrap.ts";
+import { FileSource } from "../../env/random-access-source.ts";
+import type { Env } from "../../env/env.ts";
+import { createPrivateDirectory } from "../../env/private-directory.ts";
+import { parseInitialCluster } from "../../lib/initial-cluster.ts";
+import { parseUrlList } from "../../lib/member-url.ts";
+import { encodeApplied } from "../../state/applied.ts";
+import { bootstrap, type BootstrapState } from "../../member/bootstrap/bootstrap.ts";
 import {
   type ImportResult,
   importSnapshot,
   importVerifiedSnapshot,
   StoreImport,
-} from "../snapshot-file/store-import.ts";
-import { Cluster } from "../membership/cluster.ts";
-import { decodeMemberChange, type MemberChange } from "../membership/member-change.ts";
-import { computeRestoredClusterId, formatId } from "../membership/member.ts";
-import { bumpRevision } from "../mvcc/compaction/compact-marks.ts";
-import { decodeConfChangeV1 } from "../raft/codec.ts";
-import { createConfState, type SnapshotMetadata } from "../raft/messages.ts";
-import type { Backend } from "../storage/backend.ts";
-import { createBulkLoader } from "../storage/create-bulk-loader.ts";
-import type { Engines } from "../storage/engine.ts";
-import { openBackend } from "../storage/open-backend.ts";
-import { StoreBulkLoader } from "../storage/store-bulk-loader.ts";
-import { storeName, writePointer } from "../storage/store-pointer.ts";
-import { createWal } from "../wal/open-wal.ts";
+} from "../store-import.ts";
+import { Cluster } from "../../membership/cluster.ts";
+import { decodeMemberChange, type MemberChange } from "../../membership/member-change.ts";
+import { computeRestoredClusterId, formatId } from "../../membership/member.ts";
+import { bumpRevision } from "../../mvcc/compaction/compact-marks.ts";
+import { decodeConfChangeV1 } from "../../raft/codec.ts";
+import { createConfState, type SnapshotMetadata } from "../../raft/messages.ts";
+import type { Backend } from "../../storage/backend.ts";
+import { createBulkLoader } from "../../storage/create-bulk-loader.ts";
+import type { Engines } from "../../storage/engine.ts";
+import { openBackend } from "../../storage/open-backend.ts";
+import { StoreBulkLoader } from "../../storage/store-bulk-loader.ts";
+import { storeName, writePointer } from "../../storage/store-pointer.ts";
+import { createWal } from "../../wal/open-wal.ts";
 import { RestoreTargets, type TryLock } from "./restore-targets.ts";
 
 export interface RestoreOptions {

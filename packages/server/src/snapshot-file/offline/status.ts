@@ -1,12 +1,12 @@
 /** Computes the status of a snapshot file, applying the same checks as a restore. */
-import type { RandomAccessSource } from "../env/random-access-source.ts";
-import { readSnapshotStatus, type SnapshotStatus } from "../snapshot-file/snapshot-status.ts";
-import type { FileSystem } from "../env/file-system.ts";
-import { StoreImport } from "../snapshot-file/store-import.ts";
-import { StoreBulkLoader } from "../storage/store-bulk-loader.ts";
+import type { RandomAccessSource } from "../../env/random-access-source.ts";
+import { readSnapshotStatus, type SnapshotStatus } from "../snapshot-status.ts";
+import type { FileSystem } from "../../env/file-system.ts";
+import { StoreImport } from "../store-import.ts";
+import { StoreBulkLoader } from "../../storage/store-bulk-loader.ts";
 import { readVerified } from "./read-snapshot.ts";
 
-export type { SnapshotStatus } from "../snapshot-file/snapshot-status.ts";
+export type { SnapshotStatus } from "../snapshot-status.ts";
 
 export function readStatus(fs: FileSystem, path: string): Promise<SnapshotStatus> {
   return readVerified(fs, path, dryRun);

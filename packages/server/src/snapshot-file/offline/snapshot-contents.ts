@@ -5,14 +5,14 @@ import {
   describeAccounts,
   describeRole,
   describeUser,
-} from "../auth/account-digests.ts";
-import { BUCKET_NAME } from "../snapshot-file/buckets/names.ts";
-import { FileSource } from "../env/random-access-source.ts";
-import type { FileSystem } from "../env/file-system.ts";
-import { bytesToKey } from "../lib/bytes.ts";
-import type { StateMachine } from "../state/state-machine.ts";
-import { type KeyInterval, toKeyInterval } from "../mvcc/key-interval.ts";
-import { isTombstoneKey, revisionMain } from "../mvcc/revision.ts";
+} from "../../auth/account-digests.ts";
+import { BUCKET_NAME } from "../buckets/names.ts";
+import { FileSource } from "../../env/random-access-source.ts";
+import type { FileSystem } from "../../env/file-system.ts";
+import { bytesToKey } from "../../lib/bytes.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
+import { type KeyInterval, toKeyInterval } from "../../mvcc/key-interval.ts";
+import { isTombstoneKey, revisionMain } from "../../mvcc/revision.ts";
 import { walkSnapshot } from "./read-snapshot.ts";
 
 /** A snapshot's versions in the range of one purge. Keys are latin1 strings. */

@@ -3,12 +3,12 @@
  * twice: first to find the latest version of each key, then to load the versions that may differ.
  */
 import { KeyValue } from "@kvorum/proto";
-import { BUCKET_NAME } from "../snapshot-file/buckets/names.ts";
-import type { RandomAccessSource } from "../env/random-access-source.ts";
-import type { FileSystem } from "../env/file-system.ts";
-import { bytesToKey, compareBytes, keyToBytes } from "../lib/bytes.ts";
-import { crc32c } from "../lib/crc32c.ts";
-import { isTombstoneKey } from "../mvcc/revision.ts";
+import { BUCKET_NAME } from "../buckets/names.ts";
+import type { RandomAccessSource } from "../../env/random-access-source.ts";
+import type { FileSystem } from "../../env/file-system.ts";
+import { bytesToKey, compareBytes, keyToBytes } from "../../lib/bytes.ts";
+import { crc32c } from "../../lib/crc32c.ts";
+import { isTombstoneKey } from "../../mvcc/revision.ts";
 import { readVerified, walkSnapshot } from "./read-snapshot.ts";
 
 /** A key and its latest version in each file. A version is undefined if the key does not exist in that file. */

@@ -4,13 +4,13 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { gunzipSync } from "node:zlib";
 import { KeyValue } from "@kvorum/proto";
-import { memoryBucket } from "../snapshot-file/bolt/bucket-source.ts";
-import { encodeRevisionKey } from "../snapshot-file/buckets/key-bucket.ts";
-import { buildImage } from "../snapshot-file/testing/images.ts";
-import { writeFully } from "../env/file-io.ts";
-import type { FileSystem } from "../env/file-system.ts";
-import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
-import { nodeClock } from "../env/node-env.ts";
+import { memoryBucket } from "../bolt/bucket-source.ts";
+import { encodeRevisionKey } from "../buckets/key-bucket.ts";
+import { buildImage } from "../testing/images.ts";
+import { writeFully } from "../../env/file-io.ts";
+import type { FileSystem } from "../../env/file-system.ts";
+import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
+import { nodeClock } from "../../env/node-env.ts";
 import { readHashKv } from "./hash-kv.ts";
 
 async function createDisk(content: Uint8Array): Promise<FileSystem> {
@@ -22,7 +22,7 @@ async function createDisk(content: Uint8Array): Promise<FileSystem> {
 }
 
 const etcdSnapshot = gunzipSync(
-  readFileSync(join(import.meta.dirname, "../snapshot-file/testdata/etcd-3.7.1.db.gz")),
+  readFileSync(join(import.meta.dirname, "../testdata/etcd-3.7.1.db.gz")),
 );
 
 test("the hash of a file saved by etcd 3.7.1 matches the output of etcdutl 3.7.1", async () => {

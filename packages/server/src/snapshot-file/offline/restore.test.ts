@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RangeRequest, type RangeResponse } from "@kvorum/proto";
-import { type BucketSource, memoryBucket } from "../snapshot-file/bolt/bucket-source.ts";
-import { encodeRevisionKey } from "../snapshot-file/buckets/key-bucket.ts";
-import { openSnapshotStream } from "../snapshot-file/snapshot-stream.ts";
-import { collect } from "../snapshot-file/testing/images.ts";
-import { createPrivateDirectory } from "../env/private-directory.ts";
-import { crc32c } from "../lib/crc32c.ts";
-import { ClusterSettings } from "../state/cluster-settings.ts";
-import { computeClusterId } from "../membership/member.ts";
-import { type HashResult } from "../mvcc/store.ts";
-import { buckets } from "../storage/buckets.ts";
+import { type BucketSource, memoryBucket } from "../bolt/bucket-source.ts";
+import { encodeRevisionKey } from "../buckets/key-bucket.ts";
+import { openSnapshotStream } from "../snapshot-stream.ts";
+import { collect } from "../testing/images.ts";
+import { createPrivateDirectory } from "../../env/private-directory.ts";
+import { crc32c } from "../../lib/crc32c.ts";
+import { ClusterSettings } from "../../state/cluster-settings.ts";
+import { computeClusterId } from "../../membership/member.ts";
+import { type HashResult } from "../../mvcc/store.ts";
+import { buckets } from "../../storage/buckets.ts";
 import { type RestoreOptions } from "./restore.ts";
 import { readStatus } from "./status.ts";
 import {
@@ -18,7 +18,7 @@ import {
   RestoreHost,
   type RestoredMember,
   createRestoreDeps,
-} from "./testing/restore-host.ts";
+} from "../testing/restore-host.ts";
 
 function range(state: RestoredMember, key: string): RangeResponse {
   const all = { key: Buffer.from(key), rangeEnd: Buffer.from([0]) };

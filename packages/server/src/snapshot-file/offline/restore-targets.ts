@@ -5,22 +5,22 @@
  * happened.
  */
 import { quote } from "@kvorum/proto/go";
-import { readFile, replaceFile, tryStat } from "../env/file-io.ts";
-import type { FileSystem } from "../env/file-system.ts";
-import { pathWithin } from "../env/path-within.ts";
-import { createPrivateDirectory } from "../env/private-directory.ts";
-import { errorCode } from "../lib/error-code.ts";
-import { ValueError } from "../lib/value-error.ts";
-import { BOOTSTRAP_TERM } from "../member/bootstrap/bootstrap.ts";
+import { readFile, replaceFile, tryStat } from "../../env/file-io.ts";
+import type { FileSystem } from "../../env/file-system.ts";
+import { pathWithin } from "../../env/path-within.ts";
+import { createPrivateDirectory } from "../../env/private-directory.ts";
+import { errorCode } from "../../lib/error-code.ts";
+import { ValueError } from "../../lib/value-error.ts";
+import { BOOTSTRAP_TERM } from "../../member/bootstrap/bootstrap.ts";
 import {
   hasUnfinishedRestore,
   RESTORE_LOCK,
   RESTORE_STAGING,
-} from "../member/bootstrap/unfinished-restore.ts";
-import { hasWal } from "../wal/open-wal.ts";
-import { PREALLOCATED_NAME } from "../wal/segment-allocator.ts";
-import { listSegments } from "../wal/segment-files.ts";
-import { readWal } from "../wal/wal-reader.ts";
+} from "../../member/bootstrap/unfinished-restore.ts";
+import { hasWal } from "../../wal/open-wal.ts";
+import { PREALLOCATED_NAME } from "../../wal/segment-allocator.ts";
+import { listSegments } from "../../wal/segment-files.ts";
+import { readWal } from "../../wal/wal-reader.ts";
 
 /**
  * Creates and locks the directory `path`. Resolves to a function that unlocks and removes it, or to undefined

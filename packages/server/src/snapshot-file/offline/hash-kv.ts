@@ -3,14 +3,14 @@
  * three times: to find the compact revision, to find the latest version of each key, and to compute the hash.
  */
 import { KeyValue } from "@kvorum/proto";
-import type { BucketEntry } from "../snapshot-file/bolt/bucket-source.ts";
-import { BUCKET_NAME } from "../snapshot-file/buckets/names.ts";
-import { FileSource } from "../env/random-access-source.ts";
-import type { FileSystem } from "../env/file-system.ts";
-import { bytesToKey } from "../lib/bytes.ts";
-import { crc32c } from "../lib/crc32c.ts";
-import { finishedCompactKey, scheduledCompactKey } from "../mvcc/compaction/compact-marks.ts";
-import { checkRevisionKey, isTombstoneKey, revisionMain } from "../mvcc/revision.ts";
+import type { BucketEntry } from "../bolt/bucket-source.ts";
+import { BUCKET_NAME } from "../buckets/names.ts";
+import { FileSource } from "../../env/random-access-source.ts";
+import type { FileSystem } from "../../env/file-system.ts";
+import { bytesToKey } from "../../lib/bytes.ts";
+import { crc32c } from "../../lib/crc32c.ts";
+import { finishedCompactKey, scheduledCompactKey } from "../../mvcc/compaction/compact-marks.ts";
+import { checkRevisionKey, isTombstoneKey, revisionMain } from "../../mvcc/revision.ts";
 import { walkSnapshot } from "./read-snapshot.ts";
 
 export interface FileHash {

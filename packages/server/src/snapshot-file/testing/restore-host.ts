@@ -17,7 +17,7 @@ import { MemoryEngines } from "../../storage/testing/memory-engine.ts";
 import { openStoreDir } from "../../storage/store-dir.ts";
 import { openWal } from "../../wal/open-wal.ts";
 import type { WalContent } from "../../wal/wal-reader.ts";
-import { type RestoreOptions, restoreInto, type RestoreDeps } from "../restore.ts";
+import { type RestoreOptions, restoreInto, type RestoreDeps } from "../offline/restore.ts";
 
 /** A simulated host that holds one snapshot file. */
 export class RestoreHost {
@@ -104,7 +104,5 @@ export interface RestoredMember {
 }
 
 export function etcdSnapshot(): Buffer {
-  return gunzipSync(
-    readFileSync(join(import.meta.dirname, "../../snapshot-file/testdata/etcd-3.7.1.db.gz")),
-  );
+  return gunzipSync(readFileSync(join(import.meta.dirname, "../testdata/etcd-3.7.1.db.gz")));
 }

@@ -1,15 +1,10 @@
-import type { BucketEntry } from "../snapshot-file/bolt/bucket-source.ts";
-import { ImageReader } from "../snapshot-file/bolt/image-reader.ts";
-import { PageUsage } from "../snapshot-file/bolt/page-usage.ts";
-import {
-  DigestSource,
-  hasDigest,
-  isBareImage,
-  SnapshotDigestError,
-} from "../snapshot-file/digest.ts";
-import { FileSource, type RandomAccessSource } from "../env/random-access-source.ts";
-import type { FileSystem } from "../env/file-system.ts";
-import { CorruptionError } from "../lib/corruption-error.ts";
+import type { BucketEntry } from "../bolt/bucket-source.ts";
+import { ImageReader } from "../bolt/image-reader.ts";
+import { PageUsage } from "../bolt/page-usage.ts";
+import { DigestSource, hasDigest, isBareImage, SnapshotDigestError } from "../digest.ts";
+import { FileSource, type RandomAccessSource } from "../../env/random-access-source.ts";
+import type { FileSystem } from "../../env/file-system.ts";
+import { CorruptionError } from "../../lib/corruption-error.ts";
 
 /**
  * Reads a snapshot file and verifies its digest in the same pass. Resolves to the result of `read`, or rejects if the
