@@ -69,12 +69,11 @@ function stopOnSignal(program: { stop(): Promise<void> }, env: Env): void {
 }
 
 /** Returns undefined, after reporting the error on stderr, if a log file cannot be opened. */
-function createLoggingEnv(config: Config): Env | undefined {
-  const { logOutputs: outputs, logRotation: rotation } = config;
-  const format = config.logFormat as LogFormat;
+function createLoggingEnv({ flags, logRotation: rotation }: Config): Env | undefined {
+  const format = flags["log-format"] as LogFormat;
   try {
-    const writeLog = openLogOutput({ format, outputs, rotation });
-    return createNodeEnv({ logLevel: config.logLevel as LogLevel, logFormat: format, writeLog });
+    const writeLog = openLogOutput({ format, outputs: flags["log-outputs"], rotation });
+    return createNodeEnv({ logLevel: flags["log-level"] as LogLevel, logFormat: format, writeLog });
   } catch (error) {
     createNodeEnv({ logLevel: "warn" }).log.warn("failed to verify flags", { error });
     return undefined;
@@ -102,8 +101,8 @@ async function joinIfNeeded(
 ): Promise<Admission | undefined> {
   if (config.join === undefined) return undefined;
   // An unusable engine or audit log must fail before the invitation is used up.
-  if (config.auditLog !== "")
-    (await import("./audit/audit-file.ts")).checkAuditPath(config.auditLog);
+  if (config.flags["audit-log"] !== "")
+    (await import("./audit/audit-file.ts")).checkAuditPath(config.flags["audit-log"]);
   const { checkEngine } = await import("./storage/engines.ts");
   await checkEngine(env, config.dataDir, config.storageEngine);
   const { joinCluster } = await import("./join/joiner/join-cluster.ts");
@@ -156,9 +155,9 @@ async function run(args: readonly string[]): Promise<void> {
     if (shouldUndo) await undo();
   };
   stopOnSignal({ stop }, env);
-  const { advertisePeerUrls } = admission?.config ?? result.config;
+  const peerUrls = (admission?.config ?? result.config).flags["initial-advertise-peer-urls"];
   env.clock.setTimer(FIRST_CONTACT_TIMEOUT_MS, () => {
-    if (isUnreached()) onStopped(unreachedError(advertisePeerUrls.map(({ text }) => text)));
+    if (isUnreached()) onStopped(unreachedError(peerUrls.map(({ text }) => text)));
   });
   try {
     await daemon.start();

@@ -2,7 +2,7 @@
 import { parseDurationMs } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
 import { ValueError } from "../lib/value-error.ts";
-import type { FlagSet } from "./flags/flag-set.ts";
+import type { FlagValues } from "./flags/flags.ts";
 
 const JWT_TTL_MS = 5 * 60 * 1000;
 
@@ -22,10 +22,10 @@ const OPTIONS: ReadonlySet<string> = new Set(["sign-method", "pub-key", "priv-ke
 const SIGN_METHODS = /^(?:(?:HS|RS|PS|ES)(?:256|384|512)|EdDSA)$/;
 
 /** Throws `ValueError`. */
-export function authTokenSettings(flags: FlagSet): AuthTokenSettings {
-  const text = flags.get("auth-token", "string");
+export function authTokenSettings(flags: FlagValues): AuthTokenSettings {
+  const text = flags["auth-token"];
   const [kind = "", ...parts] = text.split(",");
-  if (kind === "simple") return { kind, ttlMs: flags.get("auth-token-ttl", "uint") * 1000 };
+  if (kind === "simple") return { kind, ttlMs: flags["auth-token-ttl"] * 1000 };
   if (kind !== "jwt") {
     throw invalidAuthToken(text, `unknown token type ${quote(kind)}, expected simple or jwt`);
   }

@@ -1,33 +1,21 @@
 import { BACKUP_INTERVAL_LIMITS } from "@kvorum/proto";
 import { formatDurationMs } from "@kvorum/proto/go";
+import type { BackupValues } from "../backup/archiver/backup-values.ts";
 import { parseRecipients } from "../backup/format/recipients.ts";
 import { ValueError } from "../lib/value-error.ts";
-import { parseStoreUrl, type StoreUrl } from "../backup/store/store-url.ts";
-import type { FlagSet } from "./flags/flag-set.ts";
-
-export interface BackupSettings {
-  /** Undefined without `--backup-to`. The other flags still apply if the cluster sets a location. */
-  readonly url: StoreUrl | undefined;
-  /** Empty if backups are not encrypted. */
-  readonly recipients: readonly string[];
-  /** 0 disables either limit. */
-  readonly retentionMs: number;
-  readonly retentionCount: number;
-  readonly snapshotIntervalMs: number;
-  readonly uploadIntervalMs: number;
-  readonly spoolBytes: number;
-}
+import { parseStoreUrl } from "../backup/store/store-url.ts";
+import type { FlagValues } from "./flags/flags.ts";
 
 const { snapshotMsMin, uploadMsMin, uploadMsMax } = BACKUP_INTERVAL_LIMITS;
 
 /** Throws `ValueError`. */
-export function backupSettings(flags: FlagSet): BackupSettings {
-  const url = flags.get("backup-to", "string");
+export function backupSettings(flags: FlagValues): BackupValues {
+  const url = flags["backup-to"];
   const recipients = forFlag("backup-recipients", () =>
-    parseRecipients(flags.get("backup-recipients", "strings")),
+    parseRecipients(flags["backup-recipients"]),
   );
-  const retentionMs = flags.get("backup-retention", "duration");
-  const snapshotIntervalMs = flags.get("backup-snapshot-interval", "duration");
+  const retentionMs = flags["backup-retention"];
+  const snapshotIntervalMs = flags["backup-snapshot-interval"];
   if (retentionMs < 0) {
     throw new ValueError(
       `--backup-retention must be >=0 (set to ${formatDurationMs(retentionMs)})`,
@@ -37,7 +25,7 @@ export function backupSettings(flags: FlagSet): BackupSettings {
     const value = formatDurationMs(snapshotIntervalMs);
     throw new ValueError(`--backup-snapshot-interval must be at least 1s (set to ${value})`);
   }
-  const uploadIntervalMs = flags.get("backup-upload-interval", "duration");
+  const uploadIntervalMs = flags["backup-upload-interval"];
   if (uploadIntervalMs < uploadMsMin || uploadIntervalMs > uploadMsMax) {
     const value = formatDurationMs(uploadIntervalMs);
     throw new ValueError(`--backup-upload-interval must be between 100ms and 1h (set to ${value})`);
@@ -46,10 +34,10 @@ export function backupSettings(flags: FlagSet): BackupSettings {
     url: url === "" ? undefined : forFlag("backup-to", () => parseStoreUrl(url)),
     recipients,
     retentionMs,
-    retentionCount: flags.get("backup-retention-count", "uint"),
+    retentionCount: flags["backup-retention-count"],
     snapshotIntervalMs,
     uploadIntervalMs,
-    spoolBytes: flags.get("backup-spool-bytes", "uint"),
+    spoolBytes: flags["backup-spool-bytes"],
   };
 }
 

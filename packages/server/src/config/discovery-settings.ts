@@ -1,5 +1,5 @@
 /** Settings for discovering the initial cluster members when the flags do not list them. */
-import type { FlagSet } from "./flags/flag-set.ts";
+import type { FlagValues } from "./flags/flags.ts";
 
 /** The members are listed in a domain's SRV records. */
 export interface DnsDiscovery {
@@ -32,47 +32,47 @@ export interface ServiceDiscovery {
 
 export type DiscoverySettings = DnsDiscovery | ServiceDiscovery;
 
-const TLS_FILE_FLAGS = ["discovery-cert", "discovery-key", "discovery-cacert"];
+const TLS_FILE_FLAGS = ["discovery-cert", "discovery-key", "discovery-cacert"] as const;
 
-function usesTls(flags: FlagSet): boolean {
-  const skipsVerify = flags.get("discovery-insecure-skip-tls-verify", "bool");
-  const hasTlsFiles = TLS_FILE_FLAGS.some((name) => flags.get(name, "string") !== "");
-  return skipsVerify || hasTlsFiles || !flags.get("discovery-insecure-transport", "bool");
+function usesTls(flags: FlagValues): boolean {
+  const skipsVerify = flags["discovery-insecure-skip-tls-verify"];
+  const hasTlsFiles = TLS_FILE_FLAGS.some((name) => flags[name] !== "");
+  return skipsVerify || hasTlsFiles || !flags["discovery-insecure-transport"];
 }
 
 /** The password can be given with the user, as `name:password`. Without a password, etcd does not authenticate. */
-function credentials(flags: FlagSet): Pick<ServiceDiscovery, "user" | "password"> {
-  const user = flags.get("discovery-user", "string");
-  const password = flags.get("discovery-password", "string");
+function credentials(flags: FlagValues): Pick<ServiceDiscovery, "user" | "password"> {
+  const user = flags["discovery-user"];
+  const password = flags["discovery-password"];
   if (password !== "") return { user, password };
   const colon = user.indexOf(":");
   if (colon < 0) return { user: "", password: "" };
   return { user: user.slice(0, colon), password: user.slice(colon + 1) };
 }
 
-function serviceDiscovery(flags: FlagSet, endpoints: readonly string[]): ServiceDiscovery {
+function serviceDiscovery(flags: FlagValues, endpoints: readonly string[]): ServiceDiscovery {
   return {
     kind: "service",
-    token: flags.get("discovery-token", "string"),
+    token: flags["discovery-token"],
     endpoints: endpoints.map((endpoint) => endpoint.trim()),
-    dialTimeoutMs: flags.get("discovery-dial-timeout", "duration"),
-    requestTimeoutMs: flags.get("discovery-request-timeout", "duration"),
-    keepaliveTimeMs: flags.get("discovery-keepalive-time", "duration"),
-    keepaliveTimeoutMs: flags.get("discovery-keepalive-timeout", "duration"),
+    dialTimeoutMs: flags["discovery-dial-timeout"],
+    requestTimeoutMs: flags["discovery-request-timeout"],
+    keepaliveTimeMs: flags["discovery-keepalive-time"],
+    keepaliveTimeoutMs: flags["discovery-keepalive-timeout"],
     usesTls: usesTls(flags),
-    skipsVerification: flags.get("discovery-insecure-skip-tls-verify", "bool"),
-    certFile: flags.get("discovery-cert", "string"),
-    keyFile: flags.get("discovery-key", "string"),
-    trustedCaFile: flags.get("discovery-cacert", "string"),
+    skipsVerification: flags["discovery-insecure-skip-tls-verify"],
+    certFile: flags["discovery-cert"],
+    keyFile: flags["discovery-key"],
+    trustedCaFile: flags["discovery-cacert"],
     ...credentials(flags),
   };
 }
 
 /** Returns undefined if discovery is not configured. */
-export function discoverySettings(flags: FlagSet): DiscoverySettings | undefined {
-  const endpoints = flags.get("discovery-endpoints", "strings");
+export function discoverySettings(flags: FlagValues): DiscoverySettings | undefined {
+  const endpoints = flags["discovery-endpoints"];
   if (endpoints.length > 0) return serviceDiscovery(flags, endpoints);
-  const domain = flags.get("discovery-srv", "string");
+  const domain = flags["discovery-srv"];
   if (domain === "") return undefined;
-  return { kind: "dns", domain, serviceName: flags.get("discovery-srv-name", "string") };
+  return { kind: "dns", domain, serviceName: flags["discovery-srv-name"] };
 }

@@ -4,7 +4,7 @@ import { quote } from "@kvorum/proto/go";
 import { ValueError } from "../lib/value-error.ts";
 import type { FlagDefinition } from "./flags/definition.ts";
 import type { FlagKind } from "./flags/flag-kinds.ts";
-import { unitHint } from "./flags/flag-units.ts";
+import { convertUnits, unitHint } from "./flags/flag-units.ts";
 import type { YamlValue } from "./yaml-file.ts";
 
 /** The YAML 1.1 boolean literals, which etcd's parser accepts. */
@@ -82,7 +82,7 @@ function readInteger(flag: FlagDefinition, value: YamlScalar): string {
   if (integer !== undefined && !isQuoted) return isDuration ? `${integer}ns` : String(integer);
   const hasUnit = isDuration
     ? parseDurationMs(text) !== undefined
-    : (flag.normalize?.(text) ?? text) !== text;
+    : convertUnits(flag, text) !== text;
   if (hasUnit) return text;
   const number = isDuration ? "an integer number of nanoseconds" : "an integer";
   const withUnit = integer === undefined ? unitHint(flag) : undefined;

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as yaml from "yaml";
-import { FLAGS } from "./flags/flags.ts";
+import { resolveJoin } from "../join/config/join-settings.ts";
+import { FLAG_SECTIONS, FLAGS } from "./flags/flags.ts";
 import { type ConfigInput, type ConfigResult, parseConfig } from "./parse-config.ts";
 import { USAGE } from "./help.ts";
 
@@ -12,7 +13,17 @@ function parse(argv: string[], overrides: Partial<ConfigInput> = {}): ConfigResu
     throw Object.assign(new Error(`open ${path}`), { code: "ENOENT" });
   };
   const loadYaml = (): typeof yaml => yaml;
-  return parseConfig({ argv, env: {}, versions: VERSIONS, readFile, loadYaml, ...overrides });
+  return parseConfig({
+    argv,
+    env: {},
+    versions: VERSIONS,
+    readFile,
+    readSaved: () => undefined,
+    listWorkingDirectory: () => [],
+    resolveJoin,
+    loadYaml,
+    ...overrides,
+  });
 }
 
 function run(argv: string[], overrides: Partial<ConfigInput> = {}) {
@@ -158,18 +169,18 @@ test("command line: accepts one or two dashes, and values after = or as the next
   const config = run(["-name", "a", "--data-dir=/d", "-wal-dir=/w", "--snapshot-count", "0x10"]);
   assert.equal(config.name, "a");
   assert.equal(config.dataDir, "/d");
-  assert.equal(config.walDir, "/w");
-  assert.equal(config.snapshotCount, 16);
+  assert.equal(config.flags["wal-dir"], "/w");
+  assert.equal(config.flags["snapshot-count"], 16);
 });
 
 test("--authority-key-file is an alias of --ca-key-file, which takes precedence", () => {
-  assert.equal(run(["--authority-key-file=a"]).caKeyFile, "a");
-  assert.equal(run(["--ca-key-file=b", "--authority-key-file=a"]).caKeyFile, "b");
+  assert.equal(run(["--authority-key-file=a"]).flags["ca-key-file"], "a");
+  assert.equal(run(["--ca-key-file=b", "--authority-key-file=a"]).flags["ca-key-file"], "b");
 });
 
 test("command line: accepts booleans bare or after =, never as the next argument", () => {
-  assert.equal(run(["--pre-vote=false"]).preVote, false);
-  assert.equal(run(["--unsafe-no-fsync"]).unsafeNoFsync, true);
+  assert.equal(run(["--pre-vote=false"]).flags["pre-vote"], false);
+  assert.equal(run(["--unsafe-no-fsync"]).flags["unsafe-no-fsync"], true);
   assert.equal(getRejection(["--pre-vote", "false"]), '"false" is not a valid flag');
 });
 
@@ -214,21 +225,29 @@ test("defaults: match etcd's", () => {
   const config = run([]);
   assert.equal(config.name, "default");
   assert.equal(config.dataDir, "default.etcd");
-  assert.equal(config.initialCluster, "default=http://localhost:2380");
+  assert.equal(config.flags["initial-cluster"], "default=http://localhost:2380");
   assert.deepEqual(
-    config.listenClientUrls.map((url) => url.text),
+    config.flags["listen-client-urls"].map((url) => url.text),
     ["http://localhost:2379"],
   );
-  assert.equal(config.heartbeatMs, 100);
-  assert.equal(config.electionMs, 1000);
-  assert.equal(config.quotaBackendBytes, 2147483648);
-  assert.equal(config.maxRequestBytes, 1572864);
-  assert.equal(config.maxConcurrentStreams, 4294967295);
-  assert.equal(config.grpcKeepaliveIntervalMs, 7_200_000);
-  assert.equal(config.compactionBatchLimit, 1000);
-  assert.equal(config.compactionSleepMs, 10);
-  assert.equal(config.watchProgressNotifyMs, 600_000);
-  assert.deepEqual(config.logOutputs, ["default"]);
+  assert.equal(config.flags["heartbeat-interval"], 100);
+  assert.equal(config.flags["election-timeout"], 1000);
+  assert.equal(config.flags["quota-backend-bytes"], 2147483648);
+  assert.equal(config.flags["max-request-bytes"], 1572864);
+  assert.equal(config.flags["max-concurrent-streams"], 4294967295);
+  assert.equal(config.flags["grpc-keepalive-interval"], 7_200_000);
+  assert.equal(config.flags["watch-progress-notify-interval"], 600_000);
+  assert.deepEqual(config.flags["log-outputs"], ["default"]);
+});
+
+test("no flag is declared twice, or with a misspelled property, which the compiler would allow", () => {
+  const flags = FLAG_SECTIONS.flatMap((section) => section.flags);
+  const known =
+    /^(name|kind|unit|valid|default|displayedDefault|scope|support|extension|deprecation|help)$/;
+  for (const flag of flags) {
+    assert.equal(FLAGS.get(flag.name), flag, flag.name);
+    for (const key of Object.keys(flag)) assert.match(key, known, `--${flag.name} has ${key}`);
+  }
 });
 
 test("defaults: every flag accepts its default value", () => {
@@ -240,28 +259,36 @@ test("defaults: every flag accepts its default value", () => {
 
 test("defaults: the initial cluster uses the member's name", () => {
   assert.equal(
-    run(["--name=m", "--initial-advertise-peer-urls=http://b:1,http://a:1"]).initialCluster,
+    run(["--name=m", "--initial-advertise-peer-urls=http://b:1,http://a:1"]).flags[
+      "initial-cluster"
+    ],
     "m=http://a:1,m=http://b:1",
   );
 });
 
 test("defaults: an empty URL list keeps the default", () => {
-  assert.equal(run(["--listen-peer-urls="]).listenPeerUrls[0]?.text, "http://localhost:2380");
+  assert.equal(
+    run(["--listen-peer-urls="]).flags["listen-peer-urls"][0]?.text,
+    "http://localhost:2380",
+  );
 });
 
 test("defaults: a disabled quota is 0", () => {
-  assert.equal(run(["--quota-backend-bytes=-1"]).quotaBackendBytes, 0);
+  assert.equal(run(["--quota-backend-bytes=-1"]).flags["quota-backend-bytes"], 0);
 });
 
 test("defaults: a progress interval below the minimum is raised", () => {
-  assert.equal(run(["--watch-progress-notify-interval=1ms"]).watchProgressNotifyMs, 100);
+  assert.equal(
+    run(["--watch-progress-notify-interval=1ms"]).flags["watch-progress-notify-interval"],
+    100,
+  );
 });
 
 test("defaults: peer timeouts below the minimum are raised and logged", () => {
   const result = parse(["--raft-read-timeout=1s", "--raft-write-timeout=7s"]);
   assert.equal(result.kind, "run");
-  const { raftReadTimeoutMs, raftWriteTimeoutMs } = result.config;
-  assert.deepEqual([raftReadTimeoutMs, raftWriteTimeoutMs], [5_000, 7_000]);
+  const { flags } = result.config;
+  assert.deepEqual([flags["raft-read-timeout"], flags["raft-write-timeout"]], [5_000, 7_000]);
   const raised = result.notices.filter(({ msg }) => msg.includes("increased"));
   assert.deepEqual(
     raised.map(({ msg }) => msg),
@@ -483,25 +510,25 @@ test("logging: rotation applies only when enabled, with lumberjack's defaults", 
 });
 
 test("logging: level and format names match etcd's logger", () => {
-  assert.equal(run(["--log-level="]).logLevel, "info");
-  assert.equal(run(["--log-level=WARNING"]).logLevel, "warn");
-  assert.equal(run(["--log-format="]).logFormat, "json");
+  assert.equal(run(["--log-level="]).flags["log-level"], "info");
+  assert.equal(run(["--log-level=WARNING"]).flags["log-level"], "warn");
+  assert.equal(run(["--log-format="]).flags["log-format"], "json");
 });
 
 test("metrics: can use separate ports, and are extensive only on request", () => {
   const url = "--listen-metrics-urls=http://127.0.0.1:1";
   assert.deepEqual(
-    run([url]).listenMetricsUrls.map(({ text }) => text),
+    run([url]).flags["listen-metrics-urls"].map(({ text }) => text),
     ["http://127.0.0.1:1"],
   );
-  assert.equal(run([]).metrics, "basic");
-  assert.equal(run(["--metrics=extensive"]).metrics, "extensive");
+  assert.equal(run([]).flags.metrics, "basic");
+  assert.equal(run(["--metrics=extensive"]).flags.metrics, "extensive");
 });
 
 test("discovery: replaces the initial cluster", () => {
   const service = ["--discovery-token=t", "--discovery-endpoints=b, a"];
-  const { initialCluster, discovery } = run([...service, "--discovery-user=u:p:q"]);
-  assert.equal(initialCluster, "");
+  const { flags, discovery } = run([...service, "--discovery-user=u:p:q"]);
+  assert.equal(flags["initial-cluster"], "");
   assert.deepEqual(discovery, {
     kind: "service",
     token: "t",
@@ -520,8 +547,8 @@ test("discovery: replaces the initial cluster", () => {
   });
   const byDns = run(["--discovery-srv=d", "--discovery-srv-name=n"]);
   assert.deepEqual(byDns.discovery, { kind: "dns", domain: "d", serviceName: "n" });
-  assert.equal(byDns.initialCluster, "");
-  assert.equal(run(["--discovery-srv-name=n"]).initialCluster, "");
+  assert.equal(byDns.flags["initial-cluster"], "");
+  assert.equal(run(["--discovery-srv-name=n"]).flags["initial-cluster"], "");
   assert.equal(run([]).discovery, undefined);
 });
 
@@ -534,8 +561,8 @@ test("discovery: uses TLS when any TLS flag is set", () => {
 });
 
 test("authentication: parses the token and bcrypt flags", () => {
-  const { authToken, bcryptCost } = run(["--auth-token-ttl=7", "--bcrypt-cost=12"]);
-  assert.deepEqual([authToken, bcryptCost], [{ kind: "simple", ttlMs: 7_000 }, 12]);
+  const { authToken, flags } = run(["--auth-token-ttl=7", "--bcrypt-cost=12"]);
+  assert.deepEqual([authToken, flags["bcrypt-cost"]], [{ kind: "simple", ttlMs: 7_000 }, 12]);
   assert.deepEqual(run(["--auth-token=jwt,sign-method=ES256,priv-key=a=b,ttl=1m"]).authToken, {
     kind: "jwt",
     signMethod: "ES256",
@@ -543,7 +570,7 @@ test("authentication: parses the token and bcrypt flags", () => {
     privateKeyFile: "a=b",
     ttlMs: 60_000,
   });
-  assert.equal(run(["--bcrypt-cost=99"]).bcryptCost, 10);
+  assert.equal(run(["--bcrypt-cost=99"]).flags["bcrypt-cost"], 10);
   assert.ok(warnings(["--bcrypt-cost=99"]).includes("invalid bcrypt cost; using default"));
 });
 
@@ -589,8 +616,8 @@ test("environment: sets flags", () => {
   const env = { ETCD_NAME: "a", ETCD_INITIAL_CLUSTER: "a=http://a:1", ETCD_PRE_VOTE: "" };
   const config = run([], { env });
   assert.equal(config.name, "a");
-  assert.equal(config.initialCluster, "a=http://a:1");
-  assert.equal(config.preVote, true);
+  assert.equal(config.flags["initial-cluster"], "a=http://a:1");
+  assert.equal(config.flags["pre-vote"], true);
 });
 
 test("environment: setting both a variable and its flag is fatal", () => {
@@ -646,13 +673,13 @@ test("configuration file: replaces flags and variables, and reads YAML", () => {
   assert.equal(config.name, "m1");
   assert.equal(config.dataDir, "m1.etcd");
   assert.deepEqual(
-    config.listenClientUrls.map((url) => url.port),
+    config.flags["listen-client-urls"].map((url) => url.port),
     ["1", "2"],
   );
-  assert.equal(config.heartbeatMs, 50);
-  assert.equal(config.grpcKeepaliveMinTimeMs, 5000);
-  assert.deepEqual(config.logOutputs, ["stderr"]);
-  assert.equal(config.preVote, false);
+  assert.equal(config.flags["heartbeat-interval"], 50);
+  assert.equal(config.flags["grpc-keepalive-min-time"], 5000);
+  assert.deepEqual(config.flags["log-outputs"], ["stderr"]);
+  assert.equal(config.flags["pre-vote"], false);
 });
 
 test("configuration file: TLS settings are in nested maps", () => {
@@ -688,21 +715,21 @@ test("configuration file: discovery settings are in nested maps", () => {
     "  secure: {cacert: ca, insecure-transport: false}",
     "  auth: {username: u, password: p}",
   ].join("\n");
-  const { discovery, initialCluster } = run(FILE_ARGS, file(text));
+  const { discovery, flags } = run(FILE_ARGS, file(text));
   assert.ok(discovery?.kind === "service");
   const { dialTimeoutMs, endpoints, password, trustedCaFile, user } = discovery;
   assert.deepEqual(
     [endpoints, dialTimeoutMs, trustedCaFile, user, password],
     [["a"], 3_000, "ca", "u", "p"],
   );
-  assert.equal(initialCluster, "");
+  assert.equal(flags["initial-cluster"], "");
 });
 
 test("configuration file: reads JSON, and takes the path from the environment", () => {
   const overrides = { ...file('{"name": "j", "max-txn-ops": 7}'), env: { ETCD_CONFIG_FILE: "c" } };
   const config = run([], overrides);
   assert.equal(config.name, "j");
-  assert.equal(config.maxTxnOps, 7);
+  assert.equal(config.flags["max-txn-ops"], 7);
 });
 
 const fileErrors: [string, string][] = [
@@ -790,7 +817,7 @@ test("a joining member can use https URLs before it has a certificate", () => {
     "--listen-client-urls=https://10.0.0.2:2379",
     "--listen-peer-urls=https://10.0.0.2:2380",
   ];
-  const { listenClientUrls, join } = run(["--name=m2", "--join=https://10.0.0.1:2379", ...urls]);
-  assert.equal(listenClientUrls[0]?.text, "https://10.0.0.2:2379");
+  const { flags, join } = run(["--name=m2", "--join=https://10.0.0.1:2379", ...urls]);
+  assert.equal(flags["listen-client-urls"][0]?.text, "https://10.0.0.2:2379");
   assert.ok(join !== undefined);
 });

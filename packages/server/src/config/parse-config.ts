@@ -13,26 +13,19 @@ import { FLAGS } from "./flags/flags.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { redact, redactArguments } from "../lib/redact.ts";
 import { formatHelp, USAGE, type VersionInfo, formatVersion } from "./help.ts";
-import { resolveJoin } from "../join/config/join-settings.ts";
-import { findJoinSource } from "../join/config/join-source.ts";
-import type { ReadSavedFile } from "../join/config/joined-settings.ts";
+import { findJoinSource, type JoinFiles, type JoinStep } from "./join-step.ts";
 import type { ConfigNotice } from "./notice.ts";
 import { readTextFile } from "./text-file.ts";
 import { validateConfig } from "./validate.ts";
 import { tlsWarnings } from "./validate-tls.ts";
 import type { Yaml } from "./yaml-file.ts";
 
-export interface ConfigInput {
+export interface ConfigInput extends JoinFiles {
   /** The arguments, without the binary name. */
   readonly argv: readonly string[];
   readonly env: Environment;
   readonly versions: VersionInfo;
-  /** Reads the configuration file or the join file, where "-" is standard input. May throw file system errors. */
-  readonly readFile: (path: string) => Uint8Array;
-  /** Reads settings saved by `--join`. By default, the data directory is treated as empty. */
-  readonly readSaved?: ReadSavedFile;
-  /** Finds a joined member's default data directory when its join file is gone. */
-  readonly listWorkingDirectory?: () => readonly string[];
+  readonly resolveJoin: JoinStep;
   /** Called only for a configuration file. */
   readonly loadYaml: () => Yaml;
 }
@@ -130,11 +123,10 @@ function resolve(commandLine: FlagSet, input: ConfigInput): ConfigResult {
       notices.push(...loadFile(flags, path, input));
       applyBesideFile(flags, commandLine, input.env);
     }
-    const { env, readFile, readSaved = () => undefined, listWorkingDirectory = () => [] } = input;
-    const source = findJoinSource(commandLine, env, flags);
-    if (!hasConfigFile) notices.push(...applyEnvironment(flags, FLAGS, env));
-    const joinInput = { source, hasConfigFile, readFile, readSaved, listWorkingDirectory };
-    const { notices: joinNotices, ...joining } = resolveJoin(flags, joinInput);
+    const source = findJoinSource(commandLine, input.env, flags);
+    if (!hasConfigFile) notices.push(...applyEnvironment(flags, FLAGS, input.env));
+    const joinInput = { ...input, source, hasConfigFile };
+    const { notices: joinNotices, ...joining } = input.resolveJoin(flags, joinInput);
     notices.push(...joinNotices);
     const config = buildConfig(flags, hasConfigFile, joining);
     validateConfig(config, flags);
@@ -222,16 +214,12 @@ function flagWarnings(flags: FlagSet): ConfigNotice[] {
 }
 
 function raisedTimeoutNotices(config: Config, flags: FlagSet): ConfigNotice[] {
-  const used = [
-    ["raft-read-timeout", config.raftReadTimeoutMs],
-    ["raft-write-timeout", config.raftWriteTimeoutMs],
-  ] as const;
-  return used
-    .filter(([name, ms]) => flags.get(name, "duration") !== ms)
-    .map(([name, ms]) => ({
+  return (["raft-read-timeout", "raft-write-timeout"] as const)
+    .filter((name) => flags.get(name, "duration") !== config.flags[name])
+    .map((name) => ({
       level: "info",
       site: captureCallSite(),
-      msg: `${name} increased to minimum value: ${formatDurationMs(ms)}`,
+      msg: `${name} increased to minimum value: ${formatDurationMs(config.flags[name])}`,
       fields: {},
     }));
 }
@@ -240,7 +228,7 @@ function configWarnings(config: Config, flags: FlagSet): ConfigNotice[] {
   const notices = [
     ...flagWarnings(flags),
     ...raisedTimeoutNotices(config, flags),
-    ...tlsWarnings(config, flags),
+    ...tlsWarnings(config),
   ];
   if (config.name === "default") {
     notices.push(
@@ -251,27 +239,26 @@ function configWarnings(config: Config, flags: FlagSet): ConfigNotice[] {
       ),
     );
   }
-  if (config.dataDirIsDefault) {
+  if (flags.get("data-dir", "string") === "") {
     notices.push(warn("'data-dir' was empty; using default", { "data-dir": config.dataDir }));
   }
-  if (config.quotaBackendBytes > LARGE_QUOTA_BYTES) {
+  const { "quota-backend-bytes": quota, "max-request-bytes": requestBytes } = config.flags;
+  if (quota > LARGE_QUOTA_BYTES) {
     notices.push(
       warn("quota exceeds the recommended maximum", {
-        "quota-size-bytes": config.quotaBackendBytes,
+        "quota-size-bytes": quota,
         "quota-maximum-size-bytes": LARGE_QUOTA_BYTES,
       }),
     );
   }
-  const cost = flags.get("bcrypt-cost", "uint");
-  if (cost !== config.bcryptCost) {
-    notices.push(
-      warn("invalid bcrypt cost; using default", { given: cost, default: config.bcryptCost }),
-    );
+  const [given, cost] = [flags.get("bcrypt-cost", "uint"), config.flags["bcrypt-cost"]];
+  if (given !== cost) {
+    notices.push(warn("invalid bcrypt cost; using default", { given, default: cost }));
   }
-  if (config.maxRequestBytes > LARGE_REQUEST_BYTES) {
+  if (requestBytes > LARGE_REQUEST_BYTES) {
     notices.push(
       warn("exceeded recommended request limit", {
-        "max-request-bytes": config.maxRequestBytes,
+        "max-request-bytes": requestBytes,
         "recommended-request-bytes": LARGE_REQUEST_BYTES,
       }),
     );

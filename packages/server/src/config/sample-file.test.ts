@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import * as yaml from "yaml";
 import { isFileSetting } from "./config-file.ts";
+import { resolveJoin } from "../join/config/join-settings.ts";
 import { FLAGS } from "./flags/flags.ts";
 import { parseConfig } from "./parse-config.ts";
 import { generateSampleFile } from "./sample-file.ts";
@@ -16,6 +17,9 @@ function parse(text: string, env = {}, args: readonly string[] = []) {
     env,
     versions: { etcd: "", kvorum: "", node: "", platform: "" },
     readFile: () => Buffer.from(text),
+    readSaved: () => undefined,
+    listWorkingDirectory: () => [],
+    resolveJoin,
     loadYaml: () => yaml,
   });
   assert.equal(result.kind, "run", JSON.stringify(result.notices.at(-1)));
@@ -58,18 +62,20 @@ test("the storage engine applies beside the file, unless the file has another", 
 
 test("the audit log applies beside the file, unless the file has another", () => {
   const text = generateSampleFile();
-  assert.equal(parse(text, {}, ["--audit-log=/a"]).config.auditLog, "/a");
-  assert.equal(parse(text, { ETCD_AUDIT_LOG: "/a" }).config.auditLog, "/a");
+  assert.equal(parse(text, {}, ["--audit-log=/a"]).config.flags["audit-log"], "/a");
+  assert.equal(parse(text, { ETCD_AUDIT_LOG: "/a" }).config.flags["audit-log"], "/a");
   const audited = `${text}audit-log: /b\n`;
-  assert.equal(parse(audited, { ETCD_AUDIT_LOG: "" }).config.auditLog, "/b");
+  assert.equal(parse(audited, { ETCD_AUDIT_LOG: "" }).config.flags["audit-log"], "/b");
   for (const flag of ["--audit-log=/a", "--audit-log="]) {
     assert.throws(() => parse(audited, {}, [flag]), /remove one of them/);
   }
 });
 
 test("the sample file listens on localhost, and leaves the name and URLs to a join", () => {
-  const { listenClientUrls, listenPeerUrls } = parse(generateSampleFile()).config;
-  const hosts = [...listenClientUrls, ...listenPeerUrls].map(({ hostname }) => hostname);
+  const { flags } = parse(generateSampleFile()).config;
+  const hosts = [...flags["listen-client-urls"], ...flags["listen-peer-urls"]].map(
+    ({ hostname }) => hostname,
+  );
   assert.deepEqual(hosts, ["localhost", "localhost"]);
   const { join: joining } = parse(generateSampleFile(), {
     ETCD_JOIN: "http://10.0.0.1:2379",

@@ -1,7 +1,7 @@
 /** TLS settings for client or peer connections, built from the corresponding flags. */
 import { quote } from "@kvorum/proto/go";
 import { ValueError } from "../lib/value-error.ts";
-import type { FlagSet } from "./flags/flag-set.ts";
+import type { FlagValues } from "./flags/flags.ts";
 
 /** File paths are unresolved, and empty if not set. */
 export interface TlsSettings {
@@ -34,48 +34,51 @@ export type TlsVersion = "TLSv1.2" | "TLSv1.3";
 
 const VERSIONS: Readonly<Record<string, TlsVersion>> = { "TLS1.2": "TLSv1.2", "TLS1.3": "TLSv1.3" };
 
-function tlsVersion(flags: FlagSet, name: string, fallback: TlsVersion): TlsVersion {
-  const text = flags.get(name, "string");
+function tlsVersion(
+  flags: FlagValues,
+  name: "tls-min-version" | "tls-max-version",
+  fallback: TlsVersion,
+): TlsVersion {
+  const text = flags[name];
   const version = text === "" ? fallback : VERSIONS[text];
   if (version !== undefined) return version;
   throw new ValueError(`unexpected TLS version ${quote(text)} (must be one of: TLS1.2, TLS1.3)`);
 }
 
-function commonSettings(flags: FlagSet) {
+function commonSettings(flags: FlagValues) {
   const minVersion = tlsVersion(flags, "tls-min-version", "TLSv1.2");
   const maxVersion = tlsVersion(flags, "tls-max-version", "TLSv1.3");
   if (minVersion > maxVersion) {
-    const [min, max] = ["tls-min-version", "tls-max-version"].map((item) =>
-      flags.get(item, "string"),
-    );
+    const { "tls-min-version": min, "tls-max-version": max } = flags;
     throw new ValueError(`min version (${min}) is greater than max version (${max})`);
   }
-  const suites = flags.get("cipher-suites", "strings");
+  const suites = flags["cipher-suites"];
   if (minVersion === "TLSv1.3" && suites.length > 0) {
     throw new ValueError("cipher suites cannot be configured when only TLS1.3 is enabled");
   }
-  const selfSignedYears = flags.get("self-signed-cert-validity", "uint");
+  const selfSignedYears = flags["self-signed-cert-validity"];
   return { minVersion, maxVersion, ciphers: toOpensslCiphers(suites), selfSignedYears };
 }
 
-function isSelfSigned(flags: FlagSet, prefix: "" | "peer-"): boolean {
-  const files = ["cert-file", "key-file"].map((name) => flags.get(prefix + name, "string"));
-  return flags.get(`${prefix}auto-tls`, "bool") && files.join("") === "";
+function isSelfSigned(flags: FlagValues, prefix: "" | "peer-"): boolean {
+  return (
+    flags[`${prefix}auto-tls`] && flags[`${prefix}cert-file`] + flags[`${prefix}key-file`] === ""
+  );
 }
 
 /** Throws `ValueError` with etcd's text. */
-export function clientTlsSettings(flags: FlagSet): TlsSettings {
+export function clientTlsSettings(flags: FlagValues): TlsSettings {
   return {
     side: "client",
-    certFile: flags.get("cert-file", "string"),
-    keyFile: flags.get("key-file", "string"),
+    certFile: flags["cert-file"],
+    keyFile: flags["key-file"],
     dialCertFile: "",
     dialKeyFile: "",
-    trustedCaFile: flags.get("trusted-ca-file", "string"),
-    crlFile: flags.get("client-crl-file", "string"),
-    clientCertAuth: flags.get("client-cert-auth", "bool"),
-    allowedNames: flags.get("client-cert-allowed-cn", "strings"),
-    allowedHostnames: flags.get("client-cert-allowed-hostname", "strings"),
+    trustedCaFile: flags["trusted-ca-file"],
+    crlFile: flags["client-crl-file"],
+    clientCertAuth: flags["client-cert-auth"],
+    allowedNames: flags["client-cert-allowed-cn"],
+    allowedHostnames: flags["client-cert-allowed-hostname"],
     checksAddress: false,
     isSelfSigned: isSelfSigned(flags, ""),
     ...commonSettings(flags),
@@ -83,19 +86,19 @@ export function clientTlsSettings(flags: FlagSet): TlsSettings {
 }
 
 /** Throws `ValueError` with etcd's text. */
-export function peerTlsSettings(flags: FlagSet): TlsSettings {
+export function peerTlsSettings(flags: FlagValues): TlsSettings {
   return {
     side: "peer",
-    certFile: flags.get("peer-cert-file", "string"),
-    keyFile: flags.get("peer-key-file", "string"),
-    dialCertFile: flags.get("peer-client-cert-file", "string"),
-    dialKeyFile: flags.get("peer-client-key-file", "string"),
-    trustedCaFile: flags.get("peer-trusted-ca-file", "string"),
-    crlFile: flags.get("peer-crl-file", "string"),
-    clientCertAuth: flags.get("peer-client-cert-auth", "bool"),
-    allowedNames: flags.get("peer-cert-allowed-cn", "strings"),
-    allowedHostnames: flags.get("peer-cert-allowed-hostname", "strings"),
-    checksAddress: !flags.get("peer-skip-client-san-verification", "bool"),
+    certFile: flags["peer-cert-file"],
+    keyFile: flags["peer-key-file"],
+    dialCertFile: flags["peer-client-cert-file"],
+    dialKeyFile: flags["peer-client-key-file"],
+    trustedCaFile: flags["peer-trusted-ca-file"],
+    crlFile: flags["peer-crl-file"],
+    clientCertAuth: flags["peer-client-cert-auth"],
+    allowedNames: flags["peer-cert-allowed-cn"],
+    allowedHostnames: flags["peer-cert-allowed-hostname"],
+    checksAddress: !flags["peer-skip-client-san-verification"],
     isSelfSigned: isSelfSigned(flags, "peer-"),
     ...commonSettings(flags),
   };

@@ -1,5 +1,5 @@
 import { ValueError } from "../lib/value-error.ts";
-import type { FlagSet } from "./flags/flag-set.ts";
+import type { FlagValues } from "./flags/flags.ts";
 
 const MILLION = 1_000_000;
 
@@ -14,13 +14,13 @@ export interface TracingSettings {
 }
 
 /** Returns undefined if tracing is disabled. */
-export function tracingSettings(flags: FlagSet): TracingSettings | undefined {
-  if (!flags.get("enable-distributed-tracing", "bool")) return undefined;
+export function tracingSettings(flags: FlagValues): TracingSettings | undefined {
+  if (!flags["enable-distributed-tracing"]) return undefined;
   return {
-    address: flags.get("distributed-tracing-address", "string"),
-    serviceName: flags.get("distributed-tracing-service-name", "string"),
-    instanceId: flags.get("distributed-tracing-instance-id", "string"),
-    samplesPerMillion: flags.get("distributed-tracing-sampling-rate", "int"),
+    address: flags["distributed-tracing-address"],
+    serviceName: flags["distributed-tracing-service-name"],
+    instanceId: flags["distributed-tracing-instance-id"],
+    samplesPerMillion: flags["distributed-tracing-sampling-rate"],
   };
 }
 

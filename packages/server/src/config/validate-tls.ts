@@ -4,7 +4,6 @@ import { isSecureUrl, type MemberUrl } from "../lib/member-url.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { captureCallSite } from "../lib/call-site.ts";
 import { clientListenUrls, type Config } from "./config.ts";
-import type { FlagSet } from "./flags/flag-set.ts";
 import type { ConfigNotice } from "./notice.ts";
 import type { TlsSettings } from "./tls-settings.ts";
 
@@ -92,17 +91,17 @@ function checkListener(tls: TlsSettings, join: Config["join"], missingCertError:
 
 /** Throws `ValueError`. Client-side flags are checked only if a client URL uses TLS. */
 export function checkTls(config: Config): void {
-  const { clientTls, peerTls, join, listenMetricsUrls, listenPeerUrls } = config;
+  const { clientTls, peerTls, join, flags } = config;
   const clientUrl = clientListenUrls(config).find(isSecureUrl);
   if (clientUrl !== undefined) {
     const pair = "TLS key/cert (--cert-file, --key-file) must be provided for";
-    const missingCertError = listenMetricsUrls.includes(clientUrl)
+    const missingCertError = flags["listen-metrics-urls"].includes(clientUrl)
       ? `client ${pair} metrics secure url`
       : `${pair} client url ${clientUrl.text} with HTTPS scheme`;
     checkListener(clientTls, join, missingCertError);
     checkSide(clientTls);
   }
-  const peerUrl = listenPeerUrls.find(isSecureUrl);
+  const peerUrl = flags["listen-peer-urls"].find(isSecureUrl);
   if (peerUrl !== undefined) {
     const address = peerUrl.text.replace(/^\w+:\/\//, "");
     const missingCertError = `cannot listen on TLS for ${address}: KeyFile and CertFile are not presented`;
@@ -139,14 +138,17 @@ function sideWarnings(tls: TlsSettings, urls: readonly MemberUrl[]): ConfigNotic
 }
 
 /** Returns warnings for settings that are valid but may not do what was intended. */
-export function tlsWarnings(config: Config, flags: FlagSet): ConfigNotice[] {
+export function tlsWarnings({ clientTls, peerTls, flags }: Config): ConfigNotice[] {
   const isIgnored = ({ side, isSelfSigned }: TlsSettings): boolean =>
-    !isSelfSigned && flags.get(side === "peer" ? "peer-auto-tls" : "auto-tls", "bool");
+    !isSelfSigned && flags[side === "peer" ? "peer-auto-tls" : "auto-tls"];
   return [
-    ...[config.clientTls, config.peerTls]
+    ...[clientTls, peerTls]
       .filter(isIgnored)
       .map(({ side }) => warn(`ignoring ${side} auto TLS since certs given`)),
-    ...sideWarnings(config.clientTls, [...config.listenClientUrls, ...config.listenClientHttpUrls]),
-    ...sideWarnings(config.peerTls, config.listenPeerUrls),
+    ...sideWarnings(clientTls, [
+      ...flags["listen-client-urls"],
+      ...flags["listen-client-http-urls"],
+    ]),
+    ...sideWarnings(peerTls, flags["listen-peer-urls"]),
   ];
 }

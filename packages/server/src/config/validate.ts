@@ -4,7 +4,7 @@ import { formatDurationMs, quote } from "@kvorum/proto/go";
 import { parseCompaction } from "./auto-compaction.ts";
 import type { Config } from "./config.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
-import { FLAGS } from "./flags/flags.ts";
+import { FLAGS, type FlagValues } from "./flags/flags.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { isSocketUrl, joinUrls, type MemberUrl, addressKey } from "../lib/member-url.ts";
 import { checkTracing } from "./tracing-settings.ts";
@@ -41,7 +41,7 @@ function checkAdvertised(urls: readonly MemberUrl[], describe: (reason: string) 
 }
 
 /** Log rotation would rename the audit log, and a flood of log lines would age its records out. */
-function checkAuditLog({ auditLog, logOutputs }: Config): void {
+function checkAuditLog({ "audit-log": auditLog, "log-outputs": logOutputs }: FlagValues): void {
   const isFile = !["", "stdout", "stderr"].includes(auditLog);
   if (isFile && logOutputs.includes(auditLog)) {
     throw new ValueError(
@@ -50,62 +50,62 @@ function checkAuditLog({ auditLog, logOutputs }: Config): void {
   }
 }
 
-function checkLogging(config: Config): void {
-  if (config.logger === "capnslog") throw new ValueError("--logger=capnslog is removed in v3.5");
-  if (config.logger !== "zap") {
-    throw new ValueError(`unknown logger option ${quote(config.logger)}`);
-  }
-  if (config.logOutputs.length > 1 && config.logOutputs.includes("default")) {
+function checkLogging(flags: FlagValues): void {
+  if (flags.logger === "capnslog") throw new ValueError("--logger=capnslog is removed in v3.5");
+  if (flags.logger !== "zap") throw new ValueError(`unknown logger option ${quote(flags.logger)}`);
+  if (flags["log-outputs"].length > 1 && flags["log-outputs"].includes("default")) {
     throw new ValueError('multi logoutput for "default" is not supported yet');
   }
-  if (config.logOutputs.includes("")) throw new ValueError("--log-outputs contains an empty name");
-  if (config.logOutputs.includes("systemd/journal")) {
+  if (flags["log-outputs"].includes("")) {
+    throw new ValueError("--log-outputs contains an empty name");
+  }
+  if (flags["log-outputs"].includes("systemd/journal")) {
     throw notSupported("--log-outputs=systemd/journal");
   }
-  checkAuditLog(config);
-  const level = config.logLevel;
+  checkAuditLog(flags);
+  const level = flags["log-level"];
   if (!LOG_LEVELS.has(level)) throw new ValueError(`unrecognized level: ${quote(level)}`);
-  const format = config.logFormat;
+  const format = flags["log-format"];
   if (format !== "json" && format !== "console") {
     throw new ValueError(`unknown log format: ${format}, supported values json, console`);
   }
 }
 
-function checkDistinctListeners({ listenClientUrls, listenClientHttpUrls }: Config): void {
-  const addresses = new Set(listenClientUrls.map(addressKey));
-  const duplicate = listenClientHttpUrls.find((url) => addresses.has(addressKey(url)));
+function checkDistinctListeners(flags: FlagValues): void {
+  const addresses = new Set(flags["listen-client-urls"].map(addressKey));
+  const duplicate = flags["listen-client-http-urls"].find((url) => addresses.has(addressKey(url)));
   if (duplicate === undefined) return;
   throw new ValueError(
     `cannot bind both --listen-client-urls and --listen-client-http-urls on the same url ${duplicate.text}`,
   );
 }
 
-function checkUrls(config: Config): void {
-  checkBindUrls(config.listenPeerUrls);
-  checkBindUrls(config.listenClientUrls);
-  checkBindUrls(config.listenClientHttpUrls);
-  checkBindUrls(config.listenMetricsUrls);
-  checkDistinctListeners(config);
+function checkUrls(flags: FlagValues): void {
+  checkBindUrls(flags["listen-peer-urls"]);
+  checkBindUrls(flags["listen-client-urls"]);
+  checkBindUrls(flags["listen-client-http-urls"]);
+  checkBindUrls(flags["listen-metrics-urls"]);
+  checkDistinctListeners(flags);
   checkAdvertised(
-    config.advertisePeerUrls,
+    flags["initial-advertise-peer-urls"],
     (reason) =>
-      `--initial-advertise-peer-urls ${quote(joinUrls(config.advertisePeerUrls))} ` +
+      `--initial-advertise-peer-urls ${quote(joinUrls(flags["initial-advertise-peer-urls"]))} ` +
       `must be "host:port" (${reason})`,
   );
   checkAdvertised(
-    config.advertiseClientUrls,
+    flags["advertise-client-urls"],
     (reason) =>
-      `--advertise-client-urls ${quote(joinUrls(config.advertiseClientUrls))} ` +
+      `--advertise-client-urls ${quote(joinUrls(flags["advertise-client-urls"]))} ` +
       'must be in the format "host:port", "unix:/path/to/socket" or ' +
       `"unixs:/path/to/socket" (${reason})`,
   );
 }
 
-function checkBootstrap(config: Config, flags: FlagSet): void {
-  const endpoints = flags.get("discovery-endpoints", "strings");
+function checkBootstrap(flags: FlagValues): void {
+  const endpoints = flags["discovery-endpoints"];
   const methods = [
-    config.initialCluster !== "",
-    flags.get("discovery-srv", "string") !== "",
+    flags["initial-cluster"] !== "",
+    flags["discovery-srv"] !== "",
     endpoints.length > 0,
   ];
   if (methods.filter((isSet) => isSet).length > 1) {
@@ -114,7 +114,7 @@ function checkBootstrap(config: Config, flags: FlagSet): void {
         'Choose one of "initial-cluster", "discovery-endpoints" or "discovery-srv"',
     );
   }
-  if ((flags.get("discovery-token", "string") !== "") !== endpoints.length > 0) {
+  if ((flags["discovery-token"] !== "") !== endpoints.length > 0) {
     throw new ValueError("both --discovery-token and --discovery-endpoints must be set");
   }
   if (endpoints.some((endpoint) => endpoint.trim() === "")) {
@@ -122,8 +122,8 @@ function checkBootstrap(config: Config, flags: FlagSet): void {
   }
 }
 
-function checkTicks(config: Config): void {
-  const { heartbeatMs, electionMs } = config;
+function checkTicks(flags: FlagValues): void {
+  const { "heartbeat-interval": heartbeatMs, "election-timeout": electionMs } = flags;
   if (heartbeatMs === 0) throw new ValueError("--heartbeat-interval must be >0 (set to 0ms)");
   if (electionMs === 0) throw new ValueError("--election-timeout must be >0 (set to 0ms)");
   if (5 * heartbeatMs > electionMs) {
@@ -140,13 +140,13 @@ function checkTicks(config: Config): void {
   }
 }
 
-function checkCompaction(config: Config): void {
-  const mode = config.autoCompactionMode;
+function checkCompaction(flags: FlagValues): void {
+  const mode = flags["auto-compaction-mode"];
   if (mode === "") throw new ValueError("undefined auto-compaction-mode");
   if (mode !== "periodic" && mode !== "revision") {
     throw new ValueError(`unknown auto-compaction-mode ${quote(mode)}`);
   }
-  const retention = config.autoCompactionRetention;
+  const retention = flags["auto-compaction-retention"];
   if (parseCompaction({ mode, retention }) !== undefined) return;
   throw new ValueError(
     parseDurationMs(retention) === undefined
@@ -155,8 +155,8 @@ function checkCompaction(config: Config): void {
   );
 }
 
-function checkFeatureGates(config: Config): void {
-  const gates = config.featureGates;
+function checkFeatureGates(flags: FlagValues): void {
+  const gates = flags["feature-gates"];
   if (gates.get("LeaseCheckpointPersist") === true && gates.get("LeaseCheckpoint") === false) {
     throw new ValueError(
       "enabling feature gate LeaseCheckpointPersist requires enabling feature gate LeaseCheckpoint",
@@ -176,47 +176,46 @@ function checkSupport(flags: FlagSet): void {
   }
 }
 
-function checkRanges(config: Config, flags: FlagSet): void {
-  const intervalMs = flags.get("compact-hash-check-time", "duration");
+function checkRanges(flags: FlagValues): void {
+  const intervalMs = flags["compact-hash-check-time"];
   if (intervalMs <= 0) {
     throw new ValueError(
       `--compact-hash-check-time must be >0 (set to ${formatDurationMs(intervalMs)})`,
     );
   }
-  for (const name of ["history-retention", "join-timeout"]) {
-    const value = flags.get(name, "duration");
+  for (const name of ["history-retention", "join-timeout"] as const) {
+    const value = flags[name];
     if (value >= 0) continue;
     throw new ValueError(`--${name} must be >=0 (set to ${formatDurationMs(value)})`);
   }
-  for (const [name, value] of [
-    ["max-learners", config.maxLearners],
-    ["compaction-batch-limit", flags.get("compaction-batch-limit", "int")],
-  ] as const) {
-    if (value < 0) throw new ValueError(`--${name} must be >=0 (set to ${value})`);
+  for (const name of ["max-learners", "compaction-batch-limit"] as const) {
+    if (flags[name] < 0) throw new ValueError(`--${name} must be >=0 (set to ${flags[name]})`);
   }
 }
 
 /** Throws `ValueError` for settings that conflict or are not supported yet. */
-export function validateConfig(config: Config, flags: FlagSet): void {
-  if (flags.get("discovery-fallback", "choice") === "proxy") {
+export function validateConfig(config: Config, given: FlagSet): void {
+  const { flags } = config;
+  if (flags["discovery-fallback"] === "proxy") {
     throw new ValueError(
       'v2 proxy is deprecated, and --discovery-fallback can\'t be configured as "proxy"',
     );
   }
-  checkLogging(config);
-  checkUrls(config);
-  checkBootstrap(config, flags);
-  checkTicks(config);
-  const advertisesNothing = config.advertiseClientUrls.length === 0 && config.join === undefined;
-  if (config.listenClientUrls.length > 0 && advertisesNothing) {
+  checkLogging(flags);
+  checkUrls(flags);
+  checkBootstrap(flags);
+  checkTicks(flags);
+  const advertisesNothing =
+    flags["advertise-client-urls"].length === 0 && config.join === undefined;
+  if (flags["listen-client-urls"].length > 0 && advertisesNothing) {
     throw new ValueError(
       "--advertise-client-urls is required when --listen-client-urls is set explicitly",
     );
   }
-  checkCompaction(config);
+  checkCompaction(flags);
   checkTracing(config.tracing);
-  checkFeatureGates(config);
-  checkRanges(config, flags);
+  checkFeatureGates(flags);
+  checkRanges(flags);
   checkTls(config);
-  checkSupport(flags);
+  checkSupport(given);
 }

@@ -23,10 +23,8 @@ interface PortGroup {
   readonly ports: ClientPorts;
 }
 
-function createPortGroups(
-  { listenClientUrls: urls, listenClientHttpUrls: httpUrls }: Config,
-  isDiskFull: () => boolean,
-) {
+function createPortGroups({ flags }: Config, isDiskFull: () => boolean) {
+  const { "listen-client-urls": urls, "listen-client-http-urls": httpUrls } = flags;
   const createGroup = (
     traffic: PortGroup["traffic"],
     groupUrls: readonly MemberUrl[],
@@ -70,7 +68,7 @@ export class ClientServers {
 
   /** Creates the servers. Until `serve` is called, they receive only requests for the diagnosis. */
   prepare({ api, http, pathHandlers, audit }: ClientService): void {
-    const { allowedHosts: hosts, allowedOrigins: origins } = this.#config;
+    const { "host-whitelist": hosts, cors: origins } = this.#config.flags;
     const checked = withHostAndCorsChecks(createClientHttp(http, pathHandlers), { hosts, origins });
     const onHttp1 = audit?.observeHttp(checked) ?? checked;
     this.#pathHandlers = pathHandlers;
@@ -132,11 +130,11 @@ export class ClientServers {
     return {
       ...api,
       clock: this.#env.clock,
-      receiveBytesMax: this.#config.maxRequestBytes + REQUEST_OVERHEAD_BYTES,
-      concurrentStreamsMax: this.#config.maxConcurrentStreams,
-      keepaliveIntervalMs: this.#config.grpcKeepaliveIntervalMs,
-      keepaliveTimeoutMs: this.#config.grpcKeepaliveTimeoutMs,
-      keepaliveMinIntervalMs: this.#config.grpcKeepaliveMinTimeMs,
+      receiveBytesMax: this.#config.flags["max-request-bytes"] + REQUEST_OVERHEAD_BYTES,
+      concurrentStreamsMax: this.#config.flags["max-concurrent-streams"],
+      keepaliveIntervalMs: this.#config.flags["grpc-keepalive-interval"],
+      keepaliveTimeoutMs: this.#config.flags["grpc-keepalive-timeout"],
+      keepaliveMinIntervalMs: this.#config.flags["grpc-keepalive-min-time"],
       memoryBytesMax: this.#limits.budgets.connections,
       reads: this.#limits.reads,
       onRejection: this.#limits.onRejection,

@@ -63,7 +63,7 @@ export async function createClientService(
     member: clientApi,
     clock: env.clock,
     log: env.log,
-    slowRequestMs: config.warningUnaryRequestMs,
+    slowRequestMs: config.flags["warning-unary-request-duration"],
     onInvariantViolation,
     getDetails,
     extensions: [...member.apiExtensions(clientApi), { methods: certificates }],
@@ -71,7 +71,7 @@ export async function createClientService(
   const { audit } = options;
   const unaudited = { ...baseApi, interceptors: [...interceptors, ...baseApi.interceptors] };
   const api = audit?.observeApi(unaudited) ?? unaudited;
-  const rpc = new RpcMetrics(api.methods, config.metrics === "extensive");
+  const rpc = new RpcMetrics(api.methods, config.flags.metrics === "extensive");
   const health = new HealthCounts();
   const http: ClientHttpOptions = {
     member: MemberApi.internal(member),
@@ -87,15 +87,15 @@ export async function createClientService(
         ...health.metrics(),
         ...(audit?.metrics() ?? []),
         ...processMetrics(readProcessUsage()),
-        featureMetrics(config.featureGates),
+        featureMetrics(config.flags["feature-gates"]),
         ...memberDetailsMetrics(getDetails(), pki),
       ]),
     documents: debugging.documents,
     log: env.log,
   };
   const pathHandlers: PathHandler[] = [createDiagnosisHandler(member, getDetails, env.clock)];
-  if (config.enableGateway) pathHandlers.push(createGateway(member, api, options));
-  if (config.enableV2) {
+  if (config.flags["enable-grpc-gateway"]) pathHandlers.push(createGateway(member, api, options));
+  if (config.flags["enable-v2"]) {
     // Loaded lazily to keep startup fast when it is not needed.
     const { createV2Service } = await import("./v2-service.ts");
     pathHandlers.push(createV2Service(member, { ...options, errorToStatus: api.errorToStatus }));
@@ -111,7 +111,7 @@ function createGateway(
   return new Gateway({
     ...api,
     clock: env.clock,
-    receiveBytesMax: config.maxRequestBytes + REQUEST_OVERHEAD_BYTES,
+    receiveBytesMax: config.flags["max-request-bytes"] + REQUEST_OVERHEAD_BYTES,
     reads: limits.reads,
     slicerFor: (call) => clientSlicer(member, call.client, getCredentials(call)),
     usesCertificates: () => config.clientTls.clientCertAuth && member.auth.isEnabled,

@@ -81,9 +81,11 @@ export class Daemon {
       [this.#disks?.data, this.#disks?.log].some((disk) => disk?.isFull);
     this.#clients = new ClientServers(options, this.#limits, isDiskFull);
     this.#metricsPorts = new MetricsPorts(options.env.clock);
-    const { featureGates, advertisePeerUrls } = options.config;
-    const setsAddress = featureGates.get("SetMemberLocalAddr") === true;
-    this.#localAddress = setsAddress ? localAddress(advertisePeerUrls) : undefined;
+    const { flags } = options.config;
+    const setsAddress = flags["feature-gates"].get("SetMemberLocalAddr") === true;
+    this.#localAddress = setsAddress
+      ? localAddress(flags["initial-advertise-peer-urls"])
+      : undefined;
     this.#dialer = new Dialer(() => this.#tls?.peers?.dialOptions() ?? {}, this.#localAddress);
   }
 
@@ -100,12 +102,15 @@ export class Daemon {
     const { fs } = env;
     const limits = this.#limits;
     const http1 = { fs, protocols: ["http/1.1"] };
-    const peerAddresses = listenAddresses(config.listenPeerUrls, { ...http1, secure: peers });
+    const peerAddresses = listenAddresses(config.flags["listen-peer-urls"], {
+      ...http1,
+      secure: peers,
+    });
     for (const address of peerAddresses) {
       await this.#peers.listen(limits.withConnectionLimit("peer", address));
     }
     await this.#clients.listen({ fs, secure: clients });
-    const metricsAddresses = listenAddresses(config.listenMetricsUrls, {
+    const metricsAddresses = listenAddresses(config.flags["listen-metrics-urls"], {
       ...http1,
       secure: clients,
     });
@@ -187,10 +192,10 @@ export class Daemon {
 
   async #openAudit({ clients, peers }: TlsConfigs): Promise<void> {
     const { config, env } = this.#options;
-    if (config.auditLog === "") return;
+    if (config.flags["audit-log"] === "") return;
     const { Audit } = await import("../audit/audit.ts");
     const getMember = (): KvorumMember | undefined => this.#member;
-    const audit = Audit.open(config.auditLog, { name: config.name, env, getMember });
+    const audit = Audit.open(config.flags["audit-log"], { name: config.name, env, getMember });
     this.#audit = audit;
     for (const [port, tls] of Object.entries({ client: clients, peer: peers })) {
       if (tls === undefined) continue;
@@ -203,7 +208,9 @@ export class Daemon {
     const { clock, fs, log } = env;
     const dataDir = resolve(config.dataDir);
     const walDirectory =
-      config.walDir === "" ? join(dataDir, "member", "wal") : resolve(config.walDir);
+      config.flags["wal-dir"] === ""
+        ? join(dataDir, "member", "wal")
+        : resolve(config.flags["wal-dir"]);
     const settings = memberSettings(config, walDirectory);
     const snapshotThreads = new SnapshotThreads();
     const engines = createEngines(
@@ -222,7 +229,7 @@ export class Daemon {
       disks,
       joinConfig: createJoinConfig({ config, env, pki: this.#tls?.pki }),
       readBusyMs: readEventLoopBusyMs,
-      passwordHashing: new Bcrypt(config.bcryptCost),
+      passwordHashing: new Bcrypt(config.flags["bcrypt-cost"]),
       tokenSigner: await openTokenSigner(config.authToken, env),
       bootstrap: bootstrapOptions(config, env, (url, timeoutMs) =>
         fetchRemoteCluster(this.#dialer, url, timeoutMs),
@@ -235,10 +242,10 @@ export class Daemon {
     };
     log.info("starting an etcd server", {
       "data-dir": dataDir,
-      "listen-peer-urls": config.listenPeerUrls.map((url) => url.text),
+      "listen-peer-urls": config.flags["listen-peer-urls"].map((url) => url.text),
       "advertise-client-urls": settings.clientURLs,
-      "initial-cluster": config.initialCluster,
-      "initial-cluster-state": config.initialClusterState,
+      "initial-cluster": config.flags["initial-cluster"],
+      "initial-cluster-state": config.flags["initial-cluster-state"],
       "snapshot-count": settings.snapshotCount,
       "snapshot-catchup-entries": settings.catchupEntries,
       // Always the same value, because `--v2-deprecation` is ignored. Scripts read this field to confirm that the flag
@@ -280,16 +287,16 @@ export class Daemon {
       dialer: this.#dialer,
       env: { clock: env.clock, log },
       identity,
-      localUrls: config.advertisePeerUrls.map((url) => url.text),
-      leaderPriority: config.leaderPriority,
+      localUrls: config.flags["initial-advertise-peer-urls"].map((url) => url.text),
+      leaderPriority: config.flags["leader-priority"],
       requestTimeoutMs: timeoutMs,
-      streamIdleTimeoutMs: config.raftWriteTimeoutMs,
+      streamIdleTimeoutMs: config.flags["raft-write-timeout"],
       receiver: host,
       onRemoved: (by) => host.removedFromCluster(by),
       onClusterMismatch: (id, clusterId) => host.reportClusterMismatch(id, clusterId),
     });
     this.#transport = transport;
-    const readTimeoutMs = config.raftReadTimeoutMs;
+    const readTimeoutMs = config.flags["raft-read-timeout"];
     this.#peerHost = host;
     const pki = this.#tls?.pki;
     const certificates =

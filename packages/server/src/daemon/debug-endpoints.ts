@@ -29,7 +29,7 @@ export async function createDebugEndpoints(
   const documents = new Map<string, DocumentSource>([
     ["/debug/vars", () => debugVars(readProcessUsage(), member.core.node.status(), settings())],
   ]);
-  if (config.enablePprof || isDebug) {
+  if (config.flags["enable-pprof"] || isDebug) {
     // Loaded lazily to keep startup fast when it is not needed.
     const { pprofDocuments } = await import("../http/pprof.ts");
     for (const [path, source] of pprofDocuments(env.clock)) documents.set(path, source);
@@ -50,18 +50,18 @@ function effectiveSettings(config: Config): Readonly<Record<string, string>> {
   const { clientTls } = config;
   const compared: ComparedValues = {
     "auth-token": config.authToken.kind,
-    "auto-compaction-mode": config.autoCompactionMode,
-    "auto-compaction-retention": config.autoCompactionRetention,
+    "auto-compaction-mode": config.flags["auto-compaction-mode"],
+    "auto-compaction-retention": config.flags["auto-compaction-retention"],
     "client-cert-auth": clientTls.clientCertAuth || clientTls.trustedCaFile !== "",
-    "election-timeout": config.electionMs,
-    "heartbeat-interval": config.heartbeatMs,
-    "history-max-bytes": config.historyMaxBytes,
-    "history-retention": `${config.historyRetentionMs / 1000}s`,
-    "max-request-bytes": config.maxRequestBytes,
-    "max-txn-ops": config.maxTxnOps,
-    "quota-backend-bytes": config.quotaBackendBytes,
+    "election-timeout": config.flags["election-timeout"],
+    "heartbeat-interval": config.flags["heartbeat-interval"],
+    "history-max-bytes": config.flags["history-max-bytes"],
+    "history-retention": `${config.flags["history-retention"] / 1000}s`,
+    "max-request-bytes": config.flags["max-request-bytes"],
+    "max-txn-ops": config.flags["max-txn-ops"],
+    "quota-backend-bytes": config.flags["quota-backend-bytes"],
   };
-  const listenUrls = config.listenClientUrls.map(({ text }) => text).join(",");
+  const listenUrls = config.flags["listen-client-urls"].map(({ text }) => text).join(",");
   return {
     ...Object.fromEntries(Object.entries(compared).map(([name, value]) => [name, String(value)])),
     // Not compared. Included because it shows who can reach the member.

@@ -25,10 +25,10 @@ export function getHealthDetails(
 ): Pick<MemberDetails, "peers" | "listeners" | "connections" | "unavailable"> {
   const { clientTls, peerTls } = config;
   const listeners = [
-    ...describeListeners("client", config.listenClientUrls, clientTls),
-    ...describeListeners("http", config.listenClientHttpUrls, clientTls),
-    ...describeListeners("metrics", config.listenMetricsUrls, clientTls),
-    ...describeListeners("peer", config.listenPeerUrls, peerTls),
+    ...describeListeners("client", config.flags["listen-client-urls"], clientTls),
+    ...describeListeners("http", config.flags["listen-client-http-urls"], clientTls),
+    ...describeListeners("metrics", config.flags["listen-metrics-urls"], clientTls),
+    ...describeListeners("peer", config.flags["listen-peer-urls"], peerTls),
   ];
   const { connections } = limits;
   return { peers, listeners, connections, ...(unavailable !== undefined && { unavailable }) };

@@ -12,42 +12,38 @@ import type { MemberSettings } from "../member/member-options.ts";
 import { memoryBudgets } from "./resource-limits.ts";
 
 export function memberSettings(config: Config, walDirectory: string): MemberSettings {
-  const isGateEnabled = (gate: string): boolean => config.featureGates.get(gate) === true;
+  const { flags } = config;
+  const isGateEnabled = (gate: string): boolean => flags["feature-gates"].get(gate) === true;
   return {
+    flags,
     name: config.name,
-    clientURLs: config.advertiseClientUrls.map((url) => url.text),
-    tickMs: config.heartbeatMs,
-    electionTicks: Math.floor(config.electionMs / config.heartbeatMs),
-    preVote: config.preVote,
-    leaderPriority: config.leaderPriority,
-    strictReconfigCheck: config.strictReconfigCheck,
-    snapshotCount: config.snapshotCount,
-    catchupEntries: config.snapshotCatchupEntries,
+    clientURLs: flags["advertise-client-urls"].map((url) => url.text),
+    tickMs: flags["heartbeat-interval"],
+    electionTicks: Math.floor(flags["election-timeout"] / flags["heartbeat-interval"]),
+    preVote: flags["pre-vote"],
+    leaderPriority: flags["leader-priority"],
+    strictReconfigCheck: flags["strict-reconfig-check"],
+    snapshotCount: flags["snapshot-count"],
+    catchupEntries: flags["snapshot-catchup-entries"],
     logBytesMax: memoryBudgets(memoryBytesMax()).raftLog,
-    quotaBytes: config.quotaBackendBytes,
-    txnOpsMax: config.maxTxnOps,
-    requestBytesMax: config.maxRequestBytes,
-    learnersMax: config.maxLearners,
-    joinTimeoutMs: config.joinTimeoutMs,
-    watchProgressIntervalMs: config.watchProgressNotifyMs,
+    quotaBytes: flags["quota-backend-bytes"],
+    txnOpsMax: flags["max-txn-ops"],
+    requestBytesMax: flags["max-request-bytes"],
+    watchProgressIntervalMs: flags["watch-progress-notify-interval"],
     autoCompaction: autoCompaction(config),
-    slowApplyMs: config.warningApplyMs,
-    corruptionCheckMs: config.corruptCheckMs,
-    compactionHashCheckMs: isGateEnabled("CompactHashCheck") ? config.compactHashCheckMs : 0,
+    corruptionCheckMs: flags["corrupt-check-time"],
+    compactionHashCheckMs: isGateEnabled("CompactHashCheck") ? flags["compact-hash-check-time"] : 0,
     initialCorruptCheck: isGateEnabled("InitialCorruptCheck"),
     leaseCheckpoints: isGateEnabled("LeaseCheckpoint"),
-    defragmentGainBytesMin: config.bootstrapDefragBytes,
     tokenTtlMs: config.authToken.ttlMs,
     usesCertificates: config.clientTls.clientCertAuth,
-    forceNewCluster: config.forceNewCluster,
-    historyRetentionMs: config.historyRetentionMs,
-    historyBytesMax: config.historyMaxBytes,
+    forceNewCluster: flags["force-new-cluster"],
     walDirectory,
   };
 }
 
-function autoCompaction(config: Config): AutoCompaction {
-  const { autoCompactionMode: mode, autoCompactionRetention: retention } = config;
+function autoCompaction({ flags }: Config): AutoCompaction {
+  const { "auto-compaction-mode": mode, "auto-compaction-retention": retention } = flags;
   const compaction = parseCompaction({ mode, retention });
   assert(compaction !== undefined, `--auto-compaction-retention=${retention} was not validated`);
   return compaction;
@@ -59,17 +55,17 @@ export function bootstrapOptions(
   env: Env,
   fetchMembership: BootstrapOptions["fetchMembership"],
 ): BootstrapOptions {
-  const { discovery, joined } = config;
+  const { discovery, joined, flags } = config;
   const resolver = new UrlResolver(env.clock);
   return {
     name: config.name,
-    advertisePeerURLs: config.advertisePeerUrls.map((url) => url.text),
-    initialCluster: parseInitialCluster(config.initialCluster),
-    initialClusterState: config.initialClusterState,
+    advertisePeerURLs: flags["initial-advertise-peer-urls"].map((url) => url.text),
+    initialCluster: parseInitialCluster(flags["initial-cluster"]),
+    initialClusterState: flags["initial-cluster-state"] === "existing" ? "existing" : "new",
     memberId: joined && BigInt(`0x${joined.memberId}`),
     dataDirectory: config.dataDir,
     initialClusterToken:
-      discovery?.kind === "service" ? discovery.token : config.initialClusterToken,
+      discovery?.kind === "service" ? discovery.token : flags["initial-cluster-token"],
     discover:
       discovery &&
       (async () => {

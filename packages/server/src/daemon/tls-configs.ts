@@ -15,9 +15,10 @@ export interface TlsConfigs {
 }
 
 async function openPki(config: Config, env: Env): Promise<Pki | undefined> {
-  const { clientTls, peerTls, caKeyFile, peerCaKeyFile } = config;
+  const { clientTls, peerTls, flags } = config;
   const servesClients = clientTls.certFile !== "" && clientListenUrls(config).some(isSecureUrl);
-  if (!servesClients && peerTls.certFile + caKeyFile + peerCaKeyFile === "") return undefined;
+  const caKeyFiles = flags["ca-key-file"] + flags["peer-ca-key-file"];
+  if (!servesClients && peerTls.certFile + caKeyFiles === "") return undefined;
   const { Pki } = await import("../pki/pki.ts");
   return Pki.open(config, env);
 }
@@ -49,7 +50,7 @@ function isTlsConfigured(settings: TlsSettings): boolean {
 
 /** Rejects with `CertificateError`. Without TLS no files are read. */
 export async function loadTlsConfigs(config: Config, env: Env): Promise<TlsConfigs> {
-  const { clientTls, listenPeerUrls, peerTls } = config;
+  const { clientTls, peerTls, flags } = config;
   const clientUrls = clientListenUrls(config);
   const pki = await openPki(config, env);
   const context = { config, env, pki };
@@ -59,7 +60,7 @@ export async function loadTlsConfigs(config: Config, env: Env): Promise<TlsConfi
       ? await loadTlsConfig(clientTls, clientUrls, context)
       : undefined,
     peers: isTlsConfigured(peerTls)
-      ? await loadTlsConfig(peerTls, listenPeerUrls, context)
+      ? await loadTlsConfig(peerTls, flags["listen-peer-urls"], context)
       : undefined,
   };
   await pki?.checkKeys();

@@ -72,7 +72,7 @@ export function createV2Service(member: KvorumMember, options: V2ServiceOptions)
     errorToStatus,
     clock: env.clock,
     reads: options.limits.reads,
-    bodyBytesMax: FORM_SIZE_FACTOR * (config.maxRequestBytes + REQUEST_OVERHEAD_BYTES),
+    bodyBytesMax: FORM_SIZE_FACTOR * (config.flags["max-request-bytes"] + REQUEST_OVERHEAD_BYTES),
   });
   return service;
 }

@@ -12,12 +12,12 @@ import { discoverByService } from "./by-service.ts";
 /** Rejects with StartError. */
 export async function discoverInitialMembers(
   settings: DiscoverySettings,
-  config: Pick<Config, "name" | "advertisePeerUrls" | "initialClusterState">,
+  { name, flags }: Config,
   env: Env,
 ): Promise<InitialCluster> {
-  const { name, advertisePeerUrls: peerUrls, initialClusterState } = config;
+  const peerUrls = flags["initial-advertise-peer-urls"];
   if (settings.kind === "dns") return discoverByDns(settings, { name, peerUrls }, env.log);
-  if (initialClusterState === "existing") {
+  if (flags["initial-cluster-state"] === "existing") {
     throw new StartError("discovery URL should not be set when joining existing initial cluster");
   }
   const peerURLs = peerUrls.map((url) => url.text);

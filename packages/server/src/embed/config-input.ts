@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import type { Yaml } from "../config/yaml-file.ts";
 import type { Environment } from "../config/environment.ts";
+import { resolveJoin } from "../join/config/join-settings.ts";
 import { STDIN } from "../join/config/join-source.ts";
 import type { ConfigInput } from "../config/parse-config.ts";
 import { ETCD_VERSION, KVORUM_VERSION } from "../lib/version.ts";
@@ -24,6 +25,7 @@ export async function loadConfigInput(
       node: process.version,
       platform: `${process.platform}/${process.arch}`,
     },
+    resolveJoin,
     readFile: (path) => readFileSync(path === STDIN ? 0 : path),
     listWorkingDirectory: () => readdirSync("."),
     readSaved: (path) => (existsSync(path) ? readFileSync(path) : undefined),

@@ -104,8 +104,8 @@ async function start(plan: MemberPlan, initialCluster: string): Promise<RunningM
   try {
     const config = await createConfig(plan, initialCluster);
     const env = createNodeEnv({
-      logLevel: config.logLevel as LogLevel,
-      logFormat: config.logFormat as LogFormat,
+      logLevel: config.flags["log-level"] as LogLevel,
+      logFormat: config.flags["log-format"] as LogFormat,
       writeLog: options.onLog ?? (() => undefined),
     });
     daemon = new Daemon({ config, env, onStopped: ended.resolve });

@@ -33,11 +33,14 @@ export async function enableAuth(config: Config, admin: AdminCredentials, env: E
   const daemon = new Daemon({
     config: {
       ...config,
-      initialClusterState: "new",
-      listenClientUrls: [url],
-      listenClientHttpUrls: [],
-      listenMetricsUrls: [],
-      listenPeerUrls: [],
+      flags: {
+        ...config.flags,
+        "initial-cluster-state": "new",
+        "listen-client-urls": [url],
+        "listen-client-http-urls": [],
+        "listen-metrics-urls": [],
+        "listen-peer-urls": [],
+      },
       tracing: undefined,
       backup: { ...config.backup, url: undefined },
     },
@@ -58,7 +61,7 @@ export async function enableAuth(config: Config, admin: AdminCredentials, env: E
     await daemon.start();
     await updatePeerUrls(
       client,
-      config.advertisePeerUrls.map(({ text }) => text),
+      config.flags["initial-advertise-peer-urls"].map(({ text }) => text),
     );
     await addAdmin(client);
   };

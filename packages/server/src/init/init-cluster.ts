@@ -16,7 +16,7 @@ import { checkAuditPath } from "../audit/audit-file.ts";
 import { withAbsolutePaths } from "../env/absolute-paths.ts";
 import type { Env } from "../env/env.ts";
 import { toError } from "../lib/error-code.ts";
-import { NEWER_FLAGS } from "../lib/flag-scopes.ts";
+import { NEWER_FLAGS } from "../config/flags/flag-scopes.ts";
 import { joinUrls } from "../lib/member-url.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { computeClusterId, computeMemberId, formatId } from "../membership/member.ts";
@@ -267,7 +267,7 @@ class Initializer {
     );
     await this.#writeConfigFile();
     const config = await loadMemberConfig(this.#options.configFile);
-    const endpoints = config.advertiseClientUrls.map(({ text }) => text);
+    const endpoints = config.flags["advertise-client-urls"].map(({ text }) => text);
     await new AdminContext(fs, journal).create(admin, endpoints, this.#directories);
     try {
       const storageEngine = getStorageEngine(this.#config.flags);

@@ -63,9 +63,10 @@ export const COMMAND: Subcommand = {
     text("ca-file", "Certificate of an existing CA to use, with its chain up to the root."),
     text("ca-key-file", "Private key of --ca-file. It is copied to the data directory."),
     supported("start", "bool", "false", "Run the member afterward, instead of exiting."),
-    supported("write-out", "choice", "simple", "Output format, also as -w: simple or json.", {
+    {
+      ...supported("write-out", "choice", "simple", "Output format, also as -w: simple or json."),
       valid: ["simple", "json"],
-    }),
+    },
   ],
 };
 

@@ -21,7 +21,7 @@ export function joinFeature({ joinConfig }: JoinDeps): Feature<RunningJoin> {
       const { env } = host.deps;
       const { driver } = host.core;
       const service = new InvitationService({ ...host, identity: host.opened.identity, env });
-      const timeoutMs = host.settings.joinTimeoutMs ?? 0;
+      const timeoutMs = host.settings.flags["join-timeout"];
       const learners = new InvitedLearners({ ...host, ...env, driver, timeoutMs });
       const promotion = new LeaderRoutine({
         ...env,

@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { test } from "node:test";
 import { EtcdError, JoinRequest, JoinResponse, type Setting, Invitations } from "@kvorum/proto";
 import { nodeClock } from "../env/node-env.ts";
-import { SHARED_FLAGS } from "../lib/flag-scopes.ts";
+import { flagsInScope } from "../config/flags/flag-scopes.ts";
 import { invitationMethods } from "./methods.ts";
 import { stubPeerRelease, createScriptedMember } from "../api/testing/scripted-member.ts";
 import { callUnary } from "../api/testing/call-unary.ts";
@@ -47,5 +47,5 @@ test("a joining member receives only the flags that its release knows", async ()
     return response.settings.map(({ flag }) => flag);
   };
   assert.deepEqual(await getFlags([]), ["enable-v2"]);
-  assert.deepEqual(await getFlags([...SHARED_FLAGS]), ["enable-v2", "member-cert-ttl"]);
+  assert.deepEqual(await getFlags(flagsInScope("shared")), ["enable-v2", "member-cert-ttl"]);
 });

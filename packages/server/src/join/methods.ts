@@ -9,7 +9,7 @@ import {
   WithdrawResponse,
 } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
-import { SHARED_SINCE_0_2 } from "../lib/flag-scopes.ts";
+import { FLAGS_OF_0_2 } from "../config/flags/flag-scopes.ts";
 import type { MemberInterface, ApiExtension } from "../member/interfaces.ts";
 import type { IssueCredentials, InvitationService } from "./invitation-service.ts";
 import type { AdmissionConfig } from "./admission-service.ts";
@@ -122,6 +122,6 @@ function requireSupport(member: MemberInterface): Promise<void> {
 
 /** A member refuses to start with a saved flag that its release does not know. */
 function settingsFor({ knownFlags }: JoinRequest, { settings }: JoinConfig): Setting[] {
-  const known = knownFlags.length > 0 ? knownFlags : SHARED_SINCE_0_2;
+  const known = knownFlags.length > 0 ? knownFlags : FLAGS_OF_0_2;
   return settings.filter(({ flag }) => known.includes(flag));
 }

@@ -32,8 +32,6 @@ import { Checkpointer } from "./snapshots/checkpointer.ts";
 import { installSnapshot, SnapshotTransfer } from "./snapshots/snapshot-transfer.ts";
 import type { MemberHooks } from "./hooks.ts";
 
-const SLOW_APPLY_MS = 100;
-
 export interface MemberContext {
   readonly settings: MemberSettings;
   readonly deps: MemberDeps;
@@ -107,7 +105,7 @@ export class MemberCore {
       state,
       proposals: this.proposals,
       transport: this.transport,
-      learnersMax: settings.learnersMax,
+      learnersMax: settings.flags["max-learners"],
       log,
       applyConfChange: (change) => this.node.applyConfChange(change),
       onRemoved: context.onRemoved,
@@ -164,7 +162,7 @@ export class MemberCore {
   #createApplyQueue(): ApplyQueue {
     const { settings, deps, onFatal } = this.#context;
     const { clock, log } = deps.env;
-    const slowMs = settings.slowApplyMs ?? SLOW_APPLY_MS;
+    const slowMs = settings.flags["warning-apply-duration"];
     return new ApplyQueue({
       clock,
       apply: (entry) => this.#apply(entry),

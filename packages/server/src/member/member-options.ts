@@ -9,9 +9,12 @@ import type { StagedStore } from "../storage/store-dir.ts";
 import type { BootstrapOptions } from "./bootstrap/bootstrap.ts";
 import type { PeerHandler, Transport } from "./interfaces.ts";
 import type { AutoCompaction } from "../config/auto-compaction.ts";
+import type { FlagValues } from "../config/flags/flags.ts";
 import type { SettingValues } from "../state/setting-values.ts";
 
 export interface MemberSettings {
+  /** The daemon's flags. Where a field below covers a flag, read the field: the simulator varies only the fields. */
+  readonly flags: FlagValues;
   readonly name: string;
   /** URLs at which clients reach this member; published to the other members. */
   readonly clientURLs: readonly string[];
@@ -30,9 +33,6 @@ export interface MemberSettings {
   readonly quotaBytes: number;
   readonly txnOpsMax: number;
   readonly requestBytesMax: number;
-  readonly learnersMax: number;
-  /** An invited member that has not caught up within this time is removed. Default 0 (disabled). */
-  readonly joinTimeoutMs?: number;
   readonly watchProgressIntervalMs: number;
   readonly autoCompaction: AutoCompaction;
   /** Interval between cross-member corruption checks. Default 0 (disabled). */
@@ -43,20 +43,12 @@ export interface MemberSettings {
   readonly initialCorruptCheck?: boolean;
   /** True to checkpoint the remaining TTL of long leases, so that it survives a leader change. Default false. */
   readonly leaseCheckpoints?: boolean;
-  /** Defragments the store at startup if that would free at least this many bytes. Default 0 (disabled). */
-  readonly defragmentGainBytesMin?: number;
-  /** Apply stalls longer than this are logged. Default 100. */
-  readonly slowApplyMs?: number;
   /** How long an unused auth token stays valid. Default 5 minutes. */
   readonly tokenTtlMs?: number;
   /** True if a client certificate authenticates the user named in it. Default false. */
   readonly usesCertificates?: boolean;
   /** True to remove all other members and continue as a single-member cluster. Default false. */
   readonly forceNewCluster?: boolean;
-  /** How long compacted versions are retained in the history. 0 disables it. Default one day. */
-  readonly historyRetentionMs?: number;
-  /** Maximum size of the history. Default 4 GiB. */
-  readonly historyBytesMax?: number;
   readonly walDirectory: string;
   /** Default 64 MiB. */
   readonly walSegmentBytes?: number;
@@ -152,16 +144,13 @@ export function leaseTtlSecondsMin(settings: MemberSettings): number {
   return Math.ceil((electionTimeoutMs(settings) * 3) / 2 / 1000);
 }
 
-const HISTORY_RETENTION_MS = 24 * 60 * 60 * 1000;
-const HISTORY_BYTES_MAX = 4 * 1024 ** 3;
-
 /** The member's own values for the settings that the cluster can override. */
 export function getFlagValues({
   quotaBytes,
   txnOpsMax,
   autoCompaction,
-  historyRetentionMs = HISTORY_RETENTION_MS,
-  historyBytesMax = HISTORY_BYTES_MAX,
+  flags,
 }: MemberSettings): SettingValues {
+  const { "history-retention": historyRetentionMs, "history-max-bytes": historyBytesMax } = flags;
   return { quotaBytes, txnOpsMax, autoCompaction, historyRetentionMs, historyBytesMax };
 }

@@ -53,12 +53,12 @@ export function createMembership(components: MemberParts): MembershipService {
   const { settings, deps, opened, core } = components;
   const { ids, driver, proposals, reads, transport } = core;
   const { clock } = deps.env;
-  const { learnersMax, strictReconfigCheck: strict } = settings;
+  const { flags, strictReconfigCheck: strict } = settings;
   const localId = opened.identity.memberId;
   const cluster = () => opened.state.cluster;
   const guard = new ReconfigurationGuard({ localId, clock, transport, cluster, strict });
   const parts = { clock, ids, cluster, driver, proposals, reads, transport, guard };
-  return new MembershipService({ ...parts, learnersMax });
+  return new MembershipService({ ...parts, learnersMax: flags["max-learners"] });
 }
 
 export function createLeaderTransfer(

@@ -42,7 +42,10 @@ export class Pki {
     this.#env = env;
     this.#clients = new ClientTracker(env.clock);
     this.#peers = new ClientTracker(env.clock);
-    const urls = [...config.advertiseClientUrls, ...config.advertisePeerUrls];
+    const urls = [
+      ...config.flags["advertise-client-urls"],
+      ...config.flags["initial-advertise-peer-urls"],
+    ];
     const hosts = urls.filter((url) => !isSocketUrl(url)).map(({ hostname }) => hostname);
     const options = {
       source: toSource(config, files),
@@ -98,7 +101,7 @@ export class Pki {
   }
 
   start(cluster: PkiCluster, listeners: readonly TlsConfig[]): void {
-    const { clientTls, peerTls, memberCertTtlMs, sharesCaKey, name } = this.#config;
+    const { clientTls, peerTls, flags, name } = this.#config;
     this.#cluster = cluster;
     this.#listeners = listeners;
     this.#local.identity = { id: cluster.localId.toString(16), name };
@@ -106,8 +109,8 @@ export class Pki {
       local: this.#local,
       cluster,
       tls: { client: clientTls, peer: peerTls },
-      ttlMs: memberCertTtlMs,
-      sharesCaKey,
+      ttlMs: flags["member-cert-ttl"],
+      sharesCaKey: flags["share-ca-key"],
       env: this.#env,
     });
     this.#check();
@@ -182,7 +185,7 @@ export class Pki {
         log.warn("failed to check the member certificates", { error });
       }
       this.#lastError = error?.message;
-      const delayMs = checkInterval(this.#config.memberCertTtlMs, CHECK_INTERVAL_MS_MAX);
+      const delayMs = checkInterval(this.#config.flags["member-cert-ttl"], CHECK_INTERVAL_MS_MAX);
       this.#timer = clock.setTimer(delayMs, () => this.#check());
     });
   }
@@ -216,8 +219,8 @@ export class Pki {
   }
 }
 
-function keyFiles({ caKeyFile, peerCaKeyFile }: Config): string[] {
-  return [caKeyFile, peerCaKeyFile].filter((path) => path !== "");
+function keyFiles({ flags }: Config): string[] {
+  return [flags["ca-key-file"], flags["peer-ca-key-file"]].filter((path) => path !== "");
 }
 
 function toSource(config: Config, files: ManagedFiles) {

@@ -1,4 +1,5 @@
 import type { FlagKind } from "./flag-kinds.ts";
+import type { FlagUnit } from "./flag-units.ts";
 
 /**
  * A `planned` flag is rejected unless set to its default. A `noop` flag is accepted with a warning, because
@@ -6,23 +7,41 @@ import type { FlagKind } from "./flag-kinds.ts";
  */
 export type FlagSupport = "supported" | "planned" | "noop";
 
-export interface FlagDefinition {
-  readonly name: string;
+/**
+ * Decides how a flag is treated when a member joins.
+ *
+ * - `shared`: the joining member receives the cluster's value.
+ * - `host`: clients notice it, but its value belongs to one host. If the cluster sets it, a joining member must too.
+ * - `saved`: local to the member, which saves it, because a restart needs it.
+ * - `run`: applies only to the run that it is given for.
+ */
+export type FlagScope = "shared" | "host" | "saved" | "run";
+
+/** An entry in a flag table, whose key is the flag's name. */
+export interface FlagDeclaration {
   readonly kind: FlagKind;
-  /** In the flag's own syntax. */
-  readonly default: string;
-  readonly support: FlagSupport;
-  readonly help: string;
+  /** Lets a flag of another kind than `duration` accept a value such as `4GiB` or `5m`. */
+  readonly unit?: FlagUnit;
   /** The values that a `choice` or `choices` flag accepts. */
   readonly valid?: readonly string[];
-  /** A warning that is logged when the flag is set. */
-  readonly deprecation?: string;
+  /** In the flag's own syntax. If omitted, the default is false, zero or empty. */
+  readonly default?: string;
   /** Displayed in the help text instead of the default. */
   readonly displayedDefault?: string;
+  readonly scope: FlagScope;
+  /** If omitted, the flag is supported. */
+  readonly support?: FlagSupport;
   /** True for a Kvorum extension: a flag that etcd does not have. */
   readonly extension?: boolean;
-  /** Converts a value with a unit to etcd's syntax. Not needed for `duration` flags. */
-  readonly normalize?: (text: string) => string;
+  /** A warning that is logged when the flag is set. */
+  readonly deprecation?: string;
+  readonly help: string;
+}
+
+export interface FlagDefinition extends FlagDeclaration {
+  readonly name: string;
+  readonly default: string;
+  readonly support: FlagSupport;
 }
 
 export interface FlagSection {
@@ -30,23 +49,31 @@ export interface FlagSection {
   readonly flags: readonly FlagDefinition[];
 }
 
-type Extras = Partial<
-  Pick<FlagDefinition, "valid" | "deprecation" | "displayedDefault" | "extension" | "normalize">
->;
+const ZERO_VALUES: Partial<Record<FlagKind, string>> = {
+  bool: "false",
+  int: "0",
+  uint: "0",
+  uint32: "0",
+  duration: "0s",
+};
 
-function createDefiner(support: FlagSupport) {
-  return (
-    name: string,
-    kind: FlagKind,
-    defaultValue: string,
-    help: string,
-    extras: Extras = {},
-  ): FlagDefinition => ({ name, kind, default: defaultValue, support, help, ...extras });
+export function defineSection(
+  title: string,
+  table: Readonly<Record<string, FlagDeclaration>>,
+): FlagSection {
+  const flags = Object.entries(table).map(([name, flag]) => ({
+    ...supported(name, flag.kind, ZERO_VALUES[flag.kind] ?? "", flag.help),
+    ...flag,
+  }));
+  return { title, flags };
 }
 
-type Define = ReturnType<typeof createDefiner>;
-
-/** Shorthands for the flag tables. */
-export const supported: Define = createDefiner("supported");
-export const planned: Define = createDefiner("planned");
-export const noop: Define = createDefiner("noop");
+/** Defines a flag that needs no further properties, as those of subcommands do. */
+export function supported(
+  name: string,
+  kind: FlagKind,
+  defaultValue: string,
+  help: string,
+): FlagDefinition {
+  return { name, kind, default: defaultValue, scope: "run", support: "supported", help };
+}

@@ -1,7 +1,7 @@
 /**
  * The parts of Go's `flag` package that the server needs: parsing, error messages, and tracking which flags were set.
  */
-import { looksLikeFlag, toGoDuration } from "@kvorum/proto";
+import { looksLikeFlag } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
 import {
   type FlagKind,
@@ -11,7 +11,7 @@ import {
   flagValuesEqual,
 } from "./flag-kinds.ts";
 import type { FlagDefinition } from "./definition.ts";
-import { unitHint } from "./flag-units.ts";
+import { convertUnits, unitHint } from "./flag-units.ts";
 import { redactArguments } from "../../lib/redact.ts";
 import { ValueError } from "../../lib/value-error.ts";
 
@@ -73,7 +73,7 @@ export class FlagSet {
   set(name: string, text: string): void {
     const flag = this.#definition(name);
     const value = parseValue(flag, text);
-    this.#rawValues.set(name, normalizeValue(flag, text));
+    this.#rawValues.set(name, convertUnits(flag, text));
     if (flag.kind === "urls" && text === "") return;
     this.#values.set(name, value);
   }
@@ -153,17 +153,13 @@ export class FlagSet {
   }
 }
 
-function normalizeValue(flag: FlagDefinition, text: string): string {
-  return flag.kind === "duration" ? toGoDuration(text) : (flag.normalize?.(text) ?? text);
-}
-
 /**
  * An invalid value gets etcd's "parse error" for an etcd flag, and a description of the expected syntax for a Kvorum
  * extension.
  */
 function parseValue(flag: FlagDefinition, text: string): FlagValue {
   try {
-    return parseFlagValue(flag.kind, normalizeValue(flag, text), flag.valid);
+    return parseFlagValue(flag.kind, convertUnits(flag, text), flag.valid);
   } catch (error) {
     const expected = flag.extension === true ? unitHint(flag) : undefined;
     if (!(error instanceof ValueError) || expected === undefined) throw error;

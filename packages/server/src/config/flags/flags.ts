@@ -2,19 +2,65 @@
  * Every flag of the daemon, with etcd's names, types and defaults. Flags that are not supported yet are defined too,
  * but accept only their default: silently ignoring a certificate or a token would be worse than refusing to start.
  */
-import type { FlagDefinition, FlagSection } from "./definition.ts";
-import { CLUSTERING_FLAGS } from "./clustering-flags.ts";
-import { MEMBER_FLAGS } from "./member-flags.ts";
-import { OPERATION_FLAGS } from "./operation-flags.ts";
-import { SECURITY_FLAGS } from "./security-flags.ts";
+import { defineSection, type FlagDefinition, type FlagSection, supported } from "./definition.ts";
+import type { FlagValueByKind } from "./flag-kinds.ts";
+import type { FlagSet } from "./flag-set.ts";
+import { LISTENERS, MEMBER } from "./member-flags.ts";
+import { CLUSTERING, DISCOVERY, JOINING, LEADERSHIP } from "./clustering-flags.ts";
+import { CLIENT_TLS, PEER_TLS, TLS_AND_AUTH } from "./security-flags.ts";
+import {
+  BACKUP,
+  HISTORY,
+  LOGGING,
+  MONITORING,
+  PROGRAM,
+  TUNING,
+  UNSAFE,
+} from "./operation-flags.ts";
 
 /** The flags in the order of the help text. */
 export const FLAG_SECTIONS: readonly FlagSection[] = [
-  ...MEMBER_FLAGS,
-  ...CLUSTERING_FLAGS,
-  ...SECURITY_FLAGS,
-  ...OPERATION_FLAGS,
+  defineSection("Member", MEMBER),
+  defineSection("Listeners and limits", LISTENERS),
+  defineSection("Clustering", CLUSTERING),
+  defineSection("Joining a running cluster (not in etcd)", JOINING),
+  defineSection("Leadership (not in etcd)", LEADERSHIP),
+  defineSection("Discovery", DISCOVERY),
+  defineSection("Client TLS and access control", CLIENT_TLS),
+  defineSection("Peer TLS", PEER_TLS),
+  defineSection("TLS versions and authentication", TLS_AND_AUTH),
+  defineSection("Logging", LOGGING),
+  defineSection("Profiling, monitoring and tracing", MONITORING),
+  defineSection("Tuning", TUNING),
+  defineSection("History (not in etcd)", HISTORY),
+  defineSection("Continuous backup (not in etcd)", BACKUP),
+  defineSection("Unsafe (these weaken guarantees)", UNSAFE),
+  defineSection("Program", PROGRAM),
 ];
+
+type Declarations = typeof MEMBER &
+  typeof LISTENERS &
+  typeof CLUSTERING &
+  typeof JOINING &
+  typeof LEADERSHIP &
+  typeof DISCOVERY &
+  typeof CLIENT_TLS &
+  typeof PEER_TLS &
+  typeof TLS_AND_AUTH &
+  typeof LOGGING &
+  typeof MONITORING &
+  typeof TUNING &
+  typeof HISTORY &
+  typeof BACKUP &
+  typeof UNSAFE &
+  typeof PROGRAM;
+
+export type FlagName = keyof Declarations;
+
+/** The value of each flag by its name, typed by the flag's kind. Durations are in milliseconds. */
+export type FlagValues = {
+  readonly [Name in FlagName]: FlagValueByKind[Declarations[Name]["kind"]];
+};
 
 const IGNORED_NAMES = [
   "cluster-active-size",
@@ -34,13 +80,16 @@ const IGNORED_NAMES = [
   "test.outputdir",
 ] as const;
 
-function ignoredFlag(name: string): FlagDefinition {
-  return { name, kind: "ignored", default: "", support: "supported", help: "" };
-}
+const DECLARED = FLAG_SECTIONS.flatMap((section) => section.flags);
+const IGNORED = IGNORED_NAMES.map((name) => supported(name, "ignored", "", ""));
 
 /** Every flag by name, including those that are accepted and ignored. */
 export const FLAGS: ReadonlyMap<string, FlagDefinition> = new Map(
-  [...FLAG_SECTIONS.flatMap((section) => section.flags), ...IGNORED_NAMES.map(ignoredFlag)].map(
-    (flag) => [flag.name, flag],
-  ),
+  [...DECLARED, ...IGNORED].map((flag) => [flag.name, flag]),
 );
+
+export function readFlagValues(flags: FlagSet): FlagValues {
+  return Object.fromEntries(
+    DECLARED.map(({ name, kind }) => [name, flags.get(name, kind)]),
+  ) as FlagValues;
+}

@@ -1,178 +1,194 @@
-import { type FlagSection, noop, supported } from "./definition.ts";
-import { toSeconds, normalizeTokenTtl } from "./flag-units.ts";
+/** Flag declarations: see `FlagDeclaration` in definition.ts. */
 
-const CLIENT_TLS: FlagSection = {
-  title: "Client TLS and access control",
-  flags: [
-    supported("cert-file", "string", "", "Server certificate file for client connections."),
-    supported("key-file", "string", "", "Private key file for cert-file."),
-    supported(
-      "client-cert-auth",
-      "bool",
-      "false",
-      "Require clients to present a certificate signed by a trusted CA (mTLS).",
-    ),
-    noop("client-cert-file", "string", "", "Certificate file for the server's internal client."),
-    noop("client-key-file", "string", "", "Private key file for client-cert-file."),
-    supported(
-      "client-crl-file",
-      "string",
-      "",
-      "Certificate revocation list (CRL) for client certificates.",
-    ),
-    supported(
-      "client-cert-allowed-cn",
-      "strings",
-      "",
-      "Accept only client certificates with one of these common names.",
-    ),
-    supported(
-      "client-cert-allowed-hostname",
-      "strings",
-      "",
-      "Accept only client certificates that are valid for one of these host names.",
-    ),
-    supported("trusted-ca-file", "string", "", "CA bundle for verifying client certificates."),
-    supported(
-      "auto-tls",
-      "bool",
-      "false",
-      "Serve clients with a generated self-signed certificate.",
-    ),
-    supported(
-      "cors",
-      "origins",
-      "*",
-      "Origins allowed to make cross-origin (CORS) requests from a browser.",
-    ),
-    supported(
-      "host-whitelist",
-      "strings",
-      "*",
-      "Host header values accepted in non-TLS HTTP requests.",
-    ),
-  ],
-};
+export const CLIENT_TLS = {
+  "cert-file": {
+    kind: "string",
+    scope: "saved",
+    help: "Server certificate file for client connections.",
+  },
+  "key-file": { kind: "string", scope: "saved", help: "Private key file for cert-file." },
+  "client-cert-auth": {
+    kind: "bool",
+    scope: "shared",
+    help: "Require clients to present a certificate signed by a trusted CA (mTLS).",
+  },
+  "client-cert-file": {
+    kind: "string",
+    scope: "saved",
+    support: "noop",
+    help: "Certificate file for the server's internal client.",
+  },
+  "client-key-file": {
+    kind: "string",
+    scope: "saved",
+    support: "noop",
+    help: "Private key file for client-cert-file.",
+  },
+  "client-crl-file": {
+    kind: "string",
+    scope: "saved",
+    help: "Certificate revocation list (CRL) for client certificates.",
+  },
+  "client-cert-allowed-cn": {
+    kind: "strings",
+    scope: "shared",
+    help: "Accept only client certificates with one of these common names.",
+  },
+  "client-cert-allowed-hostname": {
+    kind: "strings",
+    scope: "shared",
+    help: "Accept only client certificates that are valid for one of these host names.",
+  },
+  "trusted-ca-file": {
+    kind: "string",
+    scope: "saved",
+    help: "CA bundle for verifying client certificates.",
+  },
+  "auto-tls": {
+    kind: "bool",
+    scope: "shared",
+    help: "Serve clients with a generated self-signed certificate.",
+  },
+  cors: {
+    kind: "origins",
+    default: "*",
+    scope: "shared",
+    help: "Origins allowed to make cross-origin (CORS) requests from a browser.",
+  },
+  "host-whitelist": {
+    kind: "strings",
+    default: "*",
+    scope: "shared",
+    help: "Host header values accepted in non-TLS HTTP requests.",
+  },
+} as const;
 
-const PEER_TLS: FlagSection = {
-  title: "Peer TLS",
-  flags: [
-    supported("peer-cert-file", "string", "", "Certificate file for peer connections."),
-    supported("peer-key-file", "string", "", "Private key file for peer-cert-file."),
-    supported(
-      "peer-client-cert-auth",
-      "bool",
-      "false",
-      "Require peers to present a certificate signed by a trusted CA (mTLS).",
-    ),
-    supported(
-      "peer-client-cert-file",
-      "string",
-      "",
-      "Certificate file for outbound peer connections, in place of peer-cert-file.",
-    ),
-    supported("peer-client-key-file", "string", "", "Private key file for peer-client-cert-file."),
-    supported(
-      "peer-crl-file",
-      "string",
-      "",
-      "Certificate revocation list (CRL) for peer certificates.",
-    ),
-    supported("peer-trusted-ca-file", "string", "", "CA bundle for verifying peer certificates."),
-    supported(
-      "peer-cert-allowed-cn",
-      "strings",
-      "",
-      "Accept only peer certificates with one of these common names.",
-    ),
-    supported(
-      "peer-cert-allowed-hostname",
-      "strings",
-      "",
-      "Accept only peer certificates that are valid for one of these host names.",
-    ),
-    supported(
-      "peer-auto-tls",
-      "bool",
-      "false",
-      "Encrypt peer connections with a generated self-signed certificate.",
-    ),
-    supported(
-      "peer-skip-client-san-verification",
-      "bool",
-      "false",
-      "Do not check a connecting peer's address against its certificate's SANs.",
-    ),
-  ],
-};
+export const PEER_TLS = {
+  "peer-cert-file": {
+    kind: "string",
+    scope: "saved",
+    help: "Certificate file for peer connections.",
+  },
+  "peer-key-file": { kind: "string", scope: "saved", help: "Private key file for peer-cert-file." },
+  "peer-client-cert-auth": {
+    kind: "bool",
+    scope: "shared",
+    help: "Require peers to present a certificate signed by a trusted CA (mTLS).",
+  },
+  "peer-client-cert-file": {
+    kind: "string",
+    scope: "saved",
+    help: "Certificate file for outbound peer connections, in place of peer-cert-file.",
+  },
+  "peer-client-key-file": {
+    kind: "string",
+    scope: "saved",
+    help: "Private key file for peer-client-cert-file.",
+  },
+  "peer-crl-file": {
+    kind: "string",
+    scope: "saved",
+    help: "Certificate revocation list (CRL) for peer certificates.",
+  },
+  "peer-trusted-ca-file": {
+    kind: "string",
+    scope: "saved",
+    help: "CA bundle for verifying peer certificates.",
+  },
+  "peer-cert-allowed-cn": {
+    kind: "strings",
+    scope: "shared",
+    help: "Accept only peer certificates with one of these common names.",
+  },
+  "peer-cert-allowed-hostname": {
+    kind: "strings",
+    scope: "shared",
+    help: "Accept only peer certificates that are valid for one of these host names.",
+  },
+  "peer-auto-tls": {
+    kind: "bool",
+    scope: "shared",
+    help: "Encrypt peer connections with a generated self-signed certificate.",
+  },
+  "peer-skip-client-san-verification": {
+    kind: "bool",
+    scope: "shared",
+    help: "Do not check a connecting peer's address against its certificate's SANs.",
+  },
+} as const;
 
-const TLS_AND_AUTH: FlagSection = {
-  title: "TLS versions and authentication",
-  flags: [
-    supported(
-      "self-signed-cert-validity",
-      "uint",
-      "1",
-      "Lifetime of generated self-signed certificates, in years.",
-    ),
-    supported(
-      "ca-key-file",
-      "string",
-      "",
-      "Private key of the trusted CA. Makes this member a signer, which issues and renews certificates (not in etcd).",
-      { extension: true },
-    ),
-    supported("authority-key-file", "string", "", "Alias of --ca-key-file (not in etcd).", {
-      extension: true,
-    }),
-    supported(
-      "peer-ca-key-file",
-      "string",
-      "",
-      "Private key of the peer CA, if it differs from the client CA (not in etcd).",
-      { extension: true },
-    ),
-    supported(
-      "share-ca-key",
-      "bool",
-      "false",
-      "Give the CA key to every invited member, which makes each a signer (not in etcd).",
-      { extension: true },
-    ),
-    supported(
-      "member-cert-ttl",
-      "duration",
-      "336h",
-      "Lifetime of the member certificates that this signer issues. 0 lets them expire with the CA (not in etcd).",
-      { extension: true },
-    ),
-    supported("cipher-suites", "strings", "", "Allowed TLS cipher suites, using Go's names."),
-    supported(
-      "tls-min-version",
-      "string",
-      "TLS1.2",
-      "Oldest TLS version to accept: TLS1.2 or TLS1.3.",
-    ),
-    supported("tls-max-version", "string", "", "Newest TLS version to accept: TLS1.2 or TLS1.3."),
-    supported("auth-token", "string", "simple", "Auth token type: 'simple' or 'jwt,…'.", {
-      normalize: normalizeTokenTtl,
-    }),
-    supported(
-      "bcrypt-cost",
-      "uint",
-      "10",
-      "bcrypt cost for password hashes, from 4 to 31. Other values select the default.",
-    ),
-    supported(
-      "auth-token-ttl",
-      "uint",
-      "300",
-      "Seconds of inactivity after which a simple token expires.",
-      {
-        normalize: toSeconds,
-      },
-    ),
-  ],
-};
-
-export const SECURITY_FLAGS: readonly FlagSection[] = [CLIENT_TLS, PEER_TLS, TLS_AND_AUTH];
+export const TLS_AND_AUTH = {
+  "self-signed-cert-validity": {
+    kind: "uint",
+    default: "1",
+    scope: "shared",
+    help: "Lifetime of generated self-signed certificates, in years.",
+  },
+  "ca-key-file": {
+    kind: "string",
+    scope: "saved",
+    extension: true,
+    help: "Private key of the trusted CA. Makes this member a signer, which issues and renews certificates (not in etcd).",
+  },
+  "authority-key-file": {
+    kind: "string",
+    scope: "saved",
+    extension: true,
+    help: "Alias of --ca-key-file (not in etcd).",
+  },
+  "peer-ca-key-file": {
+    kind: "string",
+    scope: "saved",
+    extension: true,
+    help: "Private key of the peer CA, if it differs from the client CA (not in etcd).",
+  },
+  "share-ca-key": {
+    kind: "bool",
+    scope: "shared",
+    extension: true,
+    help: "Give the CA key to every invited member, which makes each a signer (not in etcd).",
+  },
+  "member-cert-ttl": {
+    kind: "duration",
+    default: "336h",
+    scope: "shared",
+    extension: true,
+    help: "Lifetime of the member certificates that this signer issues. 0 lets them expire with the CA (not in etcd).",
+  },
+  "cipher-suites": {
+    kind: "strings",
+    scope: "shared",
+    help: "Allowed TLS cipher suites, using Go's names.",
+  },
+  "tls-min-version": {
+    kind: "string",
+    default: "TLS1.2",
+    scope: "shared",
+    help: "Oldest TLS version to accept: TLS1.2 or TLS1.3.",
+  },
+  "tls-max-version": {
+    kind: "string",
+    scope: "shared",
+    help: "Newest TLS version to accept: TLS1.2 or TLS1.3.",
+  },
+  "auth-token": {
+    kind: "string",
+    unit: "tokenTtl",
+    default: "simple",
+    scope: "host",
+    help: "Auth token type: 'simple' or 'jwt,…'.",
+  },
+  "bcrypt-cost": {
+    kind: "uint",
+    default: "10",
+    scope: "shared",
+    help: "bcrypt cost for password hashes, from 4 to 31. Other values select the default.",
+  },
+  "auth-token-ttl": {
+    kind: "uint",
+    unit: "seconds",
+    default: "300",
+    scope: "shared",
+    help: "Seconds of inactivity after which a simple token expires.",
+  },
+} as const;

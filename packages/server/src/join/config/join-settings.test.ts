@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as yaml from "yaml";
-import * as scopes from "../../lib/flag-scopes.ts";
 import { encodeJoinToken } from "../../lib/join-token.ts";
 import type { Config } from "../../config/config.ts";
 import type { Environment } from "../../config/environment.ts";
-import { FLAGS } from "../../config/flags/flags.ts";
+import { FLAGS_OF_0_2, flagsInScope, NEWER_FLAGS } from "../../config/flags/flag-scopes.ts";
 import { type ConfigResult, parseConfig } from "../../config/parse-config.ts";
+import { resolveJoin } from "./join-settings.ts";
 
 function createToken(invitation: string): string {
   return encodeJoinToken({
@@ -45,6 +45,7 @@ function parse(argv: string[], files: Files = {}, env: Environment = {}): Config
     readSaved,
     readFile: (path) => readSaved(path) ?? assert.fail(`cannot read ${path}`),
     listWorkingDirectory: () => Object.keys(files).map((path) => path.replace(/\/.*/, "")),
+    resolveJoin,
     loadYaml: () => yaml,
   });
 }
@@ -67,11 +68,10 @@ function saved(fields: object): string {
   });
 }
 
-test("every flag is classified exactly once", () => {
-  const { SHARED_FLAGS, HOST_SPECIFIC_FLAGS, REMEMBERED_FLAGS, PER_RUN_FLAGS } = scopes;
-  const classified = [SHARED_FLAGS, HOST_SPECIFIC_FLAGS, REMEMBERED_FLAGS, PER_RUN_FLAGS].flat();
-  const flags = [...FLAGS.values()].filter(({ kind }) => kind !== "ignored");
-  assert.deepEqual(classified.sort(), flags.map(({ name }) => name).sort());
+test("a flag that release 0.2.0 saves is still saved, and any other is stored separately", () => {
+  const saved = flagsInScope("shared", "host", "saved");
+  assert.deepEqual([...FLAGS_OF_0_2, ...NEWER_FLAGS].sort(), saved);
+  assert.ok(NEWER_FLAGS.includes("audit-log") && NEWER_FLAGS.includes("backup-to"));
 });
 
 test("a member passes on shared settings, and names those that it cannot pass on", () => {
@@ -89,7 +89,10 @@ test("a join file may hold a token or a pasted line, as any editor saves it", ()
     assert.equal(run(["--join-file=f"], { f: text }).join?.source, TOKEN);
   }
   const line = `kvorum --join ${TOKEN} \\\n --initial-advertise-peer-urls http://h:1`;
-  assert.equal(run(["--join-file=f"], { f: line }).advertisePeerUrls[0]?.text, "http://h:1");
+  assert.equal(
+    run(["--join-file=f"], { f: line }).flags["initial-advertise-peer-urls"][0]?.text,
+    "http://h:1",
+  );
 });
 
 test("the invitation applies with a configuration file, from every source", () => {
@@ -107,8 +110,11 @@ test("the invitation applies with a configuration file, from every source", () =
 test("a joined member restarts when its join file is gone, empty, damaged or stale", () => {
   const member = { "m2.etcd/joined/settings.json": saved({ joinFile: "f" }) };
   for (const file of [{}, { f: "" }, { f: TOKEN.slice(0, 20) }, { f: createToken("cd") }]) {
-    const { join, dataDir, initialClusterState } = run(["--join-file=f"], { ...member, ...file });
-    assert.deepEqual([join, dataDir, initialClusterState], [undefined, "m2.etcd", "existing"]);
+    const { join, dataDir, flags } = run(["--join-file=f"], { ...member, ...file });
+    assert.deepEqual(
+      [join, dataDir, flags["initial-cluster-state"]],
+      [undefined, "m2.etcd", "existing"],
+    );
   }
 });
 
@@ -126,7 +132,7 @@ test("the unedited values of the file shipped with 0.2.0 yield to the cluster's"
   const settings = saved({ sampleValues: join?.sampleValues });
   const config = run(["--config-file=c"], { c, "d/joined/settings.json": settings });
   assert.deepEqual(
-    [config.name, config.initialClusterState, config.autoCompactionRetention],
+    [config.name, config.flags["initial-cluster-state"], config.flags["auto-compaction-retention"]],
     ["m2", "existing", "2h"],
   );
 });

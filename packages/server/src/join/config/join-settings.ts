@@ -6,40 +6,10 @@ import { captureCallSite } from "../../lib/call-site.ts";
 import { ValueError } from "../../lib/value-error.ts";
 import { getDataDir } from "../../config/data-dir.ts";
 import type { FlagSet } from "../../config/flags/flag-set.ts";
-import { type JoinLine, type JoinSource, readJoinLine, STDIN } from "./join-source.ts";
-import {
-  applySavedFlags,
-  type JoinedSettings,
-  type ReadSavedFile,
-  readJoined,
-} from "./joined-settings.ts";
+import type { JoinInput, JoinSource, ResolvedJoin } from "../../config/join-step.ts";
+import { type JoinLine, readJoinLine, STDIN } from "./join-source.ts";
+import { applySavedFlags, type JoinedSettings, readJoined } from "./joined-settings.ts";
 import type { ConfigNotice } from "../../config/notice.ts";
-
-export interface JoinSettings {
-  /** A join token, or client URLs of the cluster. */
-  readonly source: string;
-  /** The value of `--join-file`, or empty. */
-  readonly file: string;
-  /** The explicitly set flags, in flag syntax. The cluster determines the other flags. */
-  readonly explicitFlags: ReadonlyMap<string, string>;
-  readonly hasConfigFile: boolean;
-  /** See `JoinedSettings.sampleValues`. */
-  readonly sampleValues: Readonly<Record<string, string>>;
-}
-
-export interface JoinInput {
-  readonly source: JoinSource | undefined;
-  readonly hasConfigFile: boolean;
-  readonly readFile: (path: string) => Uint8Array;
-  readonly readSaved: ReadSavedFile;
-  readonly listWorkingDirectory: () => readonly string[];
-}
-
-export interface ResolvedJoin {
-  readonly join: JoinSettings | undefined;
-  readonly joined: JoinedSettings | undefined;
-  readonly notices: readonly ConfigNotice[];
-}
 
 /** Flags that conflict with `--join`, because they also determine the member's cluster. */
 const CONFLICTING_FLAGS = [
@@ -66,7 +36,7 @@ const SAMPLE_MEMBER = {
   "initial-cluster": "m1=http://127.0.0.1:2380",
 };
 
-/** Resolves `--join` and merges any saved flags into `flags`. Throws `ValueError`. */
+/** Implements `JoinStep`. */
 export function resolveJoin(flags: FlagSet, input: JoinInput): ResolvedJoin {
   const { source, hasConfigFile, readSaved } = input;
   const sampleValues = hasConfigFile && source !== undefined ? findSampleValues(flags) : {};

@@ -1,21 +1,13 @@
-/** Finds the invitation that a member joins with: in `--join`, `--join-file`, their variables or the configuration file. */
+/** Reads the invitation that a member joins with: a token, a member's URL or a pasted command line. */
 import { isJoinToken, type JoinToken, parseJoinToken } from "../../lib/join-token.ts";
 import { isSecretValue } from "../../lib/redact.ts";
 import { ValueError } from "../../lib/value-error.ts";
-import { type Environment, environmentName } from "../../config/environment.ts";
 import { FlagSet, FlagSyntaxError } from "../../config/flags/flag-set.ts";
 import { FLAGS } from "../../config/flags/flags.ts";
+import type { JoinSource } from "../../config/join-step.ts";
 import { readTextFile } from "../../config/text-file.ts";
 
 export const STDIN = "-";
-
-/** Exactly one of `value` and `file` is not empty. */
-export interface JoinSource {
-  readonly value: string;
-  readonly file: string;
-  /** True if `value` was typed for this run. All other sources may be left over from an earlier one. */
-  readonly isArgument: boolean;
-}
 
 export interface JoinLine {
   /** A join token, or client URLs of the cluster. */
@@ -23,30 +15,6 @@ export interface JoinLine {
   readonly token: JoinToken | undefined;
   /** The other flags of a pasted `kvorum --join …` line. */
   readonly flags: ReadonlyMap<string, string>;
-}
-
-/**
- * Unlike other flags, these two apply even with a configuration file. The command line takes precedence over variables,
- * and variables over `fileFlags`. Call this before variables are applied to `commandLine`. Throws `ValueError`.
- */
-export function findJoinSource(
-  commandLine: FlagSet,
-  env: Environment,
-  fileFlags: FlagSet,
-): JoinSource | undefined {
-  const layers = [
-    (name: string) => commandLine.get(name, "string"),
-    (name: string) => env[environmentName(name)] ?? "",
-    (name: string) => fileFlags.get(name, "string"),
-  ];
-  for (const [index, get] of layers.entries()) {
-    const [value, file] = [get("join"), get("join-file")];
-    if (value !== "" && file !== "") {
-      throw new ValueError("--join and --join-file are mutually exclusive");
-    }
-    if (value + file !== "") return { value, file, isArgument: index === 0 && value !== "" };
-  }
-  return undefined;
 }
 
 /** Throws `ValueError`, whose message never includes the text, if there is no usable token or URL. */

@@ -13,7 +13,7 @@ import {
 import type { Env } from "../../env/env.ts";
 import { sleep } from "../../env/sleep.ts";
 import { toError } from "../../lib/error-code.ts";
-import { SHARED_FLAGS } from "../../lib/flag-scopes.ts";
+import { flagsInScope } from "../../config/flags/flag-scopes.ts";
 import type { JoinToken } from "../../lib/join-token.ts";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
 
@@ -103,7 +103,7 @@ export class JoinClient {
       invitation,
       secret,
       clusterId,
-      knownFlags: [...SHARED_FLAGS],
+      knownFlags: flagsInScope("shared"),
     };
     const errors: Error[] = [];
     for (const endpoint of endpoints) {

@@ -5,7 +5,7 @@
 import { createConnection } from "node:net";
 import { JoinResponse, Member, type PreflightResponse } from "@kvorum/proto";
 import type { Config } from "../../config/config.ts";
-import type { JoinSettings } from "../config/join-settings.ts";
+import type { JoinSettings } from "../../config/join-step.ts";
 import { type JoinedSettings, joinedFilePath } from "../config/joined-settings.ts";
 import { type ConfigInput, parseConfig } from "../../config/parse-config.ts";
 import type { Env } from "../../env/env.ts";
@@ -43,7 +43,7 @@ export async function joinCluster(
 ): Promise<Admission> {
   const token = toJoinToken(join.source);
   await checkFiles(config, env.fs);
-  const directories = await JoinerDirectories.prepare(config, env.fs);
+  const directories = await JoinerDirectories.prepare(config.flags, env.fs);
   try {
     const urls = await chooseUrls(config, join.explicitFlags, await findRoute(token.endpoints));
     const tls = await resolveTlsOptions(token, config, env).catch((error: unknown) => {

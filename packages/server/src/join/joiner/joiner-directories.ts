@@ -1,6 +1,6 @@
 /** Checks the data and WAL directories of a joining member, and restores them if the join fails. */
 import { resolve } from "node:path";
-import type { Config } from "../../config/config.ts";
+import type { FlagValues } from "../../config/flags/flags.ts";
 import { JOINED_DIR } from "../config/joined-settings.ts";
 import { replaceFile, tryStat } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
@@ -12,7 +12,7 @@ const PROBE_FILE = "join-probe";
 /** The entries that a member creates in its data directory. Other entries, such as a log file, are left alone. */
 const MEMBER_ENTRIES = [JOINED_DIR, "member", "fixtures"];
 
-type Paths = Pick<Config, "dataDir" | "walDir">;
+type Paths = Pick<FlagValues, "data-dir" | "wal-dir">;
 
 export class JoinerDirectories {
   readonly #paths: Paths;
@@ -30,10 +30,10 @@ export class JoinerDirectories {
   static async prepare(paths: Paths, fs: FileSystem): Promise<JoinerDirectories> {
     const directories = new JoinerDirectories(paths, fs);
     try {
-      await directories.#create(paths.dataDir, "--data-dir");
-      await checkDirectoryUnused(paths.dataDir, fs);
-      await checkNoUnfinishedRestore(fs, paths.dataDir);
-      if (paths.walDir !== "") await directories.#prepareWalDir();
+      await directories.#create(paths["data-dir"], "--data-dir");
+      await checkDirectoryUnused(paths["data-dir"], fs);
+      await checkNoUnfinishedRestore(fs, paths["data-dir"]);
+      if (paths["wal-dir"] !== "") await directories.#prepareWalDir();
       return directories;
     } catch (error) {
       await directories.removeIfEmpty();
@@ -50,7 +50,7 @@ export class JoinerDirectories {
 
   /** Deletes what the member has written. Call only once the cluster has withdrawn it. */
   async restore(): Promise<void> {
-    const { dataDir, walDir } = this.#paths;
+    const { "data-dir": dataDir, "wal-dir": walDir } = this.#paths;
     for (const name of MEMBER_ENTRIES) await this.#fs.remove(`${dataDir}/${name}`);
     const hasWalDir = walDir !== "" && (await tryStat(this.#fs, walDir)) !== undefined;
     for (const name of hasWalDir ? await this.#fs.readdir(walDir) : []) {
@@ -60,7 +60,7 @@ export class JoinerDirectories {
   }
 
   async #prepareWalDir(): Promise<void> {
-    const { dataDir, walDir } = this.#paths;
+    const { "data-dir": dataDir, "wal-dir": walDir } = this.#paths;
     // Creating it there would make the data directory look used if the join is interrupted.
     if (resolve(walDir).startsWith(resolve(dataDir, "member"))) return;
     await this.#create(walDir, "--wal-dir");

@@ -8,7 +8,7 @@ import type { JoinPlan } from "./save-join-settings.ts";
 
 /** Rejects if a certificate is unusable, or if a key file cannot be read. */
 export async function checkFiles(config: Config, fs: FileSystem): Promise<void> {
-  const { clientTls, peerTls, authToken, caKeyFile, peerCaKeyFile } = config;
+  const { clientTls, peerTls, authToken, flags } = config;
   for (const files of [clientTls, peerTls]) {
     const contents = await readContents(fs, files);
     // Without its own certificate, a side is incomplete until the cluster responds.
@@ -16,7 +16,8 @@ export async function checkFiles(config: Config, fs: FileSystem): Promise<void> 
   }
   const jwtKeys =
     authToken.kind === "jwt" ? [authToken.publicKeyFile, authToken.privateKeyFile] : [];
-  for (const path of [caKeyFile, peerCaKeyFile, ...jwtKeys].filter((file) => file !== "")) {
+  const keyFiles = [flags["ca-key-file"], flags["peer-ca-key-file"], ...jwtKeys];
+  for (const path of keyFiles.filter((file) => file !== "")) {
     await readFile(fs, path).catch((cause: unknown) => {
       throw new StartError(`cannot read the key file ${path}`, { cause });
     });

@@ -44,8 +44,8 @@ export async function chooseUrls(
     : [CLIENT_PORT, PEER_PORT];
   const client = joinHostPort(address, clientPort);
   const clients = withDefaults(
-    explicitFlags.has("listen-client-urls") ? config.listenClientUrls : undefined,
-    explicitFlags.has("advertise-client-urls") ? config.advertiseClientUrls : undefined,
+    explicitFlags.has("listen-client-urls") ? config.flags["listen-client-urls"] : undefined,
+    explicitFlags.has("advertise-client-urls") ? config.flags["advertise-client-urls"] : undefined,
     {
       listen: isLocal ? [client] : [client, joinHostPort(LOOPBACK, clientPort)],
       advertise: [client],
@@ -53,16 +53,18 @@ export async function chooseUrls(
   );
   const peer = joinHostPort(address, peerPort);
   const peers = withDefaults(
-    explicitFlags.has("listen-peer-urls") ? config.listenPeerUrls : undefined,
-    explicitFlags.has("initial-advertise-peer-urls") ? config.advertisePeerUrls : undefined,
+    explicitFlags.has("listen-peer-urls") ? config.flags["listen-peer-urls"] : undefined,
+    explicitFlags.has("initial-advertise-peer-urls")
+      ? config.flags["initial-advertise-peer-urls"]
+      : undefined,
     { listen: [peer], advertise: [peer] },
   );
   for (const url of clients.listen) await checkPortFree(url, "--listen-client-urls");
   for (const url of peers.listen) await checkPortFree(url, "--listen-peer-urls");
-  for (const { text } of config.listenClientHttpUrls) {
+  for (const { text } of config.flags["listen-client-http-urls"]) {
     await checkPortFree(text, "--listen-client-http-urls");
   }
-  for (const { text } of config.listenMetricsUrls) {
+  for (const { text } of config.flags["listen-metrics-urls"]) {
     await checkPortFree(text, "--listen-metrics-urls");
   }
   if (!isLocal && address !== remoteAddress) checkReachable({ clients, peers }, address);

@@ -3,7 +3,7 @@
  */
 import { type JoinResponse, withScheme } from "@kvorum/proto";
 import type { Config } from "../../config/config.ts";
-import type { JoinSettings } from "../config/join-settings.ts";
+import type { JoinSettings } from "../../config/join-step.ts";
 import {
   JOINED_FILE,
   JOINED_DIR,
@@ -13,12 +13,7 @@ import {
 import { replaceFile } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { createPrivateDirectory } from "../../env/private-directory.ts";
-import {
-  HOST_SPECIFIC_FLAGS,
-  NEWER_FLAGS,
-  REMEMBERED_FLAGS,
-  SHARED_FLAGS,
-} from "../../lib/flag-scopes.ts";
+import { flagsInScope, NEWER_FLAGS } from "../../config/flags/flag-scopes.ts";
 import { withAbsolutePaths } from "../../env/absolute-paths.ts";
 import type { JoinToken } from "../../lib/join-token.ts";
 import { formatId } from "../../membership/member.ts";
@@ -33,8 +28,6 @@ export interface JoinPlan {
   readonly urls: JoinerUrls;
   readonly key: JoinerKey | undefined;
 }
-
-const SAVED_LOCAL_FLAGS = [...REMEMBERED_FLAGS, ...HOST_SPECIFIC_FLAGS];
 
 export function createJoinedSettings(plan: JoinPlan, response: JoinResponse): JoinedSettings {
   const { token, join } = plan;
@@ -88,7 +81,9 @@ function sharedFlags({ settings }: JoinResponse): Record<string, string> {
  * configuration file, where removing the key should restore the cluster's value.
  */
 function rememberedFlags({ explicitFlags, hasConfigFile }: JoinSettings): Record<string, string> {
-  const names = hasConfigFile ? SAVED_LOCAL_FLAGS : [...SAVED_LOCAL_FLAGS, ...SHARED_FLAGS];
+  const names = hasConfigFile
+    ? flagsInScope("saved", "host")
+    : flagsInScope("saved", "host", "shared");
   const flags = [...explicitFlags].filter(([flag]) => names.includes(flag));
   return Object.fromEntries(flags.map(([flag, value]) => [flag, withAbsolutePaths(flag, value)]));
 }

@@ -1,4 +1,6 @@
 /** The names and settings of simulated members. */
+import { FlagSet } from "../../config/flags/flag-set.ts";
+import { FLAGS, type FlagValues, readFlagValues } from "../../config/flags/flags.ts";
 import { PAGE_BYTES } from "../../wal/segment-header.ts";
 import type { Prng } from "../../lib/prng.ts";
 import type { MemberSettings } from "../../member/member-options.ts";
@@ -8,9 +10,13 @@ export const CLUSTER_TOKEN = "sim";
 /** A threshold that makes even the few keys of a run take the sliced paths. */
 export const SLICED_KEYS_MIN = 2;
 
+/** The defaults, except that an invited member may take any time to catch up. */
+export const SIM_FLAGS: FlagValues = { ...readFlagValues(new FlagSet(FLAGS)), "join-timeout": 0 };
+
 /** Picks random settings with small limits, so that even a short run compacts logs and sends snapshots. */
 export function randomSettings(prng: Prng): MemberSettings {
   return {
+    flags: SIM_FLAGS,
     name: "",
     clientURLs: [],
     tickMs: 100,
@@ -22,7 +28,6 @@ export function randomSettings(prng: Prng): MemberSettings {
     quotaBytes: 0,
     txnOpsMax: 128,
     requestBytesMax: 1_572_864,
-    learnersMax: 1,
     watchProgressIntervalMs: 1_000,
     autoCompaction: prng.chance(0.3) ? { mode: "periodic", periodMs: 3_000 } : { mode: "off" },
     walDirectory: "/data/member/wal",

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { PutRequest, RangeRequest, toText } from "@kvorum/proto";
 import { Prng } from "../../lib/prng.ts";
+import { SIM_FLAGS } from "../../testing/sim/cluster-config.ts";
 import { CommitRecorder } from "../../testing/sim/commit-record.ts";
 import { type SimClock, SimTime } from "../../testing/sim/sim-clock.ts";
 import { SimMember, type SimApi } from "../../testing/sim/sim-member.ts";
@@ -14,6 +15,7 @@ const PEER_URL = "http://m1:2380";
 const TIMEOUT_MS = 60_000;
 
 const SETTINGS = {
+  flags: SIM_FLAGS,
   name: NAME,
   clientURLs: [CLIENT_URL],
   tickMs: 100,
@@ -25,7 +27,6 @@ const SETTINGS = {
   quotaBytes: 0,
   txnOpsMax: 128,
   requestBytesMax: 1_572_864,
-  learnersMax: 1,
   watchProgressIntervalMs: 600_000,
   autoCompaction: { mode: "off" },
   walDirectory: "/data/member/wal",
