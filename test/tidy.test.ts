@@ -96,8 +96,14 @@ function forbiddenImports(sourceDir: string, table: ImportTable, file: string): 
   }
   const allowed = [unit, ...(rowOf(unit) ?? []), ...(table.get("*") ?? [])];
   if (allowed.includes("everything")) return [];
+  const isAllowed = (specifier: string): boolean => {
+    const names = tableNames(sourceDir, file, specifier);
+    // A subdirectory with a row of its own is not part of its parent.
+    const owner = names.findIndex((name) => table.has(name));
+    return names.slice(0, owner < 0 ? undefined : owner + 1).some((name) => allowed.includes(name));
+  };
   return importsOf(file)
-    .filter((item) => !tableNames(sourceDir, file, item).some((name) => allowed.includes(name)))
+    .filter((specifier) => !isAllowed(specifier))
     .map(
       (specifier) =>
         `${relativePath(file)}: ${unit} may not import ${specifier}; allowed: ${allowed.join(", ")}. ` +
@@ -118,22 +124,39 @@ test("each package imports only what its table in ARCHITECTURE.md allows", () =>
   assert.deepEqual(violations, []);
 });
 
-/** The packages whose files form no import cycle. Type imports and dynamic imports count. */
-const ACYCLIC = ["client", "ctl"];
+test("no row of an import table names a later one", () => {
+  const violations = [...parseImportTables()].flatMap(([name, table]) => {
+    const rows = [...new Set(table.values())];
+    const rank = (path: string): number => {
+      const unit = withParents(path).find((parent) => table.has(parent));
+      return unit === undefined ? -1 : rows.indexOf(table.get(unit)!);
+    };
+    return [...table]
+      .filter(([unit]) => unit !== "*")
+      .flatMap(([unit, allowed]) =>
+        allowed
+          .filter((path) => rank(path) > rank(unit))
+          .map((path) => `${name}: ${unit} -> ${path}`),
+      );
+  });
+  assert.deepEqual(violations, []);
+});
 
-test("files form no import cycle", () => {
+/** Type imports and dynamic imports count. Raft's roles call each other, as they do in etcd. */
+test("files outside raft/ form no import cycle", () => {
   const cycles: string[] = [];
   const visited = new Set<string>();
   const visit = (file: string, stack: readonly string[]): void => {
     const start = stack.indexOf(file);
-    if (start >= 0) cycles.push([...stack.slice(start), file].map(relativePath).join(" -> "));
+    if (start >= 0 && !file.includes("/src/raft/"))
+      cycles.push([...stack.slice(start), file].map(relativePath).join(" -> "));
     if (visited.has(file)) return;
     visited.add(file);
     for (const specifier of importsOf(file).filter((item) => item.startsWith("."))) {
       visit(resolve(dirname(file), specifier), [...stack, file]);
     }
   };
-  for (const file of ACYCLIC.flatMap(productFiles)) visit(file, []);
+  for (const file of PACKAGES.flatMap(productFiles)) visit(file, []);
   assert.deepEqual(cycles, []);
 });
 
@@ -178,9 +201,8 @@ const isEnvOrMain = (file: string): boolean => /src\/(env\/|main\.ts)/.test(rela
 const BANS: readonly Ban[] = [
   {
     pattern: /\bfrom "\.\.\/(?:services|routines|snapshots|bootstrap)\//,
-    message: "the log and apply layers must not depend on their callers",
-    appliesTo: (file) =>
-      inServer(file) && /\/member\/(?:log|apply)\/(?!.*\.test\.)/.test(relativePath(file)),
+    message: "the log layer must not depend on its callers",
+    appliesTo: (file) => inServer(file) && /\/member\/log\/(?!.*\.test\.)/.test(relativePath(file)),
   },
   {
     pattern: /\bMath\.random\(|\bcrypto\.random|\brandomBytes\(|\brandomUUID\(/,

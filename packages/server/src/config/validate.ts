@@ -1,7 +1,7 @@
 /** Validates the combination of settings, in etcd's order and with its messages. */
 import { parseDurationMs } from "@kvorum/proto";
 import { formatDurationMs, quote } from "@kvorum/proto/go";
-import { parseCompaction } from "./auto-compaction.ts";
+import { parseCompaction } from "../lib/auto-compaction.ts";
 import type { Config } from "./config.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
 import { FLAGS, type FlagValues } from "./flags/flags.ts";

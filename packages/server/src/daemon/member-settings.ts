@@ -1,5 +1,5 @@
 /** Converts the validated configuration into member settings. */
-import { type AutoCompaction, parseCompaction } from "../config/auto-compaction.ts";
+import { type AutoCompaction, parseCompaction } from "../lib/auto-compaction.ts";
 import type { Config } from "../config/config.ts";
 import type { Clock, Env } from "../env/env.ts";
 import { memoryBytesMax } from "../env/process-usage.ts";

@@ -8,8 +8,8 @@ import type { Backend } from "../storage/backend.ts";
 import type { StagedStore } from "../storage/store-dir.ts";
 import type { BootstrapOptions } from "./bootstrap/bootstrap.ts";
 import type { PeerHandler, Transport } from "./interfaces.ts";
-import type { AutoCompaction } from "../config/auto-compaction.ts";
 import type { FlagValues } from "../config/flags/flags.ts";
+import type { AutoCompaction } from "../lib/auto-compaction.ts";
 import type { SettingValues } from "../state/setting-values.ts";
 
 export interface MemberSettings {

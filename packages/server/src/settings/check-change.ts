@@ -10,7 +10,7 @@ import {
   SettingsChangeRequest,
 } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
-import { parseCompaction } from "../config/auto-compaction.ts";
+import { parseCompaction } from "../lib/auto-compaction.ts";
 import { nearestName } from "../config/nearest-name.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { isKnownBackupSetting, normalizeBackupSetting } from "../backup/archiver/backup-values.ts";

@@ -4,13 +4,11 @@ import { EtcdError, SettingsChangeRequest, SettingsChangeResponse, Settings } fr
 import { settingsMethods } from "./methods.ts";
 import { stubPeerRelease, createScriptedMember } from "../api/testing/scripted-member.ts";
 import { callUnary } from "../api/testing/call-unary.ts";
+import type { SettingsService } from "./settings-service.ts";
 
 /** Changes a setting in a cluster where another member runs the given release. */
 async function change(release: string, request = SettingsChangeRequest.create()): Promise<unknown> {
-  const settings = {
-    change: () => Promise.resolve(SettingsChangeResponse.create()),
-    list: () => Promise.reject(new Error("not expected")),
-  };
+  const settings = { change: () => Promise.resolve(SettingsChangeResponse.create()) } as unknown as SettingsService;
   const methods = settingsMethods(
     createScriptedMember({ releases: stubPeerRelease(release) }),
     settings,

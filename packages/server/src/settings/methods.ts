@@ -8,7 +8,7 @@ import type { SettingsService } from "./settings-service.ts";
 /** The `kvorumpb.Settings` service. */
 export function settingsMethods(
   member: MemberInterface,
-  service: Pick<SettingsService, "change" | "list">,
+  service: SettingsService,
 ): MethodRegistration[] {
   const handle = unaryWithHeader(member);
   return [

@@ -5,7 +5,7 @@ import {
   type AutoCompaction,
   type CompactionFlags,
   parseCompaction,
-} from "../config/auto-compaction.ts";
+} from "../lib/auto-compaction.ts";
 
 export interface SettingValues {
   /** 0 disables the quota. */

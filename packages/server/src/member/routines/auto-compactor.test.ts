@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { JsonLog } from "../../env/json-log.ts";
 import type { Proposals } from "../log/proposals.ts";
-import type { AutoCompaction } from "../../config/auto-compaction.ts";
+import type { AutoCompaction } from "../../lib/auto-compaction.ts";
 import { AutoCompactor } from "./auto-compactor.ts";
 
 const MINUTE_MS = 60_000;

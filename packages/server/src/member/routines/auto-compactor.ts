@@ -11,7 +11,7 @@ import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { MEMBER } from "../../auth/caller.ts";
 import type { Log } from "../../env/env.ts";
 import type { Proposals } from "../log/proposals.ts";
-import type { AutoCompaction } from "../../config/auto-compaction.ts";
+import type { AutoCompaction } from "../../lib/auto-compaction.ts";
 
 export interface AutoCompactorOptions {
   /** A function, because a cluster setting can change the policy at run time. */
