@@ -148,8 +148,9 @@ test("files outside raft/ form no import cycle", () => {
   const visited = new Set<string>();
   const visit = (file: string, stack: readonly string[]): void => {
     const start = stack.indexOf(file);
-    if (start >= 0 && !file.includes("/src/raft/"))
+    if (start >= 0 && !file.includes("/src/raft/")) {
       cycles.push([...stack.slice(start), file].map(relativePath).join(" -> "));
+    }
     if (visited.has(file)) return;
     visited.add(file);
     for (const specifier of importsOf(file).filter((item) => item.startsWith("."))) {

@@ -1,6 +1,6 @@
 import { BACKUP_INTERVAL_LIMITS } from "@kvorum/proto";
 import { formatDurationMs } from "@kvorum/proto/go";
-import type { BackupValues } from "../backup/archiver/backup-values.ts";
+import type { BackupValues } from "../backup/format/backup-values.ts";
 import { parseRecipients } from "../backup/format/recipients.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { parseStoreUrl } from "../backup/store/store-url.ts";

@@ -1,6 +1,6 @@
 /** The daemon's configuration: the value of every flag, and the settings that are parsed or combined from flags. */
 import type { StorageEngine } from "@kvorum/proto";
-import type { BackupValues } from "../backup/archiver/backup-values.ts";
+import type { BackupValues } from "../backup/format/backup-values.ts";
 import type { MemberUrl } from "../lib/member-url.ts";
 import { type AuthTokenSettings, authTokenSettings } from "./auth-token.ts";
 import { backupSettings } from "./backup-settings.ts";

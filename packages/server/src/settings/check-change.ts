@@ -13,7 +13,7 @@ import { quote } from "@kvorum/proto/go";
 import { parseCompaction } from "../lib/auto-compaction.ts";
 import { nearestName } from "../config/nearest-name.ts";
 import { ValueError } from "../lib/value-error.ts";
-import { isKnownBackupSetting, normalizeBackupSetting } from "../backup/archiver/backup-values.ts";
+import { isKnownBackupSetting, normalizeBackupSetting } from "../backup/format/backup-values.ts";
 import {
   formatSettings,
   parseCount,

@@ -8,7 +8,9 @@ import type { SettingsService } from "./settings-service.ts";
 
 /** Changes a setting in a cluster where another member runs the given release. */
 async function change(release: string, request = SettingsChangeRequest.create()): Promise<unknown> {
-  const settings = { change: () => Promise.resolve(SettingsChangeResponse.create()) } as unknown as SettingsService;
+  const settings = {
+    change: () => Promise.resolve(SettingsChangeResponse.create()),
+  } as unknown as SettingsService;
   const methods = settingsMethods(
     createScriptedMember({ releases: stubPeerRelease(release) }),
     settings,

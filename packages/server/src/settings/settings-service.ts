@@ -11,7 +11,7 @@ import {
 import type { GetCaller } from "../auth/caller.ts";
 import { isTrafficRule } from "../state/traffic-rules.ts";
 import type { ServiceOptions } from "../member/services/service-options.ts";
-import { formatBackupValues } from "../backup/archiver/backup-values.ts";
+import { formatBackupValues } from "../backup/format/backup-values.ts";
 import {
   type BackupChangeDeps,
   checkBackupChange,

@@ -24,7 +24,7 @@ import { NONE } from "../../raft/messages.ts";
 import type { BackupStore } from "../../state/backup-store.ts";
 import type { SnapshotFileStream } from "../../member/interfaces.ts";
 import type { BackupTarget } from "./backup-target.ts";
-import { NONE_VALUE } from "./backup-values.ts";
+import { NONE_VALUE } from "../format/backup-values.ts";
 import { readReplayTimes } from "./archive-maintenance.ts";
 import { Archiver } from "./archiver.ts";
 import { type BackupHost, BackupStandby } from "./backup-standby.ts";

@@ -10,7 +10,7 @@ import { ARCHIVE_OUTAGE, NO_ARCHIVE_FAULTS, SimArchive } from "../../testing/sim
 import type { SimClock } from "../../testing/sim/sim-clock.ts";
 import { type Flags, put, type SimCluster, SimWorld } from "../../testing/sim/sim-cluster.ts";
 import type { BackupSource } from "./backup-target.ts";
-import { overrideBackupValues } from "./backup-values.ts";
+import { overrideBackupValues } from "../format/backup-values.ts";
 
 const [A, B] = ["s3://a", "s3://b"];
 const KEY = "age16paqxxkt86reqa84sx3prf7g94k736nh5k6fn9lrktcmrxy7tf3qvjj9dd";

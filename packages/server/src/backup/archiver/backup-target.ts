@@ -4,7 +4,7 @@ import type { StoreUrl } from "../store/store-url.ts";
 import type { Encryptor } from "../format/cipher.ts";
 import type { RetentionPolicy } from "../format/retention.ts";
 import type { ObjectStore } from "../store/object-store.ts";
-import type { BackupValues } from "./backup-values.ts";
+import type { BackupValues } from "../format/backup-values.ts";
 
 /** Where and how this member archives, if it is chosen. */
 export interface BackupTarget {

@@ -5,7 +5,7 @@ import { toError } from "../../lib/error-code.ts";
 import { type BackupStore, withChange } from "../../state/backup-store.ts";
 import { checkAccess } from "./check-archive.ts";
 import type { BackupSource, BackupTarget } from "./backup-target.ts";
-import { overrideBackupValues } from "./backup-values.ts";
+import { overrideBackupValues } from "../format/backup-values.ts";
 
 export interface BackupChangeDeps {
   readonly backupSource: BackupSource | undefined;

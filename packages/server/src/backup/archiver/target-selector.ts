@@ -3,7 +3,11 @@ import type { Setting } from "@kvorum/proto";
 import type { Env } from "../../env/env.ts";
 import { ValueError } from "../../lib/value-error.ts";
 import type { BackupSource, BackupTarget } from "./backup-target.ts";
-import { type BackupValues, formatBackupValues, overrideBackupValues } from "./backup-values.ts";
+import {
+  type BackupValues,
+  formatBackupValues,
+  overrideBackupValues,
+} from "../format/backup-values.ts";
 import { RetryingTask } from "./retrying-task.ts";
 
 export interface TargetSelectorOptions {

@@ -7,7 +7,7 @@ import {
   type Setting,
 } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
-import { parseRecipients } from "../format/recipients.ts";
+import { parseRecipients } from "./recipients.ts";
 import { ValueError } from "../../lib/value-error.ts";
 import { parseStoreUrl, type StoreUrl } from "../store/store-url.ts";
 import { formatDuration, parseCount } from "../../state/setting-values.ts";
