@@ -17,7 +17,8 @@ const IDENTITY = "AGE-SECRET-KEY-1FD06EFYVGPN3TW96U73MMCD0TXZU4ZEPNU2DUARDK3HLRR
 const directory = makeTempDir("backup");
 const archive = join(directory, "archive");
 const identityFile = join(directory, "key.txt");
-writeFileSync(identityFile, IDENTITY);
+// Windows PowerShell redirects the output of age-keygen as UTF-16.
+writeFileSync(identityFile, `\ufeff${IDENTITY}`, "utf16le");
 const { cluster, ctl, root, app, endpoints, caFile, appFiles } = await deploy(
   { "backup-to": pathToFileURL(archive).href, "backup-recipients": RECIPIENT },
   { appPrefix: "/app/" },

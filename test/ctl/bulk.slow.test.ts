@@ -85,22 +85,21 @@ test("a key without write permission is reported before anything is written", as
   );
 });
 
-test("a mistyped --prefix never widens a prune", async () => {
+test("--prune never exceeds the file's declared prefix, and needs --force for an empty one", async () => {
   for (const key of ["/app/a", "/app/old", "/apple/a", "/other"]) await put(key);
   const [withHeader, withoutHeader] = [
     jsonLines([["/app/a", "v"]], "/app/"),
     jsonLines([["/app/a", "v"]]),
   ];
   const prune = (prefix: string): string[] => ["apply", "-", "--prune", "--prefix", prefix];
-  for (const prefix of ["", "/", "/app", "/apple/", "/app//"]) {
-    if (prefix !== "/app//") {
-      await assertRejected(prune(prefix), /the file covers only \/app\//, withHeader);
-    }
-    await assertRejected(prune(prefix), /--prefix/, withoutHeader);
+  for (const prefix of ["", "/", "/app", "/apple/"]) {
+    await assertRejected(prune(prefix), /the file covers only \/app\//, withHeader);
   }
-  for (const prefix of ["", "/"]) {
-    await assertRejected(prune(prefix), /would cover all keys/, "A=1\n");
+  for (const file of [withoutHeader, "A=1\n"]) {
+    await assertRejected(prune(""), /would cover all keys/, file);
   }
+  const forced = await ctl([...prune(""), "--force", "--dry-run"], withoutHeader);
+  assert.match(forced.stdout, /- \/other\n/);
   const partialListing = await out("get", "--prefix", "/app/", "--limit=1", "-w", "json");
   await assertRejected(prune("/app/"), /does not list all keys/, partialListing);
   await assertRejected(
@@ -114,18 +113,14 @@ test("a mistyped --prefix never widens a prune", async () => {
   );
 });
 
-test("pruning a prefix broader than the file's keys requires --force", async () => {
+test("--prune with an explicit prefix does not depend on the keys in the file", async () => {
   for (const key of ["/svc/web/a", "/svc/db/password"]) await put(key);
   const prune = ["apply", "-", "--prune", "--prefix", "/svc/"];
-  const web = jsonLines([["/svc/web/a", "v"]]);
-  await assertRejected(
-    prune,
-    /would delete \/svc\/db\/password.*only has keys under \/svc\/web\//,
-    web,
-  );
-  await assertRejected(prune, /no key in the file exists under/, "a: v\n");
-  assert.match((await ctl([...prune, "--dry-run"], "web: {a: v}\n")).stdout, /1 to delete/);
-  assert.match((await ctl([...prune, "--force"], web)).stdout, /1 deleted, 1 unchanged/);
+  const web = await ctl(prune, jsonLines([["/svc/web/a", "v"]]));
+  assert.equal(web.stdout, "- /svc/db/password\n1 deleted, 1 unchanged\n");
+  const renamed = await ctl(prune, "a: v #w\n");
+  assert.match(renamed.stdout, /^\+ \/svc\/a\n- \/svc\/web\/a\n/);
+  assert.match(renamed.stderr, /^Warning: standard input:1: .* comment/);
 });
 
 test("invalid flag combinations change nothing", async () => {

@@ -110,7 +110,7 @@ for (const kind of ["kvorum", "etcd"] as const) {
       const rejected = await ctl.run(["import", "-"], { input: broken });
       assert.deepEqual(
         [rejected.code, rejected.stderr],
-        [3, "Error: standard input:7000: not valid JSON\n"],
+        [3, 'Error: standard input:7000: not valid JSON: expected "," or "}"\n'],
       );
       assert.equal((await client.kv.range({ key: "x" })).header?.revision, revision);
       const half = await ctl.run(["import", "-"], { input: lines.slice(0, 3000).join("\n") });

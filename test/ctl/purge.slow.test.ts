@@ -123,12 +123,14 @@ test("purging a key affects only that key, and hides its history on all members 
     first.stdout,
     /^3 old versions removed\nscope.*\n2 old values can still be read through etcd's API/,
   );
-  assert.match(first.stderr, /only the key \/db\/password; use --prefix to include/);
+  assert.match(first.stderr, /only the key .* such as \/db\/password2 .*--prefix .*--exact/);
+  assert.equal(first.code, 1);
   // Even with no versions left, the key must not be treated as a prefix.
-  assert.match(
-    await ctl.out("history", "purge", "/db/password"),
-    /^0 old versions removed\nscope: the key /,
-  );
+  const second = await ctl.run(["history", "purge", "/db/password"]);
+  assert.match(second.stdout, /^0 old versions removed\nscope: the key /);
+  const preview = await ctl.run(["history", "purge", "/db/password", "--dry-run"]);
+  const exact = await ctl.run(["history", "purge", "--exact", "/db/password"]);
+  assert.deepEqual([second.code, preview.code, exact.code], [1, 1, 0]);
   for (const member of cluster.members) {
     const client = clientOf(member, t);
     const history = (await readHistory(client)).join("\n");
@@ -144,6 +146,9 @@ test("purging a key affects only that key, and hides its history on all members 
     await ctl.out("history", "purge", "/db/pass"),
     /^1 old version removed\nscope: .* begin with /,
   );
+  // The longer keys now have only their current values.
+  await put("/db/password3", "new");
+  assert.equal((await ctl.run(["history", "purge", "/db/password"])).code, 0);
   assert.equal((await ctl.run(["history", "purge", "--exact", "--prefix", "a"])).code, 128);
 });
 

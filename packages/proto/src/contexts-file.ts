@@ -3,6 +3,8 @@
  * and `kvorum init` adds a context to it.
  */
 import { join } from "node:path";
+import { type JsonMember, type JsonNode, JsonParser } from "./text/json-parser.ts";
+import { InputError } from "./text/decode.ts";
 
 /** The settings of a context, named after the kvorumctl flags that they set. */
 export type ContextFields = Readonly<Record<string, unknown>>;
@@ -27,25 +29,64 @@ export function contextsPath(
   return directory ? join(directory, "kvorumctl", "contexts.json") : undefined;
 }
 
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
+export interface ParsedContextsFile extends ContextsFile {
+  /** Entries that are ignored. */
+  readonly warnings: readonly InputError[];
+  /** Returns the line of a context's setting. */
+  readonly lineOf: (context: string, field: string) => number | undefined;
+}
 
-/** Throws `SyntaxError`. Does not validate the settings of the contexts. */
-export function parseContextsFile(text: string): ContextsFile {
-  const root: unknown = JSON.parse(text);
-  const { current, contexts: byName = {} } = isObject(root) ? root : {};
-  if (!isObject(root) || !isObject(byName)) {
-    throw new SyntaxError('expected a JSON object with a "contexts" object');
+/** Returns the members of an object by name. A duplicate is an error, because either entry may be the intended one. */
+function readObject(node: JsonNode | undefined, label: string): Map<string, JsonMember> {
+  const members = new Map<string, JsonMember>();
+  if (node === undefined) return members;
+  if (node.kind !== "map") throw new InputError(node.line, `${label} must be a JSON object`);
+  for (const member of node.members) {
+    const { name, line } = member;
+    const first = members.get(name)?.line;
+    if (first !== undefined) {
+      throw new InputError(
+        line,
+        `${label} already has ${JSON.stringify(name)} on line ${first}; remove or rename one`,
+      );
+    }
+    members.set(name, member);
   }
-  const contexts = new Map<string, ContextFields>();
-  for (const [name, fields] of Object.entries(byName)) {
-    if (!isObject(fields)) throw new SyntaxError(`context ${name} has no settings`);
-    contexts.set(name, fields);
+  return members;
+}
+
+/** Throws `InputError`. Does not validate the settings of the contexts. */
+export function parseContextsFile(text: string): ParsedContextsFile {
+  const parser = Object.assign(new JsonParser(), { text, isLastWindow: true });
+  const root = readObject(parser.value(0), "the file");
+  if (parser.peek() !== "") throw parser.syntaxError('unexpected text after the closing "}"');
+  const settings = new Map<string, ReadonlyMap<string, JsonMember>>();
+  for (const { name, value } of readObject(root.get("contexts")?.value, '"contexts"').values()) {
+    settings.set(name, readObject(value, `context ${name}`));
   }
-  if (current === undefined || (typeof current === "string" && contexts.has(current))) {
-    return { current, contexts };
+  const { current, contexts = {} } = JSON.parse(text) as {
+    current?: string;
+    contexts?: Record<string, ContextFields>;
+  };
+  if (current !== undefined && !settings.has(current)) {
+    const message = `"current" refers to the unknown context ${JSON.stringify(current)}`;
+    throw new InputError(root.get("current")?.line, message);
   }
-  throw new SyntaxError(`"current" refers to the unknown context ${JSON.stringify(current)}`);
+  const unknown = [...root.values()].filter(
+    ({ name }) => name !== "current" && name !== "contexts",
+  );
+  return {
+    current,
+    contexts: new Map(Object.entries(contexts)),
+    warnings: unknown.map(
+      ({ name, line }) =>
+        new InputError(
+          line,
+          `the unknown entry ${JSON.stringify(name)} is ignored; expected "current" or "contexts"`,
+        ),
+    ),
+    lineOf: (context, field) => settings.get(context)?.get(field)?.line,
+  };
 }
 
 export function formatContextsFile({ current, contexts }: ContextsFile): string {

@@ -1,6 +1,7 @@
 /** Reads and validates the certificate and key files given by flags. */
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
+import { pemToUtf8 } from "@kvorum/proto/text";
 import type { TlsOptions } from "@kvorum/client";
 import { CtlError, Explanation } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
@@ -21,7 +22,7 @@ function badFile(message: string, explanation?: string): CtlError {
 async function read(path: string): Promise<TlsFile | undefined> {
   if (path === "") return undefined;
   try {
-    return { path, content: await readFile(path) };
+    return { path, content: pemToUtf8(await readFile(path)) };
   } catch (error) {
     throw badFile(formatOpenError(error, path));
   }

@@ -31,6 +31,7 @@ export const ENDPOINT_FLAGS: readonly string[] = [
 
 export interface ContextSelection {
   readonly all?: readonly Context[];
+  readonly warnings?: readonly string[];
   /** The context named by `--context` or $KVORUMCTL_CONTEXT. */
   readonly named?: Context | undefined;
   readonly current?: Context | undefined;
@@ -74,9 +75,11 @@ export function chooseContexts(flags: FlagValues, env: NodeJS.ProcessEnv): Conte
   const current = contexts?.all.get(contexts.current ?? "");
   const named = name ? getContext(contexts, name) : undefined;
   const all = [...(contexts?.all.values() ?? [])];
-  if (named !== undefined) return { all, named, current, applied: named };
+  const warnings = contexts?.warnings ?? [];
+  if (named !== undefined) return { all, warnings, named, current, applied: named };
   return {
     all,
+    warnings,
     current,
     applied: current === undefined || targetsOtherCluster(flags, current) ? undefined : current,
   };

@@ -1,6 +1,7 @@
 /** Replaces the CA file, certificate and key of a context, so that the context works after a crash at any point. */
 import type { X509Certificate } from "node:crypto";
 import { readFile, rm } from "node:fs/promises";
+import { pemToUtf8 } from "@kvorum/proto/text";
 import { tryStat } from "../io/file-identity.ts";
 import { withOsError } from "../io/os-error.ts";
 import { writeFiles } from "../io/write-files.ts";
@@ -23,7 +24,7 @@ const unstaged = (path: string): string =>
 /** Returns an empty string if the file does not exist. */
 export async function readIfPresent(path: string): Promise<string> {
   if ((await tryStat(path)) === undefined) return "";
-  return withOsError("open", path, () => readFile(path, "utf8"));
+  return pemToUtf8(await withOsError("open", path, () => readFile(path))).toString();
 }
 
 export class ContextCredentials {

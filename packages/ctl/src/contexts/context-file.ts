@@ -5,12 +5,8 @@
  */
 import { mkdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { dirname } from "node:path";
-import {
-  type ContextFields,
-  type ContextsFile,
-  formatContextsFile,
-  parseContextsFile,
-} from "@kvorum/proto";
+import { type ContextFields, formatContextsFile, parseContextsFile } from "@kvorum/proto";
+import { decodeTextFile, InputError } from "@kvorum/proto/text";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { FlagKind, FlagValue } from "../grammar/command-spec.ts";
@@ -31,6 +27,8 @@ export interface Contexts {
   /** The context that applies when none is named. */
   readonly current: string | undefined;
   readonly all: ReadonlyMap<string, Context>;
+  /** Lines for stderr about the entries that were ignored. */
+  readonly warnings?: readonly string[];
 }
 
 const READ_ONLY = "read-only";
@@ -55,47 +53,42 @@ function hasKind(value: unknown, kind: FlagKind): value is FlagValue {
   return Array.isArray(value) && value.every((item) => typeof item === "string");
 }
 
-class ContextsParser {
-  readonly #path: string;
-
-  constructor(path: string) {
-    this.#path = path;
-  }
-
-  read(text: string): Contexts {
-    const { current, contexts } = this.#parse(text);
-    const all = [...contexts].map(([name, fields]) => this.#parseContext(name, fields));
-    return { current, all: new Map(all.map((context) => [context.name, context])) };
-  }
-
-  #parse(text: string): ContextsFile {
-    try {
-      return parseContextsFile(text);
-    } catch (error) {
-      throw this.#invalidError((error as Error).message);
+function parseContext(
+  name: string,
+  fields: ContextFields,
+  lineOf: (field: string) => number | undefined,
+): Context {
+  const wrongKindError = (field: string, kind: FlagKind): InputError =>
+    new InputError(
+      lineOf(field),
+      `"${field}" of context ${name} must be ${KIND_DESCRIPTIONS[kind]}`,
+    );
+  const { [READ_ONLY]: isReadOnly = false, ...rest } = fields;
+  if (typeof isReadOnly !== "boolean") throw wrongKindError(READ_ONLY, "bool");
+  const flags = Object.entries(rest).map(([field, value]) => {
+    const flag = CONTEXT_FLAGS.find((known) => known.name === field);
+    if (flag === undefined) {
+      throw new InputError(lineOf(field), `context ${name} has an unknown field "${field}"`);
     }
-  }
+    if (!hasKind(value, flag.kind)) throw wrongKindError(field, flag.kind);
+    return [field, value] as const;
+  });
+  return { name, flags: new Map(flags), isReadOnly };
+}
 
-  #parseContext(name: string, fields: ContextFields): Context {
-    const { [READ_ONLY]: isReadOnly = false, ...rest } = fields;
-    if (typeof isReadOnly !== "boolean") throw this.#wrongKindError(name, READ_ONLY, "bool");
-    const flags = Object.entries(rest).map(([field, value]) => {
-      const flag = CONTEXT_FLAGS.find((known) => known.name === field);
-      if (flag === undefined) {
-        throw this.#invalidError(`context ${name} has an unknown field "${field}"`);
-      }
-      if (!hasKind(value, flag.kind)) throw this.#wrongKindError(name, field, flag.kind);
-      return [field, value] as const;
-    });
-    return { name, flags: new Map(flags), isReadOnly };
-  }
-
-  #wrongKindError(name: string, field: string, kind: FlagKind): CtlError {
-    return this.#invalidError(`"${field}" of context ${name} must be ${KIND_DESCRIPTIONS[kind]}`);
-  }
-
-  #invalidError(text: string): CtlError {
-    return new CtlError(ExitCode.badArgs, `${this.#path}: ${text}`);
+function parseContexts(path: string, bytes: Uint8Array): Contexts {
+  try {
+    const { current, contexts, warnings, lineOf } = parseContextsFile(decodeTextFile(bytes));
+    const all = [...contexts].map(([name, fields]) =>
+      parseContext(name, fields, (field) => lineOf(name, field)),
+    );
+    return {
+      current,
+      all: new Map(all.map((context) => [context.name, context])),
+      warnings: warnings.map((warning) => `Warning: ${warning.format(path)}\n`),
+    };
+  } catch (error) {
+    throw error instanceof InputError ? new CtlError(ExitCode.badArgs, error.format(path)) : error;
   }
 }
 
@@ -107,14 +100,14 @@ function hasSecret({ flags }: Context): boolean {
 
 /** Returns undefined if the file does not exist. Throws if it contains passwords and other users can access it. */
 export function readContexts(path: string): Contexts | undefined {
-  let text: string;
+  let bytes: Buffer;
   try {
-    text = readFileSync(path, "utf8");
+    bytes = readFileSync(path);
   } catch (error) {
     if (NO_FILE_ERRORS.has((error as NodeJS.ErrnoException).code)) return undefined;
     throw new CtlError(ExitCode.badArgs, formatOpenError(error, path), { cause: error });
   }
-  const contexts = new ContextsParser(path).read(text);
+  const contexts = parseContexts(path, bytes);
   // Windows controls access with ACLs, and reports every file as readable by all.
   const isAccessibleToOthers =
     process.platform !== "win32" && (statSync(path).mode & GROUP_OTHER_BITS) !== 0;

@@ -1,5 +1,5 @@
 /**
- * Parses a time or revision given by the user: `10 min ago`, `2h`, `yesterday 14:00`, ISO 8601, or a revision number.
+ * Parses a time or revision given by the user: `10 min ago`, `2h`, `yesterday 14:00`, ISO 8601, `@EPOCH`, or a revision.
  * Ambiguous input is rejected with an error that lists both interpretations, because a wrong guess would show or
  * restore the wrong data.
  */
@@ -36,6 +36,9 @@ const AMOUNT = String.raw`(\d+(?:\.\d+)?) ?([A-Za-z]+)`;
 const DURATION = new RegExp(`^(?:${AMOUNT},? ?)+?(?: ?ago)?$`);
 const CLOCK_TIME = String.raw`(?<hour>\d\d?):(?<minute>\d\d)(?::(?<second>\d\d)(?:\.(?<fraction>\d{1,9}))?)?`;
 const OFFSET = String.raw` ?(?<offset>[Zz]|[+-]\d\d(?::?\d\d)?)`;
+const EPOCH = /^@(\d+)(?:\.(\d+))?(?: ?UTC)?$/i;
+/** Go prints a zero offset before the zone's name. Any other offset would contradict it. */
+const UTC_SUFFIX = /(?: ?(?:Z|\+00(?::?00)?))? ?(?:UTC|GMT)$/i;
 const DAY = new RegExp(`^(?:(?<word>today|yesterday)(?:(?: at)? ${CLOCK_TIME})?)$`, "i");
 const TIME_ONLY = new RegExp(`^${CLOCK_TIME}$`);
 const ISO = new RegExp(
@@ -84,7 +87,12 @@ function fixedZone(offset: string): Zone {
 }
 
 /** Returns all timestamps that a date or time of day can mean, or undefined if the text is neither. */
-function candidateTimestamps(text: string, { now, zone }: Clock): readonly number[] | undefined {
+function candidateTimestamps(input: string, clock: Clock): readonly number[] | undefined {
+  const [, seconds, fraction = ""] = EPOCH.exec(input) ?? [];
+  if (seconds !== undefined) return [Number(seconds + fraction.padEnd(3, "0").slice(0, 3))];
+  const text = input.replace(UTC_SUFFIX, "");
+  const { now } = clock;
+  const zone = text === input ? clock.zone : () => 0;
   const day = (DAY.exec(text) ?? TIME_ONLY.exec(text))?.groups;
   if (day !== undefined) {
     const isYesterday = day["word"]?.toLowerCase() === "yesterday";
@@ -94,6 +102,7 @@ function candidateTimestamps(text: string, { now, zone }: Clock): readonly numbe
   }
   const iso = ISO.exec(text)?.groups;
   if (iso !== undefined) {
+    if (text !== input && iso["offset"] !== undefined) return [];
     const [year, month, date] = [Number(iso["year"]), Number(iso["month"]), Number(iso["day"])];
     const wallTime = { year, month, day: date, ...parseTimeOfDay(iso) };
     return toTimestamps(wallTime, iso["offset"] === undefined ? zone : fixedZone(iso["offset"]));
@@ -139,9 +148,13 @@ export function parseTimeSpec(
   }
   // A time with fractional seconds was probably copied from output, and so comes from a member's clock, which may be
   // ahead of the local one.
-  const skewMs = /:\d\d\.\d/.test(text) ? MINUTE_MS : 0;
+  const skewMs = /(?::\d\d|@\d+)\.\d/.test(text) ? MINUTE_MS : 0;
   if (time > clock.now + skewMs) {
-    return fail(`is in the future: the current time is ${formatZonedTime(clock.now, clock.zone)}`);
+    const hint = /^@\d{13}/.test(text) ? "; @ takes seconds, not milliseconds" : "";
+    return fail(
+      `is in the future: the current time is ${formatZonedTime(clock.now, clock.zone)}${hint}`,
+    );
   }
-  return { value: { time } };
+  // In a request, the time 0 means that none is given.
+  return { value: { time: time === 0 ? 1 : time } };
 }

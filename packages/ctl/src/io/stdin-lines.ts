@@ -1,5 +1,6 @@
-/** Reads lines from a stream, preserving bytes that are not valid UTF-8. */
+/** Reads lines of text from a stream. Bytes that are not valid UTF-8 are preserved. */
 import type { Readable } from "node:stream";
+import { toUtf8Chunks } from "@kvorum/proto/text";
 import { fromBytes } from "@kvorum/proto/go";
 
 const NEWLINE = 0x0a;
@@ -9,7 +10,7 @@ export class StdinLines {
   #buffered: Buffer = Buffer.alloc(0);
 
   constructor(stream: Readable) {
-    this.#chunks = stream[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
+    this.#chunks = toUtf8Chunks(stream);
   }
 
   /** Returns the next line without its newline, or undefined if EOF comes first. */
@@ -23,7 +24,7 @@ export class StdinLines {
       }
       const chunk = await this.#chunks.next();
       if (chunk.done === true) return undefined;
-      this.#buffered = Buffer.concat([this.#buffered, Buffer.from(chunk.value)]);
+      this.#buffered = Buffer.concat([this.#buffered, chunk.value]);
     }
   }
 

@@ -206,6 +206,7 @@ export async function openSession(
 ): Promise<OpenSession> {
   const flagsWithEnv = await withEnvironment(path, cliFlags, io);
   const contexts = chooseContexts(flagsWithEnv, io.env);
+  for (const warning of contexts.warnings ?? []) io.err(warning);
   const context = contexts.applied;
   const flags = context === undefined ? flagsWithEnv : withContextDefaults(flagsWithEnv, context);
   const debug = flags.bool("debug");

@@ -139,17 +139,24 @@ peer-transport-security:
   assert.deepEqual(notices, []);
 });
 
-test("configuration file: files are in UTF-8, or in UTF-16 with a byte-order mark", () => {
-  const text = "# a member\r\nname: ü\r";
-  const little = Buffer.from(`\ufeff${text}`, "utf16le");
-  for (const bytes of [text, `\ufeff${text}`, little, Buffer.from(little).swap16()]) {
-    assert.equal(decodeFile("c.yml", Buffer.from(bytes)), "# a member\nname: ü\n");
+test("configuration file: an error or a warning never quotes a secret", () => {
+  for (const value of ["*secret", "|secret", "@secret", '"\\secret"', "!a!secret", '"a" secret']) {
+    assert.throws(
+      () => apply(`name: a\ninitial-cluster-token:\n  ${value}\n`),
+      ({ message }: Error) => message.startsWith("c.yml:3: ") && !message.includes("secret"),
+      value,
+    );
   }
-  const invalidByLine = { 3: Buffer.from(text, "latin1"), 2: Buffer.from(text, "utf16le") };
-  for (const [line, bytes] of Object.entries(invalidByLine)) {
-    const message = `c.yml:${line}: not valid UTF-8; save the file as UTF-8`;
-    assert.throws(() => decodeFile("c.yml", Buffer.concat([Buffer.from("\n"), bytes])), {
-      message,
-    });
+  for (const value of ["a #secret", "#secret", "!secret", "&secret"]) {
+    const notices = JSON.stringify(apply(`name: a # b\ninitial-cluster-token: ${value}`).notices);
+    assert.match(notices, /^\[\{"msg":"[^}]*part of the value[^}]*"c.yml:2"[^}]*\}\]$/, value);
+    assert.doesNotMatch(notices, /secret/);
   }
+});
+
+test("configuration file: an encoding error names the file and the line", () => {
+  assert.equal(decodeFile("c.yml", Buffer.from("\ufeffname: ü\r\n", "utf16le")), "name: ü\n");
+  assert.throws(() => decodeFile("c.yml", Buffer.from("\nname: ü", "latin1")), {
+    message: "c.yml:2: not valid UTF-8; save the file as UTF-8",
+  });
 });

@@ -142,18 +142,19 @@ class FileLoader {
     prefix: string,
     names: Readonly<Record<string, string>>,
   ): void {
-    const seen = new Map<string, number>();
-    for (const { key: rawKey, line, value } of entries) {
+    const seen = new Set<string>();
+    for (const { key: rawKey, line, value, warning } of entries) {
       // Go's JSON library ignores the case of keys.
       const key = rawKey.toLowerCase();
       const path = prefix + key;
       // A key that lacks the space after its colon includes its value, which may be a secret.
       const location = {
         path: `${this.#path}:${line}`,
-        key: prefix + rawKey.replace(/[:=].*/s, ""),
+        key: prefix + rawKey.replace(/(?:[:=]|(?<=\S)\s).*/s, ""),
       };
       if (seen.has(key)) this.#warn("duplicate configuration key; using the last value", location);
-      seen.set(key, line);
+      seen.add(key);
+      if (warning !== undefined) this.#warn(warning, location);
       const nested = NESTED_FLAGS[path];
       const flag = this.#definitions.get(names[key] ?? "");
       if (nested !== undefined) this.#applyMap(path, line, value, nested);

@@ -1,46 +1,15 @@
 /** Reads text files that an operator wrote, in whatever encoding and with whatever line breaks the editor chose. */
+import { decodeTextFile, InputError } from "@kvorum/proto/text";
 import { errorCode } from "../lib/error-code.ts";
 import { ValueError } from "../lib/value-error.ts";
 
-const ENCODINGS: readonly (readonly [name: string, mark: readonly number[]])[] = [
-  ["utf-16le", [0xff, 0xfe]],
-  ["utf-16be", [0xfe, 0xff]],
-];
-const LINE_FEED = 0x0a;
-
-/**
- * Decodes a file in UTF-8, or in UTF-16 with a byte-order mark, and normalizes line breaks. Throws
- * `ValueError` for other encodings.
- */
+/** Throws `ValueError` if the file is neither UTF-8 nor UTF-16. */
 export function decodeFile(path: string, bytes: Uint8Array): string {
-  const bomMatch = ENCODINGS.find(([, mark]) => mark.every((byte, index) => bytes[index] === byte));
-  const encoding = bomMatch?.[0] ?? "utf-8";
-  const text = decode(encoding, bytes);
-  if (text !== undefined && !text.includes("\0")) return text.replaceAll(/\r\n?/g, "\n");
-  const line = bomMatch === undefined ? `:${findInvalidLine(bytes)}` : "";
-  throw new ValueError(
-    `${path}${line}: not valid ${encoding.toUpperCase()}; save the file as UTF-8`,
-  );
-}
-
-function decode(encoding: string, bytes: Uint8Array): string | undefined {
   try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
-  } catch {
-    return undefined;
+    return decodeTextFile(bytes);
+  } catch (error) {
+    throw error instanceof InputError ? new ValueError(error.format(path)) : error;
   }
-}
-
-/** Returns the 1-based number of the first line that is not valid UTF-8. */
-function findInvalidLine(bytes: Uint8Array): number {
-  let line = 1;
-  for (let start = 0; start < bytes.length; line++) {
-    const lineFeed = bytes.indexOf(LINE_FEED, start);
-    const end = lineFeed < 0 ? bytes.length : lineFeed + 1;
-    if (decode("utf-8", bytes.subarray(start, end))?.includes("\0") !== false) return line;
-    start = end;
-  }
-  return line;
 }
 
 /** Throws `ValueError` if the file cannot be read or decoded. */

@@ -3,6 +3,12 @@
  * because whether `on`, `010` or `1.10` is a string, a number or a boolean depends on the setting.
  */
 import type { Document, isAlias, isMap, isScalar, isSeq, Node, parseDocument, YAMLMap } from "yaml";
+import {
+  describeDroppedText,
+  describeYamlError,
+  UNDEFINED_ALIAS,
+  UNUSED_ANCHOR,
+} from "@kvorum/proto/text";
 import { ValueError } from "../lib/value-error.ts";
 
 /** The YAML library, injected because loading it is one of the slowest parts of startup. */
@@ -24,6 +30,8 @@ export interface YamlEntry {
   readonly key: string;
   readonly line: number;
   readonly value: YamlValue;
+  /** Set if YAML drops text that may belong to the value. */
+  readonly warning: string | undefined;
 }
 
 const NULL_WORDS: ReadonlySet<string> = new Set(["", "~", "null", "Null", "NULL"]);
@@ -62,17 +70,15 @@ class YamlReader {
     for (const { code, message, pos } of this.#document.errors) {
       const isEmptyTrailer =
         code === "MULTIPLE_DOCS" && EMPTY_TRAILER.test(this.#text.slice(pos[0]));
-      if (!isEmptyTrailer) throw this.#error(pos[0], REASONS[code] ?? message);
+      if (!isEmptyTrailer) {
+        throw this.#error(pos[0], REASONS[code] ?? describeYamlError({ code, message }));
+      }
     }
     return this.#convert(this.#document.contents);
   }
 
   #error(offset: number, reason: string): ValueError {
-    const line = this.#lineAt(offset);
-    // The reason may quote the value, for example a password that starts with "*" or "|".
-    const isSecret = /password|user(?:name)?\s*:/i.test(this.#text.split("\n")[line - 1] ?? "");
-    const text = isSecret ? 'not a valid setting; write name: "value", with the quotes' : reason;
-    return new ValueError(`${this.#path}:${line}: ${text}`);
+    return new ValueError(`${this.#path}:${this.#lineAt(offset)}: ${reason}`);
   }
 
   #lineAt(offset: number): number {
@@ -86,7 +92,7 @@ class YamlReader {
     if (this.#yaml.isAlias(node)) {
       const target = node.resolve(this.#document);
       if (target !== undefined) return this.#convert(target);
-      throw this.#error(node.range?.[0] ?? 0, `undefined anchor &${node.source}`);
+      throw this.#error(node.range?.[0] ?? 0, UNDEFINED_ALIAS);
     }
     if (this.#yaml.isMap<Node, Node | null>(node)) {
       const entries: YamlEntry[] = [];
@@ -108,6 +114,11 @@ class YamlReader {
       : { kind: "scalar", text, isQuoted };
   }
 
+  #describeDropped(node: Node): string | undefined {
+    const isAnchorOnly = node.anchor !== undefined && this.#convert(node).kind === "null";
+    return isAnchorOnly ? UNUSED_ANCHOR : describeDroppedText(node);
+  }
+
   /** A map's own entries take precedence over those merged into it (`<<: *other`). */
   #convertEntries(map: YAMLMap<Node, Node | null>): YamlEntry[] {
     const merged: YamlEntry[] = [];
@@ -119,8 +130,10 @@ class YamlReader {
         key: name.kind === "scalar" ? name.text : "",
         line,
         value: this.#convert(value),
+        warning: value === null ? undefined : this.#describeDropped(value),
       };
-      if (entry.key === MERGE_KEY) merged.push(...entriesToMerge(entry.value));
+      const isMerge = entry.key === MERGE_KEY && entry.value.kind !== "scalar";
+      if (isMerge) merged.push(...entriesToMerge(entry.value));
       else direct.push(entry);
     }
     const directKeys = new Set(direct.map(({ key }) => key));

@@ -4,6 +4,7 @@
  */
 import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
 import { EtcdError } from "@kvorum/proto";
+import { pemToUtf8 } from "@kvorum/proto/text";
 import type * as Jose from "jose";
 import { quote } from "@kvorum/proto/go";
 import type { Caller } from "../auth/caller.ts";
@@ -46,9 +47,16 @@ async function readKeys(settings: JwtSettings, { fs }: Env): Promise<Keys> {
     const secret = await read(privateKeyFile || publicKeyFile, createSecretKey);
     return { signing: secret, verifying: secret };
   }
-  const signing = privateKeyFile === "" ? undefined : await read(privateKeyFile, createPrivateKey);
+  // Only PEM is text. As in etcd, an HMAC secret is the exact bytes of its file.
+  const signing =
+    privateKeyFile === ""
+      ? undefined
+      : await read(privateKeyFile, (pem) => createPrivateKey(pemToUtf8(pem)));
   // The public key can be derived from the private key.
-  return { signing, verifying: await read(publicKeyFile || privateKeyFile, createPublicKey) };
+  const verifying = await read(publicKeyFile || privateKeyFile, (pem) =>
+    createPublicKey(pemToUtf8(pem)),
+  );
+  return { signing, verifying };
 }
 
 class JwtSigner implements TokenSigner {

@@ -2,6 +2,7 @@
 import { realpath, rmdir } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { type ContextsFile, formatContextsFile, parseContextsFile } from "@kvorum/proto";
+import { InputError } from "@kvorum/proto/text";
 import type { FileSystem } from "../env/file-system.ts";
 import { toError } from "../lib/error-code.ts";
 import { ValueError } from "../lib/value-error.ts";
@@ -101,8 +102,10 @@ export class AdminContext {
     try {
       return parseContextsFile((await readText(this.#fs, this.#file)) ?? "{}");
     } catch (error) {
+      const reason =
+        error instanceof InputError ? error.format(this.#file) : toError(error).message;
       throw new ValueError(
-        `cannot read ${this.#file} (${toError(error).message}): fix it, or choose another --contexts-file`,
+        `cannot read the contexts file (${reason}): fix it, or choose another --contexts-file`,
       );
     }
   }

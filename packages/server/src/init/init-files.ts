@@ -1,6 +1,7 @@
 /** Creates the files and directories of `kvorum init`. */
 import { chmod, readdir, rmdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { pemToUtf8 } from "@kvorum/proto/text";
 import { readFile, tryStat, writeFully } from "../env/file-io.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { createPrivateDirectory } from "../env/private-directory.ts";
@@ -13,7 +14,7 @@ export async function readText(fs: FileSystem, path: string): Promise<string | u
   const stat = await tryStat(fs, path);
   if (stat === undefined) return undefined;
   if (stat.kind !== "file") throw new ValueError(`${path} is not a regular file`);
-  return Buffer.from(await readFile(fs, path)).toString();
+  return pemToUtf8(await readFile(fs, path)).toString();
 }
 
 /** Replaces a file atomically. It gets this mode regardless of the umask. A failure leaves no temporary file. */

@@ -3,6 +3,7 @@
  * key must change together, so each update is first written to a journal, which the next start replays after a crash.
  */
 import { resolve } from "node:path";
+import { pemToUtf8 } from "@kvorum/proto/text";
 import { JOINED_DIR, savedFileName } from "../join/config/joined-settings.ts";
 import { readFile, replaceFile, tryStat } from "../env/file-io.ts";
 import type { FileSystem } from "../env/file-system.ts";
@@ -53,7 +54,7 @@ export class ManagedFiles {
   async read(name: string): Promise<string> {
     const path = this.path(name);
     if ((await tryStat(this.#fs, path)) === undefined) return "";
-    return Buffer.from(await readFile(this.#fs, path)).toString();
+    return pemToUtf8(await readFile(this.#fs, path)).toString();
   }
 
   async update(files: FileUpdate): Promise<void> {

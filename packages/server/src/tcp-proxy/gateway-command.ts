@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { connect } from "node:tls";
+import { pemToUtf8 } from "@kvorum/proto/text";
 import type { ServiceAddress } from "@kvorum/client";
 import { quote } from "@kvorum/proto/go";
 import { supported } from "../config/flags/definition.ts";
@@ -96,7 +97,8 @@ async function discoverEndpoints(options: DomainOptions, log: Log): Promise<Serv
     }
   }
   if (options.isInsecure) return found;
-  const ca = options.trustedCaFile === "" ? undefined : readFileSync(options.trustedCaFile);
+  const ca =
+    options.trustedCaFile === "" ? undefined : pemToUtf8(readFileSync(options.trustedCaFile));
   const isVerified = await Promise.all(found.map((endpoint) => verifyEndpoint(endpoint, ca, log)));
   return found.filter((_endpoint, index) => isVerified[index]);
 }

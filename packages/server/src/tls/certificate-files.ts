@@ -1,6 +1,7 @@
 /** Reads the certificate files for client or peer TLS, and checks that they are consistent. */
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
+import { pemToUtf8 } from "@kvorum/proto/text";
 import type { FileSystem } from "../env/file-system.ts";
 import { readFile } from "../env/file-io.ts";
 import { errorCode } from "../lib/error-code.ts";
@@ -63,8 +64,7 @@ export async function readConfiguredFile(
 ): Promise<Buffer | undefined> {
   if (path === "") return undefined;
   try {
-    const bytes = await readFile(fs, path);
-    return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+    return pemToUtf8(await readFile(fs, path));
   } catch (error) {
     const reason = REASONS[errorCode(error) ?? ""] ?? String(error);
     throw new CertificateError(`open ${path}: ${reason}`, { cause: error });

@@ -2,6 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { Auth, EtcdError, EtcdErrors } from "@kvorum/proto";
+import { toUtf8 } from "@kvorum/proto/text";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -39,7 +40,7 @@ function checkArguments({ args, flags }: CommandContext): void {
 
 /** Returns the request in DER. The signer validates it. */
 async function readCsr(path: string): Promise<Uint8Array> {
-  const content = await withOsError("open", path, () => readFile(path));
+  const content = toUtf8(await withOsError("open", path, () => readFile(path)));
   const [, base64] = CSR_BLOCK.exec(content.toString("latin1")) ?? [];
   if (base64 !== undefined) return Buffer.from(base64, "base64");
   if (content[0] === DER_SEQUENCE) return content;

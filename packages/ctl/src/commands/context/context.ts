@@ -31,7 +31,9 @@ const FILE_FLAGS: ReadonlySet<string> = new Set(["cacert", "cert", "key"]);
 function loadContexts({ io }: CommandContext): { path: string; contexts: Contexts } {
   const path = contextsPath(io.env);
   if (path === undefined) throw new CtlError(ExitCode.badArgs, NO_CONTEXTS_PATH);
-  return { path, contexts: readContexts(path) ?? { current: undefined, all: new Map() } };
+  const contexts: Contexts = readContexts(path) ?? { current: undefined, all: new Map() };
+  for (const warning of contexts.warnings ?? []) io.err(warning);
+  return { path, contexts };
 }
 
 function parseName({ args }: CommandContext, command: string): string {

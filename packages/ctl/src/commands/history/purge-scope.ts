@@ -1,5 +1,5 @@
 /** Decides whether the name given to `history purge` is one key or a prefix. */
-import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, Event_EventType } from "@kvorum/proto";
 import { toBytes } from "@kvorum/proto/go";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -43,7 +43,10 @@ export async function knownKeyScope(name: string, session: Session): Promise<Pur
   );
 }
 
-/** Without a flag, a known key selects only itself, so that purging `/db/password` does not affect `/db/password2`. */
+/**
+ * Without a flag, a known key selects only itself, because a purge cannot be undone. `checkLongerKeys` then reports
+ * whether that was all that the name can have meant.
+ */
 export async function inferScope(name: string, session: Session, io: Io): Promise<PurgeScope> {
   const [exact, prefix] = [exactScope(name), prefixScope(name)];
   if (name.endsWith("/")) return prefix;
@@ -53,15 +56,38 @@ export async function inferScope(name: string, session: Session, io: Io): Promis
       `note: no read permission for ${exact.text}, so the name is treated as a prefix; use --exact to purge only the key\n`,
     );
   }
-  if (isKey !== true) return prefix;
-  const longerKeys = { ...prefix.range, key: Buffer.concat([exact.range.key, Buffer.of(0)]) };
-  // Ignore errors: this query only decides whether to print the note, and may time out on a large prefix.
-  if ((await isKnown(longerKeys, session).catch(() => false)) === true) {
-    io.err(
-      `note: this covers only ${exact.text}; use --prefix to include all keys that start with it\n`,
-    );
+  return isKey === true ? exact : prefix;
+}
+
+/**
+ * Returns an error if longer keys that begin with `name` may have old versions. Without a flag, 0.2.0 purged them too
+ * and 0.3.0 did not, so a script may expect either, and success could leave a secret readable.
+ */
+export async function checkLongerKeys(
+  name: string,
+  { client }: Session,
+): Promise<string | undefined> {
+  const { key, rangeEnd } = prefixRange(name);
+  const request = {
+    key: Buffer.concat([key, Buffer.of(0)]),
+    rangeEnd,
+    keysOnly: true,
+    prevKv: true,
+  };
+  const remedy = "pass --prefix to purge them too, or --exact to keep them";
+  try {
+    // This ignores --command-timeout, because the prefix may have many keys.
+    for await (const { changes } of client.history.changes(request)) {
+      for (const { type, kv, prevKv } of changes.flatMap(({ event }) => event ?? [])) {
+        if (prevKv === undefined && type !== Event_EventType.DELETE) continue;
+        return `longer keys such as ${formatKey(kv!.key)} keep their old versions; ${remedy}`;
+      }
+    }
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof EtcdError)) throw error;
+    return `longer keys may keep old versions (${error.message}); ${remedy}`;
   }
-  return exact;
 }
 
 /**

@@ -12,7 +12,13 @@ import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { promptYesNo } from "../../io/confirm.ts";
-import { inferScope, knownKeyScope, prefixScope, type PurgeScope } from "./purge-scope.ts";
+import {
+  checkLongerKeys,
+  inferScope,
+  knownKeyScope,
+  prefixScope,
+  type PurgeScope,
+} from "./purge-scope.ts";
 import type { Store } from "../../keyspace/pages.ts";
 import type { Listing } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
@@ -35,8 +41,18 @@ interface Outcome {
 }
 
 export const historyPurge: Command = async (context) => {
-  const { flags, io, session, print } = context;
+  const { args, flags, session, print } = context;
   const scope = await withUnsupportedMessage(resolveScope(context), UNSUPPORTED_MESSAGE);
+  const report = await purge(context, scope);
+  if (!scope.isExact || flags.bool("exact")) return report;
+  const problem = await checkLongerKeys(args[0]!, await session());
+  if (problem === undefined) return report;
+  await print(report);
+  throw new CtlError(ExitCode.error, `this covers only ${scope.text}, and ${problem}`);
+};
+
+async function purge(context: CommandContext, scope: PurgeScope): Promise<Listing> {
+  const { flags, io, session, print } = context;
   const { client, call, checkWritable } = await session();
   const mustErase = flags.bool("erase");
   if (flags.bool("dry-run")) {
@@ -63,10 +79,10 @@ export const historyPurge: Command = async (context) => {
   await print(report);
   // Members of older releases do not record that a purged name was an exact key, so a rerun without --exact could treat
   // it as a prefix.
-  const exactHint = scope.isExact && !flags.bool("exact") ? ", with --exact," : "";
+  const exactHint = scope.isExact && !flags.bool("exact") ? ", with --exact or --prefix," : "";
   const text = `${erasureErrors(erasure!).join("; ")}; run this command again${exactHint} once that is resolved`;
   throw new CtlError(ExitCode.error, text);
-};
+}
 
 async function resolveScope({ args, flags, io, session }: CommandContext): Promise<PurgeScope> {
   const [name] = args;

@@ -2,8 +2,9 @@ import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
 import { NOOP_PREFIX_FLAG, BULK_CHANGE_FLAGS, WRITE_BACK_FLAGS } from "../shared/flags.ts";
 
 const group = "Key-value commands";
-const TIME_SYNTAX_HELP = `Times can be written as '10 min ago', 2h, 'yesterday 14:00' or ISO 8601 (2026-12-31T14:00). A plain number
-is a revision. etcd servers record no timestamps and keep no history from before the last compaction.`;
+const TIME_SYNTAX_HELP = `Times can be written as '10 min ago', 2h, 'yesterday 14:00' or ISO 8601 (2026-12-31T14:00), optionally
+followed by UTC, or as @ and the seconds since the Unix epoch. A plain number is a revision.
+etcd servers record no timestamps and keep no history from before the last compaction.`;
 
 const PREFIX: FlagSpec = { name: "prefix", kind: "bool", usage: "treat the argument as a prefix" };
 
@@ -16,7 +17,8 @@ const purge: CommandSpec = {
 affected. Prompts for confirmation on a terminal. Not supported by etcd servers.
 
 Without --exact or --prefix, an argument that ends in "/" is a prefix. Any other argument is a single key if
-that key exists in the store or the history, and a prefix if it does not.
+that key exists in the store or the history, and a prefix if it does not. If it is a single key and longer keys
+that begin with it have old versions, only that key is purged, and the command fails.
 
 Until the next compaction, purged values remain readable through the etcd API and remain on disk. --erase
 compacts the store if necessary, makes each member rewrite its whole store, and succeeds only when no

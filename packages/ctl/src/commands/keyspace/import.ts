@@ -1,13 +1,14 @@
 /** `import` and `apply`: write keys from a file. */
 import { quote, toBytes } from "@kvorum/proto/go";
 import { planFileSync } from "./plan-file-sync.ts";
-import { resolvePruneScope } from "./prune-scope.ts";
+import { resolvePrunePrefix } from "./prune-scope.ts";
 import { checkPreviewFlags, runBulkChange, type Totals } from "../../bulk/run-bulk-change.ts";
 import type { Command, CommandContext } from "../../command.ts";
 import { withProgressBar } from "../../io/progress.ts";
 import { startsWith } from "../../input/key-range.ts";
 import { INPUT_FORMATS } from "../../keyspace/files/formats.ts";
 import { type KeyFile, readKeyFile } from "../../keyspace/files/key-file.ts";
+import { MAP_HINT } from "../../keyspace/files/shapes/shape.ts";
 import { formatKeyCount, formatKey } from "../../printers/format-key.ts";
 import type { Report } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
@@ -36,6 +37,7 @@ async function withKeyFile(
   const file = await withProgressBar(terminal, { title: "Reading", unit: "bytes" }, (bar) =>
     readKeyFile(path, io, { format, prefix: prefixFlag(context), onProgress: bar.advance }),
   );
+  for (const warning of file.warnings) io.err(`Warning: ${warning}\n`);
   try {
     await use(file);
   } finally {
@@ -52,7 +54,7 @@ async function rejectKeysOutside(file: KeyFile, prefix: Uint8Array | undefined):
     if (outside === undefined) continue;
     const problem = `${formatKey(outside.key)} is not under --prefix ${formatKey(prefix)}`;
     throw badArguments(
-      `${file.name}:${outside.line}: ${problem}; this file contains full key names, so omit the flag`,
+      `${file.name}:${outside.line}: ${problem}; this file contains full key names, so omit the flag${file.keys === 1 ? MAP_HINT : ""}`,
     );
   }
 }
@@ -85,7 +87,7 @@ export const apply: Command = (context) =>
   withKeyFile(context, "apply", async (file) => {
     const { flags } = context;
     const prune = flags.bool("prune")
-      ? await resolvePruneScope(file, prefixFlag(context), flags.bool("force"))
+      ? resolvePrunePrefix(file, prefixFlag(context), flags.bool("force"))
       : undefined;
     if (prune === undefined) await rejectKeysOutside(file, prefixFlag(context));
     const request = { file, ignoresLeases: flags.bool("ignore-leases"), overwrites: true, prune };

@@ -10,7 +10,6 @@ import type { KeyRecord } from "../../keyspace/files/record.ts";
 import { readPages, type Store } from "../../keyspace/pages.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { overwriteError, type Plan, putEdit } from "../../bulk/plan.ts";
-import type { PruneScope } from "./prune-scope.ts";
 import { isRangeEmpty, readKeysForPlan } from "../../bulk/read-keys.ts";
 
 export interface FileSyncRequest {
@@ -18,8 +17,8 @@ export interface FileSyncRequest {
   /** Compares and writes values only: existing keys keep their leases, and new keys get none. */
   readonly ignoresLeases: boolean;
   readonly overwrites: boolean;
-  /** The scope in which keys missing from the file are deleted. */
-  readonly prune?: PruneScope | undefined;
+  /** The prefix under which keys missing from the file are deleted. */
+  readonly prune?: Uint8Array | undefined;
 }
 
 export async function planFileSync(
@@ -59,13 +58,12 @@ async function planPrune(
   plan: Plan,
   store: Store,
   file: KeyFile,
-  scope: PruneScope,
+  prefix: Uint8Array,
 ): Promise<void> {
-  const range = prefixRange(fromBytes(scope.prefix));
+  const range = prefixRange(fromBytes(prefix));
   for await (const { kvs } of readPages(store, range, { keysOnly: !plan.keepsPrevious })) {
     for (const { key, modRevision, value: previous } of kvs) {
       if (file.has(key)) continue;
-      scope.check(key, plan.counts.create < file.keys);
       await plan.add({ action: "delete", key, modRevision, previous });
     }
   }

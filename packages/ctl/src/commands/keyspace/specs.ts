@@ -270,8 +270,8 @@ export const apply: CommandSpec = {
 
 ${INPUT_FILES_HELP}
 
-With --prune, keys missing from the file are deleted, but only under the exported prefix, which "export"
-writes in the file's first entry.`,
+With --prune, keys missing from the file are deleted, but only under --prefix or the exported prefix, which
+"export" writes in the file's first entry. --prefix can narrow the exported prefix, but not widen it.`,
   example: `  # Preview the changes, then apply them
   kvorumctl apply app.yaml --prune --dry-run --diff
   kvorumctl apply app.yaml --prune`,
@@ -283,7 +283,7 @@ writes in the file's first entry.`,
     {
       name: "prune",
       kind: "bool",
-      usage: "delete keys under the exported prefix that are missing from the file",
+      usage: "delete keys under the prefix that are missing from the file",
     },
     {
       name: "prefix",
@@ -294,8 +294,7 @@ writes in the file's first entry.`,
     {
       name: "force",
       kind: "bool",
-      usage:
-        "with --prune, delete even if --prefix looks too broad or unrelated to the file's keys",
+      usage: "with --prune, allow an empty --prefix, which covers all keys",
     },
     IGNORE_LEASES_FLAG,
   ],

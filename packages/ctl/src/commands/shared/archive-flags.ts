@@ -1,6 +1,7 @@
 /** Reads `--from` and `--identity`, which name a backup archive and its key. */
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
+import { toUtf8 } from "@kvorum/proto/text";
 import type { CommandContext } from "../../command.ts";
 import { readInputBytes } from "../../keyspace/files/source.ts";
 import { badArguments } from "./arguments.ts";
@@ -18,14 +19,14 @@ export async function readIdentities({ flags, io }: CommandContext): Promise<str
   if (/AGE-SECRET-KEY-/i.test(path)) {
     throw badArguments("--identity takes a file name, not a key; to pipe the key in, pass -");
   }
-  let text = "";
+  let bytes = Buffer.alloc(0);
   for await (const chunk of readInputBytes(path, io)) {
-    text += chunk.toString("latin1");
-    if (text.length > IDENTITY_BYTES_MAX) {
+    bytes = Buffer.concat([bytes, chunk]);
+    if (bytes.length > IDENTITY_BYTES_MAX) {
       throw badArguments(`--identity: ${path} is too large for a key file from age-keygen`);
     }
   }
-  return text;
+  return toUtf8(bytes).toString();
 }
 
 /** Returns the URL that `--from` names, which may be a directory. Empty if the flag is not set. */

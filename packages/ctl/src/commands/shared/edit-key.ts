@@ -2,6 +2,7 @@
 import { isUtf8 } from "node:buffer";
 import { putOp } from "@kvorum/client";
 import type { KeyValue } from "@kvorum/proto";
+import { toUtf8 } from "@kvorum/proto/text";
 import { toBytes } from "@kvorum/proto/go";
 import { CtlError } from "../../ctl-error.ts";
 import { formatError } from "../../format-error.ts";
@@ -33,8 +34,9 @@ function rejectBinary(key: Uint8Array, value: Uint8Array): void {
   throw new CtlError(ExitCode.badFeature, text);
 }
 
-/** Most editors end the last line with a newline, even if the value had none. */
-function withoutAddedNewline(edited: Uint8Array, before: Uint8Array): Uint8Array {
+/** Most editors end the last line with a newline, even if the value had none. Some add a BOM, or save UTF-16. */
+function withoutEditorAdditions(saved: Uint8Array, before: Uint8Array): Uint8Array {
+  const edited = toUtf8(before).equals(before) ? toUtf8(saved) : saved;
   const wasAdded = edited.at(-1) === NEWLINE && before.at(-1) !== NEWLINE;
   return wasAdded ? edited.subarray(0, -1) : edited;
 }
@@ -93,7 +95,7 @@ export async function editKey(io: Io, store: Session, name: string): Promise<Lis
   let keepDraft = false;
   try {
     const failure = await runEditor(editor, draft.path);
-    const text = withoutAddedNewline(await draft.read(), value);
+    const text = withoutEditorAdditions(await draft.read(), value);
     keepDraft = Buffer.compare(text, value) !== 0;
     if (failure !== undefined) throw failure;
     if (!keepDraft) return editReport(key, "not changed", 0);

@@ -1,4 +1,5 @@
 import { readFile, rename, writeFile } from "node:fs/promises";
+import { toUtf8 } from "@kvorum/proto/text";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { formatOpenError, formatOsError } from "../../io/os-error.ts";
@@ -33,7 +34,7 @@ export class PositionFile {
   async read(): Promise<number | undefined> {
     let text: string;
     try {
-      text = await readFile(this.#path, "utf8");
+      text = toUtf8(await readFile(this.#path)).toString();
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
       throw ioError(formatOsError("open", error, this.#path), error);

@@ -2,16 +2,18 @@
 import { MIB } from "./limits.ts";
 import { peek } from "./peek.ts";
 import type { FileEntry } from "./record.ts";
-import { chooseShape, type ReadOptions } from "./shapes/choose-shape.ts";
+import { chooseShape, isEntryDocument, type ReadOptions } from "./shapes/choose-shape.ts";
 import { relativeRecord, requirePrefix } from "./shapes/relative-keys.ts";
-import type { Shape } from "./shapes/shape.ts";
+import { MAP_HINT } from "./shapes/shape.ts";
 import { ASSIGNMENT, parseEnv } from "./syntax/env.ts";
 import { jsonFragments } from "./syntax/json-fragments.ts";
+import type { Warn } from "./warnings.ts";
 import { isJson } from "../../plain-json.ts";
 
 export interface EntryOptions extends ReadOptions {
-  /** True if the file name ends with ".env", so that a malformed first line is not mistaken for YAML. */
-  readonly isEnvByName: boolean;
+  /** The extension decides the syntax where the content is ambiguous. */
+  readonly path: string;
+  readonly warn: Warn;
 }
 
 type Syntax = "json" | "yaml" | "env";
@@ -23,11 +25,11 @@ const FLOW_YAML_LENGTH_MAX = 4 * MIB;
 
 const loadYaml = () => import("./syntax/yaml-fragments.ts");
 
-function detectSyntax(start: string, { format, isEnvByName }: EntryOptions): Syntax {
+function detectSyntax(start: string, { format, path }: EntryOptions): Syntax {
   if (format === "env" || format === "yaml") return format;
   if (format === "json" || format === "jsonl" || /^\s*(?:[{[]|$)/.test(start)) return "json";
   const first = start.split(/[\r\n]/).find((line) => !/^\s*(?:#|$)/.test(line)) ?? "";
-  return format === undefined && (isEnvByName || ASSIGNMENT.test(first)) ? "env" : "yaml";
+  return format === undefined && (path.endsWith(".env") || ASSIGNMENT.test(first)) ? "env" : "yaml";
 }
 
 async function sniff(
@@ -37,9 +39,11 @@ async function sniff(
   const { head, stream } = await peek(text, SNIFFED_LENGTH);
   const start = head.join("");
   const syntax = detectSyntax(start, options);
-  const { format } = options;
+  const { format, path } = options;
   const mayBeFlow =
-    format !== "json" && format !== "jsonl" && /^\s*(?:\[|\{\s*[a-z'])/i.test(start);
+    format !== "json" &&
+    format !== "jsonl" &&
+    (/\.ya?ml$/.test(path) || /^\s*(?:\[|\{\s*[a-z'#])/i.test(start));
   if (syntax !== "json" || !mayBeFlow) return { syntax, chunks: stream };
   const longer = await peek(stream, FLOW_YAML_LENGTH_MAX);
   const fullText = longer.isComplete ? longer.head.join("") : undefined;
@@ -49,10 +53,10 @@ async function sniff(
 
 async function* parseEnvEntries(
   chunks: AsyncIterable<string>,
-  options: ReadOptions,
+  options: EntryOptions,
 ): AsyncGenerator<FileEntry> {
   let prefix: Buffer | undefined;
-  for await (const { name, value, line } of parseEnv(chunks)) {
+  for await (const { name, value, line } of parseEnv(chunks, options.warn)) {
     if (prefix === undefined) {
       prefix = requirePrefix(options.prefix, "a .env file");
       yield { line, prefix, startsDocument: false, isFromFlag: true };
@@ -67,11 +71,31 @@ export async function* parseEntries(
 ): AsyncGenerator<FileEntry> {
   const { syntax, chunks } = await sniff(text, options);
   if (syntax === "env") return yield* parseEnvEntries(chunks, options);
-  const parseChunks = syntax === "json" ? jsonFragments : (await loadYaml()).yamlFragments;
-  let shape: Shape | undefined;
-  for await (const fragment of parseChunks(chunks, options.format !== "map")) {
-    shape ??= chooseShape(fragment, options);
-    for (const entry of shape.read(fragment)) yield entry;
+  const splitsPairs = options.format !== "map";
+  const fragments =
+    syntax === "json"
+      ? jsonFragments(chunks, splitsPairs)
+      : (await loadYaml()).yamlFragments(chunks, splitsPairs, options.warn);
+  const { value: first, done } = await fragments.next();
+  if (done === true) return;
+  // A file that is a single document may be a nested map even if its names are those of an entry.
+  const second = isEntryDocument(first) ? await fragments.next() : undefined;
+  const shape = chooseShape(first, { ...options, syntax, isOnlyEntry: second?.done === true });
+  const peeked = second?.done === false ? [first, second.value] : [first];
+  let hasKeys = false;
+  for (const source of [peeked, fragments]) {
+    for await (const fragment of source) {
+      for (const entry of shape.read(fragment)) {
+        hasKeys ||= "key" in entry;
+        yield entry;
+      }
+    }
   }
-  shape?.end?.();
+  shape.end?.();
+  if (!hasKeys && first.kind === "document" && options.format === undefined) {
+    options.warn(
+      first.node.line,
+      `this is read as an export or listing that has no keys${MAP_HINT}`,
+    );
+  }
 }

@@ -15,10 +15,13 @@ const entry = (key: string): string => `{"key":"${key}","value":""}\n`;
 test("an error includes its line number", async () => {
   const validLines = Array.from({ length: 6999 }, (_, i) => entry(`${10_000 + i}`)).join("");
   const cases: readonly (readonly [string | Buffer, RegExp])[] = [
-    [`${validLines}{"key":"x","value":"cut o`, /^standard input:7000: not valid JSON$/],
-    [`{"key":"x","value":\n${entry("y")}${entry("z")}`, /:1: not valid JSON$/],
-    ['{\n "key": "a",\n "value": secret\n}', /:3: not valid JSON$/],
-    [`[\n${entry("a")},\n${entry("b")}`, /:5: not valid JSON$/],
+    [
+      `${validLines}{"key":"x","value":"cut o`,
+      /^standard input:7000: not valid JSON: .*closing quote$/,
+    ],
+    [`{"key":"x","value":\n${entry("y")}${entry("z")}`, /:1: not valid JSON: expected ","/],
+    ['{\n "key": "a",\n "value": secret\n}', /:3: not valid JSON: .*double quotes$/],
+    [`[\n${entry("a")},\n${entry("b")}`, /:5: not valid JSON: the file ends too early$/],
     ['\n{"key":"a"}', /:2: value is missing$/],
     ['{"key":"a","value":1}', /:1: value must be a quoted string$/],
     ['[{"key":"a","value":null}]', /:1: value must be a quoted string$/],

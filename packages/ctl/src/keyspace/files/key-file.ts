@@ -5,7 +5,7 @@ import type { Io } from "../../io/io.ts";
 import { Spool } from "../../input/spool.ts";
 import { decodeText, countLines } from "./decode.ts";
 import { parseEntries, type EntryOptions } from "./entries.ts";
-import { InputError } from "./input-error.ts";
+import { InputError } from "@kvorum/proto/text";
 import type { LocatedRecord, PrefixEntry } from "./record.ts";
 import type { ReadOptions } from "./shapes/choose-shape.ts";
 import { readInputBytes, inputName, type OnProgress } from "./source.ts";
@@ -20,6 +20,7 @@ import {
 } from "./limits.ts";
 import { formatKey } from "../../printers/format-key.ts";
 import { KeyIndex } from "./key-index.ts";
+import { Warnings } from "./warnings.ts";
 
 class EntrySizeGuard {
   #lastEntryLine = 1;
@@ -59,6 +60,7 @@ export interface KeyFile {
   /** True if the keys in the file are relative to `--prefix`. */
   readonly isRelative: boolean;
   readonly leases: ReadonlySet<bigint>;
+  readonly warnings: readonly string[];
   has(key: Uint8Array): boolean;
   /** Yields batches in file order. Each record keeps its whole batch in memory, so copy any that you retain. */
   records(): AsyncGenerator<readonly LocatedRecord[], void, void>;
@@ -116,11 +118,12 @@ export async function readKeyFile(
   const name = inputName(path);
   const spool = new Spool();
   const text = decodeText(readInputBytes(path, io, options.onProgress));
-  const isEnvByName = path.endsWith(".env");
+  const warnings = new Warnings();
   try {
     const { index, prefix, isPartial, isRelative, leases } = await spoolEntries(spool, text, {
       ...options,
-      isEnvByName,
+      path,
+      warn: warnings.add,
     });
     return {
       name,
@@ -129,6 +132,7 @@ export async function readKeyFile(
       isPartial,
       isRelative,
       leases,
+      warnings: warnings.format(name),
       has: (key) => index.has(key),
       async *records() {
         for await (const block of spool.read()) yield block.map(decodeRecord);
@@ -139,8 +143,7 @@ export async function readKeyFile(
     await text.return(undefined);
     await spool.close();
     if (!(error instanceof InputError)) throw error;
-    const location = error.line === undefined ? name : `${name}:${error.line}`;
-    throw new CtlError(ExitCode.invalidInput, `${location}: ${error.message}`);
+    throw new CtlError(ExitCode.invalidInput, error.format(name));
   }
 }
 

@@ -5,7 +5,7 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Io } from "../../io/io.ts";
 import { formatOsError, withOsError } from "../../io/os-error.ts";
-import { InputError } from "./input-error.ts";
+import { InputError } from "@kvorum/proto/text";
 import { INPUT_BYTES_MAX, formatSizeLimit } from "./limits.ts";
 import { peek } from "./peek.ts";
 

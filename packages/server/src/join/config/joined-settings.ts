@@ -1,4 +1,5 @@
 /** Settings that a member saves in its data directory when it joins, so that a restart needs no flags. */
+import { toUtf8 } from "@kvorum/proto/text";
 import { quote } from "@kvorum/proto/go";
 import { ValueError } from "../../lib/value-error.ts";
 import type { FlagSet } from "../../config/flags/flag-set.ts";
@@ -38,7 +39,7 @@ export function readJoined(dataDir: string, readSaved: ReadSavedFile): JoinedSet
   const path = joinedFilePath(dataDir);
   const bytes = readSaved(path);
   if (bytes === undefined) return undefined;
-  const stored = parseJson(Buffer.from(bytes).toString());
+  const stored = parseJson(toUtf8(bytes).toString());
   if (!isJoinedSettings(stored)) throw corruptFileError(path);
   return stored;
 }

@@ -4,8 +4,8 @@
  * error.
  */
 import type { InputFormat } from "../formats.ts";
-import { InputError } from "../input-error.ts";
-import { findMember, KVS_FIELD, type Fragment } from "../syntax/tree.ts";
+import { InputError } from "@kvorum/proto/text";
+import { findMember, isScalar, KVS_FIELD, type Fragment, type MapNode } from "../syntax/tree.ts";
 import { consulShape } from "./consul.ts";
 import { exportedShape } from "./exported.ts";
 import { detectDialect, LISTING_FIELDS, ListingShape } from "./listing.ts";
@@ -20,12 +20,56 @@ export interface ReadOptions {
   readonly prefix?: Uint8Array | undefined;
 }
 
-const ENTRY_FIELDS = /^(?:(?:key|value|prefix)(?:Base64)?|lease)$/i;
-/** Top-level fields of error messages, of other commands' output, and of etcd v2 API responses. */
-const RESPONSE_FIELDS = /^(?:error|errorCode|header|action)$/i;
+interface Evidence extends ReadOptions {
+  readonly syntax: "json" | "yaml";
+  /** True if `isEntryDocument` accepts the first fragment, and no other follows. */
+  readonly isOnlyEntry: boolean;
+}
 
-function detectShape({ kind, node }: Fragment): "exported" | "listing" | "consul" | "map" {
-  if (kind === "pair" || detectDialect(node) !== undefined) return "listing";
+const HEADER_FIELD = /^prefix(?:Base64)?$/;
+const PAIR_FIELD = /^(?:key|value)(?:Base64)?$/i;
+/** Top-level fields of error messages, of other commands' output, and of etcd v2 API responses. */
+const RESPONSE_FIELDS = /^(?:error|errorCode|action)$/i;
+
+/** Reports whether a top-level map is one entry of an export, possibly with a mistyped field. */
+export function isEntryDocument({ kind, node }: Fragment): boolean {
+  if (kind !== "document" || node.kind !== "map") return false;
+  const names = node.members.map(({ name }) => name);
+  if (names.every((name) => HEADER_FIELD.test(name))) return true;
+  const pairFields = names.filter((name) => PAIR_FIELD.test(name)).length;
+  return pairFields > 0 && names.filter((name) => name !== "lease").length <= 2 * pairFields;
+}
+
+/** Reports whether a file's only entry is more likely a nested map, such as the single setting `prefix: /api`. */
+function isLookalikeMap({ members }: MapNode, { prefix, syntax }: Evidence): boolean {
+  if (members.some(({ value }) => !isScalar(value))) return true;
+  const text = (name: string): string | undefined => {
+    const node = findMember(members, name);
+    return node !== undefined && isScalar(node) ? node.text : undefined;
+  };
+  const [declared, key] = [text("prefix"), text("key")];
+  // A YAML export is always a list.
+  if (declared !== undefined && syntax === "yaml") return true;
+  if (prefix === undefined) return false;
+  const flag = Buffer.from(prefix).toString();
+  if (declared !== undefined) return !flag.startsWith(declared) && !declared.startsWith(flag);
+  return syntax === "yaml" && key?.startsWith(flag) === false;
+}
+
+function hasResponseHeader({ members }: MapNode): boolean {
+  const header = findMember(members, "header");
+  return (
+    header?.kind === "map" &&
+    header.members.some(({ name }) => /^(?:cluster_id|revision)$/.test(name))
+  );
+}
+
+function detectShape(
+  first: Fragment,
+  evidence: Evidence,
+): "exported" | "listing" | "consul" | "map" {
+  const { kind, node } = first;
+  if (kind === "pair") return "listing";
   if (node.kind !== "map") {
     if (kind === "item") return "exported";
     const message =
@@ -33,22 +77,35 @@ function detectShape({ kind, node }: Fragment): "exported" | "listing" | "consul
     throw new InputError(node.line, message);
   }
   const names = node.members.map(({ name }) => name);
-  if (names.includes("flags") && names.includes("key")) return "consul";
-  const isEntry = names.some((name) => ENTRY_FIELDS.test(name));
-  if (kind === "item" || names.length === 0 || isEntry) return "exported";
-  const isResponse = names.includes("header") || names.includes("revision");
-  if (isResponse && names.every((name) => LISTING_FIELDS.has(name))) return "listing";
-  if (findMember(node.members, KVS_FIELD)?.kind === "list") return "listing";
-  if (!names.some((name) => RESPONSE_FIELDS.test(name)) && names[0] !== "revision") return "map";
+  if (names.includes("key") || kind === "item" || names.includes("keyBase64")) {
+    if (detectDialect(node) !== undefined) return "listing";
+    if (names.includes("flags") && (kind === "item" || names.includes("value"))) return "consul";
+  }
+  if (kind === "item") return "exported";
+  if (isEntryDocument(first)) {
+    return evidence.isOnlyEntry && isLookalikeMap(node, evidence) ? "map" : "exported";
+  }
+  // Without --prefix the file cannot be a map, and the error should name the unknown field.
+  const hasEntryField = names.some((name) => PAIR_FIELD.test(name) || HEADER_FIELD.test(name));
+  if (hasEntryField && evidence.prefix === undefined) return "exported";
+  const isResponse = hasResponseHeader(node);
+  const list = findMember(node.members, KVS_FIELD);
+  const isListing = isResponse || names.includes("revision") || evidence.prefix === undefined;
+  if (isListing && names.every((name) => LISTING_FIELDS.has(name))) return "listing";
+  if (list?.kind === "list" && list.items.length > 0) return "listing";
+  const isOutput =
+    isResponse || names[0] === "revision" || names.some((name) => RESPONSE_FIELDS.test(name));
+  if (!isOutput) return "map";
   throw new InputError(
     node.line,
     `this looks like an error or the output of another command${MAP_HINT}`,
   );
 }
 
-export function chooseShape(first: Fragment, { format, prefix }: ReadOptions): Shape {
+export function chooseShape(first: Fragment, evidence: Evidence): Shape {
+  const { format, prefix } = evidence;
   const shouldDetect = format === undefined || ["jsonl", "json", "yaml"].includes(format);
-  switch (shouldDetect ? detectShape(first) : format) {
+  switch (shouldDetect ? detectShape(first, evidence) : format) {
     case "exported":
       return exportedShape();
     case "consul":

@@ -1,5 +1,5 @@
 /** Reads the output of `consul kv export`. Consul folders are keys that end with "/", and are imported as such. */
-import { InputError } from "../input-error.ts";
+import { InputError } from "@kvorum/proto/text";
 import { isNull, isScalar } from "../syntax/tree.ts";
 import { EntryFields } from "./entry-fields.ts";
 import type { Shape } from "./shape.ts";

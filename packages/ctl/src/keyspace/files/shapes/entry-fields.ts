@@ -1,7 +1,7 @@
 /** The fields of one entry, in any of the formats that list keys. */
 import { parseInt64, parseUint64 } from "@kvorum/proto/go";
 import { toSafeJson } from "../../../plain-json.ts";
-import { InputError } from "../input-error.ts";
+import { InputError } from "@kvorum/proto/text";
 import { isScalar, type Member, findMember, type Node } from "../syntax/tree.ts";
 
 const MAX_DISPLAYED_NAME_LENGTH = 40;

@@ -1,6 +1,6 @@
 /** Reads the output of `etcdctl get -w json` and `kvorumctl get -o json|yaml`, or just its `kvs` as extracted by jq. */
 import type { InputFormat } from "../formats.ts";
-import { InputError } from "../input-error.ts";
+import { InputError } from "@kvorum/proto/text";
 import type { FileEntry, LocatedRecord } from "../record.ts";
 import {
   compactJson,

@@ -1,6 +1,6 @@
 /** Flattens nested maps: the path to a value, joined with "/", is its key. */
 import { formatKey } from "../../../printers/format-key.ts";
-import { InputError } from "../input-error.ts";
+import { InputError } from "@kvorum/proto/text";
 import { ENTRY_BYTES_MAX, formatSizeLimit } from "../limits.ts";
 import type { LocatedRecord } from "../record.ts";
 import { compactJson, isNull, isScalar, type MapNode, type Node } from "../syntax/tree.ts";

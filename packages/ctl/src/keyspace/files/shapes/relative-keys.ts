@@ -1,6 +1,6 @@
 /** Nested maps and .env files name their keys relative to `--prefix`. */
 import { formatKey } from "../../../printers/format-key.ts";
-import { InputError } from "../input-error.ts";
+import { InputError } from "@kvorum/proto/text";
 import type { LocatedRecord } from "../record.ts";
 import { encodeUtf8 } from "./entry-fields.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { assertKeys, assertRejected, readInput } from "../testing/read-input.ts";
+import { assertKeys, assertRead, assertRejected, readInput } from "../testing/read-input.ts";
 
 const HEADER = '"header":{"cluster_id":14841639068965178418,"revision":4}';
 const KV_WITH_VALUE = '{"key":"YQ==","mod_revision":2,"value":"eA==","lease":7587899820116905989}';
@@ -99,6 +99,29 @@ test("a nested map never drops data silently", async () => {
   for (const [text, message] of cases) await assertRejected(text, message, { prefix: "/p/" });
   await assertRejected("a: b\n", /a nested map requires --prefix/);
   await assertRejected("a: b\n", /--prefix \/app\/$/, { prefix: "/app" });
+});
+
+test("a nested map may use the names of an export's or a listing's fields", async () => {
+  const cases: readonly (readonly [string, Record<string, string>])[] = [
+    ["prefix: /p/\n", { "/p/prefix": "/p/" }],
+    ['{"prefix":"api"}', { "/p/prefix": "api" }],
+    ['{"prefix":{"a":1}}', { "/p/prefix/a": "1" }],
+    ["prefix: a\nlease: 5\n", { "/p/prefix": "a", "/p/lease": "5" }],
+    ["key: a\nvalue: b\n", { "/p/key": "a", "/p/value": "b" }],
+    ["key: a\nflags: b\nport: 1\n", { "/p/key": "a", "/p/flags": "b", "/p/port": "1" }],
+    ["header: a\ncount: 0\n", { "/p/header": "a", "/p/count": "0" }],
+    ['{"header":{"title":"a"}}', { "/p/header/title": "a" }],
+    ["kvs: []\n", { "/p/kvs": "[]" }],
+  ];
+  for (const [text, keys] of cases) await assertRead(text, keys, undefined, { prefix: "/p/" });
+  await assertRejected("prefix: /api\n", /a nested map requires --prefix/);
+  await assertKeys("prefix: /p/\n---\nkey: /p/a\nvalue: b\n", { "/p/a": "b" }, { prefix: "/p/" });
+});
+
+test("an export without keys causes a warning, because it may be a nested map", async () => {
+  for (const flags of [{}, { prefix: "/p/" }]) {
+    await assertRead('{"prefix":"/p/"}\n', {}, /:1: .* no keys; .*--format map/, flags);
+  }
 });
 
 test("input that resembles another format is read as a nested map only with --format", async () => {

@@ -1,5 +1,5 @@
 import { test } from "node:test";
-import { assertKeys, assertRejected } from "../testing/read-input.ts";
+import { assertKeys, assertRead, assertRejected } from "../testing/read-input.ts";
 
 test("a .env file is read under the prefix", async () => {
   const lines = [
@@ -29,11 +29,35 @@ test("a .env file is read under the prefix", async () => {
   await assertKeys("A=1", { "/app/A": "1" }, { prefix: "/app/" });
 });
 
+test("backticks quote, Windows paths keep their backslashes, and ambiguous values cause a warning", async () => {
+  const escape = /:1: .* control characters/;
+  const cases: readonly (readonly [text: string, value: string, warning?: RegExp])[] = [
+    ['`it\'s "${a}" \\n\n# b` # c', 'it\'s "${a}" \\n\n# b'],
+    ['"C:\\temp\\app"', "C:\\temp\\app"],
+    ['"C:\\new\\" # c', "C:\\new\\"],
+    ['"\\\\nas\\reports"', "\\\\nas\\reports"],
+    ['"..\\tmp"', "..\\tmp"],
+    ['"%APPDATA%\\npm"', "%APPDATA%\\npm"],
+    ['"logs\\temp\\app"', "logs\\temp\\app"],
+    ["C:\\temp", "C:\\temp"],
+    ['"C:\\\\temp\\\\new"', "C:\\temp\\new"],
+    ['"one\\ntwo\\r\\n"', "one\ntwo\r\n"],
+    ['"logs\\temp"', "logs\temp", escape],
+    ['"run C:\\new"', "run C:\new", escape],
+    ["pass #secret", "pass", /:1: .* read as a comment/],
+    ["pass  # comment", "pass"],
+  ];
+  for (const [text, value, warning] of cases) {
+    await assertRead(`A=${text}\n\ufeffB=1\n`, { A: value, B: "1" }, warning, { prefix: "" });
+  }
+});
+
 test("no line of a .env file is skipped or truncated", async () => {
   const cases: readonly (readonly [string, RegExp])[] = [
     ["secret", /:2: expected NAME=value/],
     ["export B", /:2: expected NAME=value/],
-    ["B=pass #secret", /:2: " #" would truncate/],
+    ["B=`secret", /:2: the closing quote is missing/],
+    ['B="C:\\${secret}"', /:2: variables and commands are not expanded/],
     ['B="secret\nC=1', /:2: the closing quote is missing/],
     ['B="a"secret', /:2: unexpected text after the closing quote/],
     ["B=${secret}", /:2: variables and commands are not expanded/],

@@ -1,6 +1,6 @@
-/** Parses .env files. Tools disagree on the syntax, so input that they would interpret differently is rejected. */
-import { InputError } from "../input-error.ts";
-import { checkTrailingComment } from "./trailing-comment.ts";
+/** Parses .env files. Where tools disagree on the syntax, the input is rejected or causes a warning. */
+import { DROPPED_COMMENT, InputError } from "@kvorum/proto/text";
+import { isAmbiguousComment, type Warn } from "../warnings.ts";
 import { alignToLines } from "./align-to-lines.ts";
 
 export interface Variable {
@@ -22,24 +22,49 @@ const ESCAPES: Readonly<Record<string, string>> = {
   "\n": "",
 };
 
+const SUBSTITUTION = /\$[{(]/;
+/** Matches a double-quoted value that is the rest of its line. A backslash does not escape the closing quote. */
+const QUOTED_LINE = /^[ \t]*"([^"]*)"(?:[ \t]+#[^"]*|[ \t]*)$/;
+/** The start of a Windows path: `C:\`, `.\`, `..\`, `%NAME%\` or `\\server\`. */
+const PATH_START = /^(?:[A-Za-z]:|\.\.?|%\w+%|\\\\[\w.$?-]+)\\(?!\\)/;
+/** A relative path has only a backslash that is no escape sequence to distinguish it, as in `logs\temp\app`. */
+const RELATIVE_PATH = /^(?=.*\\[^nrt])[\p{L}\d_.-]+(?:\\[\p{L}\d_.-]+)+\\?$/u;
+const EXPANDED_ESCAPE =
+  "\\n, \\r and \\t in double quotes are read as control characters; to keep the backslashes, use single quotes";
+
 function substitutionError(line: number): InputError {
   const text =
     "variables and commands are not expanded; write the result, or put the value in single quotes";
   return new InputError(line, text);
 }
 
-function parseUnquoted(rest: string, line: number): string {
+function parseUnquoted(rest: string, line: number, warn: Warn): string {
   const comment = rest.search(/(?<![ \t])[ \t]+#/);
   const value = (comment < 0 ? rest : rest.slice(0, comment)).replace(
     /^[ \t]+|(?<![ \t])[ \t]+$/g,
     "",
   );
-  if (comment >= 0) checkTrailingComment(value, rest.slice(comment), line);
-  if (/\$[{(]|^`/.test(value)) throw substitutionError(line);
+  if (comment >= 0 && isAmbiguousComment(value, rest.slice(comment))) warn(line, DROPPED_COMMENT);
+  if (SUBSTITUTION.test(value)) throw substitutionError(line);
   return value;
 }
 
-function expandEscapes(text: string, line: number): string {
+/** Returns the value if it is a Windows path in double quotes, whose backslashes are not escapes. */
+function parseWindowsPath(rest: string, line: number): string | undefined {
+  const [, path = ""] = QUOTED_LINE.exec(rest) ?? [];
+  if (!PATH_START.test(path) && !RELATIVE_PATH.test(path)) return undefined;
+  if (SUBSTITUTION.test(path)) throw substitutionError(line);
+  return path;
+}
+
+/** Reports whether an escape sequence may instead be part of a path or a pattern, as in `run C:\new` or `\d+\t`. */
+function hasAmbiguousEscape(text: string): boolean {
+  const single = text.replaceAll("\\\\", "/");
+  return /\\[nrt]/.test(single) && /\w\\t\w|\b[A-Za-z]:\\|\\(?![nrt])\w/.test(single);
+}
+
+function expandEscapes(text: string, line: number, warn: Warn): string {
+  if (hasAmbiguousEscape(text)) warn(line, EXPANDED_ESCAPE);
   return text.replaceAll(/\\(.)|\$[{(]/gs, (match, escaped: string | undefined) => {
     if (escaped === undefined) throw substitutionError(line);
     return ESCAPES[escaped] ?? match;
@@ -65,20 +90,29 @@ interface UnclosedValue {
 class EnvParser {
   unclosed: UnclosedValue | undefined;
   #line = 0;
+  readonly #warn: Warn;
+
+  constructor(warn: Warn) {
+    this.#warn = warn;
+  }
 
   /** Returns the variable that ends on this line. */
-  parseLine(text: string): Variable | undefined {
+  parseLine(raw: string): Variable | undefined {
     const line = ++this.#line;
-    if (this.unclosed !== undefined) return this.#continueQuoted(this.unclosed, text);
+    if (this.unclosed !== undefined) return this.#continueQuoted(this.unclosed, raw);
+    // Concatenated files have a BOM at the start of a line.
+    const text = raw.replace(/^\ufeff/, "");
     if (BLANK_OR_COMMENT.test(text)) return undefined;
     const [start, name] = ASSIGNMENT.exec(text) ?? [];
     if (start === undefined || name === undefined) {
       throw new InputError(line, "expected NAME=value; quote a multi-line value");
     }
     const rest = text.slice(start.length);
-    const [opening, quote] = /^[ \t]*(["'])/.exec(rest) ?? [];
+    const path = parseWindowsPath(rest, line);
+    if (path !== undefined) return { name, line, value: path };
+    const [opening, quote] = /^[ \t]*(["'`])/.exec(rest) ?? [];
     if (opening === undefined || quote === undefined) {
-      return { name, line, value: parseUnquoted(rest, line) };
+      return { name, line, value: parseUnquoted(rest, line, this.#warn) };
     }
     this.unclosed = { name, line, quote, lines: [] };
     return this.#continueQuoted(this.unclosed, rest.slice(opening.length));
@@ -89,17 +123,20 @@ class EnvParser {
     lines.push(end < 0 ? text : text.slice(0, end));
     if (end < 0) return undefined;
     if (!/^(?:[ \t]+#|[ \t]*$)/.test(text.slice(end + 1))) {
-      const problem = `unexpected text after the closing quote of the value from line ${line}; enclose it in the other kind of quotes`;
+      const problem = `unexpected text after the closing quote of the value from line ${line}; enclose it in another kind of quotes`;
       throw new InputError(this.#line, problem);
     }
     this.unclosed = undefined;
     const value = lines.join("\n");
-    return { name, line, value: quote === '"' ? expandEscapes(value, line) : value };
+    return { name, line, value: quote === '"' ? expandEscapes(value, line, this.#warn) : value };
   }
 }
 
-export async function* parseEnv(chunks: AsyncIterable<string>): AsyncGenerator<Variable> {
-  const parser = new EnvParser();
+export async function* parseEnv(
+  chunks: AsyncIterable<string>,
+  warn: Warn,
+): AsyncGenerator<Variable> {
+  const parser = new EnvParser(warn);
   for await (const text of alignToLines(chunks)) {
     const lines = text.split(/\r\n|\n|\r/);
     if (lines.at(-1) === "") lines.pop();

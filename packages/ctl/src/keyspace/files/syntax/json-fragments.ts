@@ -1,12 +1,55 @@
-import { ENTRY_BYTES_MAX } from "../limits.ts";
-import { INCOMPLETE, JsonParser } from "./json-parser.ts";
-import { kvsPlaceholder, type Member, type Node, KVS_FIELD, type Fragment } from "./tree.ts";
+import {
+  InputError,
+  JSON_INCOMPLETE,
+  type JsonMember,
+  type JsonNode,
+  JsonParser,
+} from "@kvorum/proto/text";
+import { DEPTH_MAX, ENTRY_BYTES_MAX, JSON_VALUES_MAX } from "../limits.ts";
+import {
+  kvsPlaceholder,
+  type Node,
+  KVS_FIELD,
+  type Fragment,
+  tooDeepError,
+  tooManyElementsError,
+} from "./tree.ts";
 
 /** Concatenated files have byte order marks between their values. */
 const SEPARATORS: ReadonlySet<string> = new Set(["\ufeff", "\f", "\v"]);
 
+/** Enforces the limits of one entry. */
+class EntryParser extends JsonParser {
+  #valueCount = 0;
+  /** The line to report in errors while a single-line entry is being parsed. */
+  #entryLine: number | undefined;
+
+  /** A truncated JSON Lines entry is detected only on a later line, so this records its starting line for the error. */
+  startEntry(): void {
+    this.#valueCount = 0;
+    this.#entryLine = undefined;
+    if (this.peek() === "{" && this.text[this.pos + 1] === '"') this.#entryLine = this.line;
+  }
+
+  endEntry(): void {
+    this.#entryLine = undefined;
+  }
+
+  override syntaxError(cause: string): InputError {
+    return new InputError(this.#entryLine ?? this.line, super.syntaxError(cause).message);
+  }
+
+  override value(depth: number): JsonNode {
+    if (depth > DEPTH_MAX) throw tooDeepError(this.line);
+    if (++this.#valueCount > JSON_VALUES_MAX) {
+      throw tooManyElementsError(this.line, JSON_VALUES_MAX);
+    }
+    return super.value(depth);
+  }
+}
+
 class JsonStream {
-  readonly #parser = new JsonParser();
+  readonly #parser = new EntryParser();
   readonly #chunks: AsyncIterator<string>;
 
   constructor(chunks: AsyncIterator<string>) {
@@ -14,14 +57,14 @@ class JsonStream {
   }
 
   /** Runs `step`, retrying from the same position with more input until it has enough. */
-  async read<T>(step: (parser: JsonParser) => T): Promise<T> {
+  async read<T>(step: (parser: EntryParser) => T): Promise<T> {
     const parser = this.#parser;
     for (;;) {
       const { pos, line } = parser;
       try {
         return step(parser);
       } catch (error) {
-        if (error !== INCOMPLETE) throw error;
+        if (error !== JSON_INCOMPLETE) throw error;
       }
       parser.line = line;
       await this.#extend(parser.text.slice(pos));
@@ -43,7 +86,7 @@ class JsonStream {
 }
 
 /** Parses the next item of a list whose opening bracket has been consumed. */
-function parseNextItem(parser: JsonParser, isFirst: boolean): Node | undefined {
+function parseNextItem(parser: EntryParser, isFirst: boolean): Node | undefined {
   parser.endEntry();
   if (!parser.hasNext("]", isFirst)) return undefined;
   parser.startEntry();
@@ -52,18 +95,18 @@ function parseNextItem(parser: JsonParser, isFirst: boolean): Node | undefined {
 
 type ValueStart =
   | { readonly kind: "end" | "list" }
-  | { readonly kind: "pairs"; readonly line: number; readonly head: readonly Member[] }
+  | { readonly kind: "pairs"; readonly line: number; readonly head: readonly JsonMember[] }
   | { readonly kind: "document"; readonly node: Node };
 
 /** Reads a top-level value, or only its start if the rest is streamed item by item. */
-function parseValueStart(parser: JsonParser, splitsPairs: boolean): ValueStart {
+function parseValueStart(parser: EntryParser, splitsPairs: boolean): ValueStart {
   while (SEPARATORS.has(parser.peek())) parser.pos++;
   if (parser.peek() === "") return { kind: "end" };
   parser.startEntry();
   const { line } = parser;
   if (parser.consume("[")) return { kind: "list" };
   if (!parser.consume("{")) return { kind: "document", node: parser.value(0) };
-  const members: Member[] = [];
+  const members: JsonMember[] = [];
   const isSplit = parser.members(members, 0, splitsPairs ? KVS_FIELD : undefined);
   if (isSplit) return { kind: "pairs", line, head: members };
   return { kind: "document", node: { kind: "map", line, members } };

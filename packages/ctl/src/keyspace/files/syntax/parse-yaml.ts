@@ -1,6 +1,6 @@
 /** Parses one section with the YAML library. Enforces size limits and keeps the input out of error messages. */
-import { Composer, CST, Lexer, LineCounter, type ParsedNode, Parser, type YAMLError } from "yaml";
-import { InputError } from "../input-error.ts";
+import { Composer, CST, Lexer, LineCounter, type ParsedNode, Parser } from "yaml";
+import { describeYamlError, InputError } from "@kvorum/proto/text";
 import { DEPTH_MAX, YAML_SCALARS_MAX } from "../limits.ts";
 import { tooDeepError, tooManyElementsError } from "./tree.ts";
 
@@ -15,22 +15,15 @@ export interface ParsedYaml {
  * In this schema every scalar is a string. The library's duplicate-key check is disabled because it takes
  * quadratic time.
  */
-const OPTIONS = { schema: "failsafe", uniqueKeys: false, merge: false } as const;
+const OPTIONS = {
+  schema: "failsafe",
+  uniqueKeys: false,
+  merge: false,
+  resolveKnownTags: false,
+} as const;
 
 /** Comments and indentation also use memory. A `name: value` line has about four tokens per scalar. */
 const TOKENS_MAX = 5 * YAML_SCALARS_MAX;
-
-/** Replacements for library messages that would leak part of the value. */
-const MESSAGES: Readonly<Record<string, string>> = {
-  BAD_DQ_ESCAPE: "invalid escape sequence; double the backslash, or use single quotes",
-  BAD_SCALAR_START: "a value starts with a reserved character; put it in quotes",
-  TAG_RESOLVE_FAILED: 'a value starts with "!"; put it in quotes',
-  BAD_DIRECTIVE: "unsupported directive",
-};
-
-function formatYamlError({ code, message }: YAMLError): string {
-  return `not valid YAML: ${MESSAGES[code] ?? message.split(/(?<=\w): |\n/)[0]}`;
-}
 
 function* tokenize(
   text: string,
@@ -45,13 +38,6 @@ function* tokenize(
     if (lexeme === CST.SCALAR || lexeme[0] === '"' || lexeme[0] === "'") scalars++;
     if (++tokens > TOKENS_MAX || scalars > YAML_SCALARS_MAX) {
       throw tooManyElementsError(lineAt(parser.offset), YAML_SCALARS_MAX);
-    }
-    // The library does not treat a lone CR as a line break, so a comment would swallow the following lines.
-    if (lexeme[0] === "#" && /\r[^\r\n]/.test(lexeme)) {
-      throw new InputError(
-        lineAt(parser.offset),
-        "a line ends with a bare CR; save the file with LF or CRLF",
-      );
     }
     // The stack also holds the document and the current scalar.
     if (parser.stack.length > DEPTH_MAX + 2) throw tooDeepError(lineAt(parser.offset));
@@ -75,7 +61,10 @@ export function parseYaml(text: string, firstLine: number): ParsedYaml {
     const [error] = errors;
     // An error at the very end belongs to this section's last line, not to the next section.
     if (error) {
-      throw new InputError(lineAt(Math.min(error.pos[0], text.length - 1)), formatYamlError(error));
+      throw new InputError(
+        lineAt(Math.min(error.pos[0], text.length - 1)),
+        `not valid YAML: ${describeYamlError(error)}`,
+      );
     }
     if (contents === null || isEmpty(contents, text)) continue;
     if (root !== undefined) {

@@ -1,16 +1,18 @@
-/** Converts the YAML library's nodes to a tree, and rejects syntax that would silently drop part of a value. */
+/** Converts the YAML library's nodes to a tree, and warns where YAML drops text that may belong to a value. */
+import { isUtf8 } from "node:buffer";
+import { describeDroppedText, DROPPED_COMMENT, InputError } from "@kvorum/proto/text";
 import { isAlias, isMap, isScalar, isSeq, type ParsedNode, Scalar, type YAMLMap } from "yaml";
-import { InputError } from "../input-error.ts";
-import { checkTrailingComment } from "./trailing-comment.ts";
+import { isAmbiguousComment, type Warn } from "../warnings.ts";
 import type { Member, Node, ScalarNode } from "./tree.ts";
 import type { Anchors } from "./yaml-anchors.ts";
 import type { ParsedYaml } from "./parse-yaml.ts";
 
-/** Tags that do not change the text. */
-const HARMLESS_TAG = /^tag:yaml\.org,2002:(?:str|int|float|bool|timestamp|map|seq)$/;
-const COMMENT = /([ \t]*#.?)/y;
-const COMMENT_AFTER_NAME = /[ \t]*:([ \t]+#.?)/y;
-const COMMENT_BELOW = /[^\n]*\n(?:[ \t\r]*\n)*( *)#(.?)/y;
+const STRING_TAGS: ReadonlySet<unknown> = new Set(["!", "tag:yaml.org,2002:str"]);
+const BINARY_TAG = "tag:yaml.org,2002:binary";
+const NO_BREAK_INDENT =
+  "no-break spaces, as copied from a web page, are read as part of the name; indent with ordinary spaces";
+const FOLDED_LINES =
+  'the lines of an unquoted value are joined with spaces; start it with "|" to keep the line breaks, or with ">-" to confirm this';
 
 type YamlPair = YAMLMap.Parsed["items"][number];
 
@@ -21,28 +23,48 @@ function mergeSources({ key, value }: YamlPair): readonly ParsedNode[] | undefin
   return isSeq(value) ? value.items : [value];
 }
 
+function buildScalar({ type, source: text, tag }: Scalar.Parsed, line: number): ScalarNode {
+  if (tag !== BINARY_TAG) {
+    return {
+      kind: type === Scalar.PLAIN && !STRING_TAGS.has(tag) ? "plain" : "string",
+      line,
+      text,
+    };
+  }
+  const bytes = Buffer.from(text, "base64");
+  if (isUtf8(bytes) && bytes.toString("base64") === text.replaceAll(/\s/g, "")) {
+    return { kind: "string", line, text: bytes.toString() };
+  }
+  throw new InputError(
+    line,
+    "!!binary must be the base64 of text; use valueBase64 for binary data",
+  );
+}
+
 export class TreeBuilder {
   readonly #yaml: ParsedYaml;
   readonly #anchors: Anchors;
+  readonly #warn: Warn;
 
-  constructor(yaml: ParsedYaml, anchors: Anchors) {
+  constructor(yaml: ParsedYaml, anchors: Anchors, warn: Warn) {
     this.#yaml = yaml;
     this.#anchors = anchors;
+    this.#warn = warn;
   }
 
   build(source: ParsedNode, depth: number, isValue = true): Node {
     const line = this.#yaml.lineAt(source.range[0]);
     if (isAlias(source)) return this.#anchors.resolve(source.source, line, depth);
-    if (source.tag !== undefined && !HARMLESS_TAG.test(source.tag)) {
-      const text =
-        'YAML would drop the word that starts with "!" as a tag; put the value in quotes, or use valueBase64 for binary data';
-      throw new InputError(line, text);
-    }
+    // The comments before a name are on lines of their own.
+    const warning = isValue
+      ? (describeDroppedText(source) ?? (isScalar(source) ? this.#checkPlain(source) : undefined))
+      : undefined;
+    if (warning !== undefined) this.#warn(line, warning);
     // A scalar-only document is rejected later, with a message that also suits files in other formats.
     if (depth === 0 && isScalar(source)) return { kind: "string", line, text: source.source };
     let node: Node;
     if (isMap(source)) node = { kind: "map", line, members: this.#buildMembers(source, depth + 1) };
-    else if (isScalar(source)) node = this.#buildScalar(source, line);
+    else if (isScalar(source)) node = buildScalar(source, line);
     else
       node = { kind: "list", line, items: source.items.map((item) => this.build(item, depth + 1)) };
     if (source.anchor !== undefined) {
@@ -51,46 +73,11 @@ export class TreeBuilder {
     return node;
   }
 
-  #buildScalar(
-    { type, source: text, range: [start, end], tag }: Scalar.Parsed,
-    line: number,
-  ): ScalarNode {
-    if (type !== Scalar.PLAIN) return { kind: "string", line, text };
-    if (this.#yaml.text.slice(start, end).includes("\n")) {
-      const problem =
-        'YAML would join the lines of an unquoted value; start it with "|" to keep them, or ">" to join them';
-      throw new InputError(line, problem);
-    }
-    // An empty scalar is positioned after the whitespace that precedes its comment.
-    let whitespaceStart = end;
-    while (/[ \t]/.test(this.#yaml.text[whitespaceStart - 1] ?? "")) whitespaceStart--;
-    this.#checkComment(COMMENT, whitespaceStart, text);
-    return { kind: tag?.endsWith(":str") === true ? "string" : "plain", line, text };
-  }
-
-  #checkComment(pattern: RegExp, offset: number, value: string): void {
-    pattern.lastIndex = offset;
-    const comment = pattern.exec(this.#yaml.text)?.[1];
-    if (comment !== undefined) checkTrailingComment(value, comment, this.#yaml.lineAt(offset));
-  }
-
-  /** Rejects a "#" line that is indented under its key, because it looks like part of the value. */
-  #checkIndentedComment(key: ParsedNode, { type, source, range }: Scalar.Parsed): void {
-    if (type === Scalar.QUOTE_DOUBLE || type === Scalar.QUOTE_SINGLE) return;
+  #checkPlain({ type, source, range: [start, end, next] }: Scalar.Parsed): string | undefined {
+    if (type !== Scalar.PLAIN) return undefined;
     const { text } = this.#yaml;
-    const column = key.range[0] - text.lastIndexOf("\n", key.range[0]) - 1;
-    const isPlain = type === Scalar.PLAIN;
-    // A block scalar's range ends after its last newline.
-    const lineEnds = isPlain ? [key.range[1], range[1]] : [range[1] - 1];
-    for (const from of lineEnds) {
-      COMMENT_BELOW.lastIndex = from;
-      const [, indent = "", after] = COMMENT_BELOW.exec(text) ?? [];
-      // After a plain value, an indented "# " line is taken as a continuation of its trailing comment.
-      if (indent.length <= column || (isPlain && source !== "" && after === " ")) continue;
-      const problem =
-        "YAML would drop this line as a comment; put the value in quotes, or indent the comment less";
-      throw new InputError(this.#yaml.lineAt(COMMENT_BELOW.lastIndex - 1), problem);
-    }
+    if (isAmbiguousComment(source, text.slice(end, next))) return DROPPED_COMMENT;
+    return text.slice(start, end).includes("\n") ? FOLDED_LINES : undefined;
   }
 
   #buildMembers({ items }: YAMLMap.Parsed, depth: number): Member[] {
@@ -129,10 +116,7 @@ export class TreeBuilder {
         'a map key is missing its ":"; within braces, put values with commas in quotes',
       );
     }
-    if (isScalar(value) && value.type === Scalar.PLAIN) {
-      this.#checkComment(COMMENT_AFTER_NAME, key.range[1], "");
-    }
-    if (isScalar(value)) this.#checkIndentedComment(key, value);
+    if (name.kind === "plain" && name.text.startsWith("\u00a0")) this.#warn(line, NO_BREAK_INDENT);
     return { name: name.text, line, value: this.build(value, depth) };
   }
 }

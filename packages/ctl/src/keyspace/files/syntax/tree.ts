@@ -2,7 +2,7 @@
  * The syntax tree of the JSON and YAML parsers. Unlike JavaScript values, it preserves number literals,
  * duplicate keys and line numbers.
  */
-import { InputError } from "../input-error.ts";
+import { InputError, isJsonLiteral, type JsonMember } from "@kvorum/proto/text";
 import { formatCount, DEPTH_MAX } from "../limits.ts";
 
 export interface ScalarNode {
@@ -50,7 +50,7 @@ export type Fragment =
    */
   | { readonly kind: "document"; readonly node: Node };
 
-export const kvsPlaceholder = (line: number): Member => ({
+export const kvsPlaceholder = (line: number): JsonMember => ({
   name: KVS_FIELD,
   line,
   value: { kind: "list", line, items: [] },
@@ -64,10 +64,6 @@ export const findMember = (members: readonly Member[], memberName: string): Node
 export function isNull(node: Node): boolean {
   return isScalar(node) && node.kind !== "string" && /^(?:null|Null|NULL|~)$/.test(node.text);
 }
-
-const JSON_LITERAL = /^(?:true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)$/;
-
-export const isJsonLiteral = (text: string): boolean => JSON_LITERAL.test(text);
 
 /** Serializes to JSON without whitespace, preserving number literals. */
 export function compactJson(node: Node): string {

@@ -1,5 +1,5 @@
 /** Resolves aliases across the sections of a document, and limits their expansion. */
-import { InputError } from "../input-error.ts";
+import { InputError, UNDEFINED_ALIAS, UNUSED_ANCHOR } from "@kvorum/proto/text";
 import {
   ALIAS_BYTES_MAX,
   ALIAS_VALUES_MAX,
@@ -8,6 +8,7 @@ import {
   ENTRY_BYTES_MAX,
   formatSizeLimit,
 } from "../limits.ts";
+import type { Warn } from "../warnings.ts";
 import { isScalar, type Node, tooDeepError } from "./tree.ts";
 
 interface Anchor {
@@ -24,6 +25,11 @@ export class Anchors {
   #retainedLength = 0;
   #expandedValues = 0;
   #expandedBytes = 0;
+  readonly #warn: Warn;
+
+  constructor(warn: Warn) {
+    this.#warn = warn;
+  }
 
   /** `source` is the text of the section, which the node's strings keep in memory. */
   define(name: string, node: Node, source: string, isValue: boolean): void {
@@ -33,28 +39,27 @@ export class Anchors {
       const message = `more than ${formatSizeLimit(ENTRY_BYTES_MAX)} of entries with anchors; inline the values`;
       throw new InputError(node.line, message);
     }
-    rejectIfUnused(this.#anchors.get(name));
+    this.#warnIfUnused(this.#anchors.get(name));
     this.#anchors.set(name, { node, isIntentional: !isValue || !isScalar(node) });
   }
 
   resolve(name: string, line: number, depth: number): Node {
     const anchor = this.#anchors.get(name);
-    if (anchor === undefined) {
-      throw new InputError(
-        line,
-        'a value starts with "*" but does not match an anchor; put it in quotes',
-      );
-    }
+    if (anchor === undefined) throw new InputError(line, UNDEFINED_ALIAS);
     anchor.isIntentional = true;
     this.#countExpansion(anchor.node, line, depth);
     return { ...anchor.node, line };
   }
 
   endDocument(): void {
-    for (const anchor of this.#anchors.values()) rejectIfUnused(anchor);
+    for (const anchor of this.#anchors.values()) this.#warnIfUnused(anchor);
     this.#anchors.clear();
     this.#source = "";
     this.#retainedLength = 0;
+  }
+
+  #warnIfUnused(anchor: Anchor | undefined): void {
+    if (anchor?.isIntentional === false) this.#warn(anchor.node.line, UNUSED_ANCHOR);
   }
 
   /** Counts an alias expansion against the limits, and throws as soon as one is exceeded. */
@@ -74,11 +79,4 @@ export class Anchors {
       this.#countExpansion(value, line, depth + 1);
     }
   }
-}
-
-function rejectIfUnused(anchor: Anchor | undefined): void {
-  if (anchor === undefined || anchor.isIntentional) return;
-  const message =
-    'YAML would drop the word that starts with "&" as an anchor; put the value in quotes';
-  throw new InputError(anchor.node.line, message);
 }

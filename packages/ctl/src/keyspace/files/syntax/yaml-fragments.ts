@@ -1,15 +1,16 @@
 /** Reads YAML documents incrementally. */
-import { InputError } from "../input-error.ts";
+import { InputError } from "@kvorum/proto/text";
 import { formatCount, EMPTY_DOCUMENTS_MAX } from "../limits.ts";
+import type { Warn } from "../warnings.ts";
 import { kvsPlaceholder, type MapNode, type Node, type Fragment } from "./tree.ts";
 import { Anchors } from "./yaml-anchors.ts";
 import { parseYaml } from "./parse-yaml.ts";
 import { type Section, yamlSections } from "./yaml-sections.ts";
 import { TreeBuilder } from "./tree-builder.ts";
 
-function parseSection({ text, line }: Section, anchors: Anchors): Node | undefined {
+function parseSection({ text, line }: Section, anchors: Anchors, warn: Warn): Node | undefined {
   const yaml = parseYaml(text, line);
-  return yaml.root && new TreeBuilder(yaml, anchors).build(yaml.root, 0);
+  return yaml.root && new TreeBuilder(yaml, anchors, warn).build(yaml.root, 0);
 }
 
 function asMap(node: Node | undefined, { line }: Section): MapNode {
@@ -19,7 +20,7 @@ function asMap(node: Node | undefined, { line }: Section): MapNode {
 
 export function isYaml(text: string): boolean {
   try {
-    parseYaml(text, 1);
+    for (const document of text.split(/^(?=---\s)/m)) parseYaml(document, 1);
     return true;
   } catch (error) {
     if (error instanceof InputError) return false;
@@ -30,14 +31,15 @@ export function isYaml(text: string): boolean {
 export async function* yamlFragments(
   chunks: AsyncIterable<string>,
   splitsPairs: boolean,
+  warn: Warn,
 ): AsyncGenerator<Fragment> {
-  const anchors = new Anchors();
+  const anchors = new Anchors(warn);
   /** The top-level map whose `kvs` list is being streamed. */
   let outerMap: MapNode | undefined;
   let startsDocument = true;
   let emptyDocuments = 0;
   for await (const section of yamlSections(chunks, splitsPairs)) {
-    const node = parseSection(section, anchors);
+    const node = parseSection(section, anchors, warn);
     const isEmpty = node === undefined || (node.kind === "list" && node.items.length === 0);
     emptyDocuments = isEmpty ? emptyDocuments + 1 : 0;
     if (emptyDocuments > EMPTY_DOCUMENTS_MAX) {

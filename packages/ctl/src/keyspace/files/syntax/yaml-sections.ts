@@ -108,7 +108,9 @@ export async function* yamlSections(
   let pending = "";
   let firstLine = 1;
   let line = 1;
-  for await (const text of alignToLines(chunks)) {
+  for await (const lines of alignToLines(chunks)) {
+    // YAML allows a lone CR as a line break and a BOM before each document, but the library does not.
+    const text = lines.replaceAll(/\r(?!\n)/g, "\n").replaceAll(/(?<=^|\n)\ufeff/g, "");
     let from = 0;
     for (
       let offset = 0;

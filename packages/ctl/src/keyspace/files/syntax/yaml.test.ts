@@ -1,31 +1,55 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { assertKeys, assertRejected, readInput, collectRecords } from "../testing/read-input.ts";
+import {
+  assertKeys,
+  assertRead,
+  assertRejected,
+  readInput,
+  collectRecords,
+} from "../testing/read-input.ts";
 
 const withValue = (value: string): string => `- key: a\n  value: ${value}\n`;
 /** Enough entries to span several sections. */
 const filler = (indent = ""): string =>
   Array.from({ length: 600 }, (_, i) => `${indent}- key: k${i}\n${indent}  value: v\n`).join("");
 
-test("syntax that would drop part of a value is rejected", async () => {
+test("text that may have been meant as part of a value causes a warning", async () => {
+  const comment = /:[23]: .* read as a comment/;
+  const cases: readonly (readonly [string, string, RegExp])[] = [
+    ["pass #secret", "pass", comment],
+    ["pass # secret", "pass", comment],
+    ["pass  #secret", "pass", comment],
+    ["12 #secret", "12", comment],
+    ["#secret", "", comment],
+    ["#secret\n    more", "more", comment],
+    ["\n    #secret", "", comment],
+    ["a\n    #secret", "a", comment],
+    ["!secret abc", "abc", /:2: .* as a tag/],
+    ["! abc", "abc", /:2: .* as a tag/],
+    ["&secret def", "def", /:2: .* as an anchor/],
+    ["&secret", "", /:2: .* as an anchor/],
+    ["one\n    two\n\n    three", "one two\nthree", /:2: .* joined with spaces/],
+  ];
+  for (const [text, value, warning] of cases) {
+    await assertRead(withValue(text), { a: value }, warning);
+  }
+});
+
+test("indentation with no-break spaces causes a warning", async () => {
+  await assertRead("a:\n\u00a0b: 1\n", { a: "", "\u00a0b": "1" }, /:2: no-break/, { prefix: "" });
+});
+
+test("repeated warnings share a line", async () => {
+  const { warnings } = await readInput(filler().replaceAll(": v", ": v #w"));
+  assert.equal(warnings.length, 1);
+  assert.match(warnings[0]!, /:2: .*\(also on lines 4, 6, .* 20 and 590 more\)$/);
+});
+
+test("invalid YAML, and YAML that cannot be stored, is rejected", async () => {
   const cases: readonly (readonly [string, RegExp])[] = [
-    ["pass #secret", /:2: " #" would truncate/],
-    ["pass # secret", /:2: " #" would truncate/],
-    ["pass  #secret", /:2: " #" would truncate/],
-    ["12 #secret", /:2: " #" would truncate/],
-    ["#secret", /:2: " #" would truncate/],
-    ["#secret\n    more", /:2: " #" would truncate/],
-    ["\n    #secret", /:3: .*drop this line/],
-    ["a\n    #secret", /:3: .*drop this line/],
-    ["|\n      indented\n    # secret", /:4: .*drop this line/],
-    ["!secret abc", /:2: .* as a tag/],
-    ["! secret", /:2: .* as a tag/],
     ["!a!secret", /:2: .*starts with "!"/],
-    ["!!binary c2VjcmV0", /:2: .*valueBase64 for binary data$/],
-    ["&secret def", /:2: .* as an anchor/],
-    ["&secret", /:2: .* as an anchor/],
+    ["!!binary /w==", /:2: .*valueBase64 for binary data$/],
     ["*secret", /:2: .* does not match an anchor/],
-    ["one\n    secret", /:2: YAML would join the lines/],
     ["secret\n  value: other", /:1: duplicate field "value"/],
     ["|secret", /:2: not valid YAML/],
     ["@secret", /:2: not valid YAML/],
@@ -34,12 +58,11 @@ test("syntax that would drop part of a value is rejected", async () => {
     ["{{secret}}", /:2: a map key must be a string/],
     ["[secret]", /:1: value must be a quoted string/],
     ["b\n... secret", /:3: not valid YAML/],
-    ["b\n# c\r- key: c\r  value: secret", /:3: a line ends with a bare CR/],
+    ["user: secret", /:2: not valid YAML: .* in quotes$/],
     ["b\nsecret", /:3: not valid YAML/],
   ];
   for (const [value, message] of cases) await assertRejected(withValue(value), message);
   await assertRejected("- {key: a, value: b,secret}", /:1: a map key is missing its ":"/);
-  await assertRejected("a:\n  - #secret\n", /:2: " #" would truncate/, { prefix: "" });
 });
 
 test("syntax that drops nothing is accepted", async () => {
@@ -55,11 +78,28 @@ test("syntax that drops nothing is accepted", async () => {
     [" # none", ""],
     ["b\n# comment\n  # comment", "b"],
     ["!!str 1", "1"],
+    ["!!binary w6k=", "é"],
     ["| # comment\n    # text\n    - x\n    ---", "# text\n- x\n---\n"],
     ["|+\n    x\n", "x\n\n"],
     [">-\n    a\n    b", "a b"],
   ];
-  for (const [value, expected] of cases) await assertKeys(withValue(value), { a: expected });
+  for (const [value, expected] of cases) {
+    await assertRead(withValue(value), { a: expected }, undefined);
+  }
+});
+
+test("a lone CR is a line break, and each document may start with a BOM", async () => {
+  const text = "# c\ra: 1\r\n\ufeff---\r\nb: |\r  x\r";
+  await assertRead(text, { a: "1", b: "x\n" }, undefined, { prefix: "" });
+});
+
+test("comments that cannot belong to a value cause no warning", async () => {
+  const text = "#a\nb: #c\n  #d\n  e: &x 1 # f\n#g\nh: [*x] #i\n";
+  await assertRead(text, { "b/e": "1", h: "[1]" }, undefined, { prefix: "" });
+});
+
+test("flow style may have comments and several documents", async () => {
+  await assertKeys("{ # c\n a: 1 }\n---\n{b: 2}\n", { a: "1", b: "2" }, { prefix: "" });
 });
 
 test("aliases and line numbers work across sections", async () => {

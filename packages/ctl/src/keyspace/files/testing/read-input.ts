@@ -52,6 +52,19 @@ export async function assertKeys(
   assert.deepEqual(Object.fromEntries(pairs), expected);
 }
 
+/** Checks the keys and the warnings, which must not contain "secret". Without `warning`, there must be none. */
+export async function assertRead(
+  input: string,
+  expected: Record<string, string>,
+  warning: RegExp | undefined,
+  flags?: Flags,
+): Promise<void> {
+  await assertKeys(input, expected, flags);
+  const warnings = (await readInput(input, flags)).warnings.join("\n");
+  assert.match(warnings, warning ?? /^$/, `${input}\n${warnings}`);
+  assert.doesNotMatch(warnings, /secret/);
+}
+
 /** Also checks that the message is a single line and does not contain "secret", which tests use as a value. */
 export async function assertRejected(input: Input, message: RegExp, flags?: Flags): Promise<void> {
   const isExpected = (error: unknown): boolean => {

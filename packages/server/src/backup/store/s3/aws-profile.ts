@@ -1,6 +1,7 @@
 /** Reads a profile from the shared AWS config and credentials files. */
 import { homedir } from "node:os";
 import { join } from "node:path";
+import { toUtf8 } from "@kvorum/proto/text";
 import { readFile } from "../../../env/file-io.ts";
 import type { FileSystem } from "../../../env/file-system.ts";
 import { errorCode } from "../../../lib/error-code.ts";
@@ -35,7 +36,7 @@ export async function readProfile(
     const given = variable(environment, setting)?.replace(/^~(?=[/\\])/, () => home);
     const path = given ?? join(home, ".aws", fileName);
     try {
-      return { path, sections: parseSections(Buffer.from(await readFile(fs, path)).toString()) };
+      return { path, sections: parseSections(toUtf8(await readFile(fs, path)).toString()) };
     } catch (error) {
       const code = errorCode(error);
       const isMissing = code === "ENOENT" || code === "ENOTDIR";

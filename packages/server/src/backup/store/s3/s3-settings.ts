@@ -1,4 +1,5 @@
 /** Resolves the endpoint, region and credentials from the URL, the environment and the AWS files, in that order. */
+import { pemToUtf8 } from "@kvorum/proto/text";
 import { quote } from "@kvorum/proto/go";
 import type { Env } from "../../../env/env.ts";
 import { readFile } from "../../../env/file-io.ts";
@@ -140,7 +141,7 @@ async function readCa({ fs }: Pick<Env, "fs">, path?: string): Promise<Buffer | 
   const bytes = await readFile(fs, path).catch((error: unknown) => {
     throw unreadableFile("AWS_CA_BUNDLE", path, error);
   });
-  const ca = Buffer.from(bytes);
+  const ca = pemToUtf8(bytes);
   if (ca.includes("CERTIFICATE-----")) return ca;
   throw new S3Failure("misconfigured", `${path} has no PEM certificate; correct AWS_CA_BUNDLE`);
 }

@@ -155,6 +155,7 @@ test("a profile gives the endpoint, region and keys, and is read again after a f
     writeFileSync(
       files.AWS_SHARED_CREDENTIALS_FILE,
       `[backup]\naws_access_key_id=${id}\naws_secret_access_key=s\naws_session_token=token\n`,
+      "utf16le",
     );
   setKey("old");
   await assert.rejects(put(), { kind: "denied", message: /from the AWS profile "backup"/ });
