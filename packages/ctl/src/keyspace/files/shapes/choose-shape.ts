@@ -28,8 +28,8 @@ interface Evidence extends ReadOptions {
 
 const HEADER_FIELD = /^prefix(?:Base64)?$/;
 const PAIR_FIELD = /^(?:key|value)(?:Base64)?$/i;
-/** Top-level fields of error messages, of other commands' output, and of etcd v2 API responses. */
-const RESPONSE_FIELDS = /^(?:error|errorCode|action)$/i;
+/** Top-level fields of error messages. */
+const ERROR_FIELDS = /^(?:error|errorCode)$/i;
 
 /** Reports whether a top-level map is one entry of an export, possibly with a mistyped field. */
 export function isEntryDocument({ kind, node }: Fragment): boolean {
@@ -53,6 +53,7 @@ function isLookalikeMap({ members }: MapNode, { prefix, syntax }: Evidence): boo
   if (prefix === undefined) return false;
   const flag = Buffer.from(prefix).toString();
   if (declared !== undefined) return !flag.startsWith(declared) && !declared.startsWith(flag);
+  if (members.length === 1) return !HEADER_FIELD.test(members[0]!.name);
   return syntax === "yaml" && key?.startsWith(flag) === false;
 }
 
@@ -93,8 +94,12 @@ function detectShape(
   const isListing = isResponse || names.includes("revision") || evidence.prefix === undefined;
   if (isListing && names.every((name) => LISTING_FIELDS.has(name))) return "listing";
   if (list?.kind === "list" && list.items.length > 0) return "listing";
+  const isV2Response = names.includes("action") && names.includes("node");
   const isOutput =
-    isResponse || names[0] === "revision" || names.some((name) => RESPONSE_FIELDS.test(name));
+    isV2Response ||
+    isResponse ||
+    names[0] === "revision" ||
+    names.some((name) => ERROR_FIELDS.test(name));
   if (!isOutput) return "map";
   throw new InputError(
     node.line,

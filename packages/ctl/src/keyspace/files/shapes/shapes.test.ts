@@ -111,6 +111,8 @@ test("a nested map may use the names of an export's or a listing's fields", asyn
     ["key: a\nflags: b\nport: 1\n", { "/p/key": "a", "/p/flags": "b", "/p/port": "1" }],
     ["header: a\ncount: 0\n", { "/p/header": "a", "/p/count": "0" }],
     ['{"header":{"title":"a"}}', { "/p/header/title": "a" }],
+    ['{"value":1}', { "/p/value": "1" }],
+    ["action: run\n", { "/p/action": "run" }],
     ["kvs: []\n", { "/p/kvs": "[]" }],
   ];
   for (const [text, keys] of cases) await assertRead(text, keys, undefined, { prefix: "/p/" });
@@ -130,6 +132,7 @@ test("input that resembles another format is read as a nested map only with --fo
     "Error: context deadline exceeded\n",
     "kvs:\n- a\n",
     '{"revision":8,"deleted":1}',
+    '{"action":"get","node":{"key":"/a"}}',
   ]) {
     await assertRejected(text, /--format map/, { prefix: "/p/" });
     assert.ok((await readInput(text, { prefix: "/p/", format: "map" })).keys > 0);
