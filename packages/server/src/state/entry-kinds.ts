@@ -235,7 +235,9 @@ export const ENTRY_KINDS: { readonly [K in RaftRequestKind]: EntryKind<K> } = {
     capability: undefined,
     authorize: requireRoot,
     isArchived: false,
-    apply: ({ cluster }, { message }) => void cluster.setVersion(message.ver),
+    apply: ({ cluster }, { message }) => {
+      cluster.setVersion(message.ver);
+    },
   },
   clusterMemberAttrSet: {
     capability: undefined,
