@@ -118,14 +118,14 @@ test("a corrupt or world-readable contexts file gets a one-line error", async ()
   const original = readFileSync(file, "utf8");
   for (const [text, reason] of [
     [original.slice(0, -10), "JSON"],
-    ["[]", "expected a JSON object"],
+    ["[]", "must be a JSON object"],
     ['{"contexts":{"a":{"endpoint":"b"}}}', 'context a has an unknown field "endpoint"'],
     ['{"contexts":{"a":{"endpoints":"b"}}}', '"endpoints" of context a must be a list of strings'],
     ['{"current":"b","contexts":{}}', 'unknown context "b"'],
   ] as const) {
     writeFileSync(file, text);
     const output = await runFailing("get a");
-    assert.ok(output.startsWith(`Error: ${file}: `) && output.includes(reason), output);
+    assert.ok(output.startsWith(`Error: ${file}:`) && output.includes(reason), output);
     assert.equal(output.split("\n").length, 2);
   }
   writeFileSync(file, original);
