@@ -11,7 +11,7 @@ import {
   toText,
   WatchCompactedError,
 } from "@kvorum/client";
-import { EtcdError } from "@kvorum/proto";
+import { isTransient } from "@kvorum/proto";
 import { Prng } from "../../packages/server/src/lib/prng.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
@@ -36,8 +36,6 @@ const SOURCES = [
   ),
 ];
 
-/** DeadlineExceeded and Unavailable, which a killed member causes. */
-const TRANSIENT_CODES: ReadonlySet<number> = new Set([4, 14]);
 const ATTEMPTS = 100;
 
 export async function withRetry<T>(request: () => Promise<T>): Promise<T> {
@@ -45,8 +43,7 @@ export async function withRetry<T>(request: () => Promise<T>): Promise<T> {
     try {
       return await request();
     } catch (error) {
-      const isTransient = error instanceof EtcdError && TRANSIENT_CODES.has(error.code);
-      if (!isTransient || attempt === ATTEMPTS) throw error;
+      if (!isTransient(error) || attempt === ATTEMPTS) throw error;
       await pause(200);
     }
   }

@@ -1,23 +1,12 @@
-import { type EtcdError, EtcdErrors, type EtcdStatus, GrpcCode } from "@kvorum/proto";
+import { isTransient } from "@kvorum/proto";
 import { CallScope } from "../transport/call-scope.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
 import type { WaitOptions } from "./wait.ts";
 
 const RETRY_DELAY_MS = 500;
 
-/** Errors that a retry can overcome: cluster unavailability and an expired session. */
-const TRANSIENT_CODES: ReadonlySet<number> = new Set([
-  GrpcCode.DeadlineExceeded,
-  GrpcCode.Internal,
-  GrpcCode.ResourceExhausted,
-  GrpcCode.Unavailable,
-]);
-const TRANSIENT_ERRORS: ReadonlySet<EtcdStatus | undefined> = new Set([
-  EtcdErrors.electionNotLeader,
-  EtcdErrors.leaseNotFound,
-  EtcdErrors.sessionExpired,
-  EtcdErrors.tooManyRequests,
-]);
+/** A holder keeps trying through anything that a new session, or an operator, can resolve. */
+const RETRIED = ["misconfigured", "overloaded", "exhausted", "internal", "sessionLost"] as const;
 
 /** Work that must stop when `held` aborts, which signals the loss of ownership. */
 export type HeldWork<Result, Args extends unknown[]> = (
@@ -56,16 +45,13 @@ export async function reacquireLoop<Result, Args extends unknown[]>(
       const result = await acquire(trackedWork, scope.callOptions());
       if (!state.isLost) return result;
     } catch (thrown) {
-      const canRetry = !scope.isAborted && !scope.isExpired && isTransient(toEtcdError(thrown));
+      const canRetry =
+        !scope.isAborted && !scope.isExpired && isTransient(toEtcdError(thrown), ...RETRIED);
       if (!state.isLost && (state.hasStarted || !canRetry)) throw thrown;
     }
     if (state.isLost) scope = new CallScope(timeoutMs, signal);
     else await scope.sleep(RETRY_DELAY_MS);
   }
-}
-
-function isTransient({ code, status }: EtcdError): boolean {
-  return TRANSIENT_CODES.has(code) || TRANSIENT_ERRORS.has(status);
 }
 
 /** Holds a leadership or a group membership until closed, and reacquires it with a new session after each loss. */

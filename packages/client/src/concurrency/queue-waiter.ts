@@ -12,6 +12,7 @@ import {
   EtcdErrors,
   GrpcCode,
   isInQueue,
+  isOutcomeUnknown,
   queueBefore,
   type QueueEntry,
   queueKey,
@@ -34,13 +35,6 @@ export interface QueueOptions {
   /** The waiter is at the head when fewer than this many older keys remain. Default: 1. */
   readonly limit?: number | undefined;
 }
-
-/** Errors that leave it unknown whether a member received the request. */
-const AMBIGUOUS_CODES: ReadonlySet<number> = new Set([
-  GrpcCode.Canceled,
-  GrpcCode.DeadlineExceeded,
-  GrpcCode.Unavailable,
-]);
 
 export class QueueWaiter {
   readonly key: Uint8Array;
@@ -128,7 +122,7 @@ export class QueueWaiter {
       return await kv.txn(request, scope.callOptions());
     } catch (thrown) {
       const { code } = toEtcdError(thrown);
-      if (AMBIGUOUS_CODES.has(code)) this.#cleaner.expectLatePut();
+      if (isOutcomeUnknown({ code })) this.#cleaner.expectLatePut();
       if (code !== GrpcCode.Unavailable) throw thrown;
     }
     return kv.txn(request, repeatableOptions(scope));

@@ -1,9 +1,7 @@
-import { EtcdErrors } from "@kvorum/proto";
-import { UnreachableError } from "../diagnostics/errors.ts";
+import { EtcdErrors, isTransient } from "@kvorum/proto";
 import { WatchCompactedError } from "../rpc/watcher.ts";
 import type { CallScope } from "../transport/call-scope.ts";
 import type { WriteOptions } from "../transport/options.ts";
-import { suggestsNoLeader } from "../transport/retry.ts";
 import { toEtcdError } from "../transport/to-etcd-error.ts";
 
 export const RETRY_DELAY_MS = 100;
@@ -17,17 +15,10 @@ export async function retryTransient<Result>(
     try {
       return await call(repeatableOptions(scope));
     } catch (error) {
-      if (scope.isAborted || scope.isExpired || !isTransient(error)) throw error;
+      if (scope.isAborted || scope.isExpired || !isTransient(toEtcdError(error))) throw error;
     }
     await scope.sleep(RETRY_DELAY_MS);
   }
-}
-
-function isTransient(thrown: unknown): boolean {
-  const error = toEtcdError(thrown);
-  return error.cause instanceof UnreachableError
-    ? error.cause.failures.some((failure) => failure.isTransient)
-    : suggestsNoLeader(error);
 }
 
 /**

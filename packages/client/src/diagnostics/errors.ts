@@ -63,6 +63,11 @@ export class UnreachableError extends Error {
     super(failures.map(({ address, text }) => `${address}: ${text}`).join("; "));
     this.failures = failures;
   }
+
+  /** True if an endpoint may become reachable without intervention. */
+  get isTransient(): boolean {
+    return this.failures.some((failure) => failure.isTransient);
+  }
 }
 
 /** The cause of a call's error when the cluster has no leader. */

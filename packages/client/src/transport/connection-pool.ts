@@ -192,7 +192,7 @@ function waitForFirstReady(
     const diagnose = async (): Promise<void> => {
       const cause = await diagnoseAllFailed(connections);
       if (cause === undefined || isFinished) return;
-      if (cause.failures.some(({ isTransient }) => isTransient)) {
+      if (cause.isTransient) {
         onWait?.(cause);
       } else {
         abandon();

@@ -4,7 +4,7 @@
  * so that a slow or closed stdout cannot stop a change halfway.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
+import { EtcdError, isOutcomeUnknown, isTransient } from "@kvorum/proto";
 import type { CommandContext } from "../command.ts";
 import { CtlError } from "../ctl-error.ts";
 import { formatError } from "../format-error.ts";
@@ -148,30 +148,17 @@ export function partialWriteError(
   const isSignal = typeof error === "string";
   const reason = isSignal ? "interrupted" : isConflict ? error.reason : formatError(error);
   const done = `${count} of ${formatKeyCount(total)} changed`;
-  const state = isUnavailable(error)
-    ? `at least ${done}`
-    : count === 0
-      ? "nothing was changed"
-      : done;
+  const state =
+    error instanceof EtcdError && isOutcomeUnknown(error)
+      ? `at least ${done}`
+      : count === 0
+        ? "nothing was changed"
+        : done;
   const code = isSignal ? ExitCode.interrupted : ExitCode.error;
   return new CtlError(code, `${reason}; ${state}; ${resumeHint()}`, { cause: error });
 }
 
 const BACKOFF_MS = [250, 1000, 2000];
-
-/** True for a failed member, an election or a timeout. The request may still have been applied. */
-function isUnavailable(error: unknown): boolean {
-  if (!(error instanceof EtcdError)) return false;
-  const { code } = error;
-  return code === GrpcCode.Unavailable || code === GrpcCode.DeadlineExceeded;
-}
-
-/** Reports whether a retry may succeed. */
-export function isTransient(error: unknown): boolean {
-  return (
-    isUnavailable(error) || (error instanceof EtcdError && error.is(EtcdErrors.tooManyRequests))
-  );
-}
 
 /**
  * Returns a store that retries RPCs after a leader election or a single member failure. Use
@@ -189,7 +176,7 @@ function withRetries({ client, call }: Store): Store {
           return response;
         } catch (error) {
           const backoffMs = BACKOFF_MS[attempt];
-          if (!hasResponded || backoffMs === undefined || !isUnavailable(error)) throw error;
+          if (!hasResponded || backoffMs === undefined || !isTransient(error)) throw error;
           await sleep(backoffMs);
         }
       }

@@ -1,6 +1,6 @@
 /** Describes errors in one line, for the UI and for diagnostic reports. */
 import { NoLeaderError, UnreachableError } from "@kvorum/client";
-import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, GrpcCode, isTransient } from "@kvorum/proto";
 import { formatError } from "../format-error.ts";
 import { hintFor } from "./hints.ts";
 
@@ -24,7 +24,5 @@ export function summarizeError(error: unknown): string {
 
 /** True if the error is a connection failure or a timeout, so a retry may succeed. */
 export function isConnectionErrorOrTimeout(error: unknown): boolean {
-  if (isConnectionError((error as Error).cause)) return true;
-  const codes: readonly number[] = [GrpcCode.Unavailable, GrpcCode.DeadlineExceeded];
-  return error instanceof EtcdError && codes.includes(error.code);
+  return isConnectionError((error as Error).cause) || isTransient(error);
 }

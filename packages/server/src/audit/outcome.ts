@@ -4,6 +4,7 @@ import {
   EtcdErrors,
   findEtcdStatus,
   GrpcCode,
+  isOutcomeUnknown,
   PROTECTED_PREFIX_MESSAGE,
 } from "@kvorum/proto";
 import { CERTIFICATE_IGNORED } from "../json-gateway/http-status.ts";
@@ -32,13 +33,6 @@ const DENIALS: ReadonlySet<string> = new Set(
   ].map(({ message }) => message),
 );
 
-/** After these, a change may have been applied, or may still be. */
-const UNCERTAIN_CODES: readonly number[] = [
-  GrpcCode.Canceled,
-  GrpcCode.DeadlineExceeded,
-  GrpcCode.Unavailable,
-];
-
 export function toStatus(error: unknown): Status {
   return error instanceof EtcdError
     ? error
@@ -56,7 +50,7 @@ export function getOutcome(action: Action, { code, message }: Status): Outcome {
   if (isDenial(action, code, message)) return "denied";
   if (message === EtcdErrors.unhealthy.message) return "failure";
   const isUncertain =
-    UNCERTAIN_CODES.includes(code) || message === EtcdErrors.timeoutLeaderTransfer.message;
+    isOutcomeUnknown({ code }) || message === EtcdErrors.timeoutLeaderTransfer.message;
   return isUncertain ? "unknown" : "failure";
 }
 

@@ -9,6 +9,7 @@ import {
   DIAGNOSIS_PATH,
   EtcdError,
   EtcdErrors,
+  isTransient,
   type LocalReport,
   type MemberDetails,
   MemberListResponse,
@@ -138,6 +139,5 @@ export class DiagnosisHandler implements PathHandler {
 function httpStatus(error: unknown): number {
   if (error instanceof RelayError) return 502;
   if (!(error instanceof EtcdError)) return 500;
-  const isTransient = [EtcdErrors.tooManyRequests, EtcdErrors.timeout, EtcdErrors.stopped];
-  return isTransient.some((status) => error.is(status)) ? 503 : 401;
+  return isTransient(error, "overloaded") ? 503 : 401;
 }

@@ -1,8 +1,7 @@
 /** `backup now`: requests a full snapshot and waits until it is archived. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { type BackupProgress, BackupState, type BackupStatus } from "@kvorum/proto";
+import { type BackupProgress, BackupState, type BackupStatus, isTransient } from "@kvorum/proto";
 import { MILLISECOND } from "@kvorum/proto/go";
-import { isTransient } from "../../bulk/run-bulk-change.ts";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { isoTime } from "../../diagnosis/backup-summary.ts";
@@ -42,7 +41,7 @@ async function waitForSnapshot(session: Session, index: number): Promise<BackupP
         problem = "it has not been found in the archive";
       }
     } catch (error) {
-      if (!isTransient(error)) throw error;
+      if (!isTransient(error, "overloaded")) throw error;
       problem = formatError(error);
     }
     const now = performance.now();

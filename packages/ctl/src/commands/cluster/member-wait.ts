@@ -1,5 +1,6 @@
 /** `member wait`: waits until a member is a running voter that has caught up. */
 import { setTimeout as pause } from "node:timers/promises";
+import { classifyError } from "@kvorum/proto";
 import { formatDuration, MILLISECOND } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
@@ -12,7 +13,6 @@ import { summarizeError } from "../../session/error-summary.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { ClusterView, type MemberInfo } from "./replacement/cluster-view.ts";
 import { displayName, findMembers } from "./replacement/next-step.ts";
-import { isTransient } from "./replacement/transient.ts";
 
 const POLL_MS = 500;
 /** The longest delay of a Node.js timer. */
@@ -96,7 +96,7 @@ async function poll(
     const result = await reading.then(
       (members) => waiter.check(members),
       (error: unknown) => {
-        if (!isTransient(error)) throw error;
+        if (classifyError(error) === "permanent") throw error;
         return `the cluster is unavailable: ${summarizeError(error)}`;
       },
     );

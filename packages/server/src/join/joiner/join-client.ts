@@ -1,14 +1,15 @@
 /** Sends a joining member's requests to the members of a cluster, trying them in order. */
 import { createClient, type TlsOptions, UnreachableError } from "@kvorum/client";
 import {
+  classifyError,
   EtcdError,
-  EtcdErrors,
   GrpcCode,
   Invitations,
+  isTransient,
   type JoinRequest,
   type JoinResponse,
-  type PreflightResponse,
   type MethodDefinition,
+  type PreflightResponse,
 } from "@kvorum/proto";
 import type { Env } from "../../env/env.ts";
 import { sleep } from "../../env/sleep.ts";
@@ -21,9 +22,6 @@ const TIMEOUT_MS = 15_000;
 const RETRY_DELAY_MS = 1_000;
 /** How long to retry while no member can serve a request. */
 const UNAVAILABLE_MS_MAX = 60_000;
-
-/** Transient errors: another member is joining, or the membership has just changed. */
-const TRANSIENT_ERRORS = [EtcdErrors.tooManyLearners, EtcdErrors.memberNotEnoughStarted];
 
 const NO_INVITATIONS = new Error(
   "its members run etcd or a Kvorum release older than 0.2.0: use kvorumctl member add",
@@ -140,20 +138,8 @@ function hasCode(error: unknown, code: GrpcCode): boolean {
   return error instanceof EtcdError && error.code === code;
 }
 
-function isBusy(error: unknown): boolean {
-  // Match by prefix, because the cluster may have appended an explanation.
-  return TRANSIENT_ERRORS.some(({ code, message }) => {
-    return hasCode(error, code) && toError(error).message.startsWith(message);
-  });
-}
-
-function isUnavailable(error: unknown): boolean {
-  if (!(error instanceof EtcdError)) return false;
-  const failures = error.cause instanceof UnreachableError ? error.cause.failures : undefined;
-  if (failures?.every(({ isTransient }) => !isTransient) === true) return false;
-  if (error.is(EtcdErrors.notSupportedForLearner)) return true;
-  return error.code === GrpcCode.Unavailable || error.code === GrpcCode.DeadlineExceeded;
-}
+const isBusy = (error: unknown): boolean => classifyError(error) === "reconfiguring";
+const isUnavailable = (error: unknown): boolean => isTransient(error, "learner");
 
 /** Passes the reason as `cause`, which the logger appends to the message. */
 function joinError(error: unknown): StartError {

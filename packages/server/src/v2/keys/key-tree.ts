@@ -19,7 +19,7 @@ import { createInOrder, SequenceNumbers } from "./create-in-order.ts";
 import { deleteNode } from "./delete-node.ts";
 import { type LeaseBackend, NodeTtls } from "./node-ttls.ts";
 import { listDirectory } from "./listing.ts";
-import { isConflict, isOutcomeUnknown, toTreeError } from "./member-errors.ts";
+import { isConflict, mayBeApplied, toTreeError } from "./member-errors.ts";
 import { notFoundError, resolveParents } from "./parents.ts";
 import { toPath } from "./paths.ts";
 import { RequestLease } from "./request-lease.ts";
@@ -112,7 +112,7 @@ export class KeyTree implements Tree {
         const result = await attempt();
         if (result !== undefined) return result;
       } catch (error) {
-        if (!isOutcomeUnknown(error)) await lease.release();
+        if (!mayBeApplied(error)) await lease.release();
         if (!isConflict(error)) throw toTreeError(error);
       }
     }

@@ -4,6 +4,7 @@ import {
   EtcdErrors,
   type EtcdStatus,
   GrpcCode,
+  isOutcomeUnknown,
   PROTECTED_PREFIX_MESSAGE,
 } from "@kvorum/proto";
 import type { AsyncResult } from "../../lib/reply.ts";
@@ -19,12 +20,6 @@ const CONFLICTS: readonly EtcdStatus[] = [
   EtcdErrors.keyNotFound,
   EtcdErrors.leaseNotFound,
 ];
-const UNKNOWN_OUTCOMES: readonly number[] = [
-  GrpcCode.Canceled,
-  GrpcCode.Unknown,
-  GrpcCode.DeadlineExceeded,
-  GrpcCode.Unavailable,
-];
 
 function isOneOf(error: unknown, statuses: readonly EtcdStatus[]): boolean {
   return error instanceof EtcdError && statuses.some((status) => error.is(status));
@@ -36,9 +31,9 @@ export function isConflict(error: unknown): boolean {
 }
 
 /** Reports whether the change may have been applied, or may still be. */
-export function isOutcomeUnknown(error: unknown): boolean {
+export function mayBeApplied(error: unknown): boolean {
   if (isOneOf(error, [EtcdErrors.tooManyRequests])) return false;
-  return error instanceof EtcdError && UNKNOWN_OUTCOMES.includes(error.code);
+  return error instanceof EtcdError && (error.code === GrpcCode.Unknown || isOutcomeUnknown(error));
 }
 
 /** Returns undefined if the caller lacks permission. */

@@ -3,7 +3,7 @@
  * survives the loss of a leader, and rerunning the command resumes where it stopped.
  */
 import { setTimeout as pause } from "node:timers/promises";
-import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { classifyError, EtcdError, EtcdErrors } from "@kvorum/proto";
 import { hexId } from "../../../printers/table-data.ts";
 import { summarizeError } from "../../../session/error-summary.ts";
 import type { Session } from "../../../session/session.ts";
@@ -25,7 +25,6 @@ import {
   revokeInvitations,
   type StartCommand,
 } from "./start-command.ts";
-import { isTransient } from "./transient.ts";
 
 export interface ReplacerOptions {
   readonly session: Session;
@@ -113,7 +112,8 @@ export class Replacer {
       const step = nextStep(members, this.#replacement);
       return step === undefined ? "done" : await this.#execute(step, members);
     } catch (error) {
-      if (!isTransient(error)) throw error;
+      // Each step starts from the current membership, so even a conflict with another change can pass.
+      if (!(error instanceof EtcdError) || classifyError(error) === "permanent") throw error;
       if (error.is(EtcdErrors.unhealthy)) return { reason: this.#describeUnhealthy(members) };
       const isForNewMember = error.is(EtcdErrors.learnerNotReady);
       return { reason: summarizeError(error), isForNewMember };

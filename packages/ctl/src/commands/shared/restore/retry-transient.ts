@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { isTransient } from "../../../bulk/run-bulk-change.ts";
+import { isTransient } from "@kvorum/proto";
 
 const BACKOFF_MS = 250;
 
@@ -20,7 +20,7 @@ export async function retryTransient<T>(
     try {
       return await operation();
     } catch (error) {
-      if (!isTransient(error) || performance.now() > deadline) throw error;
+      if (!isTransient(error, "overloaded") || performance.now() > deadline) throw error;
     }
     await sleep(BACKOFF_MS, undefined, { signal });
   }

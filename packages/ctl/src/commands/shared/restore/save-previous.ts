@@ -1,6 +1,6 @@
 /** Saves the state that a live restore is about to replace, as a verified snapshot file. */
 import { lstat } from "node:fs/promises";
-import { isTransient } from "../../../bulk/run-bulk-change.ts";
+import { isTransient } from "@kvorum/proto";
 import { CtlError } from "../../../ctl-error.ts";
 import { ExitCode } from "../../../exit-codes.ts";
 import { formatError } from "../../../format-error.ts";
@@ -75,7 +75,7 @@ async function findCurrentEndpoint(
     return await Promise.any(reads);
   } catch (error) {
     const errors = (error as AggregateError).errors as unknown[];
-    throw errors.find(isTransient) ?? errors[0];
+    throw errors.find((error) => isTransient(error, "overloaded")) ?? errors[0];
   }
 }
 
