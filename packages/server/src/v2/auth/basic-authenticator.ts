@@ -147,5 +147,5 @@ function parseBasicAuth(authorization: string): Account {
 }
 
 function unauthorized(): TreeError {
-  return new TreeError(110, INSUFFICIENT_CREDENTIALS);
+  return new TreeError("unauthorized", INSUFFICIENT_CREDENTIALS);
 }

@@ -2,7 +2,7 @@
 import { posix } from "node:path";
 import { parseBool, parseUint64, toSafeNumber } from "@kvorum/proto/go";
 import type { V2Request } from "../route.ts";
-import { TreeError, type TreeErrorCode } from "../tree-error.ts";
+import { TreeError, type TreeErrorKind } from "../tree-error.ts";
 import { parseForm } from "./form.ts";
 
 const PREFIX = "/v2/keys";
@@ -36,8 +36,8 @@ export interface KeyRequest {
  */
 export function readKeyRequest(request: V2Request): KeyRequest {
   const form = new Form(getParameters(request));
-  const prevIndex = form.number("prevIndex", 203) || undefined;
-  const waitIndex = form.number("waitIndex", 203) ?? 0;
+  const prevIndex = form.number("prevIndex", "indexNaN") || undefined;
+  const waitIndex = form.number("waitIndex", "indexNaN") ?? 0;
   const flags = {
     recursive: form.flag("recursive"),
     sorted: form.flag("sorted"),
@@ -47,10 +47,10 @@ export function readKeyRequest(request: V2Request): KeyRequest {
     stream: form.flag("stream"),
   };
   if (flags.wait && request.method !== "GET") {
-    throw new TreeError(209, '"wait" can only be used with GET requests');
+    throw new TreeError("invalidField", '"wait" can only be used with GET requests');
   }
   const prevValue = form.text("prevValue");
-  if (prevValue === "") throw new TreeError(201, '"prevValue" cannot be empty');
+  if (prevValue === "") throw new TreeError("prevValueRequired", '"prevValue" cannot be empty');
   return {
     method: request.method,
     path: getTreePath(request),
@@ -67,11 +67,12 @@ type Content = Pick<KeyRequest, "value" | "ttl" | "prevExist" | "refresh">;
 
 function readContent(form: Form): Content {
   const value = form.text("value") || undefined;
-  const ttl = form.text("ttl") === "" ? undefined : form.number("ttl", 202);
+  const ttl = form.text("ttl") === "" ? undefined : form.number("ttl", "ttlNaN");
   const prevExist = form.text("prevExist") === undefined ? undefined : form.flag("prevExist");
   const refresh = form.flag("refresh");
-  if (refresh && value !== undefined) throw new TreeError(211, "A value was provided on a refresh");
-  if (refresh && ttl === undefined) throw new TreeError(212, "No TTL value set");
+  if (refresh && value !== undefined)
+    throw new TreeError("refreshValue", "A value was provided on a refresh");
+  if (refresh && ttl === undefined) throw new TreeError("refreshTtlRequired", "No TTL value set");
   return { value, ttl, prevExist, refresh };
 }
 
@@ -87,7 +88,7 @@ function getParameters({ method, query, headers, body }: V2Request): URLSearchPa
     .split(";", 1)[0]!
     .trim()
     .toLowerCase();
-  if (type !== FORM_TYPE) throw new TreeError(210, `the body must be ${FORM_TYPE}`);
+  if (type !== FORM_TYPE) throw new TreeError("invalidForm", `the body must be ${FORM_TYPE}`);
   return new URLSearchParams([...parseForm(body), ...query]);
 }
 
@@ -105,22 +106,22 @@ class Form {
   flag(name: string): boolean {
     const text = this.text(name);
     const value = text === undefined ? false : parseBool(text).value;
-    if (value === undefined) throw invalidValueError(209, name);
+    if (value === undefined) throw invalidValueError("invalidField", name);
     return value;
   }
 
   /** Parses an unsigned 64-bit integer. Values above 2^53 are clamped, since no index or TTL gets that large. */
-  number(name: string, code: TreeErrorCode): number | undefined {
+  number(name: string, kind: TreeErrorKind): number | undefined {
     const text = this.text(name);
     if (text === undefined) return undefined;
     const { value } = parseUint64(text, 10);
-    if (value === undefined) throw invalidValueError(code, name);
+    if (value === undefined) throw invalidValueError(kind, name);
     return toSafeNumber(value);
   }
 }
 
 /** etcd quotes every parameter name except these two. */
-function invalidValueError(code: TreeErrorCode, name: string): TreeError {
+function invalidValueError(kind: TreeErrorKind, name: string): TreeError {
   const isUnquoted = name === "prevExist" || name === "refresh";
-  return new TreeError(code, `invalid value for ${isUnquoted ? name : JSON.stringify(name)}`);
+  return new TreeError(kind, `invalid value for ${isUnquoted ? name : JSON.stringify(name)}`);
 }

@@ -120,7 +120,7 @@ test("a new node gets status 201, even when created by set", async () => {
 test("errors have a code, a message and a cause", async () => {
   const { url, counts } = await serve({
     get: async (path) => {
-      if (path === "/none") throw new TreeError(100, path, 12);
+      if (path === "/none") throw new TreeError("keyNotFound", path, 12);
       throw EtcdError.from(path === "/secret" ? EtcdErrors.permissionDenied : EtcdErrors.noLeader);
     },
   });

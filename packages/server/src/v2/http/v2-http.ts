@@ -145,7 +145,7 @@ export class V2Http {
   #toTreeError(error: unknown): TreeError {
     const converted = toTreeError(error);
     if (converted instanceof TreeError) return converted;
-    return new TreeError(300, this.#options.errorToStatus(error).message);
+    return new TreeError("raftInternal", this.#options.errorToStatus(error).message);
   }
 
   async #dispatch(
@@ -287,7 +287,7 @@ function decodePath(path: string): string {
   try {
     return decodeURIComponent(path);
   } catch {
-    throw new TreeError(210, `invalid URL path ${JSON.stringify(path)}`);
+    throw new TreeError("invalidForm", `invalid URL path ${JSON.stringify(path)}`);
   }
 }
 
@@ -298,11 +298,12 @@ async function readBody(request: IncomingMessage, bytesMax: number): Promise<str
   // Keep the connection open for the response.
   for await (const chunk of request.iterator({ destroyOnReturn: false })) {
     bytes += (chunk as Buffer).length;
-    if (bytes > bytesMax) throw new TreeError(210, `the body is larger than ${bytesMax} bytes`);
+    if (bytes > bytesMax)
+      throw new TreeError("invalidForm", `the body is larger than ${bytesMax} bytes`);
     chunks.push(chunk as Buffer);
   }
   const body = Buffer.concat(chunks);
-  if (!isUtf8(body)) throw new TreeError(210, "the body is not valid UTF-8");
+  if (!isUtf8(body)) throw new TreeError("invalidForm", "the body is not valid UTF-8");
   return body.toString();
 }
 
@@ -329,7 +330,8 @@ class ResponseMemory implements ReadMemory {
   reserve(bytes: number, certainBytes = 0): void {
     this.bytes = certainBytes;
     if (bytes <= SMALL_READ_BYTES) return;
-    if (this.#socket.destroyed) throw new TreeError(300, "the client has closed the connection");
+    if (this.#socket.destroyed)
+      throw new TreeError("raftInternal", "the client has closed the connection");
     this.#reservation ??= this.#reads.open(getClient(this.#socket), this.#delivery);
     this.#reservation.reserve(bytes, certainBytes);
   }

@@ -25,5 +25,5 @@ export function checkConditions(
   if (prevIndex !== 0 && prevIndex !== kv.modRevision) {
     mismatches.push(`[${prevIndex} != ${kv.modRevision}]`);
   }
-  if (mismatches.length > 0) throw new TreeError(101, mismatches.join(" "), revision);
+  if (mismatches.length > 0) throw new TreeError("testFailed", mismatches.join(" "), revision);
 }

@@ -42,7 +42,7 @@ export async function deleteNode(
   context: TreeContext,
 ): Promise<Change> {
   const { snapshot } = context;
-  await checkNotRoot(path, snapshot, hasConditions(options) ? 102 : 107);
+  await checkNotRoot(path, snapshot, hasConditions(options) ? "notFile" : "rootReadOnly");
   const node = await lookUpNode(snapshot, path);
   if (node.kind === "missing") throw await notFoundError(snapshot, path);
   const parents = await resolveParents(snapshot, path);
@@ -83,10 +83,10 @@ async function deleteDirectory(
   parents: Parents,
   { snapshot, ttls }: TreeContext,
 ): Promise<Deletion> {
-  const fail = (code: 102 | 108): never => {
-    throw new TreeError(code, toText(path), snapshot.revision);
+  const fail = (kind: "notFile" | "dirNotEmpty"): never => {
+    throw new TreeError(kind, toText(path), snapshot.revision);
   };
-  if (hasConditions(options) || !(options.dir || options.recursive)) fail(102);
+  if (hasConditions(options) || !(options.dir || options.recursive)) fail("notFile");
   const guards: Compare[] = [];
   const deleted: Span[] = [];
   const prefixes = await readablePrefixes(snapshot, path);
@@ -95,7 +95,7 @@ async function deleteDirectory(
     deleted.push(span);
     if (options.recursive) continue;
     const content = keyRange(keyToBytes(`${prefix}\0`), keyToBytes(span.end));
-    if ((await snapshot.read(content, 1))?.kvs.length !== 0) fail(108);
+    if ((await snapshot.read(content, 1))?.kvs.length !== 0) fail("dirNotEmpty");
     guards.push(keyMissing(content));
   }
   const ttlFields = isMarkerOf(path, kv) ? await ttls.getTtlFields(kv.lease, parents.lease) : {};

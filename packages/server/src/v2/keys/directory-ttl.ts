@@ -71,7 +71,7 @@ async function moveKeys(
     const { count } = (await snapshot.read(rangeUnder(prefix), 1))!;
     if (count > KEYS_MAX) {
       const cause = `ttl of ${toText(path)}, which has more than ${KEYS_MAX} keys`;
-      throw new TreeError(209, cause, snapshot.revision);
+      throw new TreeError("invalidField", cause, snapshot.revision);
     }
     guards.push(compare(rangeUnder(prefix), "modRevision", "<", snapshot.revision + 1));
     for await (const kvs of snapshot.pages(prefix)) {

@@ -117,7 +117,7 @@ export class KeyTree implements Tree {
       }
     }
     await lease.release();
-    throw new TreeError(300, "too many conflicting concurrent writes");
+    throw new TreeError("raftInternal", "too many conflicting concurrent writes");
   }
 }
 

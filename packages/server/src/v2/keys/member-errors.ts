@@ -63,12 +63,14 @@ async function ignoreError<T>(
 /** Converts an `EtcdError`, because v2 clients understand only `TreeError`s. Other errors are returned unchanged. */
 export function toTreeError(error: unknown): unknown {
   if (!(error instanceof EtcdError)) return error;
-  if (isOneOf(error, NOT_ALLOWED)) return new TreeError(110, "Insufficient credentials");
-  if (error.message.startsWith(PROTECTED_PREFIX_MESSAGE)) return new TreeError(108, error.message);
+  if (isOneOf(error, NOT_ALLOWED)) return new TreeError("unauthorized", "Insufficient credentials");
+  if (error.message.startsWith(PROTECTED_PREFIX_MESSAGE))
+    return new TreeError("dirNotEmpty", error.message);
   // Most operations in a transaction are guards on ancestor directories, so too many operations means that the path is
   // too deep.
-  if (error.is(EtcdErrors.tooManyOps)) return new TreeError(209, "the path is too deep");
+  if (error.is(EtcdErrors.tooManyOps)) return new TreeError("invalidField", "the path is too deep");
   // Clients of v2 take a status of 500 for a failed member, and repeat the request on the next one.
-  if (error.is(EtcdErrors.tooManyRequests)) return new TreeError(300, error.message, 0, 429);
-  return new TreeError(300, error.message);
+  if (error.is(EtcdErrors.tooManyRequests))
+    return new TreeError("raftInternal", error.message, 0, 429);
+  return new TreeError("raftInternal", error.message);
 }

@@ -54,7 +54,7 @@ async function readOrGuardMissing(
 
 async function directoryGuards(snapshot: Snapshot, path: string): Promise<readonly Compare[]> {
   const node = await lookUpNode(snapshot, path);
-  if (node.kind !== "directory") throw new TreeError(104, toText(path), snapshot.revision);
+  if (node.kind !== "directory") throw new TreeError("notDir", toText(path), snapshot.revision);
   return node.guards;
 }
 
@@ -66,9 +66,9 @@ export async function notFoundError(snapshot: Snapshot, path: string): Promise<T
   let missing = path;
   for (let ancestor = parentPath(path); ancestor !== ""; ancestor = parentPath(ancestor)) {
     const { kind } = await lookUpNode(snapshot, ancestor);
-    if (kind === "file") return new TreeError(104, toText(ancestor), snapshot.revision);
+    if (kind === "file") return new TreeError("notDir", toText(ancestor), snapshot.revision);
     if (kind === "directory") break;
     missing = ancestor;
   }
-  return new TreeError(100, toText(missing), snapshot.revision);
+  return new TreeError("keyNotFound", toText(missing), snapshot.revision);
 }

@@ -76,18 +76,18 @@ async function checkNode(
   options: SetOptions,
   { snapshot }: TreeContext,
 ): Promise<void> {
-  const fail = (code: 102 | 105): never => {
-    throw new TreeError(code, toText(node.path), snapshot.revision);
+  const fail = (kind: "notFile" | "nodeExist"): never => {
+    throw new TreeError(kind, toText(node.path), snapshot.revision);
   };
   if (node.kind === "missing") {
     const creates = action === "create" || (action === "set" && !options.refresh);
     if (!creates) throw await notFoundError(snapshot, node.path);
   } else if (action === "create") {
-    fail(105);
+    fail("nodeExist");
   } else if (node.kind === "file") {
     checkConditions(node.kv, options, snapshot.revision);
   } else if (action !== "update" || (options.value ?? "") !== "") {
-    fail(102);
+    fail("notFile");
   }
 }
 

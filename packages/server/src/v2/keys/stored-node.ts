@@ -72,11 +72,11 @@ export function isMarkerOf(path: string, { key }: KeyValue): boolean {
 export async function checkNotRoot(
   path: string,
   snapshot: Snapshot,
-  code: 102 | 107 = 107,
+  kind: "notFile" | "rootReadOnly" = "rootReadOnly",
 ): Promise<void> {
   if (path !== "") return;
   await snapshot.read(keyToBytes(markerKey(path)));
-  throw new TreeError(code, code === 107 ? "/" : path, snapshot.revision);
+  throw new TreeError(kind, kind === "rootReadOnly" ? "/" : path, snapshot.revision);
 }
 
 /** Returns the key prefixes of a directory, omitting any that the caller may not read. */

@@ -230,7 +230,7 @@ export class RangeChanges {
     for await (const { reach, changes } of history.changes(request, member.getCaller)) {
       if (reach !== undefined && fromRevision <= reach.revision) {
         const cause = `the requested history has been cleared [${reach.revision + 1}/${fromRevision}]`;
-        throw new TreeError(401, cause, toRevision);
+        throw new TreeError("eventIndexCleared", cause, toRevision);
       }
       for (const { event, origin } of changes) {
         const isIncluded = !deletionsOnly || event!.type === Event_EventType.DELETE;
