@@ -32,7 +32,7 @@ function isInEvent({ step, path, responses }: MismatchContext): boolean {
   return (
     step.do === "wait" &&
     path.startsWith("body.") &&
-    getPath(responses.left, "body.node") !== undefined
+    getPath(responses.left, "body")["node"] !== undefined
   );
 }
 

@@ -138,6 +138,25 @@ describe("an STM transaction", () => {
     ]);
   });
 
+  test("is retried after a read at a compacted revision, even if a later read fails otherwise", async (t) => {
+    const failures = [undefined, EtcdErrors.compacted, EtcdErrors.tooManyRequests];
+    const client = await serve(t, ({ success }) => {
+      const failure = failures.shift();
+      if (failure !== undefined) throw toStatus(failure);
+      const responses = success.map(() => rangeOp());
+      return rpc.TxnResponse.create({ succeeded: true, header: header(5), responses });
+    });
+    let attempts = 0;
+    const { value } = await client.stm(async (transaction) => {
+      attempts++;
+      await transaction.get("a");
+      await transaction.get("b").catch(() => transaction.get("c"));
+      return attempts;
+    });
+    assert.equal(value, 2);
+    assert.deepEqual(failures, []);
+  });
+
   test("does not retry a commit whose response is lost", async (t) => {
     let commits = 0;
     const client = await serve(t, () => {

@@ -204,7 +204,7 @@ export class StmTransaction {
     try {
       return toSnapshot(names, await client.kv.txn({ success }, repeatableOptions(scope)));
     } catch (error) {
-      this.#isStale = error instanceof EtcdError && error.is(EtcdErrors.compacted);
+      this.#isStale ||= error instanceof EtcdError && error.is(EtcdErrors.compacted);
       throw error;
     }
   }

@@ -35,7 +35,7 @@ export class ListCursor {
         return 1;
       case "pageup":
       case "ctrl-b":
-        return 1 - this.#height;
+        return 1 - this.#height || -1;
       case "pagedown":
       case "ctrl-f":
         return this.#height - 1 || 1;

@@ -17,3 +17,11 @@ test("a line wraps by display width", () => {
 test("a sentence wraps at word boundaries", () => {
   assert.deepEqual(wrapWords("  one two three", 9), ["  one two", "three"]);
 });
+
+test("wrapping a sentence loses no text, and counts columns", () => {
+  assert.deepEqual(wrapWords("see /a/long/path now", 8), ["see", "/a/long/", "path now"]);
+  assert.deepEqual(wrapWords("one\ntwo", 8), ["one", "two"]);
+  assert.deepEqual(wrapWords("日本 日本語", 8), ["日本", "日本語"]);
+  assert.deepEqual(wrapWords("", 8), [""]);
+  assert.deepEqual(wrapWords("ab", 0), ["a", "b"]);
+});

@@ -1,6 +1,7 @@
 /** Errors are sent between peers as a JSON body with a gRPC code and a message. */
 import { EtcdError, GrpcCode } from "@kvorum/proto";
 import type { PeerReply } from "./peer-client.ts";
+import { STATUS_REMOVED } from "./protocol.ts";
 
 const STATUS_OK = 200;
 /** The peer runs a release that does not have this path. */
@@ -15,11 +16,16 @@ export function encodePeerError(error: unknown): string {
 export function bodyOrThrow(reply: PeerReply): Buffer {
   if (reply.status === STATUS_OK) return reply.body;
   const text = reply.body.toString();
-  const code = reply.status === STATUS_NOT_FOUND ? GrpcCode.Unimplemented : GrpcCode.Unknown;
-  throw (
-    decodePeerError(text) ??
-    new EtcdError(code, `peer responded with status ${reply.status}: ${text}`)
-  );
+  throw decodePeerError(text) ?? statusError(reply.status, text);
+}
+
+/** These errors reach the clients of forwarded requests, which try another member only after Unavailable. */
+function statusError(status: number, text: string): EtcdError {
+  const code = status === STATUS_NOT_FOUND ? GrpcCode.Unimplemented : GrpcCode.Unavailable;
+  if (status === STATUS_REMOVED) {
+    return new EtcdError(code, "the member has been permanently removed from the cluster");
+  }
+  return new EtcdError(code, `peer responded with status ${status}${text && `: ${text}`}`);
 }
 
 function decodePeerError(text: string): EtcdError | undefined {

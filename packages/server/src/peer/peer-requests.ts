@@ -1,5 +1,7 @@
 /** The client side of requests between members over the peer port. */
 import {
+  EtcdError,
+  EtcdErrors,
   HashKVRequest,
   HashKVResponse,
   LeaseKeepAliveRequest,
@@ -55,7 +57,10 @@ export function createPeerRequests(options: PeerRequestsOptions): PeerRequests {
     post(options, path, pooled, Buffer.from(JSON.stringify(request)));
   return {
     promoteMember: async (id) => {
-      await post(options, PATHS.promote + id.toString(), callPeer);
+      await post(options, PATHS.promote + id.toString(), callPeer).catch((error: unknown) => {
+        if (error instanceof EtcdError) throw error;
+        throw EtcdError.from(EtcdErrors.timeoutDueToConnectionLost, { cause: error });
+      });
     },
     leaseRenew: async (id) => {
       const body = LeaseKeepAliveRequest.encode({ ID: id });

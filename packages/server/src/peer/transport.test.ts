@@ -2,16 +2,19 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { test } from "node:test";
+import { GrpcCode } from "@kvorum/proto";
 import { ManualClock } from "../env/testing/manual-clock.ts";
 import { FIRST_VERSION } from "../lib/version.ts";
 import { formatFamilies } from "../metrics/text-format.ts";
 import { encodeMessage } from "../raft/codec.ts";
 import { createMessage, type Message } from "../raft/messages.ts";
 import { frameHeader } from "./framing.ts";
+import { bodyOrThrow } from "./peer-error.ts";
 import {
   HEADER_TIMEOUT_MS,
   HEADERS,
   LINK_HEARTBEAT_INTERVAL_MS,
+  STATUS_MISMATCH,
   STREAM_PROTOCOL,
 } from "./protocol.ts";
 import {
@@ -329,6 +332,22 @@ test("peers serve each other's requests, and errors keep their message", async (
     async () => peer?.hashKV({ revision: 0 }),
     /not implemented by the test host/,
   );
+});
+
+test("a request that cannot reach the leader's handler fails as Unavailable, so that its client moves on", async () => {
+  const [one, two] = await startPair();
+  const peer = one.transport.peer(2n)!;
+  two.host.removed.add(1n);
+  const removed = { code: GrpcCode.Unavailable, message: /permanently removed/ };
+  await assert.rejects(peer.leaseRenew(17n), removed);
+  await assert.rejects(peer.promoteMember(3n), removed);
+  for (const status of [STATUS_MISMATCH, 503]) {
+    assert.throws(() => bodyOrThrow({ status, headers: {}, body: Buffer.alloc(0) }), {
+      code: GrpcCode.Unavailable,
+    });
+  }
+  await two.close();
+  await assert.rejects(peer.promoteMember(3n), { code: GrpcCode.Unavailable });
 });
 
 test("only members can fetch or erase history", async () => {

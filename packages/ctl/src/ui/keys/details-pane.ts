@@ -68,7 +68,9 @@ export class DetailsPane {
 
   onKey(key: Key): boolean {
     const isHistory = this.#view === "history";
-    if ((isHistory ? this.#historyCursor : this.#scroll).onKey(key, Infinity)) return true;
+    // The next frame clamps the cursor, once the number of rows is known.
+    const cursor = isHistory ? this.#historyCursor : this.#scroll;
+    if (cursor.onKey(key, Number.MAX_SAFE_INTEGER)) return true;
     const isEnter = key === "return" || key === "right";
     if (isHistory && isEnter) this.#switchView("change");
     else if (!isEnter && !BACK_KEYS.has(key)) return false;
@@ -139,7 +141,7 @@ function viewportLines(
   hint: string,
 ): readonly Line[] {
   // Text has no selected line, so the cursor marks the first visible line.
-  cursor.fit(Math.max(1, lines.length - rows + 1), 1);
+  cursor.fit(Math.max(1, lines.length - rows + 1), rows);
   const visible = lines.slice(cursor.index, cursor.index + rows);
   const hiddenBelow = lines.length - cursor.index - rows;
   if (hiddenBelow <= 0) return visible;

@@ -89,6 +89,11 @@ export class Directory {
     }
   }
 
+  /** Runs a read that nobody awaits. A failure stops further reads of this directory until the next `reload`. */
+  async inBackground(read: Promise<void>): Promise<void> {
+    await read.catch((error: unknown) => (this.errorMessage = summarizeError(error)));
+  }
+
   /** Discards the loaded entries and restarts at `name`, by default at the first key. */
   startAt(name: Uint8Array = prefixRange(fromBytes(this.prefix)).key): void {
     this.#start = name;

@@ -91,3 +91,27 @@ test("only the visible keys of a large directory are read", async () => {
   assert.ok((await rows()).includes(">     029999"));
   assert.ok(store.requests.length < 150, `${store.requests.length} requests`);
 });
+
+test("a failed jump to the end shows its error, and the next refresh recovers", async () => {
+  const keys = Array.from({ length: 1000 }, (_, i) => String(i).padStart(4, "0"));
+  const { store, tree, rows } = createTree(keys);
+  await rows();
+  store.maxLimit = -1;
+  tree.onKey("G");
+  assert.equal((await rows()).at(-1), ">   request timed out");
+  store.maxLimit = Infinity;
+  await tree.refresh();
+  tree.onKey("G");
+  assert.equal((await rows()).at(-1), ">   0999");
+});
+
+test("a failed count is not repeated until the next refresh", async () => {
+  const { store, tree, rows } = createTree(["a/1"]);
+  store.onResponse = () => (store.maxLimit = -1);
+  assert.deepEqual(await rows(), ["> ▸ a/"]);
+  assert.equal(store.requests.length, 2);
+  store.onResponse = () => undefined;
+  store.maxLimit = Infinity;
+  await tree.refresh();
+  assert.deepEqual(await rows(), ["> ▸ a/ 1"]);
+});

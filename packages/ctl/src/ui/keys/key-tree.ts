@@ -130,8 +130,8 @@ export class KeyTree implements KeyList {
   /** Selects the last entry of a partially loaded directory. */
   #jumpToEnd(directory: Directory): void {
     this.#loader.run(async () => {
-      await directory.readEnd();
-      const last = directory.items.at(-1);
+      await directory.inBackground(directory.readEnd());
+      const last = directory.isComplete ? directory.items.at(-1) : undefined;
       const isStillSelected = this.#selectedRow?.directory === directory;
       if (last !== undefined && isStillSelected) this.#select(last.name);
       this.#context.redraw();
@@ -145,13 +145,16 @@ export class KeyTree implements KeyList {
   #loadVisible(below: readonly Row[]): void {
     const unread = below.filter(({ kind, directory }) => kind === "after" && directory.canReadMore);
     const uncounted = this.#visible.filter(
-      ({ item }) => item?.isDirectory === true && item.keys === undefined,
+      ({ item, directory }) =>
+        item?.isDirectory === true &&
+        item.keys === undefined &&
+        directory.errorMessage === undefined,
     );
     if (unread.length + uncounted.length === 0 || this.#loader.isBusy) return;
     this.#loader.run(async () => {
       await Promise.all(unread.map(({ directory }) => directory.readMore()));
       this.#context.redraw();
-      await countKeys(uncounted);
+      await Promise.all(uncounted.map((row) => row.directory.inBackground(countKeys([row]))));
       this.#context.redraw();
     });
   }
