@@ -10,8 +10,9 @@ export function parseForm(text: string): URLSearchParams {
     throw new TreeError("invalidForm", `more than ${PARAMETERS_MAX} parameters`);
   }
   const escape = BAD_ESCAPE.exec(text);
-  if (escape !== null)
+  if (escape !== null) {
     throw new TreeError("invalidForm", `invalid URL escape ${JSON.stringify(escape[0])}`);
+  }
   if (!isValidUtf8(text)) throw new TreeError("invalidForm", "the parameters are not valid UTF-8");
   return new URLSearchParams(text);
 }

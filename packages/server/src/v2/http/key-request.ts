@@ -70,8 +70,9 @@ function readContent(form: Form): Content {
   const ttl = form.text("ttl") === "" ? undefined : form.number("ttl", "ttlNaN");
   const prevExist = form.text("prevExist") === undefined ? undefined : form.flag("prevExist");
   const refresh = form.flag("refresh");
-  if (refresh && value !== undefined)
+  if (refresh && value !== undefined) {
     throw new TreeError("refreshValue", "A value was provided on a refresh");
+  }
   if (refresh && ttl === undefined) throw new TreeError("refreshTtlRequired", "No TTL value set");
   return { value, ttl, prevExist, refresh };
 }

@@ -298,8 +298,9 @@ async function readBody(request: IncomingMessage, bytesMax: number): Promise<str
   // Keep the connection open for the response.
   for await (const chunk of request.iterator({ destroyOnReturn: false })) {
     bytes += (chunk as Buffer).length;
-    if (bytes > bytesMax)
+    if (bytes > bytesMax) {
       throw new TreeError("invalidForm", `the body is larger than ${bytesMax} bytes`);
+    }
     chunks.push(chunk as Buffer);
   }
   const body = Buffer.concat(chunks);
@@ -330,8 +331,9 @@ class ResponseMemory implements ReadMemory {
   reserve(bytes: number, certainBytes = 0): void {
     this.bytes = certainBytes;
     if (bytes <= SMALL_READ_BYTES) return;
-    if (this.#socket.destroyed)
+    if (this.#socket.destroyed) {
       throw new TreeError("raftInternal", "the client has closed the connection");
+    }
     this.#reservation ??= this.#reads.open(getClient(this.#socket), this.#delivery);
     this.#reservation.reserve(bytes, certainBytes);
   }

@@ -64,13 +64,15 @@ async function ignoreError<T>(
 export function toTreeError(error: unknown): unknown {
   if (!(error instanceof EtcdError)) return error;
   if (isOneOf(error, NOT_ALLOWED)) return new TreeError("unauthorized", "Insufficient credentials");
-  if (error.message.startsWith(PROTECTED_PREFIX_MESSAGE))
+  if (error.message.startsWith(PROTECTED_PREFIX_MESSAGE)) {
     return new TreeError("dirNotEmpty", error.message);
+  }
   // Most operations in a transaction are guards on ancestor directories, so too many operations means that the path is
   // too deep.
   if (error.is(EtcdErrors.tooManyOps)) return new TreeError("invalidField", "the path is too deep");
   // Clients of v2 take a status of 500 for a failed member, and repeat the request on the next one.
-  if (error.is(EtcdErrors.tooManyRequests))
+  if (error.is(EtcdErrors.tooManyRequests)) {
     return new TreeError("raftInternal", error.message, 0, 429);
+  }
   return new TreeError("raftInternal", error.message);
 }
