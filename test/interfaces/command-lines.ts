@@ -84,7 +84,10 @@ export async function listDaemon(tree: SourceTree, inventory: Inventory): Promis
   await Promise.all(
     [...subcommands].map(async (words) => {
       const args = ["--conditions=source", "--import=tsx", main, ...words.split(" "), "--help"];
-      const { code, stdout, stderr } = await runCommand(process.execPath, args, { cwd: tree.root });
+      const { code, stdout, stderr } = await runCommand(process.execPath, args, {
+        cwd: tree.root,
+        timeoutMs: 120_000,
+      });
       if (code !== 0) throw new Error(`kvorum ${words} --help: exit ${code}\n${stderr}`);
       if (!stdout.includes(`kvorum ${words} [flags]`)) return;
       inventory.add(`command kvorum ${words}`, stdout.match(/(?<=^ +)--[\w.-]+/gm) ?? []);
