@@ -77,6 +77,8 @@ export interface GapObject {
   readonly cause: GapCause;
   /** Set if two copies of the cluster both wrote the entries up to here, so that no log object of them is usable. */
   readonly conflictEnd?: number;
+  /** True if the gap is not after `first` but up to it: retention has removed the log before that snapshot. */
+  readonly isStart?: boolean;
 }
 
 /** The archiver compares checksums. `kvorumctl backup verify` replays the log. */
@@ -184,6 +186,10 @@ export function gapName(timeline: string, first: number, cause: GapCause): strin
   return `${timelineDirectory(timeline)}gaps/${joinNumbers(first)}-${cause}.json`;
 }
 
+export function startName(timeline: string, first: number): string {
+  return `${timelineDirectory(timeline)}gaps/${joinNumbers(first)}-start.json`;
+}
+
 export function conflictName(timeline: string, first: number, last: number): string {
   return `${timelineDirectory(timeline)}gaps/${joinNumbers(first, last)}-conflict.json`;
 }
@@ -193,8 +199,10 @@ export function parseGapName(name: string): GapObject | undefined {
   if (last !== undefined) {
     return { name, first: Number(first), cause: "unavailable", conflictEnd: Number(last) };
   }
-  const match = /\/gaps\/(\d+)-(unavailable|pruned)\.json$/.exec(name);
+  const match = /\/gaps\/(\d+)-(unavailable|pruned|start)\.json$/.exec(name);
   if (match === null) return undefined;
+  if (match[2] === "start")
+    return { name, first: Number(match[1]), cause: "pruned", isStart: true };
   return { name, first: Number(match[1]), cause: match[2] as GapCause };
 }
 

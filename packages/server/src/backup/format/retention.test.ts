@@ -3,6 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { caseCount } from "../../testing/cases.ts";
 import type { Timeline } from "./catalog.ts";
+import { startName } from "./layout.ts";
 import { planRestore } from "./restore-plan.ts";
 import {
   executePruning,
@@ -13,6 +14,7 @@ import {
 } from "./retention.ts";
 import { publishSnapshot } from "./snapshot-objects.ts";
 import { findHoles, findSpans } from "./spans.ts";
+import { describeDamage } from "./summary.ts";
 import { archiveOf, at, DAY_MS, type TestArchive } from "./testing/test-archive.ts";
 
 const STRICTEST = { ageMs: 1, count: 1 };
@@ -113,7 +115,7 @@ test("the start of the retention period can be restored by time after pruning", 
     10,
   );
   assert.deepEqual(await prune(archive, { ageMs: 0, count: 1 }), ["20-30"]);
-  assert.equal((await archive.names()).length, 5);
+  assert.equal((await archive.names()).length, 6);
 });
 
 test("an unverified snapshot never displaces a verified one", async () => {
@@ -138,7 +140,28 @@ test("the last replayed chain is kept, and the hole after it is recorded as prun
   assert.throws(() => planRestore(timelines, { revision: 112 }), /revision 112 has been pruned;/);
   await writer.write("r20");
   assert.deepEqual(await prune(archive, STRICTEST), ["20-20"]);
-  assert.deepEqual((await writer.load()).gaps, []);
+  assert.deepEqual(
+    (await writer.load()).gaps.map(({ name }) => name),
+    [startName(writer.id, 20)],
+  );
+});
+
+test("a former archiver's upload that arrives after pruning leaves a pruned hole, and hides no other", async () => {
+  const { archive, writer } = await archiveOf("s1 2-5 r1-5 6-20 s20 21-25 26-30 s30 v20-30");
+  const causes = async (): Promise<string[]> =>
+    findHoles(await writer.load()).map(({ after, cause }) => `${after.index} ${cause}`);
+  const deleteLog = async (first: number): Promise<void> =>
+    archive.store.delete([(await writer.load()).logs.find((log) => log.first === first)!.name]);
+  assert.deepEqual(await prune(archive, STRICTEST), ["1-5 20-30"]);
+  await writer.write("9-10 s10");
+  assert.deepEqual(await causes(), ["5 pruned", "10 pruned"]);
+  assert.equal(describeDamage(await writer.load()), undefined);
+  // A longer retention keeps the late snapshot, and still knows what was pruned after it.
+  assert.deepEqual(await prune(archive, { ageMs: 0, count: 9 }), ["1-5 10-10 20-30"]);
+  assert.deepEqual(await causes(), ["5 pruned", "10 pruned"]);
+  await deleteLog(2);
+  await deleteLog(26);
+  assert.deepEqual(await causes(), ["1 missing", "10 pruned", "25 missing"]);
 });
 
 test("a snapshot from a clock that was far behind does not expire the ones before it", async () => {

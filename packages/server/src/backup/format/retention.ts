@@ -10,6 +10,7 @@ import {
   parseSnapshotDataName,
   parseSnapshotIndex,
   type SnapshotObject,
+  startName,
   timelineManifestName,
   type Verification,
 } from "./layout.ts";
@@ -193,15 +194,34 @@ function planTrim(timeline: Timeline, keptIndex: number, nowMs: number): Pruning
     ),
     corrupt: new Set([...timeline.corrupt].filter((name) => !deleted.has(name))),
   };
-  const holes = findHoles(trimmed).filter(({ after }) => after.index < keptIndex);
-  const starts = holes.map(({ after }) => after.index + 1);
-  const oldGaps = gaps.filter(({ first }) => first <= keptIndex && !starts.includes(first));
-  const added = starts
-    .filter((first) => !gaps.some((gap) => gap.first === first))
-    .map((first): GapObject => ({ name: gapName(id, first, "pruned"), first, cause: "pruned" }));
+  const { added, oldGaps } = planGaps(trimmed, keptIndex, oldLogs.length > 0);
   const keptGaps = [...added, ...gaps.filter((gap) => !oldGaps.includes(gap))];
   const stages = [records, manifests, [...data], oldGaps.map(({ name }) => name)];
-  return { stages, gaps: added, remaining: { ...trimmed, gaps: keptGaps } };
+  const remaining = { ...trimmed, gaps: keptGaps.sort((a, b) => a.first - b.first) };
+  return { stages, gaps: added, remaining };
+}
+
+/** Records where the retained log starts and why there are holes before that, in place of the earlier records. */
+function planGaps(
+  trimmed: Timeline,
+  keptIndex: number,
+  deletesLog: boolean,
+): { added: GapObject[]; oldGaps: GapObject[] } {
+  const { id, gaps } = trimmed;
+  const holes = findHoles(trimmed).filter(({ after }) => after.index < keptIndex);
+  const firsts = holes.map(({ after }) => after.index + 1);
+  const added = firsts
+    .filter((first) => !gaps.some((gap) => !gap.isStart && gap.first === first))
+    .map((first): GapObject => ({ name: gapName(id, first, "pruned"), first, cause: "pruned" }));
+  let start = gaps.findLast(({ isStart }) => isStart);
+  if (deletesLog && keptIndex > (start?.first ?? 0)) {
+    start = { name: startName(id, keptIndex), first: keptIndex, cause: "pruned", isStart: true };
+    added.push(start);
+  }
+  const oldGaps = gaps.filter((gap) =>
+    gap.isStart ? gap !== start : gap.first <= keptIndex && !firsts.includes(gap.first),
+  );
+  return { added, oldGaps };
 }
 
 function supersedes(later: Verification, earlier: Verification): boolean {

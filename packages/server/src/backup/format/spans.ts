@@ -76,8 +76,25 @@ export function findHoles(timeline: TimelineObjects): Hole[] {
     const before = spans[position + 1]?.start;
     // An upload can succeed without the archiver learning of it, so the log may extend into a recorded gap.
     const recorded = timeline.gaps.findLast(
-      ({ first }) => snapshots.at(-1)!.index < first && first <= end.index + 1,
+      ({ first, isStart }) => !isStart && snapshots.at(-1)!.index < first && first <= end.index + 1,
     );
-    return [{ after: end, before, cause: recorded?.cause ?? "missing" }];
+    const cause = recorded?.cause ?? (isPruned(timeline, end, before) ? "pruned" : "missing");
+    return [{ after: end, before, cause }];
   });
+}
+
+/**
+ * A stalled former archiver can publish a snapshot after its successor has pruned the log that followed it. A verified
+ * chain that retention has kept must still be complete.
+ */
+function isPruned(
+  { gaps, verifications }: TimelineObjects,
+  after: Position,
+  before?: Position,
+): boolean {
+  const endIndex = before?.index ?? Infinity;
+  return (
+    gaps.some(({ first, isStart }) => isStart && endIndex <= first) &&
+    !verifications.some((each) => each.snapshotIndex <= after.index && after.index < each.lastIndex)
+  );
 }
