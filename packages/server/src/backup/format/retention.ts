@@ -153,7 +153,7 @@ function findKeptIndex(
 
 /** Deletes what precedes the snapshot at `keptIndex`, except for the last chain that was verified by replay. */
 function planTrim(timeline: Timeline, keptIndex: number, nowMs: number): Pruning {
-  const { id, snapshots, logs, gaps, verifications, objects } = timeline;
+  const { snapshots, logs, gaps, verifications, objects } = timeline;
   const replayed = verifications.findLast((each) => each.method === "replay" && each.hasPassed);
   const { snapshotIndex: pinnedFrom = 0, lastIndex: pinnedTo = 0 } = replayed ?? {};
   const isObsolete = (index: number): boolean => index < keptIndex && index !== pinnedFrom;
