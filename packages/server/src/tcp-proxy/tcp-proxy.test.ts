@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect, createServer, type Server } from "node:net";
+import { Duplex, PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
 import type { Log } from "../env/env.ts";
 import { nodeClock } from "../env/node-env.ts";
-import { TcpProxy } from "./tcp-proxy.ts";
+import { splice, TcpProxy } from "./tcp-proxy.ts";
 
 const HOST = "127.0.0.1";
 
@@ -53,6 +54,24 @@ test("connections are distributed round-robin, and each direction is forwarded u
     [await request(port, "1"), await request(port, long), await request(port, "3")],
     ["a 1", `b ${long}`, "a 3"],
   );
+});
+
+// With sockets, this needs the kernel's buffers to be full at the last write.
+test("a half-closed client is not cut off while the end of its response is being written", async () => {
+  let finishWrite = (): void => undefined;
+  const client = new Duplex({
+    read: () => undefined,
+    write: (_chunk, _encoding, done) => (finishWrite = done),
+  });
+  const member = new PassThrough();
+  splice(client, member);
+  client.push("echoed");
+  client.push(null);
+  await once(member, "close");
+  assert.equal(client.destroyed, false);
+  finishWrite();
+  await once(client, "close");
+  assert.equal(client.writableFinished, true);
 });
 
 test("an unreachable member is skipped until it is reachable again", async (t) => {

@@ -4,6 +4,7 @@
  */
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
+import type { Duplex } from "node:stream";
 import type { ServiceAddress } from "@kvorum/client";
 import type { Clock, Log } from "../env/env.ts";
 import { TCP_KEEP_ALIVE } from "../lib/keep-alive.ts";
@@ -110,10 +111,13 @@ async function dial({ host, port }: ServiceAddress): Promise<Socket> {
   }
 }
 
-/** Pipes both directions, allowing half-close. If either socket closes, the other is destroyed. */
-function splice(client: Socket, member: Socket): void {
+/** Pipes both directions, allowing half-close. If either socket fails, the other is destroyed. */
+export function splice(client: Duplex, member: Duplex): void {
   member.on("error", () => member.destroy());
-  member.once("close", () => client.destroy());
+  member.once("close", () => {
+    // After a clean end in both directions, the client closes by itself once it has received the rest.
+    if (!member.readableEnded || !member.writableFinished) client.destroy();
+  });
   client.once("close", () => member.destroy());
   if (client.destroyed) member.destroy();
   client.pipe(member);
