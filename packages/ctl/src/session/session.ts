@@ -3,7 +3,7 @@
  * are validated in the same order as in etcdctl.
  */
 import { type CallOptions, type Client, type ClientOptions, createClient } from "@kvorum/client";
-import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, isTransient } from "@kvorum/proto";
 import { MILLISECOND } from "@kvorum/proto/go";
 import {
   chooseContexts,
@@ -144,9 +144,7 @@ async function createAuthenticatedClient(
 
 function explainLoginFailure(error: unknown, commandName: string, io: Io): never {
   const cause = error instanceof CtlError ? error.cause : undefined;
-  const outages: readonly number[] = [GrpcCode.Unavailable, GrpcCode.DeadlineExceeded];
-  const isOutage = cause instanceof EtcdError && outages.includes(cause.code);
-  if (isOutage && MEMBER_LOCAL_COMMANDS.includes(commandName)) {
+  if (isTransient(cause) && MEMBER_LOCAL_COMMANDS.includes(commandName)) {
     io.err(
       "A password login needs a quorum. If the cluster has none, use --cert and --key instead of --user.\n",
     );
