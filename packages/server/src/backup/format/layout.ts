@@ -201,8 +201,9 @@ export function parseGapName(name: string): GapObject | undefined {
   }
   const match = /\/gaps\/(\d+)-(unavailable|pruned|start)\.json$/.exec(name);
   if (match === null) return undefined;
-  if (match[2] === "start")
+  if (match[2] === "start") {
     return { name, first: Number(match[1]), cause: "pruned", isStart: true };
+  }
   return { name, first: Number(match[1]), cause: match[2] as GapCause };
 }
 
