@@ -8,9 +8,9 @@ import { createServer as createHttp2Server } from "node:http2";
 import { type AddressInfo, createServer, type Server } from "node:net";
 import * as grpc from "@grpc/grpc-js";
 import { nodeClock } from "../../packages/server/src/env/node-env.ts";
-import { RpcServer } from "../../packages/server/src/rpc/server.ts";
 import { unary } from "../../packages/server/src/rpc/service.ts";
 import { RpcError, StatusCode } from "../../packages/server/src/rpc/status.ts";
+import { ListeningServer } from "../../packages/server/src/rpc/testing/listening-server.ts";
 
 const [implementation = "", path = ""] = process.argv.slice(2);
 const identity = <T>(message: T): T => message;
@@ -29,7 +29,7 @@ function serveKvorum(): Promise<number> {
     requestStream: false,
     responseStream: false,
   };
-  const server = new RpcServer({
+  const server = new ListeningServer({
     clock: nodeClock,
     methods: [unary(method, (request) => request)],
     interceptors: [],

@@ -5,7 +5,6 @@
 import type { TlsOptions } from "node:tls";
 import protobuf from "protobufjs";
 import { nodeClock } from "../../packages/server/src/env/node-env.ts";
-import { RpcServer } from "../../packages/server/src/rpc/server.ts";
 import {
   bidi,
   type Call,
@@ -17,6 +16,7 @@ import {
   unary,
 } from "../../packages/server/src/rpc/service.ts";
 import { RpcError } from "../../packages/server/src/rpc/status.ts";
+import { ListeningServer } from "../../packages/server/src/rpc/testing/listening-server.ts";
 
 const PROTO = `syntax = "proto3"; package grpc.testing;
 message Empty {}
@@ -205,7 +205,7 @@ export interface InteropService {
 
 /** Listens on a free loopback port. */
 export async function startInteropService(tls?: TlsOptions): Promise<InteropService> {
-  const server = new RpcServer({
+  const server = new ListeningServer({
     clock: nodeClock,
     methods: METHODS,
     interceptors: [],

@@ -166,7 +166,6 @@ function createCall(path: string, isStream: boolean, caller: Caller, headers: Me
       return signal.aborted;
     },
     get: (key) => metadata.get(key)?.toString(),
-    timeLeftMs: () => Infinity,
     onCancel: (listener) => signal.addEventListener("abort", listener),
     setHeader: (key, value) =>
       void headers.set(key, typeof value === "string" ? value : Buffer.from(value)),

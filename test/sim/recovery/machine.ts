@@ -7,6 +7,7 @@ import {
   StartError,
 } from "../../../packages/server/src/member/bootstrap/bootstrap.ts";
 import type { RescueReply, RescueReport } from "../../../packages/server/src/membership/rescue.ts";
+import { rangeSync } from "../../../packages/server/src/mvcc/testing/range-sync.ts";
 import { CLUSTER_TOKEN } from "../../../packages/server/src/testing/sim/cluster-config.ts";
 import { ALL_KEYS } from "../../../packages/server/src/testing/sim/reference-model.ts";
 import type { SimClock } from "../../../packages/server/src/testing/sim/sim-clock.ts";
@@ -190,7 +191,7 @@ export class Machine {
       store.compactRevision,
     );
     for (let revision = Math.min(first, current); revision <= current; revision++) {
-      const { kvs } = store.rangeSync(RangeRequest.create({ ...ALL_KEYS, revision }));
+      const { kvs } = rangeSync(store, RangeRequest.create({ ...ALL_KEYS, revision }));
       process.state = this.#world.trace.addState(toState(revision, kvs));
       this.states.set(revision, process.state);
     }

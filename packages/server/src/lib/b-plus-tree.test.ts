@@ -3,12 +3,11 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { BPlusTree } from "./b-plus-tree.ts";
 
-function contents(tree: BPlusTree<number>, start = "", end?: string): [string, number][] {
-  const found: [string, number][] = [];
-  tree.visit(start, end, (key, value) => {
-    found.push([key, value]);
-    return true;
-  });
+type Entry = readonly [key: string, value: number];
+
+function contents(tree: BPlusTree<Entry>): Entry[] {
+  const found: Entry[] = [];
+  for (let entry = tree.higher(""); entry; entry = tree.higher(entry[0])) found.push(entry);
   return found;
 }
 
@@ -23,30 +22,23 @@ test("the tree matches a sorted map after any sequence of inserts and removals",
     fc.property(
       fc.array(commandArb, { maxLength: 1500, size: "max" }),
       keyArb,
-      keyArb,
-      (commands, start, end) => {
-        const tree = new BPlusTree<number>();
+      (commands, start) => {
+        const tree = new BPlusTree<Entry>();
         const model = new Map<string, number>();
         commands.forEach(({ op, key }, i) => {
           if (op === "set") {
-            tree.set(key, i);
+            tree.set(key, [key, i]);
             model.set(key, i);
           } else {
-            assert.equal(tree.delete(key), model.delete(key));
+            tree.delete(key);
+            model.delete(key);
           }
         });
         const sorted = [...model].sort(([a], [b]) => (a < b ? -1 : 1));
-        assert.equal(tree.size, model.size);
         assert.deepEqual(contents(tree), sorted);
-        assert.deepEqual(
-          contents(tree, start, end),
-          sorted.filter(([key]) => key >= start && key < end),
-        );
-        for (const [key, value] of sorted) {
-          assert.equal(tree.get(key), value);
-        }
-        assert.equal(tree.floor(start), sorted.findLast(([key]) => key <= start)?.[1]);
-        assert.equal(tree.higher(start), sorted.find(([key]) => key > start)?.[1]);
+        for (const entry of sorted) assert.deepEqual(tree.floor(entry[0]), entry);
+        assert.equal(tree.floor(start)?.[1], sorted.findLast(([key]) => key <= start)?.[1]);
+        assert.equal(tree.higher(start)?.[1], sorted.find(([key]) => key > start)?.[1]);
       },
     ),
     { numRuns: 60 },
@@ -55,31 +47,17 @@ test("the tree matches a sorted map after any sequence of inserts and removals",
 
 test("removing all keys empties the tree, in ascending and descending order", () => {
   for (const direction of [1, -1]) {
-    const tree = new BPlusTree<number>();
+    const tree = new BPlusTree<Entry>();
     const keys = Array.from({ length: 20_000 }, (_, i) => String(i).padStart(6, "0"));
     const ordered = direction === 1 ? keys : keys.toReversed();
-    ordered.forEach((key, i) => tree.set(key, i));
+    ordered.forEach((key, i) => tree.set(key, [key, i]));
     assert.deepEqual(
       contents(tree).map(([key]) => key),
       keys,
     );
     for (const key of ordered) {
-      assert.ok(tree.delete(key));
+      tree.delete(key);
     }
-    assert.equal(tree.size, 0);
     assert.deepEqual(contents(tree), []);
   }
-});
-
-test("a visit stops when the callback returns false", () => {
-  const tree = new BPlusTree<number>();
-  for (let i = 0; i < 1000; i++) {
-    tree.set(String(i).padStart(4, "0"), i);
-  }
-  const seen: number[] = [];
-  tree.visit("0100", "0900", (_key, value) => {
-    seen.push(value);
-    return seen.length < 3;
-  });
-  assert.deepEqual(seen, [100, 101, 102]);
 });

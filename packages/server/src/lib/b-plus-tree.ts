@@ -1,10 +1,10 @@
 /**
  * An ordered map from string to V, sorted by code unit (byte order for latin1 strings).
  *
- * A B+ tree: values live in leaves of up to `NODE_SIZE_MAX` keys, so iteration walks arrays, and a million
- * keys need four levels. For each child but the first, an inner node holds a lower bound on the child's keys.
- * Leaves are not linked: every `visit` descends from the root, so callers can split a long scan into time
- * slices and resume from the last key even if the tree has changed.
+ * A B+ tree: values live in leaves of up to `NODE_SIZE_MAX` keys, so a million keys need four levels.
+ * For each child but the first, an inner node holds a lower bound on the child's keys. Leaves are not linked:
+ * every lookup descends from the root, so callers can split a long scan into time slices and resume from the
+ * last key even if the tree has changed.
  *
  * Inserting in ascending order produces full leaves. Removal merges a node into its sibling only when both
  * are small, so alternating inserts and removals do not thrash.
@@ -36,20 +36,6 @@ interface Split<V> {
 
 export class BPlusTree<V> {
   #root: Node<V> = createLeaf([], []);
-  #size = 0;
-
-  get size(): number {
-    return this.#size;
-  }
-
-  get(key: string): V | undefined {
-    let node = this.#root;
-    while (!node.leaf) {
-      node = node.children[upperBound(node.keys, key)] as Node<V>;
-    }
-    const index = lowerBound(node.keys, key);
-    return node.keys[index] === key ? node.values[index] : undefined;
-  }
 
   /** The value of the highest key ≤ `key`. */
   floor(key: string): V | undefined {
@@ -65,22 +51,11 @@ export class BPlusTree<V> {
     this.#grow(this.#set(this.#root, key, value));
   }
 
-  /** Returns true if the key existed. */
-  delete(key: string): boolean {
-    const before = this.#size;
+  delete(key: string): void {
     this.#delete(this.#root, key);
     while (!this.#root.leaf && this.#root.children.length === 1) {
       this.#root = this.#root.children[0] as Node<V>;
     }
-    return this.#size < before;
-  }
-
-  /**
-   * Visits keys ≥ `start` and, if `end` is given, < `end`, in order, until `visit` returns false. The tree
-   * must not be modified during the call.
-   */
-  visit(start: string, end: string | undefined, visit: (key: string, value: V) => boolean): void {
-    visitNode(this.#root, { start, end, visit }, false);
   }
 
   #grow(split: Split<V> | undefined): void {
@@ -101,7 +76,6 @@ export class BPlusTree<V> {
       leaf.values[index] = value;
       return undefined;
     }
-    this.#size++;
     if (index === leaf.keys.length && index === NODE_SIZE_MAX) {
       return { key, right: createLeaf([key], [value]) };
     }
@@ -116,7 +90,6 @@ export class BPlusTree<V> {
       if (node.keys[index] === key) {
         removeAt(node.keys, index);
         removeAt(node.values, index);
-        this.#size--;
       }
       return;
     }
@@ -161,33 +134,6 @@ function insertSplit<V>(
   insertAt(parent.keys, index, split.key);
   insertAt(parent.children, index + 1, split.right);
   return parent.children.length > NODE_SIZE_MAX ? splitInner(parent) : undefined;
-}
-
-interface Visit<V> {
-  readonly start: string;
-  readonly end: string | undefined;
-  readonly visit: (key: string, value: V) => boolean;
-}
-
-/** `isInside` is true if all keys of the node are known to be ≥ `start`. */
-function visitNode<V>(node: Node<V>, visit: Visit<V>, isInside: boolean): boolean {
-  if (node.leaf) return visitLeaf(node, visit);
-  const { start, end } = visit;
-  const first = isInside ? 0 : upperBound(node.keys, start);
-  for (let i = first; i < node.children.length; i++) {
-    const isPastEnd = end !== undefined && i > first && (node.keys[i - 1] as string) >= end;
-    const child = node.children[i] as Node<V>;
-    if (isPastEnd || !visitNode(child, visit, isInside || i > first)) return false;
-  }
-  return true;
-}
-
-function visitLeaf<V>({ keys, values }: Leaf<V>, { start, end, visit }: Visit<V>): boolean {
-  for (let i = lowerBound(keys, start); i < keys.length; i++) {
-    const key = keys[i] as string;
-    if ((end !== undefined && key >= end) || !visit(key, values[i] as V)) return false;
-  }
-  return true;
 }
 
 function splitLeaf<V>(leaf: Leaf<V>): Split<V> {

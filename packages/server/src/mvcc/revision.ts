@@ -13,11 +13,6 @@ export const TOMBSTONE_KEY_BYTES = 18;
 const SEPARATOR = 0x5f;
 const TOMBSTONE_MARK = 0x74;
 
-export interface Revision {
-  readonly main: number;
-  readonly sub: number;
-}
-
 export function encodeRevision(main: number, sub: number): Buffer {
   const key = Buffer.allocUnsafe(REVISION_BYTES);
   writeRevision(key, main, sub);

@@ -38,7 +38,7 @@ import {
 } from "./hash.ts";
 import { repairPages, needsRepair } from "./records/repair-pages.ts";
 import { planRange } from "./range/range.ts";
-import { readRange, readRangeSync, recordAt } from "./range/range-reader.ts";
+import { readRange, recordAt } from "./range/range-reader.ts";
 import { type RestoredState, restoreState } from "./index/restore.ts";
 import { type ImageContext, PeriodicImages } from "./index/periodic-images.ts";
 import { CACHE_BYTES_MAX, StoreCounts, type StoreState } from "./store-state.ts";
@@ -222,12 +222,6 @@ export class Store {
     const plan = planRange(this.#state, request, this.#state.currentRevision, withTotal);
     const slicer = this.#scheduler.slicerFor(requester);
     return readRange({ state: this.#state, plan, slicer, memory });
-  }
-
-  /** A synchronous `range`, for tests and models. */
-  rangeSync(request: RangeRequest): RangeResponse {
-    const plan = planRange(this.#state, request, this.#state.currentRevision, true);
-    return readRangeSync(this.#state, plan);
   }
 
   hasKey(key: Uint8Array): boolean {

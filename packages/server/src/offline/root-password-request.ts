@@ -60,7 +60,8 @@ export async function requestRootPassword(
   }
   const id = random.nextUint64().toString(16);
   const password = Buffer.from(random.bytes(16)).toString("hex");
-  const request = { id, password, expiresMs: clock.wallMs() + PICKUP_TIMEOUT_MS };
+  const expiresMs = clock.wallMs() + PICKUP_TIMEOUT_MS;
+  const request: RootPasswordRequest = { id, password, expiresMs };
   await replaceFile(fs, directory, REQUEST_FILE, Buffer.from(JSON.stringify(request)));
   const startMs = clock.monotonicMs();
   while (clock.monotonicMs() - startMs < RESULT_TIMEOUT_MS) {

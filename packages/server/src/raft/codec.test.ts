@@ -4,27 +4,28 @@ import fc from "fast-check";
 import { InvariantError } from "../lib/assert.ts";
 import { ByteReader } from "./codec/byte-reader.ts";
 import { ByteWriter } from "./codec/byte-writer.ts";
+import {
+  readEntry,
+  readSnapshotMetadata,
+  writeEntry,
+  writeSnapshotMetadata,
+} from "./codec/state-codec.ts";
 import { CodecError } from "./errors.ts";
 import {
+  decode,
   decodeConfChange,
   decodeConfState,
-  decodeEntry,
-  decodeHardState,
   decodeMessage,
-  decodeSnapshotMetadata,
+  encode,
   encodeConfChange,
   encodeConfState,
-  encodeEntry,
-  encodeHardState,
   encodeMessage,
-  encodeSnapshotMetadata,
 } from "./codec.ts";
 import { createMessage, LOCAL_APPEND_THREAD } from "./messages.ts";
 import {
   confChanges,
   confStates,
   entries,
-  hardStates,
   peerMessages,
   snapshotMetadata,
 } from "./testing/arbitraries.ts";
@@ -93,14 +94,18 @@ function testRoundTrip<T>(
   });
 }
 
-testRoundTrip("an entry", entries, encodeEntry, decodeEntry);
-testRoundTrip("a hard state", hardStates, encodeHardState, decodeHardState);
+testRoundTrip(
+  "an entry",
+  entries,
+  (entry) => encode(writeEntry, entry),
+  (bytes) => decode(readEntry, bytes),
+);
 testRoundTrip("a ConfState", confStates, encodeConfState, decodeConfState);
 testRoundTrip(
   "snapshot metadata",
   snapshotMetadata,
-  encodeSnapshotMetadata,
-  decodeSnapshotMetadata,
+  (metadata) => encode(writeSnapshotMetadata, metadata),
+  (bytes) => decode(readSnapshotMetadata, bytes),
 );
 testRoundTrip("a message", peerMessages, encodeMessage, decodeMessage);
 
@@ -147,8 +152,13 @@ test("an item count that exceeds the remaining bytes is rejected before allocati
 });
 
 test("entry data is a view of the encoded bytes", () => {
-  const bytes = encodeEntry({ term: 1, index: 2, type: "EntryNormal", data: Buffer.from("abc") });
-  const { data } = decodeEntry(bytes);
+  const bytes = encode(writeEntry, {
+    term: 1,
+    index: 2,
+    type: "EntryNormal",
+    data: Buffer.from("abc"),
+  });
+  const { data } = decode(readEntry, bytes);
   assert.equal(data.buffer, bytes.buffer);
   assert.equal(data.length, 3);
 });

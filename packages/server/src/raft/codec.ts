@@ -16,45 +16,11 @@ import {
   readConfChange,
   readConfChangeV2,
   readConfState,
-  readEntry,
-  readHardState,
-  readSnapshotMetadata,
   writeConfChange,
   writeConfChangeV2,
   writeConfState,
-  writeEntry,
-  writeHardState,
-  writeSnapshotMetadata,
 } from "./codec/state-codec.ts";
-import type {
-  ConfChange,
-  ConfChangeV2,
-  ConfState,
-  Entry,
-  EntryType,
-  HardState,
-  Message,
-  SnapshotMetadata,
-} from "./messages.ts";
-
-/** An upper bound on the size of an encoded entry, excluding its data. */
-const ENTRY_HEADER_BYTES = 32;
-
-export function encodeEntry(entry: Entry): Uint8Array {
-  return encode(writeEntry, entry, entry.data.length + ENTRY_HEADER_BYTES);
-}
-
-export function decodeEntry(bytes: Uint8Array): Entry {
-  return decode(readEntry, bytes);
-}
-
-export function encodeHardState(state: HardState): Uint8Array {
-  return encode(writeHardState, state);
-}
-
-export function decodeHardState(bytes: Uint8Array): HardState {
-  return decode(readHardState, bytes);
-}
+import type { ConfChange, ConfChangeV2, ConfState, Entry, EntryType, Message } from "./messages.ts";
 
 export function encodeConfState(state: ConfState): Uint8Array {
   return encode(writeConfState, state);
@@ -62,14 +28,6 @@ export function encodeConfState(state: ConfState): Uint8Array {
 
 export function decodeConfState(bytes: Uint8Array): ConfState {
   return decode(readConfState, bytes);
-}
-
-export function encodeSnapshotMetadata(metadata: SnapshotMetadata): Uint8Array {
-  return encode(writeSnapshotMetadata, metadata);
-}
-
-export function decodeSnapshotMetadata(bytes: Uint8Array): SnapshotMetadata {
-  return decode(readSnapshotMetadata, bytes);
 }
 
 /** Encodes a message between members. Passing a local message is an invariant violation. */
@@ -104,17 +62,13 @@ export function decodeAsConfChangeV2(entry: Entry): ConfChangeV2 {
   return asConfChangeV2(decodeConfChange(entry));
 }
 
-function encode<T>(
-  write: (writer: ByteWriter, value: T) => void,
-  value: T,
-  size = 128,
-): Uint8Array {
-  const writer = new ByteWriter(size);
+export function encode<T>(write: (writer: ByteWriter, value: T) => void, value: T): Uint8Array {
+  const writer = new ByteWriter(128);
   write(writer, value);
   return writer.bytes();
 }
 
-function decode<T>(read: (reader: ByteReader) => T, bytes: Uint8Array): T {
+export function decode<T>(read: (reader: ByteReader) => T, bytes: Uint8Array): T {
   const reader = new ByteReader(bytes);
   const value = read(reader);
   reader.end();

@@ -64,8 +64,6 @@ export interface Config {
   /** The minimum term in which this member campaigns. Lower terms are skipped. */
   campaignTermMin?: number;
   readOnlyOption?: ReadOnlyOption;
-  /** If true, followers drop proposals instead of forwarding them to the leader. */
-  disableProposalForwarding?: boolean;
   /** Admits membership changes without validation. A change that is invalid when applied crashes the process. */
   disableConfChangeValidation?: boolean;
   /** A leader that was removed or demoted steps down once the change is applied. */
@@ -91,7 +89,6 @@ export function resolveConfig(config: Config): ResolvedConfig {
     preVote: false,
     campaignTermMin: 0,
     readOnlyOption: "ReadOnlySafe",
-    disableProposalForwarding: false,
     disableConfChangeValidation: false,
     stepDownOnRemoval: false,
     ...config,

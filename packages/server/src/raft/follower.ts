@@ -53,9 +53,8 @@ function acknowledgeLeader(raft: Raft, message: Message): void {
 }
 
 function forwardProposal(raft: Raft, message: Message): void {
-  const { logger, disableProposalForwarding } = raft.config;
-  if (raft.lead === NONE || disableProposalForwarding) {
-    logger.info(
+  if (raft.lead === NONE) {
+    raft.config.logger.info(
       `${hex(raft.id)} not forwarding to leader ${hex(raft.lead)} at term ${raft.term}; ` +
         "dropping proposal",
     );

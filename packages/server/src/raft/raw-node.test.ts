@@ -108,16 +108,12 @@ test("a proposal without a leader or without entries is rejected", () => {
   assert.throws(() => raw.step(empty), hasErrorCode("ErrProposalDropped"));
 });
 
-test("followers forward proposals unless forwarding is disabled", () => {
+test("followers forward proposals", () => {
   const cluster = new TestCluster(3);
   cluster.elect(1);
   cluster.propose(2, "a", "b");
   cluster.settle();
   assert.deepEqual(cluster.get(1).applied, ["a", "b"]);
-
-  const strict = new TestCluster(3, { disableProposalForwarding: true });
-  strict.elect(1);
-  assert.throws(() => strict.propose(2, "a"), hasErrorCode("ErrProposalDropped"));
 });
 
 test("entries proposed together are consecutive", () => {

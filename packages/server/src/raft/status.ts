@@ -28,7 +28,6 @@ export interface ProgressStatus {
   recentActive: boolean;
   paused: boolean;
   pendingSnapshot: number;
-  inflight: number;
 }
 
 export interface Status extends BasicStatus {
@@ -63,7 +62,6 @@ export function getStatus(raft: Raft): Status {
         recentActive: peer.recentActive,
         paused: peer.isPaused(),
         pendingSnapshot: peer.pendingSnapshot,
-        inflight: peer.inflights.count,
       });
     }
   }

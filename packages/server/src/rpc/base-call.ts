@@ -78,11 +78,6 @@ export abstract class BaseCall implements Call {
     return this.#controller.signal;
   }
 
-  timeLeftMs(): number {
-    if (this.deadlineMs === Infinity) return Infinity;
-    return this.deadlineMs - this.context.clock.monotonicMs();
-  }
-
   onCancel(listener: () => void): void {
     if (this.#state === "canceled") listener();
     else if (this.#state === "open") (this.#listeners ??= []).push(listener);

@@ -432,11 +432,9 @@ test("deadlines: a call is canceled when its deadline passes, and not before", a
     client.call(id, "x", { ...GRPC_HEADERS, "grpc-timeout": timeout });
   }
   await client.roundTrip();
-  assert.deepEqual(
-    started.map((call) => call.timeLeftMs()),
-    [2000, 500, 360_000_000],
-  );
-  clock.advance(1000);
+  clock.advance(499);
+  assert.ok(started.every((call) => !call.isCanceled));
+  clock.advance(501);
   assert.deepEqual(
     started.map((call) => call.isCanceled),
     [false, true, false],

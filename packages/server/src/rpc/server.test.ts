@@ -82,11 +82,11 @@ test("a call to an unknown method fails with Unimplemented", async () => {
 });
 
 test("a unary handler sees the call's metadata, peer, path and deadline", async () => {
-  let seen: (Pick<Call, "path" | "peer" | "isStream"> & { left: number }) | undefined;
+  let seen: Pick<Call, "path" | "peer" | "isStream"> | undefined;
   const toy = await startToyServer([
     unary(Toy.echo, (request, call) => {
       const { path, peer, isStream } = call;
-      seen = { path, peer, isStream, left: call.timeLeftMs() };
+      seen = { path, peer, isStream };
       return `${request} ${call.get("hasleader")} ${call.get("nope")}`;
     }),
   ]);
@@ -94,7 +94,6 @@ test("a unary handler sees the call's metadata, peer, path and deadline", async 
   assert.equal(result.response, "x true undefined");
   assert.equal(seen?.path, Toy.echo.path);
   assert.match(seen.peer, /^127\.0\.0\.1:\d+$/);
-  assert.equal(seen.left, Infinity);
   assert.equal(seen.isStream, false);
 });
 

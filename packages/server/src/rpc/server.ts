@@ -12,7 +12,6 @@ import { FORWARDED_BYTES, STREAMS_MAX } from "./http2/limits.ts";
 import type { RequestHead } from "./http2/request-head.ts";
 import type { Http2Stream, StreamOwner } from "./http2/stream.ts";
 import type { Interceptor, MethodRegistration } from "./service.ts";
-import { listen, type ListenAddress, type Listener } from "./listener.ts";
 import { type Fields, trailersOnly } from "./metadata.ts";
 import type { ReadAdmission } from "./read-admission.ts";
 import type { OnRejection } from "./rejections.ts";
@@ -80,7 +79,6 @@ export class RpcServer {
   readonly #methods: MethodTable;
   readonly #context: CallContext;
   readonly #connections: Connections;
-  readonly #listeners: Listener[] = [];
   readonly #stopResponse: Fields;
   #stopped: Promise<void> | undefined;
 
@@ -124,13 +122,6 @@ export class RpcServer {
     return this.#connections.retainedBytes;
   }
 
-  /** May be called once for each address, at any time before `stop`. Rejects with `ListenError`. */
-  async listen(address: ListenAddress): Promise<Listener> {
-    const listener = await listen(address, (socket) => this.accept(socket));
-    this.#listeners.push(listener);
-    return listener;
-  }
-
   /** Serves a connection that was accepted elsewhere. Bytes put back by `unshift` are read first. */
   accept(socket: Socket): void {
     if (this.#stopped !== undefined) socket.destroy();
@@ -147,13 +138,11 @@ export class RpcServer {
   }
 
   async #shutDown(graceMs: number): Promise<void> {
-    const listeners = this.#listeners.map((listener) => listener.close());
     for (const call of this.#calls()) if (call.isOpenEnded) call.abort(this.#options.stopStatus);
     const timer = this.#options.clock.setTimer(graceMs, () => this.#forceStop());
     await this.#connections.drain();
     timer.cancel();
     this.#context.deadlines.stop();
-    await Promise.all(listeners);
   }
 
   #forceStop(): void {

@@ -77,8 +77,6 @@ export interface Call extends ReadMemory {
   readonly client: CallClient;
   /** Returns the first value of a lowercase metadata key, or undefined if it is absent. */
   get(key: string): string | undefined;
-  /** Returns the time until the client's deadline: negative if it has passed, Infinity if there is none. */
-  timeLeftMs(): number;
   /**
    * True if the client disconnected, the deadline passed, the server is stopping, or a streamed request
    * failed. Nothing more can be sent.

@@ -21,9 +21,9 @@ import { TestCa } from "../tls/testing/test-ca.ts";
 import { getClient } from "./client.ts";
 import { FORWARDED_BYTES, PENDING_CONNECTIONS_MAX } from "./http2/limits.ts";
 import { listen } from "./listener.ts";
-import { RpcServer } from "./server.ts";
 import { type Call, unary } from "./service.ts";
 import { RpcError } from "./status.ts";
+import { ListeningServer } from "./testing/listening-server.ts";
 import { Toy } from "./testing/toy-service.ts";
 import { isHelloComplete } from "./tls.ts";
 
@@ -51,11 +51,11 @@ function serveHttp1(request: IncomingMessage, response: ServerResponse): void {
 let lastCall: Call | undefined;
 
 async function withServer(
-  body: (port: number, server: RpcServer) => Promise<void>,
+  body: (port: number, server: ListeningServer) => Promise<void>,
   options: TlsOptions = {},
   allowsPlaintext = false,
 ): Promise<void> {
-  const server = new RpcServer({
+  const server = new ListeningServer({
     clock: nodeClock,
     methods: [
       unary(Toy.echo, (request, call) => {

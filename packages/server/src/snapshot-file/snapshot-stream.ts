@@ -11,8 +11,6 @@ import type { VersionId } from "../mvcc/records/corrupt-records.ts";
 import type { Position } from "../state/checkpoint-position.ts";
 
 export interface SnapshotStream {
-  /** Size of the database image; etcd counts `remaining_bytes` down from it. */
-  readonly imageBytes: number;
   /** Size of the file, digest included. */
   readonly totalBytes: number;
   /**
@@ -36,7 +34,6 @@ export async function openSnapshotStream(
   const plan = await planImage(buckets);
   const slabs = new PageSlabs(chunkBytes);
   return {
-    imageBytes: plan.bytes,
     totalBytes: plan.bytes + DIGEST_BYTES,
     chunks: withDigest(writeImage(buckets, plan, slabs)),
     release: (chunk) => slabs.release(chunk),

@@ -12,7 +12,7 @@ import type { Clock, Log } from "../../env/env.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import type { InvariantError } from "../../lib/assert.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
-import { RpcServer } from "../../rpc/server.ts";
+import { ListeningServer } from "../../rpc/testing/listening-server.ts";
 import { createApi } from "../api.ts";
 import { closeAfterTest } from "../../testing/close-after-test.ts";
 
@@ -70,7 +70,7 @@ export async function serveApi(member: MemberInterface, options: ServeOptions = 
     extensions: [],
     onInvariantViolation: (error) => violations.push(error),
   });
-  const server = new RpcServer({
+  const server = new ListeningServer({
     ...api,
     clock: nodeClock,
     receiveBytesMax: 2 * 1024 * 1024,

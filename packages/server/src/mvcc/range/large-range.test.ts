@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RangeRequest_SortOrder, RangeResponse } from "@kvorum/proto";
 import type { LongMessage } from "../../lib/long-message.ts";
+import { rangeSync } from "../testing/range-sync.ts";
 import { LargeRangeResponse } from "./large-range.ts";
 import { rangeRequest, TestStore } from "../testing/test-store.ts";
 
@@ -31,7 +32,7 @@ test("a large range is pre-encoded and equals the plain response", async () => {
   for (const limit of [0, 1000, KEYS, KEYS + 1]) {
     const request = rangeRequest("", "\0", { limit });
     const large = await t.store.range(request);
-    const expected = t.store.rangeSync(request);
+    const expected = rangeSync(t.store, request);
     assert.ok(large instanceof LargeRangeResponse);
     const { header, more, count, kvs } = large;
     assert.deepEqual({ header, more, count, kvs }, expected);
@@ -79,11 +80,11 @@ test("a large range that is sorted, filtered or keys-only is also pre-encoded", 
     const request = rangeRequest("", "\0", options);
     const large = await t.store.range(request);
     assert.ok(large instanceof LargeRangeResponse);
-    const expected = RangeResponse.encode(t.store.rangeSync(request));
+    const expected = RangeResponse.encode(rangeSync(t.store, request));
     assert.deepEqual(RangeResponse.decode(readAll(large.encode())), RangeResponse.decode(expected));
   }
   const request = rangeRequest("", "\0", { countOnly: true });
-  assert.deepEqual(await t.store.range(request), t.store.rangeSync(request));
+  assert.deepEqual(await t.store.range(request), rangeSync(t.store, request));
   await t.close();
 });
 

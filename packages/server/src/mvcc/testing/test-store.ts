@@ -17,6 +17,7 @@ import { toKeyInterval } from "../key-interval.ts";
 import type { HistoryTarget } from "../records/etcd-records.ts";
 import { encodeRevision, REVISION_BYTES } from "../revision.ts";
 import { Store } from "../store.ts";
+import { rangeSync } from "./range-sync.ts";
 
 export const DIRECTORY = "/store";
 
@@ -164,7 +165,7 @@ export class TestStore {
   }
 
   range(key: string, end = "", options: Partial<RangeRequest> = {}): RangeResponse {
-    return this.store.rangeSync(rangeRequest(key, end, options));
+    return rangeSync(this.store, rangeRequest(key, end, options));
   }
 
   readonly #nextApplied = (): AppliedState => {

@@ -10,7 +10,6 @@ import {
   type Entry,
   ENTRY_TYPES,
   type EntryType,
-  type HardState,
   type NodeId,
   type SnapshotMetadata,
 } from "../messages.ts";
@@ -39,19 +38,6 @@ export function readEntry(reader: ByteReader): Entry {
   const term = reader.varint();
   const index = reader.varint();
   return { term, index, type, data: reader.lengthPrefixed() };
-}
-
-/** `term varint · vote u64 · commit varint` */
-export function writeHardState(writer: ByteWriter, state: HardState): void {
-  writer.varint(state.term);
-  writer.u64(state.vote);
-  writer.varint(state.commit);
-}
-
-export function readHardState(reader: ByteReader): HardState {
-  const term = reader.varint();
-  const vote = reader.u64();
-  return { term, vote, commit: reader.varint() };
 }
 
 /** `voters · learners · votersOutgoing · learnersNext · autoLeave u8`; each id list is prefixed with a varint count. */

@@ -6,12 +6,11 @@ import {
   CONF_CHANGE_TYPES,
   type ConfState,
   createMessage,
-  ENTRY_TYPES,
   type Entry,
-  type HardState,
+  ENTRY_TYPES,
   isLocalMessage,
-  MESSAGE_TYPES,
   type Message,
+  MESSAGE_TYPES,
   type MessageType,
   type NodeId,
   type Snapshot,
@@ -32,12 +31,6 @@ export const entries: fc.Arbitrary<Entry> = fc.record({
   index: numbers,
   type: fc.constantFrom(...ENTRY_TYPES),
   data: bytes,
-});
-
-export const hardStates: fc.Arbitrary<HardState> = fc.record({
-  term: numbers,
-  vote: ids,
-  commit: numbers,
 });
 
 const idLists = fc.array(ids, { maxLength: 5 });

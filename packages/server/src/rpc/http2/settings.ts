@@ -24,20 +24,16 @@ const FRAME_SIZE_MAX = 2 ** 24 - 1;
 
 /** The client's settings that the server uses. */
 export interface PeerSettings {
-  headerTableSize: number;
   initialWindowSize: number;
   maxFrameSize: number;
 }
 
 export function initialPeerSettings(): PeerSettings {
-  return { headerTableSize: 4096, initialWindowSize: 65_535, maxFrameSize: FRAME_SIZE_MIN };
+  return { initialWindowSize: 65_535, maxFrameSize: FRAME_SIZE_MIN };
 }
 
 function applySetting(settings: PeerSettings, id: number, value: number): void {
   switch (id) {
-    case Setting.HEADER_TABLE_SIZE:
-      settings.headerTableSize = value;
-      break;
     case Setting.ENABLE_PUSH:
       if (value > 1) throw protocolError(`ENABLE_PUSH is ${value}`);
       break;

@@ -3,9 +3,10 @@ import { Client, credentials, Metadata } from "@grpc/grpc-js";
 import { nodeClock } from "../../env/node-env.ts";
 import type { LongMessage } from "../../lib/long-message.ts";
 import type { Interceptor, MethodRegistration, RpcMethod, UnaryMethod } from "../service.ts";
-import { RpcServer, type RpcServerOptions } from "../server.ts";
+import type { RpcServerOptions } from "../server.ts";
 import { RpcError, StatusCode } from "../status.ts";
 import { closeAfterTest } from "../../testing/close-after-test.ts";
+import { ListeningServer } from "./listening-server.ts";
 
 const textCodec = {
   decode(bytes: Uint8Array): string {
@@ -62,7 +63,7 @@ class LongText implements LongMessage {
 }
 
 export interface ToyServer {
-  readonly server: RpcServer;
+  readonly server: ListeningServer;
   readonly client: Client;
   readonly port: number;
   close(): Promise<void>;
@@ -73,7 +74,7 @@ export async function startToyServer(
   methods: readonly MethodRegistration[],
   overrides: Partial<RpcServerOptions> & { interceptors?: readonly Interceptor[] } = {},
 ): Promise<ToyServer> {
-  const server = new RpcServer({
+  const server = new ListeningServer({
     clock: nodeClock,
     methods,
     interceptors: [],

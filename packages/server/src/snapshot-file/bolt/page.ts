@@ -39,11 +39,11 @@ export interface PageHeader {
   readonly overflow: number;
 }
 
-export function writePageHeader(buffer: Buffer, header: PageHeader, offset = 0): void {
-  writeUint64(buffer, header.id, offset);
-  buffer.writeUInt16LE(header.flags, offset + 8);
-  buffer.writeUInt16LE(header.count, offset + 10);
-  buffer.writeUInt32LE(header.overflow, offset + 12);
+export function writePageHeader(buffer: Buffer, header: PageHeader): void {
+  writeUint64(buffer, header.id, 0);
+  buffer.writeUInt16LE(header.flags, 8);
+  buffer.writeUInt16LE(header.count, 10);
+  buffer.writeUInt32LE(header.overflow, 12);
 }
 
 /** Reads a header. An id beyond 2^53 becomes inexact, but never equals a valid id. */

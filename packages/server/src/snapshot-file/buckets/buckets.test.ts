@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { encodeAuth } from "../../auth/auth-records.ts";
-import { encodeRevisionKey, parseRevisionKey } from "./key-bucket.ts";
+import { encodeRevisionKey } from "../testing/revision-key.ts";
+import { parseRevisionKey } from "./key-bucket.ts";
 import { encodeMeta } from "./meta-bucket.ts";
 
 test("a revision key uses etcd's encoding, with a trailing mark for a tombstone", () => {

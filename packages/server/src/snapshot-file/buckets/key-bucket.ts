@@ -4,7 +4,7 @@
  *     key    BE64 main, "_", BE64 sub                 followed by "t" for a tombstone
  *     value  mvccpb.KeyValue                          only the user key is set for a tombstone
  */
-import { putUint64, tryGetUint64 } from "../../lib/bytes.ts";
+import { tryGetUint64 } from "../../lib/bytes.ts";
 
 const SEPARATOR = 0x5f;
 const TOMBSTONE_MARK = 0x74;
@@ -22,15 +22,6 @@ export interface RevisionKey {
   readonly isTombstone: boolean;
 }
 
-export function encodeRevisionKey({ main, sub, isTombstone }: RevisionKey): Buffer {
-  const key = Buffer.allocUnsafe(isTombstone ? TOMBSTONE_KEY_BYTES : REVISION_KEY_BYTES);
-  putUint64(key, 0, main);
-  key[SEPARATOR_OFFSET] = SEPARATOR;
-  putUint64(key, SUB_OFFSET, sub);
-  if (isTombstone) key[REVISION_KEY_BYTES] = TOMBSTONE_MARK;
-  return key;
-}
-
 /** Returns undefined if the bytes are not a revision key. */
 export function parseRevisionKey(key: Uint8Array): RevisionKey | undefined {
   const isMarked = key.length === TOMBSTONE_KEY_BYTES;
@@ -41,9 +32,4 @@ export function parseRevisionKey(key: Uint8Array): RevisionKey | undefined {
   const sub = tryGetUint64(key, SUB_OFFSET);
   if (main === undefined || sub === undefined) return undefined;
   return { main, sub, isTombstone: isMarked && key[REVISION_KEY_BYTES] === TOMBSTONE_MARK };
-}
-
-/** Encodes a compact revision as bucket `meta` stores it: 8 + 1 + 8 bytes. */
-export function encodeCompactRevision(revision: number): Buffer {
-  return encodeRevisionKey({ main: revision, sub: 0, isTombstone: false });
 }

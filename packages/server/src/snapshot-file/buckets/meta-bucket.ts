@@ -7,8 +7,9 @@
  *     scheduledCompactRev, finishedCompactRev     revision keys; they differ during a compaction
  */
 import { putUint64 } from "../../lib/bytes.ts";
+import { encodeRevision } from "../../mvcc/revision.ts";
+import type { ConfState } from "../../raft/messages.ts";
 import type { BucketEntry } from "../bolt/bucket-source.ts";
-import { encodeCompactRevision } from "./key-bucket.ts";
 
 export const META_KEY = {
   confState: "confState",
@@ -19,19 +20,10 @@ export const META_KEY = {
   term: "term",
 } as const;
 
-/** The voters and learners at the applied index. */
-export interface StoredConfState {
-  readonly voters: readonly bigint[];
-  readonly learners: readonly bigint[];
-  readonly votersOutgoing: readonly bigint[];
-  readonly learnersNext: readonly bigint[];
-  readonly autoLeave: boolean;
-}
-
 export interface MetaRecords {
   readonly consistentIndex: number;
   readonly term: number;
-  readonly confState: StoredConfState;
+  readonly confState: ConfState;
   /** "3.7.0"; undefined in a store that has not been migrated to storage versions yet. */
   readonly storageVersion: string | undefined;
   /** Undefined if no compaction was ever requested. */
@@ -56,7 +48,7 @@ export function encodeMeta(records: MetaRecords): BucketEntry[] {
 }
 
 /** Built by hand, because ids are JSON numbers and `JSON.stringify` cannot write those above 2^53. */
-function encodeConfState(state: StoredConfState): string {
+function encodeConfState(state: ConfState): string {
   const fields: string[] = [];
   const addIds = (name: string, ids: readonly bigint[]): void => {
     if (ids.length > 0) fields.push(`"${name}":[${ids.join(",")}]`);
@@ -76,7 +68,7 @@ function bigEndian64(value: number): Uint8Array {
 }
 
 function encodeOptionalRevision(revision: number | undefined): Uint8Array | undefined {
-  return revision === undefined ? undefined : encodeCompactRevision(revision);
+  return revision === undefined ? undefined : encodeRevision(revision, 0);
 }
 
 function encodeOptionalString(text: string | undefined): Uint8Array | undefined {

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { KeyValue } from "@kvorum/proto";
 import { type BucketEntry, memoryBucket } from "../bolt/bucket-source.ts";
-import { encodeRevisionKey } from "../buckets/key-bucket.ts";
 import { buildImage } from "../testing/images.ts";
 import { writeFully } from "../../env/file-io.ts";
 import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
+import { encodeRevisionKey } from "../testing/revision-key.ts";
 import { compareFiles } from "./compare-files.ts";
 
 /** Returns a version of a key, or a tombstone if there is no value. */

@@ -5,12 +5,12 @@ import { test } from "node:test";
 import { gunzipSync } from "node:zlib";
 import { KeyValue } from "@kvorum/proto";
 import { memoryBucket } from "../bolt/bucket-source.ts";
-import { encodeRevisionKey } from "../buckets/key-bucket.ts";
 import { buildImage } from "../testing/images.ts";
 import { writeFully } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
+import { encodeRevisionKey } from "../testing/revision-key.ts";
 import { readHashKv } from "./hash-kv.ts";
 
 async function createDisk(content: Uint8Array): Promise<FileSystem> {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RangeRequest, type RangeResponse } from "@kvorum/proto";
+import { rangeSync } from "../../mvcc/testing/range-sync.ts";
 import { type BucketSource, memoryBucket } from "../bolt/bucket-source.ts";
-import { encodeRevisionKey } from "../buckets/key-bucket.ts";
 import { openSnapshotStream } from "../snapshot-stream.ts";
 import { collect } from "../testing/images.ts";
 import { createPrivateDirectory } from "../../env/private-directory.ts";
@@ -11,6 +11,7 @@ import { ClusterSettings } from "../../state/cluster-settings.ts";
 import { computeClusterId } from "../../membership/member.ts";
 import { type HashResult } from "../../mvcc/store.ts";
 import { buckets } from "../../storage/buckets.ts";
+import { encodeRevisionKey } from "../testing/revision-key.ts";
 import { type RestoreOptions } from "./restore.ts";
 import { readStatus } from "./status.ts";
 import {
@@ -22,7 +23,7 @@ import {
 
 function range(state: RestoredMember, key: string): RangeResponse {
   const all = { key: Buffer.from(key), rangeEnd: Buffer.from([0]) };
-  return state.store.rangeSync(RangeRequest.create(all));
+  return rangeSync(state.store, RangeRequest.create(all));
 }
 
 function toPairs({ kvs }: RangeResponse): [key: string, value: string][] {

@@ -15,6 +15,7 @@ import { deriveTimelineId } from "../../backup/format/layout.ts";
 import type { Clock } from "../../env/env.ts";
 import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
+import { rangeSync } from "../../mvcc/testing/range-sync.ts";
 import { encodeApplied } from "../../state/applied.ts";
 import { applyRequest } from "../../state/entry-kinds.ts";
 import { AcceptedCommit } from "../../state/restore-store.ts";
@@ -95,7 +96,7 @@ export class ReferenceModel {
   /** Throws for a revision that never existed, such as one that a restore skipped. */
   range(request: RangeRequest): KeyValue[] {
     const position = this.restores.filter(({ revision }) => revision <= request.revision).length;
-    return this.#states[position]!.store.rangeSync(request).kvs;
+    return rangeSync(this.#states[position]!.store, request).kvs;
   }
 
   keysAt(revision: number): readonly KeyValue[] {
