@@ -5,7 +5,7 @@ import {
   LeaseTimeToLiveResponse,
   type LeaseTimeToLiveRequest,
 } from "@kvorum/proto";
-import { ChunkedMessage, type WithEncodedList } from "../lib/chunked-message.ts";
+import { ConcatenatedMessage, type WithEncodedList } from "../lib/long-message.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
 import type { MemberInterface } from "../member/interfaces.ts";
 import { bidi, type MethodRegistration, type RpcMethod, type UnaryMethod } from "../rpc/service.ts";
@@ -44,11 +44,11 @@ function withEncodedList<Request, Response extends object>(
   withoutList: NoInfer<Partial<Response>>,
 ): UnaryMethod<Request, Response> {
   const { responseType } = method;
-  const encode = (response: Response & WithEncodedList): Uint8Array | ChunkedMessage => {
+  const encode = (response: Response & WithEncodedList): Uint8Array | ConcatenatedMessage => {
     const { encodedList = [] } = response;
     if (encodedList.length <= 1) return responseType.encode(response);
     const head = responseType.encode({ ...response, ...withoutList });
-    return new ChunkedMessage([head, ...encodedList]);
+    return new ConcatenatedMessage([head, ...encodedList]);
   };
   return { ...method, responseType: { ...responseType, encode } };
 }

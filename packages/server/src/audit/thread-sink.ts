@@ -1,5 +1,6 @@
 /** Passes the lines of the audit log to `audit-thread.ts`. */
-import { Worker } from "node:worker_threads";
+import type { Worker } from "node:worker_threads";
+import { startThread } from "../env/start-thread.ts";
 import { errorCode } from "../lib/error-code.ts";
 import { checkAuditPath, type WriteResult } from "./audit-file.ts";
 import type { AuditSink } from "./audit-log.ts";
@@ -43,7 +44,7 @@ export class ThreadSink implements AuditSink {
   }
 
   #start(): Worker {
-    const worker = startThread(this.#path);
+    const worker = startThread("audit-thread", import.meta.url, this.#path);
     worker.on("message", (result: WriteResult) => this.#onResult?.(result));
     worker.on("error", (error: Error) => this.#fail(error));
     this.#worker = worker;
@@ -55,16 +56,4 @@ export class ThreadSink implements AuditSink {
     this.#worker = undefined;
     this.#onResult?.({ taken: 0, error: { code: errorCode(error), message: error.message } });
   }
-}
-
-function startThread(path: string): Worker {
-  const options = { execArgv: [], workerData: path };
-  if (!import.meta.url.endsWith(".ts")) {
-    return new Worker(new URL("audit-thread.js", import.meta.url), options);
-  }
-  // When the tests run the sources, the thread needs its own TypeScript loader.
-  const loader = JSON.stringify("tsx/esm/api");
-  const script = JSON.stringify(new URL("audit-thread.ts", import.meta.url).href);
-  const load = `import(${loader}).then(({ tsImport }) => tsImport(${script}, ${script}))`;
-  return new Worker(load, { ...options, eval: true });
 }

@@ -4,7 +4,7 @@
  */
 import { errorCode } from "../lib/error-code.ts";
 import type { Env, Random } from "./env.ts";
-import { tryStat, writeFully } from "./file-io.ts";
+import { tryStat, withFile, writeFully } from "./file-io.ts";
 import type { DiskSpace, FileSystem } from "./file-system.ts";
 import { isOutOfSpace } from "./out-of-space.ts";
 import { RetryingFileSystem } from "./retrying-file-system.ts";
@@ -240,16 +240,13 @@ export class ReserveFile {
     let size = await this.size();
     if (size >= bytes) return;
     const options = { access: "read-write", create: "if-missing", dataSync: true } as const;
-    const file = await this.#fs.open(this.#path, options);
-    try {
+    await withFile(this.#fs, this.#path, options, async (file) => {
       for (let step = 0; step < steps && size < bytes; step++) {
         const chunk = this.#random.bytes(Math.min(CHUNK_BYTES, Math.ceil(bytes - size)));
         await writeFully(file, chunk, size);
         size += chunk.length;
       }
-    } finally {
-      await file.close();
-    }
+    });
   }
 
   /** Deletes the file to free its space. Resolves to false if no space was reserved. */

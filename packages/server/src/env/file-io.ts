@@ -1,5 +1,5 @@
-/** Helpers that handle the short reads and writes of a `File`. */
-import type { File, FileStat, FileSystem } from "./file-system.ts";
+/** Helpers that handle the short reads and writes of a `File`, and that read and write whole files. */
+import type { File, FileStat, FileSystem, OpenOptions } from "./file-system.ts";
 import { errorCode } from "../lib/error-code.ts";
 
 /**
@@ -44,17 +44,50 @@ export async function writevFully(
   }
 }
 
+/** Opens a file for the duration of `use`. */
+export async function withFile<T>(
+  fs: FileSystem,
+  path: string,
+  options: OpenOptions,
+  use: (file: File) => Promise<T>,
+): Promise<T> {
+  const file = await fs.open(path, options);
+  try {
+    return await use(file);
+  } finally {
+    await file.close();
+  }
+}
+
+/** Opens a file that must not exist yet. */
+export const CREATE_NEW: OpenOptions = { access: "read-write", create: "exclusive" };
+/** Opens a file, and discards any contents that it has. */
+export const OVERWRITE: OpenOptions = {
+  access: "read-write",
+  create: "if-missing",
+  truncate: true,
+};
+
+/** Writes the chunks one after another, from the start of the file. */
+export async function writeChunks(
+  file: File,
+  chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+): Promise<void> {
+  let position = 0;
+  for await (const chunk of chunks) {
+    if (chunk.length > 0) await writeFully(file, chunk, position);
+    position += chunk.length;
+  }
+}
+
 /** Reads a small file in full. Rejects with `ENOENT` if it does not exist. */
 export async function readFile(fs: FileSystem, path: string): Promise<Uint8Array> {
-  const file = await fs.open(path);
-  try {
+  return withFile(fs, path, {}, async (file) => {
     const { size } = await file.stat();
     const buffer = new Uint8Array(size);
     const count = await readFully(file, buffer, 0);
     return buffer.subarray(0, count);
-  } finally {
-    await file.close();
-  }
+  });
 }
 
 /**
@@ -68,17 +101,10 @@ export async function replaceFile(
   content: Uint8Array,
 ): Promise<void> {
   const temporary = `${directory}/${name}.tmp`;
-  const file = await fs.open(temporary, {
-    access: "read-write",
-    create: "if-missing",
-    truncate: true,
-  });
-  try {
+  await withFile(fs, temporary, OVERWRITE, async (file) => {
     await writeFully(file, content, 0);
     await file.sync();
-  } finally {
-    await file.close();
-  }
+  });
   await fs.rename(temporary, `${directory}/${name}`);
   await fs.syncDirectory(directory);
 }

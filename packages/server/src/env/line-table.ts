@@ -5,6 +5,7 @@
  * Format: the file names, separated by tabs and followed by a newline, then one record per row, ordered by
  * offset: offset (uint32), file index (uint16) and line (uint16), all little-endian.
  */
+import { partitionPoint } from "../lib/partition-point.ts";
 
 export const LINE_TABLE_SUFFIX = ".lines";
 const ROW_BYTES = 8;
@@ -42,15 +43,10 @@ export class LineTable {
   find(offset: number): string | undefined {
     const records = this.#records;
     const count = Math.floor(records.length / ROW_BYTES);
-    let low = 0;
-    for (let high = count; low < high; ) {
-      const middle = (low + high) >>> 1;
-      if (records.readUInt32LE(middle * ROW_BYTES) < offset) low = middle + 1;
-      else high = middle;
-    }
-    if (low === count) return undefined;
-    const file = this.#files[records.readUInt16LE(low * ROW_BYTES + 4)];
-    const line = records.readUInt16LE(low * ROW_BYTES + 6);
+    const row = partitionPoint(count, (index) => records.readUInt32LE(index * ROW_BYTES) < offset);
+    if (row === count) return undefined;
+    const file = this.#files[records.readUInt16LE(row * ROW_BYTES + 4)];
+    const line = records.readUInt16LE(row * ROW_BYTES + 6);
     return file === undefined || line === 0 ? undefined : `${file}:${line}`;
   }
 }

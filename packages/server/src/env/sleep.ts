@@ -6,3 +6,10 @@ export function sleep(clock: Pick<Clock, "setTimer">, ms: number): Promise<void>
     clock.setTimer(ms, resolve);
   });
 }
+
+/** Resolves in the next event-loop iteration. */
+export async function yieldToEventLoop(clock: Pick<Clock, "defer">): Promise<void> {
+  await new Promise<void>((resolve) => {
+    clock.defer(resolve);
+  });
+}

@@ -17,6 +17,22 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   return a.length - b.length;
 }
 
+/** Compares `bytes[start, start + length)` with `key`. The first `from` bytes are known to match. */
+export function compareAt(
+  bytes: Uint8Array,
+  start: number,
+  length: number,
+  key: Uint8Array,
+  from: number,
+): number {
+  const common = Math.min(length, key.length);
+  for (let offset = from; offset < common; offset++) {
+    const difference = bytes[start + offset]! - key[offset]!;
+    if (difference !== 0) return difference;
+  }
+  return length - key.length;
+}
+
 export function putUint32(bytes: Uint8Array, offset: number, value: number): void {
   bytes[offset] = value >>> 24;
   bytes[offset + 1] = value >>> 16;

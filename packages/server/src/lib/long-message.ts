@@ -109,3 +109,8 @@ interface Encodable {
 export function isEncodable<T extends object>(response: T): response is T & Encodable {
   return "encode" in response;
 }
+
+/** A response whose last field is a long list, which has been encoded in advance. */
+export interface WithEncodedList {
+  readonly encodedList?: readonly Uint8Array[];
+}

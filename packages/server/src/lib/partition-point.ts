@@ -9,3 +9,8 @@ export function partitionPoint(length: number, isWithin: (position: number) => b
   }
   return low;
 }
+
+/** Returns the index of the last leading item that satisfies `isWithin`, or −1 if none does. */
+export function searchLast<T>(items: readonly T[], isWithin: (item: T) => boolean): number {
+  return partitionPoint(items.length, (position) => isWithin(items[position]!)) - 1;
+}

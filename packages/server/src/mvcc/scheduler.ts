@@ -12,11 +12,11 @@
  * connections, then over each connection's requests. A client with many requests thus delays mostly itself.
  */
 import type { Clock } from "../env/env.ts";
-import { sleep } from "../env/sleep.ts";
+import { sleep, yieldToEventLoop } from "../env/sleep.ts";
 import { type QueueItem, FifoQueue } from "../lib/fifo-queue.ts";
 import { RoundRobinQueue } from "../lib/round-robin-queue.ts";
 import type { Slicer } from "../lib/steps.ts";
-import { SLICE_MS, sliceLengthMs, Work, yieldToEventLoop } from "./time-slicer.ts";
+import { SLICE_MS, sliceLengthMs, Work } from "./time-slicer.ts";
 
 /** Maximum time that long work waits for in-flight writes. */
 const MAX_WAIT_MS = 3;
@@ -43,6 +43,11 @@ export interface Requester {
 
 /** For requests whose client is unknown. They share one turn. */
 export const UNKNOWN_REQUESTER: Requester = { user: "" };
+
+/** Requesters in one group share a turn. A client without a user is identified by its certificate and address. */
+export function getGroup({ user, client }: Requester): string {
+  return user === "" ? `@${client?.name ?? ""}@${client?.address ?? ""}` : user;
+}
 
 /** A task that is waiting for in-flight writes. */
 interface Waiter extends QueueItem {
@@ -155,10 +160,11 @@ export class Scheduler {
   }
 
   #enqueue(requester: Requester): Promise<Slice> {
-    const { user, client } = requester;
-    const group = user === "" ? `@${client?.name ?? ""}@${client?.address ?? ""}` : user;
     return new Promise((resume) => {
-      this.#queue.push(group, client?.connection ?? 0, { requester, resume });
+      this.#queue.push(getGroup(requester), requester.client?.connection ?? 0, {
+        requester,
+        resume,
+      });
       if (!this.#isDispatching) void this.#dispatch();
     });
   }

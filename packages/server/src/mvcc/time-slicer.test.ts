@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { yieldToEventLoop } from "../env/sleep.ts";
 import { ManualClock } from "../env/testing/manual-clock.ts";
 import { Scheduler } from "./scheduler.ts";
-import { yieldToEventLoop, TimeSlicer } from "./time-slicer.ts";
+import { TimeSlicer } from "./time-slicer.ts";
 
 const ITERATIONS = 10;
 

@@ -3,6 +3,7 @@
  * work, whichever comes first.
  */
 import type { Clock } from "../env/env.ts";
+import { yieldToEventLoop } from "../env/sleep.ts";
 import type { Meter, Slicer } from "../lib/steps.ts";
 
 /** How long a slice may block the event loop. */
@@ -13,13 +14,6 @@ const SLICE_FRACTION = 1 / 4;
 const CATCH_UP_SLICE_MS = 10;
 const SLICE_KEYS_MAX = 16_384;
 const SLICE_BYTES_MAX = 8 * 1024 * 1024;
-
-/** Resolves in the next event-loop iteration. */
-export async function yieldToEventLoop(clock: Clock): Promise<void> {
-  await new Promise<void>((resolve) => {
-    clock.defer(resolve);
-  });
-}
 
 /** The work done in one slice. */
 export class Work implements Meter {

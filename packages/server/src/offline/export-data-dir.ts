@@ -1,6 +1,6 @@
 /** Loads a stopped member's data into temporary files, without changing its directory. */
 import { openSnapshotStream } from "../snapshot-file/snapshot-stream.ts";
-import { writeFully } from "../env/file-io.ts";
+import { CREATE_NEW, withFile, writeChunks } from "../env/file-io.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { encodeApplied } from "../state/applied.ts";
 import { checkStoreNotStale, reconcileLog } from "../member/continue-log.ts";
@@ -51,16 +51,7 @@ function copyCheckpoint(deps: RestoreDeps, location: DataLocation, path: string)
     const view = await store.backend.frozenView(() => encodeApplied(applied));
     try {
       const { chunks } = await openSnapshotStream(await etcdBuckets(view));
-      const file = await fs.open(path, { access: "read-write", create: "exclusive" });
-      try {
-        let position = 0;
-        for await (const chunk of chunks) {
-          await writeFully(file, chunk, position);
-          position += chunk.length;
-        }
-      } finally {
-        await file.close();
-      }
+      await withFile(fs, path, CREATE_NEW, (file) => writeChunks(file, chunks));
     } finally {
       await view.close();
     }

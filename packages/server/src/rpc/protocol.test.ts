@@ -5,15 +5,10 @@ import { request as httpRequest } from "node:http";
 import { connect } from "node:net";
 import { test } from "node:test";
 import { gunzipSync, gzipSync } from "node:zlib";
+import { getUint32 } from "../lib/bytes.ts";
 import { createDeferred } from "../lib/deferred.ts";
 import { Http2Code } from "./http2/error-codes.ts";
-import {
-  encodeRstStream,
-  encodeWindowUpdate,
-  Flag,
-  FrameType,
-  readUint32,
-} from "./http2/frames.ts";
+import { encodeRstStream, encodeWindowUpdate, Flag, FrameType } from "./http2/frames.ts";
 import { Setting } from "./http2/settings.ts";
 import { bidi, type Call, type MethodRegistration, serverStream, unary } from "./service.ts";
 import { RpcError } from "./status.ts";
@@ -604,7 +599,7 @@ test("draining: the last stream is served to completion, and later streams are r
   await client.roundTrip();
   const stopped = toy.server.stop(60_000);
   const first = await client.waitForFrame(({ type }) => type === FrameType.GOAWAY);
-  assert.equal(readUint32(first.payload, 0), 0x7fff_ffff);
+  assert.equal(getUint32(first.payload, 0), 0x7fff_ffff);
   const ping = await client.waitForFrame(
     ({ type, flags }) => type === FrameType.PING && flags === 0,
   );
@@ -614,7 +609,7 @@ test("draining: the last stream is served to completion, and later streams are r
   const last = await client.waitForFrame(
     ({ type, payload }) => type === FrameType.GOAWAY && payload[0] === 0,
   );
-  assert.equal(readUint32(last.payload, 0), 3);
+  assert.equal(getUint32(last.payload, 0), 3);
   client.call(5, "after the last");
   assert.equal(await client.waitForReset(5), Http2Code.REFUSED_STREAM);
   release.resolve("done");

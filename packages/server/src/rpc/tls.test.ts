@@ -136,6 +136,7 @@ test("a call exposes its client's certificate name, even after the client has di
       if (name !== undefined) assert.equal(lastCall?.certificateName, name);
       calls.push(lastCall);
       session.destroy();
+      await new Promise<void>((resolve) => lastCall?.client.onClose?.(resolve));
     }
   }, options);
   const names = calls.map((call) => call?.certificateName);

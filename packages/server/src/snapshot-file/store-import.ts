@@ -5,8 +5,7 @@
  * The file's members, cluster version, planned downgrade and Raft log position belong to the source cluster and are
  * omitted. Cluster-wide settings and the backup lineage carry over to the new cluster.
  */
-import { ImageReader } from "./bolt/image-reader.ts";
-import { PageUsage } from "./bolt/page-usage.ts";
+import { readImage } from "./bolt/image-reader.ts";
 import { BUCKET_NAME } from "./buckets/names.ts";
 import { ContentDigest, DigestSource } from "./digest.ts";
 import type { RandomAccessSource } from "../env/random-access-source.ts";
@@ -160,14 +159,9 @@ export async function importSnapshot(
   bucketImport: BucketImport,
 ): Promise<ImportResult> {
   try {
-    const image = await ImageReader.open(source);
-    const usage = new PageUsage(image.meta.highWater);
-    for await (const bucket of image.buckets(usage)) {
-      for await (const entries of image.entries(bucket, usage)) {
-        await bucketImport.write(bucket.name, entries);
-      }
+    for await (const [bucket, entries] of readImage(source)) {
+      await bucketImport.write(bucket, entries);
     }
-    await usage.finish(image.pages);
     return await bucketImport.finish();
   } finally {
     await bucketImport.close();

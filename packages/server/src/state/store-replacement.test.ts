@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { GrpcCode } from "@kvorum/proto";
+import { yieldToEventLoop } from "../env/sleep.ts";
 import { openSnapshotStream } from "../snapshot-file/snapshot-stream.ts";
 import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { nodeClock, nodeRandom } from "../env/node-env.ts";
@@ -11,7 +12,6 @@ import { bumpRevision } from "../mvcc/compaction/compact-marks.ts";
 import { StoreReplacedError } from "../mvcc/replaceable-backend.ts";
 import { rangeRequest } from "../mvcc/testing/test-store.ts";
 import { TestClient } from "../mvcc/testing/test-watch.ts";
-import { yieldToEventLoop } from "../mvcc/time-slicer.ts";
 import { WatchableStore } from "../mvcc/watch/watchable-store.ts";
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";

@@ -3,7 +3,7 @@ import type { FileDamage } from "../env/file-damage.ts";
 import type { EntrySlice } from "../lib/entry-slice.ts";
 import type { SlabArena } from "../lib/slab-arena.ts";
 import type { Bucket } from "./buckets.ts";
-import type { EngineEntry, KeyBounds } from "./engine.ts";
+import type { EngineIterator, KeyBounds } from "./engine.ts";
 
 /** The position in the replicated log that a checkpoint represents. */
 export interface AppliedState {
@@ -16,11 +16,8 @@ export interface AppliedState {
 /** Returns the applied state. It is called synchronously when the pending changes are frozen. */
 export type AppliedSource = () => AppliedState;
 
-export interface BucketIterator {
-  /** Returns up to `maxItems` entries, with keys stripped of the bucket byte; empty at the end. */
-  next(maxItems: number): Promise<readonly EngineEntry[]>;
-  close(): Promise<void>;
-}
+/** Its keys are stripped of the bucket byte. */
+export type BucketIterator = EngineIterator;
 
 /** Scans the records of the `keyValue` bucket in order. */
 export interface RecordScanner {

@@ -63,13 +63,8 @@ async function verifyLookups(engine: Engine, bucket: Bucket, range: BucketRange)
 async function readRing(engine: Engine): Promise<Uint8Array[]> {
   const slots: Uint8Array[] = [];
   const iterator = iterateBucket(engine, buckets.backend, { gte: ringStart, lt: ringEnd });
-  try {
-    for (;;) {
-      const entries = await iterator.next(1000);
-      if (entries.length === 0) return slots;
-      slots.push(...entries.map(([, value]) => value));
-    }
-  } finally {
-    await iterator.close();
+  for await (const entries of entryBatches(iterator)) {
+    slots.push(...entries.map(([, value]) => value));
   }
+  return slots;
 }

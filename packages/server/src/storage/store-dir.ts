@@ -30,6 +30,7 @@ import type { Backend } from "./backend.ts";
 import { blobHeaderKey, legacyKeyValue } from "./buckets.ts";
 import { type Engine, EngineError, type Engines } from "./engine.ts";
 import { EngineRelocator } from "./engine-relocator.ts";
+import { firstEntry } from "./entry-batches.ts";
 import { openBackend } from "./open-backend.ts";
 import {
   createStore,
@@ -384,12 +385,7 @@ async function warnAboutEtcdFiles({ env }: StoreDirOptions, memberDir: string): 
 
 async function hasLegacyRecords(engine: Engine): Promise<boolean> {
   const range = { gte: Uint8Array.of(legacyKeyValue), lt: blobHeaderKey };
-  const iterator = engine.iterate({ ...range, keysOnly: true });
-  try {
-    return (await iterator.next(1)).length > 0;
-  } finally {
-    await iterator.close();
-  }
+  return (await firstEntry(engine.iterate({ ...range, keysOnly: true }))) !== undefined;
 }
 
 async function prepareDirectories(options: StoreDirOptions, memberDir: string): Promise<void> {

@@ -1,5 +1,6 @@
 /** Tracks the identity and activity of one client connection. */
 import { type ClientFilter, ConnectionInfo, WatchedRange } from "@kvorum/proto";
+import type { CallClient } from "../rpc/service.ts";
 import { NAME_BYTES_MAX, type RequestRange } from "./request-ranges.ts";
 import type { UsageRow } from "./usage-table.ts";
 import { clientName, type UsageWindow } from "./usage-window.ts";
@@ -10,16 +11,7 @@ const LISTED_WATCHES_MAX = 10;
 export type Protocol = "grpc" | "json" | "v2";
 
 /** The transport's view of a connection. */
-export interface Connection {
-  readonly id?: number;
-  /** `host:port`, or an arbitrary string if the address is unknown. */
-  readonly address: string;
-  readonly certificateName: string | undefined;
-  /** Drops the connection, which cancels its calls. */
-  close?(): void;
-  /** Calls the listener once the connection has closed, or immediately if it already has. */
-  onClose?(listener: () => void): void;
-}
+export type Connection = CallClient;
 
 /** The open watchers of one stream. */
 export interface WatcherSet {

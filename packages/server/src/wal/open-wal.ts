@@ -3,6 +3,7 @@ import type { Env } from "../env/env.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { ensurePrivateDirectory } from "../env/private-directory.ts";
 import { assert } from "../lib/assert.ts";
+import { errorCode } from "../lib/error-code.ts";
 import type { HardState } from "../raft/messages.ts";
 import { WalError, withPathInError } from "./errors.ts";
 import { resumeSegment } from "./resume-segment.ts";
@@ -45,7 +46,7 @@ export async function hasWal(fs: FileSystem, directory: string): Promise<boolean
   try {
     return (await listSegments(fs, directory)).length > 0;
   } catch (error) {
-    if (error instanceof Error && "code" in error && error.code === "ENOENT") return false;
+    if (errorCode(error) === "ENOENT") return false;
     throw error;
   }
 }

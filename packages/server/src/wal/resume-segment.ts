@@ -9,7 +9,7 @@
  * That group may just as well be durable and acknowledged, and a power failure while it is written again could destroy
  * it. The segment is therefore replaced by a copy, unless the group holds only padding.
  */
-import { writeFully } from "../env/file-io.ts";
+import { OVERWRITE, withFile, writeChunks, writeFully } from "../env/file-io.ts";
 import { type FileSystem, LINK_UNSUPPORTED_CODES } from "../env/file-system.ts";
 import { errorCode } from "../lib/error-code.ts";
 import { PREALLOCATED_NAME } from "./segment-allocator.ts";
@@ -88,16 +88,9 @@ async function writeNewFile(
   parts: readonly Uint8Array[],
   size: number,
 ): Promise<void> {
-  const file = await fs.open(path, { access: "read-write", create: "if-missing", truncate: true });
-  try {
-    let position = 0;
-    for (const part of parts) {
-      if (part.length > 0) await writeFully(file, part, position);
-      position += part.length;
-    }
+  await withFile(fs, path, OVERWRITE, async (file) => {
+    await writeChunks(file, parts);
     await file.truncate(size);
     await file.sync();
-  } finally {
-    await file.close();
-  }
+  });
 }

@@ -1,6 +1,7 @@
 import type { Clock } from "../env/env.ts";
 import type { File, FileSystem } from "../env/file-system.ts";
 import { writeFully } from "../env/file-io.ts";
+import { yieldToEventLoop } from "../env/sleep.ts";
 import { toError } from "../lib/error-code.ts";
 
 const CHUNK_BYTES = 1024 * 1024;
@@ -116,9 +117,7 @@ export class SegmentAllocator {
       const chunk = this.#zeros.subarray(0, this.#size - this.#written);
       await writeFully(file, chunk, this.#written);
       this.#written += chunk.length;
-      await new Promise<void>((resolve) => {
-        this.#clock.defer(resolve);
-      });
+      await yieldToEventLoop(this.#clock);
     }
   }
 }

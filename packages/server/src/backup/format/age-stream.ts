@@ -1,6 +1,7 @@
 /** Encrypts a stream in a worker thread (see `age-thread.ts`). */
 import { on } from "node:events";
-import { Worker } from "node:worker_threads";
+import type { Worker } from "node:worker_threads";
+import { startThread } from "../../env/start-thread.ts";
 
 /** Bounds the time of one copy on the event loop, and the memory in flight. */
 const SLICE_BYTES = 512 * 1024;
@@ -30,7 +31,7 @@ export async function* encryptInThread(
   const input = copySlices({ [Symbol.asyncIterator]: () => ({ next: () => source.next() }) });
   let worker: Worker | undefined;
   try {
-    worker = startThread(recipients);
+    worker = startThread("age-thread", import.meta.url, recipients);
     // The loop gets the error. This listener prevents a crash after the loop has ended.
     worker.on("error", () => undefined);
     for await (const event of on(worker, "message", { close: ["exit"] })) {
@@ -48,16 +49,4 @@ export async function* encryptInThread(
   } finally {
     await Promise.all([worker?.terminate(), source.return?.()]);
   }
-}
-
-function startThread(recipients: readonly string[]): Worker {
-  const options = { execArgv: [], workerData: recipients };
-  if (!import.meta.url.endsWith(".ts")) {
-    return new Worker(new URL("age-thread.js", import.meta.url), options);
-  }
-  // When the tests run the sources, the thread needs its own TypeScript loader.
-  const loader = JSON.stringify("tsx/esm/api");
-  const script = JSON.stringify(new URL("age-thread.ts", import.meta.url).href);
-  const load = `import(${loader}).then(({ tsImport }) => tsImport(${script}, ${script}))`;
-  return new Worker(load, { ...options, eval: true });
 }

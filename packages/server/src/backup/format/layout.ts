@@ -4,6 +4,7 @@
  */
 import { createHash } from "node:crypto";
 import type { Clock } from "../../env/env.ts";
+import { yieldToEventLoop } from "../../env/sleep.ts";
 import { BadObjectError } from "./archive-error.ts";
 import type { Position } from "../../state/checkpoint-position.ts";
 
@@ -227,7 +228,7 @@ export function parseVerificationName(name: string): VerificationObject | undefi
 export async function logDigest(data: Uint8Array, clock: Pick<Clock, "defer">): Promise<string> {
   const hash = createHash("sha256");
   for (let offset = 0; offset < data.length; offset += HASH_SLICE_BYTES) {
-    if (offset > 0) await new Promise<void>((resolve) => clock.defer(resolve));
+    if (offset > 0) await yieldToEventLoop(clock);
     hash.update(data.subarray(offset, offset + HASH_SLICE_BYTES));
   }
   return hash.digest("hex").slice(0, NAME_DIGEST_LENGTH);

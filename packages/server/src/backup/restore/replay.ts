@@ -13,7 +13,7 @@ import { LogObjects } from "../format/log-objects.ts";
 import { readLog } from "../format/log-reader.ts";
 import { checkIdentity, readStoredSnapshot } from "../format/snapshot-objects.ts";
 import { SnapshotDigestError } from "../../snapshot-file/digest.ts";
-import { writeFully } from "../../env/file-io.ts";
+import { CREATE_NEW, withFile, writeFully } from "../../env/file-io.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { errorCode } from "../../lib/error-code.ts";
 import { decodeRaftRequest } from "../../state/raft-request.ts";
@@ -75,17 +75,14 @@ async function downloadSnapshot(
 ): Promise<void> {
   const stored = readStoredSnapshot(store, snapshot);
   const chunks = snapshot.recipients.length === 0 ? stored : decryptor!.decryptStream(stored);
-  const file = await deps.env.fs.open(path, { access: "read-write", create: "exclusive" });
-  try {
+  await withFile(deps.env.fs, path, CREATE_NEW, async (file) => {
     let offset = 0;
     for await (const chunk of chunks) {
       await writeFully(file, chunk, offset);
       offset += chunk.length;
       onRead(chunk.length);
     }
-  } finally {
-    await file.close();
-  }
+  });
 }
 
 export interface ReplayRange {

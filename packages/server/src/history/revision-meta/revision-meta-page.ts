@@ -11,7 +11,14 @@
  */
 import { asBuffer } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
-import { VARINT_BYTES_MAX, VarintReader, writeVarint } from "../../lib/varint.ts";
+import { searchLast } from "../../lib/partition-point.ts";
+import {
+  encodeVarints,
+  lengthPrefixed,
+  VARINT_BYTES_MAX,
+  VarintReader,
+  writeVarint,
+} from "../../lib/varint.ts";
 
 export interface Author {
   readonly user: string;
@@ -107,8 +114,8 @@ export class RevisionMetaPage {
   encode(): Buffer {
     const authors = this.#authors.flatMap((author) => [
       Buffer.of(authorKind(author)),
-      ...encodeText(author.user),
-      ...encodeText(author.address),
+      lengthPrefixed(Buffer.from(author.user)),
+      lengthPrefixed(Buffer.from(author.address)),
     ]);
     const revisions = Buffer.allocUnsafe((4 * this.length + 1) * VARINT_BYTES_MAX);
     let offset = writeVarint(revisions, 0, this.length);
@@ -136,7 +143,7 @@ export class RevisionMetaPage {
       }
     }
     return Buffer.concat([
-      encodeNumber(this.#authors.length),
+      encodeVarints(this.#authors.length),
       ...authors,
       revisions.subarray(0, offset),
     ]);
@@ -181,14 +188,7 @@ export class RevisionMetaPage {
 
 /** Returns the index of the last element ≤ `bound` in the sorted `numbers`, or −1 if there is none. */
 export function searchLastAtMost(numbers: readonly number[], bound: number): number {
-  let low = 0;
-  let high = numbers.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (numbers[middle]! <= bound) low = middle + 1;
-    else high = middle;
-  }
-  return low - 1;
+  return searchLast(numbers, (number) => number <= bound);
 }
 
 function isSameAuthor(a: Author, b: Author): boolean {
@@ -199,16 +199,6 @@ function isSameAuthor(a: Author, b: Author): boolean {
 function authorKind({ isObserved, leaseExpired }: Author): number {
   if (isObserved) return KIND.observed;
   return leaseExpired ? KIND.leaseExpiry : KIND.client;
-}
-
-function encodeNumber(value: number): Buffer {
-  const bytes = Buffer.allocUnsafe(VARINT_BYTES_MAX);
-  return bytes.subarray(0, writeVarint(bytes, 0, value));
-}
-
-function encodeText(text: string): [Buffer, Buffer] {
-  const bytes = Buffer.from(text);
-  return [encodeNumber(bytes.length), bytes];
 }
 
 class PageReader {

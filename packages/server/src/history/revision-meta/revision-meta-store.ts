@@ -7,8 +7,10 @@
  */
 import { EMPTY, getUint64, prefixEnd, putUint64 } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
+import { partitionPoint } from "../../lib/partition-point.ts";
 import type { Backend } from "../../storage/backend.ts";
 import { buckets, revisionMetaPrefix } from "../../storage/buckets.ts";
+import { entryBatches } from "../../storage/entry-batches.ts";
 import {
   type Author,
   searchLastAtMost,
@@ -21,7 +23,6 @@ import {
 const PREFIX = revisionMetaPrefix;
 /** A full page is about 4 KiB. On average, a checkpoint writes half a page. */
 const PAGE_REVISIONS = 1500;
-const LOAD_KEYS = 1000;
 /** The number of pages beyond the estimated need that are tolerated before pruning. */
 const SPARSE_PAGES_MAX = 32;
 /** Number of decoded pages to cache. */
@@ -68,18 +69,12 @@ export class RevisionMetaStore {
   static async load(backend: Backend): Promise<RevisionMetaStore> {
     const firstRevisions: number[] = [];
     const range = { gte: PREFIX, lt: prefixEnd(PREFIX), keysOnly: true };
-    const iterator = backend.iterate(buckets.meta, range);
-    try {
-      for (;;) {
-        const entries = await iterator.next(LOAD_KEYS);
-        if (entries.length === 0) return new RevisionMetaStore(backend, firstRevisions);
-        for (const [key] of entries) {
-          if (key.length === PREFIX.length + 8) firstRevisions.push(getUint64(key, PREFIX.length));
-        }
+    for await (const entries of entryBatches(backend.iterate(buckets.meta, range))) {
+      for (const [key] of entries) {
+        if (key.length === PREFIX.length + 8) firstRevisions.push(getUint64(key, PREFIX.length));
       }
-    } finally {
-      await iterator.close();
     }
+    return new RevisionMetaStore(backend, firstRevisions);
   }
 
   /**
@@ -141,15 +136,11 @@ export class RevisionMetaStore {
 
   /** Returns the newest known revision whose high-water mark is ≤ `timeMs`, or 0 if there is none. */
   lastKnownAt(timeMs: number): number {
-    let low = 0;
-    let high = this.#firstRevisions.length + 1;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      const page = this.#pageAt(middle);
-      if (page.length > 0 && page.highWaterAt(0) <= timeMs) low = middle + 1;
-      else high = middle;
-    }
-    const page = this.#pageAt(Math.max(0, low - 1));
+    const count = partitionPoint(this.#firstRevisions.length + 1, (index) => {
+      const page = this.#pageAt(index);
+      return page.length > 0 && page.highWaterAt(0) <= timeMs;
+    });
+    const page = this.#pageAt(Math.max(0, count - 1));
     const position = page.positionAtTime(timeMs);
     return position < 0 ? 0 : page.mainAt(position);
   }

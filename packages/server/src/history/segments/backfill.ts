@@ -8,7 +8,7 @@
  * own. It is downloaded to a temporary file and renamed once verified. Leftovers are removed at startup.
  */
 import type { Clock } from "../../env/env.ts";
-import { writeFully } from "../../env/file-io.ts";
+import { OVERWRITE, withFile, writeFully } from "../../env/file-io.ts";
 import { sleep } from "../../env/sleep.ts";
 import type { TimeSlicer } from "../../mvcc/time-slicer.ts";
 import { mergeSegments } from "./rewrite-segments.ts";
@@ -65,12 +65,7 @@ export async function fetchSegment(
 
 async function download(offered: OfferedSegment, path: string, transfer: Transfer): Promise<void> {
   const { files, source, clock, signal } = transfer;
-  const file = await files.fs.open(path, {
-    access: "read-write",
-    create: "if-missing",
-    truncate: true,
-  });
-  try {
+  await withFile(files.fs, path, OVERWRITE, async (file) => {
     for (let offset = 0; offset < offered.bytes; ) {
       const chunk = await raceAbort(source.read(offered, offset), signal);
       if (chunk.length === 0) throw new Error(`the segment is truncated at ${offset} bytes`);
@@ -80,9 +75,7 @@ async function download(offered: OfferedSegment, path: string, transfer: Transfe
       await sleep(clock, (chunk.length * 1000) / BYTES_PER_SECOND);
     }
     await file.sync();
-  } finally {
-    await file.close();
-  }
+  });
 }
 
 /**

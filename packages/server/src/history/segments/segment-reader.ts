@@ -2,10 +2,11 @@
  * Reads a segment. The file is open only while a part is read, because one request may need hundreds of
  * segments. All methods reject with `CorruptionError` or a file system error if the segment is unreadable.
  */
-import { readFully } from "../../env/file-io.ts";
+import { readFully, withFile } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { copyBytes } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
+import { searchLast } from "../../lib/partition-point.ts";
 import { KeyMetaReader } from "../../mvcc/records/key-meta.ts";
 import {
   type RevisionMeta,
@@ -221,33 +222,16 @@ export class SegmentReader {
     if (start >= 0 && start + length <= this.#readAhead.bytes.length) {
       return this.#readAhead.bytes.subarray(start, start + length);
     }
-    const file = await this.#fs.open(this.segment.path);
-    try {
+    return withFile(this.#fs, this.segment.path, {}, async (file) => {
       const isNear = start > 0 && start < 2 * READ_AHEAD_BYTES;
       const bytes = Buffer.allocUnsafe(isNear ? Math.max(length, READ_AHEAD_BYTES) : length);
       const read = bytes.subarray(0, await readFully(file, bytes, offset));
       if (length <= READ_AHEAD_BYTES) this.#readAhead = { offset, bytes: read };
       return read.subarray(0, length);
-    } finally {
-      await file.close();
-    }
+    });
   }
 
   #corrupt(pos: number, reason: string): CorruptionError {
     return new CorruptionError(this.segment.path, pos, reason);
   }
-}
-
-/**
- * Binary search for the last item that satisfies `predicate`, which must hold for a prefix. Returns −1 if none does.
- */
-function searchLast<T>(items: readonly T[], predicate: (item: T) => boolean): number {
-  let low = 0;
-  let high = items.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (predicate(items[middle]!)) low = middle + 1;
-    else high = middle;
-  }
-  return low - 1;
 }

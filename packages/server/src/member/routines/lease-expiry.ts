@@ -9,8 +9,8 @@
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { MEMBER } from "../../auth/caller.ts";
 import type { Clock, Log } from "../../env/env.ts";
+import { yieldToEventLoop } from "../../env/sleep.ts";
 import type { Lessor } from "../../lease/lessor.ts";
-import { yieldToEventLoop } from "../../mvcc/time-slicer.ts";
 import type { LogLookahead } from "../log/log-lookahead.ts";
 import type { Proposals } from "../log/proposals.ts";
 

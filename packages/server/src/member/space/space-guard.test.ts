@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { yieldToEventLoop } from "../../env/sleep.ts";
 import { TestStore } from "../../mvcc/testing/test-store.ts";
-import { yieldToEventLoop } from "../../mvcc/time-slicer.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { createGuardedStore } from "../testing/guarded-store.ts";
 import { HourlyGrowth, QuotaWarnings } from "./space-guard.ts";

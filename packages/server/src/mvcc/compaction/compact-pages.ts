@@ -11,6 +11,7 @@
 import { sleep } from "../../env/sleep.ts";
 import type { FrozenView } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
+import { entryBatches } from "../../storage/entry-batches.ts";
 import type { JobContext } from "../job-context.ts";
 import { KeyMetaReader } from "../records/key-meta.ts";
 import { encodeRevision } from "../revision.ts";
@@ -51,20 +52,13 @@ async function scanPages(
   const slicer = new TimeSlicer(ctx.clock, ctx.scheduler);
   const merger = new PageMerger(state, revision);
   const iterator = view.iterate(buckets.keyMeta, { lt: encodeRevision(revision + 1, 0) });
-  try {
-    for (
-      let pages = await iterator.next(PAGES_PER_READ);
-      pages.length > 0 && !ctx.isCanceled();
-      pages = await iterator.next(PAGES_PER_READ)
-    ) {
-      for (const [key, page] of pages) {
-        await waitForCheckpoint(state, ctx);
-        merger.add(key, page);
-        await slicer.pause();
-      }
+  for await (const pages of entryBatches(iterator, PAGES_PER_READ)) {
+    if (ctx.isCanceled()) return;
+    for (const [key, page] of pages) {
+      await waitForCheckpoint(state, ctx);
+      merger.add(key, page);
+      await slicer.pause();
     }
-  } finally {
-    await iterator.close();
   }
   if (!ctx.isCanceled()) merger.flush();
 }

@@ -8,6 +8,7 @@ import {
   type RangeRequest,
 } from "@kvorum/proto";
 import { readFile, replaceFile, tryStat } from "../../env/file-io.ts";
+import { yieldToEventLoop } from "../../env/sleep.ts";
 import { FaultFileSystem } from "../../env/testing/fault-file-system.ts";
 import { toDeleteTxn } from "../txn/apply-txn.ts";
 import { LongWrite } from "../txn/long-write.ts";
@@ -19,7 +20,6 @@ import {
   rangeRequest,
   TestStore,
 } from "../testing/test-store.ts";
-import { yieldToEventLoop } from "../time-slicer.ts";
 
 const NAME = "index-image";
 const path = `${DIRECTORY}/${NAME}`;

@@ -8,7 +8,7 @@
  * It is written to a temporary file, synced and renamed. It is redundant with the store, so startup without
  * it is only slower.
  */
-import { readFully, tryStat, writeFully } from "../../env/file-io.ts";
+import { OVERWRITE, readFully, tryStat, withFile, writeFully } from "../../env/file-io.ts";
 import type { File, FileSystem } from "../../env/file-system.ts";
 import { EMPTY, getUint32, putUint32 } from "../../lib/bytes.ts";
 import { crc32c } from "../../lib/crc32c.ts";
@@ -78,16 +78,13 @@ export async function prepareIndexImage(
   pause: MaybeYield,
 ): Promise<Uint8Array> {
   const path = `${directory}/${TEMP_FILE_NAME}`;
-  const file = await fs.open(path, { access: "read-write", create: "if-missing", truncate: true });
-  try {
+  return withFile(fs, path, OVERWRITE, async (file) => {
     const written = await new ImageWriter(file, pause).write(index);
     const id = encodeImageHeader({ ...(await finalMetadata()), ...written });
     await writeFully(file, id, 0);
     await file.sync();
     return id;
-  } finally {
-    await file.close();
-  }
+  });
 }
 
 /** Replaces the previous image with the prepared one. */
@@ -109,12 +106,7 @@ export async function readIndexImage(
 ): Promise<LoadedImage | undefined> {
   const path = `${directory}/${FILE_NAME}`;
   if ((await tryStat(fs, path)) === undefined) return undefined;
-  const file = await fs.open(path);
-  try {
-    return await new ImageReader(file, pause).read(validate);
-  } finally {
-    await file.close();
-  }
+  return withFile(fs, path, {}, (file) => new ImageReader(file, pause).read(validate));
 }
 
 /** Durably removes the image and any temporary file left by an interrupted write. */

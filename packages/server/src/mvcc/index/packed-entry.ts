@@ -11,7 +11,7 @@
 import { assert } from "../../lib/assert.ts";
 import { getBigUint64, putBigUint64 } from "../../lib/bytes.ts";
 import { VARINT_BYTES_MAX, writeVarint } from "../../lib/varint.ts";
-import { KeyIndex } from "./key-index.ts";
+import { KeyIndex, type KeyVersion } from "./key-index.ts";
 
 /** Numbers per revision in a history: main, sub, created, version. */
 const REVISION_NUMBERS = 4;
@@ -19,12 +19,7 @@ const LEASE_BYTES = 8;
 const FIRST_BYTES_MAX = 6 * VARINT_BYTES_MAX + LEASE_BYTES;
 const LATER_BYTES_MAX = 2 * VARINT_BYTES_MAX;
 
-/** A version of a key, as stored; `created` and `version` are 0 in a tombstone. */
-export interface StoredVersion {
-  readonly main: number;
-  readonly sub: number;
-  readonly created: number;
-  readonly version: number;
+export interface StoredVersion extends KeyVersion {
   readonly lease: bigint;
 }
 

@@ -10,6 +10,7 @@ import type { MaybeYield } from "../../lib/key-order.ts";
 import type { Backend, BucketRange } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
 import type { EngineEntry } from "../../storage/engine.ts";
+import { firstEntry } from "../../storage/entry-batches.ts";
 import {
   finishedCompactKey,
   readCompactRevision,
@@ -101,12 +102,8 @@ async function tryLoadFromImage(
 async function findPagesAfter(backend: Backend, revision: number): Promise<BucketRange> {
   const lt = encodeRevision(revision + 1, 0);
   const iterator = backend.iterate(buckets.keyMeta, { lt, reverse: true, keysOnly: true });
-  try {
-    const [last] = await iterator.next(1);
-    return last === undefined ? {} : { gte: last[0] };
-  } finally {
-    await iterator.close();
-  }
+  const last = await firstEntry(iterator);
+  return last === undefined ? {} : { gte: last[0] };
 }
 
 async function loadIndexWithRepair(

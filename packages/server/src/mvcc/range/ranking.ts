@@ -2,13 +2,10 @@
 import { type RangeRequest, RangeRequest_SortOrder, RangeRequest_SortTarget } from "@kvorum/proto";
 import { compareBytes } from "../../lib/bytes.ts";
 import { type Meter, sortInSteps, type Steps } from "../../lib/steps.ts";
+import type { KeyVersion } from "../index/key-index.ts";
 
-export interface Row {
+export interface Row extends KeyVersion {
   readonly key: string;
-  readonly main: number;
-  readonly sub: number;
-  readonly created: number;
-  readonly version: number;
 }
 
 export interface ValueRow {

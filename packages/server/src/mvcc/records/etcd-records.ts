@@ -6,9 +6,9 @@
 import { KeyValue } from "@kvorum/proto";
 import { keyToBytes } from "../../lib/bytes.ts";
 import { EntrySlice } from "../../lib/entry-slice.ts";
-import type { BucketIterator, FrozenView, RecordScanner } from "../../storage/backend.ts";
+import type { FrozenView, RecordScanner } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
-import type { EngineEntry } from "../../storage/engine.ts";
+import { entryBatches } from "../../storage/entry-batches.ts";
 import { lengthDelimitedBytes, writeLengthDelimited } from "../change.ts";
 import { bumpedRevisionKey, readCompactRevision } from "../compaction/compact-marks.ts";
 import {
@@ -24,14 +24,13 @@ import { CorruptRecordError, type VersionId } from "./corrupt-records.ts";
 import { encodePutMeta, encodeTombstoneMeta, KeyMetaReader } from "./key-meta.ts";
 import { RecordHeader } from "./record-header.ts";
 
-const PAGES_PER_READ = 500;
 const KEY_TAG = 0x0a;
 
 /** Yields the key and value lengths of all records in order, as flat pairs. Reads no values. */
 export async function* etcdRecordLengths(view: FrozenView): AsyncGenerator<number[]> {
   const meta = new KeyMetaReader();
   let bumpedRevision = readCompactRevision(view, bumpedRevisionKey) ?? Infinity;
-  for await (const pages of batches(view.iterate(buckets.keyMeta))) {
+  for await (const pages of entryBatches(view.iterate(buckets.keyMeta))) {
     const lengths: number[] = [];
     for (const [, page] of pages) {
       meta.open(page);
@@ -149,7 +148,7 @@ async function* walkRecords<R>(
   const range = below === undefined ? {} : { lt: below };
   let bumpedRevision = readCompactRevision(view, bumpedRevisionKey) ?? Infinity;
   try {
-    for await (const pages of batches(view.iterate(buckets.keyMeta, range))) {
+    for await (const pages of entryBatches(view.iterate(buckets.keyMeta, range))) {
       for (const [, page] of pages) {
         meta.open(page);
         const mapped: R[] = [];
@@ -210,18 +209,6 @@ function tombstoneRecord(key: string): Uint8Array {
 
 function tombstoneEntry({ main, sub, key }: RecordMeta): EntrySlice {
   return EntrySlice.of(encodeTombstone(main, sub), tombstoneRecord(key));
-}
-
-async function* batches(iterator: BucketIterator): AsyncGenerator<readonly EngineEntry[]> {
-  try {
-    for (;;) {
-      const entries = await iterator.next(PAGES_PER_READ);
-      if (entries.length === 0) return;
-      yield entries;
-    }
-  } finally {
-    await iterator.close();
-  }
 }
 
 /** Scans the key-value bucket for a caller that looks up the expected records in order. */

@@ -5,10 +5,10 @@
  */
 import { EtcdError } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
+import { yieldToEventLoop } from "../../env/sleep.ts";
 import { assert } from "../../lib/assert.ts";
 import type { Meter, Steps } from "../../lib/steps.ts";
 import type { Store } from "../store.ts";
-import { yieldToEventLoop } from "../time-slicer.ts";
 
 /** A write that visits fewer keys is applied synchronously, within a millisecond or two. */
 export const LONG_WRITE_KEYS_MIN = 2048;

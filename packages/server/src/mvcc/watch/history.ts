@@ -12,6 +12,7 @@ import { Change } from "../change.ts";
 import type { KeyIndex } from "../index/key-index.ts";
 import type { KeyGroup } from "../index/packed-leaf.ts";
 import type { StoreState } from "../store-state.ts";
+import type { WatchedRange } from "./watcher.ts";
 
 const KEYS_PER_SLICE = 256;
 const CHANGES_MAX = 50_000;
@@ -21,12 +22,6 @@ const VERSIONS_MAX = 10_000;
 const READ_CHANGES_MIN = 8;
 const READ_CHANGES_MAX = 500;
 const READ_BYTES = 1024 * 1024;
-
-export interface HistoryRange {
-  readonly start: string;
-  readonly end: string | undefined;
-  readonly isPoint: boolean;
-}
 
 export interface HistoryBatch {
   /** Oldest first. */
@@ -53,7 +48,7 @@ interface IndexedChange {
  */
 export async function* readHistory(
   state: StoreState,
-  range: HistoryRange,
+  range: WatchedRange,
   fromRevision: number,
   { slicer, withPrevious }: { readonly slicer: Slicer; readonly withPrevious: boolean },
 ): AsyncGenerator<HistoryBatch> {
@@ -171,7 +166,7 @@ class ChangeScan {
 
 async function scanIndex(
   state: StoreState,
-  range: HistoryRange,
+  range: WatchedRange,
   scan: ChangeScan,
   slicer: Slicer,
 ): Promise<void> {

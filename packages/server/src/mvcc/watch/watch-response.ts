@@ -4,8 +4,7 @@
  * same ID too, and then share the whole response.
  */
 import { type Event, ResponseHeader, type WatchResponse, writeVarint } from "@kvorum/proto";
-import { ChunkedMessage } from "../../lib/chunked-message.ts";
-import { type LongMessage, toBytes } from "../../lib/long-message.ts";
+import { ConcatenatedMessage, type LongMessage, toBytes } from "../../lib/long-message.ts";
 import { type Change, writeLengthDelimited } from "../change.ts";
 
 /** The member-specific header fields. */
@@ -138,7 +137,7 @@ export class ResponseEncoder {
 
   /** Like `encode`, for events that are already encoded. A long response shares them instead of copying them. */
   encodeWith(response: EventsResponse, events: readonly Uint8Array[]): Uint8Array | LongMessage {
-    const message = new ChunkedMessage([this.#encode(response, new Uint8Array(0)), ...events]);
+    const message = new ConcatenatedMessage([this.#encode(response, new Uint8Array(0)), ...events]);
     return events.length > 1 ? message : toBytes(message);
   }
 

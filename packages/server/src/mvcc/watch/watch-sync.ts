@@ -4,16 +4,17 @@
  * the history run beside the loop, in their clients' slices, so that they delay no watcher within the window.
  */
 import type { Clock } from "../../env/env.ts";
+import { yieldToEventLoop } from "../../env/sleep.ts";
 import { toError } from "../../lib/error-code.ts";
 import { FairLimiter } from "../../lib/fair-limiter.ts";
 import { RoundRobinQueue } from "../../lib/round-robin-queue.ts";
 import type { Change } from "../change.ts";
 import { CorruptRecordError } from "../records/corrupt-records.ts";
 import { StoreReplacedError } from "../replaceable-backend.ts";
-import type { Requester, Scheduler } from "../scheduler.ts";
+import { getGroup, type Scheduler } from "../scheduler.ts";
 import type { Store } from "../store.ts";
 import { runSliced, type Slicer } from "../../lib/steps.ts";
-import { TimeSlicer, yieldToEventLoop } from "../time-slicer.ts";
+import { TimeSlicer } from "../time-slicer.ts";
 import type { ChangeWindow } from "./change-window.ts";
 import { type HistoryBatch, readHistory } from "./history.ts";
 import { type EncodedRevision, encodeRevision, getEncodingKey } from "./large-revision.ts";
@@ -62,7 +63,7 @@ export class WatchSync {
     if (watcher.isQueued) return;
     watcher.isQueued = true;
     const { requester } = watcher.stream;
-    this.#unsynced.push(getUser(requester), requester.client?.connection ?? 0, watcher);
+    this.#unsynced.push(getGroup(requester), requester.client?.connection ?? 0, watcher);
     if (!this.#isRunning) {
       this.#isRunning = true;
       this.#options.clock.defer(() => {
@@ -130,7 +131,7 @@ export class WatchSync {
 
   #queueForHistory(watcher: Watcher): void {
     const { requester } = watcher.stream;
-    const user = getUser(requester);
+    const user = getGroup(requester);
     const key = JSON.stringify([user, watcher.start, watcher.isPoint, watcher.end]);
     const waiting = this.#waitingReaders.get(key);
     const readers = waiting !== undefined && waiting.length < WATCHERS_PER_ROUND ? waiting : [];
@@ -350,10 +351,6 @@ export class WatchSync {
 /** False once the watcher has changed state, after which another read may be serving it. */
 function isReading(watcher: Watcher, readers: readonly Watcher[]): boolean {
   return watcher.readers === readers && watcher.isUnsynced;
-}
-
-function getUser({ user, client }: Requester): string {
-  return user === "" ? `@${client?.name ?? ""}@${client?.address ?? ""}` : user;
 }
 
 /** Returns the end of the response that starts at `start`. A response has one or more whole revisions. */

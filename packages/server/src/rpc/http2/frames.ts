@@ -1,4 +1,5 @@
 /** HTTP/2 frame layout (RFC 9113, sections 4 and 6), and encoders for fixed-format frames. */
+import { putUint32 } from "../../lib/bytes.ts";
 
 export const FRAME_HEADER_BYTES = 9;
 
@@ -38,19 +39,6 @@ export function readUint31(bytes: Uint8Array, offset: number): number {
   );
 }
 
-export function readUint32(bytes: Uint8Array, offset: number): number {
-  return (bytes[offset]! & 0x80) === 0
-    ? readUint31(bytes, offset)
-    : readUint31(bytes, offset) + 0x8000_0000;
-}
-
-function writeUint32(bytes: Uint8Array, offset: number, value: number): void {
-  bytes[offset] = value >>> 24;
-  bytes[offset + 1] = value >>> 16;
-  bytes[offset + 2] = value >>> 8;
-  bytes[offset + 3] = value;
-}
-
 /**
  * Writes a frame header and returns the offset of the payload. Takes separate arguments to avoid allocating an object.
  */
@@ -67,7 +55,7 @@ export function putFrameHeader(
   bytes[offset + 2] = length;
   bytes[offset + 3] = type;
   bytes[offset + 4] = flags;
-  writeUint32(bytes, offset + 5, streamId);
+  putUint32(bytes, offset + 5, streamId);
   return offset + FRAME_HEADER_BYTES;
 }
 
@@ -84,7 +72,7 @@ export function encodeFrame(
 
 function uint32Frame(type: number, streamId: number, value: number): Buffer {
   const payload = Buffer.allocUnsafe(4);
-  writeUint32(payload, 0, value);
+  putUint32(payload, 0, value);
   return encodeFrame(type, 0, streamId, payload);
 }
 
@@ -104,8 +92,8 @@ export function encodePing(payload: Uint8Array, isAck: boolean): Buffer {
 export function encodeGoaway(lastStreamId: number, code: number, debug: string): Buffer {
   const text = Buffer.from(debug, "utf8");
   const payload = Buffer.allocUnsafe(8 + text.length);
-  writeUint32(payload, 0, lastStreamId);
-  writeUint32(payload, 4, code);
+  putUint32(payload, 0, lastStreamId);
+  putUint32(payload, 4, code);
   payload.set(text, 8);
   return encodeFrame(FrameType.GOAWAY, 0, 0, payload);
 }
@@ -117,7 +105,7 @@ export function encodeSettings(
   for (const [index, [id, value]] of settings.entries()) {
     payload[6 * index] = id >>> 8;
     payload[6 * index + 1] = id;
-    writeUint32(payload, 6 * index + 2, value);
+    putUint32(payload, 6 * index + 2, value);
   }
   return encodeFrame(FrameType.SETTINGS, 0, 0, payload);
 }

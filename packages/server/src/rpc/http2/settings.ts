@@ -1,4 +1,5 @@
 /** SETTINGS, RFC 9113, section 6.5. */
+import { getUint32 } from "../../lib/bytes.ts";
 import {
   enhanceYourCalm,
   ConnectionError,
@@ -6,7 +7,7 @@ import {
   Http2Code,
   protocolError,
 } from "./error-codes.ts";
-import { readUint32, WINDOW_BYTES_MAX } from "./frames.ts";
+import { WINDOW_BYTES_MAX } from "./frames.ts";
 import { SETTINGS_ENTRIES_MAX } from "./limits.ts";
 
 export const Setting = {
@@ -71,7 +72,7 @@ export function applySettings(
   }
   for (let offset = 0; offset < payload.length; offset += ENTRY_BYTES) {
     const id = (payload[offset]! << 8) | payload[offset + 1]!;
-    const value = readUint32(payload, offset + 2);
+    const value = getUint32(payload, offset + 2);
     applySetting(settings, id, value);
     if (id === Setting.HEADER_TABLE_SIZE) onHeaderTable(value);
   }

@@ -1,15 +1,9 @@
 /** A client that sends arbitrary frames and records the frames it receives. */
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
+import { getUint32 } from "../../lib/bytes.ts";
 import { FrameReader } from "../http2/frame-reader.ts";
-import {
-  encodeFrame,
-  encodeSettings,
-  Flag,
-  FrameType,
-  PREFACE,
-  readUint32,
-} from "../http2/frames.ts";
+import { encodeFrame, encodeSettings, Flag, FrameType, PREFACE } from "../http2/frames.ts";
 import { HpackDecoder } from "../http2/hpack/decoder.ts";
 import { HpackEncoder, OutgoingField } from "../http2/hpack/encoder.ts";
 import type { HeaderField } from "../http2/hpack/header-field.ts";
@@ -157,14 +151,14 @@ export class RawClient {
     const frame = await this.waitForFrame(
       (one) => one.type === FrameType.RST_STREAM && one.streamId === streamId,
     );
-    return readUint32(frame.payload, 0);
+    return getUint32(frame.payload, 0);
   }
 
   /** Resolves to the code and debug data of the GOAWAY, once the connection is closed. */
   async waitForGoaway(): Promise<{ code: number; text: string }> {
     await this.closed;
     const { payload } = await this.waitForFrame((one) => one.type === FrameType.GOAWAY);
-    return { code: readUint32(payload, 4), text: payload.toString("utf8", 8) };
+    return { code: getUint32(payload, 4), text: payload.toString("utf8", 8) };
   }
 
   /** Resolves when the server has processed everything sent so far, as shown by a PING ack. */

@@ -10,6 +10,7 @@ import type { RandomAccessSource } from "../../env/random-access-source.ts";
 import { decodeMeta, META_BYTES, type Meta } from "./meta.ts";
 import { decodeLeaf, type LeafElement } from "./page-decoder.ts";
 import { PageReader, type PageVisitor } from "./page-reader.ts";
+import { PageUsage } from "./page-usage.ts";
 import { FIRST_DATA_PAGE, PAGE_HEADER_BYTES, readPageHeader, readUint64 } from "./page.ts";
 import { readTree } from "./tree-reader.ts";
 import { BUCKET_HEADER_BYTES } from "./tree-writer.ts";
@@ -165,4 +166,16 @@ function assertBounds(meta: Meta, file: string): Meta {
     throw new CorruptionError(file, 0, `root page ${root} out of bounds [2, ${highWater})`);
   }
   return meta;
+}
+
+/** Yields the entries of every bucket in batches, in order, and validates the file's structure. */
+export async function* readImage(
+  source: RandomAccessSource,
+): AsyncGenerator<readonly [bucket: string, entries: readonly EntrySlice[]]> {
+  const image = await ImageReader.open(source);
+  const usage = new PageUsage(image.meta.highWater);
+  for await (const bucket of image.buckets(usage)) {
+    for await (const entries of image.entries(bucket, usage)) yield [bucket.name, entries];
+  }
+  await usage.finish(image.pages);
 }

@@ -8,7 +8,6 @@
  */
 import { putUint64 } from "../../lib/bytes.ts";
 import { encodeRevision } from "../../mvcc/revision.ts";
-import type { ConfState } from "../../raft/messages.ts";
 import type { BucketEntry } from "../bolt/bucket-source.ts";
 
 export const META_KEY = {
@@ -20,10 +19,19 @@ export const META_KEY = {
   term: "term",
 } as const;
 
+/** The voters and learners at the applied index. */
+export interface StoredConfState {
+  readonly voters: readonly bigint[];
+  readonly learners: readonly bigint[];
+  readonly votersOutgoing: readonly bigint[];
+  readonly learnersNext: readonly bigint[];
+  readonly autoLeave: boolean;
+}
+
 export interface MetaRecords {
   readonly consistentIndex: number;
   readonly term: number;
-  readonly confState: ConfState;
+  readonly confState: StoredConfState;
   /** "3.7.0"; undefined in a store that has not been migrated to storage versions yet. */
   readonly storageVersion: string | undefined;
   /** Undefined if no compaction was ever requested. */
@@ -48,7 +56,7 @@ export function encodeMeta(records: MetaRecords): BucketEntry[] {
 }
 
 /** Built by hand, because ids are JSON numbers and `JSON.stringify` cannot write those above 2^53. */
-function encodeConfState(state: ConfState): string {
+function encodeConfState(state: StoredConfState): string {
   const fields: string[] = [];
   const addIds = (name: string, ids: readonly bigint[]): void => {
     if (ids.length > 0) fields.push(`"${name}":[${ids.join(",")}]`);

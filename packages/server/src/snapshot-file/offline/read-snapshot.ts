@@ -1,6 +1,5 @@
 import type { BucketEntry } from "../bolt/bucket-source.ts";
-import { ImageReader } from "../bolt/image-reader.ts";
-import { PageUsage } from "../bolt/page-usage.ts";
+import { readImage } from "../bolt/image-reader.ts";
 import { DigestSource, hasDigest, isBareImage, SnapshotDigestError } from "../digest.ts";
 import { FileSource, type RandomAccessSource } from "../../env/random-access-source.ts";
 import type { FileSystem } from "../../env/file-system.ts";
@@ -42,12 +41,7 @@ export async function walkSnapshot(
   source: RandomAccessSource,
   visit: (bucket: string, entry: BucketEntry) => void,
 ): Promise<void> {
-  const image = await ImageReader.open(source);
-  const usage = new PageUsage(image.meta.highWater);
-  for await (const bucket of image.buckets(usage)) {
-    for await (const entries of image.entries(bucket, usage)) {
-      for (const entry of entries) visit(bucket.name, entry);
-    }
+  for await (const [bucket, entries] of readImage(source)) {
+    for (const entry of entries) visit(bucket, entry);
   }
-  await usage.finish(image.pages);
 }

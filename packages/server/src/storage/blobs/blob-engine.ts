@@ -12,6 +12,7 @@ import type { FileDamage } from "../../env/file-damage.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { useNativeChecksums } from "../../env/native-checksums.ts";
 import { isOutOfSpace } from "../../env/out-of-space.ts";
+import { yieldToEventLoop } from "../../env/sleep.ts";
 import { assert } from "../../lib/assert.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
 import { toError } from "../../lib/error-code.ts";
@@ -373,7 +374,7 @@ class BlobEngine implements Engine {
       bytes += value?.length ?? 0;
       if (bytes < SLICE_BYTES && (i + 1) % SLICE_OPERATIONS !== 0) continue;
       bytes = 0;
-      await new Promise<void>((resolve) => this.#parts.options.clock.defer(resolve));
+      await yieldToEventLoop(this.#parts.options.clock);
     }
     return { keys, values };
   }

@@ -8,6 +8,7 @@ import type { Clock } from "../../env/env.ts";
 import { checkFile, type FileDamage, lostFile } from "../../env/file-damage.ts";
 import { writevFully } from "../../env/file-io.ts";
 import type { File, FileSystem } from "../../env/file-system.ts";
+import { yieldToEventLoop } from "../../env/sleep.ts";
 import { fail } from "../../lib/assert.ts";
 import { compareBytes, copyBytes } from "../../lib/bytes.ts";
 import { CorruptionError, REPLACE_MEMBER } from "../../lib/corruption-error.ts";
@@ -95,7 +96,7 @@ export class BlobFiles {
     let count = 0;
     for (const { key, file, offset, length } of index.entries()) {
       // A serving member loads the index when it reopens its engine.
-      if (++count % ENTRIES_PER_SLICE === 0) await new Promise<void>((done) => clock.defer(done));
+      if (++count % ENTRIES_PER_SLICE === 0) await yieldToEventLoop(clock);
       (this.#files.get(file) ?? this.#add(file)).addBlock(key, length);
       ends.set(file, Math.max(ends.get(file) ?? 0, offset + length));
     }

@@ -7,7 +7,7 @@
  *
  * An index is immutable. An edit returns a new one that shares the unchanged pages, so a snapshot costs nothing.
  */
-import { getUint32, putUint32 } from "../../lib/bytes.ts";
+import { compareAt, getUint32, putUint32 } from "../../lib/bytes.ts";
 import { engineKey } from "../bucket-iterator.ts";
 import { buckets } from "../buckets.ts";
 import { sealValue } from "../checked-value.ts";
@@ -72,7 +72,7 @@ export class BlobIndex {
       const page = this.#pages[position]!;
       const from = gte !== undefined && position === first ? seek(page, gte) : 0;
       for (let start = from; start < page.length; start += ENTRY_BYTES) {
-        if (lt !== undefined && compareKey(page, start, lt) >= 0) return;
+        if (lt !== undefined && compareAt(page, start, KEY_BYTES, lt, 0) >= 0) return;
         const { file, offset, length } = decodeHandle(page, start);
         yield { key: page.subarray(start, start + KEY_BYTES), file, offset, length };
       }
@@ -180,24 +180,14 @@ function seek(page: Buffer, key: Uint8Array, entryBytes = ENTRY_BYTES): number {
   }
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (compareKey(page, middle * entryBytes, key, shared) < 0) low = middle + 1;
+    if (compareAt(page, middle * entryBytes, KEY_BYTES, key, shared) < 0) low = middle + 1;
     else high = middle;
   }
   return low * entryBytes;
 }
 
 function isEntryOf(page: Buffer, start: number, key: Uint8Array): boolean {
-  return start < page.length && compareKey(page, start, key) === 0;
-}
-
-/** The first `from` bytes are known to match. */
-function compareKey(page: Buffer, start: number, key: Uint8Array, from = 0): number {
-  const common = Math.min(KEY_BYTES, key.length);
-  for (let i = from; i < common; i++) {
-    const difference = page[start + i]! - key[i]!;
-    if (difference !== 0) return difference;
-  }
-  return KEY_BYTES - key.length;
+  return start < page.length && compareAt(page, start, KEY_BYTES, key, 0) === 0;
 }
 
 function decodeHandle(page: Buffer, start: number): BlobHandle {

@@ -1,4 +1,5 @@
 import { type Engine, EngineError, type EngineSnapshot } from "../engine.ts";
+import { firstEntry } from "../entry-batches.ts";
 
 /**
  * Reads the values of keys that are known to exist, returning undefined for unreadable ones. A single corrupt
@@ -37,13 +38,7 @@ async function readWithIterator(
   snapshot: EngineSnapshot,
 ): Promise<Uint8Array | undefined> {
   const lt = Buffer.concat([key, Uint8Array.of(0)]);
-  const iterator = engine.iterate({ gte: key, lt, snapshot });
-  try {
-    const [entry] = await iterator.next(1);
-    return entry?.[1];
-  } finally {
-    await iterator.close();
-  }
+  return (await firstEntry(engine.iterate({ gte: key, lt, snapshot })))?.[1];
 }
 
 async function ignoreCorruption<T>(read: Promise<T>): Promise<T | undefined> {

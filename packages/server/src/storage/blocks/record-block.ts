@@ -5,7 +5,14 @@
  *     block    record …          in key order; stored under the first record's key, or a lower one
  *     record   u16 key bytes · u32 value bytes · key · value · u32 CRC-32C
  */
-import { asBuffer, compareBytes, copyBytes, getUint32, putUint32 } from "../../lib/bytes.ts";
+import {
+  asBuffer,
+  compareAt,
+  compareBytes,
+  copyBytes,
+  getUint32,
+  putUint32,
+} from "../../lib/bytes.ts";
 import { crc32c } from "../../lib/crc32c.ts";
 import { EntrySlice } from "../../lib/entry-slice.ts";
 import type { SlabArena } from "../../lib/slab-arena.ts";
@@ -71,14 +78,7 @@ export function recordEnd(bytes: Uint8Array, start: number): number {
 
 /** Compares the record's key with `key`. Returns a negative number, zero or a positive number. */
 export function compareRecord(bytes: Uint8Array, start: number, key: Uint8Array): number {
-  const keyStart = start + HEADER_BYTES;
-  const keyLength = keyLengthAt(bytes, start);
-  const common = Math.min(keyLength, key.length);
-  for (let pos = 0; pos < common; pos++) {
-    const difference = bytes[keyStart + pos]! - key[pos]!;
-    if (difference !== 0) return difference;
-  }
-  return keyLength - key.length;
+  return compareAt(bytes, start + HEADER_BYTES, keyLengthAt(bytes, start), key, 0);
 }
 
 /** A copy of the record's key. */

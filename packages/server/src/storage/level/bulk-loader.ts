@@ -2,7 +2,7 @@
  * Bulk-loads a new LevelDB database by writing its tables and manifest directly from sorted entries. LevelDB
  * itself would write each entry to its log, to a memtable, and to one or two tables on disk.
  */
-import { replaceFile, writeFully } from "../../env/file-io.ts";
+import { CREATE_NEW, replaceFile, withFile, writeChunks } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { useNativeChecksums } from "../../env/native-checksums.ts";
 import { assert } from "../../lib/assert.ts";
@@ -96,17 +96,9 @@ export class LevelBulkLoader implements EngineBulkLoader {
   }
 
   async #writeFile(name: string, parts: readonly Buffer[]): Promise<void> {
-    const options = { access: "read-write", create: "exclusive" } as const;
-    const file = await this.#fs.open(`${this.#directory}/${name}`, options);
-    try {
-      let pos = 0;
-      for (const part of parts) {
-        await writeFully(file, part, pos);
-        pos += part.length;
-      }
+    await withFile(this.#fs, `${this.#directory}/${name}`, CREATE_NEW, async (file) => {
+      await writeChunks(file, parts);
       await file.sync();
-    } finally {
-      await file.close();
-    }
+    });
   }
 }

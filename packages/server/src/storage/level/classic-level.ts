@@ -14,6 +14,7 @@ import type { FileSystem } from "../../env/file-system.ts";
 import { isOutOfSpace } from "../../env/out-of-space.ts";
 import { useNativeChecksums } from "../../env/native-checksums.ts";
 import { openFilesMax } from "../../env/process-usage.ts";
+import { yieldToEventLoop } from "../../env/sleep.ts";
 import { EMPTY } from "../../lib/bytes.ts";
 import { createDeferred } from "../../lib/deferred.ts";
 import { Mutex } from "../../lib/mutex.ts";
@@ -425,9 +426,7 @@ class ClassicLevelEngine implements Engine {
       for (let index = this.#addSlice(chained, batch, 0); index < batch.size; ) {
         // Large batches need many long checksums, both here and in the write-ahead log.
         useNativeChecksums();
-        await new Promise<void>((resolve) => {
-          this.#clock.defer(resolve);
-        });
+        await yieldToEventLoop(this.#clock);
         index = this.#addSlice(chained, batch, index);
       }
       await chained.write({ sync: true });

@@ -1,5 +1,5 @@
 /** Tails the manifest of an open LevelDB database, because the API exposes neither its tables nor their changes. */
-import { readFile } from "../../env/file-io.ts";
+import { readFile, withFile } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { applyEdit, type TableFile } from "./manifest.ts";
 import { HEADER_BYTES, KIND, PAGE_BYTES } from "../lsm/log-format.ts";
@@ -58,12 +58,9 @@ export class ManifestFollower {
     this.#path ??= await this.#currentPath();
     const tail = Buffer.alloc(Math.max(0, (await this.#fs.stat(this.#path)).size - this.#offset));
     if (tail.length === 0) return tail;
-    const file = await this.#fs.open(this.#path);
-    try {
+    return withFile(this.#fs, this.#path, {}, async (file) => {
       return tail.subarray(0, await file.read(tail, this.#offset));
-    } finally {
-      await file.close();
-    }
+    });
   }
 
   async #currentPath(): Promise<string> {

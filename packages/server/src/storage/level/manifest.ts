@@ -4,7 +4,7 @@
  * manifest written here has one record for everything except the tables, and one record per table.
  */
 import { CorruptionError } from "../../lib/corruption-error.ts";
-import { VARINT_BYTES_MAX, VarintReader, writeVarint } from "../../lib/varint.ts";
+import { encodeVarints, lengthPrefixed, VarintReader } from "../../lib/varint.ts";
 import { internalKey, SEQUENCE } from "./block-builder.ts";
 import type { Patch } from "../lsm/live-files.ts";
 import { encodeRecords, readRecords } from "../lsm/log-format.ts";
@@ -72,18 +72,6 @@ function levelFor(bytes: number): number {
     level++;
   }
   return level;
-}
-
-function encodeVarints(...values: readonly number[]): Buffer {
-  const bytes = Buffer.allocUnsafe(values.length * VARINT_BYTES_MAX);
-  return bytes.subarray(
-    0,
-    values.reduce((offset, value) => writeVarint(bytes, offset, value), 0),
-  );
-}
-
-function lengthPrefixed(bytes: Uint8Array): Buffer {
-  return Buffer.concat([encodeVarints(bytes.length), bytes]);
 }
 
 /**

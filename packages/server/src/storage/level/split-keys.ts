@@ -9,6 +9,7 @@
  */
 import { bytesToKey } from "../../lib/bytes.ts";
 import { type Engine, type EngineBatch, ListBatch } from "../engine.ts";
+import { firstEntry } from "../entry-batches.ts";
 import type { TableFile } from "./manifest.ts";
 import { userKey } from "./manifest-follower.ts";
 
@@ -82,10 +83,6 @@ export class SplitKeys {
    */
   async #newestValue(key: Buffer): Promise<Uint8Array | undefined> {
     const iterator = this.#engine.iterate({ gte: key, lt: Buffer.concat([key, Uint8Array.of(0)]) });
-    try {
-      return (await iterator.next(1))[0]?.[1];
-    } finally {
-      await iterator.close();
-    }
+    return (await firstEntry(iterator))?.[1];
   }
 }

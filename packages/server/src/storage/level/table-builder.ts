@@ -7,7 +7,7 @@
  */
 import { assert } from "../../lib/assert.ts";
 import { compareBytes, copyBytes } from "../../lib/bytes.ts";
-import { VARINT_BYTES_MAX, writeVarint } from "../../lib/varint.ts";
+import { encodeVarints, VARINT_BYTES_MAX } from "../../lib/varint.ts";
 import { BlockBuilder } from "./block-builder.ts";
 
 /** A block is finished once it reaches this size. */
@@ -71,7 +71,7 @@ export class TableBuilder {
   #finishBlock(): number {
     const { start } = this.#block;
     const trailer = this.#block.finish();
-    this.#blocks.push({ lastKey: this.#lastKey, handle: encodeHandle(start, trailer - start) });
+    this.#blocks.push({ lastKey: this.#lastKey, handle: encodeVarints(start, trailer - start) });
     return BlockBuilder.blockEnd(trailer);
   }
 
@@ -92,16 +92,11 @@ export class TableBuilder {
     const indexTrailer = index.finish();
     const footer = BlockBuilder.blockEnd(indexTrailer);
     const handles = [
-      encodeHandle(offset, filtersTrailer),
-      encodeHandle(offset + index.start, indexTrailer - index.start),
+      encodeVarints(offset, filtersTrailer),
+      encodeVarints(offset + index.start, indexTrailer - index.start),
     ];
     tail.set(Buffer.concat(handles), footer);
     tail.set(MAGIC, footer + FOOTER_BYTES - MAGIC.length);
     return tail.subarray(0, footer + FOOTER_BYTES);
   }
-}
-
-function encodeHandle(offset: number, bytes: number): Uint8Array {
-  const handle = Buffer.allocUnsafe(HANDLE_BYTES_MAX);
-  return handle.subarray(0, writeVarint(handle, writeVarint(handle, 0, offset), bytes));
 }

@@ -3,7 +3,7 @@
  * hides entries, and a truncated table crashes the process. Corruption that can be repaired, or left for a
  * record's readers to detect, produces a patch (`repair.ts`).
  */
-import { readFully } from "../../env/file-io.ts";
+import { readFully, withFile } from "../../env/file-io.ts";
 import type { File, FileSystem } from "../../env/file-system.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { VarintReader } from "../../lib/varint.ts";
@@ -64,16 +64,13 @@ export async function checkTable(
   table: TableFile,
   needsCheck: BlockFilter,
 ): Promise<readonly Patch[]> {
-  const file = await fs.open(path);
-  try {
+  return withFile(fs, path, {}, async (file) => {
     const reader = new TableReader(file, table.bytes);
     for (const run of groupAdjacent(await reader.checkIndex(table, needsCheck))) {
       await reader.checkRun(run);
     }
     return reader.patches;
-  } finally {
-    await file.close();
-  }
+  });
 }
 
 class TableReader {

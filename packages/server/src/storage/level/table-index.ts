@@ -4,7 +4,7 @@
  */
 import { readFully } from "../../env/file-io.ts";
 import type { File } from "../../env/file-system.ts";
-import { compareBytes, copyBytes } from "../../lib/bytes.ts";
+import { compareAt, compareBytes, copyBytes } from "../../lib/bytes.ts";
 import { VarintReader } from "../../lib/varint.ts";
 import { maskedCrc32c } from "../lsm/masked-crc.ts";
 import { decodeBlockEntries } from "./entries.ts";
@@ -178,22 +178,6 @@ function commonPrefixLength(
     count++;
   }
   return count;
-}
-
-/** Compares `bytes[start, start + length)` with `key`. The first `from` bytes are known to match. */
-function compareAt(
-  bytes: Uint8Array,
-  start: number,
-  length: number,
-  key: Uint8Array,
-  from: number,
-): number {
-  const common = Math.min(length, key.length);
-  for (let offset = from; offset < common; offset++) {
-    const difference = bytes[start + offset]! - key[offset]!;
-    if (difference !== 0) return difference;
-  }
-  return length - key.length;
 }
 
 async function readAt(file: File, offset: number, length: number): Promise<Buffer> {

@@ -6,7 +6,7 @@
  * the split, and only a tombstone removes a version without leaving a newer one. A key whose remaining versions are all
  * older was therefore deleted.
  */
-import { readFile, readFully, tryStat } from "../../env/file-io.ts";
+import { readFile, readFully, tryStat, withFile } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
 import { CURRENT, LOG, TABLE } from "../lsm/current-file.ts";
@@ -84,8 +84,7 @@ async function collectVersions(
   const [first, last] = [userKey(table.firstKey), userKey(table.lastKey)];
   const covered = candidates.filter(({ key }) => key.compare(first) >= 0 && key.compare(last) <= 0);
   if (covered.length === 0) return;
-  const file = await fs.open(path);
-  try {
+  await withFile(fs, path, {}, async (file) => {
     const index = await TableIndex.read(file, first);
     for (const candidate of covered) {
       const handle = index instanceof TableIndex ? index.find(candidate.key) : undefined;
@@ -96,9 +95,7 @@ async function collectVersions(
       });
       if (entries === undefined) candidate.isUncertain = true;
     }
-  } finally {
-    await file.close();
-  }
+  });
 }
 
 function toSplit({ key, sequence, versions, isUncertain }: Candidate): UnrepairedSplit[] {

@@ -1,6 +1,6 @@
 /** The verified files of a LevelDB or RocksDB database, and how their repairs are applied. */
 import type { Log } from "../../env/env.ts";
-import { readFile, tryStat, writeFully } from "../../env/file-io.ts";
+import { CREATE_NEW, readFile, tryStat, withFile, writeFully } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { EngineError, type EngineHost } from "../engine.ts";
@@ -71,13 +71,10 @@ async function addFile(
   }
   const bytes = await readFile(fs, `${from}/${name}`);
   for (const patch of patches) bytes.set(patch.bytes, patch.offset);
-  const file = await fs.open(`${into}/${name}`, { access: "read-write", create: "exclusive" });
-  try {
+  await withFile(fs, `${into}/${name}`, CREATE_NEW, async (file) => {
     await writeFully(file, bytes.subarray(0, length), 0);
     await file.sync();
-  } finally {
-    await file.close();
-  }
+  });
 }
 
 /** A database that is opened in place cannot be repaired, because its files must not change. */
@@ -96,12 +93,9 @@ export async function truncateTornTails(
 ): Promise<void> {
   for (const { name, tornAt } of files) {
     if (tornAt === undefined) continue;
-    const file = await fs.open(`${directory}/${name}`, { access: "read-write" });
-    try {
-      await file.truncate(tornAt);
-    } finally {
-      await file.close();
-    }
+    await withFile(fs, `${directory}/${name}`, { access: "read-write" }, (file) =>
+      file.truncate(tornAt),
+    );
   }
   logPatches(log, directory, files);
 }

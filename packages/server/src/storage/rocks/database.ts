@@ -1,5 +1,5 @@
 /** Opens and closes RocksDB databases, with the options that Kvorum uses. */
-import { writeFully } from "../../env/file-io.ts";
+import { CREATE_NEW, withFile, writeFully } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { toError } from "../../lib/error-code.ts";
 import { type Binding, loadBinding, type RocksDatabase, type RocksStore } from "./binding.ts";
@@ -43,12 +43,9 @@ export async function resetOptionsFile(fs: FileSystem, directory: string): Promi
     if (name.startsWith("OPTIONS-")) await fs.remove(`${directory}/${name}`);
   }
   const path = `${directory}/OPTIONS-000001`;
-  const file = await fs.open(path, { access: "read-write", create: "exclusive" });
-  try {
-    await writeFully(file, Buffer.from(EMPTY_OPTIONS_FILE), 0);
-  } finally {
-    await file.close();
-  }
+  await withFile(fs, path, CREATE_NEW, (file) =>
+    writeFully(file, Buffer.from(EMPTY_OPTIONS_FILE), 0),
+  );
 }
 
 /** Blocks the event loop while RocksDB replays its log. Threads that open the same directory share the database. */

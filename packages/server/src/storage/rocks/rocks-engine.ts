@@ -5,6 +5,7 @@
  */
 import type { FileDamage } from "../../env/file-damage.ts";
 import { tryStat } from "../../env/file-io.ts";
+import { yieldToEventLoop } from "../../env/sleep.ts";
 import { asBuffer } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { createDeferred, type Deferred } from "../../lib/deferred.ts";
@@ -279,7 +280,7 @@ export class RocksEngine implements Engine {
       bytes += value?.length ?? 0;
       if (bytes < SLICE_BYTES && (index + 1) % SLICE_OPERATIONS !== 0) continue;
       bytes = 0;
-      await new Promise<void>((resolve) => this.#parts.host.clock.defer(resolve));
+      await yieldToEventLoop(this.#parts.host.clock);
     }
     // A failed transaction cannot be rolled back. Closing the database releases it.
     await transaction.commit();

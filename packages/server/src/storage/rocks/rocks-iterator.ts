@@ -1,4 +1,5 @@
 import type { Clock } from "../../env/env.ts";
+import { yieldToEventLoop } from "../../env/sleep.ts";
 import { asBuffer, compareBytes, EMPTY } from "../../lib/bytes.ts";
 import type { EngineEntry, EngineIterator, IterateOptions, KeyBounds } from "../engine.ts";
 import type { RangeOptions, RocksEntry, RocksReader } from "./binding.ts";
@@ -55,7 +56,7 @@ export class RocksIterator implements EngineIterator {
 
   async next(maxItems: number): Promise<readonly EngineEntry[]> {
     // Callers rely on this call to yield to the event loop.
-    await new Promise<void>((resolve) => this.#context.clock.defer(resolve));
+    await yieldToEventLoop(this.#context.clock);
     if (this.#failure !== undefined) throw this.#failure;
     try {
       return this.#read(Math.min(maxItems, READ_ENTRIES_MAX));

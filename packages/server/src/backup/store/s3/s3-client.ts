@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 import { AwsV4Signer } from "aws4fetch";
 import type { Env } from "../../../env/env.ts";
-import { sleep } from "../../../env/sleep.ts";
+import { sleep, yieldToEventLoop } from "../../../env/sleep.ts";
 import { stayAlive } from "../../../env/stay-alive.ts";
 import { createDeferred } from "../../../lib/deferred.ts";
 import { ValueError } from "../../../lib/value-error.ts";
@@ -281,7 +281,7 @@ export class S3Client {
   async #hash(body: Uint8Array): Promise<{ md5: string; sha256: string }> {
     const [md5, sha256] = [createHash("md5"), createHash("sha256")];
     for (let offset = 0; offset < body.length; offset += HASH_SLICE_BYTES) {
-      if (offset > 0) await new Promise<void>((resolve) => this.#env.clock.defer(resolve));
+      if (offset > 0) await yieldToEventLoop(this.#env.clock);
       const slice = body.subarray(offset, offset + HASH_SLICE_BYTES);
       md5.update(slice);
       sha256.update(slice);

@@ -1,4 +1,5 @@
 /** Decodes header blocks (RFC 7541). Each direction of a connection needs its own decoder. */
+import { RingBuffer } from "../../../lib/ring-buffer.ts";
 import { ConnectionError, Http2Code } from "../error-codes.ts";
 import { HeaderField } from "./header-field.ts";
 import { STATIC_LENGTH, STATIC_TABLE } from "./static-table.ts";
@@ -112,10 +113,7 @@ export class HpackDecoder {
 
 /** The dynamic table of RFC 7541, section 2.3.2. The newest entry has index 0 here; the oldest are evicted first. */
 class DynamicTable {
-  /** A ring buffer whose length is a power of two. */
-  #slots: (HeaderField | undefined)[] = Array.from({ length: 64 });
-  #newest = 0;
-  #count = 0;
+  readonly #fields = new RingBuffer<HeaderField>(Infinity);
   #bytes = 0;
   #bytesMax: number;
   /** Incremented on every change to the table. While it is unchanged, the same bytes decode to the same fields. */
@@ -125,13 +123,8 @@ class DynamicTable {
     this.#bytesMax = bytesMax;
   }
 
-  get count(): number {
-    return this.#count;
-  }
-
   at(index: number): HeaderField | undefined {
-    if (index >= this.#count) return undefined;
-    return this.#slots[(this.#newest - index) & (this.#slots.length - 1)];
+    return this.#fields.at(this.#fields.size - 1 - index);
   }
 
   /** A field larger than the whole table empties it, as the protocol specifies. */
@@ -139,10 +132,7 @@ class DynamicTable {
     this.version += 1;
     this.#evict(this.#bytesMax - field.size);
     if (field.size > this.#bytesMax) return;
-    if (this.#count === this.#slots.length) this.#grow();
-    this.#newest = (this.#newest + 1) & (this.#slots.length - 1);
-    this.#slots[this.#newest] = field;
-    this.#count += 1;
+    this.#fields.push(field);
     this.#bytes += field.size;
   }
 
@@ -153,21 +143,8 @@ class DynamicTable {
   }
 
   #evict(bytesMax: number): void {
-    const mask = this.#slots.length - 1;
-    while (this.#count > 0 && this.#bytes > bytesMax) {
-      const oldest = (this.#newest - this.#count + 1) & mask;
-      this.#bytes -= this.#slots[oldest]!.size;
-      this.#slots[oldest] = undefined;
-      this.#count -= 1;
+    while (this.#fields.size > 0 && this.#bytes > bytesMax) {
+      this.#bytes -= this.#fields.shift()!.size;
     }
-  }
-
-  #grow(): void {
-    const slots: (HeaderField | undefined)[] = Array.from({ length: this.#slots.length * 2 });
-    for (let index = 0; index < this.#count; index++) {
-      slots[this.#count - 1 - index] = this.at(index);
-    }
-    this.#slots = slots;
-    this.#newest = this.#count - 1;
   }
 }
