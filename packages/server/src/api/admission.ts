@@ -8,7 +8,7 @@ const SNAPSHOT_BYTES = 16 * MIB;
 const SCAN_BYTES = 4 * MIB;
 
 export function admitSnapshot(call: Call): Promise<void> {
-  return call.hold("backup", SNAPSHOT_BYTES);
+  return call.hold("snapshot", SNAPSHOT_BYTES);
 }
 
 /** Admits a hash or a history query. */

@@ -126,10 +126,10 @@ test("a long-running call keeps its reservation across messages, and is canceled
   const { admission, clock, start } = setUp();
   const delivery = idleDelivery();
   const running = admission.open(newClient(), delivery);
-  running.hold("backup", 40 * MIB);
+  running.hold("snapshot", 40 * MIB);
   running.markSending(1);
   const next = admission.open(newClient(), idleDelivery());
-  const admitted = runWithAdmission(() => next.hold("backup", 40 * MIB));
+  const admitted = runWithAdmission(() => next.hold("snapshot", 40 * MIB));
   admission.open(newClient(), idleDelivery()).hold("scan", MIB);
   assert.equal(await getStates(await start(100)), "sending");
   clock.advance(10 * STALL_MS);

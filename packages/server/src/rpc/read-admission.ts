@@ -62,7 +62,7 @@ export class ReadAdmission {
     const longLane = (): Lane => lane(LONG_LANE_FRACTION, LONG_LANE_BYTES_MIN);
     this.#options = options;
     this.#readLanes = LANES.map(({ fraction }) => lane(fraction));
-    this.#longLanes = { backup: longLane(), scan: longLane(), upload: longLane() };
+    this.#longLanes = { snapshot: longLane(), scan: longLane(), upload: longLane() };
     this.#lanes = [...this.#readLanes, ...Object.values(this.#longLanes)];
   }
 

@@ -58,7 +58,7 @@ export interface CallMeter {
  * The kinds of long-running calls, which hold their working memory until they end. A scan iterates over the
  * whole store or a history.
  */
-export type LongCallKind = "backup" | "scan" | "upload";
+export type LongCallKind = "snapshot" | "scan" | "upload";
 
 /** A call as seen by its handler. */
 export interface Call extends ReadMemory {

@@ -109,7 +109,7 @@ function formatGoSlice(bytes: Uint8Array): string {
 
 /**
  * SHA-256 over entries of a snapshot file. Unlike the file's trailer, it does not depend on the page layout, so
- * backups of the same data from different members have the same digest.
+ * snapshot files of the same data from different members have the same digest.
  */
 export class ContentDigest {
   readonly #data = createHash("sha256");

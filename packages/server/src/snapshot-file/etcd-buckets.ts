@@ -1,5 +1,5 @@
 /**
- * Exposes a frozen view of the backend as the buckets of an etcd database, for backups and the whole-store
+ * Exposes a frozen view of the backend as the buckets of an etcd database, for snapshot files and the whole-store
  * hash. Most records are already stored in etcd's format; those in `meta` and `members` are generated here.
  */
 import { encodeAuth, INITIAL_AUTH } from "../auth/auth-records.ts";

@@ -48,7 +48,7 @@ interface Store {
 }
 
 async function createFilledStore(t: TestContext): Promise<Store> {
-  const directory = await mkdtemp(join(tmpdir(), "kvorum-backup-"));
+  const directory = await mkdtemp(join(tmpdir(), "kvorum-snapshot-"));
   const threads = new SnapshotThreads(SOURCE_SCRIPT);
   const fs = new NodeFileSystem();
   const openEngine = classicLevelOpener({ clock: nodeClock, fs, sharing: threads });
@@ -78,7 +78,7 @@ async function readAll(file: SnapshotFile): Promise<Buffer> {
   return Buffer.concat(copies);
 }
 
-async function createBackup({ directory, threads, checkpoint }: Store): Promise<Buffer> {
+async function createFile({ directory, threads, checkpoint }: Store): Promise<Buffer> {
   const file = await threads.open(directory, checkpoint, requestCounter);
   assert.ok(file !== undefined);
   const image = await readAll(file);
@@ -91,7 +91,7 @@ test("a thread creates the same snapshot files as the event loop", async (t) => 
   const store = await createFilledStore(t);
   for (let main = 2 + RECORDS; main < 5 + RECORDS; main++) {
     putRecord(store.backend, main);
-    const image = await createBackup(store);
+    const image = await createFile(store);
     const view = await store.backend.frozenView(() => applied);
     const expected = await collect((await openSnapshotStream(await etcdBuckets(view))).chunks);
     await view.close();
@@ -103,12 +103,12 @@ test("a thread that has finished its file is reused", async (t) => {
   const store = await createFilledStore(t);
   const unfinished = await store.threads.open(store.directory, store.checkpoint, requestCounter);
   // One thread is busy, so there can be only one more.
-  const images = [await createBackup(store), await createBackup(store), await createBackup(store)];
+  const images = [await createFile(store), await createFile(store), await createFile(store)];
   assert.ok(images.every((image) => image.equals(images[0]!)));
   await unfinished?.close();
 });
 
-test("corrupt records fail a backup, and a partial backup omits them", async (t) => {
+test("corrupt records fail a snapshot file, and a partial one omits them", async (t) => {
   const { directory, backend, threads, checkpoint } = await createFilledStore(t);
   const main = 2 + RECORDS;
   const key = encodeRevision(main, 0);
@@ -133,7 +133,7 @@ test("corrupt records fail a backup, and a partial backup omits them", async (t)
   await partial.close();
 });
 
-test("closing a store aborts its backups and allows no new ones", async (t) => {
+test("closing a store aborts its snapshot files and allows no new ones", async (t) => {
   const exitCodes: number[] = [];
   process.once("worker", (worker) => worker.once("exit", (code) => exitCodes.push(code)));
   const { directory, backend, threads, checkpoint } = await createFilledStore(t);
@@ -159,7 +159,7 @@ test("at most two threads run, and a failed checkpoint stops its thread", async 
   for (const file of [await first, await third]) await file?.close();
 });
 
-test("a backup falls back to the event loop when no thread can be created", (t) => {
+test("a snapshot file falls back to the event loop when no thread can be created", (t) => {
   const worker = t.mock.method(workerThreads, "Worker", function () {
     throw Object.assign(new Error("EAGAIN"), { code: "ERR_WORKER_INIT_FAILED" });
   });

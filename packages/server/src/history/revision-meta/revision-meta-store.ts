@@ -1,7 +1,7 @@
 /**
  * Stores the timestamp and author of each revision. Both come from the Raft log, so all members agree on them.
  *
- * The metadata is stored as pages in the `meta` bucket, which is included in peer snapshots but not in backups. The
+ * The metadata is stored as pages in the `meta` bucket, which is included in peer snapshots but not in snapshot files. The
  * newest page is also held in memory and rewritten at each checkpoint until it is full. Revisions created before
  * members recorded timestamps have no metadata.
  */

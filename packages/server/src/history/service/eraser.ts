@@ -91,7 +91,7 @@ export class Eraser {
 
   async #eraseStore(backend: Backend): Promise<void> {
     const { maintenance } = this.#options;
-    // The engine retains deleted data for older views, and a backup opens its view in another thread.
+    // The engine retains deleted data for older views, and `snapshot save` opens its view in another thread.
     await this.#waitUntil(
       () => !maintenance.isSavingSnapshot,
       PINNED_TIMEOUT_MS,

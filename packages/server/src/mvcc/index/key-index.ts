@@ -67,7 +67,7 @@ export class KeyIndex {
     this.#add(main, sub, created, this.version + 1);
   }
 
-  /** The key may already be deleted, because partial backups replace a corrupt version with a tombstone. */
+  /** The key may already be deleted, because a partial snapshot file replaces a corrupt version with a tombstone. */
   tombstone(main: number, sub: number): void {
     this.#add(main, sub, 0, 0);
   }

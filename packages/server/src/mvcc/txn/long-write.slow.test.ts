@@ -111,7 +111,7 @@ test("an incremental delete stores the same data as a synchronous one", async ()
   await Promise.all([incremental.close(), synchronous.close()]);
 });
 
-test("an incremental delete runs concurrently with a compaction and a backup view", async () => {
+test("an incremental delete runs concurrently with a compaction and a frozen view", async () => {
   const t = await openPopulatedStore();
   const revision = t.store.currentRevision;
   const incremental = begin(t);

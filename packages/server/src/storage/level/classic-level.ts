@@ -396,7 +396,7 @@ class ClassicLevelEngine implements Engine {
 
   async close(): Promise<void> {
     // Catch up on the manifest now, because the next open starts a new one. A handle that has never scanned, such as a
-    // backup's, is read-only and must not write repairs.
+    // snapshot thread's, is read-only and must not write repairs.
     if (this.#lastScanMs > -Infinity) await this.#followManifest().catch(() => undefined);
     this.#failure ??= new EngineError("engine/closed", `${this.#directory} is closed`);
     await this.#writes.idle;

@@ -1,6 +1,6 @@
 /**
  * A forward iterator over a snapshot that does not pin tables. LevelDB retains every table that existed when
- * an iterator was created, so a backup would keep a second copy of all data compacted in the meantime. This
+ * an iterator was created, so `snapshot save` would keep a second copy of all data compacted in the meantime. This
  * iterator periodically closes its inner iterator and reopens it after the last key.
  */
 import type { Clock, Timer } from "../../env/env.ts";

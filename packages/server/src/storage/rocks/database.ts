@@ -51,7 +51,7 @@ export async function resetOptionsFile(fs: FileSystem, directory: string): Promi
 /** Blocks the event loop while RocksDB replays its log. Threads that open the same directory share the database. */
 export function openDatabase(directory: string): RocksDatabase {
   const binding = loadBinding();
-  // Flushing at exit would write after a failed sync, close the database under a backup thread, and change the exit
+  // Flushing at exit would write after a failed sync, close the database under a snapshot thread, and change the exit
   // code if it fails. The log has all data anyway.
   binding.RocksDatabase.config({ shutdownOnExit: false });
   const failure = unclosed.get(directory)?.error;
