@@ -19,7 +19,7 @@ export function formatLag(lagMs: number): string {
 }
 
 /** Such as "restorable" or "no-quorum". Undefined if the member's release does not report it. */
-export function formatState({ state }: BackupStatus): string | undefined {
+function formatState({ state }: BackupStatus): string | undefined {
   const [name] = Object.entries(BackupState).find(([, value]) => value === state) ?? [];
   return state ? name?.toLowerCase().replace("_", "-") : undefined;
 }

@@ -33,7 +33,7 @@ export function memberListRows(members: readonly Member[]): TableData {
   return { header, rows: members.map(memberRow), optional: ["Peer Addrs"] };
 }
 
-export function endpointHealthRows({ items }: ReportOf<"endpointHealth">): TableData {
+function endpointHealthRows({ items }: ReportOf<"endpointHealth">): TableData {
   const rows = items.map((item) => [item.endpoint, String(item.health), item.took, item.error]);
   return { header: ["endpoint", "health", "took", "error"], rows };
 }

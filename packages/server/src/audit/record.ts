@@ -2,7 +2,7 @@
 import { formatTimestamp } from "../env/timestamp.ts";
 
 /** Fields may be added within a version. Removing one or changing its meaning needs a new version. */
-export const AUDIT_FORMAT = "kvorum-audit/1";
+const AUDIT_FORMAT = "kvorum-audit/1";
 /** Linux's PIPE_BUF. A pipe takes a write of this size whole or not at all. */
 export const LINE_BYTES_MAX = 4096;
 

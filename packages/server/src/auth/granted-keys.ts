@@ -1,10 +1,5 @@
-import type { KeyInterval } from "../mvcc/key-interval.ts";
-
-interface Span {
-  readonly start: string;
-  /** Exclusive; undefined for no upper bound. */
-  readonly end: string | undefined;
-}
+import { runToEnd, UNMETERED } from "../lib/steps.ts";
+import { type KeyInterval, mergeIntervals } from "../mvcc/key-interval.ts";
 
 /** Keys as latin1 strings. */
 export interface KeySet extends Iterable<string> {
@@ -15,10 +10,10 @@ export interface KeySet extends Iterable<string> {
 /** A union of key ranges, such as those granted by all of a user's roles. */
 export class GrantedKeys {
   /** Sorted, with no overlapping or adjacent spans. */
-  readonly #spans: readonly Span[];
+  readonly #spans: readonly KeyInterval[];
 
   constructor(ranges: readonly KeyInterval[]) {
-    this.#spans = mergeRanges(ranges);
+    this.#spans = runToEnd(mergeIntervals(ranges, UNMETERED));
   }
 
   /** True if every key in the range is granted. An empty range counts as its start key. */
@@ -44,7 +39,7 @@ export class GrantedKeys {
     return true;
   }
 
-  #findSpan(key: string): Span | undefined {
+  #findSpan(key: string): KeyInterval | undefined {
     let low = 0;
     let high = this.#spans.length;
     while (low < high) {
@@ -57,24 +52,6 @@ export class GrantedKeys {
   }
 }
 
-function extendsTo(span: Span, end: string | undefined): boolean {
+function extendsTo(span: KeyInterval, end: string | undefined): boolean {
   return span.end === undefined || (end !== undefined && end <= span.end);
-}
-
-function mergeRanges(ranges: readonly KeyInterval[]): Span[] {
-  const spans: Span[] = [];
-  for (const { start, end } of ranges.toSorted((a, b) => compareKeys(a.start, b.start))) {
-    if (end !== undefined && end <= start) continue;
-    const last = spans.at(-1);
-    if (last === undefined || (last.end !== undefined && last.end < start)) {
-      spans.push({ start, end });
-    } else if (last.end !== undefined && (end === undefined || end > last.end)) {
-      spans[spans.length - 1] = { start: last.start, end };
-    }
-  }
-  return spans;
-}
-
-function compareKeys(a: string, b: string): number {
-  return a < b ? -1 : Number(a > b);
 }

@@ -26,7 +26,7 @@ function clamp(value: number, min: number, max: number): number {
 }
 
 /** Returns the connection limit for each kind of port. Clients get the descriptors that are left over. */
-export function connectionLimits(openFiles: number): Record<ListenerKind, number> {
+function connectionLimits(openFiles: number): Record<ListenerKind, number> {
   const storage = engineFilesMax(openFiles);
   // Reserved for the runtime, the WAL, backups and outgoing peer connections.
   const internal = clamp(openFiles / 8, 64, 1024);

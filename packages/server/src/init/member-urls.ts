@@ -4,7 +4,7 @@ import { isIP } from "node:net";
 import type { NetworkInterfaceInfo } from "node:os";
 import type { FlagSet } from "../config/flags/flag-set.ts";
 import { isPortFree } from "../env/free-ports.ts";
-import { isSocketUrl, type MemberUrl, parseUrl } from "../lib/member-url.ts";
+import { isSocketUrl, joinHostPort, type MemberUrl, parseUrl } from "../lib/member-url.ts";
 import { ValueError } from "../lib/value-error.ts";
 import type { InitOptions, URL_FLAGS } from "./init-options.ts";
 
@@ -94,7 +94,7 @@ const hasHost = (url: MemberUrl): boolean => !WILDCARD_HOST.test(url.hostname);
 const isRoutable = (url: MemberUrl): boolean => hasHost(url) && !LOOPBACK_HOST.test(url.hostname);
 
 export function httpsUrl(host: string, port: string | number): MemberUrl {
-  return parseUrl(`https://${isIP(host) === 6 ? `[${host}]` : host}:${port}`);
+  return parseUrl(`https://${joinHostPort(host, port)}`);
 }
 
 /** Clients on the same host can always use the loopback address. */

@@ -13,6 +13,7 @@ import { quote } from "@kvorum/proto/go";
 import { MEMBER } from "../auth/caller.ts";
 import type { Env } from "../env/env.ts";
 import { formatTimestamp } from "../env/timestamp.ts";
+import { failedPrecondition } from "../lib/status-errors.ts";
 import {
   getStatus,
   type InvitationStatus,
@@ -281,10 +282,6 @@ function expiredError({ expiresMs }: Invitation): EtcdError {
   return failedPrecondition(
     `the invitation expired at ${formatTimestamp(expiresMs)}: create a new one`,
   );
-}
-
-function failedPrecondition(reason: string): EtcdError {
-  return new EtcdError(GrpcCode.FailedPrecondition, reason);
 }
 
 type MembershipState = Pick<StateMachine, "cluster" | "invitations">;

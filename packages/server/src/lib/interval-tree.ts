@@ -5,7 +5,6 @@
  * It is a treap ordered by (start, end). Each node stores the maximum end in its subtree, so a search skips
  * subtrees that end before the point, and costs O(log n) per interval found.
  */
-import { Prng } from "./prng.ts";
 
 interface Node<V> {
   readonly start: string;
@@ -19,7 +18,8 @@ interface Node<V> {
 }
 
 export class IntervalTree<V> {
-  readonly #prng = new Prng(1);
+  /** The priority of the newest node. */
+  #priority = 1;
   #root: Node<V> | undefined = undefined;
   #size = 0;
 
@@ -56,7 +56,7 @@ export class IntervalTree<V> {
   #set(node: Node<V> | undefined, start: string, end: string | undefined, value: V): Node<V> {
     if (node === undefined) {
       this.#size++;
-      const priority = this.#prng.nextUint32();
+      const priority = (this.#priority = xorshift32(this.#priority));
       return { start, end, priority, value, endMax: end, left: undefined, right: undefined };
     }
     const order = compareTo(node, start, end);
@@ -143,4 +143,11 @@ function merge<V>(left: Node<V> | undefined, right: Node<V> | undefined): Node<V
   }
   right.left = merge(left, right.left);
   return updateEndMax(right);
+}
+
+/** Priorities only need to be independent of the intervals, so a fixed sequence will do. */
+function xorshift32(previous: number): number {
+  let bits = previous ^ (previous << 13);
+  bits ^= bits >>> 17;
+  return bits ^ (bits << 5);
 }

@@ -63,6 +63,11 @@ function splitHostPort(text: string): { hostname: string; port: string } | undef
   return plain === null ? undefined : { hostname: plain[1] ?? "", port: plain[2] ?? "" };
 }
 
+/** Like Go's `net.JoinHostPort`. */
+export function joinHostPort(host: string, port: number | string): string {
+  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
 /** Throws `ValueError` with etcd's message. */
 export function parseUrl(raw: string): MemberUrl {
   return withoutPasswordInError(raw, () => parseTrimmedUrl(raw.trim()));

@@ -1,5 +1,5 @@
 /**
- * A small seeded generator (sfc32) for simulation, tests and jitter. A seed produces the same sequence on
+ * A small seeded generator (sfc32) for simulation and tests. A seed produces the same sequence on
  * every machine. Not cryptographically secure.
  */
 export class Prng {

@@ -1,5 +1,6 @@
 /** This member's identity, sent at the start of every peer connection. */
 import type { IncomingHttpHeaders } from "node:http";
+import { formatId } from "../membership/member.ts";
 import { HEADERS } from "./protocol.ts";
 
 export interface PeerIdentity {
@@ -12,10 +13,6 @@ export interface PeerIdentity {
   readonly originId?: () => bigint | undefined;
 }
 
-export function formatHex(id: bigint): string {
-  return id.toString(16);
-}
-
 /** Returns undefined unless `text` is one to sixteen hexadecimal digits. */
 export function parseHex(text: string | string[] | undefined): bigint | undefined {
   return typeof text === "string" && /^[0-9a-f]{1,16}$/i.test(text)
@@ -26,8 +23,8 @@ export function parseHex(text: string | string[] | undefined): bigint | undefine
 export function clusterHeaders({ clusterId, originId }: PeerIdentity): Record<string, string> {
   const origin = originId?.();
   return {
-    [HEADERS.clusterId]: formatHex(clusterId),
-    ...(origin !== undefined && { [HEADERS.originId]: formatHex(origin) }),
+    [HEADERS.clusterId]: formatId(clusterId),
+    ...(origin !== undefined && { [HEADERS.originId]: formatId(origin) }),
   };
 }
 

@@ -12,16 +12,11 @@ import type { Clock, Timer } from "../env/env.ts";
 import { LOCAL_BUILD } from "../lib/capabilities.ts";
 import { errorCode } from "../lib/error-code.ts";
 import { KVORUM_VERSION } from "../lib/version.ts";
+import { formatId } from "../membership/member.ts";
 import type { Message } from "../raft/messages.ts";
 import type { Dialer } from "./dialer.ts";
 import { FrameWriter, LINK_ACK, LINK_HEARTBEAT } from "./framing.ts";
-import {
-  clusterHeaders,
-  formatHex,
-  isOtherCluster,
-  parseHex,
-  type PeerIdentity,
-} from "./identity.ts";
+import { clusterHeaders, isOtherCluster, parseHex, type PeerIdentity } from "./identity.ts";
 import { callPeer } from "./peer-client.ts";
 import {
   DIAL_TIMEOUT_MS,
@@ -170,8 +165,8 @@ export class OutgoingStream {
         connection: "Upgrade",
         upgrade: STREAM_PROTOCOL,
         ...clusterHeaders(identity),
-        [HEADERS.from]: formatHex(identity.memberId),
-        [HEADERS.to]: formatHex(peerId),
+        [HEADERS.from]: formatId(identity.memberId),
+        [HEADERS.to]: formatId(peerId),
         [HEADERS.version]: KVORUM_VERSION,
         [HEADERS.capabilities]: LOCAL_BUILD.capabilities.join(),
         [HEADERS.leaderPriority]: String(leaderPriority),

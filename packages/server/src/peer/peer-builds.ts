@@ -3,8 +3,8 @@ import type { RejectedMember } from "@kvorum/proto";
 import type { Build } from "../lib/capabilities.ts";
 import { FIRST_VERSION, isReleaseBefore } from "../lib/version.ts";
 import type { PeerHandler } from "../member/interfaces.ts";
+import { formatId } from "../membership/member.ts";
 import type { NodeId } from "../raft/messages.ts";
-import { formatHex } from "./identity.ts";
 
 export type LogRequirements = Pick<PeerHandler, "neededRelease" | "neededCapabilities">;
 
@@ -68,7 +68,7 @@ export class PeerBuilds {
     return [...this.#rejected].map(([id, build]) => {
       const missing = missingCapabilities(build, this.#log);
       return {
-        id: formatHex(id),
+        id: formatId(id),
         release: build.release ?? FIRST_VERSION,
         needed: this.#log.neededRelease,
         ...(missing.length > 0 && { missingCapabilities: missing }),

@@ -2,8 +2,9 @@
 import type { Agent, ClientRequest, IncomingMessage } from "node:http";
 import type { TLSSocket } from "node:tls";
 import { errorCode, toError } from "../lib/error-code.ts";
+import { formatId } from "../membership/member.ts";
 import type { Dialer } from "./dialer.ts";
-import { clusterHeaders, formatHex, type PeerIdentity } from "./identity.ts";
+import { clusterHeaders, type PeerIdentity } from "./identity.ts";
 import { HEADERS } from "./protocol.ts";
 
 /** The largest response that a member sends. */
@@ -41,9 +42,9 @@ function openRequest(baseUrl: string, call: PeerCall, agent?: Agent): ClientRequ
   const headers: Record<string, string> = {};
   if (call.identity !== undefined) {
     Object.assign(headers, clusterHeaders(call.identity));
-    headers[HEADERS.from] = formatHex(call.identity.memberId);
+    headers[HEADERS.from] = formatId(call.identity.memberId);
   }
-  if (call.to !== undefined) headers[HEADERS.to] = formatHex(call.to);
+  if (call.to !== undefined) headers[HEADERS.to] = formatId(call.to);
   const { method, timeoutMs: timeout, signal } = call;
   const options = { method, headers, timeout, agent: agent ?? false, ...(signal && { signal }) };
   const request = call.dialer.request(baseUrl, call.path, options);

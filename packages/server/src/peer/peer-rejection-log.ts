@@ -5,7 +5,8 @@
 import type { IncomingMessage } from "node:http";
 import type { Clock, Log } from "../env/env.ts";
 import type { PeerHandler } from "../member/interfaces.ts";
-import { formatHex, isOtherCluster, parseHex, type PeerIdentity } from "./identity.ts";
+import { formatId } from "../membership/member.ts";
+import { isOtherCluster, parseHex, type PeerIdentity } from "./identity.ts";
 import { HEADERS, STATUS_REMOVED, STATUS_TOO_OLD } from "./protocol.ts";
 import { parsePeerUrls, parseRelease } from "./peer-headers.ts";
 
@@ -39,8 +40,8 @@ export class PeerRejectionLog {
     const to = parseHex(headers[HEADERS.to]);
     if (!this.#shouldLog([from, clusterId, to, status].join())) return;
     const fields = {
-      "local-member-id": formatHex(identity.memberId),
-      "local-member-cluster-id": formatHex(identity.clusterId),
+      "local-member-id": formatId(identity.memberId),
+      "local-member-cluster-id": formatId(identity.clusterId),
       "remote-peer-id": from,
       "remote-peer-cluster-id": clusterId,
     };
@@ -64,7 +65,7 @@ export class PeerRejectionLog {
     } else {
       log.warn("peer expects a different member at this member's URL", {
         ...fields,
-        "wanted-member-id": to === undefined ? "" : formatHex(to),
+        "wanted-member-id": to === undefined ? "" : formatId(to),
         remedy:
           "if the expected member has replaced this one, this data directory is obsolete: " +
           "delete it, and start with --initial-cluster-state=existing",

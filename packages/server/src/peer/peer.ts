@@ -1,9 +1,10 @@
 /** One remote member: its URLs, our Raft stream to it, and the connection pool for requests. */
 import type { Clock, Log } from "../env/env.ts";
 import type { PeerRequests } from "../member/interfaces.ts";
+import { formatId } from "../membership/member.ts";
 import type { Message } from "../raft/messages.ts";
 import type { Dialer } from "./dialer.ts";
-import { formatHex, type PeerIdentity } from "./identity.ts";
+import type { PeerIdentity } from "./identity.ts";
 import { type LinkFailure, OutgoingStream } from "./outgoing-stream.ts";
 import { PeerConnections } from "./peer-connections.ts";
 import { createPeerRequests } from "./peer-requests.ts";
@@ -61,11 +62,11 @@ export class Peer {
       onRemoved,
       onClusterMismatch,
       onUp: () => {
-        log.info("connected to peer", { "remote-peer-id": formatHex(id) });
+        log.info("connected to peer", { "remote-peer-id": formatId(id) });
         onUp();
       },
       onDown: (reason) =>
-        log.warn("lost connection to peer", { "remote-peer-id": formatHex(id), reason }),
+        log.warn("lost connection to peer", { "remote-peer-id": formatId(id), reason }),
     });
   }
 

@@ -6,16 +6,11 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Socket } from "node:net";
 import type { Clock, Log, Timer } from "../env/env.ts";
 import type { PeerHandler } from "../member/interfaces.ts";
+import { formatId } from "../membership/member.ts";
 import { trackRequest, getConnectionUsage } from "../rpc/connection-limit.ts";
 import { listen, type ListenAddress, type Listener } from "../rpc/listener.ts";
 import { getClientPurpose } from "../rpc/tls.ts";
-import {
-  clusterHeaders,
-  formatHex,
-  isOtherCluster,
-  parseHex,
-  type PeerIdentity,
-} from "./identity.ts";
+import { clusterHeaders, isOtherCluster, parseHex, type PeerIdentity } from "./identity.ts";
 import { readIncomingStream } from "./incoming-stream.ts";
 import {
   HEADER_TIMEOUT_MS,
@@ -128,7 +123,7 @@ function acceptStream(
     onClose: (reason) => {
       options.transport.removeIncoming(from, socket);
       if (reason !== "") {
-        options.log.warn("peer stream closed", { "remote-peer-id": formatHex(from), reason });
+        options.log.warn("peer stream closed", { "remote-peer-id": formatId(from), reason });
       }
     },
   });

@@ -1,7 +1,7 @@
 /** Traffic statistics for one peer, used for metrics. */
+import { formatId } from "../membership/member.ts";
 import { counter, type MetricFamily, gauge, histogram, labels } from "../metrics/metric-family.ts";
 import { exponentialBounds, Histogram } from "../metrics/histogram.ts";
-import { formatHex } from "./identity.ts";
 
 export class Traffic {
   isActive = false;
@@ -30,16 +30,16 @@ export interface PeerTraffic {
 }
 
 export function trafficMetrics(localId: bigint, peers: readonly PeerTraffic[]): MetricFamily[] {
-  const Local = formatHex(localId);
+  const Local = formatId(localId);
   const byLocalAndRemote = (read: (traffic: Traffic) => number) =>
     peers.map(
-      ({ id, traffic }) => [labels({ Local, Remote: formatHex(id) }), read(traffic)] as const,
+      ({ id, traffic }) => [labels({ Local, Remote: formatId(id) }), read(traffic)] as const,
     );
   const byRecipient = <T>(read: (traffic: Traffic) => T) =>
-    peers.map(({ id, traffic }) => [labels({ To: formatHex(id) }), read(traffic)] as const);
+    peers.map(({ id, traffic }) => [labels({ To: formatId(id) }), read(traffic)] as const);
   const received = peers.map(
     ({ id, traffic, receivedBytes }) =>
-      [labels({ From: formatHex(id) }), traffic.receivedBytes + receivedBytes] as const,
+      [labels({ From: formatId(id) }), traffic.receivedBytes + receivedBytes] as const,
   );
   return [
     gauge(

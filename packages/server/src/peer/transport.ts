@@ -4,12 +4,13 @@ import type { PeerLink, RejectedMember } from "@kvorum/proto";
 import type { Clock, Env } from "../env/env.ts";
 import type { Build } from "../lib/capabilities.ts";
 import type { PeerHandler, PeerRequests, Transport } from "../member/interfaces.ts";
+import { formatId } from "../membership/member.ts";
 import { encodeMessage } from "../raft/codec.ts";
 import type { MetricFamily } from "../metrics/metric-family.ts";
 import type { Message, NodeId } from "../raft/messages.ts";
 import type { Dialer } from "./dialer.ts";
 import { frameHeader } from "./framing.ts";
-import { formatHex, type PeerIdentity } from "./identity.ts";
+import type { PeerIdentity } from "./identity.ts";
 import { isRecent } from "./idle-detector.ts";
 import { type LogRequirements, PeerBuilds } from "./peer-builds.ts";
 import { uploadToPeer } from "./peer-client.ts";
@@ -155,7 +156,7 @@ export class PeerTransport implements Transport {
 
   get links(): PeerLink[] {
     return [...this.#peers.values()].map(({ id, sendFailure }) => ({
-      id: formatHex(id),
+      id: formatId(id),
       canSend: sendFailure === undefined,
       canReceive: this.#incoming.isReceiving(id),
       ...sendFailure,

@@ -4,11 +4,11 @@ import { EtcdError, GrpcCode, type JoinRequest } from "@kvorum/proto";
 import type { TlsSettings } from "../config/tls-settings.ts";
 import type { Env } from "../env/env.ts";
 import { toError } from "../lib/error-code.ts";
+import { failedPrecondition } from "../lib/status-errors.ts";
 import { readConfiguredFile } from "../tls/certificate-files.ts";
 import { getFingerprint } from "../tls/fingerprint.ts";
 import { formatKeys } from "./certificates.ts";
 import {
-  failedPrecondition,
   readRequestedKey,
   requireSigningCa,
   servingCa,

@@ -12,15 +12,11 @@ import type { Env } from "../env/env.ts";
 import { formatTimestamp } from "../env/timestamp.ts";
 import { toError } from "../lib/error-code.ts";
 import { Mutex } from "../lib/mutex.ts";
+import { failedPrecondition } from "../lib/status-errors.ts";
 import { getFingerprint } from "../tls/fingerprint.ts";
 import { Admission, type AdmissionOptions } from "./admission.ts";
 import { getSchedule, parseCertificates } from "./certificates.ts";
-import {
-  failedPrecondition,
-  type IssuedClientCertificate,
-  requireSigningCa,
-  signClient,
-} from "./issuer.ts";
+import { type IssuedClientCertificate, requireSigningCa, signClient } from "./issuer.ts";
 import type { Keystore } from "./keystore.ts";
 import { SIDES } from "./managed-files.ts";
 import type { PeerOperations, PkiCluster, PkiMember } from "./peer-protocol.ts";

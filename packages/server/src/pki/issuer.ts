@@ -4,6 +4,7 @@ import { EtcdError, GrpcCode } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { formatPurpose } from "../lib/certificate-purpose.ts";
 import { toError } from "../lib/error-code.ts";
+import { failedPrecondition } from "../lib/status-errors.ts";
 import { readCertificateRequest } from "../tls/certificate-request.ts";
 import { isIssuedBy } from "../tls/revocation.ts";
 import type { SigningCa } from "../tls/signing-ca.ts";
@@ -11,7 +12,7 @@ import { formatCertificates, notAfterMs, parseCertificates } from "./certificate
 import type { Keystore } from "./keystore.ts";
 import { type Side, sideFlag } from "./managed-files.ts";
 
-export const CLIENT_TTL_SECONDS: number = 365 * 24 * 60 * 60;
+const CLIENT_TTL_SECONDS: number = 365 * 24 * 60 * 60;
 /** RFC 5280's limit for a common name, in characters. */
 const COMMON_NAME_MAX = 64;
 
@@ -36,10 +37,6 @@ export interface IssuedClientCertificate {
   readonly certificate: string;
   readonly trustedCas: string;
   readonly expires: number;
-}
-
-export function failedPrecondition(reason: string): EtcdError {
-  return new EtcdError(GrpcCode.FailedPrecondition, reason);
 }
 
 /** Throws an `EtcdError` that says why the member cannot sign for `side`. */

@@ -5,6 +5,7 @@ import type { Env } from "../env/env.ts";
 import { formatTimestamp } from "../env/timestamp.ts";
 import { toError } from "../lib/error-code.ts";
 import { Mutex } from "../lib/mutex.ts";
+import { failedPrecondition } from "../lib/status-errors.ts";
 import { createCertificateRequest } from "../tls/certificate-request.ts";
 import { getFingerprint } from "../tls/fingerprint.ts";
 import {
@@ -18,7 +19,6 @@ import {
   parseKeys,
   uniqueCertificates,
 } from "./certificates.ts";
-import { failedPrecondition } from "./issuer.ts";
 import { type Keystore, type KeystoreSource, readKeystore } from "./keystore.ts";
 import {
   CA_KEY_FILE,

@@ -4,13 +4,13 @@ import type { ClientRequest, RequestOptions } from "node:http";
 import type { TLSSocket } from "node:tls";
 import { errorCode } from "../lib/error-code.ts";
 import { isSecureUrl, parseUrl } from "../lib/member-url.ts";
+import { failedPrecondition } from "../lib/status-errors.ts";
 import { Dialer } from "../peer/dialer.ts";
 import type { PeerIdentity } from "../peer/identity.ts";
 import { callPeer } from "../peer/peer-client.ts";
 import { bodyOrThrow } from "../peer/peer-error.ts";
 import { PATHS } from "../peer/protocol.ts";
 import type { TlsConfig } from "../tls/tls-config.ts";
-import { failedPrecondition } from "./issuer.ts";
 import type { PeerOperations, PkiMember } from "./peer-protocol.ts";
 
 const TIMEOUT_MS = 3_000;

@@ -14,6 +14,7 @@ import {
 import { quote } from "@kvorum/proto/go";
 import type { Env } from "../env/env.ts";
 import { assert } from "../lib/assert.ts";
+import { failedPrecondition } from "../lib/status-errors.ts";
 import { getFingerprint } from "../tls/fingerprint.ts";
 import { isIssuedBy } from "../tls/revocation.ts";
 import type { SigningCa } from "../tls/signing-ca.ts";
@@ -26,7 +27,7 @@ import {
   parseCertificates,
   uniqueCertificates,
 } from "./certificates.ts";
-import { failedPrecondition, intermediates } from "./issuer.ts";
+import { intermediates } from "./issuer.ts";
 import type { Keystore } from "./keystore.ts";
 import type { LocalMember } from "./local-member.ts";
 import type { MemberReport, PkiCluster, PkiMember } from "./peer-protocol.ts";

@@ -191,11 +191,6 @@ export function createConfState(): ConfState {
   return { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
 }
 
-/** The hard state of a member that has never run. */
-export function emptyHardState(): HardState {
-  return { term: 0, vote: NONE, commit: 0 };
-}
-
 export function isEmptyHardState(state: HardState): boolean {
   return state.term === 0 && state.vote === NONE && state.commit === 0;
 }

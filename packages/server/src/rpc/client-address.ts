@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { joinHostPort } from "../lib/member-url.ts";
 
 /** The client's IP address; undefined for a unix socket and for a closed socket. */
 export function clientHost({ remoteAddress }: Socket): string | undefined {
@@ -9,6 +10,5 @@ export function clientHost({ remoteAddress }: Socket): string | undefined {
 /** Returns the remote `host:port`, or `unknown`. */
 export function clientAddress(socket: Socket): string {
   const host = clientHost(socket);
-  if (host === undefined) return "unknown";
-  return host.includes(":") ? `[${host}]:${socket.remotePort}` : `${host}:${socket.remotePort}`;
+  return host === undefined ? "unknown" : joinHostPort(host, socket.remotePort!);
 }

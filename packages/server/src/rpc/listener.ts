@@ -1,6 +1,7 @@
 /** TCP and unix socket listeners, with errors that include the address. */
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { TCP_KEEP_ALIVE } from "../lib/keep-alive.ts";
+import { joinHostPort } from "../lib/member-url.ts";
 import type { ConnectionLimit } from "./connection-limit.ts";
 import type { OnRejection } from "./rejections.ts";
 import { type TlsListenerConfig, TlsAcceptor } from "./tls.ts";
@@ -48,8 +49,7 @@ const REASONS: Readonly<Record<string, string>> = {
 function formatListenError(address: ListenAddress, cause: NodeJS.ErrnoException): string {
   const reason = REASONS[cause.code ?? ""] ?? cause.message;
   if (address.socketPath !== "") return `listen unix ${address.socketPath}: ${reason}`;
-  const host = address.hostname.includes(":") ? `[${address.hostname}]` : address.hostname;
-  return `listen tcp ${host}:${address.port}: ${reason}`;
+  return `listen tcp ${joinHostPort(address.hostname, address.port)}: ${reason}`;
 }
 
 export interface Listener {

@@ -4,7 +4,6 @@ import {
   CLUSTER_SETTINGS,
   type ClusterSetting,
   EtcdError,
-  GrpcCode,
   parseSize,
   Setting,
   SettingsChangeRequest,
@@ -12,6 +11,7 @@ import {
 import { quote } from "@kvorum/proto/go";
 import { parseCompaction } from "../lib/auto-compaction.ts";
 import { nearestName } from "../config/nearest-name.ts";
+import { invalidArgument } from "../lib/status-errors.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { isKnownBackupSetting, normalizeBackupSetting } from "../backup/format/backup-values.ts";
 import {
@@ -129,8 +129,4 @@ function unknownSettingError(name: string): EtcdError {
       ? `valid settings are ${ALL_SETTINGS.join(", ")}`
       : `did you mean ${nearest}?`;
   return invalidArgument(`unknown cluster setting ${quote(name)}: ${hint}`);
-}
-
-function invalidArgument(reason: string): EtcdError {
-  return new EtcdError(GrpcCode.InvalidArgument, reason);
 }

@@ -17,12 +17,7 @@ import { CorruptRecordError, type VersionId } from "../mvcc/records/corrupt-reco
 import { EngineView } from "../storage/engine-view.ts";
 import type { Engine } from "../storage/engine.ts";
 import { openSecondary } from "../storage/engines.ts";
-import type {
-  BackupCorruption,
-  BackupHeader,
-  BackupRequest,
-  StopRequest,
-} from "./snapshot-threads.ts";
+import type { FileCorruption, FileHeader, FileRequest, StopRequest } from "./snapshot-threads.ts";
 
 /** Larger chunks are cheaper for both threads, but sending them delays other work on the same CPU. */
 const CHUNK_BYTES = 256 * 1024;
@@ -33,18 +28,18 @@ const CHUNK_BYTES = 256 * 1024;
  */
 const CHUNKS_IN_FLIGHT_MAX = 12;
 /**
- * Gives this thread half the CPU share of other threads. With a smaller share, a backup of a busy member would pin
+ * Gives this thread half the CPU share of other threads. With a smaller share, saving a busy member would pin
  * obsolete data for minutes.
  */
 const NICENESS = 3;
 
 const port = parentPort;
-assert(port !== null, "a backup must run in a worker thread");
+assert(port !== null, "this module must run in a worker thread");
 try {
   // Linux has per-thread priorities; elsewhere this would affect the whole process.
   if (platform() === "linux") setPriority(NICENESS);
 } catch {
-  // A seccomp filter denied the call, or the process already has a lower priority. The backup works either way.
+  // A seccomp filter denied the call, or the process already has a lower priority. The thread works either way.
 }
 
 const host = { clock: nodeClock, fs: new NodeFileSystem() };
@@ -57,7 +52,7 @@ const shutdown = new AbortController();
 /** See `Thread.mayHaveOpen`. */
 const mayHaveOpen = workerData as Int32Array;
 
-port.on("message", (message: BackupRequest | StopRequest | Uint8Array) => {
+port.on("message", (message: FileRequest | StopRequest | Uint8Array) => {
   if (message instanceof Uint8Array) {
     chunksInFlight--;
     release(Buffer.from(message.buffer));
@@ -70,13 +65,13 @@ port.on("message", (message: BackupRequest | StopRequest | Uint8Array) => {
   }
 });
 
-async function createFile({ directory, requestCounter, isPartial }: BackupRequest): Promise<void> {
+async function createFile({ directory, requestCounter, isPartial }: FileRequest): Promise<void> {
   const engine = await openSecondary(host, directory);
   try {
     await send(engine, requestCounter, isPartial);
   } catch (error) {
     if (!(error instanceof CorruptRecordError)) throw error;
-    port!.postMessage({ corruptVersions: error.versions } satisfies BackupCorruption);
+    port!.postMessage({ corruptVersions: error.versions } satisfies FileCorruption);
   } finally {
     await engine.close();
     Atomics.store(mayHaveOpen, 0, 0);
@@ -95,7 +90,7 @@ async function send(engine: Engine, requestCounter: Int32Array, isPartial: boole
   chunksInFlight = 0;
   release = (chunk) => stream.release(chunk);
   const header = { totalBytes: stream.totalBytes, position: readCheckpointPosition(view) };
-  port!.postMessage({ ...header, leftOut: omitted } satisfies BackupHeader);
+  port!.postMessage({ ...header, leftOut: omitted } satisfies FileHeader);
   for await (const chunk of stream.chunks) {
     // Wait before sending, not after, because the last chunks of a fully read file are never returned.
     while (chunksInFlight >= CHUNKS_IN_FLIGHT_MAX) {
@@ -115,11 +110,11 @@ const SLEEP_MS = 0.05;
 const sleepCell = new Int32Array(new SharedArrayBuffer(4));
 
 /**
- * Splits backup work into short time slices and sleeps after each one while requests are being served.
+ * Splits the work into short time slices and sleeps after each one while requests are being served.
  * Otherwise a thread that wakes up for a request would wait several milliseconds for the kernel to preempt
- * the backup thread, however low its priority.
+ * this thread, however low its priority.
  *
- * Sleeps by blocking the current thread, which must be the backup thread. `requestCounter` changes with each
+ * Sleeps by blocking the current thread, which must be the snapshot thread. `requestCounter` changes with each
  * request served. Reading throws once `signal` is aborted.
  */
 function throttledSource(

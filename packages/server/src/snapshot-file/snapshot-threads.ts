@@ -26,22 +26,22 @@ const BUNDLED_SCRIPT: ThreadScript = {
 };
 
 /** Asks a thread to create a snapshot file. */
-export interface BackupRequest {
+export interface FileRequest {
   readonly directory: string;
   readonly requestCounter: Int32Array;
-  /** True to skip corrupt records instead of failing the backup. */
+  /** True to skip corrupt records instead of failing. */
   readonly isPartial: boolean;
 }
 
 /** The thread's first response to a request: the file size and the records that were skipped. */
-export interface BackupHeader {
+export interface FileHeader {
   readonly totalBytes: number;
   readonly position: Position | undefined;
   readonly leftOut: readonly VersionId[];
 }
 
 /** Sent instead of a chunk when records are corrupt. No more chunks follow. */
-export interface BackupCorruption {
+export interface FileCorruption {
   readonly corruptVersions: readonly VersionId[];
 }
 
@@ -151,7 +151,7 @@ function stopThreadSync(thread: Thread): void {
 async function requestFile(
   thread: Thread,
   checkpoint: () => Promise<unknown>,
-  request: BackupRequest,
+  request: FileRequest,
 ): Promise<SnapshotFile> {
   const messages = on(thread.worker, "message", { close: ["exit"] });
   try {
@@ -159,7 +159,7 @@ async function requestFile(
     await checkpoint();
     Atomics.store(thread.mayHaveOpen, 0, 1);
     thread.worker.postMessage(request);
-    return new ThreadSnapshotFile(thread, messages, (await nextMessage(messages)) as BackupHeader);
+    return new ThreadSnapshotFile(thread, messages, (await nextMessage(messages)) as FileHeader);
   } catch (error) {
     await stopThread(thread);
     throw error;
@@ -176,7 +176,7 @@ class ThreadSnapshotFile implements SnapshotFile {
   #remainingBytes: number;
   #isClosed = false;
 
-  constructor(thread: Thread, messages: AsyncIterator<unknown>, header: BackupHeader) {
+  constructor(thread: Thread, messages: AsyncIterator<unknown>, header: FileHeader) {
     this.#thread = thread;
     this.#messages = messages;
     this.totalBytes = header.totalBytes;
@@ -204,7 +204,7 @@ class ThreadSnapshotFile implements SnapshotFile {
 
   async *#read(): AsyncGenerator<Buffer> {
     while (this.#remainingBytes > 0) {
-      const message = (await nextMessage(this.#messages)) as Uint8Array | BackupCorruption;
+      const message = (await nextMessage(this.#messages)) as Uint8Array | FileCorruption;
       if ("corruptVersions" in message) throw new CorruptRecordError(message.corruptVersions);
       const { buffer, byteOffset, length } = message;
       this.#remainingBytes -= length;

@@ -12,6 +12,7 @@ import {
   Setting,
 } from "@kvorum/proto";
 import { asBuffer, compareBytes } from "../lib/bytes.ts";
+import { invalidArgument } from "../lib/status-errors.ts";
 
 const RULE = "traffic/";
 const USER_LIMIT = `${RULE}limit/user/`;
@@ -63,12 +64,13 @@ export function parseRules(settings: ReadonlyMap<string, string>): TrafficRules 
 
 /** Throws an `EtcdError` if the target is invalid, as do the functions below. */
 export function limitName(target: LimitTarget | undefined): string {
-  if (target === undefined) throw invalid("a limit needs a user or a prefix");
+  if (target === undefined) throw invalidArgument("a limit needs a user or a prefix");
   const { user, prefix } = target;
   if (user === "") return PREFIX_LIMIT + toHex(prefix);
-  if (prefix.length > 0) throw invalid("a limit applies to a user or to a prefix, not to both");
+  if (prefix.length > 0)
+    throw invalidArgument("a limit applies to a user or to a prefix, not to both");
   if (Buffer.byteLength(user) > NAME_BYTES_MAX) {
-    throw invalid(`the user name is longer than ${NAME_BYTES_MAX} bytes`);
+    throw invalidArgument(`the user name is longer than ${NAME_BYTES_MAX} bytes`);
   }
   return USER_LIMIT + user;
 }
@@ -81,14 +83,15 @@ export function limitSetting(limit: Limit = Limit.create()): Setting {
   const { target, requestsPerSecond, bytesPerSecond, mode } = limit;
   const flag = limitName(target);
   const hasRate = requestsPerSecond > 0 || bytesPerSecond > 0;
-  if (![requestsPerSecond, bytesPerSecond].every(isCount)) throw invalid("the rate is too large");
+  if (![requestsPerSecond, bytesPerSecond].every(isCount))
+    throw invalidArgument("the rate is too large");
   if (mode === Mode.EXEMPT) {
-    if (target?.user !== "") throw invalid("only a prefix can be exempt, not a user");
-    if (hasRate) throw invalid("an exempt prefix cannot have a rate");
+    if (target?.user !== "") throw invalidArgument("only a prefix can be exempt, not a user");
+    if (hasRate) throw invalidArgument("an exempt prefix cannot have a rate");
   } else if (mode !== Mode.ENFORCE && mode !== Mode.REPORT) {
-    throw invalid(`unknown limit mode ${String(mode)}`);
+    throw invalidArgument(`unknown limit mode ${String(mode)}`);
   } else if (!hasRate) {
-    throw invalid("a limit needs a rate of requests or of bytes per second");
+    throw invalidArgument("a limit needs a rate of requests or of bytes per second");
   }
   const stored: StoredLimit = { requestsPerSecond, bytesPerSecond, mode };
   return Setting.create({ flag, value: JSON.stringify(stored) });
@@ -96,7 +99,7 @@ export function limitSetting(limit: Limit = Limit.create()): Setting {
 
 export function protectionSetting({ prefix, keysMax }: Protection = Protection.create()): Setting {
   if (!isCount(keysMax) || keysMax < 1) {
-    throw invalid("a protection must allow at least one key to be deleted at a time");
+    throw invalidArgument("a protection must allow at least one key to be deleted at a time");
   }
   return Setting.create({ flag: protectionName(prefix), value: JSON.stringify({ keysMax }) });
 }
@@ -121,11 +124,7 @@ function isCount(value: number): boolean {
 
 function toHex(prefix: Uint8Array): string {
   if (prefix.length > NAME_BYTES_MAX) {
-    throw invalid(`the prefix is longer than ${NAME_BYTES_MAX} bytes`);
+    throw invalidArgument(`the prefix is longer than ${NAME_BYTES_MAX} bytes`);
   }
   return asBuffer(prefix).toString("hex");
-}
-
-function invalid(reason: string): EtcdError {
-  return new EtcdError(GrpcCode.InvalidArgument, reason);
 }

@@ -8,6 +8,7 @@ import type { Duplex } from "node:stream";
 import type { ServiceAddress } from "@kvorum/client";
 import type { Clock, Log } from "../env/env.ts";
 import { TCP_KEEP_ALIVE } from "../lib/keep-alive.ts";
+import { joinHostPort } from "../lib/member-url.ts";
 
 const DIAL_TIMEOUT_MS = 5_000;
 /** Options for both sides. Keep-alive detects a dead peer, which would otherwise leave the other connection open. */
@@ -94,7 +95,7 @@ export class TcpProxy {
 }
 
 export function formatAddress({ host, port }: ServiceAddress): string {
-  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+  return joinHostPort(host, port);
 }
 
 /** Rejects if the endpoint is unreachable. The timeout is needed because a host that is down may never respond. */

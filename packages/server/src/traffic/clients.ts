@@ -5,9 +5,8 @@ import {
   ClientKillResponse,
   type ClientListRequest,
   ClientListResponse,
-  EtcdError,
-  GrpcCode,
 } from "@kvorum/proto";
+import { invalidArgument } from "../lib/status-errors.ts";
 import { BLOCK_MS_MAX, type BlockTarget } from "./blocks.ts";
 import type { Viewer } from "./top.ts";
 import { type TrackedConnection } from "./tracked-connection.ts";
@@ -49,17 +48,19 @@ export function killClients(
   const target = { user: filter.user, address: toHost(filter.address) };
   const isOneConnection = filter.connection !== 0 || target.address !== filter.address;
   if (!isOneConnection && target.user === "" && target.address === "") {
-    throw invalid("specify a connection, an address or a user");
+    throw invalidArgument("specify a connection, an address or a user");
   }
   if (unblock) {
-    if (isOneConnection || blockMs > 0) throw invalid("unblock takes only a user or an IP address");
+    if (isOneConnection || blockMs > 0)
+      throw invalidArgument("unblock takes only a user or an IP address");
     return ClientKillResponse.create({ blocks: control.blocks.remove(target, nowMs) });
   }
-  if (blockMs > BLOCK_MS_MAX) throw invalid("a block lasts at most 1h: set a limit instead");
+  if (blockMs > BLOCK_MS_MAX)
+    throw invalidArgument("a block lasts at most 1h: set a limit instead");
   const matching = findConnections(control, filter);
   const killed = matching.filter(({ transport }) => transport.id !== callerId);
   if (isOneConnection && killed.length < matching.length) {
-    throw invalid("that is the connection of this request");
+    throw invalidArgument("that is the connection of this request");
   }
   const targets = blockMs === 0 ? [] : isOneConnection ? killed.map(toBlockTarget) : [target];
   const blocks = targets.map((blocked) => control.blocks.add(blocked, nowMs, blockMs));
@@ -80,14 +81,12 @@ function toHost(address: string): string {
   if (address === "" || IP_ADDRESS.test(address)) return address;
   const host = getHost(address);
   if (IP_ADDRESS.test(host)) return host;
-  throw invalid(`${JSON.stringify(address)} is not an IP address, with or without a port`);
+  throw invalidArgument(`${JSON.stringify(address)} is not an IP address, with or without a port`);
 }
 
 function toBlockTarget({ user, host }: TrackedConnection): BlockTarget {
   if (user !== "" || host !== "") return { user, address: host };
-  throw invalid("the connection has neither a user nor an address, so it cannot be blocked");
-}
-
-function invalid(reason: string): EtcdError {
-  return new EtcdError(GrpcCode.InvalidArgument, reason);
+  throw invalidArgument(
+    "the connection has neither a user nor an address, so it cannot be blocked",
+  );
 }

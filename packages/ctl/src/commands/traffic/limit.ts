@@ -10,7 +10,7 @@ import { formatExactSize, formatTarget, limitJson, targetJson } from "./format-l
 import { prepareChange } from "./prepare-change.ts";
 import { awaitRuleResponse, isUnknownUser, LOOKUP_OPTIONS, unknownUserWarning } from "./rules.ts";
 
-export function parseLimit(context: Invocation): Limit & { readonly target: LimitTarget } {
+function parseLimit(context: Invocation): Limit & { readonly target: LimitTarget } {
   const { flags } = context;
   const target = parseLimitTarget(context);
   const rate = (name: string, parse: (text: string) => number): number =>

@@ -8,6 +8,7 @@ import {
 } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
 import type { GetCaller } from "../../auth/caller.ts";
+import { invalidArgument } from "../../lib/status-errors.ts";
 import { hasDigest } from "../../snapshot-file/digest.ts";
 import type { MemberRelease, Transport } from "../../member/interfaces.ts";
 import type { LiveRestorer } from "./live-restorer.ts";
@@ -32,10 +33,6 @@ const CHUNKS_MAX = 2 ** 22;
 const BUMP_MIN = 2;
 /** Leaves room for the cluster's own revision and later restores within the safe integers. */
 const REVISION_MAX = 2 ** 50;
-
-function invalid(reason: string): EtcdError {
-  return new EtcdError(GrpcCode.InvalidArgument, reason);
-}
 
 export class RestoreService {
   readonly #options: RestoreServiceOptions;
@@ -74,24 +71,27 @@ export class RestoreService {
   #validate(request: RestoreRequest): RestoreRequest | undefined {
     const { id, begin, chunk, prepare, commit, abort, prepared, abortReason } = request;
     const count = [begin, chunk, prepare, commit, abort].filter(Boolean).length;
-    if (!ID.test(id)) throw invalid("the restore ID must be 16 lowercase hexadecimal digits");
-    if (count > 1 || prepared !== undefined) throw invalid("a request must have at most one step");
-    if (abortReason !== "") throw invalid("only a member can give a reason for an abort");
-    if (count > 0 && request.preview !== undefined) throw invalid("a preview must not have a step");
+    if (!ID.test(id))
+      throw invalidArgument("the restore ID must be 16 lowercase hexadecimal digits");
+    if (count > 1 || prepared !== undefined)
+      throw invalidArgument("a request must have at most one step");
+    if (abortReason !== "") throw invalidArgument("only a member can give a reason for an abort");
+    if (count > 0 && request.preview !== undefined)
+      throw invalidArgument("a preview must not have a step");
     if (commit !== undefined) this.#checkBump(commit.revisionMin, commit.bump);
     if (begin === undefined) return count === 0 ? undefined : request;
     const { totalBytes } = begin;
     const chunkBytes = Math.min(CHUNK_BYTES_MAX, Math.ceil(this.#options.requestBytesMax / 2));
     if (!hasDigest(totalBytes) || totalBytes > chunkBytes * CHUNKS_MAX) {
-      throw invalid(`${totalBytes} bytes is not the size of a snapshot file with a digest`);
+      throw invalidArgument(`${totalBytes} bytes is not the size of a snapshot file with a digest`);
     }
     return RestoreRequest.create({ id, begin: { totalBytes, chunkBytes } });
   }
 
   #checkBump(revisionMin: number, bump: number): void {
-    if (bump < BUMP_MIN) throw invalid(`the revision bump must be at least ${BUMP_MIN}`);
+    if (bump < BUMP_MIN) throw invalidArgument(`the revision bump must be at least ${BUMP_MIN}`);
     if (Math.max(revisionMin, this.#options.state.store.currentRevision) + bump > REVISION_MAX) {
-      throw invalid(`the bumped revision must not exceed ${REVISION_MAX}`);
+      throw invalidArgument(`the bumped revision must not exceed ${REVISION_MAX}`);
     }
   }
 

@@ -32,7 +32,7 @@ const CACHED_PAGES = 8;
  * Timestamps can go backward by this much even with correct clocks: a request is stamped on arrival and may
  * then wait for a leader until its default timeout.
  */
-export const REORDERING_MS = 7000;
+const REORDERING_MS = 7000;
 /** A timestamp before this date comes from a clock that was reset, and would contradict all previous revisions. */
 const PLAUSIBLE_FROM_MS = 1_735_689_600_000; // 2025-01-01
 const OBSERVER: Author = { user: "", address: "", leaseExpired: false, isObserved: true };

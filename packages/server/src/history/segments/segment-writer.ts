@@ -27,7 +27,7 @@ const WRITE_BYTES = 256 * 1024;
 const SYNC_BYTES = 1024 * 1024;
 
 /** Thrown if the file would exceed its size limit. */
-export class SegmentTooLargeError extends Error {
+class SegmentTooLargeError extends Error {
   override readonly name = "SegmentTooLargeError";
 }
 

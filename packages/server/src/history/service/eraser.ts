@@ -8,9 +8,10 @@
  *
  * The member would eventually perform every step anyway, so a crash at any point needs no recovery.
  */
-import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
+import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { sleep } from "../../env/sleep.ts";
 import { Mutex } from "../../lib/mutex.ts";
+import { failedPrecondition } from "../../lib/status-errors.ts";
 import type { Backend } from "../../storage/backend.ts";
 import type { EraseStep } from "../../member/interfaces.ts";
 import type { FeatureHost } from "../../member/feature.ts";
@@ -152,8 +153,4 @@ export class Eraser {
       void work.then(resolve, reject).finally(() => timer.cancel());
     });
   }
-}
-
-function failedPrecondition(reason: string): EtcdError {
-  return new EtcdError(GrpcCode.FailedPrecondition, reason);
 }

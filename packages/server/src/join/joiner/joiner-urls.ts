@@ -6,7 +6,7 @@ import { isIP } from "node:net";
 import { withScheme } from "@kvorum/proto";
 import type { Config } from "../../config/config.ts";
 import { findFreePorts, isPortFree } from "../../env/free-ports.ts";
-import { isSocketUrl, type MemberUrl, parseUrl } from "../../lib/member-url.ts";
+import { isSocketUrl, joinHostPort, type MemberUrl, parseUrl } from "../../lib/member-url.ts";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
 
 const CLIENT_PORT = 2379;
@@ -89,10 +89,6 @@ function checkReachable({ clients, peers }: JoinerUrls, address: string): void {
     `the cluster is on another host and cannot reach this member at the loopback or local URL ${url}: ` +
       `use ${address} in ${flags}, or leave them unset`,
   );
-}
-
-function joinHostPort(address: string, port: number): string {
-  return isIP(address) === 6 ? `[${address}]:${port}` : `${address}:${port}`;
 }
 
 /**

@@ -35,7 +35,7 @@ function computeChange(
 }
 
 /** Computes the configuration after a change, using the transition that the change requests. Throws ConfChangeError. */
-export function changeConfig(changer: Changer, change: ConfChangeV2): ConfChangeResult {
+function changeConfig(changer: Changer, change: ConfChangeV2): ConfChangeResult {
   if (leavesJoint(change)) return changer.leaveJoint();
   return entersJoint(change)
     ? changer.enterJoint(autoLeaves(change), change.changes)

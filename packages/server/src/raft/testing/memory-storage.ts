@@ -5,7 +5,6 @@ import {
   type ConfState,
   createConfState,
   EMPTY_BYTES,
-  emptyHardState,
   type Entry,
   type HardState,
   type Snapshot,
@@ -141,4 +140,9 @@ export class MemoryStorage implements LogStorage {
 
 function placeholder(index: number, term: number): Entry {
   return { term, index, type: "EntryNormal", data: EMPTY_BYTES };
+}
+
+/** The hard state of a member that has never run. */
+function emptyHardState(): HardState {
+  return { term: 0, vote: NONE, commit: 0 };
 }

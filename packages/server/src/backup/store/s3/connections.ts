@@ -6,6 +6,7 @@ import type { Duplex } from "node:stream";
 import { createSecureContext, type SecureContext } from "node:tls";
 import { callbackify } from "node:util";
 import type { Clock } from "../../../env/env.ts";
+import { joinHostPort } from "../../../lib/member-url.ts";
 import { type ChooseProxy, type HttpProxy, proxyFailure } from "./proxy-settings.ts";
 import { networkFailure, timeoutFailure } from "./s3-failure.ts";
 
@@ -87,7 +88,7 @@ export class Connections {
     const [host, port] = [options.host ?? "", Number(options.port)];
     const proxy = this.#chooseProxy("https", host, port);
     if (proxy === undefined) return this.#tlsOptions();
-    const authority = `${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
+    const authority = joinHostPort(host, port);
     return { ...this.#tlsOptions(), socket: await this.#openTunnel(proxy, authority) };
   }
 
