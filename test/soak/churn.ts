@@ -12,7 +12,7 @@ import {
   WatchCompactedError,
 } from "@kvorum/client";
 import { isTransient } from "@kvorum/proto";
-import { Prng } from "../../packages/server/src/lib/prng.ts";
+import { Prng } from "../../packages/server/src/lib/testing/prng.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
 const VALUE_BYTES_MIN = 200;

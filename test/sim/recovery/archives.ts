@@ -3,7 +3,7 @@ import {
   parseLogName,
   timelineDirectory,
 } from "../../../packages/server/src/backup/format/layout.ts";
-import type { Prng } from "../../../packages/server/src/lib/prng.ts";
+import type { Prng } from "../../../packages/server/src/lib/testing/prng.ts";
 import type {
   BackupSource,
   BackupTarget,

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { isZero } from "../lib/bytes.ts";
-import { Prng } from "../lib/prng.ts";
+import { Prng } from "../lib/testing/prng.ts";
 import { writeFully } from "./file-io.ts";
 import { NodeFileSystem } from "./node-file-system.ts";
 

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { Prng } from "../lib/prng.ts";
+import { Prng } from "../lib/testing/prng.ts";
 import type { Clock } from "./env.ts";
 import { FaultFileSystem, faultAt } from "./testing/fault-file-system.ts";
 import { readFile, replaceFile, writeFully } from "./file-io.ts";

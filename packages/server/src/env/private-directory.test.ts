@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Prng } from "../lib/prng.ts";
+import { Prng } from "../lib/testing/prng.ts";
 import type { Log } from "./env.ts";
 import { MemoryFileSystem } from "./testing/memory-file-system.ts";
 import { nodeClock } from "./node-env.ts";

@@ -5,7 +5,7 @@ import { EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
-import { Prng } from "../lib/prng.ts";
+import { Prng } from "../lib/testing/prng.ts";
 import { runToEnd, UNMETERED } from "../lib/steps.ts";
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";

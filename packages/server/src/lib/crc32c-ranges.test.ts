@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { crc32c } from "./crc32c.ts";
 import { Crc32cRanges, combineCrc32c } from "./crc32c-ranges.ts";
-import { Prng } from "./prng.ts";
+import { Prng } from "./testing/prng.ts";
 
 test("the checksum of a subrange equals the checksum computed directly", () => {
   const prng = new Prng(1);

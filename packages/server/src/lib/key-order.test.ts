@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { bytesToKey } from "./bytes.ts";
 import { sortKeyIndexes } from "./key-order.ts";
 import type { PackedKeys } from "./run-sorter.ts";
-import { Prng } from "./prng.ts";
+import { Prng } from "./testing/prng.ts";
 
 const noYield = (): Promise<void> => Promise.resolve();
 

@@ -20,7 +20,7 @@ import { createDeferred } from "./deferred.ts";
 import { DueQueue } from "./due-queue.ts";
 import { errorCode, toError } from "./error-code.ts";
 import { Heap } from "./heap.ts";
-import { Prng } from "./prng.ts";
+import { Prng } from "./testing/prng.ts";
 import { RingBuffer } from "./ring-buffer.ts";
 
 const anyBytes = fc.uint8Array({ maxLength: 100 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Prng } from "./prng.ts";
+import { Prng } from "./testing/prng.ts";
 import { runToEnd, sortInSteps, UNMETERED } from "./steps.ts";
 
 test("sortInSteps is a stable sort for any number of runs", () => {

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { nodeClock } from "../env/node-env.ts";
 import { NodeFileSystem } from "../env/node-file-system.ts";
-import { Prng } from "../lib/prng.ts";
+import { Prng } from "../lib/testing/prng.ts";
 import { classicLevelOpener } from "../storage/level/classic-level.ts";
 import { caseCount } from "../testing/cases.ts";
 import { formatKvs, rangeRequest, TestStore } from "./testing/test-store.ts";

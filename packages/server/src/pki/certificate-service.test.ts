@@ -3,7 +3,7 @@ import { createPrivateKey } from "node:crypto";
 import { test } from "node:test";
 import { nodeRandom } from "../env/node-env.ts";
 import { getPurpose } from "../lib/certificate-purpose.ts";
-import { Prng } from "../lib/prng.ts";
+import { Prng } from "../lib/testing/prng.ts";
 import { createCertificateRequest } from "../tls/certificate-request.ts";
 import { generateCa } from "./bootstrap.ts";
 import {

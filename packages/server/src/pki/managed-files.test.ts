@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { faultAt, FaultFileSystem, MUTATING_KINDS } from "../env/testing/fault-file-system.ts";
-import { Prng } from "../lib/prng.ts";
+import { Prng } from "../lib/testing/prng.ts";
 import { ManagedFiles } from "./managed-files.ts";
 
 const NAMES = ["cert", "key", "old-ca-key"];

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { nodeClock } from "../env/node-env.ts";
 import { NodeFileSystem } from "../env/node-file-system.ts";
-import { Prng } from "../lib/prng.ts";
+import { Prng } from "../lib/testing/prng.ts";
 import { checkedLevelOpener } from "../storage/level/classic-level.ts";
 import { openBackend } from "../storage/open-backend.ts";
 import { StateMachine } from "./state-machine.ts";

@@ -5,7 +5,7 @@ import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { FaultFileSystem, faultAt } from "../env/testing/fault-file-system.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
-import { Prng } from "../lib/prng.ts";
+import { Prng } from "../lib/testing/prng.ts";
 import type { AppliedState, Backend, BucketIterator } from "./backend.ts";
 import { engineKey } from "./bucket-iterator.ts";
 import { buckets, type Bucket } from "./buckets.ts";

@@ -11,7 +11,7 @@ import { JsonLog } from "../env/json-log.ts";
 import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { createNodeEnv, nodeClock } from "../env/node-env.ts";
 import { FaultFileSystem, MUTATING_KINDS, type Fault } from "../env/testing/fault-file-system.ts";
-import { Prng } from "../lib/prng.ts";
+import { Prng } from "../lib/testing/prng.ts";
 import { buckets } from "./buckets.ts";
 import { ListBatch } from "./engine.ts";
 import { createLevelEngines } from "./level/clone.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { replaceFile } from "../env/file-io.ts";
 import { FaultFileSystem } from "../env/testing/fault-file-system.ts";
-import { Prng } from "../lib/prng.ts";
+import { Prng } from "../lib/testing/prng.ts";
 import { createWal, openWal, type WalEnv } from "./open-wal.ts";
 import { segmentName } from "./segment-header.ts";
 import { buildSegment } from "./testing/built-segment.ts";

@@ -8,7 +8,7 @@ import {
   MUTATING_KINDS,
   type FaultPlan,
 } from "../env/testing/fault-file-system.ts";
-import { Prng } from "../lib/prng.ts";
+import { Prng } from "../lib/testing/prng.ts";
 import type { Entry } from "../raft/messages.ts";
 import { createWal, hasWal, openWal } from "./open-wal.ts";
 import { HEADER_BYTES, segmentName } from "./segment-header.ts";

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CorruptionError } from "../lib/corruption-error.ts";
 import { crc32c } from "../lib/crc32c.ts";
-import { Prng } from "../lib/prng.ts";
+import { Prng } from "../lib/testing/prng.ts";
 import { isZero } from "../lib/bytes.ts";
 import { SECTOR_BYTES } from "./segment-header.ts";
 import { readSegment } from "./segment-reader.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { before, describe, test } from "node:test";
 import type { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
-import { Prng } from "../lib/prng.ts";
+import { Prng } from "../lib/testing/prng.ts";
 import { dumpWal } from "./dump-wal.ts";
 import { WalError } from "./errors.ts";
 import { createWal } from "./open-wal.ts";

@@ -8,7 +8,7 @@ import {
   type Operation,
 } from "../env/testing/fault-file-system.ts";
 import type { CrashOutcome } from "../env/testing/memory-inode.ts";
-import { Prng } from "../lib/prng.ts";
+import { Prng } from "../lib/testing/prng.ts";
 import type { Entry } from "../raft/messages.ts";
 import { createWal, hasWal, openWal } from "./open-wal.ts";
 import {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FaultFileSystem, faultAt } from "../env/testing/fault-file-system.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
-import { Prng } from "../lib/prng.ts";
+import { Prng } from "../lib/testing/prng.ts";
 import type { Entry } from "../raft/messages.ts";
 import { dumpWal } from "./dump-wal.ts";
 import { WalError } from "./errors.ts";

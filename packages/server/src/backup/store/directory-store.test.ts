@@ -11,7 +11,7 @@ import { nodeClock, nodeRandom } from "../../env/node-env.ts";
 import { NodeFileSystem } from "../../env/node-file-system.ts";
 import { FaultFileSystem, faultAt } from "../../env/testing/fault-file-system.ts";
 import { ManualClock } from "../../env/testing/manual-clock.ts";
-import { Prng } from "../../lib/prng.ts";
+import { Prng } from "../../lib/testing/prng.ts";
 import { isStaleHandle } from "./directory-errors.ts";
 import { DirectoryStore } from "./directory-store.ts";
 import { DISK_TIMEOUT_MS } from "./disk-calls.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Prng } from "../../lib/prng.ts";
+import { Prng } from "../../lib/testing/prng.ts";
 import { readFile, replaceFile } from "../file-io.ts";
 import { MemoryFileSystem } from "./memory-file-system.ts";
 import { nodeClock } from "../node-env.ts";

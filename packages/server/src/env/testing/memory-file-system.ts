@@ -3,7 +3,7 @@
  * called, but becomes durable only when it completes. Completions are scheduled on the given clock, so that a
  * simulator can control the disk's timing.
  */
-import type { Prng } from "../../lib/prng.ts";
+import type { Prng } from "../../lib/testing/prng.ts";
 import type { Clock } from "../env.ts";
 import type { File, FileStat, FileSystem, OpenOptions } from "../file-system.ts";
 import { copyTree, DirectoryNode, FileNode, type CrashOutcome, type Node } from "./memory-inode.ts";

@@ -11,7 +11,7 @@
  * After a failed write or sync, a kernel may mark the data as clean although it never reached the disk
  * (`failWriteback`). The data remains readable until the cache is lost, and no later sync writes it.
  */
-import type { Prng } from "../../lib/prng.ts";
+import type { Prng } from "../../lib/testing/prng.ts";
 
 const SECTOR_BYTES = 512;
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
-import { Prng } from "../../lib/prng.ts";
+import { Prng } from "../../lib/testing/prng.ts";
 import type { Backend } from "../../storage/backend.ts";
 import { engineKey } from "../../storage/bucket-iterator.ts";
 import { buckets, revisionMetaPrefix } from "../../storage/buckets.ts";

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { stayAlive } from "../../env/stay-alive.ts";
 import type { SegmentSource } from "../segments/backfill.ts";
 import { singleKey } from "../segments/key-ranges.ts";
-import { Prng } from "../../lib/prng.ts";
+import { Prng } from "../../lib/testing/prng.ts";
 import { HistoryLog } from "../testing/history-log.ts";
 import { changesOf, unknownRangesAt } from "../testing/history-queries.ts";
 import { DAY_MS, type Replica, type ReplicaOptions } from "../../state/testing/replica.ts";

@@ -9,7 +9,7 @@ import {
   TxnRequest,
 } from "@kvorum/proto";
 import { bytesToKey } from "../../lib/bytes.ts";
-import { Prng } from "../../lib/prng.ts";
+import { Prng } from "../../lib/testing/prng.ts";
 import type { RaftRequest } from "../../state/raft-request.ts";
 import { changesOf, stateAt } from "../testing/history-queries.ts";
 import { Replica } from "../../state/testing/replica.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { coalesceGaps } from "../segments/gaps.ts";
 import { hasKey, singleKey } from "../segments/key-ranges.ts";
-import { Prng } from "../../lib/prng.ts";
+import { Prng } from "../../lib/testing/prng.ts";
 import { HistoryLog } from "../testing/history-log.ts";
 import { changesOf, stateAt, unknownRangesAt } from "../testing/history-queries.ts";
 import type { Replica } from "../../state/testing/replica.ts";

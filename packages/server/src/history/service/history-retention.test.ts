@@ -4,7 +4,7 @@ import { CompactionRequest, DeleteRangeRequest, PurgeRequest, PutRequest } from 
 import { writeFully } from "../../env/file-io.ts";
 import type { DiskSpace, FileSystem } from "../../env/file-system.ts";
 import { FaultFileSystem } from "../../env/testing/fault-file-system.ts";
-import { Prng } from "../../lib/prng.ts";
+import { Prng } from "../../lib/testing/prng.ts";
 import { finishedCompactKey, writeCompactRevision } from "../../mvcc/compaction/compact-marks.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { closeAfterTest } from "../../testing/close-after-test.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ClusterMemberAttrSetRequest, CompactionRequest, PutRequest } from "@kvorum/proto";
 import { LargeQuerySlots } from "../query/change-reader.ts";
-import { Prng } from "../../lib/prng.ts";
+import { Prng } from "../../lib/testing/prng.ts";
 import { closeAfterTest } from "../../testing/close-after-test.ts";
 import type { RaftRequest } from "../../state/raft-request.ts";
 import { changesOf } from "../testing/history-queries.ts";

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { EtcdError, EtcdErrors, PutRequest } from "@kvorum/proto";
 import { ANONYMOUS } from "../../auth/caller.ts";
 import { ManualClock } from "../../env/testing/manual-clock.ts";
-import { Prng } from "../../lib/prng.ts";
+import { Prng } from "../../lib/testing/prng.ts";
 import { Scheduler } from "../../mvcc/scheduler.ts";
 import { createConfState, createMessage, type Message } from "../../raft/messages.ts";
 import { createWal } from "../../wal/open-wal.ts";

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DeleteRangeRequest, EtcdError, EtcdErrors, LeaseRevokeRequest } from "@kvorum/proto";
 import { ANONYMOUS, type Caller } from "../../auth/caller.ts";
-import { Prng } from "../../lib/prng.ts";
+import { Prng } from "../../lib/testing/prng.ts";
 import type { ReadMemory } from "../../lib/read-memory.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 import { keyAt, RandomRequests } from "../../mvcc/testing/random-requests.ts";

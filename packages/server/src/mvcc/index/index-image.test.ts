@@ -6,7 +6,7 @@ import { readFile, tryStat, writeFully } from "../../env/file-io.ts";
 import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { FaultFileSystem, MUTATING_KINDS } from "../../env/testing/fault-file-system.ts";
-import { Prng } from "../../lib/prng.ts";
+import { Prng } from "../../lib/testing/prng.ts";
 import type { ImageHeader, ImageOrigin } from "./image-header.ts";
 import {
   type ImageMetadata,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Prng } from "../../lib/prng.ts";
+import { Prng } from "../../lib/testing/prng.ts";
 import { BlockWriter, FrozenBlock } from "./frozen-block.ts";
 import { KeyIndex } from "./key-index.ts";
 import { TreeIndex } from "./tree-index.ts";

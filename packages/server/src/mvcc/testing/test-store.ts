@@ -5,7 +5,7 @@ import type { FileSystem } from "../../env/file-system.ts";
 import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
-import type { Prng } from "../../lib/prng.ts";
+import type { Prng } from "../../lib/testing/prng.ts";
 import type { AppliedState, Backend, FrozenView } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { type Engine, ListBatch } from "../../storage/engine.ts";

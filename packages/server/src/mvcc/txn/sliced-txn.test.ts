@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RangeResponse, RequestOp, TxnRequest, TxnResponse } from "@kvorum/proto";
 import { isEncodable, toBytes } from "../../lib/long-message.ts";
-import { Prng } from "../../lib/prng.ts";
+import { Prng } from "../../lib/testing/prng.ts";
 import { ReadQueued } from "../../lib/read-memory.ts";
 import { caseCount } from "../../testing/cases.ts";
 import { applyTxn, startTxn } from "../testing/apply-now.ts";

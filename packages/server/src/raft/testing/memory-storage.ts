@@ -7,6 +7,7 @@ import {
   EMPTY_BYTES,
   type Entry,
   type HardState,
+  NONE,
   type Snapshot,
 } from "../messages.ts";
 import type { LogStorage } from "../storage.ts";

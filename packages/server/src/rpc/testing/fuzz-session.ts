@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { gzipSync } from "node:zlib";
-import { Prng } from "../../lib/prng.ts";
+import { Prng } from "../../lib/testing/prng.ts";
 import { FrameReader } from "../http2/frame-reader.ts";
 import { encodeFrame, encodeSettings, Flag, FrameType, PREFACE } from "../http2/frames.ts";
 import { HpackDecoder } from "../http2/hpack/decoder.ts";

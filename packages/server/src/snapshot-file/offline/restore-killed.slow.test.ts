@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FaultFileSystem, MUTATING_KINDS } from "../../env/testing/fault-file-system.ts";
-import { Prng } from "../../lib/prng.ts";
+import { Prng } from "../../lib/testing/prng.ts";
 import { checkNoUnfinishedRestore } from "../../member/bootstrap/unfinished-restore.ts";
 import { MemoryEngines } from "../../storage/testing/memory-engine.ts";
 import { hasWal, openWal } from "../../wal/open-wal.ts";

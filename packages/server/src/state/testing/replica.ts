@@ -6,7 +6,7 @@ import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import type { CrashOutcome } from "../../env/testing/memory-inode.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
-import type { Prng } from "../../lib/prng.ts";
+import type { Prng } from "../../lib/testing/prng.ts";
 import { HistoryReader } from "../../history/query/history-reader.ts";
 import { MemoryEngines } from "../../storage/testing/memory-engine.ts";
 import { openBackend } from "../../storage/open-backend.ts";

@@ -6,7 +6,7 @@ import { nodeClock } from "../../env/node-env.ts";
 import { isOutOfSpace } from "../../env/out-of-space.ts";
 import { FaultFileSystem, faultAt } from "../../env/testing/fault-file-system.ts";
 import { putUint32 } from "../../lib/bytes.ts";
-import { Prng } from "../../lib/prng.ts";
+import { Prng } from "../../lib/testing/prng.ts";
 import { SlabArena } from "../../lib/slab-arena.ts";
 import { SlabPool } from "../../lib/slab-pool.ts";
 import { blobHeaderKey, buckets } from "../buckets.ts";

@@ -6,7 +6,7 @@ import { test, type TestContext } from "node:test";
 import { nodeClock } from "../../env/node-env.ts";
 import { NodeFileSystem } from "../../env/node-file-system.ts";
 import { FaultFileSystem, type Operation } from "../../env/testing/fault-file-system.ts";
-import { Prng } from "../../lib/prng.ts";
+import { Prng } from "../../lib/testing/prng.ts";
 import { type Engine, type EngineEntry, ListBatch } from "../engine.ts";
 import { classicLevelOpener } from "./classic-level.ts";
 import { LevelBulkLoader } from "./bulk-loader.ts";

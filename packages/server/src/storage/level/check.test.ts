@@ -17,7 +17,7 @@ import { after, test } from "node:test";
 import { nodeClock } from "../../env/node-env.ts";
 import { NodeFileSystem } from "../../env/node-file-system.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
-import { Prng } from "../../lib/prng.ts";
+import { Prng } from "../../lib/testing/prng.ts";
 import { buckets } from "../buckets.ts";
 import { openBackend } from "../open-backend.ts";
 import { classicLevelOpener } from "./classic-level.ts";

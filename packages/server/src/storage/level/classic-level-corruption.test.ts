@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { nodeClock } from "../../env/node-env.ts";
 import { NodeFileSystem } from "../../env/node-file-system.ts";
-import { Prng } from "../../lib/prng.ts";
+import { Prng } from "../../lib/testing/prng.ts";
 import type { Backend } from "../backend.ts";
 import { buckets } from "../buckets.ts";
 import { openBackend } from "../open-backend.ts";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { nodeClock } from "../../env/node-env.ts";
 import { NodeFileSystem } from "../../env/node-file-system.ts";
-import { Prng } from "../../lib/prng.ts";
+import { Prng } from "../../lib/testing/prng.ts";
 import { buckets } from "../buckets.ts";
 import { type Engine, ListBatch } from "../engine.ts";
 import { createEngines } from "../engines.ts";

@@ -8,7 +8,7 @@ import type { RestoreTarget } from "../../backup/format/restore-plan.ts";
 import { findHoles, findSpans } from "../../backup/format/spans.ts";
 import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
-import type { Prng } from "../../lib/prng.ts";
+import type { Prng } from "../../lib/testing/prng.ts";
 import { toArchivedEntry } from "../../backup/archiver/archived-entries.ts";
 import { ArchiveReader } from "../../backup/restore/archive-reader.ts";
 import { createRestoreDeps } from "../../snapshot-file/testing/restore-host.ts";

@@ -2,7 +2,7 @@
 import { FlagSet } from "../../config/flags/flag-set.ts";
 import { FLAGS, type FlagValues, readFlagValues } from "../../config/flags/flags.ts";
 import { PAGE_BYTES } from "../../wal/segment-header.ts";
-import type { Prng } from "../../lib/prng.ts";
+import type { Prng } from "../../lib/testing/prng.ts";
 import type { MemberSettings } from "../../member/member-options.ts";
 import { computeMemberId } from "../../membership/member.ts";
 

@@ -1,6 +1,6 @@
 /** Generates changes to the protections and limits of the noisy client's keys. */
 import { Limit, LimitTarget, SettingsChangeRequest } from "@kvorum/proto";
-import type { Prng } from "../../lib/prng.ts";
+import type { Prng } from "../../lib/testing/prng.ts";
 import { limitSetting, protectionSetting } from "../../state/traffic-rules.ts";
 import { BULK_PREFIX } from "./random-requests.ts";
 

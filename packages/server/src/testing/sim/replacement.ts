@@ -4,7 +4,7 @@
  */
 import type { Member as MemberMessage } from "@kvorum/proto";
 import type { InitialMember } from "../../lib/initial-cluster.ts";
-import type { Prng } from "../../lib/prng.ts";
+import type { Prng } from "../../lib/testing/prng.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import type { SimClock } from "./sim-clock.ts";
 import type { SimMember } from "./sim-member.ts";

@@ -3,7 +3,7 @@
  * can hang, and a write that reports a failure can still take effect, even long after its writer has died.
  */
 import { setMaxListeners } from "node:events";
-import type { Prng } from "../../lib/prng.ts";
+import type { Prng } from "../../lib/testing/prng.ts";
 import {
   type ObjectInfo,
   type ObjectStore,

@@ -11,7 +11,7 @@ import {
 } from "@kvorum/proto";
 import { Catalog, type Timeline } from "../../backup/format/catalog.ts";
 import { createDeferred } from "../../lib/deferred.ts";
-import { Prng } from "../../lib/prng.ts";
+import { Prng } from "../../lib/testing/prng.ts";
 import type { ObjectStore } from "../../backup/store/object-store.ts";
 import type { MemberSettings } from "../../member/member-options.ts";
 import type { BackupTarget } from "../../backup/archiver/backup-target.ts";

@@ -6,7 +6,7 @@ import type { PasswordHasher } from "../../auth/passwords.ts";
 import { DiskSpaceMonitor } from "../../env/disk-space-monitor.ts";
 import type { Env, Log, LogFields, LogLevel } from "../../env/env.ts";
 import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
-import { Prng } from "../../lib/prng.ts";
+import { Prng } from "../../lib/testing/prng.ts";
 import { type BootstrapOptions, StartError } from "../../member/bootstrap/bootstrap.ts";
 import { MemberApi } from "../../member/member-api.ts";
 import type { MemberSettings, MemberStore } from "../../member/member-options.ts";

@@ -9,7 +9,7 @@ import type {
   HashKVResponse,
 } from "@kvorum/proto";
 import { type Build, LOCAL_BUILD } from "../../lib/capabilities.ts";
-import type { Prng } from "../../lib/prng.ts";
+import type { Prng } from "../../lib/testing/prng.ts";
 import type { PeerHandler, PeerRequests, Transport } from "../../member/interfaces.ts";
 import { decodeMessage, encodeMessage } from "../../raft/codec.ts";
 import type { Message, NodeId } from "../../raft/messages.ts";

@@ -21,7 +21,7 @@ import {
   WatchCreateRequest,
 } from "@kvorum/proto";
 import { ANONYMOUS } from "../../auth/caller.ts";
-import type { Prng } from "../../lib/prng.ts";
+import type { Prng } from "../../lib/testing/prng.ts";
 import type { AsyncResult } from "../../lib/reply.ts";
 import type { WatchStreamInterface } from "../../member/interfaces.ts";
 import type { History, WatchRecord } from "./history.ts";

@@ -1,7 +1,7 @@
 /** A real single-member cluster on a simulated clock and disk, so that the test controls time. */
 import assert from "node:assert/strict";
 import { PutRequest, RangeRequest, toText } from "@kvorum/proto";
-import { Prng } from "../../lib/prng.ts";
+import { Prng } from "../../lib/testing/prng.ts";
 import { SIM_FLAGS } from "../../testing/sim/cluster-config.ts";
 import { CommitRecorder } from "../../testing/sim/commit-record.ts";
 import { type SimClock, SimTime } from "../../testing/sim/sim-clock.ts";
