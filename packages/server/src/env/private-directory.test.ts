@@ -4,11 +4,7 @@ import { Prng } from "../lib/testing/prng.ts";
 import type { Log } from "./env.ts";
 import { MemoryFileSystem } from "./testing/memory-file-system.ts";
 import { nodeClock } from "./node-env.ts";
-import {
-  createPrivateDirectory,
-  ensurePrivateDirectory,
-  parentDirectory,
-} from "./private-directory.ts";
+import { createPrivateDirectory, ensurePrivateDirectory } from "./private-directory.ts";
 import { silentLog } from "./testing/silent-log.ts";
 
 const createFileSystem = () => new MemoryFileSystem({ clock: nodeClock });
@@ -22,7 +18,6 @@ test("private directories are created durably, with their parents", async () => 
   assert.equal((await fs.stat("/a/b/c")).mode, 0o700);
   await (await fs.open("/file", { access: "read-write", create: "exclusive" })).close();
   await assert.rejects(ensurePrivateDirectory(fs, "/file"), /not a directory/);
-  assert.deepEqual(["/a/b", "/a", "a", "a/b/"].map(parentDirectory), ["/a", "/", ".", "a"]);
 });
 
 test("a directory that other users can access causes a warning", async () => {

@@ -28,7 +28,7 @@ export async function createPrivateDirectory(fs: FileSystem, path: string): Prom
     if (stat.kind !== "directory") throw new DirectoryAccessError(`${path} is not a directory`);
     return false;
   }
-  const parent = parentDirectory(path);
+  const parent = dirname(path);
   // A root is its own parent. On Windows, a root can be missing, for example an unknown drive or share.
   if (parent !== path) await createPrivateDirectory(fs, parent);
   let isCreated = true;
@@ -88,12 +88,8 @@ export async function ensurePrivateDirectory(
 /** An earlier run may have created `path` and exited before its directory entry was durable. */
 async function syncEntry(fs: FileSystem, path: string): Promise<void> {
   try {
-    await fs.syncDirectory(parentDirectory(path));
+    await fs.syncDirectory(dirname(path));
   } catch (error) {
     if (!UNSYNCABLE.has(errorCode(error))) throw error;
   }
-}
-
-export function parentDirectory(path: string): string {
-  return dirname(path);
 }

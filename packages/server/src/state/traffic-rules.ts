@@ -67,8 +67,9 @@ export function limitName(target: LimitTarget | undefined): string {
   if (target === undefined) throw invalidArgument("a limit needs a user or a prefix");
   const { user, prefix } = target;
   if (user === "") return PREFIX_LIMIT + toHex(prefix);
-  if (prefix.length > 0)
+  if (prefix.length > 0) {
     throw invalidArgument("a limit applies to a user or to a prefix, not to both");
+  }
   if (Buffer.byteLength(user) > NAME_BYTES_MAX) {
     throw invalidArgument(`the user name is longer than ${NAME_BYTES_MAX} bytes`);
   }
@@ -83,8 +84,9 @@ export function limitSetting(limit: Limit = Limit.create()): Setting {
   const { target, requestsPerSecond, bytesPerSecond, mode } = limit;
   const flag = limitName(target);
   const hasRate = requestsPerSecond > 0 || bytesPerSecond > 0;
-  if (![requestsPerSecond, bytesPerSecond].every(isCount))
+  if (![requestsPerSecond, bytesPerSecond].every(isCount)) {
     throw invalidArgument("the rate is too large");
+  }
   if (mode === Mode.EXEMPT) {
     if (target?.user !== "") throw invalidArgument("only a prefix can be exempt, not a user");
     if (hasRate) throw invalidArgument("an exempt prefix cannot have a rate");

@@ -51,12 +51,14 @@ export function killClients(
     throw invalidArgument("specify a connection, an address or a user");
   }
   if (unblock) {
-    if (isOneConnection || blockMs > 0)
+    if (isOneConnection || blockMs > 0) {
       throw invalidArgument("unblock takes only a user or an IP address");
+    }
     return ClientKillResponse.create({ blocks: control.blocks.remove(target, nowMs) });
   }
-  if (blockMs > BLOCK_MS_MAX)
+  if (blockMs > BLOCK_MS_MAX) {
     throw invalidArgument("a block lasts at most 1h: set a limit instead");
+  }
   const matching = findConnections(control, filter);
   const killed = matching.filter(({ transport }) => transport.id !== callerId);
   if (isOneConnection && killed.length < matching.length) {

@@ -71,13 +71,16 @@ export class RestoreService {
   #validate(request: RestoreRequest): RestoreRequest | undefined {
     const { id, begin, chunk, prepare, commit, abort, prepared, abortReason } = request;
     const count = [begin, chunk, prepare, commit, abort].filter(Boolean).length;
-    if (!ID.test(id))
+    if (!ID.test(id)) {
       throw invalidArgument("the restore ID must be 16 lowercase hexadecimal digits");
-    if (count > 1 || prepared !== undefined)
+    }
+    if (count > 1 || prepared !== undefined) {
       throw invalidArgument("a request must have at most one step");
+    }
     if (abortReason !== "") throw invalidArgument("only a member can give a reason for an abort");
-    if (count > 0 && request.preview !== undefined)
+    if (count > 0 && request.preview !== undefined) {
       throw invalidArgument("a preview must not have a step");
+    }
     if (commit !== undefined) this.#checkBump(commit.revisionMin, commit.bump);
     if (begin === undefined) return count === 0 ? undefined : request;
     const { totalBytes } = begin;
