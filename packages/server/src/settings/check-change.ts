@@ -3,7 +3,7 @@ import {
   type BackupSetting,
   CLUSTER_SETTINGS,
   type ClusterSetting,
-  EtcdError,
+  type EtcdError,
   parseSize,
   Setting,
   SettingsChangeRequest,
