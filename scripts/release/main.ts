@@ -58,16 +58,16 @@ function record({ version, commit, earlier }: Candidate): void {
 }
 
 async function release(isDryRun: boolean): Promise<void> {
-  const candidate = readCandidate(root, isDryRun);
   // A failed run must not leave the files of an earlier one.
   rmSync(target, { recursive: true, force: true });
+  const candidate = readCandidate(root, isDryRun);
   interfaces();
   console.log(`packing ${candidate.version} from ${candidate.commit}`);
   const [server, client] = [await packTarball(), await packClient()];
   console.log("installing and running the packages");
   await verify(server, client);
-  writeFiles([server, client], candidate.notes);
   if (!isDryRun) record(candidate);
+  writeFiles([server, client], candidate.notes);
 }
 
 try {

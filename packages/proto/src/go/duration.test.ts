@@ -57,3 +57,7 @@ const errors: readonly (readonly [string, string])[] = [
 for (const [text, error] of errors) {
   test(`rejects "${text}" with Go's error`, () => assert.equal(parseError(text), error));
 }
+
+test("milliseconds beyond the exact range of nanoseconds keep their digits", () => {
+  assert.equal(formatDurationMs(9_000_000_001_000), "2500000h0m1s");
+});

@@ -5,6 +5,7 @@ import { quote } from "./quote.ts";
 const MICROSECOND = 1e3;
 export const MILLISECOND = 1e6;
 export const SECOND = 1e9;
+const MINUTE = 60 * SECOND;
 
 /** Formats `value / unit` without trailing zeros: 1500 µs is "1.5" ms. */
 function formatInUnit(value: number, unit: number): string {
@@ -24,15 +25,23 @@ export function formatDuration(nanoseconds: number): string {
   if (value < MICROSECOND) return `${sign}${value}ns`;
   if (value < MILLISECOND) return `${sign}${formatInUnit(value, MICROSECOND)}µs`;
   if (value < SECOND) return `${sign}${formatInUnit(value, MILLISECOND)}ms`;
-  const minutes = Math.floor(value / (60 * SECOND));
-  const seconds = `${formatInUnit(value % (60 * SECOND), SECOND)}s`;
-  if (minutes === 0) return sign + seconds;
-  if (minutes < 60) return `${sign}${minutes}m${seconds}`;
-  return `${sign}${Math.floor(minutes / 60)}h${minutes % 60}m${seconds}`;
+  return sign + formatMinutes(Math.floor(value / MINUTE), value % MINUTE);
+}
+
+function formatMinutes(minutes: number, nanoseconds: number): string {
+  const seconds = `${formatInUnit(nanoseconds, SECOND)}s`;
+  if (minutes === 0) return seconds;
+  if (minutes < 60) return `${minutes}m${seconds}`;
+  return `${Math.floor(minutes / 60)}h${minutes % 60}m${seconds}`;
 }
 
 export function formatDurationMs(milliseconds: number): string {
-  return formatDuration(milliseconds * MILLISECOND);
+  const nanoseconds = milliseconds * MILLISECOND;
+  if (nanoseconds <= Number.MAX_SAFE_INTEGER) return formatDuration(nanoseconds);
+  // A retention of years is not exact in nanoseconds.
+  const minuteMs = MINUTE / MILLISECOND;
+  const rest = Math.round((milliseconds % minuteMs) * MILLISECOND);
+  return formatMinutes(Math.floor(milliseconds / minuteMs), rest);
 }
 
 /** The error text of Go's time.ParseDuration for a text that `parseDuration` rejected. */

@@ -9,7 +9,6 @@ import {
   type SettingFile,
   withScheme,
 } from "@kvorum/proto";
-import { quote } from "@kvorum/proto/go";
 import { MEMBER } from "../auth/caller.ts";
 import type { Env } from "../env/env.ts";
 import { formatTimestamp } from "../env/timestamp.ts";
@@ -22,7 +21,7 @@ import {
 } from "./invitation-status.ts";
 import { alreadyUsedError, type Invitation, matchesSecret } from "../state/invitations.ts";
 import { parseUrlList } from "../lib/member-url.ts";
-import { ValueError } from "../lib/value-error.ts";
+import { ValueError, quoteInput } from "../lib/value-error.ts";
 import { formatId, type Member } from "../membership/member.ts";
 import type { StateMachine } from "../state/state-machine.ts";
 import type { Identity } from "../member/member-options.ts";
@@ -220,7 +219,7 @@ export class AdmissionService {
       const shared = memberUrls.find((url) => peerURLs.includes(url));
       if (shared === undefined) continue;
       throw failedPrecondition(
-        `member ${quote(name)} already has the peer URL ${shared}: if that member is lost, ` +
+        `member ${quoteInput(name)} already has the peer URL ${shared}: if that member is lost, ` +
           `run kvorumctl member remove ${formatId(id)} first`,
       );
     }
@@ -258,12 +257,12 @@ export function checkName(name: string, { cluster }: MembershipState): void {
   if (!NAME_PATTERN.test(name)) {
     throw new EtcdError(
       GrpcCode.InvalidArgument,
-      `invalid member name ${quote(name)}: use only letters, digits, ".", "_" and "-"`,
+      `invalid member name ${quoteInput(name)}: use only letters, digits, ".", "_" and "-"`,
     );
   }
   if (!cluster.members().some((member) => member.name === name)) return;
   throw failedPrecondition(
-    `the cluster already has a member named ${quote(name)}: choose another with --name`,
+    `the cluster already has a member named ${quoteInput(name)}: choose another with --name`,
   );
 }
 

@@ -7,13 +7,13 @@ import {
   InvitationCreateResponse,
   type InvitationInfo,
 } from "@kvorum/proto";
-import { quote } from "@kvorum/proto/go";
 import type { GetCaller } from "../auth/caller.ts";
 import { getStatus, type InvitationStatus, listStatuses, markerId } from "./invitation-status.ts";
 import { hashSecret } from "../state/invitations.ts";
 import { encodeJoinToken, type JoinToken } from "../lib/join-token.ts";
 import type { Member } from "../membership/member.ts";
 import { AdmissionService, type AdmissionServiceOptions, checkName } from "./admission-service.ts";
+import { quoteInput } from "../lib/value-error.ts";
 
 const TTL_SECONDS = 60 * 60;
 const TTL_SECONDS_MAX = 30 * 24 * 60 * 60;
@@ -92,7 +92,7 @@ export class InvitationService {
       if (status !== undefined) return status;
       throw new EtcdError(
         GrpcCode.NotFound,
-        `unknown invitation ${quote(id)}: find its ID with kvorumctl member invitation list`,
+        `unknown invitation ${quoteInput(id)}: find its ID with kvorumctl member invitation list`,
       );
     });
     const pending = statuses.filter((status) => this.#getState(status) === "pending");

@@ -2,9 +2,8 @@
  * URLs of listeners and members. etcd accepts the URLs that Go's `url.Parse` accepts, so this parser follows
  * Go's checks and error messages for the mistakes that an operator is likely to make.
  */
-import { quote } from "@kvorum/proto/go";
 import { redact } from "./redact.ts";
-import { ValueError } from "./value-error.ts";
+import { ValueError, quoteInput } from "./value-error.ts";
 
 export type UrlScheme = "http" | "https" | "unix" | "unixs";
 
@@ -23,7 +22,7 @@ export interface MemberUrl {
 const SCHEME = /^([a-zA-Z][a-zA-Z0-9+.-]*):/;
 
 function parseError(input: string, reason: string): ValueError {
-  return new ValueError(`parse ${quote(input)}: ${reason}`);
+  return new ValueError(`parse ${quoteInput(input)}: ${reason}`);
 }
 
 function splitScheme(input: string): { scheme: string; rest: string } {
@@ -47,11 +46,11 @@ function splitAuthority(rest: string): { authority: string; path: string } {
 
 function checkHost(input: string, host: string): void {
   const bad = /[\s\p{Cc}"<>^`{|}\\]/u.exec(host);
-  if (bad !== null) throw parseError(input, `invalid character ${quote(bad[0])} in host name`);
+  if (bad !== null) throw parseError(input, `invalid character ${quoteInput(bad[0])} in host name`);
   const colon = host.lastIndexOf(":");
   if (colon < 0 || host.endsWith("]")) return;
   if (!/^[0-9]*$/.test(host.slice(colon + 1))) {
-    throw parseError(input, `invalid port ${quote(host.slice(colon))} after host`);
+    throw parseError(input, `invalid port ${quoteInput(host.slice(colon))} after host`);
   }
 }
 

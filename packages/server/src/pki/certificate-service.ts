@@ -7,7 +7,6 @@ import {
   type RotateCaRequest,
   type RotateCaResponse,
 } from "@kvorum/proto";
-import { quote } from "@kvorum/proto/go";
 import type { Env } from "../env/env.ts";
 import { formatTimestamp } from "../env/timestamp.ts";
 import { toError } from "../lib/error-code.ts";
@@ -22,6 +21,7 @@ import { SIDES } from "./managed-files.ts";
 import type { PeerOperations, PkiCluster, PkiMember } from "./peer-protocol.ts";
 import { type Observation, Renewer } from "./renewer.ts";
 import { describeFailure, memberLabel, Rotator } from "./rotator.ts";
+import { quoteInput } from "../lib/value-error.ts";
 
 /** While nothing changes, a signer asks its peers only this often. */
 const QUIET_INTERVAL_MS_MAX = 60_000;
@@ -133,7 +133,7 @@ export class CertificateService {
     }
     if (allowedNames.length > 0 && !allowedNames.includes(user)) {
       throw failedPrecondition(
-        `members would reject the certificate: add ${quote(user)} to --client-cert-allowed-cn`,
+        `members would reject the certificate: add ${quoteInput(user)} to --client-cert-allowed-cn`,
       );
     }
     const keystore = await local.refresh();

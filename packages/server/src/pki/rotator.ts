@@ -11,7 +11,6 @@ import {
   RotateCaResponse,
   type RotationPhase,
 } from "@kvorum/proto";
-import { quote } from "@kvorum/proto/go";
 import type { Env } from "../env/env.ts";
 import { assert } from "../lib/assert.ts";
 import { failedPrecondition } from "../lib/status-errors.ts";
@@ -33,6 +32,7 @@ import type { LocalMember } from "./local-member.ts";
 import type { MemberReport, PkiCluster, PkiMember } from "./peer-protocol.ts";
 import { mustUseNewCa, type Observation, type Renewer } from "./renewer.ts";
 import { isSameRotation } from "./state.ts";
+import { quoteInput } from "../lib/value-error.ts";
 
 type ActiveRotation = NonNullable<Keystore["rotation"]>;
 
@@ -193,7 +193,7 @@ function reportedChains(report: MemberReport | undefined): X509Certificate[][] {
 }
 
 export function memberLabel({ id, name }: PkiMember): string {
-  return `member ${name === "" ? id.toString(16) : quote(name)}`;
+  return `member ${name === "" ? id.toString(16) : quoteInput(name)}`;
 }
 
 /** Describes why a member cannot take part in a rotation, in words that follow its name. */

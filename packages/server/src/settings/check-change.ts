@@ -8,11 +8,10 @@ import {
   Setting,
   SettingsChangeRequest,
 } from "@kvorum/proto";
-import { quote } from "@kvorum/proto/go";
 import { parseCompaction } from "../lib/auto-compaction.ts";
 import { nearestName } from "../config/nearest-name.ts";
 import { invalidArgument } from "../lib/status-errors.ts";
-import { ValueError } from "../lib/value-error.ts";
+import { ValueError, quoteInput } from "../lib/value-error.ts";
 import { isKnownBackupSetting, normalizeBackupSetting } from "../backup/format/backup-values.ts";
 import {
   formatSettings,
@@ -85,7 +84,8 @@ export function checkChange(
   for (const { flag, value } of set) {
     if (isKnownBackupSetting(flag)) continue;
     const { expected, accepts } = SETTING_RULES[flag as ClusterSetting];
-    if (!accepts(value)) throw invalidArgument(`${flag} must be ${expected}, got ${quote(value)}`);
+    if (!accepts(value))
+      throw invalidArgument(`${flag} must be ${expected}, got ${quoteInput(value)}`);
   }
   const requested = new Map(set.map(({ flag, value }) => [flag, value]));
   const isCompactionUnset = unset.includes(MODE) || unset.includes(RETENTION);
@@ -108,7 +108,7 @@ function completeCompactionPair(requested: RawSettings, current: RawSettings): R
   if (parseCompaction({ mode, retention }) === undefined) {
     const expectedForm = mode === "revision" ? "a number of revisions" : "a duration such as 1h";
     throw invalidArgument(
-      `in ${mode} mode, ${RETENTION} must be ${expectedForm}, got ${quote(retention)}`,
+      `in ${mode} mode, ${RETENTION} must be ${expectedForm}, got ${quoteInput(retention)}`,
     );
   }
   return new Map([...requested, [MODE, mode], [RETENTION, retention]]);
@@ -128,5 +128,5 @@ function unknownSettingError(name: string): EtcdError {
     nearest === undefined
       ? `valid settings are ${ALL_SETTINGS.join(", ")}`
       : `did you mean ${nearest}?`;
-  return invalidArgument(`unknown cluster setting ${quote(name)}: ${hint}`);
+  return invalidArgument(`unknown cluster setting ${quoteInput(name)}: ${hint}`);
 }

@@ -6,9 +6,8 @@ import {
   parseDurationMs,
   type Setting,
 } from "@kvorum/proto";
-import { quote } from "@kvorum/proto/go";
 import { parseRecipients } from "./recipients.ts";
-import { ValueError } from "../../lib/value-error.ts";
+import { ValueError, quoteInput } from "../../lib/value-error.ts";
 import { parseStoreUrl, type StoreUrl } from "../store/store-url.ts";
 import { formatDuration, parseCount } from "../../state/setting-values.ts";
 
@@ -103,5 +102,5 @@ function parseMs(text: string, min: number, max: number, expected: string): numb
 }
 
 function refuse(text: string, expected: string): never {
-  throw new ValueError(`must be ${expected}, got ${quote(text)}`);
+  throw new ValueError(`must be ${expected}, got ${quoteInput(text)}`);
 }

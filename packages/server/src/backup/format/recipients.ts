@@ -1,6 +1,5 @@
 /** Validates age public keys without loading the encryption library. */
-import { quote } from "@kvorum/proto/go";
-import { ValueError } from "../../lib/value-error.ts";
+import { ValueError, quoteInput } from "../../lib/value-error.ts";
 
 const BECH32_ALPHABET = "qpzry9x8gf2tvdw0s3jn54khce6mua7l";
 const BECH32_GENERATOR = [0x3b6a57b2, 0x26508e6d, 0x1ea119fa, 0x3d4233dd, 0x2a1462b3];
@@ -29,7 +28,7 @@ function parseRecipient(text: string): string {
   const separator = text.lastIndexOf("1");
   const prefix = text.slice(0, separator);
   const words = Array.from(text.slice(separator + 1), (letter) => BECH32_ALPHABET.indexOf(letter));
-  const shown = quote(text.length > SHOWN_LENGTH ? `${text.slice(0, SHOWN_LENGTH)}...` : text);
+  const shown = quoteInput(text.length > SHOWN_LENGTH ? `${text.slice(0, SHOWN_LENGTH)}...` : text);
   if (words.includes(-1) || !hasValidChecksum(prefix, words)) {
     throw new ValueError(`the recipient ${shown} is mistyped or incomplete; ${REMEDY}`);
   }

@@ -1,6 +1,5 @@
 /** Parses the URL of an object store. Errors never quote the URL, because a malformed one may contain credentials. */
-import { quote } from "@kvorum/proto/go";
-import { ValueError } from "../../lib/value-error.ts";
+import { ValueError, quoteInput } from "../../lib/value-error.ts";
 
 export interface DirectoryUrl {
   readonly scheme: "file";
@@ -138,7 +137,7 @@ function parseParameters(query: string): Map<string, string> {
       if (CREDENTIAL_PARAMETER.test(name) && !/kms/i.test(name)) {
         throw new ValueError(`the URL ${NO_CREDENTIALS}`);
       }
-      const shown = /^[a-z][a-zA-Z_-]{0,19}$/.test(name) ? ` ${quote(name)}` : "";
+      const shown = /^[a-z][a-zA-Z_-]{0,19}$/.test(name) ? ` ${quoteInput(name)}` : "";
       throw new ValueError(`unknown URL parameter${shown}; use ${PARAMETERS.join(", ")}`);
     }
     if (parameters.has(name)) throw new ValueError(`the URL sets ${name} twice; remove one`);
