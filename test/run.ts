@@ -114,7 +114,9 @@ let suites: Suite[] = SUITES.filter((suite) =>
 );
 const unmatched = filters.find((part) => !suites.some(({ name }) => name.includes(part)));
 if (unmatched !== undefined) {
-  console.error(`no suite matches "${unmatched}"; see "pnpm test --help"`);
+  console.error(
+    `no suite matches "${unmatched}"; try "pnpm test unit ${unmatched}", or see "pnpm test --help"`,
+  );
   process.exit(2);
 }
 process.env["KVORUM_TEST_PROGRAMS"] = await bundlePrograms();

@@ -37,7 +37,10 @@ const files = [
   return file.includes(".slow.test.") === runSlow;
 });
 
-if (files.length === 0) throw new Error(`no test file matches: ${filters.join(" ")}`);
+if (files.length === 0) {
+  console.error(`no unit test matches "${filters.join(" ")}"; "pnpm test PATH" runs other suites`);
+  process.exit(2);
+}
 limitEachTest(TEST_TIMEOUT_MS);
 // Shrinking a counterexample can take minutes. Limit the time, and report the smallest one found so far.
 configureGlobal({ interruptAfterTimeLimit: TEST_TIMEOUT_MS / 2, markInterruptAsFailure: true });

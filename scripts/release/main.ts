@@ -58,7 +58,6 @@ function record({ version, commit, earlier }: Candidate): void {
 }
 
 async function release(isDryRun: boolean): Promise<void> {
-  // A failed run must not leave the files of an earlier one.
   rmSync(target, { recursive: true, force: true });
   const candidate = readCandidate(root, isDryRun);
   interfaces();
@@ -66,8 +65,8 @@ async function release(isDryRun: boolean): Promise<void> {
   const [server, client] = [await packTarball(), await packClient()];
   console.log("installing and running the packages");
   await verify(server, client);
-  if (!isDryRun) record(candidate);
   writeFiles([server, client], candidate.notes);
+  if (!isDryRun) record(candidate);
 }
 
 try {
@@ -78,6 +77,8 @@ try {
   }
   await release(args.length > 0);
 } catch (error) {
+  // Files left by a failed run could be mistaken for a release.
+  rmSync(target, { recursive: true, force: true });
   console.error(`not released: ${error instanceof Error ? error.message : String(error)}`);
   process.exitCode = 1;
 }

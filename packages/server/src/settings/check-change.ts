@@ -84,8 +84,9 @@ export function checkChange(
   for (const { flag, value } of set) {
     if (isKnownBackupSetting(flag)) continue;
     const { expected, accepts } = SETTING_RULES[flag as ClusterSetting];
-    if (!accepts(value))
+    if (!accepts(value)) {
       throw invalidArgument(`${flag} must be ${expected}, got ${quoteInput(value)}`);
+    }
   }
   const requested = new Map(set.map(({ flag, value }) => [flag, value]));
   const isCompactionUnset = unset.includes(MODE) || unset.includes(RETENTION);
