@@ -21,6 +21,8 @@ interface Flag {
 /** A variable that the code names, as opposed to one derived from a flag. */
 const NAMED_VARIABLE = /(?:["`]|^ +|[{,] )((?:ETCD|ETCDCTL|KVORUM)_[A-Z_]*[A-Z])(?=["=:])/gm;
 
+const SUBCOMMAND = /export const COMMAND: Subcommand/;
+
 /** Finds an export by its declaration, because files move between releases. */
 async function importExport<T>(sources: Map<string, string>, declaration: RegExp): Promise<T> {
   for (const [path, text] of sources) {
@@ -78,19 +80,23 @@ export async function listDaemon(tree: SourceTree, inventory: Inventory): Promis
     ...names.map((name) => `ETCD_${name.toUpperCase().replaceAll("-", "_")}`),
     ...matches(sources, NAMED_VARIABLE),
   ]);
-  // 0.1.0 has only the gateway, and no table of subcommands.
-  const subcommands = new Set(["gateway start", ...matches(sources, /\bwords: "([a-z -]+)"/g)]);
-  const main = join(tree.root, "packages/server/src/main.ts");
-  await Promise.all(
-    [...subcommands].map(async (words) => {
-      const args = ["--conditions=source", "--import=tsx", main, ...words.split(" "), "--help"];
-      const { code, stdout, stderr } = await runCommand(process.execPath, args, {
-        cwd: tree.root,
-        timeoutMs: 120_000,
-      });
-      if (code !== 0) throw new Error(`kvorum ${words} --help: exit ${code}\n${stderr}`);
-      if (!stdout.includes(`kvorum ${words} [flags]`)) return;
-      inventory.add(`command kvorum ${words}`, stdout.match(/(?<=^ +)--[\w.-]+/gm) ?? []);
-    }),
-  );
+  const paths = [...sources].filter(([, text]) => SUBCOMMAND.test(text)).map(([path]) => path);
+  for (const path of paths) {
+    const { COMMAND } = (await import(path)) as { COMMAND: { words: string; flags: Flag[] } };
+    inventory.add(
+      `command kvorum ${COMMAND.words}`,
+      COMMAND.flags.map(({ name }) => `--${name}`),
+    );
+  }
+  if (paths.length === 0) await listSubcommandsFromHelp(tree, inventory);
+}
+
+/** Releases before 0.3.0 do not export their subcommands. */
+async function listSubcommandsFromHelp({ root }: SourceTree, inventory: Inventory): Promise<void> {
+  for (const words of ["dev", "gateway start"]) {
+    const args = [join(root, "bin/kvorum"), ...words.split(" "), "--help"];
+    const { stdout } = await runCommand(process.execPath, args, { cwd: root });
+    if (!stdout.includes(`kvorum ${words} [flags]`)) continue;
+    inventory.add(`command kvorum ${words}`, stdout.match(/(?<=^ +)--[\w.-]+/gm) ?? []);
+  }
 }
