@@ -2,7 +2,7 @@
 import { SnapshotResponse } from "@kvorum/proto";
 import type { Log } from "../env/env.ts";
 import { assert } from "../lib/assert.ts";
-import type { LongMessage } from "../lib/long-message.ts";
+import { type LongMessage, ConcatenatedMessage } from "../lib/long-message.ts";
 import { VARINT_BYTES_MAX, writeVarint } from "../lib/varint.ts";
 import type { SnapshotFileStream, MemberInterface } from "../member/interfaces.ts";
 import { admitSnapshot } from "./admission.ts";
@@ -129,35 +129,19 @@ async function sendBlobs(snapshot: SnapshotFileStream, { call, sink }: Stream): 
 }
 
 /** A message whose bytes are spread over several buffers. */
-export class PartsMessage implements LongMessage {
-  readonly length: number;
-  readonly retainedBytes: number;
-  readonly #parts: readonly Uint8Array[];
-  /** Position of the next byte: its part, and the offset in that part. */
-  #part = 0;
-  #offset = 0;
+export class PartsMessage extends ConcatenatedMessage {
   readonly #onTaken: () => void;
+  #takenBytes = 0;
 
   /** `onTaken` is called once the last byte has been consumed. It is not called if the message is abandoned. */
   constructor(parts: readonly Uint8Array[], onTaken: () => void) {
-    this.#parts = parts.filter((part) => part.length > 0);
-    this.length = parts.reduce((bytes, part) => bytes + part.length, 0);
-    this.retainedBytes = this.length;
+    super(parts);
     this.#onTaken = onTaken;
   }
 
-  take(target: Buffer, start: number, end: number): void {
-    for (let pos = start; pos < end; ) {
-      const part = this.#parts[this.#part]!;
-      const bytes = part.subarray(this.#offset, this.#offset + end - pos);
-      target.set(bytes, pos);
-      pos += bytes.length;
-      this.#offset += bytes.length;
-      if (this.#offset === part.length) {
-        this.#part += 1;
-        this.#offset = 0;
-      }
-    }
-    if (this.#part === this.#parts.length) this.#onTaken();
+  override take(target: Buffer, start: number, end: number): void {
+    super.take(target, start, end);
+    this.#takenBytes += end - start;
+    if (this.#takenBytes === this.length) this.#onTaken();
   }
 }

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { WalWrite } from "../../wal/wal.ts";
 import type { Candidate } from "./candidates.ts";
 import { DiskStallTransfer } from "./disk-stall-transfer.ts";
-import { ExponentialBackoff } from "./exponential-backoff.ts";
+import { ExponentialBackoff } from "../../lib/exponential-backoff.ts";
 
 /** The index of the leader's stalled write. */
 const INDEX = 100;

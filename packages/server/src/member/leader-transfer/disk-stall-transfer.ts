@@ -8,7 +8,7 @@
  */
 import type { Wal, WalWrite } from "../../wal/wal.ts";
 import type { Candidates } from "./candidates.ts";
-import type { ExponentialBackoff } from "./exponential-backoff.ts";
+import type { ExponentialBackoff } from "../../lib/exponential-backoff.ts";
 
 /**
  * Detects a stalled WAL write. It counts Raft ticks instead of milliseconds, because after a process pause

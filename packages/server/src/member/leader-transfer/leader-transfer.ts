@@ -11,7 +11,7 @@ import type { Transport } from "../interfaces.ts";
 import type { MaintenanceService } from "../services/maintenance-service.ts";
 import { Candidates, FollowerLagTracker } from "./candidates.ts";
 import { DiskStallDetector, DiskStallTransfer } from "./disk-stall-transfer.ts";
-import { ExponentialBackoff } from "./exponential-backoff.ts";
+import { ExponentialBackoff } from "../../lib/exponential-backoff.ts";
 
 export interface LeaderTransferOptions {
   readonly memberId: bigint;

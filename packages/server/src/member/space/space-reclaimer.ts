@@ -9,7 +9,7 @@ import type { LiveExtent } from "../../mvcc/compaction/live-extents.ts";
 import type { Backend, BucketSpan } from "../../storage/backend.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import type { MaintenanceService } from "../services/maintenance-service.ts";
-import { ExponentialBackoff } from "../leader-transfer/exponential-backoff.ts";
+import { ExponentialBackoff } from "../../lib/exponential-backoff.ts";
 import type { LiveScan } from "./live-size.ts";
 import type { LowDiskMonitor } from "./low-disk-monitor.ts";
 import type { SpaceGuard } from "./space-guard.ts";

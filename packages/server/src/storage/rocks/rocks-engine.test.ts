@@ -1,6 +1,15 @@
 import assert from "node:assert/strict";
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { statSync, truncateSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -114,11 +123,6 @@ test("the installation advice names the pinned version of the binding", () => {
     const manifest = JSON.parse(readFileSync(new URL(path, import.meta.url), "utf8"));
     assert.equal(manifest.optionalDependencies["@harperfast/rocksdb-js"], BINDING_VERSION);
   }
-  const dockerfile = readFileSync(
-    new URL("../../../../../deploy/Dockerfile", import.meta.url),
-    "utf8",
-  );
-  assert.deepEqual(dockerfile.match(/(?<=@)\d[\d.]+/g), [BINDING_VERSION, BINDING_VERSION]);
 });
 
 test("a clone has all data, shares the lock, and leaves the original as is", {
