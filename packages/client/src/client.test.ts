@@ -594,3 +594,14 @@ describe("lease keep-alive", () => {
     await assert.rejects(other.next(), withStatus(EtcdErrors.contextCanceled));
   });
 });
+
+test("a client without a token repeats a write that an auth change overtook", async (t) => {
+  let attempts = 0;
+  const server = new ScriptedServer().unary(rpc.KV.put, () => {
+    if (++attempts === 1) throw rpc.EtcdError.from(EtcdErrors.authOldRevision);
+    return rpc.PutResponse.create();
+  });
+  const { endpoint } = await start(t, server);
+  await connect(t, { endpoints: [endpoint] }).kv.put({ key: Buffer.from("a") });
+  assert.equal(attempts, 2);
+});

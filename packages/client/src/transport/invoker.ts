@@ -5,7 +5,7 @@
  */
 import { setMaxListeners } from "node:events";
 import type { ClientDuplexStream, Metadata } from "@grpc/grpc-js";
-import type { EtcdError, MethodDefinition } from "@kvorum/proto";
+import { type EtcdError, type MethodDefinition, EtcdErrors } from "@kvorum/proto";
 import { CallScope } from "./call-scope.ts";
 import type { Connection } from "./connection.ts";
 import { ConnectionPool } from "./connection-pool.ts";
@@ -214,6 +214,8 @@ export class Invoker {
       this.discardToken();
       return true;
     }
+    // A certificate needs no renewal: users or roles changed while the request was in the log, and it had no effect.
+    if (error.is(EtcdErrors.authOldRevision)) return true;
     const endpointCount = options.endpoint === undefined ? this.endpoints.length : 1;
     return canRetry(error, policy, endpointCount);
   }

@@ -17,7 +17,7 @@ export interface LeaderTransferOptions {
   readonly memberId: bigint;
   readonly voters: () => readonly { readonly id: bigint }[];
   readonly driver: RaftDriver;
-  readonly transport: Pick<Transport, "activeSince" | "leaderPriority">;
+  readonly transport: Pick<Transport, "activeSince" | "leaderPriority" | "peer">;
   readonly wal: Pick<Wal, "last" | "inFlight">;
   readonly maintenance: Pick<MaintenanceService, "transferLeadership">;
   readonly electionTicks: number;
@@ -69,7 +69,7 @@ export class LeaderTransfer {
       candidates,
       isSendingSnapshot: () => driver.isSendingSnapshot,
       backoff: this.#createBackoff(),
-      transferTo: (id) => this.#startTransfer(id, "priority"),
+      transferTo: (id) => void this.#transferByPriority(id),
     });
   }
 
@@ -118,6 +118,17 @@ export class LeaderTransfer {
     if (!this.#options.driver.isLeader) return undefined;
     const candidates = this.#candidates.list().filter(({ id }) => allowed?.includes(id) !== false);
     return candidates.find(({ id }) => this.#candidates.canLead(id))?.id;
+  }
+
+  /** A member that is low on disk space would only hand leadership back. Older releases reject the question. */
+  async #transferByPriority(id: bigint): Promise<void> {
+    const { transport, driver } = this.#options;
+    const hasSpace = await transport
+      .peer(id)
+      ?.hasFreeSpace()
+      .catch(() => true);
+    const isIdle = driver.isLeader && driver.basicStatus().leadTransferee === NONE;
+    if (hasSpace === true && isIdle) this.#startTransfer(id, "priority");
   }
 
   #startTransfer(id: bigint, reason: TransferReason): void {
