@@ -92,7 +92,8 @@ function isIdRejection(log: Tree | undefined): boolean {
 }
 
 const CATCH_UP_BYTES = 1024 * 1024;
-const CATCH_UP_CHANGES = 500;
+/** A time slice can end after this many changes. */
+const CATCH_UP_CHANGES = 64;
 const UNMARSHAL_ERRORS = [
   "grpc: error unmarshalling request: ",
   "grpc: failed to unmarshal the received message: ",
@@ -163,7 +164,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
     name: "batching of watch catch-up responses",
     reason:
-      "An unsynced watcher receives past events in whole revisions, in responses of about 1 MiB, or about 500 changes if they are read from disk. etcd batches 1000 revisions regardless of size, so a response may exceed the client's receive limit. A watcher whose stream is blocked also receives subsequent events in such batches. The events and their order are the same.",
+      "An unsynced watcher receives past events in whole revisions, in responses of about 1 MiB, or about 500 changes if they are read from disk, or fewer if a time slice ends. etcd batches 1000 revisions regardless of size, so a response may exceed the client's receive limit. A watcher whose stream is blocked also receives subsequent events in such batches. The events and their order are the same.",
     matches: isSplitCatchUp,
   },
   {

@@ -13,7 +13,8 @@ describe("differential run against etcd", { skip: tools.skip }, () => {
   for (const seed of [2, 3]) {
     test(`seed ${seed}: all responses match, except for known differences`, async () => {
       const { found } = await runSeed(seed, OPTIONS);
-      assert.equal(found && script(found.sequence, found.difference, OPTIONS), undefined);
+      // `assert.equal` would cut the script before the responses.
+      if (found !== undefined) assert.fail(script(found.sequence, found.difference, OPTIONS));
     });
   }
 });

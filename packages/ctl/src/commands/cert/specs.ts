@@ -5,7 +5,7 @@ const issue: CommandSpec = {
   use: "issue <user> [options]",
   short: "Issue a client certificate for a user",
   long: `Issue a client certificate for a user, and write ca.pem, USER.pem and USER-key.pem. The key is generated on this
-host and never leaves it. Requires the root role and a running signer. A certificate cannot be revoked: to end its
+host and never leaves it. Requires the root role and a running signer. Kvorum issues no CRL: to end a certificate's
 access, delete the user or rotate the CA.
 
 If your own certificate is lost or expired, run the command with --data-dir on a signer's host.`,
