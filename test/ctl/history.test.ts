@@ -180,3 +180,10 @@ test("--since earlier than the retained history shows all of it, with a note", {
   }, "the history to be removed");
   assert.match(text, /^\d+ .* changed +late\/a +2 → 3 .*\nHistory starts at revision \d+ .*\n$/);
 });
+
+test("a purge of a name that matches nothing warns", async () => {
+  const args = [program, "--endpoints", store.client.endpoints.join(","), "history", "purge", "-y"];
+  const { code, stderr } = await runCommand(node, [...args, "mistyped"]);
+  assert.equal(code, 0);
+  assert.match(stderr, /no key in the store or the history begins with mistyped; check the name/);
+});

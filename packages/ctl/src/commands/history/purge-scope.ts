@@ -56,6 +56,12 @@ export async function inferScope(name: string, session: Session, io: Io): Promis
       `note: no read permission for ${exact.text}, so the name is treated as a prefix; use --exact to purge only the key\n`,
     );
   }
+  // This is not an error, because a repeated purge of deleted keys finds none either.
+  if (isKey === false && (await isKnown(prefix.range, session)) === false) {
+    io.err(
+      `warning: no key in the store or the history begins with ${formatKey(toBytes(name))}; check the name\n`,
+    );
+  }
   return isKey === true ? exact : prefix;
 }
 
