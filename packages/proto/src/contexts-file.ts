@@ -68,23 +68,25 @@ export function parseContextsFile(text: string): ParsedContextsFile {
     current?: string;
     contexts?: Record<string, ContextFields>;
   };
-  if (current !== undefined && !settings.has(current)) {
-    const message = `"current" refers to the unknown context ${JSON.stringify(current)}`;
-    throw new InputError(root.get("current")?.line, message);
-  }
-  const unknown = [...root.values()].filter(
-    ({ name }) => name !== "current" && name !== "contexts",
-  );
-  return {
-    current,
-    contexts: new Map(Object.entries(contexts)),
-    warnings: unknown.map(
+  const warnings = [...root.values()]
+    .filter(({ name }) => name !== "current" && name !== "contexts")
+    .map(
       ({ name, line }) =>
         new InputError(
           line,
           `the unknown entry ${JSON.stringify(name)} is ignored; expected "current" or "contexts"`,
         ),
-    ),
+    );
+  if (current !== undefined && !settings.has(current)) {
+    // A misspelled "contexts" is the likely cause, and an error prints no warnings.
+    const cause = warnings[0] ? `; on line ${warnings[0].line}, ${warnings[0].message}` : "";
+    const message = `"current" refers to the unknown context ${JSON.stringify(current)}${cause}`;
+    throw new InputError(root.get("current")?.line, message);
+  }
+  return {
+    current,
+    contexts: new Map(Object.entries(contexts)),
+    warnings,
     lineOf: (context, field) => settings.get(context)?.get(field)?.line,
   };
 }

@@ -49,3 +49,10 @@ test("an unknown top-level entry causes a warning", (t) => {
   const { warnings } = read(t, '{"contexts": {"a": {}},\n"curent": "a"}');
   assert.match(String(warnings), /^Warning: .*c.json:2: the unknown entry "curent" is ignored/);
 });
+
+test("a misspelled entry is named if it hides the current context", (t) => {
+  assert.throws(
+    () => read(t, '{"current": "a",\n"context": {"a": {}}}'),
+    /:1: .* unknown context "a"; on line 2, the unknown entry "context" .* "contexts"$/,
+  );
+});

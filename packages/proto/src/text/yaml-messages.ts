@@ -21,7 +21,58 @@ export const DROPPED_COMMENT =
 const DROPPED_TAG =
   'the word that starts with "!" is read as a tag and ignored; if it is part of the value, put the value in quotes';
 
+export const MISSING_SPACE = 'a name needs a space after its colon, as in "name: value"';
+
+interface YamlError {
+  readonly code: string;
+  readonly message: string;
+  readonly pos: readonly [number, number];
+}
+
+/** The fields of a node or pair of the `yaml` library that locate it and its children. */
+interface YamlTree {
+  readonly type?: string;
+  readonly flow?: boolean;
+  readonly range?: readonly number[];
+  readonly items?: readonly unknown[];
+  readonly key?: unknown;
+  readonly value?: unknown;
+}
+
+const UNCLOSED = /^Missing closing|^Flow .* end with a/;
+
+/** Returns the offset of the quoted scalar or flow collection that ends at `end`. */
+function findOpening(tree: unknown, end: number, isQuote: boolean): number | undefined {
+  if (typeof tree !== "object" || tree === null) return undefined;
+  const { type, flow, range, items, key, value } = tree as YamlTree;
+  if (range?.[1] === end && (isQuote ? type?.startsWith("QUOTE") : flow) === true) return range[0];
+  for (const child of items ?? [key, value]) {
+    const offset = findOpening(child, end, isQuote);
+    if (offset !== undefined) return offset;
+  }
+  return undefined;
+}
+
+/**
+ * Returns the first error of a document. The library reports an unclosed quote or bracket where the text ends, and
+ * after the errors in the text that it encloses.
+ */
+export function locateYamlError(
+  errors: readonly YamlError[],
+  root: unknown,
+): { code: string; message: string; offset: number } | undefined {
+  const [first] = errors;
+  if (first === undefined) return undefined;
+  const unclosed = errors.find(({ message }) => UNCLOSED.test(message));
+  const opening =
+    unclosed && findOpening(root, unclosed.pos[0], unclosed.message.endsWith("quote"));
+  const isCause = unclosed !== undefined && opening !== undefined && opening <= first.pos[0];
+  const { code, message } = isCause ? unclosed : first;
+  return { code, message, offset: isCause ? opening : first.pos[0] };
+}
+
 export function describeYamlError(error: { code: string; message: string }): string {
+  if (error.message.startsWith("Implicit map keys need")) return REASONS["MULTILINE_IMPLICIT_KEY"]!;
   // The library's other messages put the offending text after a colon.
   return REASONS[error.code] ?? error.message.split(/(?<=\w): |\n/)[0]!;
 }

@@ -6,6 +6,7 @@ import type { Document, isAlias, isMap, isScalar, isSeq, Node, parseDocument, YA
 import {
   describeDroppedText,
   describeYamlError,
+  locateYamlError,
   UNDEFINED_ALIAS,
   UNUSED_ANCHOR,
 } from "@kvorum/proto/text";
@@ -67,13 +68,11 @@ class YamlReader {
   }
 
   read(): YamlValue {
-    for (const { code, message, pos } of this.#document.errors) {
-      const isEmptyTrailer =
-        code === "MULTIPLE_DOCS" && EMPTY_TRAILER.test(this.#text.slice(pos[0]));
-      if (!isEmptyTrailer) {
-        throw this.#error(pos[0], REASONS[code] ?? describeYamlError({ code, message }));
-      }
-    }
+    const errors = this.#document.errors.filter(
+      ({ code, pos }) => code !== "MULTIPLE_DOCS" || !EMPTY_TRAILER.test(this.#text.slice(pos[0])),
+    );
+    const error = locateYamlError(errors, this.#document.contents);
+    if (error) throw this.#error(error.offset, REASONS[error.code] ?? describeYamlError(error));
     return this.#convert(this.#document.contents);
   }
 

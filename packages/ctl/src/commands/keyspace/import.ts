@@ -87,7 +87,7 @@ export const apply: Command = (context) =>
   withKeyFile(context, "apply", async (file) => {
     const { flags } = context;
     const prune = flags.bool("prune")
-      ? resolvePrunePrefix(file, prefixFlag(context), flags.bool("force"))
+      ? await resolvePrunePrefix(file, prefixFlag(context), flags.bool("force"))
       : undefined;
     if (prune === undefined) await rejectKeysOutside(file, prefixFlag(context));
     const request = { file, ignoresLeases: flags.bool("ignore-leases"), overwrites: true, prune };

@@ -1,4 +1,4 @@
-/** The prefix under which `apply --prune` deletes keys. It depends on the flag and the declared prefix, not on the keys. */
+/** The prefix under which `apply --prune` deletes keys. */
 import { startsWith } from "../../input/key-range.ts";
 import type { KeyFile } from "../../keyspace/files/key-file.ts";
 import { formatKey } from "../../printers/format-key.ts";
@@ -7,12 +7,19 @@ import { badArguments } from "../shared/arguments.ts";
 const formatPrefix = (prefix: Uint8Array): string =>
   prefix.length === 0 ? '""' : formatKey(prefix);
 
+async function hasKeyUnder(file: KeyFile, prefix: Uint8Array): Promise<boolean> {
+  for await (const records of file.records()) {
+    if (records.some(({ key }) => startsWith(key, prefix))) return true;
+  }
+  return false;
+}
+
 /** `prefixFlag` is the value of `--prefix`. An empty one is often an unset variable, and so requires `force`. */
-export function resolvePrunePrefix(
+export async function resolvePrunePrefix(
   file: KeyFile,
   prefixFlag: Uint8Array | undefined,
   force: boolean,
-): Uint8Array {
+): Promise<Uint8Array> {
   // An empty file is often the output of a failed program.
   if (file.keys === 0 && file.prefix === undefined) {
     throw badArguments("the file is empty, so --prune deletes nothing");
@@ -34,8 +41,14 @@ export function resolvePrunePrefix(
     );
   }
   const isDeclared = file.prefix !== undefined && !file.isRelative;
-  if (prefix.length > 0 || isDeclared || force) return prefix;
+  if (isDeclared || force) return prefix;
+  if (prefix.length === 0) {
+    throw badArguments(
+      '--prune with --prefix "" would cover all keys; if this is intended, add --force',
+    );
+  }
+  if (await hasKeyUnder(file, prefix)) return prefix;
   throw badArguments(
-    '--prune with --prefix "" would cover all keys; if this is intended, add --force',
+    `no key in the file is under --prefix ${formatPrefix(prefix)}, so --prune would delete all keys under it; if this is intended, add --force`,
   );
 }

@@ -294,7 +294,7 @@ With --prune, keys missing from the file are deleted, but only under --prefix or
     {
       name: "force",
       kind: "bool",
-      usage: "with --prune, allow an empty --prefix, which covers all keys",
+      usage: "with --prune, allow a --prefix that is empty or has none of the file's keys",
     },
     IGNORE_LEASES_FLAG,
   ],

@@ -92,7 +92,9 @@ export async function* parseEntries(
     }
   }
   shape.end?.();
-  if (!hasKeys && first.kind === "document" && options.format === undefined) {
+  const isEmptyMap = first.node.kind === "map" && first.node.members.length === 0;
+  const isDetected = options.format === undefined || options.format === "yaml";
+  if (!hasKeys && first.kind === "document" && !isEmptyMap && isDetected) {
     options.warn(
       first.node.line,
       `this is read as an export or listing that has no keys${MAP_HINT}`,

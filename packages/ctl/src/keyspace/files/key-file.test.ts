@@ -35,7 +35,13 @@ test("an error includes its line number", async () => {
     [entry("b") + entry("a") + entry("b"), /:3: duplicate key b$/],
     [`{"prefix":"/a/"}\n${entry("/b")}`, /:2: \/b is outside the file's prefix \/a\/$/],
     [`${entry("/b")}{"prefix":"/"}`, /:2: prefix must come first$/],
-    ["{}", /:1: key is missing$/],
+    ["{}", /a nested map requires --prefix/],
+    [`${entry("a")}{}`, /:2: key is missing$/],
+    ['{"u":"a",\n "v":"b",\n "w":"c",\n "pw": secret}\n', /:4: not valid JSON/],
+    ['{"u":\n{"v":"b",\n"pw": secret}}\n', /:3: not valid JSON/],
+    ['{"u":[\n{"v":1}\n{"v":2}]}\n', /:3: not valid JSON/],
+    [`{"key":"x",\n${entry("y")}`, /:1: not valid JSON/],
+    [`${entry("y")}{"key":"x",\n`, /:2: not valid JSON/],
     [Buffer.from(entry("a") + entry("\xe9"), "latin1"), /:2: not valid UTF-8/],
     ["- key: a\n  value: b\n- key: [\n", /:3: not valid YAML: /],
     ["- key: a\n  value: b\n- kex: c\n", /:3: unknown field "kex"$/],
@@ -66,11 +72,13 @@ test("input without entries declares no prefix, even with --prefix", async () =>
     ["", "env"],
     ["# a\n", "env"],
     ["{}", "map"],
+    ["{}", undefined],
+    ["--- {}", undefined],
     ["---\n", "yaml"],
     ["[]", "json"],
   ] as const) {
-    const { keys, prefix } = await readInput(text, { format, prefix: "/p/" });
-    assert.deepEqual([keys, prefix], [0, undefined]);
+    const { keys, prefix, warnings } = await readInput(text, { format, prefix: "/p/" });
+    assert.deepEqual([keys, prefix, warnings], [0, undefined, []]);
   }
 });
 

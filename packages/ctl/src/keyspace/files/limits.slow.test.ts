@@ -16,13 +16,20 @@ test("endless input is rejected", async () => {
   await assertRejected(endlessInput("A='", "y\n"), tooLong);
   await assertRejected(endlessInput("", "---\n"), /10,000 empty documents/);
   await assertRejected(endlessInput("", "["), /100 levels deep/);
-  await assertRejected(endlessInput('{"a":[', "1,"), /250,000 elements/);
+  await assertRejected(endlessInput('{"a":[', "1,"), /250,000 keys/);
   await assertRejected(endlessInput("", "\0"), /binary data/);
 });
 
 test("YAML that is parsed in one unit is limited in size", async () => {
   await assertRejected(`a: ${"[".repeat(10_000)}`, /100 levels deep/);
-  await assertRejected(`a: [${"1,".repeat(60_000)}]`, /50,000 elements/);
+  await assertRejected(`a: [${"1,".repeat(500_001)}]`, /250,000 keys .*; split it/);
+});
+
+test("a YAML map may have 200,000 keys", async () => {
+  const text = Array.from({ length: 200_000 }, (_, i) => `k${i}: v\n`).join("");
+  const file = await readInput(text, { prefix: "/p/" });
+  await file.close();
+  assert.equal(file.keys, 200_000);
 });
 
 test("lists may exceed the limit for one parsed unit", async () => {

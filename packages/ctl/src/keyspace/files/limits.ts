@@ -11,9 +11,7 @@ export const LEASES_MAX = 1_000_000;
 /** Applies to each unit that is parsed in memory: one entry, or one nested map. */
 export const ENTRY_BYTES_MAX: number = 32 * MIB;
 export const ENTRY_LINES_MAX = 1_000_000;
-export const JSON_VALUES_MAX = 250_000;
-/** Lower than for JSON, because the YAML library needs about a kilobyte per scalar. Map keys also count. */
-export const YAML_SCALARS_MAX = 50_000;
+export const ENTRY_KEYS_MAX = 250_000;
 export const DEPTH_MAX = 100;
 export const EMPTY_DOCUMENTS_MAX = 10_000;
 

@@ -5,7 +5,15 @@
  */
 import type { InputFormat } from "../formats.ts";
 import { InputError } from "@kvorum/proto/text";
-import { findMember, isScalar, KVS_FIELD, type Fragment, type MapNode } from "../syntax/tree.ts";
+import {
+  findMember,
+  isScalar,
+  KVS_FIELD,
+  type Fragment,
+  type MapNode,
+  missingSpaceHint,
+} from "../syntax/tree.ts";
+import type { Warn } from "../warnings.ts";
 import { consulShape } from "./consul.ts";
 import { exportedShape } from "./exported.ts";
 import { detectDialect, LISTING_FIELDS, ListingShape } from "./listing.ts";
@@ -24,12 +32,17 @@ interface Evidence extends ReadOptions {
   readonly syntax: "json" | "yaml";
   /** True if `isEntryDocument` accepts the first fragment, and no other follows. */
   readonly isOnlyEntry: boolean;
+  readonly warn: Warn;
 }
 
 const HEADER_FIELD = /^prefix(?:Base64)?$/;
 const PAIR_FIELD = /^(?:key|value)(?:Base64)?$/i;
 /** Top-level fields of error messages. */
 const ERROR_FIELDS = /^(?:error|errorCode)$/i;
+
+const READ_AS_ENTRY = `this is read as one entry of an export, with a full key name${MAP_HINT}`;
+const READ_AS_MAP =
+  "this is read as a nested map; use --format map to confirm this, or omit --prefix if it is an export";
 
 /** Reports whether a top-level map is one entry of an export, possibly with a mistyped field. */
 export function isEntryDocument({ kind, node }: Fragment): boolean {
@@ -40,21 +53,34 @@ export function isEntryDocument({ kind, node }: Fragment): boolean {
   return pairFields > 0 && names.filter((name) => name !== "lease").length <= 2 * pairFields;
 }
 
-/** Reports whether a file's only entry is more likely a nested map, such as the single setting `prefix: /api`. */
-function isLookalikeMap({ members }: MapNode, { prefix, syntax }: Evidence): boolean {
-  if (members.some(({ value }) => !isScalar(value))) return true;
+/**
+ * Reports whether a file's only entry is more likely a nested map, such as the single setting `prefix: /api`. Warns if
+ * both readings are valid.
+ */
+function isLookalikeMap({ members, line }: MapNode, evidence: Evidence): boolean {
+  const { prefix, syntax, format, warn } = evidence;
+  if (members.length === 0 || members.some(({ value }) => !isScalar(value))) return true;
   const text = (name: string): string | undefined => {
     const node = findMember(members, name);
     return node !== undefined && isScalar(node) ? node.text : undefined;
   };
   const [declared, key] = [text("prefix"), text("key")];
-  // A YAML export is always a list.
-  if (declared !== undefined && syntax === "yaml") return true;
-  if (prefix === undefined) return false;
+  // A YAML export is always a list, so a setting must not become the range of --prune.
+  if (prefix === undefined) return declared !== undefined && syntax === "yaml";
+  if (format === "jsonl") return false;
   const flag = Buffer.from(prefix).toString();
-  if (declared !== undefined) return !flag.startsWith(declared) && !declared.startsWith(flag);
+  if (declared !== undefined) {
+    // An export without keys has its own warning.
+    if (flag.startsWith(declared) || declared.startsWith(flag)) return false;
+    warn(line, READ_AS_MAP);
+    return true;
+  }
   if (members.length === 1) return !HEADER_FIELD.test(members[0]!.name);
-  return syntax === "yaml" && key?.startsWith(flag) === false;
+  if (key === undefined || text("value") === undefined) return false;
+  // A full key outside the prefix stays an entry, so that the wrong --prefix is an error.
+  const isFullKey = key.startsWith(flag) || key.includes("/") || key.includes(flag.slice(-1));
+  warn(line, isFullKey ? READ_AS_ENTRY : READ_AS_MAP);
+  return !isFullKey;
 }
 
 function hasResponseHeader({ members }: MapNode): boolean {
@@ -75,7 +101,7 @@ function detectShape(
     if (kind === "item") return "exported";
     const message =
       'expected a list of entries ("- key: …"), JSON, a YAML map, or lines of NAME=value';
-    throw new InputError(node.line, message);
+    throw new InputError(node.line, message + missingSpaceHint(node));
   }
   const names = node.members.map(({ name }) => name);
   if (names.includes("key") || kind === "item" || names.includes("keyBase64")) {

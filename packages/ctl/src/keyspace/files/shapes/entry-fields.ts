@@ -2,7 +2,7 @@
 import { parseInt64, parseUint64 } from "@kvorum/proto/go";
 import { toSafeJson } from "../../../plain-json.ts";
 import { InputError } from "@kvorum/proto/text";
-import { isScalar, type Member, findMember, type Node } from "../syntax/tree.ts";
+import { isScalar, type Member, findMember, missingSpaceHint, type Node } from "../syntax/tree.ts";
 
 const MAX_DISPLAYED_NAME_LENGTH = 40;
 
@@ -19,7 +19,9 @@ export class EntryFields {
   /** With `acceptsNumbers`, a JSON number or boolean is read as its text, as in YAML. */
   constructor(node: Node, acceptsNumbers = false) {
     this.line = node.line;
-    if (node.kind !== "map") throw this.error('expected an object with "key" and "value"');
+    if (node.kind !== "map") {
+      throw this.error(`expected an object with "key" and "value"${missingSpaceHint(node)}`);
+    }
     this.#members = node.members;
     this.#acceptsNumbers = acceptsNumbers;
   }

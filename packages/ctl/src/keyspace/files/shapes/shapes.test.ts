@@ -103,11 +103,8 @@ test("a nested map never drops data silently", async () => {
 
 test("a nested map may use the names of an export's or a listing's fields", async () => {
   const cases: readonly (readonly [string, Record<string, string>])[] = [
-    ["prefix: /p/\n", { "/p/prefix": "/p/" }],
-    ['{"prefix":"api"}', { "/p/prefix": "api" }],
     ['{"prefix":{"a":1}}', { "/p/prefix/a": "1" }],
     ["prefix: a\nlease: 5\n", { "/p/prefix": "a", "/p/lease": "5" }],
-    ["key: a\nvalue: b\n", { "/p/key": "a", "/p/value": "b" }],
     ["key: a\nflags: b\nport: 1\n", { "/p/key": "a", "/p/flags": "b", "/p/port": "1" }],
     ["header: a\ncount: 0\n", { "/p/header": "a", "/p/count": "0" }],
     ['{"header":{"title":"a"}}', { "/p/header/title": "a" }],
@@ -118,6 +115,38 @@ test("a nested map may use the names of an export's or a listing's fields", asyn
   for (const [text, keys] of cases) await assertRead(text, keys, undefined, { prefix: "/p/" });
   await assertRejected("prefix: /api\n", /a nested map requires --prefix/);
   await assertKeys("prefix: /p/\n---\nkey: /p/a\nvalue: b\n", { "/p/a": "b" }, { prefix: "/p/" });
+});
+
+test("a file that may be an entry or a map is read alike in JSON and YAML, with a warning", async () => {
+  const [asMap, asEntry] = [/as a nested map; .*--format map/, /as one entry .*--format map/];
+  const cases: readonly (readonly [Record<string, string>, Record<string, string>, RegExp])[] = [
+    [{ prefix: "/p/" }, {}, /no keys; .*--format map/],
+    [{ prefix: "secret" }, { "/p/prefix": "secret" }, asMap],
+    [{ key: "a", value: "secret" }, { "/p/key": "a", "/p/value": "secret" }, asMap],
+    [{ key: "/p/a", value: "secret" }, { "/p/a": "secret" }, asEntry],
+    [{ key: "/q/a", value: "secret" }, { "/q/a": "secret" }, asEntry],
+  ];
+  for (const [fields, keys, warning] of cases) {
+    const pairs = Object.entries(fields);
+    const asWritten = Object.fromEntries(pairs.map(([name, text]) => [`/p/${name}`, text]));
+    for (const text of [JSON.stringify(fields), pairs.map((pair) => pair.join(": ")).join("\n")]) {
+      await assertRead(text, keys, warning, { prefix: "/p/" });
+      await assertRead(text, asWritten, undefined, { prefix: "/p/", format: "map" });
+    }
+  }
+  await assertRead("- prefix: /p/\n", {}, undefined, { prefix: "/p/" });
+  await assertRead('{"key":"a","value":"b"}', { a: "b" }, undefined, {
+    prefix: "/p/",
+    format: "jsonl",
+  });
+});
+
+test("a YAML list keeps the JSON form that 0.3.0 stored", async () => {
+  await assertKeys(
+    "a: [True, FALSE, .5, 0x1F, +1, Null, ~, 1.10, true]",
+    { a: '["True","FALSE",".5","0x1F","+1",null,null,1.10,true]' },
+    { prefix: "" },
+  );
 });
 
 test("an export without keys causes a warning, because it may be a nested map", async () => {

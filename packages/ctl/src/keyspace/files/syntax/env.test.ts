@@ -44,6 +44,14 @@ test("backticks quote, Windows paths keep their backslashes, and ambiguous value
     ['"one\\ntwo\\r\\n"', "one\ntwo\r\n"],
     ['"logs\\temp"', "logs\temp", escape],
     ['"run C:\\new"', "run C:\new", escape],
+    ['"Data Source=D:\\temp\\app.db"', "Data Source=D:\\temp\\app.db"],
+    ['"a=1;dir=D:\\new\\"', "a=1;dir=D:\\new\\"],
+    ['"copy \\\\nas\\reports"', "copy \\\\nas\\reports"],
+    ['"\\"C:\\tools\\run.exe\\" -v"', '"C:\\tools\\run.exe" -v'],
+    ['"dir=C:\\\\temp\\n"', "dir=C:\\temp\n"],
+    ['"Note:\\tone\\n"', "Note:\tone\n"],
+    ['"run C:\\temp"', "run C:\\temp", /:1: .* kept as written/],
+    ['"Plan B:\\nwait"', "Plan B:\nwait", escape],
     ["pass #secret", "pass", /:1: .* read as a comment/],
     ["pass  # comment", "pass"],
   ];
@@ -68,4 +76,18 @@ test("no line of a .env file is skipped or truncated", async () => {
     await assertRejected(`A=1\n${line}\n`, message, { prefix: "/p/" });
   }
   await assertRejected("A=1\n", /a .env file requires --prefix/);
+});
+
+test("shell syntax after an unquoted value causes a warning", async () => {
+  for (const value of ["secret B=2", "secret;", "1; export B=secret", "1 && secret"]) {
+    for (const start of ["export A=", "A="]) {
+      await assertRead(start + value, { A: value }, /:1: .* read as one value/, { prefix: "" });
+    }
+  }
+  await assertRead(
+    "export A='1 B=2;'\nB=host=a user=b;",
+    { A: "1 B=2;", B: "host=a user=b;" },
+    undefined,
+    { prefix: "" },
+  );
 });

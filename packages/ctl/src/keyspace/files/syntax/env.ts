@@ -29,6 +29,15 @@ const QUOTED_LINE = /^[ \t]*"([^"]*)"(?:[ \t]+#[^"]*|[ \t]*)$/;
 const PATH_START = /^(?:[A-Za-z]:|\.\.?|%\w+%|\\\\[\w.$?-]+)\\(?!\\)/;
 /** A relative path has only a backslash that is no escape sequence to distinguish it, as in `logs\temp\app`. */
 const RELATIVE_PATH = /^(?=.*\\[^nrt])[\p{L}\d_.-]+(?:\\[\p{L}\d_.-]+)+\\?$/u;
+/** A drive or UNC path within other text, as in a connection string. */
+const INNER_PATH =
+  /(?<![\p{L}\d_\\])[A-Za-z]:\\(?![\\"])|(?<=[\s=;,|("'])\\\\[\w.$?-]+\\[\p{L}\d_]/u;
+const KEPT_ESCAPE =
+  "the value has a Windows path, so \\n, \\r and \\t are kept as written; use single quotes to confirm this, or double the backslashes of the path";
+/** A second assignment or the end of a command. */
+const SHELL_SYNTAX = /[ \t;][A-Za-z_]\w*=|;(?:[ \t]|$)|[ \t]&&[ \t]/;
+const KEPT_SHELL_SYNTAX =
+  'the rest of the line is read as one value, including any ";" or NAME=; put each variable on its own line without ";", or put the value in quotes';
 const EXPANDED_ESCAPE =
   "\\n, \\r and \\t in double quotes are read as control characters; to keep the backslashes, use single quotes";
 
@@ -38,7 +47,7 @@ function substitutionError(line: number): InputError {
   return new InputError(line, text);
 }
 
-function parseUnquoted(rest: string, line: number, warn: Warn): string {
+function parseUnquoted(rest: string, isExport: boolean, line: number, warn: Warn): string {
   const comment = rest.search(/(?<![ \t])[ \t]+#/);
   const value = (comment < 0 ? rest : rest.slice(0, comment)).replace(
     /^[ \t]+|(?<![ \t])[ \t]+$/g,
@@ -46,13 +55,28 @@ function parseUnquoted(rest: string, line: number, warn: Warn): string {
   );
   if (comment >= 0 && isAmbiguousComment(value, rest.slice(comment))) warn(line, DROPPED_COMMENT);
   if (SUBSTITUTION.test(value)) throw substitutionError(line);
+  const isConnectionString = !isExport && /^(?:Data Source|\w+)=/.test(value);
+  if (!isConnectionString && SHELL_SYNTAX.test(value)) warn(line, KEPT_SHELL_SYNTAX);
   return value;
 }
 
-/** Returns the value if it is a Windows path in double quotes, whose backslashes are not escapes. */
-function parseWindowsPath(rest: string, line: number): string | undefined {
+/** Reports whether double-quoted text has a Windows path, so that its backslashes are not escapes. */
+function hasWindowsPath(text: string, line: number, warn: Warn): boolean {
+  if (PATH_START.test(text) || RELATIVE_PATH.test(text)) return true;
+  const start = text.search(INNER_PATH);
+  if (start < 0) return false;
+  const before = text.slice(0, start);
+  const mayBeProse = /\s/.test(before.slice(-1)) && !/\\[^nrt"$`]/.test(text);
+  // As in "Plan B:\nwait".
+  if (mayBeProse && text.startsWith(":\\n", start + 1)) return false;
+  if (mayBeProse || /\\[nrt]/.test(before)) warn(line, KEPT_ESCAPE);
+  return true;
+}
+
+/** Returns the value if it is in double quotes on one line and has a Windows path, which may end with a backslash. */
+function parseWindowsPath(rest: string, line: number, warn: Warn): string | undefined {
   const [, path = ""] = QUOTED_LINE.exec(rest) ?? [];
-  if (!PATH_START.test(path) && !RELATIVE_PATH.test(path)) return undefined;
+  if (!hasWindowsPath(path, line, warn)) return undefined;
   if (SUBSTITUTION.test(path)) throw substitutionError(line);
   return path;
 }
@@ -60,14 +84,15 @@ function parseWindowsPath(rest: string, line: number): string | undefined {
 /** Reports whether an escape sequence may instead be part of a path or a pattern, as in `run C:\new` or `\d+\t`. */
 function hasAmbiguousEscape(text: string): boolean {
   const single = text.replaceAll("\\\\", "/");
-  return /\\[nrt]/.test(single) && /\w\\t\w|\b[A-Za-z]:\\|\\(?![nrt])\w/.test(single);
+  return /\\[nrt]/.test(single) && /\w\\t\w|(?:\b|\\[nrt])[A-Za-z]:\\|\\(?![nrt])\w/.test(single);
 }
 
 function expandEscapes(text: string, line: number, warn: Warn): string {
-  if (hasAmbiguousEscape(text)) warn(line, EXPANDED_ESCAPE);
+  const hasPath = INNER_PATH.test(text) && hasWindowsPath(text, line, warn);
+  if (!hasPath && hasAmbiguousEscape(text)) warn(line, EXPANDED_ESCAPE);
   return text.replaceAll(/\\(.)|\$[{(]/gs, (match, escaped: string | undefined) => {
     if (escaped === undefined) throw substitutionError(line);
-    return ESCAPES[escaped] ?? match;
+    return hasPath && escaped !== '"' ? match : (ESCAPES[escaped] ?? match);
   });
 }
 
@@ -108,11 +133,15 @@ class EnvParser {
       throw new InputError(line, "expected NAME=value; quote a multi-line value");
     }
     const rest = text.slice(start.length);
-    const path = parseWindowsPath(rest, line);
+    const path = parseWindowsPath(rest, line, this.#warn);
     if (path !== undefined) return { name, line, value: path };
     const [opening, quote] = /^[ \t]*(["'`])/.exec(rest) ?? [];
     if (opening === undefined || quote === undefined) {
-      return { name, line, value: parseUnquoted(rest, line, this.#warn) };
+      return {
+        name,
+        line,
+        value: parseUnquoted(rest, /^\s*export\s/.test(start), line, this.#warn),
+      };
     }
     this.unclosed = { name, line, quote, lines: [] };
     return this.#continueQuoted(this.unclosed, rest.slice(opening.length));

@@ -5,14 +5,14 @@ import {
   type JsonNode,
   JsonParser,
 } from "@kvorum/proto/text";
-import { DEPTH_MAX, ENTRY_BYTES_MAX, JSON_VALUES_MAX } from "../limits.ts";
+import { DEPTH_MAX, ENTRY_BYTES_MAX, ENTRY_KEYS_MAX } from "../limits.ts";
 import {
   kvsPlaceholder,
   type Node,
   KVS_FIELD,
   type Fragment,
   tooDeepError,
-  tooManyElementsError,
+  tooManyKeysError,
 } from "./tree.ts";
 
 /** Concatenated files have byte order marks between their values. */
@@ -21,29 +21,34 @@ const SEPARATORS: ReadonlySet<string> = new Set(["\ufeff", "\f", "\v"]);
 /** Enforces the limits of one entry. */
 class EntryParser extends JsonParser {
   #valueCount = 0;
-  /** The line to report in errors while a single-line entry is being parsed. */
-  #entryLine: number | undefined;
+  /** The start of the current entry, if it may be a line of JSON Lines. */
+  #entry: { readonly line: number; readonly pos: number } | undefined;
 
-  /** A truncated JSON Lines entry is detected only on a later line, so this records its starting line for the error. */
   startEntry(): void {
     this.#valueCount = 0;
-    this.#entryLine = undefined;
-    if (this.peek() === "{" && this.text[this.pos + 1] === '"') this.#entryLine = this.line;
+    const isCompact = this.peek() === "{" && this.text[this.pos + 1] === '"';
+    this.#entry = isCompact ? { line: this.line, pos: this.pos } : undefined;
   }
 
   endEntry(): void {
-    this.#entryLine = undefined;
+    this.#entry = undefined;
   }
 
   override syntaxError(cause: string): InputError {
-    return new InputError(this.#entryLine ?? this.line, super.syntaxError(cause).message);
+    return new InputError(this.#truncatedLine() ?? this.line, super.syntaxError(cause).message);
+  }
+
+  /** A truncated line of JSON Lines is detected only at the start of a later entry, or at the end of the input. */
+  #truncatedLine(): number | undefined {
+    if (this.#entry === undefined || (this.text[this.pos] ?? "{") !== "{") return undefined;
+    const end = this.text.indexOf("\n", this.#entry.pos);
+    const opensList = this.text.slice(this.#entry.pos, end).trimEnd().endsWith("[");
+    return !opensList && /^\s*(?:\{|$)/.test(this.text.slice(end)) ? this.#entry.line : undefined;
   }
 
   override value(depth: number): JsonNode {
     if (depth > DEPTH_MAX) throw tooDeepError(this.line);
-    if (++this.#valueCount > JSON_VALUES_MAX) {
-      throw tooManyElementsError(this.line, JSON_VALUES_MAX);
-    }
+    if (++this.#valueCount > ENTRY_KEYS_MAX) throw tooManyKeysError(this.line);
     return super.value(depth);
   }
 }

@@ -1,8 +1,8 @@
 /** Parses one section with the YAML library. Enforces size limits and keeps the input out of error messages. */
 import { Composer, CST, Lexer, LineCounter, type ParsedNode, Parser } from "yaml";
-import { describeYamlError, InputError } from "@kvorum/proto/text";
-import { DEPTH_MAX, YAML_SCALARS_MAX } from "../limits.ts";
-import { tooDeepError, tooManyElementsError } from "./tree.ts";
+import { describeYamlError, InputError, locateYamlError } from "@kvorum/proto/text";
+import { DEPTH_MAX, ENTRY_KEYS_MAX } from "../limits.ts";
+import { tooDeepError, tooManyKeysError } from "./tree.ts";
 
 export interface ParsedYaml {
   readonly text: string;
@@ -22,8 +22,10 @@ const OPTIONS = {
   resolveKnownTags: false,
 } as const;
 
+/** A name and a value for each key. */
+const SCALARS_MAX = 2 * ENTRY_KEYS_MAX;
 /** Comments and indentation also use memory. A `name: value` line has about four tokens per scalar. */
-const TOKENS_MAX = 5 * YAML_SCALARS_MAX;
+const TOKENS_MAX = 5 * SCALARS_MAX;
 
 function* tokenize(
   text: string,
@@ -36,8 +38,8 @@ function* tokenize(
   let scalars = 0;
   for (const lexeme of new Lexer().lex(text)) {
     if (lexeme === CST.SCALAR || lexeme[0] === '"' || lexeme[0] === "'") scalars++;
-    if (++tokens > TOKENS_MAX || scalars > YAML_SCALARS_MAX) {
-      throw tooManyElementsError(lineAt(parser.offset), YAML_SCALARS_MAX);
+    if (++tokens > TOKENS_MAX || scalars > SCALARS_MAX) {
+      throw tooManyKeysError(lineAt(parser.offset));
     }
     // The stack also holds the document and the current scalar.
     if (parser.stack.length > DEPTH_MAX + 2) throw tooDeepError(lineAt(parser.offset));
@@ -58,11 +60,11 @@ export function parseYaml(text: string, firstLine: number): ParsedYaml {
   let root: ParsedNode | undefined;
   const tokens = tokenize(text, lines, lineAt);
   for (const { errors, contents } of new Composer(OPTIONS).compose(tokens, true, text.length)) {
-    const [error] = errors;
+    const error = locateYamlError(errors, contents);
     // An error at the very end belongs to this section's last line, not to the next section.
     if (error) {
       throw new InputError(
-        lineAt(Math.min(error.pos[0], text.length - 1)),
+        lineAt(Math.min(error.offset, text.length - 1)),
         `not valid YAML: ${describeYamlError(error)}`,
       );
     }

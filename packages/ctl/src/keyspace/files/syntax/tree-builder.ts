@@ -3,7 +3,7 @@ import { isUtf8 } from "node:buffer";
 import { describeDroppedText, DROPPED_COMMENT, InputError } from "@kvorum/proto/text";
 import { isAlias, isMap, isScalar, isSeq, type ParsedNode, Scalar, type YAMLMap } from "yaml";
 import { isAmbiguousComment, type Warn } from "../warnings.ts";
-import type { Member, Node, ScalarNode } from "./tree.ts";
+import { type Member, missingSpaceHint, type Node, type ScalarNode } from "./tree.ts";
 import type { Anchors } from "./yaml-anchors.ts";
 import type { ParsedYaml } from "./parse-yaml.ts";
 
@@ -113,10 +113,13 @@ export class TreeBuilder {
     if (value === null) {
       throw new InputError(
         line,
-        'a map key is missing its ":"; within braces, put values with commas in quotes',
+        `a map key is missing its ":"${missingSpaceHint(name) || "; within braces, put values with commas in quotes"}`,
       );
     }
     if (name.kind === "plain" && name.text.startsWith("\u00a0")) this.#warn(line, NO_BREAK_INDENT);
-    return { name: name.text, line, value: this.build(value, depth) };
+    const node = this.build(value, depth);
+    const hint = node.kind === "plain" && node.line > line ? missingSpaceHint(node) : "";
+    if (hint !== "") this.#warn(node.line, `this line is read as a value, not as a map${hint}`);
+    return { name: name.text, line, value: node };
   }
 }

@@ -2,8 +2,8 @@
  * The syntax tree of the JSON and YAML parsers. Unlike JavaScript values, it preserves number literals,
  * duplicate keys and line numbers.
  */
-import { InputError, isJsonLiteral, type JsonMember } from "@kvorum/proto/text";
-import { formatCount, DEPTH_MAX } from "../limits.ts";
+import { InputError, isJsonLiteral, type JsonMember, MISSING_SPACE } from "@kvorum/proto/text";
+import { formatCount, DEPTH_MAX, ENTRY_KEYS_MAX } from "../limits.ts";
 
 export interface ScalarNode {
   /** "literal" is a JSON number, boolean or null; "plain" is an unquoted YAML scalar. */
@@ -65,7 +65,16 @@ export function isNull(node: Node): boolean {
   return isScalar(node) && node.kind !== "string" && /^(?:null|Null|NULL|~)$/.test(node.text);
 }
 
-/** Serializes to JSON without whitespace, preserving number literals. */
+/** Returns a remedy to append to a message if the node is text such as `name:value`, which YAML reads as a string. */
+export const missingSpaceHint = (node: Node): string =>
+  isScalar(node) && /^[\p{L}_][\p{L}\d_.-]*:(?!\/\/|\\)\S/u.test(node.text)
+    ? `; ${MISSING_SPACE}`
+    : "";
+
+/**
+ * Serializes to JSON without whitespace, preserving number literals. YAML's other forms of numbers and booleans, such
+ * as `0x1F` and `True`, are strings, as 0.3.0 stored them.
+ */
 export function compactJson(node: Node): string {
   if (node.kind === "list") return `[${node.items.map(compactJson).join(",")}]`;
   if (node.kind === "map") {
@@ -82,8 +91,8 @@ export function compactJson(node: Node): string {
 export const tooDeepError = (line: number): InputError =>
   new InputError(line, `nested more than ${DEPTH_MAX} levels deep; put such a value in quotes`);
 
-export const tooManyElementsError = (line: number, limit: number): InputError =>
+export const tooManyKeysError = (line: number): InputError =>
   new InputError(
     line,
-    `more than ${formatCount(limit)} elements in one entry or map; split it, or list the keys in the format of export`,
+    `more than ${formatCount(ENTRY_KEYS_MAX)} keys or list items in one entry or map; split it into several documents or files, or list the keys in the format of export`,
   );

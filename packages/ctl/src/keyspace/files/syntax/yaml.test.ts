@@ -149,3 +149,36 @@ test("alias bombs and cycles are rejected", async () => {
   });
   await assertRejected("a: &a\n  b: *a\n", /:2: .* does not match an anchor/, { prefix: "" });
 });
+
+test("an unclosed quote or bracket is reported where it opens", async () => {
+  for (const line of [
+    'b: "secret',
+    "b: 'secret",
+    '"b: secret',
+    "b: [secret,\n  x",
+    "b: {x: secret,\n  y: 1",
+    'b: ["secret]',
+  ]) {
+    for (const rest of ["c: 1\nd: 2\n", "c: \\q\n", "c: \"x\"\nd: 'y'\n"]) {
+      await assertRejected(`a: 1\n${line}\n${rest}`, /:2: not valid YAML/, { prefix: "" });
+    }
+  }
+});
+
+test("a missing space after a colon is named", async () => {
+  for (const text of [
+    "pw:secret\n",
+    "a: 1\npw:secret\n",
+    "pw:secret\na: 1\n",
+    "a:1\npw:secret\n",
+    "a:\n  b: 1\n  pw:secret\nc: 1\n",
+    "- key:secret\n",
+    "a: {pw:secret}\n",
+  ]) {
+    await assertRejected(text, /space after (?:the|its) colon/, { prefix: "" });
+  }
+  await assertRead("a:\n  pw:secret\n", { a: "pw:secret" }, /:2: .*space after/, { prefix: "" });
+  await assertRead("a:\n  http://b\nc: d:1\n", { a: "http://b", c: "d:1" }, undefined, {
+    prefix: "",
+  });
+});
