@@ -10,7 +10,7 @@ import type { LocatedRecord } from "../record.ts";
 export type Input = string | Buffer | Generator<Buffer>;
 
 export interface Flags {
-  readonly format?: InputFormat;
+  readonly format?: InputFormat | undefined;
   readonly prefix?: string;
   readonly chunkBytes?: number;
 }
