@@ -89,7 +89,8 @@ test("--prune never exceeds the file's declared prefix, and needs --force for an
   for (const key of ["/app/a", "/app/old", "/apple/a", "/other"]) await put(key);
   const [withHeader, withoutHeader] = [
     jsonLines([["/app/a", "v"]], "/app/"),
-    jsonLines([["/app/a", "v"]]),
+    // A lone entry outside a list could be a nested map, and would cause a warning.
+    `[${jsonLines([["/app/a", "v"]])}]`,
   ];
   const prune = (prefix: string): string[] => ["apply", "-", "--prune", "--prefix", prefix];
   for (const prefix of ["", "/", "/app", "/apple/"]) {
