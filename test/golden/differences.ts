@@ -54,6 +54,21 @@ export const DIFFERENCES: readonly Difference[] = [
     program: "kvorumctl",
     output: "",
   },
+  // etcd does not test its disk and files, so `status` reports that check as missing.
+  {
+    scenario: "state",
+    title: "$ status",
+    program: "kvorum",
+    output:
+      "| MEMBER ROLE HEALTH BEHIND SIZE VERSION UP ENGINE\n| {name} leader ok 0 <size> <release> <age> <engine>\n|\n| All is well.\n",
+  },
+  {
+    scenario: "state",
+    title: "$ status -w json",
+    program: "kvorum",
+    output:
+      '| {"healthy":true,"findings":[],"notChecked":[],"members":[{"name":"{name}","id":"{member}","endpoint":"{endpoint}","role":"leader","health":"ok","behind":0,"size":<n>,"sizeInUse":<n>,"revision":1,"version":"<release>","upSince":<time>}]}\n',
+  },
 ];
 
 /** Returns the expected output if an intentional difference is listed for this entry and combination. */

@@ -65,9 +65,9 @@ function isLookalikeMap({ members, line }: MapNode, evidence: Evidence): boolean
     return node !== undefined && isScalar(node) ? node.text : undefined;
   };
   const [declared, key] = [text("prefix"), text("key")];
-  // A YAML export is always a list, so a setting must not become the range of --prune.
-  if (prefix === undefined) return declared !== undefined && syntax === "yaml";
-  if (format === "jsonl") return false;
+  // A YAML export is always a list, so a setting must not be taken for an export without keys.
+  if (declared !== undefined && syntax === "yaml") return true;
+  if (prefix === undefined || format === "jsonl") return false;
   const flag = Buffer.from(prefix).toString();
   if (declared !== undefined) {
     // An export without keys has its own warning.

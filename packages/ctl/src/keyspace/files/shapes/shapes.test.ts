@@ -103,6 +103,7 @@ test("a nested map never drops data silently", async () => {
 
 test("a nested map may use the names of an export's or a listing's fields", async () => {
   const cases: readonly (readonly [string, Record<string, string>])[] = [
+    ["prefix: /p/\n", { "/p/prefix": "/p/" }],
     ['{"prefix":{"a":1}}', { "/p/prefix/a": "1" }],
     ["prefix: a\nlease: 5\n", { "/p/prefix": "a", "/p/lease": "5" }],
     ["key: a\nflags: b\nport: 1\n", { "/p/key": "a", "/p/flags": "b", "/p/port": "1" }],
@@ -120,8 +121,6 @@ test("a nested map may use the names of an export's or a listing's fields", asyn
 test("a file that may be an entry or a map is read alike in JSON and YAML, with a warning", async () => {
   const [asMap, asEntry] = [/as a nested map; .*--format map/, /as one entry .*--format map/];
   const cases: readonly (readonly [Record<string, string>, Record<string, string>, RegExp])[] = [
-    [{ prefix: "/p/" }, {}, /no keys; .*--format map/],
-    [{ prefix: "secret" }, { "/p/prefix": "secret" }, asMap],
     [{ key: "a", value: "secret" }, { "/p/key": "a", "/p/value": "secret" }, asMap],
     [{ key: "/p/a", value: "secret" }, { "/p/a": "secret" }, asEntry],
     [{ key: "/q/a", value: "secret" }, { "/q/a": "secret" }, asEntry],
@@ -134,6 +133,8 @@ test("a file that may be an entry or a map is read alike in JSON and YAML, with 
       await assertRead(text, asWritten, undefined, { prefix: "/p/", format: "map" });
     }
   }
+  await assertRead('{"prefix":"/p/"}', {}, /no keys; .*--format map/, { prefix: "/p/" });
+  await assertRead('{"prefix":"a"}', { "/p/prefix": "a" }, asMap, { prefix: "/p/" });
   await assertRead("- prefix: /p/\n", {}, undefined, { prefix: "/p/" });
   await assertRead('{"key":"a","value":"b"}', { a: "b" }, undefined, {
     prefix: "/p/",
