@@ -10,6 +10,7 @@ import { Screen } from "../ctl/screen.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { runCommand, type RunResult } from "../harness/run-command.ts";
+import { freePorts } from "../harness/free-ports.ts";
 
 const root = join(import.meta.dirname, "../..");
 const INSTALL_TIMEOUT_MS = 400_000;
@@ -117,6 +118,14 @@ const LIBRARY = `
   await member.stop();
 `;
 
+/** `kvorum dev` also listens on the port after `--port`, which an outgoing connection could hold if it were ephemeral. */
+async function freePortPair(): Promise<number> {
+  for (;;) {
+    const [first = 0, second] = await freePorts(2);
+    if (second === first + 1) return first;
+  }
+}
+
 /** Starts a member from the installed package, and performs a put, a snapshot and a restore. */
 export async function checkInstalled(binDir: string, dir: string): Promise<void> {
   const env = { PATH: `${binDir}:${PATH}` };
@@ -127,7 +136,10 @@ export async function checkInstalled(binDir: string, dir: string): Promise<void>
   const work = join(dir, "work");
   mkdirSync(work);
   writeFileSync(join(work, "everyday.sh"), SMOKE_SCRIPT);
-  const smoke = await mustRun("sh", ["everyday.sh"], { cwd: work, env });
+  const smoke = await mustRun("sh", ["everyday.sh", String(await freePortPair())], {
+    cwd: work,
+    env,
+  });
   assert.match(smoke.stdout, /^greeting\nhello$/m, smoke.stderr);
 }
 
@@ -196,9 +208,11 @@ set -eu
 serve() {
   kvorum dev --port "$1" --data-dir "$2" >"$2.log" 2>&1 &
   member=$!
-  until kvorumctl endpoint health >/dev/null 2>&1; do kill -0 $member; done
+  until kvorumctl endpoint health >/dev/null 2>&1; do
+    kill -0 $member || { node -p 'fs.readFileSync(process.argv[1], "utf8")' "$2.log"; exit 1; }
+  done
 }
-port=$(node -e 'const s=require("net").createServer().listen(0,"127.0.0.1",()=>{console.log(s.address().port);s.close()})')
+port=$1
 export ETCDCTL_ENDPOINTS=127.0.0.1:$port
 serve "$port" first
 kvorumctl put greeting hello
