@@ -53,7 +53,7 @@ export interface MemberParts extends ServiceOptions {
   readonly hooks: Readonly<MemberHooks>;
 }
 
-/** Everything that a feature may use of its member. */
+/** The parts of a running member that a feature receives. */
 export interface FeatureHost extends MemberParts {
   readonly auth: AuthService;
   readonly membership: MembershipService;
