@@ -95,6 +95,12 @@ export const JOINING = {
     extension: true,
     help: "Remove an invited member that has not caught up within this time. 0 disables the timeout.",
   },
+  "read-replica": {
+    kind: "bool",
+    scope: "saved",
+    extension: true,
+    help: "Join as a read replica, which serves clients but never votes.",
+  },
 } as const;
 
 export const LEADERSHIP = {
