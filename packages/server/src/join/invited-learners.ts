@@ -4,7 +4,7 @@
  */
 import { EtcdError } from "@kvorum/proto";
 import type { Clock, Log } from "../env/env.ts";
-import { formatId, type Member } from "../membership/member.ts";
+import { formatId, isPlainLearner, type Member } from "../membership/member.ts";
 import type { StateMachine } from "../state/state-machine.ts";
 import type { RaftDriver } from "../member/log/raft-driver.ts";
 import type { MembershipService } from "../member/services/membership-service.ts";
@@ -40,7 +40,7 @@ export class InvitedLearners {
     const nowMs = clock.monotonicMs();
     for (const { memberId, name } of state.invitations.all) {
       const member = memberId === undefined ? undefined : state.cluster.member(memberId);
-      if (member?.isLearner !== true) continue;
+      if (member === undefined || !isPlainLearner(member)) continue;
       const seenMs = this.#seenMs.get(member.id) ?? nowMs;
       this.#seenMs.set(member.id, seenMs);
       // A member publishes its name once it has started.

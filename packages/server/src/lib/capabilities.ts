@@ -2,6 +2,8 @@
  * Members advertise what they support, because a version string does not prove it: builds with different formats have
  * carried the same version.
  */
+import { quote } from "@kvorum/proto/go";
+import { failedPrecondition } from "./status-errors.ts";
 import { FIRST_VERSION, isReleaseBefore, KVORUM_VERSION } from "./version.ts";
 
 /** The capabilities of this build, each with the first release that has it. Names are stored, so they never change. */
@@ -14,6 +16,7 @@ export const CAPABILITY_SINCE = {
   "live-restore": "0.3.0",
   "backup-settings": "0.4.0",
   "log-hash": "0.4.0",
+  "read-replicas": "0.4.0",
   "traffic-rules": "0.4.0",
 } as const;
 
@@ -25,6 +28,15 @@ export interface Build {
   readonly release?: string | undefined;
   /** Absent before `ADVERTISED_SINCE`. May contain names that this build does not know. */
   readonly capabilities?: readonly string[] | undefined;
+}
+
+/** The build of another member that holds cluster data. */
+export interface MemberRelease extends Build {
+  readonly id: bigint;
+  readonly name: string;
+  /** The Kvorum release that the member runs or last ran. `FIRST_VERSION` if it has never reported one. */
+  readonly release: string;
+  readonly isConnected: boolean;
 }
 
 const ADVERTISED_SINCE = "0.4.0";
@@ -45,6 +57,23 @@ export function supports(build: Build, capability: string): boolean {
   return (
     isReleaseBefore(since, ADVERTISED_SINCE) &&
     !isReleaseBefore(build.release ?? FIRST_VERSION, since)
+  );
+}
+
+/** Throws an `EtcdError` if any member, connected or not, lacks the capability. `feature` names it in the error. */
+export function checkSupport(
+  members: readonly MemberRelease[],
+  capability: Capability,
+  feature: string,
+): void {
+  const member = members.find((build) => !supports(build, capability));
+  if (member === undefined) return;
+  const label = `member ${quote(member.name)} (${member.id.toString(16)})`;
+  const old = `Kvorum ${member.release}, which does not support ${feature}`;
+  if (member.isConnected) throw failedPrecondition(`${label} runs ${old}: upgrade it first`);
+  throw failedPrecondition(
+    `${label} is down and was last seen running ${old}: ` +
+      `start it with ${CAPABILITY_SINCE[capability]} or newer, or remove it`,
   );
 }
 

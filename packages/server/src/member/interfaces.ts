@@ -48,7 +48,7 @@ import type {
 import type { LoginCall } from "../auth/passwords.ts";
 import type { Position } from "../state/checkpoint-position.ts";
 import type { OfferedSegment } from "../history/segments/backfill.ts";
-import type { Build } from "../lib/capabilities.ts";
+import type { Build, MemberRelease } from "../lib/capabilities.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
 import type { AsyncResult } from "../lib/reply.ts";
 import type { Member } from "../membership/member.ts";
@@ -62,6 +62,7 @@ import type { Interceptor, MethodRegistration } from "../rpc/service.ts";
 
 export type { OfferedSegment } from "../history/segments/backfill.ts";
 export type { HeaderFields } from "../mvcc/watch/watch-response.ts";
+export type { MemberRelease };
 export { getRequiredCapability } from "../state/entry-kinds.ts";
 export type { AuthChangeKind, AuthChanges } from "../state/raft-request.ts";
 
@@ -169,15 +170,6 @@ export interface WatchInterface {
   readonly currentRevision: number;
 }
 
-/** The build of another member that holds cluster data. */
-export interface MemberRelease extends Build {
-  readonly id: bigint;
-  readonly name: string;
-  /** The Kvorum release that the member runs or last ran. `FIRST_VERSION` if it has never reported one. */
-  readonly release: string;
-  readonly isConnected: boolean;
-}
-
 /** Counts the load of one call. */
 export interface CallMeter {
   readonly connection: { readonly transport: ClientConnection; readonly host: string };
@@ -246,6 +238,7 @@ export interface MemberInterface
   readonly id: bigint;
   /** 0n when no leader is known. */
   readonly leaderId: bigint;
+  /** True for a learner that is catching up, and serves few RPCs. False for a read replica. */
   readonly isLearner: boolean;
   /** Tests the member's disks and files, and resolves to all of its faults. Never rejects. */
   checkHealth(): Promise<readonly MemberFault[]>;

@@ -154,7 +154,7 @@ export class MemberApi implements MemberInterface {
   }
 
   get isLearner(): boolean {
-    return this.#member.isLearner;
+    return this.#member.isLearner && !this.#member.isReadReplica;
   }
 
   checkHealth(): Promise<readonly MemberFault[]> {

@@ -49,7 +49,10 @@ export function createAuth(parts: MemberParts): AuthService {
   return new AuthService({ ...options, passwords, tokens, usesCertificates });
 }
 
-export function createMembership(components: MemberParts): MembershipService {
+export function createMembership(
+  components: MemberParts,
+  releases: ReleaseTracker,
+): MembershipService {
   const { settings, deps, opened, core } = components;
   const { ids, driver, proposals, reads, transport } = core;
   const { clock } = deps.env;
@@ -57,7 +60,7 @@ export function createMembership(components: MemberParts): MembershipService {
   const localId = opened.identity.memberId;
   const cluster = () => opened.state.cluster;
   const guard = new ReconfigurationGuard({ localId, clock, transport, cluster, strict });
-  const parts = { clock, ids, cluster, driver, proposals, reads, transport, guard };
+  const parts = { clock, ids, cluster, driver, proposals, reads, transport, guard, releases };
   return new MembershipService({ ...parts, learnersMax: flags["max-learners"] });
 }
 

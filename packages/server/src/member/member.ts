@@ -151,7 +151,8 @@ export class Member<F extends Features = Features> {
     this.#leaseExpiry = createLeaseExpiry(parts);
     this.leases = createLeases(parts, this.#leaseExpiry);
     this.auth = createAuth(parts);
-    this.membership = createMembership(parts);
+    this.releases = createReleases(parts);
+    this.membership = createMembership(parts, this.releases);
     this.maintenance = createMaintenance(parts);
     this.watches = createWatches(parts, () => this.headerFields(), onFatal);
     this.leaderLoss = new LeaderLossMonitor({
@@ -160,7 +161,6 @@ export class Member<F extends Features = Features> {
     });
     this.leaderTransfer = createLeaderTransfer(parts, this.maintenance);
     this.#publisher = createPublisher(parts);
-    this.releases = createReleases(parts);
     this.divergence = createDivergenceMonitor(parts, () => this.#halt(DIVERGED));
     this.#corruptionCheck = createCorruptionCheck(parts, this.maintenance);
     this.features = this.#attach(features, parts);
@@ -239,8 +239,13 @@ export class Member<F extends Features = Features> {
     return this.core.driver.isLeader;
   }
 
+  /** True if the member does not vote, so also for a read replica. */
   get isLearner(): boolean {
     return this.#opened.state.cluster.member(this.identity.memberId)?.isLearner ?? false;
+  }
+
+  get isReadReplica(): boolean {
+    return this.#opened.state.cluster.member(this.identity.memberId)?.isReadReplica ?? false;
   }
 
   /** E.g. `3.7.0`; undefined until decided. */

@@ -67,6 +67,27 @@ test("invalid changes are rejected", async () => {
   assertRejected("add", change(createMember(3n)), hasStatus(EtcdErrors.memberNotFound));
 });
 
+test("read replicas do not count as learners, and keep their role until they are promoted", async () => {
+  const { cluster, backend } = await setUp();
+  const replica = (id: bigint): Member => ({ ...createMember(id, true), isReadReplica: true });
+  for (const member of [replica(3n), createMember(4n, true), replica(5n)]) {
+    cluster.validate("add", change(member), LEARNERS_MAX);
+    cluster.apply("add", change(member));
+  }
+  cluster.setAttributes(3n, { name: "three" });
+  cluster.apply("update", change({ ...createMember(3n), peerURLs: ["http://new:2380"] }));
+  cluster.apply("add", change(createMember(5n), true));
+  const loaded = await Cluster.load(backend);
+  assert.deepEqual(loaded.member(3n), {
+    ...replica(3n),
+    name: "three",
+    peerURLs: ["http://new:2380"],
+  });
+  assert.deepEqual(loaded.member(5n), createMember(5n));
+  assert.deepEqual(loaded.neededCapabilities, ["read-replicas"]);
+  assert.equal(loaded.neededRelease, "0.4.0");
+});
+
 test("changes, names, removed IDs and the version survive a restart", async () => {
   const { cluster, backend } = await setUp();
   cluster.apply("add", change(createMember(5n, true)));

@@ -14,7 +14,7 @@ import { buckets } from "../storage/buckets.ts";
 import { entryBatches } from "../storage/entry-batches.ts";
 import { decodeMember, encodeMember } from "./member-codec.ts";
 import type { MemberChange } from "./member-change.ts";
-import { formatId, type Member } from "./member.ts";
+import { formatId, isPlainLearner, type Member, toVoter } from "./member.ts";
 
 export type MemberChangeKind = "add" | "remove" | "update";
 
@@ -167,7 +167,7 @@ export class Cluster {
     if (kind === "remove") return;
     if (kind === "add" && existing !== undefined) throw EtcdError.from(EtcdErrors.memberExists);
     this.#validateUrls(member);
-    if (kind === "add" && member.isLearner) this.#validateLearners(learnersMax);
+    if (kind === "add" && isPlainLearner(member)) this.#validateLearners(learnersMax);
   }
 
   /** Applies a change that has passed `validate`. */
@@ -179,21 +179,23 @@ export class Cluster {
       assert(existing !== undefined, `update of unknown member ${formatId(member.id)}`);
       return this.#put({ ...existing, peerURLs: member.peerURLs });
     }
+    // An older release would drop the attribute, and reject the addition if the learner limit is reached.
+    if (member.isReadReplica) this.requireCapability("read-replicas");
     if (!change.isPromote) return this.#put(member);
     assert(existing !== undefined, `promotion of unknown member ${formatId(member.id)}`);
-    this.#put({ ...existing, isLearner: false });
+    this.#put(toVoter(existing));
   }
 
   /** Replaces the recorded build, even with none, because the member may have been rolled back. A no-op for a removed member. */
   setAttributes(id: bigint, attributes: Attributes): void {
     const existing = this.#members.get(id);
     if (existing === undefined) return;
-    const { name, peerURLs, clientURLs, isLearner } = existing;
-    this.#put({ id, name, peerURLs, clientURLs, isLearner, ...attributes });
+    const { release: _release, capabilities: _capabilities, ...kept } = existing;
+    this.#put({ ...kept, ...attributes });
   }
 
   #validateLearners(learnersMax: number): void {
-    const learners = this.members().filter((member) => member.isLearner).length;
+    const learners = this.members().filter(isPlainLearner).length;
     if (learners >= learnersMax) throw EtcdError.from(EtcdErrors.tooManyLearners);
   }
 

@@ -1,6 +1,6 @@
 /**
  * Encodes a member as JSON, in the format of etcd's `members` bucket, `/members` response and membership
- * entry context. Kvorum adds the release and the capabilities, which etcd ignores. IDs are unsigned 64-bit decimal
+ * entry context. Kvorum adds `isReadReplica`, the release and the capabilities, which etcd ignores. IDs are unsigned 64-bit decimal
  * numbers, which JSON.parse cannot represent exactly, so decoding quotes them first.
  */
 import type { Member } from "./member.ts";
@@ -8,6 +8,7 @@ import type { Member } from "./member.ts";
 export function encodeMember(member: Member): string {
   const parts = [`"id":${member.id}`, `"peerURLs":${JSON.stringify(member.peerURLs)}`];
   if (member.isLearner) parts.push('"isLearner":true');
+  if (member.isReadReplica) parts.push('"isReadReplica":true');
   if (member.name !== "") parts.push(`"name":${JSON.stringify(member.name)}`);
   if (member.clientURLs.length > 0) parts.push(`"clientURLs":${JSON.stringify(member.clientURLs)}`);
   if (member.release !== undefined) parts.push(`"release":${JSON.stringify(member.release)}`);
@@ -29,6 +30,7 @@ function toMember(value: unknown): Member {
     peerURLs: stringList(fields["peerURLs"]),
     clientURLs: stringList(fields["clientURLs"]),
     isLearner: fields["isLearner"] === true,
+    ...(fields["isReadReplica"] === true && { isReadReplica: true }),
     ...(typeof fields["release"] === "string" && { release: fields["release"] }),
     ...("capabilities" in fields && { capabilities: stringList(fields["capabilities"]) }),
   };

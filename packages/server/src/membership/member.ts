@@ -13,11 +13,24 @@ export interface Member {
   readonly peerURLs: readonly string[];
   /** Empty until the member has started and published its attributes. */
   readonly clientURLs: readonly string[];
+  /** True if the member does not vote, so also for a read replica. */
   readonly isLearner: boolean;
+  /** A permanent learner that serves clients. Absent unless true. */
+  readonly isReadReplica?: true;
   /** The Kvorum release that the member runs or last ran. The first release does not report it. */
   readonly release?: string;
   /** The capabilities of that build. Releases before 0.4.0 advertise none. */
   readonly capabilities?: readonly string[];
+}
+
+/** True for etcd's kind of learner, which is waiting for its promotion. */
+export function isPlainLearner({ isLearner, isReadReplica }: Member): boolean {
+  return isLearner && isReadReplica !== true;
+}
+
+/** Returns the member as it is after its promotion. */
+export function toVoter({ isReadReplica: _, ...member }: Member): Member {
+  return { ...member, isLearner: false };
 }
 
 function hashToId(parts: readonly (string | Uint8Array)[]): bigint {

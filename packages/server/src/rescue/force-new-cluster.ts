@@ -12,7 +12,7 @@
 import type { Env } from "../env/env.ts";
 import { replaceFile, tryStat } from "../env/file-io.ts";
 import { decodeMemberChange, encodeMemberChange } from "../membership/member-change.ts";
-import { formatId, type Member } from "../membership/member.ts";
+import { formatId, type Member, toVoter } from "../membership/member.ts";
 import type { Rescue } from "../membership/rescue.ts";
 import { decodeConfChangeV1, encodeConfChange } from "../raft/codec.ts";
 import { type ConfChange, EMPTY_BYTES, type Entry } from "../raft/messages.ts";
@@ -225,7 +225,7 @@ function createConfChange(
   member: Member,
 ): ConfChange {
   const isPromote = type === "ConfChangeAddNode";
-  const subject = isPromote ? { ...member, isLearner: false } : member;
+  const subject = isPromote ? toVoter(member) : member;
   const context = encodeMemberChange({ requestId: 0n, isPromote, member: subject });
   return { type, nodeId: member.id, context, id: 0n };
 }

@@ -1,6 +1,6 @@
 /** Derives the membership from log entries that have not been applied, and may not be committed. */
 import { decodeMemberChange, toChangeKind } from "../membership/member-change.ts";
-import type { Member } from "../membership/member.ts";
+import { type Member, toVoter } from "../membership/member.ts";
 import { decodeConfChangeV1 } from "../raft/codec.ts";
 import type { Entry } from "../raft/messages.ts";
 import type { StateMachine } from "../state/state-machine.ts";
@@ -66,7 +66,7 @@ export function applyChanges(
     else if (known === undefined) {
       if (kind === "add" && !isPromote) members.set(id, member);
     } else if (kind === "update") members.set(id, { ...known, peerURLs });
-    else if (isPromote) members.set(id, { ...known, isLearner: false });
+    else if (isPromote) members.set(id, toVoter(known));
   }
   return members;
 }

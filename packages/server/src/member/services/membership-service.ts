@@ -1,19 +1,21 @@
 /** Serves membership changes: validates them, proposes them, and waits until they are applied. */
 import { EtcdError, EtcdErrors, Member as MemberMessage } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
+import { checkSupport } from "../../lib/capabilities.ts";
 import type { Cluster } from "../../membership/cluster.ts";
 import {
   encodeMemberChange,
   toChangeKind,
   type MemberChange,
 } from "../../membership/member-change.ts";
-import { computeMemberId, type Member } from "../../membership/member.ts";
+import { computeMemberId, type Member, toVoter } from "../../membership/member.ts";
 import type { ConfChangeType } from "../../raft/messages.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";
 import type { Proposals } from "../log/proposals.ts";
 import type { RaftDriver } from "../log/raft-driver.ts";
 import type { RequestIds } from "../log/request-ids.ts";
-import type { ClusterInterface, Transport } from "../interfaces.ts";
+import type { AddedMember, ClusterInterface, Transport } from "../interfaces.ts";
+import type { ReleaseTracker } from "../routines/release-tracker.ts";
 import type { ReconfigurationGuard } from "./reconfiguration-guard.ts";
 
 /** A learner can be promoted once it has this fraction of the leader's log, as in etcd. */
@@ -28,6 +30,7 @@ export interface MembershipServiceOptions {
   readonly reads: LinearizableReads;
   readonly transport: Transport;
   readonly guard: ReconfigurationGuard;
+  readonly releases: Pick<ReleaseTracker, "list">;
   readonly learnersMax: number;
 }
 
@@ -48,19 +51,34 @@ export class MembershipService implements ClusterInterface {
     return computeMemberId(peerURLs, "", Math.trunc(this.#options.clock.wallMs() / 1000));
   }
 
-  /** Throws an `EtcdError` if this learner cannot be added now. */
-  checkLearner(id: bigint, peerURLs: readonly string[]): void {
-    const { cluster, guard, learnersMax } = this.#options;
-    guard.checkAdd(true);
-    const member: Member = { id, name: "", peerURLs, clientURLs: [], isLearner: true };
+  /** Throws an `EtcdError` if this learner or read replica cannot be added now. */
+  checkLearner(id: bigint, peerURLs: readonly string[], isReadReplica = false): void {
+    const { cluster, guard, releases, learnersMax } = this.#options;
+    // A read replica never changes the quorum, so it can be added while a voter is down.
+    if (isReadReplica) checkSupport(releases.list(), "read-replicas", "read replicas");
+    else guard.checkAdd(true);
+    const member = newLearner(id, peerURLs, isReadReplica);
     cluster().validate("add", { requestId: 0n, isPromote: false, member }, learnersMax);
+  }
+
+  /** Adds a learner that serves clients, and that only an operator promotes. */
+  async addReadReplica(
+    peerURLs: string[],
+    id: bigint = this.newId(peerURLs),
+  ): Promise<AddedMember> {
+    // The recorded builds of the other members must be current.
+    await this.#options.reads.wait();
+    this.checkLearner(id, peerURLs, true);
+    const member = newLearner(id, peerURLs, true);
+    const members = await this.#change("ConfChangeAddLearnerNode", member, false);
+    return { member: toMessage(member), members };
   }
 
   async memberAdd(
     peerURLs: string[],
     isLearner: boolean,
     id: bigint = this.newId(peerURLs),
-  ): Promise<{ member: MemberMessage; members: MemberMessage[] }> {
+  ): Promise<AddedMember> {
     this.#options.guard.checkAdd(isLearner);
     const member: Member = { id, name: "", peerURLs, clientURLs: [], isLearner };
     const type = isLearner ? "ConfChangeAddLearnerNode" : "ConfChangeAddNode";
@@ -101,8 +119,7 @@ export class MembershipService implements ClusterInterface {
     if (!existing.isLearner) throw EtcdError.from(EtcdErrors.memberNotLearner);
     if (!driver.isCaughtUp(id, READY_FRACTION)) throw EtcdError.from(EtcdErrors.learnerNotReady);
     guard.checkPromote();
-    const voter = { ...existing, isLearner: false };
-    const members = await this.#change("ConfChangeAddNode", voter, true);
+    const members = await this.#change("ConfChangeAddNode", toVoter(existing), true);
     this.#promotedTotal += 1;
     return members;
   }
@@ -130,6 +147,11 @@ export class MembershipService implements ClusterInterface {
     await applied;
     return cluster().members().map(toMessage);
   }
+}
+
+function newLearner(id: bigint, peerURLs: readonly string[], isReadReplica: boolean): Member {
+  const learner = { id, name: "", peerURLs, clientURLs: [], isLearner: true };
+  return isReadReplica ? { ...learner, isReadReplica } : learner;
 }
 
 function toMessage(member: Member): MemberMessage {
