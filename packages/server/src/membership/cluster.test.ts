@@ -77,6 +77,7 @@ test("read replicas do not count as learners, and keep their role until they are
   cluster.setAttributes(3n, { name: "three" });
   cluster.apply("update", change({ ...createMember(3n), peerURLs: ["http://new:2380"] }));
   cluster.apply("add", change(createMember(5n), true));
+  await backend.checkpoint(() => ({ index: 1, term: 1, confState: Buffer.alloc(0) }));
   const loaded = await Cluster.load(backend);
   assert.deepEqual(loaded.member(3n), {
     ...replica(3n),
