@@ -9,6 +9,10 @@ export interface ListenOptions extends Pick<ListenAddress, "protocols"> {
   readonly fs: FileSystem;
 }
 
+function isIpv6Beside({ hostname, port }: MemberUrl, wildcard: MemberUrl): boolean {
+  return hostname.includes(":") && hostname !== "::" && Number(port) === Number(wildcard.port);
+}
+
 /** Returns the addresses to listen on. A plaintext URL and a TLS URL with the same host and port share one. */
 export function listenAddresses(
   urls: readonly MemberUrl[],
@@ -22,6 +26,9 @@ export function listenAddresses(
     url: group.map(({ text }) => text).join(","),
     hostname: group[0]!.hostname,
     port: isSocketUrl(group[0]!) ? 0 : Number(group[0]!.port),
+    // A dual-stack listener would take the port from an IPv6 address that is listed beside it.
+    isIpv4Only:
+      group[0]!.hostname === "0.0.0.0" && urls.some((url) => isIpv6Beside(url, group[0]!)),
     socketPath: group[0]!.socketPath,
     // Removes a stale socket file left by a killed process.
     removeSocket: (path) => fs.unlink(path),

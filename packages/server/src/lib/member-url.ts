@@ -2,15 +2,16 @@
  * URLs of listeners and members. etcd accepts the URLs that Go's `url.Parse` accepts, so this parser follows
  * Go's checks and error messages for the mistakes that an operator is likely to make.
  */
+import { canonicalHost, isUnspecifiedHost } from "@kvorum/proto";
 import { redact } from "./redact.ts";
 import { ValueError, quoteInput } from "./value-error.ts";
 
 export type UrlScheme = "http" | "https" | "unix" | "unixs";
 
-/** A validated URL. `text` is the form that is advertised, compared, sorted and hashed into member ids. */
+/** A validated URL. `text` is the form that is advertised, sorted and hashed into member ids. */
 export interface MemberUrl {
   readonly scheme: UrlScheme;
-  /** Without brackets; empty for `http://:2380`. */
+  /** In the form of `canonicalHost`; empty for `http://:2380`. */
   readonly hostname: string;
   /** The port as written, possibly empty. Always empty for unix sockets. */
   readonly port: string;
@@ -56,10 +57,8 @@ function checkHost(input: string, host: string): void {
 
 /** Like Go's `net.SplitHostPort`; undefined where that fails. */
 function splitHostPort(text: string): { hostname: string; port: string } | undefined {
-  const bracketed = /^\[([^\]]*)\]:([0-9]*)$/.exec(text);
-  if (bracketed !== null) return { hostname: bracketed[1] ?? "", port: bracketed[2] ?? "" };
-  const plain = /^([^:[\]]*):([0-9]*)$/.exec(text);
-  return plain === null ? undefined : { hostname: plain[1] ?? "", port: plain[2] ?? "" };
+  const [, host, port = ""] = /^(\[[^\]]*\]|[^:[\]]*):([0-9]*)$/.exec(text) ?? [];
+  return host === undefined ? undefined : { hostname: canonicalHost(host), port };
 }
 
 /** Like Go's `net.JoinHostPort`. */
@@ -120,9 +119,9 @@ export function isSecureUrl(url: MemberUrl): boolean {
   return url.scheme === "https" || url.scheme === "unixs";
 }
 
-/** Identifies the network address of a URL. An http and an https URL with the same host and port have the same key. */
+/** Identifies the address that a URL listens on, regardless of its scheme. All wildcard addresses are the same. */
 export function addressKey({ hostname, port, socketPath }: MemberUrl): string {
-  return `${hostname}:${port}:${socketPath}`;
+  return `${isUnspecifiedHost(hostname) ? "" : hostname}:${Number(port)}:${socketPath}`;
 }
 
 export function joinUrls(urls: readonly MemberUrl[]): string {

@@ -1,5 +1,7 @@
 /** TCP and unix socket listeners, with errors that include the address. */
 import { connect, createServer, type Server, type Socket } from "node:net";
+import { isUnspecifiedHost } from "@kvorum/proto";
+import { findLoopbackAddress } from "../env/free-ports.ts";
 import { TCP_KEEP_ALIVE } from "../lib/keep-alive.ts";
 import { joinHostPort } from "../lib/member-url.ts";
 import type { ConnectionLimit } from "./connection-limit.ts";
@@ -11,6 +13,8 @@ export interface ListenAddress {
   readonly url: string;
   readonly hostname: string;
   readonly port: number;
+  /** Keeps a listener on `0.0.0.0` from also accepting IPv6. */
+  readonly isIpv4Only?: boolean;
   /** If not empty, listen on this unix socket instead. */
   readonly socketPath: string;
   /** Removes a stale socket file left by a killed process. If omitted, listening on such a path fails. */
@@ -60,12 +64,18 @@ export interface Listener {
   close(): Promise<void>;
 }
 
-/** `localhost` always binds to 127.0.0.1, regardless of the resolver, because that is where clients connect. */
-function resolveBindHost(hostname: string): string {
-  return hostname === "localhost" ? "127.0.0.1" : hostname;
+/**
+ * As in Go, either wildcard address accepts IPv4 and IPv6. Node does that if it is given no host, and falls back to IPv4
+ * on a system without IPv6. `localhost` bypasses the resolver, which may prefer ::1 while clients connect to 127.0.0.1.
+ */
+async function resolveBindHost(address: ListenAddress): Promise<string | undefined> {
+  const { hostname, isIpv4Only } = address;
+  if (hostname === "localhost") return findLoopbackAddress();
+  return isUnspecifiedHost(hostname) && isIpv4Only !== true ? undefined : hostname;
 }
 
-function bind(server: Server, address: ListenAddress): Promise<void> {
+async function bind(server: Server, address: ListenAddress): Promise<void> {
+  const host = await resolveBindHost(address);
   return new Promise((resolve, reject) => {
     const fail = (error: NodeJS.ErrnoException): void => reject(new ListenError(address, error));
     server.once("error", fail);
@@ -74,7 +84,7 @@ function bind(server: Server, address: ListenAddress): Promise<void> {
       resolve();
     };
     if (address.socketPath !== "") server.listen({ path: address.socketPath }, listening);
-    else server.listen({ host: resolveBindHost(address.hostname), port: address.port }, listening);
+    else server.listen({ host, port: address.port }, listening);
   });
 }
 

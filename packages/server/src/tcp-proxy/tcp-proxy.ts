@@ -6,6 +6,7 @@ import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { ServiceAddress } from "@kvorum/client";
+import { isUnspecifiedHost } from "@kvorum/proto";
 import type { Clock, Log } from "../env/env.ts";
 import { TCP_KEEP_ALIVE } from "../lib/keep-alive.ts";
 import { joinHostPort } from "../lib/member-url.ts";
@@ -41,7 +42,8 @@ export class TcpProxy {
 
   /** Resolves with the bound port. Rejects with the system error. */
   async listen({ host, port }: ServiceAddress): Promise<number> {
-    this.#server.listen({ host, port });
+    // Without a host, Node accepts IPv4 and IPv6, as Go does on a wildcard address.
+    this.#server.listen({ host: isUnspecifiedHost(host) ? undefined : host, port });
     await once(this.#server, "listening");
     this.#scheduleRetry();
     return (this.#server.address() as { port: number }).port;
