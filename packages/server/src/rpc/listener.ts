@@ -25,6 +25,8 @@ export interface ListenAddress {
   readonly protocols?: readonly string[] | undefined;
   /** Also accept plaintext connections on the same port. */
   readonly allowsPlaintext?: boolean;
+  /** Sets SO_REUSEPORT on a TCP listener. The runtime must support it: see env/reuse-port.ts. */
+  readonly reusePort?: boolean | undefined;
   readonly limit?: ConnectionLimit;
   readonly onRejection?: OnRejection;
 }
@@ -76,6 +78,7 @@ async function resolveBindHost(address: ListenAddress): Promise<string | undefin
 
 async function bind(server: Server, address: ListenAddress): Promise<void> {
   const host = await resolveBindHost(address);
+  const tcp = { host, port: address.port, reusePort: address.reusePort === true };
   return new Promise((resolve, reject) => {
     const fail = (error: NodeJS.ErrnoException): void => reject(new ListenError(address, error));
     server.once("error", fail);
@@ -84,7 +87,7 @@ async function bind(server: Server, address: ListenAddress): Promise<void> {
       resolve();
     };
     if (address.socketPath !== "") server.listen({ path: address.socketPath }, listening);
-    else server.listen({ host, port: address.port }, listening);
+    else server.listen(tcp, listening);
   });
 }
 
