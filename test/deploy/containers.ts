@@ -4,13 +4,23 @@
  */
 import type { ChildProcess } from "node:child_process";
 import { chownSync } from "node:fs";
+import { get } from "node:http";
 import { makeTempDir } from "../harness/cleanup.ts";
-import { minimalEnv, runCommand, type RunResult, startCommand } from "../harness/run-command.ts";
+import {
+  minimalEnv,
+  runCommand,
+  type RunOptions,
+  type RunResult,
+  startCommand,
+} from "../harness/run-command.ts";
 import { PermanentError, waitFor } from "../harness/wait-for.ts";
 import type { ImageSettings } from "./dockerfile.ts";
 
-/** TEST-NET-1, which is reserved for documentation and used by no real host. */
-const NETWORK = "192.0.2";
+/** These ranges are reserved for documentation and used by no real host. */
+const NETWORKS = {
+  4: { prefix: "192.0.2.", options: "/24" },
+  6: { prefix: "2001:db8::", options: "/64 nodad" },
+};
 const FIRST_HOST = 10;
 
 /** Returns why this host cannot run containers, or undefined if it can. */
@@ -26,32 +36,39 @@ set -eu
 mount -t tmpfs tmpfs /run
 ip link set lo up
 ip link add kvorum type bridge
-ip addr add ${NETWORK}.1/24 dev kvorum
+ip addr add $GATEWAY$ADDRESS_OPTIONS dev kvorum
 ip link set kvorum up
 echo "127.0.0.1 localhost" >/run/hosts
 echo ready
 exec sleep infinity
 `;
 
-/** Connects a container to the network. As in Kubernetes, a restarted container gets a new address. */
-const HOST_SIDE_SETUP = `
+/** Creates a network namespace on the bridge. As in Kubernetes, each one gets a new address. */
+const CONNECT = `
 set -eu
-ip netns add "c$INDEX"
-ip link add "c$INDEX" type veth peer name eth0 netns "c$INDEX"
-ip link set "c$INDEX" master kvorum up
+ip netns add "$NETNS"
+ip link add "$NETNS" type veth peer name eth0 netns "$NETNS"
+ip link set "$NETNS" master kvorum up
+ip -n "$NETNS" link set lo up
+ip -n "$NETNS" addr add $ADDRESS$ADDRESS_OPTIONS dev eth0
+ip -n "$NETNS" link set eth0 up
+ip -n "$NETNS" route add default via "$GATEWAY"
+`;
+
+const ADD_TO_HOSTS = `
 (
   flock 9
   others=$(grep -v " $NAME " /run/hosts)
   printf '%s\\n' "$others" "$ADDRESS $NAME $ALIASES" >/run/hosts
 ) 9>/run/hosts.lock
-exec ip netns exec "c$INDEX" unshare --mount --pid --uts --ipc --fork --kill-child bash --norc -c "$INSIDE" container "$@"
+`;
+
+const ENTER = `
+exec \${NETNS:+ip netns exec "$NETNS"} unshare --mount --pid --uts --ipc --fork --kill-child bash --norc -c "$INSIDE" container "$@"
 `;
 
 const INSIDE = `
 set -eu
-ip link set lo up
-ip addr add "$ADDRESS/24" dev eth0
-ip link set eth0 up
 hostname "$NAME"
 place=/run/c$INDEX
 mkdir "$place"
@@ -69,11 +86,12 @@ done
 rm -f etc/hosts etc/resolv.conf
 touch etc/hosts etc/resolv.conf
 mount --bind /run/hosts etc/hosts
-while read -r from to; do
+while read -r from to mode; do
   [ -n "$from" ] || continue
-  mkdir -p "./$to"
-  mount --bind "$from" "./$to"
+  if [ -d "$from" ]; then mkdir -p "./$to"; else mkdir -p "./$(dirname "$to")"; touch "./$to"; fi
+  mount --bind -o "$mode" "$from" "./$to"
 done <<<"$MOUNTS"
+mkdir -p "./$WORKDIR"
 [ -z "$READ_ONLY" ] || mount -o remount,bind,ro .
 exec chroot --userspec="$USER" --groups= . "$@"
 `;
@@ -95,9 +113,26 @@ export interface ContainerOptions {
   readonly entrypoint?: readonly string[] | undefined;
   readonly command?: readonly string[] | undefined;
   readonly user?: string;
-  /** Host directories, keyed by their mount path in the container. */
+  /** Host directories and files, keyed by their mount path in the container. */
   readonly volumes: Readonly<Record<string, string>>;
+  /** The mount paths in `volumes` that are read-only. */
+  readonly readOnlyPaths?: readonly string[];
   readonly isReadOnly?: boolean;
+  /** By default, the container gets a network namespace of its own, and an entry in every /etc/hosts. */
+  readonly network?: Network;
+}
+
+/** A network namespace that outlives its containers, like that of a pod. */
+export interface Network {
+  /** Empty for the namespace of the bridge, which is the "host network". */
+  readonly namespace: string;
+  readonly address: string;
+}
+
+export interface HostOptions {
+  readonly family?: 4 | 6;
+  /** Puts the bridge in the network namespace of this process, which must be a private one. */
+  readonly sharesNetwork?: boolean;
 }
 
 /**
@@ -120,62 +155,121 @@ export function newVolume(user: string): string {
   return dir;
 }
 
+function networkEnv({ family = 4 }: HostOptions, network?: Network): NodeJS.ProcessEnv {
+  const { prefix, options } = NETWORKS[family];
+  return minimalEnv({
+    ADDRESS: network?.address,
+    ADDRESS_OPTIONS: options,
+    GATEWAY: `${prefix}1`,
+    NETNS: network?.namespace,
+  });
+}
+
 export class ContainerHost {
   readonly #process: ChildProcess;
   /** The init process of the PID namespace. When it exits, all containers are killed, whatever their user. */
   readonly #initPid: number;
   readonly #image: Image;
+  readonly #options: HostOptions;
   #started = 0;
+  #networks = 0;
 
-  private constructor(process: ChildProcess, initPid: number, image: Image) {
+  private constructor(process: ChildProcess, initPid: number, image: Image, options: HostOptions) {
     this.#process = process;
     this.#initPid = initPid;
     this.#image = image;
+    this.#options = options;
   }
 
-  static async start(image: Image): Promise<ContainerHost> {
-    const namespaces = ["--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"];
-    const child = startCommand("unshare", [...namespaces, "bash", "--norc", "-c", NETWORK_SETUP]);
+  static async start(image: Image, options: HostOptions = {}): Promise<ContainerHost> {
+    const namespaces = ["--mount", "--pid", "--fork", "--kill-child", "--mount-proc"];
+    if (options.sharesNetwork !== true) namespaces.push("--net");
+    const child = startCommand("unshare", [...namespaces, "bash", "--norc", "-c", NETWORK_SETUP], {
+      env: networkEnv(options),
+    });
     const output = captureOutput(child);
     await waitFor(() => output().includes("ready"), "the container network");
-    return new ContainerHost(child, await onlyChildOf(child.pid!), image);
+    return new ContainerHost(child, await onlyChildOf(child.pid!), image, options);
+  }
+
+  get hostNetwork(): Network {
+    return { namespace: "", address: `${NETWORKS[this.#options.family ?? 4].prefix}1` };
+  }
+
+  #allocateNetwork(): Network {
+    const number = FIRST_HOST + this.#networks++;
+    const address = `${NETWORKS[this.#options.family ?? 4].prefix}${number}`;
+    return { namespace: `c${number}`, address };
+  }
+
+  async createNetwork(): Promise<Network> {
+    const network = this.#allocateNetwork();
+    await this.#runScript(CONNECT, network);
+    return network;
+  }
+
+  /** Packets for its address are dropped from now on. */
+  async removeNetwork(network: Network): Promise<void> {
+    await this.#runScript('ip link delete "$NETNS" && ip netns delete "$NETNS"', network);
+  }
+
+  /** Returns the path by which this process can enter the network namespace. */
+  namespacePath({ namespace }: Network): string {
+    const init = `/proc/${this.#initPid}`;
+    return namespace === "" ? `${init}/ns/net` : `${init}/root/run/netns/${namespace}`;
+  }
+
+  #nsenterArgs(script: string): string[] {
+    const namespaces = ["--mount", "--net", "--pid"];
+    return ["-t", String(this.#initPid), ...namespaces, "bash", "--norc", "-c", script];
+  }
+
+  async #runScript(script: string, network: Network): Promise<void> {
+    const env = networkEnv(this.#options, network);
+    const { code, stderr } = await runCommand("nsenter", this.#nsenterArgs(script), { env });
+    if (code !== 0) throw new Error(`cannot set up ${network.address}: ${stderr}`);
   }
 
   run(options: ContainerOptions): Container {
     const { settings, root, mounts } = this.#image;
-    const index = this.#started++;
-    const address = `${NETWORK}.${FIRST_HOST + index}`;
+    const network = options.network ?? this.#allocateNetwork();
+    const script = options.network === undefined ? CONNECT + ADD_TO_HOSTS + ENTER : ENTER;
     const user = options.user ?? settings.user;
-    const allMounts = Object.entries({ ...mounts, ...options.volumes });
+    const allMounts = Object.entries({ ...mounts, ...options.volumes }).map(
+      ([to, from]) => `${from} ${to} ${options.readOnlyPaths?.includes(to) === true ? "ro" : "rw"}`,
+    );
     const variables = Object.entries({ ...settings.env, ...options.env });
     const env = [
       ...["/usr/bin/env", "-i", "-C", settings.workdir],
       ...variables.map(([name, value]) => `${name}=${value}`),
     ];
     const argv = [...env, ...commandLine(settings, options)];
-    const nsenterArgs = ["-t", String(this.#initPid), "--mount", "--net", "--pid"];
-    const child = startCommand(
-      "nsenter",
-      [...nsenterArgs, "bash", "--norc", "-c", HOST_SIDE_SETUP, "container", ...argv],
-      {
-        env: minimalEnv({
-          ADDRESS: address,
-          ALIASES: (options.aliases ?? []).join(" "),
-          INDEX: String(index),
-          INSIDE,
-          ROOT: root,
-          MOUNTS: allMounts.map(([to, from]) => `${from} ${to}`).join("\n"),
-          NAME: options.name,
-          READ_ONLY: options.isReadOnly === true ? "yes" : "",
-          USER: user,
-        }),
+    const child = startCommand("nsenter", [...this.#nsenterArgs(script), "container", ...argv], {
+      env: {
+        ...networkEnv(this.#options, network),
+        ALIASES: (options.aliases ?? []).join(" "),
+        INDEX: String(this.#started++),
+        INSIDE,
+        ROOT: root,
+        MOUNTS: allMounts.join("\n"),
+        NAME: options.name,
+        READ_ONLY: options.isReadOnly === true ? "yes" : "",
+        USER: user,
+        WORKDIR: settings.workdir,
       },
-    );
-    return new Container({ name: options.name, address, child, user, env });
+    });
+    return new Container({ name: options.name, address: network.address, child, user, env });
   }
 
   /** Returns the HTTP status of a request from outside the containers, or 0 if there is no response in time. */
   async httpStatus(url: string, timeoutMs: number): Promise<number> {
+    if (this.#options.sharesNetwork === true) {
+      return new Promise((resolve) => {
+        const options = { agent: false, signal: AbortSignal.timeout(timeoutMs) };
+        const request = get(url, options, (response) => resolve(response.resume().statusCode!));
+        request.on("error", () => resolve(0));
+      });
+    }
     const fetchCode = `fetch(${JSON.stringify(url)}, { signal: AbortSignal.timeout(${timeoutMs}) })`;
     const script = `${fetchCode}.then((a) => a.status, () => 0).then(console.log)`;
     const nsenterArgs = ["-t", String(this.#initPid), "--net", process.execPath, "-e", script];
@@ -199,12 +293,15 @@ export class Container {
   readonly name: string;
   readonly address: string;
   readonly log: () => string;
+  /** Resolves to the exit code, or to null if a signal killed the container. */
+  readonly exited: Promise<number | null>;
   readonly #parts: ContainerState;
 
   constructor(parts: ContainerState) {
     this.name = parts.name;
     this.address = parts.address;
     this.log = captureOutput(parts.child);
+    this.exited = new Promise((resolve) => parts.child.once("close", resolve));
     this.#parts = parts;
   }
 
@@ -212,7 +309,7 @@ export class Container {
   #initPid(): Promise<number> {
     const { child } = this.#parts;
     return waitFor(async () => {
-      if (child.exitCode !== null) {
+      if (child.exitCode !== null || child.signalCode !== null) {
         throw new PermanentError(`${this.name} has exited:\n${this.log()}`);
       }
       return onlyChildOf(await onlyChildOf(child.pid!));
@@ -220,7 +317,7 @@ export class Container {
   }
 
   /** Runs a command in the container as its user. */
-  async exec(command: readonly string[]): Promise<RunResult> {
+  async exec(command: readonly string[], options: RunOptions = {}): Promise<RunResult> {
     const [uid = "0", gid = "0"] = this.#parts.user.split(":");
     const namespaces = [
       "--mount",
@@ -240,15 +337,13 @@ export class Container {
       ...this.#parts.env,
       ...command,
     ];
-    return runCommand("nsenter", nsenterArgs);
+    return runCommand("nsenter", nsenterArgs, options);
   }
 
-  /** Sends SIGTERM to the init process and resolves to its exit code. */
-  async stop(): Promise<number | null> {
-    const { child } = this.#parts;
-    const exited = new Promise<number | null>((resolve) => child.once("exit", resolve));
-    process.kill(await this.#initPid(), "SIGTERM");
-    return exited;
+  /** Signals the init process and resolves to its exit code. */
+  async stop(signal: NodeJS.Signals = "SIGTERM"): Promise<number | null> {
+    process.kill(await this.#initPid(), signal);
+    return this.exited;
   }
 }
 
