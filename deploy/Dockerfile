@@ -4,18 +4,23 @@
 #   docker run -d --name kvorum -p 127.0.0.1:2379:2379 -v kvorum:/var/lib/kvorum kvorum
 #   docker exec kvorum kvorumctl put greeting hello
 #
+# The target `etcd` replaces etcd's image in kubeadm and other launchers (docs/kubernetes.md):
+#
+#   docker build -f deploy/Dockerfile --target etcd -t kvorum-etcd .
+#
 # Tested by `pnpm test deploy image`, which runs these instructions in a fresh Debian root file system.
 
 FROM debian:trixie-slim AS base
 
+# Debian's Node.js trusts only the system's CA certificates, which HTTPS to a hosted S3 service needs.
 RUN apt-get update \
- && apt-get install --yes --no-install-recommends nodejs \
+ && apt-get install --yes --no-install-recommends ca-certificates nodejs \
  && rm -rf /var/lib/apt/lists/*
 
 FROM base AS build
 
 RUN apt-get update \
- && apt-get install --yes --no-install-recommends ca-certificates npm
+ && apt-get install --yes --no-install-recommends npm
 
 WORKDIR /src
 COPY . /src
@@ -28,15 +33,37 @@ RUN rocksdb=$(node -p 'require("./package.json").optionalDependencies["@harperfa
  && npm install --global --prefix /out ./kvorum-*.tgz \
       "@harperfast/rocksdb-js@$rocksdb" "@harperfast/rocksdb-js-linux-$(node -p process.arch)-glibc@$rocksdb"
 
-FROM base
-
-RUN useradd --uid 2379 --no-create-home --home-dir /nonexistent kvorum \
- && install --directory --owner kvorum --group kvorum --mode 700 /var/lib/kvorum
+FROM base AS installed
 
 COPY --from=build /out /usr/local
 
 # An optional dependency that fails to install does not fail npm.
 RUN cd /usr/local/lib/node_modules/kvorum && node -e 'require("@harperfast/rocksdb-js")'
+
+# Like etcd's image, this one runs as root and has no entrypoint, volume or health check.
+FROM installed AS etcd
+
+RUN kvorumctl drop-in install /usr/local/bin
+
+# Launchers provide no writable cache directory, so one run stores the V8 code cache in the package. It shortens every
+# start, including that of each exec probe. Unix sockets cannot collide with the ports of a concurrent build.
+RUN mkdir /tmp/warm && cd /tmp/warm \
+ && { etcd --log-level=error --listen-peer-urls=unix://peer:0 \
+        --listen-client-urls=unix://client:0 --advertise-client-urls=unix://client:0 & } \
+ && timeout 120 sh -c 'until [ -S client:0 ]; do sleep 1; done' \
+ && etcdctl --endpoints=unix://client:0 --command-timeout=60s endpoint health \
+ && kill $! && { wait; rm -r /tmp/warm; }
+
+WORKDIR /var/lib/etcd
+EXPOSE 2379 2380
+
+CMD ["/usr/local/bin/etcd"]
+
+# The last stage is the default target.
+FROM installed AS kvorum
+
+RUN useradd --uid 2379 --no-create-home --home-dir /nonexistent kvorum \
+ && install --directory --owner kvorum --group kvorum --mode 700 /var/lib/kvorum
 
 # Location of the V8 code cache, which speeds up startup.
 ENV XDG_CACHE_HOME=/var/lib/kvorum/.cache

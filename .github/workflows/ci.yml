@@ -43,5 +43,7 @@ jobs:
       - run: docker build -f deploy/Dockerfile -t kvorum .
       - run: docker compose -p kvorum -f deploy/compose.yaml up -d --wait
       - run: docker compose -p kvorum -f deploy/compose.yaml exec -T m1 kvorumctl put greeting hello
+      - run: docker build -f deploy/Dockerfile --target etcd -t kvorum-etcd .
+      - run: docker run --rm --read-only --cap-drop ALL --user 60:60 kvorum-etcd etcd --version
       - if: failure()
         run: docker compose -p kvorum -f deploy/compose.yaml logs

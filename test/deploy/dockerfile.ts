@@ -42,7 +42,7 @@ function readInstructions(): Instruction[] {
 interface Stage {
   /** An image, or the name of an earlier stage. */
   readonly from: string;
-  readonly name: string | undefined;
+  readonly name: string;
   readonly instructions: Instruction[];
 }
 
@@ -50,19 +50,32 @@ function readStages(): Stage[] {
   const stages: Stage[] = [];
   for (const instruction of readInstructions()) {
     if (instruction.name === "FROM") {
-      const [from = "", name] = instruction.text.split(" AS ");
+      const [from = "", name = ""] = instruction.text.split(" AS ");
       stages.push({ from, name, instructions: [] });
     } else stages.at(-1)!.instructions.push(instruction);
   }
   return stages;
 }
 
+const isStage = (name: string): boolean => readStages().some((stage) => stage.name === name);
+
+/** The default target is the last stage. */
+function findStage(target: string | undefined): Stage {
+  const stage = readStages().findLast(({ name }) => target === undefined || name === target);
+  if (stage === undefined) throw new Error(`the Dockerfile has no stage ${target}`);
+  return stage;
+}
+
+function inheritedInstructions({ from, instructions }: Stage): Instruction[] {
+  return [...(isStage(from) ? inheritedInstructions(findStage(from)) : []), ...instructions];
+}
+
 function parseList(text: string): string[] {
   return JSON.parse(text) as string[];
 }
 
-export function imageSettings(): ImageSettings {
-  const { instructions } = readStages().at(-1)!;
+export function imageSettings(target?: string): ImageSettings {
+  const instructions = inheritedInstructions(findStage(target));
   const last = new Map(instructions.map(({ name, text }) => [name, text]));
   const env = instructions.filter(({ name }) => name === "ENV");
   return {
@@ -115,18 +128,18 @@ run() {
 
 /** Copies the files that .dockerignore admits and Git does not ignore, as in a clean checkout. */
 async function createContext(): Promise<string> {
-  const context = makeTempDir("context");
+  const dir = makeTempDir("context");
   const patterns = readFileSync(join(checkout, ".dockerignore"), "utf8").split("\n");
   const admitted = patterns.filter((line) => line.startsWith("!")).map((line) => line.slice(1));
   const list = ["ls-files", "-z", "--cached", "--others", "--exclude-standard", ...admitted];
   for (const file of (await mustRun("git", ["-C", checkout, ...list])).split("\0").slice(0, -1)) {
-    if (existsSync(join(checkout, file))) cpSync(join(checkout, file), join(context, file));
+    if (existsSync(join(checkout, file))) cpSync(join(checkout, file), join(dir, file));
   }
-  return context;
+  return dir;
 }
 
-/** Translates an instruction into shell commands. `roots` has the file systems of the earlier stages. */
-function toShell({ name, text }: Instruction, roots: ReadonlyMap<string, string>): string {
+/** Translates an instruction into shell commands. */
+function toShell({ name, text }: Instruction): string {
   if (name === "RUN") return `run ${quote(text)}`;
   if (name === "WORKDIR") return `workdir=${quote(text)}; mkdir -p "$ROOT$workdir"`;
   if (METADATA_INSTRUCTIONS.has(name)) return "";
@@ -139,24 +152,29 @@ function toShell({ name, text }: Instruction, roots: ReadonlyMap<string, string>
   return `mkdir -p ${target}; cp -a --no-preserve=ownership ${source}/. ${target}/`;
 }
 
-/** Builds every stage, and returns the file system of the last one. */
-export async function buildImage(): Promise<string> {
-  const context = await createContext();
-  const roots = new Map<string, string>();
-  let root = "";
-  for (const { from, name, instructions } of readStages()) {
-    root = makeTempDir("image");
-    const parent = roots.get(from);
-    if (parent === undefined) await bootstrap(root, from);
-    else await mustRun("cp", ["-a", `${parent}/.`, root]);
-    const script = BUILD + instructions.map((each) => toShell(each, roots)).join("\n");
-    const namespaces = ["--mount", "--pid", "--fork", "--kill-child"];
-    await mustRun("unshare", [...namespaces, "bash", "-c", script], {
-      ROOT: root,
-      CONTEXT: context,
-    });
-    if (name !== undefined) roots.set(name, root);
+let context: Promise<string> | undefined;
+/** The file systems of the stages that this process has built. */
+const roots = new Map<string, string>();
+
+/** Builds a stage and those that it depends on, and returns its file system. Calls must not overlap. */
+export async function buildImage(target?: string): Promise<string> {
+  const { from, name, instructions } = findStage(target);
+  const built = roots.get(name);
+  if (built !== undefined) return built;
+  const root = makeTempDir("image");
+  if (isStage(from)) await mustRun("cp", ["-a", `${await buildImage(from)}/.`, root]);
+  else await bootstrap(root, from);
+  for (const { text } of instructions) {
+    const source = /^--from=(\S+) /.exec(text)?.[1];
+    if (source !== undefined) await buildImage(source);
   }
+  const script = BUILD + instructions.map(toShell).join("\n");
+  const namespaces = ["--mount", "--pid", "--fork", "--kill-child"];
+  await mustRun("unshare", [...namespaces, "bash", "-c", script], {
+    ROOT: root,
+    CONTEXT: await (context ??= createContext()),
+  });
+  roots.set(name, root);
   return root;
 }
 

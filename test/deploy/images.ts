@@ -23,6 +23,6 @@ export function hostAsImage(): Image {
 }
 
 /** Builds the image from deploy/Dockerfile. Takes minutes, and downloads Debian and npm packages. */
-export async function dockerfileImage(): Promise<Image> {
-  return { root: await buildImage(), settings: imageSettings(), mounts: {} };
+export async function dockerfileImage(target?: "etcd"): Promise<Image> {
+  return { root: await buildImage(target), settings: imageSettings(target), mounts: {} };
 }

@@ -3,6 +3,7 @@ import { skipWithoutRocks } from "../../packages/server/src/storage/testing/rock
 import { makeTempDir } from "../harness/cleanup.ts";
 import { runCommand } from "../harness/run-command.ts";
 import {
+  checkDropIn,
   checkInstalled,
   checkLibrary,
   checkRocksdb,
@@ -25,6 +26,8 @@ describe("the package, installed with npm alone", {
 
   test("provides both binaries, which handle a put, a snapshot and a restore", () =>
     checkInstalled(binDir, dir));
+
+  test("provides the names of etcd's programs, but only on request", () => checkDropIn(binDir));
 
   test("provides the terminal UI", () => checkUi(binDir));
 

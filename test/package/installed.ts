@@ -3,7 +3,7 @@
  */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { VERSION } from "@kvorum/proto/version";
 import { Screen } from "../ctl/screen.ts";
@@ -141,6 +141,18 @@ export async function checkInstalled(binDir: string, dir: string): Promise<void>
     env,
   });
   assert.match(smoke.stdout, /^greeting\nhello$/m, smoke.stderr);
+}
+
+/** The names of etcd's programs must exist only after `kvorumctl drop-in install`. */
+export async function checkDropIn(binDir: string): Promise<void> {
+  assert.deepEqual(
+    readdirSync(binDir).filter((name) => name.startsWith("etcd")),
+    [],
+  );
+  const cwd = makeTempDir("names");
+  await mustRun(join(binDir, "kvorumctl"), ["drop-in", "install", "."], { cwd });
+  const { stdout } = await mustRun("sh", ["-ec", "./etcd --version; ./etcdutl version"], { cwd });
+  assert.match(stdout, /^etcd Version: 3\.[^]*^etcdutl version: 3\./m);
 }
 
 const ON_ROCKSDB = `

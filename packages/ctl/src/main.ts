@@ -1,3 +1,4 @@
+import { basename } from "node:path";
 import { processIo } from "./io/io.ts";
 import { run } from "./run.ts";
 
@@ -11,7 +12,7 @@ async function main(): Promise<void> {
   process.env["GRPC_VERBOSITY"] ??= "NONE";
   // The terminal rendering libraries read FORCE_COLOR, but not NO_COLOR.
   if (io.env["NO_COLOR"]) process.env["FORCE_COLOR"] = "0";
-  const status = await run(io);
+  const status = await run(io, basename(process.argv[1] ?? "", ".js"));
   await io.flush();
   process.exit(status);
 }

@@ -1,8 +1,8 @@
 /** Runs a command line: resolves the command, parses its flags, calls its handler and returns the exit code. */
 import { DecodeError, EtcdError } from "@kvorum/proto";
 import type { Command, CommandContext } from "./command.ts";
-import { ROOT } from "./commands/root.ts";
 import { CtlError, SilentExit } from "./ctl-error.ts";
+import { selectProgram } from "./etcd-programs.ts";
 import { formatError } from "./format-error.ts";
 import { ExitCode } from "./exit-codes.ts";
 import {
@@ -10,6 +10,7 @@ import {
   leafCommand,
   COMPLETE_COMMAND,
   type CommandPath,
+  type CommandSpec,
   HELP_FLAG,
   isExtensionCommand,
   fullCommandName,
@@ -148,11 +149,11 @@ async function showHelp(io: Io, path: CommandPath): Promise<void> {
   io.out(markLineBreaks(formatHelp(path, strong, getExamples(path))));
 }
 
-async function dispatch(io: Io, policy: EscapePolicy): Promise<void> {
+async function dispatch(root: CommandSpec, io: Io, policy: EscapePolicy): Promise<void> {
   if (io.args[0] === COMPLETE_COMMAND) {
-    return (await import("./completion/print-completions.ts")).printCompletions(ROOT, io);
+    return (await import("./completion/print-completions.ts")).printCompletions(root, io);
   }
-  const { path, args, error } = findCommand(ROOT, io.args);
+  const { path, args, error } = findCommand(root, io.args);
   policy.escapesInPipes = isExtensionCommand(path);
   const usageHint = `Run '${fullCommandName(path)} --help' for usage.\n`;
   if (error !== undefined) throw new UsageError(markLineBreaks(error), usageHint);
@@ -193,11 +194,11 @@ function describeError(error: unknown): { message: string; code: number; usage: 
 }
 
 /** Runs one command line; resolves to its exit code and never rejects. */
-export async function run(rawIo: Io): Promise<number> {
+export async function run(rawIo: Io, programName = "kvorumctl"): Promise<number> {
   const policy: EscapePolicy = { escapesInPipes: false };
   const io = escapingIo(rawIo, policy);
   try {
-    await dispatch(io, policy);
+    await dispatch(selectProgram(programName), io, policy);
     return ExitCode.success;
   } catch (error) {
     if (error instanceof SilentExit) return error.exitCode;

@@ -8,6 +8,7 @@ import * as cluster from "./cluster/specs.ts";
 import * as concurrency from "./concurrency/specs.ts";
 import { config } from "./config/specs.ts";
 import { context } from "./context/specs.ts";
+import { dropIn } from "./drop-in/specs.ts";
 import * as history from "./history/specs.ts";
 import * as keyspace from "./keyspace/specs.ts";
 import * as kv from "./kv/specs.ts";
@@ -83,6 +84,7 @@ export const ROOT: CommandSpec = {
     traffic.client,
     traffic.limit,
     traffic.protect,
+    dropIn,
     utility.options,
     utility.help,
   ],

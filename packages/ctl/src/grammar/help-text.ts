@@ -116,9 +116,8 @@ export function formatUsage(
 export function formatHelp(path: CommandPath, strong: Emphasis = plain, example?: string): string {
   const command = leafCommand(path);
   const description = (command.long ?? command.short).trimEnd();
-  const root = path[0].name;
-  return (
-    `${description}\n\n${formatUsage(path, strong, example)}` +
-    `Run "${root} options" to list the flags that every command accepts.\n`
-  );
+  const [root] = path;
+  const page = `${description}\n\n${formatUsage(path, strong, example)}`;
+  if (root.commands?.some(({ name }) => name === "options") !== true) return page;
+  return `${page}Run "${root.name} options" to list the flags that every command accepts.\n`;
 }

@@ -14,6 +14,8 @@ export async function choosePrinter(
   cliFlags: FlagValues,
   flags: FlagValues = cliFlags,
 ): Promise<Printer> {
+  // etcdutl has neither --output nor --hex.
+  if (!cliFlags.has("output")) return loadPrinter(flags.string("write-out"), false);
   // `export` has its own --output flag, which names a file.
   const hasOwnOutputFlag = leafCommand(path).flags?.some(({ name }) => name === "output") === true;
   const output = hasOwnOutputFlag ? "" : cliFlags.string("output");

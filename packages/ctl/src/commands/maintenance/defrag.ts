@@ -9,7 +9,10 @@ import { logLine } from "../../io/log.ts";
 import { withOffline } from "../../offline.ts";
 
 /** Defragments the data directory of a stopped member, like `etcdutl defrag`. */
-const defragOffline: Command = async ({ flags, io }) => {
+export const defragOffline: Command = async ({ flags, io }) => {
+  if (!flags.changed("data-dir")) {
+    throw new CtlError(ExitCode.error, 'required flag(s) "data-dir" not set');
+  }
   const path = flags.string("data-dir");
   const start = process.hrtime.bigint();
   try {

@@ -33,8 +33,11 @@ export const snapshotRestore: Command = async (context) => {
   if (path === undefined || args.length !== 1) {
     throw badArguments("snapshot restore requires exactly one argument");
   }
-  checkLiveFlags(flags, ["dry-run"]);
-  if (flags.bool("live")) return (await import("./restore-live.ts")).restoreFile(context, path);
+  // etcdutl has no --live.
+  if (flags.has("live")) {
+    checkLiveFlags(flags, ["dry-run"]);
+    if (flags.bool("live")) return (await import("./restore-live.ts")).restoreFile(context, path);
+  }
   const bumpRevision = flags.bigint("bump-revision");
   const markCompacted = flags.bool("mark-compacted");
   if (bumpRevision > 0n !== markCompacted) {

@@ -4,7 +4,19 @@ import { DATA_DIR_FLAGS, LIVE_FLAGS, LIVE_HELP } from "../shared/restore/restore
 
 const SOURCE_HELP = `The snapshot is a file, an s3://BUCKET/KEY URL, or - for stdin, and may be compressed with gzip.`;
 
-const restore: CommandSpec = {
+export const status: CommandSpec = {
+  name: "status",
+  use: "status <filename>",
+  short: "Show the hash, revision, key count and size of a snapshot",
+  long: `Show the hash, revision, key count and size of a snapshot.
+${SOURCE_HELP}
+
+The default output is one comma-separated line. Use -w table to see the column names.`,
+  extension: true,
+  load: async () => (await import("./status.ts")).snapshotStatus,
+};
+
+export const restore: CommandSpec = {
   name: "restore",
   use: "restore <filename> --data-dir {output dir} [options]",
   short: "Restore a snapshot into a data directory or a running cluster",
@@ -86,17 +98,7 @@ export const snapshot: CommandSpec = {
       ],
       load: async () => (await import("./save.ts")).snapshotSave,
     },
-    {
-      name: "status",
-      use: "status <filename>",
-      short: "Show the hash, revision, key count and size of a snapshot",
-      long: `Show the hash, revision, key count and size of a snapshot.
-${SOURCE_HELP}
-
-The default output is one comma-separated line. Use -w table to see the column names.`,
-      extension: true,
-      load: async () => (await import("./status.ts")).snapshotStatus,
-    },
+    status,
     restore,
   ],
 };
