@@ -1,4 +1,5 @@
 /** Parses user-supplied endpoints into gRPC targets. */
+import { canonicalUrl } from "@kvorum/proto";
 
 /** gRPC's default for endpoints without a port. */
 export const DEFAULT_PORT = 443;
@@ -7,7 +8,7 @@ const PORT_MAX = 65_535;
 export interface Endpoint {
   /** The endpoint as the user specified it. */
   readonly text: string;
-  /** The grpc-js target. */
+  /** The grpc-js target, which is the same for every spelling of an address. */
   readonly target: string;
   readonly isSecure: boolean;
   /** The name to verify the certificate against if the target has no host name. */
@@ -39,7 +40,7 @@ export function parseEndpoint(text: string, hasTls: boolean): Endpoint {
 // Without `dns:`, grpc-js would read "localhost" in "localhost:2379" as the name of a scheme.
 function tcpTarget(hostPort: string): string {
   const host = hostPort.replace(/^[^@]*@/, "");
-  return `dns:${host === "" ? "localhost" : host.replace(/^:/, "localhost:")}`;
+  return `dns:${host === "" ? "localhost" : canonicalUrl(host.replace(/^:/, "localhost:"))}`;
 }
 
 /** Returns host:port for an http or https endpoint, and any other endpoint unchanged. */

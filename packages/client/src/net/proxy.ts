@@ -1,6 +1,6 @@
 /** Selects the proxy for a host from HTTPS_PROXY and NO_PROXY, following Go's rules. */
 import { BlockList, isIP } from "node:net";
-import { withScheme } from "@kvorum/proto";
+import { canonicalHost, isLoopbackHost, withScheme } from "@kvorum/proto";
 
 export interface Proxy {
   readonly host: string;
@@ -66,10 +66,6 @@ function matchesNoProxy(entry: string, host: string, port: number): boolean {
   return isIP(host) === 0 ? isInDomain(host, name) : isInIpRange(host, name);
 }
 
-function isLoopback(host: string): boolean {
-  return host === "localhost" || isInIpRange(host, "127.0.0.0/8") || isInIpRange(host, "::1");
-}
-
 /** Returns undefined for a direct connection. Loopback addresses are always direct. */
 export function proxyFor(
   host: string,
@@ -77,8 +73,8 @@ export function proxyFor(
   env: Environment = process.env,
 ): Proxy | undefined {
   const proxy = parseProxy(getEnv(env, "HTTPS_PROXY"));
-  const name = host.toLowerCase().replace(/^::ffff:(?=\d+\.)/, "");
-  if (proxy === undefined || isLoopback(name)) return undefined;
+  const name = canonicalHost(host);
+  if (proxy === undefined || isLoopbackHost(name)) return undefined;
   const exceptions = getEnv(env, "NO_PROXY").toLowerCase().split(",");
   const isDirect = exceptions.some((entry) => matchesNoProxy(entry.trim(), name, port));
   return isDirect ? undefined : proxy;

@@ -25,7 +25,6 @@ export interface TlsOptions {
 export function verifyHost(host: string, certificate: PeerCertificate): Error | undefined {
   const isListed =
     isIP(host) === 6 &&
-    !host.includes("%") &&
-    new X509Certificate(certificate.raw).checkIP(host) !== undefined;
+    new X509Certificate(certificate.raw).checkIP(host.replace(/%.*/, "")) !== undefined;
   return isListed ? undefined : checkServerIdentity(host, certificate);
 }

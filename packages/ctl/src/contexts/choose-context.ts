@@ -2,6 +2,7 @@
  * Selects a command's context: the one named by `--context` or $KVORUMCTL_CONTEXT, or else the current
  * context. Flags and environment variables override its settings, but cannot redirect it to another cluster.
  */
+import { canonicalUrl } from "@kvorum/proto";
 import { defaultValue, type FlagValues } from "../grammar/flag-values.ts";
 import type { FlagSpec } from "../grammar/command-spec.ts";
 import { CONTEXT_FLAGS } from "../grammar/global-flags.ts";
@@ -39,7 +40,8 @@ export interface ContextSelection {
   readonly applied?: Context | undefined;
 }
 
-const withoutScheme = (endpoint: string): string => endpoint.trim().replace(/^\w+:\/\//, "");
+const withoutScheme = (endpoint: string): string =>
+  canonicalUrl(endpoint.trim()).replace(/^\w+:\/\//, "");
 
 /** Returns an empty list if the context uses DNS discovery. */
 export function contextEndpoints({ flags }: Context): readonly string[] {

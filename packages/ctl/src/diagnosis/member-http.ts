@@ -5,6 +5,7 @@ import { isIP } from "node:net";
 import { text as readText } from "node:stream/consumers";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
 import { parseEndpoint, type TlsOptions, verifyHost } from "@kvorum/client";
+import { canonicalHost } from "@kvorum/proto";
 import type { Missing, Observation } from "./observations.ts";
 import { Metrics } from "./metrics.ts";
 
@@ -45,8 +46,8 @@ function buildRequestOptions(
   };
   const path = /^unix:(?:\/\/)?(.*)$/.exec(target)?.[1];
   if (path !== undefined) return { socketPath: path, isSecure, ...tlsOptions };
-  const { hostname, port } = new URL(`http://${target.replace(/^dns:/, "")}`);
-  return { host: hostname.replaceAll(/[[\]]/g, ""), port: port || 443, isSecure, ...tlsOptions };
+  const [, host = "", port = 443] = /^dns:(.*?)(?::(\d+))?$/.exec(target) ?? [];
+  return { host: canonicalHost(host), port, isSecure, ...tlsOptions };
 }
 
 function certificateExpiry({ socket }: IncomingMessage): number | undefined {

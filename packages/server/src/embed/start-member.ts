@@ -8,9 +8,10 @@ import { Daemon } from "../daemon/daemon.ts";
 import type { LogFormat, LogLevel } from "../env/env.ts";
 import { createNodeEnv } from "../env/node-env.ts";
 import { createDeferred } from "../lib/deferred.ts";
+import { joinHostPort } from "../lib/member-url.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { loadConfigInput } from "./config-input.ts";
-import { findFreePorts } from "../env/free-ports.ts";
+import { findFreePorts, findLoopbackAddress } from "../env/free-ports.ts";
 
 export interface MemberOptions {
   /** Default: `default`, or `m1`, `m2`, … in a cluster. */
@@ -19,9 +20,9 @@ export interface MemberOptions {
   readonly dataDir?: string;
   /** The engine of a new data directory. Default: the one that the directory records, or `leveldb`. */
   readonly storageEngine?: "leveldb" | "rocksdb" | undefined;
-  /** The client port on 127.0.0.1. Default: a free port. */
+  /** The client port on the loopback address. Default: a free port. */
   readonly clientPort?: number;
-  /** The peer port on 127.0.0.1. Default: a free port. */
+  /** The peer port on the loopback address. Default: a free port. */
   readonly peerPort?: number;
   /** Additional `kvorum` flags, without the leading dashes: `{ "quota-backend-bytes": 1e9 }`. */
   readonly flags?: Readonly<Record<string, string | number | boolean>>;
@@ -46,6 +47,7 @@ export interface RunningMember {
 
 /** The ports and the directory of a member that is not running yet. */
 interface MemberPlan {
+  readonly host: string;
   readonly name: string;
   readonly clientPort: number;
   readonly peerPort: number;
@@ -68,10 +70,12 @@ export async function startCluster(
   members: readonly MemberOptions[],
 ): Promise<readonly RunningMember[]> {
   const ports = await findFreePorts(members.length * 2);
+  const host = await findLoopbackAddress();
   const plans: MemberPlan[] = [];
   for (const [index, options] of members.entries()) {
     plans.push({
       name: options.name ?? `m${index + 1}`,
+      host,
       clientPort: options.clientPort ?? ports[index * 2]!,
       peerPort: options.peerPort ?? ports[index * 2 + 1]!,
       dataDir: resolve(options.dataDir ?? (await mkdtemp(join(tmpdir(), "kvorum-")))),
@@ -80,7 +84,7 @@ export async function startCluster(
     });
   }
   const initialCluster = plans
-    .map((plan) => `${plan.name}=${loopbackUrl(plan.peerPort)}`)
+    .map((plan) => `${plan.name}=${loopbackUrl(plan, plan.peerPort)}`)
     .join(",");
   const starts = plans.map((plan) => start(plan, initialCluster));
   const results = await Promise.allSettled(starts);
@@ -117,9 +121,9 @@ async function start(plan: MemberPlan, initialCluster: string): Promise<RunningM
   let stopping: Promise<void> | undefined;
   return {
     name,
-    endpoint: `127.0.0.1:${plan.clientPort}`,
-    clientUrl: loopbackUrl(plan.clientPort),
-    peerUrl: loopbackUrl(plan.peerPort),
+    endpoint: joinHostPort(plan.host, plan.clientPort),
+    clientUrl: loopbackUrl(plan, plan.clientPort),
+    peerUrl: loopbackUrl(plan, plan.peerPort),
     dataDir,
     ended: ended.promise,
     stop: () => (stopping ??= stop()),
@@ -131,8 +135,8 @@ function failStart(failure: Error | undefined): never {
 }
 
 async function createConfig(plan: MemberPlan, initialCluster: string): Promise<Config> {
-  const clientUrl = loopbackUrl(plan.clientPort);
-  const peerUrl = loopbackUrl(plan.peerPort);
+  const clientUrl = loopbackUrl(plan, plan.clientPort);
+  const peerUrl = loopbackUrl(plan, plan.peerPort);
   const { storageEngine } = plan.options;
   const flags = {
     name: plan.name,
@@ -152,6 +156,6 @@ async function createConfig(plan: MemberPlan, initialCluster: string): Promise<C
   throw new ValueError(typeof reason === "string" ? reason : result.stderr.split("\n", 1)[0]!);
 }
 
-function loopbackUrl(port: number): string {
-  return `http://127.0.0.1:${port}`;
+function loopbackUrl({ host }: MemberPlan, port: number): string {
+  return `http://${joinHostPort(host, port)}`;
 }

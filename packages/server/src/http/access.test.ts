@@ -32,10 +32,11 @@ async function send(
 }
 
 test("access: serves only whitelisted hosts, ignoring the port", async () => {
-  const hosts = ["db.example", "::1"];
+  const hosts = ["db.Example", "0:0::1"];
   for (const [host, status] of [
     ["db.example:2379", 204],
-    ["db.example", 204],
+    ["DB.example", 204],
+    ["[::0001]", 204],
     ["[::1]:2379", 204],
     ["evil.example", 421],
     ["db.example.evil", 421],

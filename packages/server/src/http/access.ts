@@ -3,6 +3,7 @@
  * resolves to it (DNS rebinding), and must not read its responses unless the page's origin is allowed (CORS).
  */
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
+import { canonicalHost, canonicalUrl } from "@kvorum/proto";
 import { getClient } from "../rpc/client.ts";
 import { sendResponse } from "../rpc/http1-response.ts";
 
@@ -33,11 +34,12 @@ function getRequestHost({ headers }: IncomingMessage): string {
 /** Passes a request to `listener` only if the rules allow it. */
 export function withHostAndCorsChecks(
   listener: RequestListener,
-  rules: AccessRules,
+  { hosts, origins }: AccessRules,
 ): RequestListener {
+  const rules = { hosts: hosts.map(canonicalHost), origins: origins.map(canonicalUrl) };
   return (request, response) => {
     const host = getRequestHost(request);
-    if (!isAllowed(rules.hosts, host) && !getClient(request.socket).isSecure) {
+    if (!isAllowed(rules.hosts, canonicalHost(host)) && !getClient(request.socket).isSecure) {
       request.resume();
       const text = `host ${JSON.stringify(host)} is not allowed on this server; see --host-whitelist\n`;
       sendResponse(response, 421, { "content-type": "text/plain; charset=utf-8" }, text);
@@ -59,7 +61,7 @@ function addCorsHeaders(
   { origins }: AccessRules,
 ): void {
   const origin = isAllowed(origins, ANY) ? ANY : headers.origin;
-  if (origin === undefined || !isAllowed(origins, origin)) return;
+  if (origin === undefined || !isAllowed(origins, canonicalUrl(origin))) return;
   for (const [name, value] of Object.entries(CORS_HEADERS)) response.setHeader(name, value);
   response.setHeader("access-control-allow-origin", origin);
 }

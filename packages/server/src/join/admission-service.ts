@@ -1,7 +1,9 @@
 /** Admits joining members as learners, and withdraws those that cannot start. `invited-learners.ts` promotes them. */
 import {
+  areSameUrls,
   EtcdError,
   EtcdErrors,
+  findSharedUrl,
   GrpcCode,
   InvitationChange,
   type JoinRequest,
@@ -136,7 +138,7 @@ export class AdmissionService {
     const learner = cluster.member(memberId);
     if (
       learner !== undefined &&
-      (learner.name !== "" || learner.peerURLs.join() !== peerURLs.join())
+      (learner.name !== "" || !areSameUrls(learner.peerURLs, peerURLs))
     ) {
       throw alreadyUsedError();
     }
@@ -164,7 +166,7 @@ export class AdmissionService {
       const added = state.cluster.member(memberId);
       if (added === undefined) throw error;
       // A concurrent join with the same invitation won.
-      if (added.peerURLs.join() !== peerURLs.join()) throw alreadyUsedError();
+      if (!areSameUrls(added.peerURLs, peerURLs)) throw alreadyUsedError();
     }
     return memberId;
   }
@@ -209,14 +211,14 @@ export class AdmissionService {
       return (
         id.startsWith(UNINVITED_ID_PREFIX) &&
         member?.name === "" &&
-        member.peerURLs.join() === peerURLs.join()
+        areSameUrls(member.peerURLs, peerURLs)
       );
     });
   }
 
   #checkUrls(peerURLs: readonly string[]): void {
     for (const { id, name, peerURLs: memberUrls } of this.#options.state.cluster.members()) {
-      const shared = memberUrls.find((url) => peerURLs.includes(url));
+      const shared = findSharedUrl(memberUrls, peerURLs);
       if (shared === undefined) continue;
       throw failedPrecondition(
         `member ${quoteInput(name)} already has the peer URL ${shared}: if that member is lost, ` +
@@ -301,7 +303,7 @@ function findUnstartedLearner(
   state: MembershipState,
   peerURLs: readonly string[],
 ): Member | undefined {
-  return unstartedLearners(state).find((learner) => learner.peerURLs.join() === peerURLs.join());
+  return unstartedLearners(state).find((learner) => areSameUrls(learner.peerURLs, peerURLs));
 }
 
 /**

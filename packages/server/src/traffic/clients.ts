@@ -1,5 +1,6 @@
 /** Lists and kills client connections. */
 import {
+  canonicalUrl,
   ClientFilter,
   type ClientKillRequest,
   ClientKillResponse,
@@ -20,9 +21,10 @@ const IP_ADDRESS = /^(?:\d{1,3}(?:\.\d{1,3}){3}|[\da-f]*:[\da-f]*:[\da-f:.]*(?:%
 /** `callerId` is the caller's connection. */
 export function listClients(
   control: TrafficControl,
-  { filter = ClientFilter.create(), limit }: ClientListRequest,
+  { filter: given, limit }: ClientListRequest,
   { onlyUser, mayRead, callerId }: Viewer & { readonly callerId: number | undefined },
 ): ClientListResponse {
+  const filter = toCanonicalFilter(given);
   const nowMs = control.clock.monotonicMs();
   const isVisible = ({ user }: { readonly user: string }): boolean => (onlyUser ?? user) === user;
   const { user, address } = filter;
@@ -41,9 +43,10 @@ export function listClients(
 /** Changes nothing if it throws. */
 export function killClients(
   control: TrafficControl,
-  { filter = ClientFilter.create(), blockMs, unblock }: ClientKillRequest,
+  { filter: given, blockMs, unblock }: ClientKillRequest,
   callerId: number | undefined,
 ): ClientKillResponse {
+  const filter = toCanonicalFilter(given);
   const nowMs = control.clock.monotonicMs();
   const target = { user: filter.user, address: toHost(filter.address) };
   const isOneConnection = filter.connection !== 0 || target.address !== filter.address;
@@ -72,6 +75,10 @@ export function killClients(
     transport.close?.();
   }
   return ClientKillResponse.create({ connections, count: killed.length, blocks });
+}
+
+function toCanonicalFilter(filter = ClientFilter.create()): ClientFilter {
+  return { ...filter, address: canonicalUrl(filter.address) };
 }
 
 function findConnections(control: TrafficControl, filter: ClientFilter): TrackedConnection[] {

@@ -1,6 +1,6 @@
 /** Parses the arguments that select clients and limits, and the rates of a limit. */
 import { isIP } from "node:net";
-import { type LimitTarget, parseSize } from "@kvorum/proto";
+import { canonicalUrl, type LimitTarget, parseSize } from "@kvorum/proto";
 import { quote, toBytes } from "@kvorum/proto/go";
 import type { CommandContext } from "../../command.ts";
 import { fullCommandName, leafCommand } from "../../grammar/command-spec.ts";
@@ -67,7 +67,7 @@ export function parseClientSelection(context: Invocation, isRequired: boolean): 
   if (address !== undefined) checkAddress(address);
   return {
     user: selectors.get("user") ?? "",
-    address: address ?? "",
+    address: canonicalUrl(address ?? ""),
     connection: connection === undefined ? undefined : parseConnectionId(connection),
   };
 }

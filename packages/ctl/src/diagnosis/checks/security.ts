@@ -1,6 +1,6 @@
 /** Checks of network exposure. */
 import { BlockList, isIP } from "node:net";
-import type { ListenerDetails } from "@kvorum/proto";
+import { canonicalHost, isUnspecifiedHost, type ListenerDetails } from "@kvorum/proto";
 import { type ClusterState, type MemberState, valueOf } from "../observations.ts";
 import { type Check, CLUSTER, type Finding, type Gap, checkEachMember } from "../finding.ts";
 
@@ -27,9 +27,9 @@ function isExposed({ kind, url }: ListenerDetails): boolean {
   const host = /^https?:\/\/(\[[^\]]*\]|[^:/]*)/.exec(url)?.[1];
   // A URL without a host is a Unix socket.
   if (host === undefined) return false;
-  const address = host.replaceAll(/[[\]]/g, "");
+  const address = canonicalHost(host);
   // A metrics port exists so that probes can reach it without credentials, in a container through the wildcard.
-  if (["", "0.0.0.0", "::"].includes(address)) return kind !== "metrics";
+  if (isUnspecifiedHost(address)) return kind !== "metrics";
   const family = isIP(address);
   return family !== 0 && !PRIVATE_NETWORKS.check(address, family === 4 ? "ipv4" : "ipv6");
 }

@@ -8,7 +8,7 @@ import {
   type Tracer,
 } from "@opentelemetry/api";
 import { W3CTraceContextPropagator } from "@opentelemetry/core";
-import { GrpcCode, grpcCodeName } from "@kvorum/proto";
+import { canonicalHost, GrpcCode, grpcCodeName } from "@kvorum/proto";
 import type { Call, Interceptor } from "../../rpc/service.ts";
 import { describeRequest } from "./request-span.ts";
 
@@ -55,7 +55,7 @@ export class CallSpans implements Interceptor {
     span.setAttributes({
       "rpc.method": name,
       "rpc.system.name": "grpc",
-      "client.address": colon < 0 ? call.peer : call.peer.slice(0, colon),
+      "client.address": colon < 0 ? call.peer : canonicalHost(call.peer.slice(0, colon)),
       ...(colon < 0 ? {} : { "client.port": Number(call.peer.slice(colon + 1)) }),
     });
     const spans: Spans = { call: span, request: undefined };

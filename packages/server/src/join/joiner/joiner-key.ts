@@ -1,5 +1,6 @@
 /** The key of a joining member. It never leaves this host; the cluster signs a certificate for it. */
 import { type JoinRequest, withScheme } from "@kvorum/proto";
+import { findLoopbackAddress } from "../../env/free-ports.ts";
 import { parseUrl } from "../../lib/member-url.ts";
 import { createCertificateRequest } from "../../tls/certificate-request.ts";
 import type { JoinerUrls } from "./joiner-urls.ts";
@@ -20,7 +21,8 @@ export async function createJoinerKey(
   const { publicKey, privateKey, csr } = await createCertificateRequest(name);
   const urls = [clients, peers].flatMap(({ listen, advertise }) => [...listen, ...advertise]);
   const hosts = urls.map((url) => parseUrl(withScheme(url, "https")).hostname);
-  const uniqueHosts = new Set([...hosts, ...LOCAL_HOSTS].filter((host) => host !== ""));
+  const loopback = await findLoopbackAddress();
+  const uniqueHosts = new Set([...hosts, ...LOCAL_HOSTS, loopback].filter((host) => host !== ""));
   return {
     privateKey,
     request: {

@@ -3,17 +3,14 @@
  * the address that this host uses to reach the cluster.
  */
 import { isIP } from "node:net";
-import { withScheme } from "@kvorum/proto";
+import { isLoopbackHost, isUnspecifiedHost, withScheme } from "@kvorum/proto";
 import type { Config } from "../../config/config.ts";
-import { findFreePorts, isPortFree } from "../../env/free-ports.ts";
+import { findFreePorts, findLoopbackAddress, isPortFree } from "../../env/free-ports.ts";
 import { isSocketUrl, joinHostPort, type MemberUrl, parseUrl } from "../../lib/member-url.ts";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
 
 const CLIENT_PORT = 2379;
 const PEER_PORT = 2380;
-const LOOPBACK = "127.0.0.1";
-const LOOPBACK_HOST = /^(?:(?:::ffff:)?127\.[\d.]+|::1|localhost\.?)$/i;
-const WILDCARD_HOSTS: ReadonlySet<string> = new Set(["", "0.0.0.0", "::"]);
 
 /** A default URL has no scheme yet, because the cluster determines whether TLS is used. */
 export interface ListenerUrls {
@@ -38,7 +35,7 @@ export async function chooseUrls(
   explicitFlags: ReadonlyMap<string, string>,
   { address, remoteAddress }: Route,
 ): Promise<JoinerUrls> {
-  const isLocal = LOOPBACK_HOST.test(address);
+  const isLocal = isLoopbackHost(address);
   const [clientPort = 0, peerPort = 0] = isLocal
     ? await loopbackPorts(address)
     : [CLIENT_PORT, PEER_PORT];
@@ -47,7 +44,7 @@ export async function chooseUrls(
     explicitFlags.has("listen-client-urls") ? config.flags["listen-client-urls"] : undefined,
     explicitFlags.has("advertise-client-urls") ? config.flags["advertise-client-urls"] : undefined,
     {
-      listen: isLocal ? [client] : [client, joinHostPort(LOOPBACK, clientPort)],
+      listen: isLocal ? [client] : [client, joinHostPort(await findLoopbackAddress(), clientPort)],
       advertise: [client],
     },
   );
@@ -73,7 +70,7 @@ export async function chooseUrls(
 
 function isHostLocal(text: string): boolean {
   const { hostname } = parseUrl(withScheme(text, "http"));
-  return LOOPBACK_HOST.test(hostname) || WILDCARD_HOSTS.has(hostname);
+  return isLoopbackHost(hostname) || isUnspecifiedHost(hostname);
 }
 
 /** Members use every peer URL, whereas one reachable client URL is enough. */
@@ -109,7 +106,7 @@ function withDefaults(
   const toStrings = (urls: readonly MemberUrl[]): string[] => urls.map(({ text }) => text);
   if (listen !== undefined) {
     const reachable = listen.map(({ port }) => defaults.advertise[0]!.replace(/[0-9]+$/, port));
-    const isWildcard = listen.some(({ hostname }) => WILDCARD_HOSTS.has(hostname));
+    const isWildcard = listen.some(({ hostname }) => isUnspecifiedHost(hostname));
     const derived = isWildcard ? reachable : toStrings(listen);
     return {
       listen: toStrings(listen),
@@ -132,6 +129,6 @@ function toListenUrl(url: MemberUrl): string {
 /** Call this before sending the join request. Otherwise the cluster would wait for a member that cannot start. */
 async function checkPortFree(text: string, flag: string): Promise<void> {
   const url = parseUrl(withScheme(text, "http"));
-  if (isSocketUrl(url) || (await isPortFree(Number(url.port), url.hostname || "0.0.0.0"))) return;
+  if (isSocketUrl(url) || (await isPortFree(Number(url.port), url.hostname))) return;
   throw new StartError(`cannot listen on ${text}: specify another address with ${flag}`);
 }

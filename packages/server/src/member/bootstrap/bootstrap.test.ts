@@ -155,6 +155,10 @@ test("contradictory settings are rejected", async () => {
     /duplicate url/,
   );
   await assertRejects(
+    { initialCluster: [...cluster, { name: "d", peerURLs: ["http://A:02380"] }] },
+    /duplicate url/,
+  );
+  await assertRejects(
     { advertisePeerURLs: ["http://z:1"] },
     /missing from --initial-advertise-peer-urls/,
   );

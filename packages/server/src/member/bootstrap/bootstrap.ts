@@ -2,6 +2,7 @@
  * Bootstraps a member that has no log: it either creates a new cluster with the configured initial members or
  * joins a running one. All members compute the same IDs and, in a new cluster, the same initial log entries.
  */
+import { areSameUrls, canonicalUrl, sharesUrl } from "@kvorum/proto";
 import { assert } from "../../lib/assert.ts";
 import type { InitialMember } from "../../lib/initial-cluster.ts";
 import { encodeMemberChange } from "../../membership/member-change.ts";
@@ -159,7 +160,7 @@ function checkNotAddedElsewhere(
   state: BootstrapState,
   remote: RemoteMembership,
 ): void {
-  const self = remote.members.find(({ peerURLs }) => urlsEqual(peerURLs, local.peerURLs));
+  const self = remote.members.find(({ peerURLs }) => areSameUrls(peerURLs, local.peerURLs));
   if (self === undefined || hasStarted(self) || remote.clusterId === state.clusterId) return;
   const running = remote.members.filter(hasStarted).map(({ name }) => name);
   if (running.length === 0) return;
@@ -243,21 +244,21 @@ async function fetchFromAny(
 
 function checkNoDuplicateUrls(initialCluster: readonly InitialMember[]): void {
   const urls = initialCluster.flatMap((member) => member.peerURLs);
-  if (new Set(urls).size < urls.length) {
+  if (new Set(urls.map(canonicalUrl)).size < urls.length) {
     throw new StartError(`initial cluster ${formatCluster(initialCluster)} has duplicate url`);
   }
 }
 
 function checkUrlsMatch(local: InitialMember, advertised: readonly string[]): void {
   for (const url of local.peerURLs) {
-    if (advertised.includes(url)) continue;
+    if (sharesUrl([url], advertised)) continue;
     throw new StartError(
       `--initial-cluster has ${local.name}=${url} but missing from ` +
         `--initial-advertise-peer-urls=${advertised.join(",")}`,
     );
   }
   for (const url of advertised) {
-    if (local.peerURLs.includes(url)) continue;
+    if (sharesUrl([url], local.peerURLs)) continue;
     throw new StartError(
       `--initial-advertise-peer-urls has ${url} but missing from ` +
         `--initial-cluster=${local.peerURLs.map((known) => `${local.name}=${known}`).join(",")}`,
@@ -289,17 +290,13 @@ async function findByUrls<M extends { readonly peerURLs: readonly string[] }>(
   urls: readonly string[],
   { resolveUrl }: BootstrapOptions,
 ): Promise<M | undefined> {
-  const exactMatch = members.find((member) => urlsEqual(member.peerURLs, urls));
+  const exactMatch = members.find((member) => areSameUrls(member.peerURLs, urls));
   if (exactMatch !== undefined || resolveUrl === undefined) return exactMatch;
   const resolved = await Promise.all(urls.map(resolveUrl));
   for (const member of members) {
-    if (urlsEqual(await Promise.all(member.peerURLs.map(resolveUrl)), resolved)) return member;
+    if (areSameUrls(await Promise.all(member.peerURLs.map(resolveUrl)), resolved)) return member;
   }
   return undefined;
-}
-
-function urlsEqual(a: readonly string[], b: readonly string[]): boolean {
-  return [...a].sort().join(",") === [...b].sort().join(",");
 }
 
 function formatCluster(members: readonly InitialMember[]): string {

@@ -2,6 +2,7 @@
  * Detects a restore that was run without the cluster's `--initial-cluster` flags. Such a restore leaves the member in a
  * separate cluster.
  */
+import { sharesUrl } from "@kvorum/proto";
 import type { Log } from "../../env/env.ts";
 import type { InitialMember } from "../../lib/initial-cluster.ts";
 import type { Member } from "../../membership/member.ts";
@@ -20,8 +21,7 @@ export async function checkRestoredMembership(
 ): Promise<void> {
   const isRestored = (listed: InitialMember): boolean =>
     restored.members.some(
-      (member) =>
-        member.name === listed.name || member.peerURLs.some((url) => listed.peerURLs.includes(url)),
+      (member) => member.name === listed.name || sharesUrl(member.peerURLs, listed.peerURLs),
     );
   const missing = initialCluster.filter((listed) => listed.name !== name && !isRestored(listed));
   if (missing.length === 0) return;

@@ -5,6 +5,7 @@
  * A member that is down is removed first: it only counts against the quorum, and etcd rejects new members
  * while a voter is down. A member that may be running remains a voter until the new member is promoted.
  */
+import { sharesUrl } from "@kvorum/proto";
 import { parseUint64 } from "@kvorum/proto/go";
 import { CtlError } from "../../../ctl-error.ts";
 import { sanitize } from "../../../diagnosis/format-findings.ts";
@@ -69,7 +70,7 @@ export function findOldAndNew(members: readonly MemberInfo[], replacement: Repla
   const matches = findMembers(members, old);
   const candidate =
     members.find(({ id }) => id === newId) ??
-    members.find((member) => member.peerUrls.some((url) => peerUrls.includes(url)));
+    members.find((member) => sharesUrl(member.peerUrls, peerUrls));
   const isOldMember =
     candidate !== undefined &&
     candidate.id !== newId &&
@@ -139,7 +140,7 @@ function checkCanAdd(
     );
   }
   if (old !== undefined && old.isRunning === undefined) {
-    const mustGoFirst = old.name === name || old.peerUrls.some((url) => peerUrls.includes(url));
+    const mustGoFirst = old.name === name || sharesUrl(old.peerUrls, peerUrls);
     if (mustGoFirst) {
       const alternative = "or give the new member another --name and --peer-urls";
       throw replacementError(`${describeUnknown(old)}, ${alternative}`);

@@ -1,4 +1,5 @@
 /** Completes the arguments of `member replace` from the cluster's state, which may be that of an earlier run. */
+import { sharesUrl } from "@kvorum/proto";
 import { sanitize } from "../../../diagnosis/format-findings.ts";
 import { asHolder, findRemovedHolder, type FormerHolder } from "./ca-key.ts";
 import type { MemberInfo } from "./cluster-view.ts";
@@ -41,7 +42,7 @@ export function findOldHolder(
 }
 
 const findAt = (members: readonly MemberInfo[], urls: readonly string[]): MemberInfo | undefined =>
-  members.find(({ peerUrls }) => peerUrls.some((url) => urls.includes(url)));
+  members.find(({ peerUrls }) => sharesUrl(peerUrls, urls));
 
 function resolvePeerUrls(
   members: readonly MemberInfo[],

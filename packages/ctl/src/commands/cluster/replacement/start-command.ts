@@ -1,5 +1,5 @@
 /** Builds the command that starts the new member: a join line, or else the flags that etcd also supports. */
-import { EtcdError, GrpcCode, type InvitationInfo } from "@kvorum/proto";
+import { EtcdError, GrpcCode, type InvitationInfo, sharesUrl } from "@kvorum/proto";
 import { shellQuote } from "../../../io/shell-quote.ts";
 import { summarizeError } from "../../../session/error-summary.ts";
 import type { Session } from "../../../session/session.ts";
@@ -122,8 +122,7 @@ export function formatStartCommand(
   members: readonly MemberInfo[],
   { name, peerUrls }: Replacement,
 ): readonly string[] {
-  const isNew = (member: MemberInfo): boolean =>
-    member.peerUrls.some((url) => peerUrls.includes(url));
+  const isNew = (member: MemberInfo): boolean => sharesUrl(member.peerUrls, peerUrls);
   const cluster = members.flatMap((member) =>
     member.peerUrls.map((url) => `${isNew(member) ? name : member.name}=${url}`),
   );
