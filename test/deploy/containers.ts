@@ -262,8 +262,8 @@ export class ContainerHost {
   }
 
   /** Returns the HTTP status of a request from outside the containers, or 0 if there is no response in time. */
-  async httpStatus(url: string, timeoutMs: number): Promise<number> {
-    if (this.#options.sharesNetwork === true) {
+  async httpStatus(url: string, timeoutMs: number, from = this.hostNetwork): Promise<number> {
+    if (this.#options.sharesNetwork === true && from.namespace === "") {
       return new Promise((resolve) => {
         const options = { agent: false, signal: AbortSignal.timeout(timeoutMs) };
         const request = get(url, options, (response) => resolve(response.resume().statusCode!));
@@ -272,7 +272,7 @@ export class ContainerHost {
     }
     const fetchCode = `fetch(${JSON.stringify(url)}, { signal: AbortSignal.timeout(${timeoutMs}) })`;
     const script = `${fetchCode}.then((a) => a.status, () => 0).then(console.log)`;
-    const nsenterArgs = ["-t", String(this.#initPid), "--net", process.execPath, "-e", script];
+    const nsenterArgs = [`--net=${this.namespacePath(from)}`, process.execPath, "-e", script];
     return Number((await runCommand("nsenter", nsenterArgs)).stdout);
   }
 

@@ -178,7 +178,8 @@ export class PodRunner {
     const { host = this.network.address, port, path } = httpGet!;
     const number = this.#spec.ports?.find(({ name }) => name === port)?.containerPort ?? port;
     const url = `http://${isIPv6(host) ? `[${host}]` : host}:${number}${path}`;
-    const status = await this.#host.httpStatus(url, timeoutMs);
+    const from = this.pod.spec.hostNetwork === true ? this.network : undefined;
+    const status = await this.#host.httpStatus(url, timeoutMs, from);
     return status >= 200 && status < 400;
   }
 }
