@@ -22,6 +22,7 @@ export type { KeyRange } from "./requests/key-range.ts";
 export * from "./requests/request-input.ts";
 export * from "./requests/request-op.ts";
 export * from "./rescue-details.ts";
+export * from "./restore-revision.ts";
 export * from "./storage-engines.ts";
 export * from "./units.ts";
 export * from "./with-scheme.ts";

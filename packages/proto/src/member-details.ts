@@ -125,6 +125,11 @@ export interface LocalReport {
 /** The body of the 503 response at `DIAGNOSIS_PATH` while a full disk keeps a member from opening its data. */
 export const STARTUP_DISK_FULL = '{"error":"the disk is full"}';
 
+/** The body of the 503 response at `DIAGNOSIS_PATH` while `--auto-join` keeps a member from serving clients. */
+export interface WaitingReport {
+  readonly waiting: string;
+}
+
 /** The two Raft streams between a member and one peer. Each is dialed by its sender. */
 export interface PeerLink {
   /** The peer's ID, in hexadecimal. */

@@ -81,12 +81,15 @@ function createLoggingEnv({ flags, logRotation: rotation }: Config): Env | undef
 }
 
 /** Connects to systemd or a similar service manager. Returns undefined if there is none or it is unreachable. */
-async function openServiceNotifier(daemon: Daemon, env: Env): Promise<ServiceNotifier | undefined> {
+async function openServiceNotifier(
+  describe: () => string,
+  env: Env,
+): Promise<ServiceNotifier | undefined> {
   try {
     const manager = await findServiceManager(process.env);
     if (manager === undefined) return undefined;
     const { ServiceNotifier } = await import("./daemon/service-notifier.ts");
-    return new ServiceNotifier(manager, env.clock, () => daemon.describe());
+    return new ServiceNotifier(manager, env.clock, describe);
   } catch (error) {
     env.log.warn("cannot notify the service manager of readiness", { error });
     return undefined;
@@ -133,6 +136,12 @@ async function run(args: readonly string[]): Promise<void> {
     env.log.fatal(failureMessage(error), { error });
     process.exit(ExitCode.failure);
   }
+  await serve(admission?.config ?? result.config, env, admission);
+}
+
+/** `joined` is set if this run has added the member to a cluster. */
+async function serve(config: Config, env: Env, joined: Admission | undefined): Promise<void> {
+  let admission = joined;
   // Imported lazily, because `--version` and flag errors do not need it.
   const { Daemon } = await import("./daemon/daemon.ts");
   let undoing: Promise<void> | undefined;
@@ -144,32 +153,44 @@ async function run(args: readonly string[]): Promise<void> {
   };
   const onStopped = (failure: Error | undefined): void =>
     exitAfterUndo(() => exitOnStop(env, failure));
-  const daemon: Daemon = new Daemon({ config: admission?.config ?? result.config, env, onStopped });
-  const notifier = await openServiceNotifier(daemon, env);
+  let isStopping = false;
+  const onRejoin = (removedFrom: bigint): void =>
+    void daemon.stop().then(() => {
+      if (isStopping) return;
+      daemon = new Daemon({ config, env, onStopped, onRejoin, removedFrom });
+      return start();
+    }, onStopped);
+  let daemon: Daemon = new Daemon({ config, env, onStopped, onRejoin });
+  const notifier = await openServiceNotifier(() => daemon.describe(), env);
   // A join that the cluster has reached is left alone, so that a restart resumes catching up.
   const isUnreached = (): boolean => admission !== undefined && !daemon.hasHadLeader;
   const stop = async (): Promise<void> => {
+    isStopping = true;
     await notifier?.stopping();
     const shouldUndo = isUnreached();
     await daemon.stop();
     if (shouldUndo) await undo();
   };
   stopOnSignal({ stop }, env);
-  const peerUrls = (admission?.config ?? result.config).flags["initial-advertise-peer-urls"];
+  const peerUrls = config.flags["initial-advertise-peer-urls"];
   env.clock.setTimer(FIRST_CONTACT_TIMEOUT_MS, () => {
     if (isUnreached()) onStopped(unreachedError(peerUrls.map(({ text }) => text)));
   });
-  try {
-    await daemon.start();
-    if (undoing === undefined) admission = undefined;
-    notifyLauncher(true);
-    notifier?.ready();
-  } catch (error) {
-    exitAfterUndo(() => {
-      env.log.fatal(failureMessage(error), { error });
-      process.exit(ExitCode.failure);
-    });
-  }
+  const start = async (): Promise<void> => {
+    try {
+      await daemon.start();
+      if (undoing === undefined) admission = undefined;
+      notifyLauncher(true);
+      notifier?.ready();
+    } catch (error) {
+      exitAfterUndo(() => {
+        env.log.fatal(failureMessage(error), { error });
+        process.exit(ExitCode.failure);
+      });
+    }
+  };
+  notifier?.starting();
+  await start();
 }
 
 function unreachedError(peerUrls: readonly string[]): StartError {

@@ -131,7 +131,10 @@ export class EndpointProber {
     const cannotServe = local !== undefined && (!local.isReady || local.readError !== undefined);
     if (cannotServe) return fromLocal(endpoint, local);
     const failure = "missing" in report ? report : undefined;
-    if (failure?.kind === "wrongPassword" || failure?.kind === "diskFull") {
+    if (
+      failure !== undefined &&
+      ["wrongPassword", "diskFull", "waiting"].includes(failure.kind ?? "")
+    ) {
       return { endpoint, status: failure, about: undefined };
     }
     const view = await rpc;

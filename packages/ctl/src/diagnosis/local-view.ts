@@ -9,6 +9,7 @@ import {
   ResponseHeader,
   STARTUP_DISK_FULL,
   StatusResponse,
+  type WaitingReport,
 } from "@kvorum/proto";
 import type { Login } from "../connection/token-source.ts";
 import type { Page } from "./member-http.ts";
@@ -58,6 +59,9 @@ export async function readLocalReport(
     return { missing: "it cannot finish starting, because its disk is full", kind: "diskFull" };
   }
   try {
+    if (statusCode === 503 && text.startsWith('{"waiting":')) {
+      return { missing: (JSON.parse(text) as WaitingReport).waiting, kind: "waiting" };
+    }
     const { status, memberList, details, isReady, readError } = JSON.parse(text) as LocalReport;
     const { members } = MemberListResponse.decode(Buffer.from(memberList, "base64"));
     const decoded = StatusResponse.decode(Buffer.from(status, "base64"));

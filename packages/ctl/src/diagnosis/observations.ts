@@ -15,12 +15,14 @@ export interface Missing {
   /**
    * Set for the causes that are treated specially. `silent`: the host accepts connections, but the process does not
    * respond. `otherMember` and `otherCluster`: the address is served by someone else. `diskFull`: the process waits for
-   * free space before it opens its data. `unsupported`: its release lacks the RPC.
+   * free space before it opens its data. `waiting`: `--auto-join` keeps it from serving. `unsupported`: its
+   * release lacks the RPC.
    */
   readonly kind?:
     | "unreachable"
     | "silent"
     | "diskFull"
+    | "waiting"
     | "wrongPassword"
     | "otherMember"
     | "otherCluster"

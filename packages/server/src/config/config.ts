@@ -3,6 +3,7 @@ import type { StorageEngine } from "@kvorum/proto";
 import type { BackupValues } from "../backup/format/backup-values.ts";
 import type { MemberUrl } from "../lib/member-url.ts";
 import { type AuthTokenSettings, authTokenSettings } from "./auth-token.ts";
+import { type InitialRestore, initialRestore } from "./auto-join-settings.ts";
 import { backupSettings } from "./backup-settings.ts";
 import { getDataDir, getStorageEngine } from "./data-dir.ts";
 import { type DiscoverySettings, discoverySettings } from "./discovery-settings.ts";
@@ -38,6 +39,7 @@ export interface Config extends JoinState {
   readonly peerTls: TlsSettings;
   readonly authToken: AuthTokenSettings;
   readonly backup: BackupValues;
+  readonly initialRestore: InitialRestore | undefined;
   /** Undefined if log files are not rotated. */
   readonly logRotation: LogRotation | undefined;
   readonly tracing: TracingSettings | undefined;
@@ -62,6 +64,7 @@ export function buildConfig(given: FlagSet, fromFile: boolean, joining: JoinStat
     peerTls: peerTlsSettings(flags),
     authToken: authTokenSettings(flags),
     backup: backupSettings(flags),
+    initialRestore: initialRestore(flags),
     logRotation: flags["enable-log-rotation"]
       ? parseLogRotation(flags["log-rotation-config-json"], flags["log-outputs"])
       : undefined,

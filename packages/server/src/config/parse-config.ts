@@ -4,6 +4,7 @@
  */
 import { formatDurationMs, quote } from "@kvorum/proto/go";
 import { captureCallSite } from "../lib/call-site.ts";
+import { applyAutoJoinDefaults } from "./auto-join-settings.ts";
 import { applyConfigFile, FileUrlError } from "./config-file.ts";
 import { buildConfig, type Config } from "./config.ts";
 import { applyEnvironment, type Environment, ShadowedVariableError } from "./environment.ts";
@@ -25,6 +26,8 @@ export interface ConfigInput extends JoinFiles {
   readonly argv: readonly string[];
   readonly env: Environment;
   readonly versions: VersionInfo;
+  /** The default name with `--auto-join`. */
+  readonly hostName?: string;
   readonly resolveJoin: JoinStep;
   /** Called only for a configuration file. */
   readonly loadYaml: () => Yaml;
@@ -125,6 +128,7 @@ function resolve(commandLine: FlagSet, input: ConfigInput): ConfigResult {
     }
     const source = findJoinSource(commandLine, input.env, flags);
     if (!hasConfigFile) notices.push(...applyEnvironment(flags, FLAGS, input.env));
+    applyAutoJoinDefaults(flags, input.hostName ?? "");
     const joinInput = { ...input, source, hasConfigFile };
     const { notices: joinNotices, ...joining } = input.resolveJoin(flags, joinInput);
     notices.push(...joinNotices);

@@ -2,6 +2,7 @@
 import { parseDurationMs } from "@kvorum/proto";
 import { formatDurationMs, quote } from "@kvorum/proto/go";
 import { parseCompaction } from "../lib/auto-compaction.ts";
+import { checkAutoJoin } from "./auto-join-settings.ts";
 import type { Config } from "./config.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
 import { FLAGS, type FlagValues } from "./flags/flags.ts";
@@ -217,5 +218,6 @@ export function validateConfig(config: Config, given: FlagSet): void {
   checkFeatureGates(flags);
   checkRanges(flags);
   checkTls(config);
+  checkAutoJoin(config);
   checkSupport(given);
 }

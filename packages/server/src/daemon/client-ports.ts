@@ -21,10 +21,18 @@ export class ClientPorts {
   #serve: ((socket: Socket) => void) | undefined;
   #heldPaths = DIAGNOSIS_PATHS;
   readonly #isDiskFull: () => boolean;
+  readonly #getStandby: () => Server | undefined;
 
-  /** Until `prepare` is called, `isDiskFull` decides whether a request for the diagnosis gets a response. */
-  constructor(isDiskFull: () => boolean = () => false) {
+  /**
+   * Until `prepare` is called, `isDiskFull` decides whether a request for the diagnosis gets a response. While
+   * `getStandby` returns a server, that serves the health checks of held connections.
+   */
+  constructor(
+    isDiskFull: () => boolean = () => false,
+    getStandby: () => Server | undefined = () => undefined,
+  ) {
     this.#isDiskFull = isDiskFull;
+    this.#getStandby = getStandby;
   }
 
   /** Rejects with `ListenError`. */
@@ -81,12 +89,16 @@ export class ClientPorts {
 
   #hold(socket: Socket): void {
     this.#waiting.get(socket)?.();
-    const handler = this.#prepared ?? (this.#isDiskFull() ? reportFullDisk : undefined);
+    const standby = this.#getStandby();
+    const handler = standby
+      ? (held: Socket) => void standby.emit("connection", held)
+      : (this.#prepared ?? (this.#isDiskFull() ? reportFullDisk : undefined));
+    const paths = standby ? MONITORING_PATHS : this.#heldPaths;
     const onRequest = (): void => {
       this.#waiting.delete(socket);
       handler?.(socket);
     };
-    this.#waiting.set(socket, handler && awaitDiagnosisRequest(socket, this.#heldPaths, onRequest));
+    this.#waiting.set(socket, handler && awaitDiagnosisRequest(socket, paths, onRequest));
   }
 }
 
@@ -98,6 +110,7 @@ export class MetricsPorts {
   readonly #ports = new ClientPorts();
   readonly #clock: Clock;
   #server: Server | undefined;
+  #listener: RequestListener | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -108,8 +121,13 @@ export class MetricsPorts {
     return this.#ports.listen(address);
   }
 
+  /** A later call replaces the listener. */
   serve(listener: RequestListener): void {
-    const server = createHttp1Server(listener, { clock: this.#clock });
+    this.#listener = listener;
+    if (this.#server !== undefined) return;
+    const server = createHttp1Server((...call) => this.#listener?.(...call), {
+      clock: this.#clock,
+    });
     this.#server = server;
     this.#ports.serve((socket) => {
       if (getClientPurpose(socket)?.kind === "invitation") socket.destroy();

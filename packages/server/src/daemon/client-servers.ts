@@ -1,10 +1,12 @@
 /** Serves clients: gRPC and HTTP on the same ports, or on separate ones (`--listen-client-http-urls`). */
+import type { Server } from "node:http";
 import { REQUEST_OVERHEAD_BYTES } from "../api/api.ts";
 import type { Config } from "../config/config.ts";
 import type { Env } from "../env/env.ts";
 import { withHostAndCorsChecks } from "../http/access.ts";
 import { createClientHttp, type PathHandler } from "../http/client-http.ts";
 import { isSecureUrl, type MemberUrl } from "../lib/member-url.ts";
+import { createHttp1Server } from "../rpc/http1-server.ts";
 import { RpcServer, type RpcServerOptions } from "../rpc/server.ts";
 import { getClientPurpose } from "../rpc/tls.ts";
 import { ClientPorts } from "./client-ports.ts";
@@ -12,6 +14,7 @@ import type { ClientService } from "./client-service.ts";
 import { DIAGNOSIS_PATHS, MONITORING_PATHS, onlyPaths } from "./diagnosis.ts";
 import { listenAddresses, type ListenOptions } from "./listen-addresses.ts";
 import type { ResourceLimits } from "./resource-limits.ts";
+import { reportWaiting, type WaitReason } from "./waiting-report.ts";
 
 /** A join request holds a key and a few URLs. */
 const JOINER_LIMITS = { receiveBytesMax: 64 * 1024, memoryBytesMax: 16 * 1024 * 1024 };
@@ -23,13 +26,13 @@ interface PortGroup {
   readonly ports: ClientPorts;
 }
 
-function createPortGroups({ flags }: Config, isDiskFull: () => boolean) {
+function createPortGroups({ flags }: Config, createPorts: () => ClientPorts) {
   const { "listen-client-urls": urls, "listen-client-http-urls": httpUrls } = flags;
   const createGroup = (
     traffic: PortGroup["traffic"],
     groupUrls: readonly MemberUrl[],
   ): PortGroup => {
-    return { traffic, urls: groupUrls, ports: new ClientPorts(isDiskFull) };
+    return { traffic, urls: groupUrls, ports: createPorts() };
   };
   return httpUrls.length === 0
     ? [createGroup("grpc+http", urls)]
@@ -49,11 +52,17 @@ export class ClientServers {
     { config, env }: { readonly config: Config; readonly env: Env },
     limits: ResourceLimits,
     isDiskFull: () => boolean,
+    getWaitReason: WaitReason,
   ) {
     this.#limits = limits;
     this.#config = config;
     this.#env = env;
-    this.#portGroups = createPortGroups(config, isDiskFull);
+    let standby: Server | undefined;
+    const getStandby = (): Server | undefined =>
+      getWaitReason() === undefined
+        ? undefined
+        : (standby ??= createHttp1Server(reportWaiting(getWaitReason), env));
+    this.#portGroups = createPortGroups(config, () => new ClientPorts(isDiskFull, getStandby));
   }
 
   /** Rejects with `ListenError`. Connections are held until `serve` is called. */

@@ -3,15 +3,17 @@
  * anything on disk is modified. Clients are served once the member is ready.
  */
 import { isIP } from "node:net";
-import { join, resolve } from "node:path";
+import { resolve } from "node:path";
 import type { ConnectionOptions } from "node:tls";
 import type { Audit } from "../audit/audit.ts";
+import type { AutoJoin } from "../auto-join/auto-join.ts";
 import type { Config } from "../config/config.ts";
 import { DiskSpaceMonitor } from "../env/disk-space-monitor.ts";
 import type { Env } from "../env/env.ts";
 import { readEventLoopBusyMs } from "../env/event-loop.ts";
 import { createMonitoringHttp } from "../http/client-http.ts";
 import type { MemberUrl } from "../lib/member-url.ts";
+import type { BootstrapState } from "../member/bootstrap/bootstrap.ts";
 import { type Identity, type MemberDisks, requestTimeoutMs } from "../member/member-options.ts";
 import { type KvorumDeps, type KvorumMember, startMember } from "../features.ts";
 import { createJoinConfig } from "../join/join-config.ts";
@@ -34,12 +36,13 @@ import { createClientService } from "./client-service.ts";
 import { getHealthDetails } from "./diagnosis.ts";
 import { openTokenSigner } from "./jwt.ts";
 import { listenAddresses } from "./listen-addresses.ts";
-import { bootstrapOptions, memberSettings } from "./member-settings.ts";
+import { bootstrapOptions, getWalDirectory, memberSettings } from "./member-settings.ts";
 import { MetricsPorts } from "./client-ports.ts";
 import { ResourceLimits } from "./resource-limits.ts";
 import { loadTlsConfigs, type TlsConfigs } from "./tls-configs.ts";
 import { serveRootPasswordResets } from "./root-password-reset.ts";
 import type { Tracing } from "./tracing/tracing.ts";
+import { reportWaiting, type WaitReason } from "./waiting-report.ts";
 
 const LOOPBACK_OR_UNSPECIFIED = /^(127\.|::1$|0\.0\.0\.0$|::$)/;
 
@@ -51,6 +54,12 @@ export interface DaemonOptions {
    * from the cluster.
    */
   readonly onStopped: (failure: Error | undefined) => void;
+  /**
+   * With `--auto-join`, called instead of `onStopped` if the member finds at startup that it was removed. The caller
+   * stops this daemon, and starts another with `removedFrom`.
+   */
+  readonly onRejoin?: (removedFrom: bigint) => void;
+  readonly removedFrom?: bigint | undefined;
 }
 
 /** How long in-flight requests have to finish when the daemon stops. */
@@ -69,6 +78,8 @@ export class Daemon {
   #tls: TlsConfigs | undefined;
   #tracing: Tracing | undefined;
   #audit: Audit | undefined;
+  #autoJoin: AutoJoin | undefined;
+  readonly #getWaitReason: WaitReason = () => this.#autoJoin?.waitReason;
   #transport: PeerTransport | undefined;
   #peerHost: PeerHandler | undefined;
   #stopping: Promise<void> | undefined;
@@ -79,7 +90,7 @@ export class Daemon {
     this.#peers = new PeerServer({ clock: options.env.clock });
     const isDiskFull = (): boolean =>
       [this.#disks?.data, this.#disks?.log].some((disk) => disk?.isFull);
-    this.#clients = new ClientServers(options, this.#limits, isDiskFull);
+    this.#clients = new ClientServers(options, this.#limits, isDiskFull, this.#getWaitReason);
     this.#metricsPorts = new MetricsPorts(options.env.clock);
     const { flags } = options.config;
     const setsAddress = flags["feature-gates"].get("SetMemberLocalAddr") === true;
@@ -98,30 +109,15 @@ export class Daemon {
     const tls = await loadTlsConfigs(config, env);
     this.#tls = tls;
     await this.#openAudit(tls);
-    const { clients, peers } = tls;
-    const { fs } = env;
+    await this.#openAutoJoin();
     const limits = this.#limits;
-    const http1 = { fs, protocols: ["http/1.1"] };
-    const peerAddresses = listenAddresses(config.flags["listen-peer-urls"], {
-      ...http1,
-      secure: peers,
-    });
-    for (const address of peerAddresses) {
-      await this.#peers.listen(limits.withConnectionLimit("peer", address));
-    }
-    await this.#clients.listen({ fs, secure: clients });
-    const metricsAddresses = listenAddresses(config.flags["listen-metrics-urls"], {
-      ...http1,
-      secure: clients,
-    });
-    for (const address of metricsAddresses) {
-      await this.#metricsPorts.listen(limits.withConnectionLimit("metrics", address));
-    }
+    await this.#listen(tls);
     if (config.tracing !== undefined) {
       const { Tracing } = await import("./tracing/tracing.ts");
       this.#tracing = await Tracing.open(config.tracing, env);
     }
-    const member = await this.#startMember();
+    const member = await (this.#autoJoin?.start((state) => this.#startMember(state)) ??
+      this.#startMember());
     this.#member = member;
     await this.#startPki(member, tls);
     const service = await createClientService(member, {
@@ -138,10 +134,12 @@ export class Daemon {
       limits,
       interceptors: this.#tracing === undefined ? [] : [this.#tracing.interceptor],
     });
-    this.#metricsPorts.serve(createMonitoringHttp(service.http));
+    this.#metricsPorts.serve(
+      reportWaiting(this.#getWaitReason, createMonitoringHttp(service.http)),
+    );
     this.#clients.prepare(service);
     void member.divergence.halted.then(() => this.#clients.suspend());
-    await member.ready;
+    await (this.#autoJoin?.finish(member) ?? member.ready);
     if (this.#stopping !== undefined || member.divergence.isHalted) return;
     const { log } = env;
     log.info("published local member to cluster through raft", {
@@ -160,7 +158,8 @@ export class Daemon {
   /** Returns the member's role and revision as one human-readable line. */
   describe(): string {
     const member = this.#member;
-    if (member === undefined) return "starting";
+    const waitReason = this.#getWaitReason();
+    if (member === undefined || waitReason !== undefined) return waitReason ?? "starting";
     const { leaderId, isLeader, isLearner } = member;
     const followerState =
       leaderId === 0n ? "without a leader" : `follower of ${formatId(leaderId)}`;
@@ -177,6 +176,7 @@ export class Daemon {
   async #stop(): Promise<void> {
     const { log } = this.#options.env;
     log.info("closing etcd server");
+    this.#autoJoin?.stop();
     const closed = this.#clients.close();
     await this.#member?.transferLeadership();
     await Promise.all([closed, this.#clients.stop(STOP_GRACE_MS)]);
@@ -188,6 +188,28 @@ export class Daemon {
     this.#tls?.clients?.close();
     this.#tls?.peers?.close();
     log.info("closed etcd server");
+  }
+
+  async #listen({ clients, peers }: TlsConfigs): Promise<void> {
+    const { config, env } = this.#options;
+    const { fs } = env;
+    const limits = this.#limits;
+    const http1 = { fs, protocols: ["http/1.1"] };
+    const peerAddresses = listenAddresses(config.flags["listen-peer-urls"], {
+      ...http1,
+      secure: peers,
+    });
+    for (const address of peerAddresses) {
+      await this.#peers.listen(limits.withConnectionLimit("peer", address));
+    }
+    await this.#clients.listen({ fs, secure: clients });
+    const metricsAddresses = listenAddresses(config.flags["listen-metrics-urls"], {
+      ...http1,
+      secure: clients,
+    });
+    for (const address of metricsAddresses) {
+      await this.#metricsPorts.listen(limits.withConnectionLimit("metrics", address));
+    }
   }
 
   async #openAudit({ clients, peers }: TlsConfigs): Promise<void> {
@@ -203,14 +225,29 @@ export class Daemon {
     }
   }
 
-  async #startMember(): Promise<KvorumMember> {
-    const { config, env, onStopped } = this.#options;
+  async #openAutoJoin(): Promise<void> {
+    const { config, env, removedFrom } = this.#options;
+    if (!config.flags["auto-join"]) return;
+    const { createAutoJoin, servePeers } = await import("./auto-join.ts");
+    this.#autoJoin = createAutoJoin(config, env, this.#dialer, removedFrom);
+    this.#peers.extend(servePeers(this.#autoJoin));
+    this.#metricsPorts.serve(reportWaiting(this.#getWaitReason));
+  }
+
+  #onMemberStopped(failure: Error | undefined): void {
+    const { onStopped, onRejoin } = this.#options;
+    const [member, autoJoin] = [this.#member, this.#autoJoin];
+    const isRemoved = failure === undefined && member?.isRemoved === true;
+    if (!isRemoved || autoJoin === undefined || onRejoin === undefined) return onStopped(failure);
+    if (autoJoin.onRemoved()) onRejoin(member.identity.clusterId);
+    else this.#clients.suspend();
+  }
+
+  async #startMember(initialState?: () => BootstrapState): Promise<KvorumMember> {
+    const { config, env } = this.#options;
     const { clock, fs, log } = env;
     const dataDir = resolve(config.dataDir);
-    const walDirectory =
-      config.flags["wal-dir"] === ""
-        ? join(dataDir, "member", "wal")
-        : resolve(config.flags["wal-dir"]);
+    const walDirectory = getWalDirectory(config);
     const settings = memberSettings(config, walDirectory);
     const snapshotThreads = new SnapshotThreads();
     const engines = createEngines(
@@ -231,14 +268,15 @@ export class Daemon {
       readBusyMs: readEventLoopBusyMs,
       passwordHashing: new Bcrypt(config.flags["bcrypt-cost"]),
       tokenSigner: await openTokenSigner(config.authToken, env),
-      bootstrap: bootstrapOptions(config, env, (url, timeoutMs) =>
-        fetchRemoteCluster(this.#dialer, url, timeoutMs),
-      ),
+      bootstrap: {
+        ...bootstrapOptions(config, env, (...call) => fetchRemoteCluster(this.#dialer, ...call)),
+        initialState,
+      },
       connect: (identity, host) => this.#connect(identity, host, requestTimeoutMs(settings)),
       exchangeRescueReports: (...call) => exchangeRescueReports(rescueDialer, ...call),
       ...(await backupDeps(config.backup, env)),
       openSnapshotFile: (...snapshot) => snapshotThreads.open(...snapshot),
-      onStopped,
+      onStopped: (failure) => this.#onMemberStopped(failure),
     };
     log.info("starting an etcd server", {
       "data-dir": dataDir,

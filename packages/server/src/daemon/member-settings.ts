@@ -1,4 +1,5 @@
 /** Converts the validated configuration into member settings. */
+import { resolve } from "node:path";
 import { type AutoCompaction, parseCompaction } from "../lib/auto-compaction.ts";
 import type { Config } from "../config/config.ts";
 import type { Clock, Env } from "../env/env.ts";
@@ -10,6 +11,10 @@ import { parseUrl } from "../lib/member-url.ts";
 import type { BootstrapOptions } from "../member/bootstrap/bootstrap.ts";
 import type { MemberSettings } from "../member/member-options.ts";
 import { memoryBudgets } from "./resource-limits.ts";
+
+export function getWalDirectory({ flags, dataDir }: Config): string {
+  return flags["wal-dir"] === "" ? resolve(dataDir, "member", "wal") : resolve(flags["wal-dir"]);
+}
 
 export function memberSettings(config: Config, walDirectory: string): MemberSettings {
   const { flags } = config;

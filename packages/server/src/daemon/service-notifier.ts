@@ -26,7 +26,11 @@ export class ServiceNotifier {
     this.#intervalMs = Math.min(INTERVAL_MS, (manager.watchdogMs ?? Infinity) / 2);
   }
 
-  /** Reports readiness and starts the periodic reports. */
+  /** Starts the periodic reports, so that the status says what a start is waiting for. */
+  starting(): void {
+    this.#schedule();
+  }
+
   ready(): void {
     this.#report({ READY: "1" });
   }
@@ -46,6 +50,11 @@ export class ServiceNotifier {
     if (status !== this.#lastStatus) state["STATUS"] = status;
     this.#lastStatus = status;
     if (Object.keys(state).length > 0) void this.#manager.notify(state);
+    this.#schedule();
+  }
+
+  #schedule(): void {
+    this.#timer?.cancel();
     this.#timer = this.#clock.setTimer(this.#intervalMs, () => this.#report({}));
   }
 }

@@ -1,5 +1,6 @@
 /** Collects the configuration input from the process, for both the binary and embedded members. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { hostname } from "node:os";
 import type { Yaml } from "../config/yaml-file.ts";
 import type { Environment } from "../config/environment.ts";
 import { resolveJoin } from "../join/config/join-settings.ts";
@@ -25,6 +26,7 @@ export async function loadConfigInput(
       node: process.version,
       platform: `${process.platform}/${process.arch}`,
     },
+    hostName: hostname(),
     resolveJoin,
     readFile: (path) => readFileSync(path === STDIN ? 0 : path),
     listWorkingDirectory: () => readdirSync("."),

@@ -248,6 +248,11 @@ export class Member<F extends Features = Features> {
     return this.#opened.state.cluster.member(this.identity.memberId)?.isReadReplica ?? false;
   }
 
+  /** True once the member knows that it was removed. It then stops. */
+  get isRemoved(): boolean {
+    return this.#isRemoved;
+  }
+
   /** E.g. `3.7.0`; undefined until decided. */
   get clusterVersion(): string | undefined {
     return this.#opened.state.cluster.version;

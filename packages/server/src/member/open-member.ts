@@ -224,7 +224,10 @@ async function retryBootstrap(
   identity: Identity,
   log: { wal: Wal; stableLog: StableLog },
 ): Promise<readonly Member[]> {
-  const initial = await bootstrap(deps.bootstrap, true);
+  const initial = await bootstrap(deps.bootstrap, true).catch(async (error: unknown) => {
+    await log.wal.close();
+    throw error;
+  });
   if (initial.memberId !== identity.memberId || initial.clusterId !== identity.clusterId) {
     throw new StartError(
       `the data directory belongs to member ${formatId(identity.memberId)} of cluster ` +

@@ -130,10 +130,6 @@ function acceptStream(
 }
 
 function respond(request: IncomingMessage, response: ServerResponse, options: ServerContext): void {
-  if (request.url !== PATHS.snapshot) {
-    const timer = options.clock.setTimer(REQUEST_TIMEOUT_MS, () => response.destroy());
-    response.once("close", () => timer.cancel());
-  }
   for (const [name, value] of Object.entries(clusterHeaders(options.identity))) {
     response.setHeader(name, value);
   }
@@ -152,6 +148,14 @@ function respond(request: IncomingMessage, response: ServerResponse, options: Se
   });
 }
 
+/** Requests that are served even before the member exists, and without its checks of cluster and member IDs. */
+export interface PeerExtension {
+  handles(request: IncomingMessage): boolean;
+  serve(request: IncomingMessage, response: ServerResponse): void;
+  /** Called for a Raft stream that is rejected because there is no member yet. */
+  onEarlyStream(request: IncomingMessage): void;
+}
+
 export interface PeerServerEnv {
   readonly clock: Clock;
   /** Idle timeout for connections. Defaults to `IDLE_TIMEOUT_MS`; tests use a shorter one. */
@@ -168,6 +172,7 @@ export class PeerServer {
   /** Open connections. A connection has a timer while it waits for the headers of its next request. */
   readonly #sockets = new Map<Socket, Timer | undefined>();
   #options: ServerContext | undefined;
+  #extension: PeerExtension | undefined;
   #isClosed = false;
 
   constructor(env: PeerServerEnv) {
@@ -182,6 +187,10 @@ export class PeerServer {
     });
     this.#listeners.push(listener);
     return listener;
+  }
+
+  extend(extension: PeerExtension): void {
+    this.#extension = extension;
   }
 
   serve(options: PeerServerOptions): void {
@@ -202,8 +211,9 @@ export class PeerServer {
     server.on("upgrade", (request: IncomingMessage, socket: Socket, head: Buffer) => {
       this.#cancelHeaderTimer(socket);
       socket.on("error", () => socket.destroy());
-      if (this.#options === undefined) rejectUpgrade(socket, 503);
-      else acceptStream(request, socket, head, this.#options);
+      if (this.#options !== undefined) return acceptStream(request, socket, head, this.#options);
+      this.#extension?.onEarlyStream(request);
+      rejectUpgrade(socket, 503);
     });
     return server;
   }
@@ -219,7 +229,12 @@ export class PeerServer {
     response.once("close", () => {
       if (!socket.destroyed) this.#sockets.set(socket, this.#startHeaderTimer(socket));
     });
-    if (this.#options === undefined) response.writeHead(503).end();
+    if (request.url !== PATHS.snapshot) {
+      const timer = this.#env.clock.setTimer(REQUEST_TIMEOUT_MS, () => response.destroy());
+      response.once("close", () => timer.cancel());
+    }
+    if (this.#extension?.handles(request) === true) this.#extension.serve(request, response);
+    else if (this.#options === undefined) response.writeHead(503).end();
     else respond(request, response, this.#options);
   }
 

@@ -1,5 +1,6 @@
 /** Creates a log, or opens an existing one for writing after a clean shutdown or a crash. */
 import type { Env } from "../env/env.ts";
+import { tryStat } from "../env/file-io.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import { ensurePrivateDirectory } from "../env/private-directory.ts";
 import { assert } from "../lib/assert.ts";
@@ -7,9 +8,15 @@ import { errorCode } from "../lib/error-code.ts";
 import type { HardState } from "../raft/messages.ts";
 import { WalError, withPathInError } from "./errors.ts";
 import { resumeSegment } from "./resume-segment.ts";
+import { PREALLOCATED_NAME } from "./segment-allocator.ts";
 import { SegmentChain, type SegmentChainOptions } from "./segment-chain.ts";
-import { listSegments } from "./segment-files.ts";
-import { type LogPosition, PAGE_BYTES, type WalMetadata } from "./segment-header.ts";
+import { BROKEN_SUFFIX, listSegments } from "./segment-files.ts";
+import {
+  type LogPosition,
+  PAGE_BYTES,
+  parseSegmentName,
+  type WalMetadata,
+} from "./segment-header.ts";
 import { readWal, type WalContent, type WalReadResult } from "./wal-reader.ts";
 import { Wal, type WalObserver } from "./wal.ts";
 import type { LogHead } from "./write-group.ts";
@@ -49,6 +56,16 @@ export async function hasWal(fs: FileSystem, directory: string): Promise<boolean
     if (errorCode(error) === "ENOENT") return false;
     throw error;
   }
+}
+
+/** Deletes a log that is not open, even a partly deleted one, and leaves the directory's other files. */
+export async function removeWal(fs: FileSystem, directory: string): Promise<void> {
+  if ((await tryStat(fs, directory)) === undefined) return;
+  for (const name of await fs.readdir(directory)) {
+    const isSegment = parseSegmentName(name.replace(BROKEN_SUFFIX, "")) !== undefined;
+    if (isSegment || name === PREALLOCATED_NAME) await fs.remove(`${directory}/${name}`);
+  }
+  await fs.syncDirectory(directory);
 }
 
 /**

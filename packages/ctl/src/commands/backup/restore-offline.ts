@@ -1,5 +1,6 @@
 /** `backup restore --data-dir` and `--output`, which need only the archive. */
 import { dirname } from "node:path";
+import { defaultRestoreRevision } from "@kvorum/proto";
 import type { CommandContext } from "../../command.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { AtomicFile } from "../../io/atomic-file.ts";
@@ -9,7 +10,7 @@ import { shellQuote } from "../../io/shell-quote.ts";
 import { withWorkDirectory } from "../../io/work-directory.ts";
 import type { Listing } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { type DataDirTarget, DEFAULT_BUMP, readBump } from "../shared/restore/restore-options.ts";
+import { type DataDirTarget, readBump } from "../shared/restore/restore-options.ts";
 import { resultListing } from "../shared/result-listing.ts";
 import { checkDataDir, checkOutputFile } from "./check-destination.ts";
 import {
@@ -22,16 +23,13 @@ import {
 } from "./planned-source.ts";
 import { withReplayProgress } from "./with-archive.ts";
 
-/**
- * Returns 0 to keep the restored revision. The default is rounded, so that members that are restored separately agree
- * even if the archive grows in between.
- */
+/** Returns 0 to keep the restored revision. */
 function chooseNewRevision(
   flags: FlagValues,
   { plan: { highestRevision } }: PlannedSource,
 ): number {
   const bump = readBump(flags);
-  if (bump === undefined) return (Math.floor(highestRevision / DEFAULT_BUMP) + 2) * DEFAULT_BUMP;
+  if (bump === undefined) return defaultRestoreRevision(highestRevision);
   return bump === 0 ? 0 : highestRevision + bump;
 }
 

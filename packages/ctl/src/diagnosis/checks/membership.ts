@@ -114,6 +114,10 @@ function describeAbsence(member: MemberState, status: Missing, state: ClusterSta
     return { problem, next };
   }
   if (status.kind === "diskFull") return { problem: `down: ${missing}`, next: [FREE_DISK_STEP] };
+  if (status.kind === "waiting") {
+    const next = ["it joins by itself once that is resolved: kvorumctl status --watch"];
+    return { problem: `serves no clients yet: ${missing}`, next };
+  }
   if (!member.hasStarted) return describeUnstarted(member, isHeard);
   if (advice !== undefined) return { problem: `cannot be queried: ${missing}`, next: [advice] };
   if (isHeard) {

@@ -65,7 +65,7 @@ export const CLUSTERING = {
   },
   "v2-deprecation": {
     kind: "choices",
-    valid: ["write-only", "write-only-skip-check", "write-only-drop-data", "gone"],
+    valid: ["not-yet", "write-only", "write-only-skip-check", "write-only-drop-data", "gone"],
     default: "write-only",
     scope: "run",
     support: "noop",
@@ -97,9 +97,48 @@ export const JOINING = {
   },
   "read-replica": {
     kind: "bool",
-    scope: "saved",
+    scope: "run",
     extension: true,
     help: "Join as a read replica, which serves clients but never votes.",
+  },
+} as const;
+
+export const AUTO_JOIN = {
+  "auto-join": {
+    kind: "bool",
+    scope: "run",
+    extension: true,
+    help: "Without data, join the members of --initial-cluster in place of this member's earlier identity, or bootstrap a cluster if all of them are empty.",
+  },
+  "initial-auth": {
+    kind: "bool",
+    scope: "run",
+    extension: true,
+    help: "When --auto-join bootstraps, enable auth with a user root that authenticates by client certificate.",
+  },
+  "initial-restore-from": {
+    kind: "string",
+    scope: "run",
+    extension: true,
+    help: "When --auto-join bootstraps, restore this archive URL or snapshot file.",
+  },
+  "initial-restore-at": {
+    kind: "string",
+    scope: "run",
+    extension: true,
+    help: "Revision or RFC 3339 time to restore from the archive. Defaults to its end.",
+  },
+  "initial-restore-timeline": {
+    kind: "string",
+    scope: "run",
+    extension: true,
+    help: "Timeline to restore, if the archive has several current ones.",
+  },
+  "initial-restore-identity-file": {
+    kind: "string",
+    scope: "run",
+    extension: true,
+    help: "File with the age identity that decrypts the archive.",
   },
 } as const;
 
@@ -180,7 +219,7 @@ export const DISCOVERY = {
     valid: ["exit", "proxy"],
     default: "exit",
     scope: "run",
-    help: "Action when discovery fails. Only 'exit' is supported.",
+    help: "Action when discovery fails. 'proxy' is rejected with --discovery-endpoints, and has no effect otherwise.",
   },
   "discovery-srv": {
     kind: "string",

@@ -6,7 +6,7 @@ import { defineSection, type FlagDefinition, type FlagSection, supported } from 
 import type { FlagValueByKind } from "./flag-kinds.ts";
 import type { FlagSet } from "./flag-set.ts";
 import { LISTENERS, MEMBER } from "./member-flags.ts";
-import { CLUSTERING, DISCOVERY, JOINING, LEADERSHIP } from "./clustering-flags.ts";
+import { AUTO_JOIN, CLUSTERING, DISCOVERY, JOINING, LEADERSHIP } from "./clustering-flags.ts";
 import { CLIENT_TLS, PEER_TLS, TLS_AND_AUTH } from "./security-flags.ts";
 import {
   BACKUP,
@@ -24,6 +24,7 @@ export const FLAG_SECTIONS: readonly FlagSection[] = [
   defineSection("Listeners and limits", LISTENERS),
   defineSection("Clustering", CLUSTERING),
   defineSection("Joining a running cluster (not in etcd)", JOINING),
+  defineSection("Members that replace themselves (not in etcd)", AUTO_JOIN),
   defineSection("Leadership (not in etcd)", LEADERSHIP),
   defineSection("Discovery", DISCOVERY),
   defineSection("Client TLS and access control", CLIENT_TLS),
@@ -42,6 +43,7 @@ type Declarations = typeof MEMBER &
   typeof LISTENERS &
   typeof CLUSTERING &
   typeof JOINING &
+  typeof AUTO_JOIN &
   typeof LEADERSHIP &
   typeof DISCOVERY &
   typeof CLIENT_TLS &

@@ -43,6 +43,8 @@ export interface BootstrapOptions {
   readonly memberId?: bigint | undefined;
   /** Used in messages, and checked for an unfinished restore. */
   readonly dataDirectory?: string;
+  /** Replaces the bootstrap, for `--auto-join`. An error that it throws fails the start. */
+  readonly initialState?: (() => BootstrapState) | undefined;
   /** Discovers the members if `initialCluster` does not list them. Rejects with StartError. */
   readonly discover?: (() => Promise<InitialCluster>) | undefined;
   /** Resolves the host of a peer URL. If unset, URLs are compared as strings. */
@@ -77,6 +79,7 @@ export async function bootstrap(
   options: BootstrapOptions,
   hasLog = false,
 ): Promise<BootstrapState> {
+  if (options.initialState !== undefined) return options.initialState();
   const initial = await (options.discover?.() ?? configuredMembers(options));
   checkNoDuplicateUrls(initial.members);
   return options.initialClusterState === "new"
@@ -96,7 +99,7 @@ async function configuredMembers(options: BootstrapOptions): Promise<InitialClus
 }
 
 /** Computes the initial state of a new cluster. Every initial member gets the same cluster ID and entries. */
-function newClusterState(initial: InitialCluster, token: string): BootstrapState {
+export function newClusterState(initial: InitialCluster, token: string): BootstrapState {
   const members = initial.members.map(({ name, peerURLs }): Member => {
     const id = computeMemberId(peerURLs, token);
     return { id, name, peerURLs, clientURLs: [], isLearner: false };

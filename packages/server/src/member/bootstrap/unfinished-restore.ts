@@ -7,6 +7,8 @@ import { StartError } from "./bootstrap.ts";
 export const RESTORE_STAGING = "restore.tmp";
 /** The restore's lock file, in the data directory and in a separate WAL directory if there is one. */
 export const RESTORE_LOCK = "restore.lock";
+/** The subdirectory of the data directory in which `--auto-join` records unfinished work, such as a restore. */
+export const AUTO_JOIN_DIRECTORY = "auto-join";
 
 export async function hasUnfinishedRestore(fs: FileSystem, dataDir: string): Promise<boolean> {
   if ((await tryStat(fs, dataDir))?.kind !== "directory") return false;

@@ -13,6 +13,7 @@ import { errorCode } from "../../lib/error-code.ts";
 import { ValueError } from "../../lib/value-error.ts";
 import { BOOTSTRAP_TERM } from "../../member/bootstrap/bootstrap.ts";
 import {
+  AUTO_JOIN_DIRECTORY,
   hasUnfinishedRestore,
   RESTORE_LOCK,
   RESTORE_STAGING,
@@ -36,7 +37,12 @@ export interface Directories {
 /** A file in the staging directory that records the path of the separate WAL directory being written. */
 const WAL_PATH_FILE = "WAL-DIR";
 /** A directory that contains only these entries is considered empty. A new ext4 volume has `lost+found`. */
-const IGNORED_ENTRIES: ReadonlySet<string> = new Set(["lost+found", RESTORE_LOCK, RESTORE_STAGING]);
+const IGNORED_ENTRIES: ReadonlySet<string> = new Set([
+  "lost+found",
+  AUTO_JOIN_DIRECTORY,
+  RESTORE_LOCK,
+  RESTORE_STAGING,
+]);
 
 export class RestoreTargets {
   readonly #fs: FileSystem;

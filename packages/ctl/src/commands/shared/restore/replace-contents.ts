@@ -1,5 +1,5 @@
 /** The flow of a live restore: check, confirm, stage on the members, save the previous state, commit. */
-import { EtcdError, GrpcCode, type RestorePurge } from "@kvorum/proto";
+import { EtcdError, GrpcCode, type RestorePurge, RESTORE_BUMP_DEFAULT } from "@kvorum/proto";
 import type { SnapshotContents } from "@kvorum/server/offline";
 import type { CommandContext } from "../../../command.ts";
 import { CtlError } from "../../../ctl-error.ts";
@@ -17,7 +17,7 @@ import type { Listing } from "../../../report.ts";
 import type { Session } from "../../../session/session.ts";
 import { withUnsupportedMessage } from "../with-unsupported-message.ts";
 import { readBackupStatus } from "../read-backup-status.ts";
-import { DEFAULT_BUMP, readBump } from "./restore-options.ts";
+import { readBump } from "./restore-options.ts";
 import { checkFormat, type ResultFields, resultListing } from "../result-listing.ts";
 import {
   effectFields,
@@ -98,7 +98,7 @@ export async function checkLiveRestore(context: CommandContext): Promise<LiveRes
     memberNames: new Map(members.map(({ ID, name }) => [ID, name || ID.toString(16)])),
     previousFile: await choosePreviousFile(flags),
     keepUsers: flags.bool("keep-users"),
-    bump: readBump(flags) ?? DEFAULT_BUMP,
+    bump: readBump(flags) ?? RESTORE_BUMP_DEFAULT,
   };
 }
 

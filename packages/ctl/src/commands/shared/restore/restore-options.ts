@@ -1,5 +1,5 @@
 /** Reads and validates the flags that `snapshot restore` and `backup restore` share. */
-import { STORAGE_ENGINES, type StorageEngine } from "@kvorum/proto";
+import { STORAGE_ENGINES, type StorageEngine, RESTORE_BUMP_DEFAULT } from "@kvorum/proto";
 import type { RestoreOptions } from "@kvorum/server/offline";
 import type { FlagValues } from "../../../grammar/flag-values.ts";
 import { badArguments } from "../arguments.ts";
@@ -16,7 +16,6 @@ const WHOLE_STORE_FLAG_NAMES = ["keep-users", "save-previous", "no-save-previous
 const PREFIX_FLAG_NAMES = ["diff", ...WRITE_BACK_FLAGS.map(({ name }) => name)];
 
 /** Leaves room for revisions that clients saw and the backup lacks. */
-export const DEFAULT_BUMP = 1_000_000_000;
 /** Keeps revisions well within the safe integers. */
 const BUMP_MAX = 2 ** 50;
 const LIVE_BUMP_MIN = 2;
@@ -85,7 +84,7 @@ export function checkLiveFlags(flags: FlagValues, liveOnly: readonly string[]): 
   if (flags.bool("no-save-previous")) {
     rejectFlags(flags, ["save-previous"], "cannot be combined with --no-save-previous");
   }
-  if ((readBump(flags) ?? DEFAULT_BUMP) < LIVE_BUMP_MIN) {
+  if ((readBump(flags) ?? RESTORE_BUMP_DEFAULT) < LIVE_BUMP_MIN) {
     throw badArguments(
       `with --live, --bump-revision must be at least ${LIVE_BUMP_MIN}, or watchers would miss the restore`,
     );

@@ -1,0 +1,107 @@
+/** Members with `--auto-join`, mTLS and auth. Each has a loopback address of its own, and a certificate for only that. */
+import { readFileSync } from "node:fs";
+import { type Client, createClient } from "@kvorum/client";
+import { TestCa } from "../../packages/server/src/tls/testing/test-ca.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
+import { Ctl } from "../harness/ctl.ts";
+import { freePorts } from "../harness/free-ports.ts";
+import { dataDirOf, Member } from "../harness/member.ts";
+import { launcher } from "../harness/server-kind.ts";
+
+export class AutoJoinCluster {
+  readonly directory: string = makeTempDir("auto-join");
+  readonly members: Member[] = [];
+  readonly #ca = new TestCa();
+  readonly #caFile = this.#ca.writeFile(this.directory);
+  readonly #root = this.#ca.issueFiles(this.directory, "root", { commonName: "root" });
+  readonly #clients: Client[] = [];
+  readonly #flags: Record<string, string>;
+
+  constructor(flags: Record<string, string> = {}) {
+    this.#flags = flags;
+  }
+
+  /** Adds members to every `--initial-cluster`. Does not start them. */
+  async list(...names: string[]): Promise<Member[]> {
+    const added: Member[] = [];
+    for (const name of names) {
+      const member = await this.create(name);
+      added.push(member);
+      this.members.push(member);
+    }
+    const initial = this.members.map((member) => `${member.name}=${peerUrl(member)}`).join(",");
+    for (const member of this.members) member.flags["initial-cluster"] = initial;
+    return added;
+  }
+
+  async create(name: string, label: string = name): Promise<Member> {
+    const [clientPort = 0, peerPort = 0, metricsPort = 0] = await freePorts(3);
+    const host = `127.0.0.${10 + this.members.length}`;
+    const files = this.#ca.issueFiles(this.directory, label, { commonName: label, hosts: [host] });
+    const dataDir = dataDirOf(this.directory, label);
+    const flags: Record<string, string> = {
+      name,
+      "auto-join": "true",
+      "initial-auth": "true",
+      "data-dir": dataDir,
+      "listen-peer-urls": `https://${host}:${peerPort}`,
+      "listen-client-urls": `https://${host}:${clientPort}`,
+      "advertise-client-urls": `https://${host}:${clientPort}`,
+      "listen-metrics-urls": `http://127.0.0.1:${metricsPort}`,
+      // Connections within the loopback network all come from 127.0.0.1.
+      "peer-skip-client-san-verification": "true",
+      ...this.#flags,
+    };
+    for (const side of ["", "peer-"]) {
+      flags[`${side}cert-file`] = files.certFile;
+      flags[`${side}key-file`] = files.keyFile;
+      flags[`${side}trusted-ca-file`] = this.#caFile;
+      flags[`${side}client-cert-auth`] = "true";
+    }
+    return new Member({ name, command: launcher("kvorum"), flags, clientPort, peerPort, dataDir });
+  }
+
+  /** Connects as root. */
+  client(members: readonly Member[] = this.members): Client {
+    const [ca, cert, key] = [this.#caFile, this.#root.certFile, this.#root.keyFile].map((path) =>
+      readFileSync(path),
+    );
+    const client = createClient({ endpoints: members.map(clientUrl), tls: { ca, cert, key } });
+    this.#clients.push(client);
+    return client;
+  }
+
+  ctl(members: readonly Member[] = this.members): Ctl {
+    const { certFile, keyFile } = this.#root;
+    const tls = [`--cacert=${this.#caFile}`, `--cert=${certFile}`, `--key=${keyFile}`];
+    const command = [...launcher("kvorumctl"), ...tls, "--command-timeout=25s"];
+    return new Ctl("kvorumctl", command, members.map(clientUrl).join(","));
+  }
+
+  async dispose(): Promise<void> {
+    for (const client of this.#clients) client.close();
+    await killAll(this.members);
+  }
+}
+
+export function peerUrl({ flags }: Member): string {
+  return flags["listen-peer-urls"]!;
+}
+
+function clientUrl({ flags }: Member): string {
+  return flags["listen-client-urls"]!;
+}
+
+export async function startAll(members: readonly Member[]): Promise<void> {
+  for (const member of members) member.spawn();
+  await Promise.all(members.map((member) => member.ready(120_000)));
+}
+
+export async function killAll(members: readonly Member[]): Promise<void> {
+  await Promise.all(members.filter(({ running }) => running).map((member) => member.kill()));
+}
+
+export async function probe({ flags }: Member, path: string): Promise<[number, string]> {
+  const response = await fetch(`${flags["listen-metrics-urls"]}${path}`);
+  return [response.status, await response.text()];
+}
