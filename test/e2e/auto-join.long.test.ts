@@ -56,7 +56,7 @@ test("without a quorum, empty members wait for a rescue and then join it", async
   a.spawn();
   b.spawn();
   await a.waitForLog("waiting for a leader among the members that have data: c");
-  const { stdout } = await cluster.ctl().run("status");
+  const { stdout } = await cluster.ctl().run(["status"]);
   assert.match(stdout, /waiting for a leader among the members that have data/);
 
   await c.kill();

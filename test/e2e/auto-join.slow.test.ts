@@ -18,7 +18,7 @@ test("members wait for each other, bootstrap with auth, and replace the first on
   await Promise.all([a.ready(), b.ready()]);
   const client = cluster.client();
   await client.kv.put({ key: "k", value: "v" });
-  assert.equal((await client.auth.authStatus()).enabled, true);
+  assert.match(await cluster.ctl().out("auth", "status"), /Authentication Status: true/);
   const before = await client.cluster.memberList();
 
   await a.kill();
