@@ -47,6 +47,16 @@ export interface MemberDetails {
   readonly unavailable?: string;
   /** Absent before 0.4.0. */
   readonly health?: MemberHealth;
+  /** The peer URLs in the member's own settings, which the member list may lack. Absent before 0.4.0. */
+  readonly advertisedPeerURLs?: readonly string[];
+  /** The address changes in its data directory that the member list does not reflect yet. Absent before 0.4.0. */
+  readonly moves?: readonly MoveDetails[];
+}
+
+export interface MoveDetails {
+  /** The member that moves, in hexadecimal. */
+  readonly id: string;
+  readonly peerURLs: readonly string[];
 }
 
 /** The result of the checks that a member runs on itself when its details are requested. */

@@ -19,6 +19,7 @@ import { type KvorumDeps, type KvorumMember, startMember } from "../features.ts"
 import { createJoinConfig } from "../join/join-config.ts";
 import type { PeerHandler, Transport } from "../member/interfaces.ts";
 import { formatId } from "../membership/member.ts";
+import { Mover } from "../move/mover.ts";
 import { Dialer } from "../peer/dialer.ts";
 import { fetchRemoteCluster } from "../peer/remote-cluster.ts";
 import { exchangeRescueReports } from "../peer/rescue-exchange.ts";
@@ -82,6 +83,7 @@ export class Daemon {
   readonly #getWaitReason: WaitReason = () => this.#autoJoin?.waitReason;
   #transport: PeerTransport | undefined;
   #peerHost: PeerHandler | undefined;
+  #mover: Mover | undefined;
   #stopping: Promise<void> | undefined;
 
   constructor(options: DaemonOptions) {
@@ -119,7 +121,8 @@ export class Daemon {
     const member = await (this.#autoJoin?.start((state) => this.#startMember(state)) ??
       this.#startMember());
     this.#member = member;
-    await this.#startPki(member, tls);
+    const mover = await this.#startMover(member);
+    await this.#startPki(member, tls, mover);
     const service = await createClientService(member, {
       ...this.#options,
       onInvariantViolation: (error) => this.#options.onStopped(error),
@@ -128,6 +131,8 @@ export class Daemon {
       getDetails: () => ({
         ...getMemberDetails(member, tls, this.#transport?.rejectedMembers ?? []),
         ...getHealthDetails(member, this.#transport?.links ?? [], config, limits),
+        advertisedPeerURLs: config.flags["initial-advertise-peer-urls"].map(({ text }) => text),
+        moves: mover.details,
       }),
       pki: tls.pki,
       audit: this.#audit,
@@ -182,7 +187,7 @@ export class Daemon {
     await Promise.all([closed, this.#clients.stop(STOP_GRACE_MS)]);
     await Promise.all([this.#member?.flush(), this.#audit?.close()]);
     await Promise.all([this.#metricsPorts.close(), this.#tracing?.close()]);
-    await this.#tls?.pki?.close();
+    await Promise.all([this.#tls?.pki?.close(), this.#mover?.stop()]);
     await this.#member?.stop();
     await this.#peers.close();
     this.#tls?.clients?.close();
@@ -293,7 +298,32 @@ export class Daemon {
     return startMember(settings, deps);
   }
 
-  async #startPki(member: KvorumMember, { pki, clients, peers }: TlsConfigs): Promise<void> {
+  async #startMover(member: KvorumMember): Promise<Mover> {
+    const { config, env } = this.#options;
+    const { core } = member;
+    this.#mover = new Mover({
+      env,
+      dataDir: member.dataDirectory,
+      localId: member.identity.memberId,
+      localUrls: config.flags["initial-advertise-peer-urls"].map(({ text }) => text),
+      members: () => core.state.cluster.members(),
+      ready: member.ready,
+      progress: () => ({
+        appliedIndex: core.state.applied.index,
+        durableIndex: core.checkpointer.durableIndex,
+      }),
+      updateMember: (id, peerURLs) => member.membership.memberUpdate(id, peerURLs),
+      onChange: (planned, hasMoved) => this.#transport?.setMoves(planned, hasMoved),
+    });
+    await this.#mover.start();
+    return this.#mover;
+  }
+
+  async #startPki(
+    member: KvorumMember,
+    { pki, clients, peers }: TlsConfigs,
+    mover: Mover,
+  ): Promise<void> {
     const host = this.#peerHost;
     if (pki === undefined || host === undefined) return;
     const { connectToPeer } = await import("../pki/peer-connector.ts");
@@ -309,7 +339,9 @@ export class Daemon {
       readBarrier: async () => void (await member.membership.memberList(true)),
       isRemoved: (id) => host.isRemoved(id),
       connectedSince: (id) => this.#transport?.activeSince(id),
-      connect: (peer) => connectToPeer(peer, connector),
+      plannedUrls: (id) => mover.plannedUrls(id),
+      formerHosts: () => mover.formerHosts,
+      connect: (peer) => connectToPeer(peer, cluster, connector),
     };
     pki.start(
       cluster,

@@ -1,7 +1,7 @@
 /** The kvorumctl context that `kvorum init` creates, with the admin's files in a directory beside the contexts file. */
 import { realpath, rmdir } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { type ContextsFile, formatContextsFile, parseContextsFile } from "@kvorum/proto";
+import { type ContextsFile, formatContextsFile, parseContextsFile, sharesUrl } from "@kvorum/proto";
 import { InputError } from "@kvorum/proto/text";
 import type { FileSystem } from "../env/file-system.ts";
 import { toError } from "../lib/error-code.ts";
@@ -94,7 +94,7 @@ export class AdminContext {
   async find(endpoints: readonly string[]): Promise<{ readonly isCurrent: boolean } | undefined> {
     const { current, contexts } = await this.#read();
     const saved = contexts.get(this.#name)?.["endpoints"];
-    const isMatch = Array.isArray(saved) && endpoints.some((url) => saved.includes(url));
+    const isMatch = Array.isArray(saved) && sharesUrl(endpoints, saved.map(String));
     return isMatch ? { isCurrent: current === this.#name } : undefined;
   }
 

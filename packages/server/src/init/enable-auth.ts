@@ -1,12 +1,12 @@
 /** Runs the new member in this process, just long enough to enable auth. */
 import type { Client } from "@kvorum/client";
-import { Auth, EtcdError, EtcdErrors } from "@kvorum/proto";
+import { areSameUrls, Auth, EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Config } from "../config/config.ts";
 import { parseConfig } from "../config/parse-config.ts";
 import { Daemon } from "../daemon/daemon.ts";
 import { loadConfigInput } from "../embed/config-input.ts";
 import type { Env } from "../env/env.ts";
-import { findFreePorts } from "../env/free-ports.ts";
+import { findFreePorts, findLoopbackAddress } from "../env/free-ports.ts";
 import { createDeferred } from "../lib/deferred.ts";
 import { toError } from "../lib/error-code.ts";
 import { ValueError } from "../lib/value-error.ts";
@@ -28,7 +28,7 @@ export async function loadMemberConfig(configFile: string): Promise<Config> {
 export async function enableAuth(config: Config, admin: AdminCredentials, env: Env): Promise<void> {
   const { createClient } = await import("@kvorum/client");
   const [port = 0] = await findFreePorts(1);
-  const url = httpsUrl("127.0.0.1", port);
+  const url = httpsUrl(await findLoopbackAddress(), port);
   const stopped = createDeferred<Error | undefined>();
   const daemon = new Daemon({
     config: {
@@ -93,7 +93,7 @@ function explainRejection(error: unknown): Error {
 /** A restored member has the peer URLs that were given to the restore, by default http://localhost:2380. */
 async function updatePeerUrls(client: Client, peerURLs: string[]): Promise<void> {
   const { members } = await client.cluster.memberList();
-  for (const member of members.filter((other) => other.peerURLs.join() !== peerURLs.join())) {
+  for (const member of members.filter((other) => !areSameUrls(other.peerURLs, peerURLs))) {
     await client.cluster.memberUpdate({ ID: member.ID, peerURLs });
   }
 }

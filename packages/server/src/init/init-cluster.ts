@@ -197,7 +197,7 @@ class Initializer {
     const peerUrls = urls["initial-advertise-peer-urls"].map(({ text }) => text);
     const token = Buffer.from(this.#env.random.bytes(TOKEN_BYTES)).toString("hex");
     const memberId = restored?.self.id ?? computeMemberId(peerUrls, token);
-    const hosts = certificateHosts(urls, options.sans);
+    const hosts = await certificateHosts(urls, options.sans);
     const { files, admin } = await createClusterPki(
       { name, memberId, hosts, memberCertTtlMs, adminUser: ADMIN_USER, ...(await this.#readCa()) },
       this.#env,

@@ -2,7 +2,7 @@
 import { isIP } from "node:net";
 import { platform, userInfo } from "node:os";
 import { dirname, join, resolve } from "node:path";
-import { CONTEXT_NAME, contextsPath } from "@kvorum/proto";
+import { canonicalHost, CONTEXT_NAME, contextsPath } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
 import type { Environment } from "../config/environment.ts";
 import { supported } from "../config/flags/definition.ts";
@@ -125,10 +125,7 @@ export function parseInitOptions(
 }
 
 function parseHost(flag: string, value: string): string {
-  const host = value
-    .trim()
-    .replace(/^\[(.*)\]$/, "$1")
-    .toLowerCase();
+  const host = canonicalHost(value.trim());
   const isName = HOST_NAME.test(host) && (flag === "san" || !host.startsWith("*"));
   if (isName || (isIP(host) !== 0 && !host.includes("%"))) return host;
   throw new ValueError(

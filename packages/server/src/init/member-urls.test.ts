@@ -89,7 +89,7 @@ test("rejects URLs that nobody could connect to, and contradictory ports", async
 
 test("the certificate names every host except wildcards", async () => {
   const chosen = await choose({}, "--listen-peer-urls=https://[::]:2380");
-  assert.deepEqual(certificateHosts(chosen, ["db.test"]), [
+  assert.deepEqual(await certificateHosts(chosen, ["db.test"]), [
     "10.0.0.1",
     "127.0.0.1",
     "db.test",

@@ -2,8 +2,9 @@
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import type { NetworkInterfaceInfo } from "node:os";
+import { isLoopbackHost, isUnspecifiedHost } from "@kvorum/proto";
 import type { FlagSet } from "../config/flags/flag-set.ts";
-import { isPortFree } from "../env/free-ports.ts";
+import { findLoopbackAddress, isPortFree } from "../env/free-ports.ts";
 import { isSocketUrl, joinHostPort, type MemberUrl, parseUrl } from "../lib/member-url.ts";
 import { ValueError } from "../lib/value-error.ts";
 import type { InitOptions, URL_FLAGS } from "./init-options.ts";
@@ -12,8 +13,6 @@ export type MemberUrls = Readonly<Record<(typeof URL_FLAGS)[number], readonly Me
 export type Interfaces = NodeJS.Dict<Pick<NetworkInterfaceInfo, "address" | "internal">[]>;
 
 const LOOPBACK = "127.0.0.1";
-const LOOPBACK_HOST = /^(?:localhost$|127\.[0-9.]+$|::1$)/;
-const WILDCARD_HOST = /^(?:0\.0\.0\.0|[0:]*)$/;
 const LINK_LOCAL = /^(?:169\.254\.|fe[89ab][0-9a-f]:)/i;
 
 const SIDES = {
@@ -38,8 +37,12 @@ export function detectAddress(interfaces: Interfaces): string {
   const ipv4 = all.filter(({ address }) => isIP(address) === 4);
   const [only, ...others] = ipv4.length > 0 ? ipv4 : all;
   if (only === undefined) {
+    const local = Object.values(interfaces).flatMap((list = []) =>
+      list.map(({ address }) => address),
+    );
+    const loopback = local.includes("::1") && !local.includes(LOOPBACK) ? "::1" : LOOPBACK;
     throw new ValueError(
-      `this host has no network address: for a cluster on this host only, use --advertise-address ${LOOPBACK}`,
+      `this host has no network address: for a cluster on this host only, use --advertise-address ${loopback}`,
     );
   }
   if (others.length === 0) return only.address;
@@ -90,8 +93,8 @@ export async function chooseMemberUrls(input: UrlInput): Promise<MemberUrls> {
   };
 }
 
-const hasHost = (url: MemberUrl): boolean => !WILDCARD_HOST.test(url.hostname);
-const isRoutable = (url: MemberUrl): boolean => hasHost(url) && !LOOPBACK_HOST.test(url.hostname);
+const hasHost = (url: MemberUrl): boolean => !isUnspecifiedHost(url.hostname);
+const isRoutable = (url: MemberUrl): boolean => hasHost(url) && !isLoopbackHost(url.hostname);
 
 export function httpsUrl(host: string, port: string | number): MemberUrl {
   return parseUrl(`https://${joinHostPort(host, port)}`);
@@ -104,7 +107,7 @@ async function listenUrls(advertised: readonly MemberUrl[], side: string): Promi
     const onPort = advertised.filter((url) => url.port === port);
     const hosts = await Promise.all(onPort.map(({ hostname }) => listenHost(hostname)));
     const wildcard = ["::", "0.0.0.0"].find((host) => hosts.includes(host));
-    const all = side === "client" ? [...hosts, LOOPBACK] : hosts;
+    const all = side === "client" ? [...hosts, await findLoopbackAddress()] : hosts;
     for (const host of wildcard === undefined ? new Set(all) : [wildcard]) {
       urls.push(httpsUrl(host, port));
     }
@@ -114,16 +117,14 @@ async function listenUrls(advertised: readonly MemberUrl[], side: string): Promi
 
 /** A host name needs a wildcard listener, because it may resolve differently on other hosts, or to a router. */
 async function listenHost(host: string): Promise<string> {
-  if (host === "localhost") return LOOPBACK;
+  if (host === "localhost") return findLoopbackAddress();
   if (isIP(host) !== 0) return host;
-  const addresses = await lookup(host, { all: true }).catch(() => {
+  await lookup(host, { all: true }).catch(() => {
     throw new ValueError(
       `cannot resolve ${host}: add it to DNS, or use an IP address for --advertise-address`,
     );
   });
-  return addresses.some(({ family }) => family === 6) && (await isPortFree(0, "::"))
-    ? "::"
-    : "0.0.0.0";
+  return "0.0.0.0";
 }
 
 /** Rejects with `ValueError` if the member could not listen on its URLs. */
@@ -131,7 +132,7 @@ export async function checkCanListen(urls: MemberUrls): Promise<void> {
   const clientPorts = urls[SIDES.client.listen].map(({ port }) => port);
   for (const [side, { listen }] of Object.entries(SIDES)) {
     for (const { hostname, port, text } of urls[listen].filter((url) => !isSocketUrl(url))) {
-      const host = hostname === "localhost" ? LOOPBACK : hostname || "0.0.0.0";
+      const host = hostname === "localhost" ? await findLoopbackAddress() : hostname || "0.0.0.0";
       if (isIP(host) === 0) throw new ValueError(`--${listen} needs an IP address, not ${host}`);
       if (side === "peer" && clientPorts.includes(port)) {
         throw new ValueError(
@@ -148,10 +149,13 @@ export async function checkCanListen(urls: MemberUrls): Promise<void> {
   }
 }
 
-export function certificateHosts(urls: MemberUrls, sans: readonly string[]): string[] {
+export async function certificateHosts(
+  urls: MemberUrls,
+  sans: readonly string[],
+): Promise<string[]> {
   const hosts = Object.values(urls)
     .flat()
     .filter(hasHost)
     .map(({ hostname }) => hostname);
-  return [...new Set([...hosts, ...sans, LOOPBACK, "localhost"])];
+  return [...new Set([...hosts, ...sans, await findLoopbackAddress(), "localhost"])];
 }

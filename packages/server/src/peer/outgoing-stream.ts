@@ -46,6 +46,7 @@ export interface OutgoingStreamOptions {
   readonly identity: PeerIdentity;
   /** This member's peer URLs, in case the peer does not know this member yet. */
   readonly localUrls: readonly string[];
+  readonly hasMoved: () => boolean;
   readonly leaderPriority: number;
   readonly peerId: bigint;
   readonly traffic: Traffic;
@@ -95,6 +96,8 @@ export class OutgoingStream {
   #urls: readonly string[];
   /** The number of dial attempts. Each attempt uses the next URL. */
   #attempt = 0;
+  /** The URL of the current dial or connection. */
+  #url: string | undefined;
   #dialRequest: ClientRequest | undefined;
   #socket: Socket | undefined;
   #timer: Timer | undefined;
@@ -127,8 +130,13 @@ export class OutgoingStream {
       : networkFailure("no response");
   }
 
+  /** Keeps a connection to one of the URLs. */
   setUrls(urls: readonly string[]): void {
     this.#urls = urls;
+    if (this.#url === undefined || !urls.includes(this.#url)) this.reconnect();
+  }
+
+  reconnect(): void {
     this.#attempt = 0;
     this.#dialRequest?.destroy(new Error("peer URLs changed"));
     this.#socket?.destroy();
@@ -156,8 +164,9 @@ export class OutgoingStream {
     if (this.#isClosed) return;
     const url = this.#urls[this.#attempt % this.#urls.length];
     this.#attempt++;
+    this.#url = url;
     if (url === undefined) return this.#redial(networkFailure("peer has no URL"));
-    const { dialer, identity, peerId, localUrls, leaderPriority } = this.#options;
+    const { dialer, identity, peerId, localUrls, hasMoved, leaderPriority } = this.#options;
     const dial = dialer.request(url, PATHS.stream, {
       agent: false,
       timeout: DIAL_TIMEOUT_MS,
@@ -171,6 +180,7 @@ export class OutgoingStream {
         [HEADERS.capabilities]: LOCAL_BUILD.capabilities.join(),
         [HEADERS.leaderPriority]: String(leaderPriority),
         [HEADERS.peerUrls]: localUrls.join(","),
+        ...(hasMoved() && { [HEADERS.moved]: "true" }),
       },
     });
     this.#dialRequest = dial;

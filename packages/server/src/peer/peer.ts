@@ -15,6 +15,7 @@ export interface PeerOptions {
   readonly identity: PeerIdentity;
   /** This member's peer URLs, in case the peer does not know this member yet. */
   readonly localUrls: readonly string[];
+  readonly hasMoved: () => boolean;
   readonly leaderPriority: number;
   readonly requestTimeoutMs: number;
   /** The stream is considered dead if nothing is received for this long. */
@@ -30,11 +31,22 @@ export interface PeerOptions {
   readonly onUp: () => void;
 }
 
+/** Where a peer may be found. */
+export interface PeerUrls {
+  /** From the member list. */
+  readonly listed: readonly string[];
+  /** The URLs that the peer is moving to. */
+  readonly planned: readonly string[];
+  /** The URLs that the connected peer says it has moved to. */
+  readonly announced: readonly string[];
+}
+
 export class Peer {
   readonly id: bigint;
   readonly traffic: Traffic = new Traffic();
   readonly #options: PeerOptions;
   readonly #outgoing: OutgoingStream;
+  #known: PeerUrls;
   #urls: readonly string[];
   #connections: PeerConnections;
   #requests: PeerRequests;
@@ -43,6 +55,7 @@ export class Peer {
 
   constructor(id: bigint, urls: readonly string[], options: PeerOptions) {
     this.id = id;
+    this.#known = { listed: urls, planned: [], announced: [] };
     this.#urls = urls;
     this.#options = options;
     this.#connections = new PeerConnections(options.clock);
@@ -54,6 +67,7 @@ export class Peer {
       dialer,
       identity,
       localUrls,
+      hasMoved: options.hasMoved,
       leaderPriority,
       peerId: id,
       traffic: this.traffic,
@@ -79,7 +93,14 @@ export class Peer {
     return this.#outgoing.failure;
   }
 
-  setUrls(urls: readonly string[]): void {
+  reconnect(): void {
+    this.#outgoing.reconnect();
+  }
+
+  setUrls(changes: Partial<PeerUrls>): void {
+    this.#known = { ...this.#known, ...changes };
+    const { listed, planned, announced } = this.#known;
+    const urls = announced.length > 0 ? announced : [...new Set([...listed, ...planned])];
     if (urls.join() === this.#urls.join()) return;
     this.#urls = urls;
     this.#outgoing.setUrls(urls);

@@ -45,6 +45,8 @@ export const HEADERS = {
   leaderPriority: "x-leader-priority",
   /** The sender's peer URLs, comma-separated. */
   peerUrls: "x-peerurls",
+  /** Present if the sender was moved to its `peerUrls`, which then take precedence over a stale member list. */
+  moved: "x-kvorum-moved",
 } as const;
 
 /** The sender has been removed from the cluster. */

@@ -108,7 +108,9 @@ function acceptStream(
     `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${STREAM_PROTOCOL}\r\n\r\n`,
   );
   getConnectionUsage(socket).isEssential = true;
-  options.transport.addIncoming(from, parsePeerUrls(request), socket);
+  const urls = parsePeerUrls(request);
+  options.transport.addIncoming(from, urls, socket);
+  options.transport.recordMove(from, HEADERS.moved in request.headers ? urls : []);
   options.transport.recordBuild(from, build);
   options.transport.recordLeaderPriority(from, parseLeaderPriority(request));
   readIncomingStream(socket, head, {

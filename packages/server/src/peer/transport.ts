@@ -55,6 +55,7 @@ export class PeerTransport implements Transport {
   readonly #priorities = new Map<NodeId, number>();
   readonly #incoming: IncomingStreams;
   readonly #uploads = new AbortController();
+  #hasMoved = false;
 
   constructor(options: PeerTransportOptions) {
     this.#options = options;
@@ -101,6 +102,7 @@ export class PeerTransport implements Transport {
       dialer,
       identity,
       localUrls,
+      hasMoved: () => this.#hasMoved,
       leaderPriority,
       requestTimeoutMs,
       streamIdleTimeoutMs,
@@ -116,7 +118,22 @@ export class PeerTransport implements Transport {
 
   updatePeer(id: NodeId, peerURLs: readonly string[]): void {
     this.#mismatchedClusters.delete(id);
-    this.#peers.get(id)?.setUrls(peerURLs);
+    this.#peers.get(id)?.setUrls({ listed: peerURLs });
+  }
+
+  /** Also dials the URLs that peers are moving to. With `hasMoved`, tells them to dial this member's own URLs. */
+  setMoves(planned: ReadonlyMap<NodeId, readonly string[]>, hasMoved: boolean): void {
+    const mustAnnounce = hasMoved && !this.#hasMoved;
+    this.#hasMoved = hasMoved;
+    for (const peer of this.#peers.values()) {
+      peer.setUrls({ planned: planned.get(peer.id) ?? [] });
+      if (mustAnnounce) peer.reconnect();
+    }
+  }
+
+  /** Call when a peer opens a stream, with the URLs that it has moved to, or none. They apply while it is connected. */
+  recordMove(id: NodeId, announced: readonly string[]): void {
+    this.#peers.get(id)?.setUrls({ announced });
   }
 
   removePeer(id: NodeId): void {
@@ -181,6 +198,7 @@ export class PeerTransport implements Transport {
     if (traffic !== undefined) traffic.receivedBytes += socket.bytesRead;
     const isDisconnected = this.#incoming.activeSince(id) === undefined;
     if (isDisconnected && this.#unknownPeers.has(id)) this.#dropPeer(id);
+    else if (isDisconnected) this.recordMove(id, []);
   }
 
   peer(id: NodeId): PeerRequests | undefined {

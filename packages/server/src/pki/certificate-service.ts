@@ -77,7 +77,10 @@ export class CertificateService {
     this.#renewer = new Renewer(this.#options);
     this.#rotator = new Rotator({ ...this.#options, renewer: this.#renewer });
     this.operations = {
-      sync: (request) => local.sync(request),
+      sync: async (request) => ({
+        ...(await local.sync(request)),
+        formerHosts: remote.formerHosts(),
+      }),
       request: () => local.request(),
       install: (request) => local.install(request),
       storeKeys: (request) => local.storeKeys(request),

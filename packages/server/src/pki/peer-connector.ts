@@ -9,22 +9,24 @@ import { Dialer } from "../peer/dialer.ts";
 import type { PeerIdentity } from "../peer/identity.ts";
 import { callPeer } from "../peer/peer-client.ts";
 import { bodyOrThrow } from "../peer/peer-error.ts";
-import { PATHS } from "../peer/protocol.ts";
+import { PATHS, STATUS_MISMATCH } from "../peer/protocol.ts";
 import type { TlsConfig } from "../tls/tls-config.ts";
-import type { PeerOperations, PkiMember } from "./peer-protocol.ts";
+import type { PeerOperations, PkiCluster, PkiMember } from "./peer-protocol.ts";
 
 const TIMEOUT_MS = 3_000;
 
 /** These requests hold nothing secret, and are all that a renewal needs. */
-const ALLOWED_AFTER_EXPIRY: ReadonlySet<keyof PeerOperations> = new Set([
+const RENEWAL_OPERATIONS: ReadonlySet<keyof PeerOperations> = new Set([
   "sync",
   "request",
   "install",
 ]);
 
-const VALIDITY_ERRORS: ReadonlySet<string | undefined> = new Set([
+/** The faults of a certificate that a renewal corrects. */
+const OUTDATED_ERRORS: ReadonlySet<string | undefined> = new Set([
   "CERT_HAS_EXPIRED",
   "CERT_NOT_YET_VALID",
+  "ERR_TLS_CERT_ALTNAME_INVALID",
 ]);
 
 export interface ConnectorOptions {
@@ -35,15 +37,15 @@ export interface ConnectorOptions {
   readonly localAddress: string | undefined;
 }
 
-type CheckExpired = (certificate: X509Certificate, host: string) => Error | undefined;
+type CheckOutdated = (certificate: X509Certificate, host: string) => Error | undefined;
 
-/** Accepts a member whose certificate is valid except that it has expired. The handshake proves that it has the key. */
-class ExpiredMemberDialer extends Dialer {
-  readonly #check: CheckExpired;
+/** Accepts a member whose certificate has expired, or is for its former address. The handshake proves that it has the key. */
+class OutdatedMemberDialer extends Dialer {
+  readonly #check: CheckOutdated;
 
-  constructor(tls: TlsConfig, localAddress: string | undefined) {
+  constructor(tls: TlsConfig, memberId: bigint, localAddress: string | undefined) {
     super(() => ({ ...tls.dialOptions(), rejectUnauthorized: false }), localAddress);
-    this.#check = (certificate, host) => tls.checkExpiredMember(certificate, host);
+    this.#check = (certificate, host) => tls.checkOutdatedMember(certificate, { memberId, host });
   }
 
   override request(url: string, path: string, options: RequestOptions): ClientRequest {
@@ -62,7 +64,16 @@ class ExpiredMemberDialer extends Dialer {
   }
 }
 
-export function connectToPeer(member: PkiMember, options: ConnectorOptions): PeerOperations {
+/** Dials only the URLs that an operator has set, never those that the member announces, because it may issue a certificate for them. */
+export function connectToPeer(
+  peer: PkiMember,
+  cluster: Pick<PkiCluster, "plannedUrls" | "connectedSince">,
+  options: ConnectorOptions,
+): PeerOperations {
+  const [listed, planned] = [peer.peerURLs, cluster.plannedUrls(peer.id)];
+  const isConnected = cluster.connectedSince(peer.id) !== undefined;
+  const urls = isConnected ? [...listed, ...planned] : [...planned, ...listed];
+  const member = { ...peer, peerURLs: [...new Set(urls)] };
   const bind =
     <Name extends keyof PeerOperations>(name: Name) =>
     (request: unknown) =>
@@ -95,11 +106,16 @@ async function callMember(
     to: member.id,
     identity,
   } as const;
-  const send = (url: string) =>
-    callPeer(url, { ...call, dialer }).catch((error: unknown) => {
-      if (!VALIDITY_ERRORS.has(errorCode(error)) || !ALLOWED_AFTER_EXPIRY.has(name)) throw error;
-      return callPeer(url, { ...call, dialer: new ExpiredMemberDialer(tls, localAddress) });
+  const send = async (url: string) => {
+    const reply = await callPeer(url, { ...call, dialer }).catch((error: unknown) => {
+      if (!OUTDATED_ERRORS.has(errorCode(error)) || !RENEWAL_OPERATIONS.has(name)) throw error;
+      const lenient = new OutdatedMemberDialer(tls, member.id, localAddress);
+      return callPeer(url, { ...call, dialer: lenient });
     });
+    // Another member has the address, which is no reason to give up on the remaining URLs.
+    if (reply.status === STATUS_MISMATCH) bodyOrThrow(reply);
+    return reply;
+  };
   let reply = send(urls[0]!);
   for (const url of urls.slice(1)) reply = reply.catch(() => send(url));
   return JSON.parse(bodyOrThrow(await reply).toString());

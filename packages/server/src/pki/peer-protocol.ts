@@ -18,6 +18,8 @@ export interface MemberReport {
   readonly certificates: Partial<Record<Side, string>>;
   /** The hosts in the member's URLs. */
   readonly hosts: readonly string[];
+  /** The hosts that the member has moved away from. Absent before 0.4.0. */
+  readonly formerHosts?: readonly string[];
 }
 
 export interface JoinerDescription {
@@ -80,6 +82,10 @@ export interface PkiCluster {
   isRemoved(id: bigint): boolean;
   /** When the Raft stream from a peer was established, or undefined if there is none. */
   connectedSince(id: bigint): number | undefined;
+  /** Returns the peer URLs that an operator has moved a member to, until the member list has them. */
+  plannedUrls(id: bigint): readonly string[];
+  /** Returns the hosts that the local member has moved away from. */
+  formerHosts(): readonly string[];
   /** Returns the operations of a member, which may be the local one. */
   connect(member: PkiMember): PeerOperations;
 }

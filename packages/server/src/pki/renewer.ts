@@ -6,7 +6,7 @@ import type { X509Certificate } from "node:crypto";
 import type { Env } from "../env/env.ts";
 import { getPurpose } from "../lib/certificate-purpose.ts";
 import { toError } from "../lib/error-code.ts";
-import { getCommonName, getSubjectAltNames, isValidFor } from "../tls/certificate-names.ts";
+import { getCommonName } from "../tls/certificate-names.ts";
 import { getFingerprint } from "../tls/fingerprint.ts";
 import { isIssuedBy } from "../tls/revocation.ts";
 import { findIssuer, getSchedule, notBeforeMs, parseCertificates } from "./certificates.ts";
@@ -14,6 +14,7 @@ import { readRequestedKey, servingCa, signMember } from "./issuer.ts";
 import type { Keystore } from "./keystore.ts";
 import type { LocalMember } from "./local-member.ts";
 import { type Side, SIDES } from "./managed-files.ts";
+import { chooseHosts } from "./member-hosts.ts";
 import type { MemberReport, PkiCluster, PkiMember } from "./peer-protocol.ts";
 import { toState } from "./state.ts";
 
@@ -87,7 +88,10 @@ export class Renewer {
       const [leaf] = chain;
       if (leaf === undefined) return [];
       const context = { ...round, member, report, ttlMs, nowMs: env.clock.wallMs() };
-      return isDue(side, chain, context) ? [{ side, leaf }] : [];
+      const { hosts, isChanged } = chooseHosts(leaf, { member, report, cluster });
+      return isDue(side, chain, { ...context, hasOtherHosts: isChanged })
+        ? [{ side, leaf, hosts }]
+        : [];
     });
     if (due.length === 0) return;
     const operations = cluster.connect(member);
@@ -95,10 +99,7 @@ export class Renewer {
     const publicKey = await readRequestedKey(Buffer.from(csr, "base64"));
     const notAfterMs = ttlMs > 0 ? env.clock.wallMs() + ttlMs : undefined;
     const certificates: Partial<Record<Side, string>> = {};
-    for (const { side, leaf } of due) {
-      const { addresses, dnsNames } = getSubjectAltNames(leaf);
-      const added = report.hosts.filter((host) => !isValidFor(leaf, host));
-      const hosts = [...addresses, ...dnsNames, ...added];
+    for (const { side, leaf, hosts } of due) {
       const subject = {
         memberId: member.id,
         commonName: getCommonName(leaf),
@@ -131,6 +132,7 @@ interface DueContext extends Round {
   readonly report: MemberReport;
   readonly ttlMs: number;
   readonly nowMs: number;
+  readonly hasOtherHosts: boolean;
 }
 
 function isDue(side: Side, chain: readonly X509Certificate[], context: DueContext): boolean {
@@ -159,7 +161,7 @@ function isDue(side: Side, chain: readonly X509Certificate[], context: DueContex
     nowMs < notBeforeMs(leaf) ||
     (ttlMs > 0 && lifetimeMs > ttlMs + LIFETIME_SLACK_MS) ||
     purpose.memberId !== member.id ||
-    report.hosts.some((host) => !isValidFor(leaf, host)) ||
+    context.hasOtherHosts ||
     hasObsoleteChain ||
     mayMove
   );

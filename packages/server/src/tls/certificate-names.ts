@@ -2,6 +2,7 @@
 import type { X509Certificate } from "node:crypto";
 import { lookup, lookupService, Resolver } from "node:dns/promises";
 import { isIP } from "node:net";
+import { canonicalHost } from "@kvorum/proto";
 
 export interface CertificateHosts {
   readonly addresses: readonly string[];
@@ -23,10 +24,16 @@ export function getSubjectAltNames({ subjectAltName = "" }: X509Certificate): Ce
     names
       .filter((name) => name.startsWith(prefix) && name !== prefix)
       .map((name) => name.slice(prefix.length));
-  return { addresses: withPrefix("IP Address:"), dnsNames: withPrefix("DNS:") };
+  return { addresses: withPrefix("IP Address:").map(canonicalHost), dnsNames: withPrefix("DNS:") };
 }
 
-export function isValidFor(certificate: X509Certificate, host: string): boolean {
+/** A certificate cannot name the zone of a link-local address. */
+export function toCertificateHost(host: string): string {
+  return canonicalHost(host).replace(/%.*/, "");
+}
+
+export function isValidFor(certificate: X509Certificate, given: string): boolean {
+  const host = toCertificateHost(given);
   if (isIP(host) !== 0) return certificate.checkIP(host) !== undefined;
   const options = { subject: "never", partialWildcards: false } as const;
   return certificate.checkHost(host, options) !== undefined;
@@ -105,8 +112,9 @@ async function resolvesTo(dnsNames: readonly string[], address: string): Promise
  */
 export async function checkAddress(
   certificate: X509Certificate,
-  address: string,
+  remoteAddress: string,
 ): Promise<Error | undefined> {
+  const address = toCertificateHost(remoteAddress);
   const { addresses, dnsNames } = getSubjectAltNames(certificate);
   if (addresses.length + dnsNames.length === 0) return undefined;
   if (certificate.checkIP(address) !== undefined) return undefined;

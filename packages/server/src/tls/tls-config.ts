@@ -137,11 +137,22 @@ export class TlsConfig implements TlsListenerConfig {
     return this.#certificates.replaceFiles(write);
   }
 
-  /** Verifies everything about a member's certificate except its validity period. Returns the reason to reject it. */
-  checkExpiredMember(certificate: X509Certificate, host: string): Error | undefined {
-    const isMember = getPurpose(certificate)?.kind === "member" && isValidFor(certificate, host);
+  /**
+   * Verifies a member's certificate except for its validity period, and for the host if it names that member. Returns
+   * the reason to reject it.
+   */
+  checkOutdatedMember(
+    certificate: X509Certificate,
+    { memberId, host }: { readonly memberId: bigint; readonly host: string },
+  ): Error | undefined {
+    const purpose = getPurpose(certificate);
+    const isMember =
+      purpose?.kind === "member" &&
+      (purpose.memberId === memberId || isValidFor(certificate, host));
     if (!isMember || !this.#trusted().some((ca) => isIssuedBy(certificate, ca))) {
-      return new Error("x509: certificate has expired, and is not one that the cluster renews");
+      return new Error(
+        `x509: certificate has expired or is not valid for ${host}, and is not one that the cluster renews`,
+      );
     }
     return this.#checkRemoved(certificate) ?? this.#checkRevocation(certificate);
   }
@@ -185,7 +196,7 @@ export class TlsConfig implements TlsListenerConfig {
         const parsed = new X509Certificate(certificate.raw);
         if (!isAllowed(parsed, this.#settings)) return NOT_ALLOWED;
         // `checkServerIdentity` rejects every IPv6 address in some releases of Node.js, such as 22.23.
-        const isListed = isIPv6(host) && !host.includes("%") && parsed.checkIP(host) !== undefined;
+        const isListed = isIPv6(host) && isValidFor(parsed, host);
         return (
           this.#checkRevocation(certificate) ??
           (isListed ? undefined : checkServerIdentity(host, certificate))

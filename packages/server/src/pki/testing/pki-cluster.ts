@@ -24,6 +24,9 @@ export interface TestMember {
   readonly files: ManagedFiles;
   readonly local: LocalMember;
   readonly service: CertificateService;
+  /** The hosts in its URLs. */
+  readonly hosts: string[];
+  formerHosts: readonly string[];
   isDown: boolean;
 }
 
@@ -32,6 +35,7 @@ export class PkiTestCluster {
   readonly members: Map<bigint, TestMember> = new Map();
   /** Called before and after each request between members. Throwing loses the request or its response. */
   onRequest: () => void = () => undefined;
+  readonly plannedUrls: Map<bigint, readonly string[]> = new Map();
   #list: PkiMember[] = [];
   readonly #removed = new Set<bigint>();
 
@@ -108,10 +112,11 @@ export class PkiTestCluster {
     );
     const tls = { client: tlsSettings("client", files), peer: tlsSettings("peer", files) };
     const source = { paths: tls, caKeyFiles: [], files };
+    const hosts = [`host${id}`];
     const local = new LocalMember(
       {
         source,
-        hosts: [`host${id}`],
+        hosts,
         whileReloading: (write) => write(),
         onChange: () => undefined,
         env,
@@ -126,6 +131,8 @@ export class PkiTestCluster {
       isRemoved: (other: bigint) => this.isRemoved(other),
       connectedSince: (other: bigint) =>
         this.members.get(other)?.isDown === false ? Number(other) : undefined,
+      plannedUrls: (other: bigint) => this.plannedUrls.get(other) ?? [],
+      formerHosts: () => this.member(id).formerHosts,
       connect: (member: PkiMember) => this.#connect(member.id),
     };
     const service = new CertificateService({
@@ -136,10 +143,10 @@ export class PkiTestCluster {
       sharesCaKey: false,
       env,
     });
-    this.members.set(id, { id, env, files, local, service, isDown: false });
+    this.members.set(id, { id, env, files, local, service, hosts, formerHosts: [], isDown: false });
     this.#list = [
       ...this.#list.filter((member) => member.id !== id),
-      { id, name: `m${id}`, peerURLs: [] },
+      { id, name: `m${id}`, peerURLs: [`https://host${id}:2380`] },
     ];
   }
 
