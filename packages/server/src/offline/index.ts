@@ -6,6 +6,7 @@ import type { RestorePurge, StorageEngine } from "@kvorum/proto";
 import type { LogLevel } from "../env/env.ts";
 import { createNodeEnv } from "../env/node-env.ts";
 import { RootFileSystem } from "../env/root-file-system.ts";
+import type { MoveOptions, MoveResult } from "../move/record-moves.ts";
 import type { IssuedClientCertificate } from "../pki/issuer.ts";
 import type { ArchiveOptions, BackupArchive, RestoredState } from "../backup/restore/api.ts";
 import type { FileDifference } from "../snapshot-file/offline/compare-files.ts";
@@ -21,6 +22,7 @@ import type { SnapshotStatus } from "../snapshot-file/offline/status.ts";
 
 export { dumpWal, type WalDumpItem } from "../wal/dump-wal.ts";
 export { openObject, type OpenedObject } from "./objects.ts";
+export type { MoveOptions, MoveResult } from "../move/record-moves.ts";
 export type { RestoreTarget } from "../backup/format/restore-plan.ts";
 export type { RetentionPolicy } from "../backup/format/retention.ts";
 export type { TimelineSummary } from "../backup/format/summary.ts";
@@ -140,6 +142,12 @@ export async function issueClientCertificate(
 ): Promise<IssuedClientCertificate> {
   const { issueFromDataDir } = await import("./issue-certificate.ts");
   return issueFromDataDir(options, createNodeEnv({ logLevel: "warn" }));
+}
+
+/** Records new addresses of members in a data directory. Its member may be running. */
+export async function moveMembers(options: MoveOptions): Promise<MoveResult> {
+  const { recordMoves } = await import("../move/record-moves.ts");
+  return recordMoves(await createDeps("error"), options);
 }
 
 /** Has the running member of a data directory give root a random password, and returns that password. */

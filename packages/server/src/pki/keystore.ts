@@ -19,7 +19,7 @@ import {
 } from "./certificates.ts";
 import {
   CA_KEY_FILE,
-  type ManagedFiles,
+  ManagedFiles,
   type Side,
   type SideFile,
   sideFileName,
@@ -175,6 +175,21 @@ export async function readKeystore(
   const keystore = parseKeystore(texts, source, env);
   SOURCE_TEXTS.set(keystore, texts);
   return keystore;
+}
+
+/** Reads only the managed files of a data directory, without its member's configuration. The member may be running. */
+export async function readManagedKeystore(dataDir: string, env: KeystoreEnv): Promise<Keystore> {
+  const files = new ManagedFiles(env.fs, dataDir);
+  const existing = async (side: Side, file: SideFile): Promise<string> =>
+    (await files.read(sideFileName(side, file))) === "" ? "" : files.path(sideFileName(side, file));
+  const findPaths = async (side: Side): Promise<SidePaths> => ({
+    certFile: await existing(side, "cert-file"),
+    keyFile: await existing(side, "key-file"),
+    dialCertFile: "",
+    trustedCaFile: await existing(side, "trusted-ca-file"),
+  });
+  const paths = { client: await findPaths("client"), peer: await findPaths("peer") };
+  return readKeystore({ paths, caKeyFiles: [], files }, env);
 }
 
 async function readTexts(

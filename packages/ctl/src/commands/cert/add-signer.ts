@@ -4,7 +4,7 @@ import { hexId } from "../../printers/table-data.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { addSigner, findSigners, noSignerError, readMemberPki } from "../shared/signers.ts";
 import { findMember } from "./find-member.ts";
-import { checkOutputFormat, resultReport } from "./result.ts";
+import { checkOutputFormat, resultReport } from "../shared/result.ts";
 
 export const certAddSigner: Command = async (context) => {
   const [argument, ...extra] = context.args;

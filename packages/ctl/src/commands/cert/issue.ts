@@ -15,7 +15,7 @@ import type { Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { findSigners, noSignerError, readMemberPki } from "../shared/signers.ts";
 import { contextDestination, type Destination, directoryDestination } from "./destinations.ts";
-import { checkOutputFormat, resultReport } from "./result.ts";
+import { checkOutputFormat, resultReport } from "../shared/result.ts";
 import { createKey, type Issued, signAt, type SigningRequest } from "./sign.ts";
 
 const CSR_BLOCK = /-----BEGIN (?:NEW )?CERTIFICATE REQUEST-----([^-]+)-----END/;

@@ -8,7 +8,7 @@ import type { Listing } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { addSigner, type MemberPki, readMemberPki } from "../shared/signers.ts";
 import { findMember } from "./find-member.ts";
-import { checkOutputFormat, resultReport } from "./result.ts";
+import { checkOutputFormat, resultReport } from "../shared/result.ts";
 import { RotationCaller } from "./rotation-caller.ts";
 import { type DriverOptions, driveRotation } from "./rotation-driver.ts";
 import {

@@ -1,5 +1,6 @@
 import type { CommandSpec } from "../../grammar/command-spec.ts";
 import { CONSISTENCY_FLAG } from "../shared/flags.ts";
+import { move } from "./move-spec.ts";
 import { invitation, invite } from "./join/specs.ts";
 
 const group = "Cluster maintenance commands";
@@ -166,6 +167,7 @@ whether the member is a learner.`,
       long: "Promote a learner to voter. The request fails until the learner has caught up with the leader.",
       load: async () => (await import("./member.ts")).memberPromote,
     },
+    move,
     replace,
     wait,
   ],

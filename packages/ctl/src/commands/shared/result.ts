@@ -1,4 +1,4 @@
-/** The output of the cert commands that change something. */
+/** The output of the commands that change certificates or addresses. */
 import type { CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
