@@ -174,6 +174,30 @@ auto-compaction-retention: "1h"
 # Remove an invited member that has not caught up within this time. 0 disables the timeout.
 #join-timeout: 1h
 
+# Join as a read replica, which serves clients but never votes.
+#read-replica: false
+
+# --- Members that replace themselves (not in etcd) ---
+
+# Without data, join the members of --initial-cluster in place of this member's earlier identity, or bootstrap
+# a cluster if all of them are empty.
+#auto-join: false
+
+# When --auto-join bootstraps, enable auth with a user root that authenticates by client certificate.
+#initial-auth: false
+
+# When --auto-join bootstraps, restore this archive URL or snapshot file.
+#initial-restore-from: ""
+
+# Revision or RFC 3339 time to restore from the archive. Defaults to its end.
+#initial-restore-at: ""
+
+# Timeline to restore, if the archive has several current ones.
+#initial-restore-timeline: ""
+
+# File with the age identity that decrypts the archive.
+#initial-restore-identity-file: ""
+
 # --- Leadership (not in etcd) ---
 
 # The healthy member with the highest priority becomes the leader. May be negative.
