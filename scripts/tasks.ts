@@ -36,6 +36,10 @@ const generate: Tasks = {
       ["scripts/generate-reference.ts"],
     ],
   },
+  kubernetes: {
+    summary: "the table that decodes Kubernetes objects; needs Go",
+    programs: [["scripts/kubernetes-schema/main.ts"]],
+  },
   picture: {
     summary: "record `kvorumctl ui` as docs/ui.svg",
     needs: "compile",

@@ -5,6 +5,8 @@
  */
 import type { CommandContext } from "../command.ts";
 import type { Style } from "../io/style.ts";
+import type { Decoder } from "../kubernetes/decoder.ts";
+import type { Fields } from "../plain-json.ts";
 import { formatKey, textField } from "../printers/format-key.ts";
 import { loadValueDiff, type ValueDiff } from "../history/value-diff.ts";
 import { colorizeDiffLine } from "../history/format-value.ts";
@@ -14,7 +16,6 @@ import type { Edit, Plan } from "./plan.ts";
 import type { WriteOutcome } from "./write-plan.ts";
 
 type VisibleEdit = Edit & { readonly action: keyof typeof SIGNS };
-type Fields = Readonly<Record<string, string>>;
 
 const SIGNS = { create: "+", change: "~", delete: "-" } as const;
 const COLORS = { create: "good", change: "strong", delete: "bad" } as const;
@@ -27,7 +28,7 @@ const valueAfter = ({ action, value }: VisibleEdit) => (action === "delete" ? un
 
 function formatEdit(edit: VisibleEdit, diffValues: ValueDiff | undefined, style: Style): string[] {
   const { action, key } = edit;
-  const diff = diffValues?.(valueBefore(edit), valueAfter(edit)) ?? [];
+  const diff = diffValues?.(key, valueBefore(edit), valueAfter(edit)) ?? [];
   const isLeaseOnly = diffValues !== undefined && action === "change" && diff.length === 0;
   return [
     style[COLORS[action]](`${SIGNS[action]} ${formatKey(key)}`),
@@ -36,17 +37,19 @@ function formatEdit(edit: VisibleEdit, diffValues: ValueDiff | undefined, style:
   ];
 }
 
-function toFields(edit: VisibleEdit, hasValues: boolean): Fields {
+function toFields(edit: VisibleEdit, hasValues: boolean, decoder: Decoder | undefined): Fields {
   const [before, after] = hasValues ? [valueBefore(edit), valueAfter(edit)] : [];
+  const [old, now] = decoder?.decodeChange(edit.key, before, after) ?? [];
   return {
     action: edit.action,
     ...textField("key", edit.key),
-    ...(before && textField("before", before)),
-    ...(after && textField("after", after)),
+    ...(before && (old?.fields("before") ?? textField("before", before))),
+    ...(after && (now?.fields("after") ?? textField("after", after))),
   };
 }
 
-function toRow({ action = "", key, keyBase64 = "" }: Fields): string[] {
+function toRow(fields: Fields): string[] {
+  const { action = "", key, keyBase64 = "" } = fields as Readonly<Record<string, string>>;
   return [
     action,
     formatKey(key === undefined ? Buffer.from(keyBase64, "base64") : Buffer.from(key)),
@@ -105,9 +108,9 @@ async function* visibleEditBatches(
   }
 }
 
-async function* fieldBatches(plan: Plan): AsyncGenerator<Fields[]> {
+async function* fieldBatches(plan: Plan, decoder: Decoder | undefined): AsyncGenerator<Fields[]> {
   for await (const edits of visibleEditBatches(plan, undefined)) {
-    yield edits.map((edit) => toFields(edit, plan.keepsPrevious));
+    yield edits.map((edit) => toFields(edit, plan.keepsPrevious, decoder));
   }
 }
 
@@ -115,6 +118,7 @@ async function printDocument(
   context: CommandContext,
   plan: Plan,
   revision: number | undefined,
+  decoder: Decoder | undefined,
 ): Promise<void> {
   const { flags, io, print, session } = context;
   const output = flags.string("output");
@@ -123,10 +127,14 @@ async function printDocument(
   const isIndented = output === "json" && io.columns !== undefined;
   if (format === "yaml" || (format === "json" && !isIndented)) {
     const head = getTotals(plan, revision);
-    return printStreamed(io, format, { head, name: "changes", batches: fieldBatches(plan) });
+    return printStreamed(io, format, {
+      head,
+      name: "changes",
+      batches: fieldBatches(plan, decoder),
+    });
   }
   const batches: Fields[][] = [];
-  for await (const batch of fieldBatches(plan)) batches.push(batch);
+  for await (const batch of fieldBatches(plan, decoder)) batches.push(batch);
   return print(planReport(plan, revision, batches.flat()));
 }
 
@@ -134,15 +142,15 @@ async function printDocument(
 export async function printPlan(
   context: CommandContext,
   plan: Plan,
-  outcome?: WriteOutcome,
+  { outcome, decoder }: { readonly outcome?: WriteOutcome; readonly decoder?: Decoder | undefined },
 ): Promise<void> {
   const { print, session } = context;
   const isComplete = outcome?.failure === undefined;
   if ((await session()).printer.format !== "simple") {
-    if (isComplete) await printDocument(context, plan, outcome?.revision);
+    if (isComplete) await printDocument(context, plan, outcome?.revision, decoder);
     return;
   }
-  const diffValues = plan.keepsPrevious ? await loadValueDiff() : undefined;
+  const diffValues = plan.keepsPrevious ? await loadValueDiff(decoder) : undefined;
   for await (const edits of visibleEditBatches(plan, outcome?.applied)) {
     const lines = (style: Style): string[] =>
       edits.flatMap((edit) => formatEdit(edit, diffValues, style));

@@ -16,6 +16,7 @@ import { formatKeyCount } from "../printers/format-key.ts";
 import { retryOnCompaction, type Store } from "../keyspace/pages.ts";
 import { Output } from "../printers/output.ts";
 import type { Report } from "../report.ts";
+import { chooseDecoder, DECODE_FLAG_NAMES } from "../session/choose-decoder.ts";
 import { choosePrinter } from "../session/choose-printer.ts";
 import { ConcurrentModificationError } from "./guarded-writer.ts";
 import { Plan } from "./plan.ts";
@@ -49,6 +50,10 @@ export function checkPreviewFlags({ flags }: CommandContext): void {
   if (flags.bool("diff") && !flags.bool("dry-run")) {
     throw new CtlError(ExitCode.badArgs, "--diff requires --dry-run");
   }
+  const decodeFlag = DECODE_FLAG_NAMES.find((name) => flags.bool(name));
+  if (decodeFlag !== undefined && !flags.bool("diff")) {
+    throw new CtlError(ExitCode.badArgs, `--${decodeFlag} requires --dry-run --diff`);
+  }
 }
 
 export async function runBulkChange(context: CommandContext, change: BulkChange): Promise<void> {
@@ -59,6 +64,8 @@ export async function runBulkChange(context: CommandContext, change: BulkChange)
   const store = withBackoff(retrying, backoff);
   const isDryRun = flags.bool("dry-run");
   if (!isDryRun) await checkOutputFormat(context, change);
+  const { format } = session.printer;
+  const decoder = await chooseDecoder(flags, { format, isDefault: flags.bool("diff") });
   let plan = new Plan();
   try {
     await withProgressBar(io, { title: "Comparing", unit: "keys" }, (bar) =>
@@ -72,7 +79,7 @@ export async function runBulkChange(context: CommandContext, change: BulkChange)
       // The probe never writes, so it bypasses the write guard of a read-only context.
       const client = session.createExtraClient({ guard: undefined });
       await checkSize(withBackoff({ ...session, client }, backoff), plan);
-      await printPlan(context, plan);
+      await printPlan(context, plan, { decoder });
       return await checkProtections(store, plan);
     }
     if (plan.length > 0) await session.checkWritable();
@@ -126,7 +133,7 @@ async function write(
   );
   interruption.release();
   const { count, revision, failure } = outcome;
-  if (summary === undefined) await printPlan(context, plan, outcome);
+  if (summary === undefined) await printPlan(context, plan, { outcome });
   else if (!failure) await print(summary({ changes: count, unchanged: plan.unchanged, revision }));
   const error =
     failure && partialWriteError(failure.error, { count, total: plan.length, resumeHint });

@@ -1,6 +1,9 @@
 /** Formats key changes as text and as JSON. */
 import type { Style } from "../io/style.ts";
+import type { Decoder } from "../kubernetes/decoder.ts";
+import type { Fields } from "../plain-json.ts";
 import { formatKey, textField } from "../printers/format-key.ts";
+import type { Difference } from "./diff-ranges.ts";
 import type { Change } from "./history.ts";
 import { StoredValue } from "../printers/plain/stored-value.ts";
 import { formatPatch, type ValueDiff } from "./value-diff.ts";
@@ -27,13 +30,17 @@ function formatRevision({ revision, origin }: Change, width: number): string {
   return `${String(revision).padStart(width)}${time === 0 ? "" : `  ${formatTimestamp(time)}`}`;
 }
 
-function formatValues({ before, after }: Change): string {
-  const [old, now] = [before, after].map((kv) => kv && summarizeValue(kv.value));
+function formatValues({ key, before, after }: Change, decoder: Decoder | undefined): string {
+  const decoded = decoder?.decodeChange(key, before?.value, after?.value) ?? [];
+  if (decoded[1]?.object && decoded[0]?.object) return decoded[1].summary(decoded[0]);
+  const [old, now] = [before, after].map(
+    (kv, i) => decoded[i]?.title ?? (kv && summarizeValue(kv.value)),
+  );
   return old === undefined || now === undefined ? (now ?? old ?? "") : `${old} → ${now}`;
 }
 
 /** Formats a change as one line. */
-export function changeLine(change: Change, width: number, style: Style): string {
+export function changeLine(change: Change, width: number, style: Style, decoder?: Decoder): string {
   const kind = getChangeKind(change);
   const color = { created: style.good, changed: String, deleted: style.bad, expired: style.bad };
   const author = formatAuthor(change);
@@ -41,7 +48,7 @@ export function changeLine(change: Change, width: number, style: Style): string 
     formatRevision(change, width),
     color[kind](kind),
     formatKey(change.key),
-    formatValues(change),
+    formatValues(change, decoder),
     ...(author === "" ? [] : [style.dim(`(${author})`)]),
   ];
   return parts.join("  ").trimEnd();
@@ -60,9 +67,21 @@ export function changePatch(
   return [`revision ${formatRevision(change, 0)}  ${details}`, ...patch, ""];
 }
 
+/** Returns the fields `before` and `after`, or their decoded replacements. */
+export function versionFields({ key, before, after }: Difference, decoder?: Decoder): Fields {
+  const [old, now] = decoder?.decodeChange(key, before?.value, after?.value) ?? [];
+  return {
+    before: before && !old ? new StoredValue(before.value) : undefined,
+    // A template may name these fields even if this change has no object.
+    ...(decoder && { beforeObject: undefined, ...old?.fields("before") }),
+    after: after && !now ? new StoredValue(after.value) : undefined,
+    ...(decoder && { afterObject: undefined, ...now?.fields("after") }),
+  };
+}
+
 /** Returns the JSON form of a change, which is printed one per line. */
-export function changeJson(change: Change): unknown {
-  const { revision, key, before, after, origin } = change;
+export function changeJson(change: Change, decoder?: Decoder): unknown {
+  const { revision, key, origin } = change;
   const { time = 0, user = "", address = "" } = origin ?? {};
   return {
     revision,
@@ -71,7 +90,6 @@ export function changeJson(change: Change): unknown {
     address: address === "" ? undefined : address,
     change: getChangeKind(change),
     ...textField("key", key),
-    before: before && new StoredValue(before.value),
-    after: after && new StoredValue(after.value),
+    ...versionFields(change, decoder),
   };
 }

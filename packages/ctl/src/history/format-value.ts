@@ -4,6 +4,7 @@ import { isUtf8 } from "node:buffer";
 import { toBuffer } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
 import type { Style } from "../io/style.ts";
+import type { DecodedValue } from "../kubernetes/decoded-value.ts";
 import { formatKey } from "../printers/format-key.ts";
 
 const ESCAPED_BYTES_MAX = 32;
@@ -26,6 +27,16 @@ export function toDisplayLines(value: Uint8Array): readonly string[] {
   if (!isUtf8(buffer)) return [formatBinary(value)];
   const lines = buffer.toString("utf8").split("\n");
   return lines.map((line) => line.replaceAll(CONTROL_CHARS, escapeChar));
+}
+
+/** Like `toDisplayLines`, but prefers the decoded form. */
+export function displayLines(
+  value: Uint8Array,
+  decoded: DecodedValue | undefined,
+): readonly string[] {
+  if (decoded === undefined) return toDisplayLines(value);
+  const lines = decoded.lines().map((line) => line.replaceAll(CONTROL_CHARS, escapeChar));
+  return decoded.showsBytes ? [...lines, ...toDisplayLines(value)] : lines;
 }
 
 export function summarizeValue(value: Uint8Array): string {

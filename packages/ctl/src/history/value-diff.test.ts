@@ -7,7 +7,7 @@ const compare = await loadValueDiff();
 const bytes = (text: string | undefined): Buffer | undefined =>
   text === undefined ? undefined : Buffer.from(text);
 const diff = (before: string | undefined, after: string | undefined): string =>
-  compare(bytes(before), bytes(after)).join("\n");
+  compare(Buffer.from("key"), bytes(before), bytes(after)).join("\n");
 
 test("values are compared line by line", () => {
   assert.equal(diff("shop", "shop2"), "@@ -1 +1 @@\n-shop\n+shop2");
@@ -26,7 +26,7 @@ test("long single-line JSON is compared by property, unless only whitespace chan
 
 test("control characters are escaped, and binary values are shown with their size", () => {
   assert.equal(diff("a\tb", "a\u001b[2J\rb"), "@@ -1 +1 @@\n-a\tb\n+a\\x1b[2J\\rb");
-  const lines = compare(Buffer.from([0xff, 0]), Buffer.alloc(100, 0xfe));
+  const lines = compare(Buffer.from("key"), Buffer.from([0xff, 0]), Buffer.alloc(100, 0xfe));
   assert.deepEqual(lines.slice(1, 2), ['-"\\xff\\x00"']);
   assert.match(lines[2] ?? "", /^\+100 bytes that are no text, sha256 [0-9a-f]{12}$/);
 });

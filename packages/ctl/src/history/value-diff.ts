@@ -3,14 +3,15 @@ import type { structuredPatch } from "diff";
 import type { KeyValue } from "@kvorum/proto";
 import { fromBytes } from "@kvorum/proto/go";
 import type { Style } from "../io/style.ts";
+import type { Decoder } from "../kubernetes/decoder.ts";
 import { formatKey } from "../printers/format-key.ts";
 import type { Difference } from "./diff-ranges.ts";
 import { prettyJsonLines } from "./pretty-json.ts";
-import { colorizeDiffLine, toDisplayLines } from "./format-value.ts";
+import { colorizeDiffLine, displayLines, toDisplayLines } from "./format-value.ts";
 
 /** One side of the diff, undefined if the key does not exist. */
 type Value = Uint8Array | undefined;
-export type ValueDiff = (before: Value, after: Value) => readonly string[];
+export type ValueDiff = (key: Uint8Array, before: Value, after: Value) => readonly string[];
 
 /** Beyond this edit distance, the diff shows all lines as removed and added instead of searching for common lines. */
 const EDITS_MAX = 2000;
@@ -63,9 +64,22 @@ function formatHunks(
 }
 
 /** Loads the diff library lazily, since few commands need it. */
-export async function loadValueDiff(): Promise<ValueDiff> {
+export async function loadValueDiff(decoder?: Decoder): Promise<ValueDiff> {
   const { structuredPatch } = await import("diff");
-  return (before, after) => formatHunks(structuredPatch, ...splitForDiff(before, after));
+  return (key, before, after) => {
+    const [old, now] = decoder?.decodeChange(key, before, after) ?? [];
+    if (!old && !now) return formatHunks(structuredPatch, ...splitForDiff(before, after));
+    const hunks = formatHunks(
+      structuredPatch,
+      before === undefined ? [] : displayLines(before, old),
+      after === undefined ? [] : displayLines(after, now),
+    );
+    if (hunks.length > 0 || Buffer.compare(before!, after!) === 0) return hunks;
+    // An empty diff would claim that nothing changed.
+    return now?.object === undefined
+      ? [` # the bytes changed; the value is ${(now ?? old)!.title}`]
+      : [" # only managedFields or the encoding changed"];
+  };
 }
 
 export function formatPatch(
@@ -79,6 +93,6 @@ export function formatPatch(
   return [
     style.strong(`--- ${isBeforeUnknown ? `${formatKey(key)}  unknown` : label(before)}`),
     style.strong(`+++ ${label(after)}`),
-    ...compare(before?.value, after?.value).map((line) => colorizeDiffLine(line, style)),
+    ...compare(key, before?.value, after?.value).map((line) => colorizeDiffLine(line, style)),
   ];
 }

@@ -36,6 +36,7 @@ import { jsonArray, jsonBytes, jsonMessage, jsonObject, jsonString } from "../go
 import { toSafeJson } from "../plain-json.ts";
 import type { EndpointHealth, FileHash, MemberOutcome, SnapshotStatus } from "../report.ts";
 import type { Output } from "./output.ts";
+import { formatJson, JsonText } from "./plain/json-text.ts";
 import { valuesAsText } from "./plain/stored-value.ts";
 import { createPrinter, type Formatters, type Printer } from "./printer.ts";
 import { hexId } from "./table-data.ts";
@@ -227,9 +228,14 @@ const endpointFormatters: Formatters = {
   },
 };
 
+function formatListing(data: unknown): string {
+  const hasDecodedObject = Object.values(data ?? {}).some((member) => member instanceof JsonText);
+  return hasDecodedObject ? formatJson(data, false) : toSafeJson(data);
+}
+
 export function createJsonPrinter(hex: boolean): Printer {
   return createPrinter("json", {
-    listing: ({ json }, output) => output.line(toSafeJson(valuesAsText(json()))),
+    listing: ({ json }, output) => output.line(formatListing(valuesAsText(json()))),
     get: messageFormatter(RangeResponse),
     put: messageFormatter(PutResponse),
     del: messageFormatter(DeleteRangeResponse),

@@ -1,6 +1,7 @@
 /** Prints a document whose last field is an arbitrarily long list, without holding the list in memory. */
 import type { Io } from "../io/io.ts";
 import { toSafeJson } from "../plain-json.ts";
+import { formatJson } from "./plain/json-text.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -16,7 +17,7 @@ async function* jsonParts({ head, name, batches }: StreamedList): AsyncGenerator
   let separator = "";
   for await (const batch of batches) {
     if (batch.length === 0) continue;
-    yield separator + toSafeJson(batch).slice(1, -1);
+    yield separator + formatJson(batch, false).slice(1, -1);
     separator = ",";
   }
   yield "]}\n";

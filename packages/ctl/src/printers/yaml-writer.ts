@@ -45,9 +45,17 @@ function preferredScalar(text: string): Scalar {
   return scalar;
 }
 
+export interface YamlStyle {
+  /** False aligns the dashes of a list with its key, as kubectl does. */
+  readonly indentSeq?: boolean;
+}
+
 /** The result ends with a newline. Strings in `value` must have been passed through `exactScalar`. */
-export function stringifyYaml(value: unknown): string {
-  return stringify(value, STRINGIFY_OPTIONS).replaceAll(CONTROL_CHARACTERS, escapeControl);
+export function stringifyYaml(value: unknown, style?: YamlStyle): string {
+  return stringify(value, { ...STRINGIFY_OPTIONS, ...style }).replaceAll(
+    CONTROL_CHARACTERS,
+    escapeControl,
+  );
 }
 
 function roundTrips(text: string): boolean {

@@ -22,6 +22,7 @@ import type { Key } from "./terminal/ink-renderer.tsx";
 import { UsersPage } from "./users-page.ts";
 import { wrapWords } from "./wrap.ts";
 import type { FoundMember } from "../diagnosis/traffic/member-finder.ts";
+import type { Decoder } from "../kubernetes/decoder.ts";
 import { TopPage } from "./top/top-page.ts";
 
 export interface AppOptions {
@@ -33,6 +34,7 @@ export interface AppOptions {
   readonly separator: string;
   /** Undefined in read-only mode. */
   readonly edit: EditKey | undefined;
+  readonly decoder: Decoder | undefined;
   readonly redraw: () => void;
   readonly quit: () => void;
   readonly suspendFor: SuspendFor;
@@ -68,10 +70,10 @@ export class App {
   #isHelpOpen = false;
 
   constructor(options: AppOptions) {
-    const { session, edit } = options;
+    const { session, edit, decoder } = options;
     this.#options = options;
     this.#context = this.#createContext();
-    this.#keysPage = new KeysPage(this.#context, edit && new KeyWriter(session, edit));
+    this.#keysPage = new KeysPage(this.#context, edit && new KeyWriter(session, edit, decoder));
     this.#livePage = new LivePage(this.#context);
     const others = [
       new LeasesPage(this.#context),
@@ -83,12 +85,13 @@ export class App {
   }
 
   #createContext(): UiContext {
-    const { session, prefix, separator, edit, redraw, suspendFor } = this.#options;
+    const { session, prefix, separator, edit, decoder, redraw, suspendFor } = this.#options;
     return {
       session,
       prefix,
       separator,
       isReadOnly: edit === undefined,
+      decoder,
       redraw,
       suspendFor,
       watch: (text) => {

@@ -1,4 +1,5 @@
 /** The interfaces between the app and its pages. */
+import type { Decoder } from "../kubernetes/decoder.ts";
 import type { Session } from "../session/session.ts";
 import type { Pane, Size } from "./frame.ts";
 import type { Key } from "./terminal/ink-renderer.tsx";
@@ -12,6 +13,8 @@ export interface UiContext {
   readonly prefix: string;
   readonly separator: string;
   readonly isReadOnly: boolean;
+  /** Undefined with `--decode=false`. */
+  readonly decoder: Decoder | undefined;
   /** Schedules a new frame. */
   redraw(): void;
   /** Displays a message in the status bar until the next key press. */

@@ -15,7 +15,9 @@ import { openHistory } from "../../history/open-history.ts";
 import { IncompleteRanges } from "../../history/incomplete-ranges.ts";
 import { loadValueDiff, formatPatch } from "../../history/value-diff.ts";
 import type { TimeSpec } from "../../history/time-spec.ts";
-import { StoredValue } from "../../printers/plain/stored-value.ts";
+import { versionFields } from "../../history/format-change.ts";
+import type { Decoder } from "../../kubernetes/decoder.ts";
+import { chooseDecoder } from "../../session/choose-decoder.ts";
 import { choosePrinter } from "../../session/choose-printer.ts";
 import { openClient } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
@@ -27,6 +29,7 @@ import {
   readContexts,
 } from "../../contexts/context-file.ts";
 import { formatError } from "../../format-error.ts";
+import type { Printer } from "../../printers/printer.ts";
 import { Output } from "../../printers/output.ts";
 
 type ChangeKind = "added" | "removed" | "changed";
@@ -51,29 +54,29 @@ function getChangeKind({ before, after }: Difference): ChangeKind {
   return after === undefined ? "removed" : "changed";
 }
 
-function json(difference: Difference): unknown {
-  const { key, before, after } = difference;
+function json(difference: Difference, decoder: Decoder | undefined): unknown {
   return {
     change: getChangeKind(difference),
-    ...textField("key", key),
-    before: before && new StoredValue(before.value),
-    after: after && new StoredValue(after.value),
+    ...textField("key", difference.key),
+    ...versionFields(difference, decoder),
   };
 }
 
 /** Prints differences as they are found, and resolves to true if there are any. On a TTY, also prints their counts. */
 async function printDifferences(
-  { io, print }: CommandContext,
+  { flags, io, print }: CommandContext,
+  { format }: Printer,
   found: AsyncIterable<Difference> | Iterable<Difference>,
 ): Promise<boolean> {
-  const compare = await loadValueDiff();
+  const decoder = await chooseDecoder(flags, { format, isDefault: true });
+  const compare = await loadValueDiff(decoder);
   const counts = { added: 0, removed: 0, changed: 0 };
   for await (const difference of found) {
     counts[getChangeKind(difference)]++;
     await print({
       kind: "listing",
       lines: (style) => formatPatch(difference, compare, style),
-      json: () => json(difference),
+      json: () => json(difference, decoder),
     });
   }
   const parts = Object.entries(counts).filter(([, count]) => count > 0);
@@ -83,7 +86,8 @@ async function printDifferences(
 }
 
 async function diffFiles(context: CommandContext, before: string, after: string): Promise<boolean> {
-  await choosePrinter(context.path, context.flags); // Report an unknown format before an invalid file.
+  // Report an unknown format before an invalid file.
+  const printer = await choosePrinter(context.path, context.flags);
   if (before === "-" && after === "-") throw badArguments("only one snapshot can come from stdin");
   const input = { io: context.io, operation: "open" } as const;
   const found = await withSnapshotFile({ ...input, path: before }, (first) =>
@@ -91,7 +95,7 @@ async function diffFiles(context: CommandContext, before: string, after: string)
       withOffline((offline) => offline.compareSnapshots(first, second)),
     ),
   );
-  return printDifferences(context, found);
+  return printDifferences(context, printer, found);
 }
 
 async function diffRevisions(context: CommandContext, prefix: string): Promise<boolean> {
@@ -116,7 +120,7 @@ async function diffRevisions(context: CommandContext, prefix: string): Promise<b
       if (!isUnknown) yield difference;
     }
   }
-  const differs = await printDifferences(context, knownDifferences());
+  const differs = await printDifferences(context, store.printer, knownDifferences());
   const gap = earlier.unknown.warning ?? later.unknown.warning;
   if (gap === undefined) return differs;
   if (!differs) throw new CtlError(ExitCode.error, `${gap}; the other keys are identical`);
@@ -150,6 +154,7 @@ async function diffClusters(context: CommandContext, prefix: string): Promise<bo
     const range = prefixRange(prefix);
     return await printDifferences(
       context,
+      local.printer,
       diffRanges(readPages(local, range), readPages(remote, range)),
     );
   } finally {

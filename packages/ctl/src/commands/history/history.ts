@@ -15,6 +15,7 @@ import { rejectIfPrefix } from "../../history/reject-if-prefix.ts";
 import { openHistory } from "../../history/open-history.ts";
 import { loadValueDiff } from "../../history/value-diff.ts";
 import type { TimeSpec } from "../../history/time-spec.ts";
+import { chooseDecoder } from "../../session/choose-decoder.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { keyRangeArgument } from "./key-range-argument.ts";
 import { parseTimeFlag } from "../shared/time-flag.ts";
@@ -115,20 +116,22 @@ export const history: Command = async (context) => {
   const limit = flags.number("limit");
   if (limit < 0) throw badArguments("--limit must not be negative");
   const openSession = await session();
+  const { format } = openSession.printer;
+  const decoder = await chooseDecoder(flags, { format, isDefault: flags.bool("diff") });
   const keyHistory = await openHistory(openSession, range);
-  const compare = flags.bool("diff") ? await loadValueDiff() : undefined;
+  const compare = flags.bool("diff") ? await loadValueDiff(decoder) : undefined;
   let revisionWidth = 0;
   const lines = (change: Change, style: Style): readonly string[] =>
     compare === undefined
-      ? [changeLine(change, revisionWidth, style)]
+      ? [changeLine(change, revisionWidth, style, decoder)]
       : changePatch(change, compare, style);
   const printChanges = (changes: readonly Change[]): Promise<void> =>
     print({
       kind: "listing",
       lines: (style) => changes.flatMap((change) => lines(change, style)),
-      json: () => changes.map(changeJson)[0],
+      json: () => changeJson(changes[0]!, decoder),
     });
-  const batchSize = openSession.printer.format === "json" ? 1 : BATCH_SIZE;
+  const batchSize = format === "json" ? 1 : BATCH_SIZE;
   let batch: Change[] = [];
   const requested = await resolveBounds(keyHistory, range, context);
   for await (const change of readChanges(keyHistory, range, requested, limit)) {

@@ -1,5 +1,10 @@
 import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
-import { NOOP_PREFIX_FLAG, BULK_CHANGE_FLAGS, WRITE_BACK_FLAGS } from "../shared/flags.ts";
+import {
+  NOOP_PREFIX_FLAG,
+  BULK_CHANGE_FLAGS,
+  DECODE_FLAGS,
+  WRITE_BACK_FLAGS,
+} from "../shared/flags.ts";
 
 const group = "Key-value commands";
 const TIME_SYNTAX_HELP = `Times can be written as '10 min ago', 2h, 'yesterday 14:00' or ISO 8601 (2026-12-31T14:00), optionally
@@ -79,6 +84,7 @@ ${TIME_SYNTAX_HELP}`,
     { name: "until", kind: "string", usage: "show changes up to this time or revision" },
     { name: "limit", kind: "int", usage: "show at most this many of the latest changes (0: all)" },
     { name: "diff", kind: "bool", usage: "show line-by-line diffs of the values" },
+    ...DECODE_FLAGS,
   ],
   commands: [purge],
   load: async () => (await import("./history.ts")).history,
@@ -118,6 +124,7 @@ ${TIME_SYNTAX_HELP}`,
       completes: "context",
     },
     { name: "exit-code", kind: "bool", usage: "exit with status 1 if there are differences" },
+    ...DECODE_FLAGS,
     NOOP_PREFIX_FLAG,
   ],
   load: async () => (await import("./diff.ts")).diff,

@@ -8,8 +8,13 @@ import { formatKeyCount, formatKey } from "../../printers/format-key.ts";
 import { rejectIfPrefix } from "../../history/reject-if-prefix.ts";
 import { badArguments } from "../shared/arguments.ts";
 
+function encryptionWarning(count: number): string {
+  const values = count === 1 ? "1 value is" : `${count} values are`;
+  return `Warning: ${values} encrypted by Kubernetes; aesgcm and kms bind a value to its key, so it is unreadable under another key\n`;
+}
+
 async function copy(context: CommandContext, name: "cp" | "mv"): Promise<undefined> {
-  const { args, flags } = context;
+  const { args, flags, io } = context;
   const [source, destination] = args;
   if (source === undefined || destination === undefined || args.length > 2) {
     throw badArguments(`${name} takes a source and a destination`);
@@ -32,7 +37,9 @@ async function copy(context: CommandContext, name: "cp" | "mv"): Promise<undefin
   await runBulkChange(context, {
     isMove,
     plan: async (plan, store, bar) => {
-      readRevision = await planCopy(plan, store, request, bar);
+      const { revision, encrypted } = await planCopy(plan, store, request, bar);
+      readRevision = revision;
+      if (encrypted > 0) io.err(encryptionWarning(encrypted));
       if (isPrefix || plan.length + plan.unchanged > 0) return;
       await rejectIfPrefix(store, source);
       throw new CtlError(ExitCode.error, `key ${formatKey(toBytes(source))} not found`);

@@ -19,27 +19,36 @@ export interface CopyRequest {
   readonly force: boolean;
 }
 
-/** Returns the revision at which the source was read. */
+export interface CopySource {
+  /** The revision at which the source was read. */
+  readonly revision: number;
+  /** The number of values that Kubernetes has encrypted. */
+  readonly encrypted: number;
+}
+
+const ENCRYPTED_PREFIX = Buffer.from("k8s:enc:");
+
 export async function planCopy(
   plan: Plan,
   store: Store,
   request: CopyRequest,
   bar: ProgressBar,
-): Promise<number> {
+): Promise<CopySource> {
   const toRange = request.isPrefix ? prefixRange : singleKeyRange;
   const isDestinationEmpty = await isRangeEmpty(store, toRange(request.destination));
   const toTargetKey = createKeyMapper(request);
-  let revision = 0;
+  let [revision, encrypted] = [0, 0];
   for await (const page of readPages(store, toRange(request.source))) {
     const targets = page.kvs.map(({ key }) => toTargetKey(key));
     const existingKvs = isDestinationEmpty ? [] : await readKeysForPlan(store, targets);
     for (const [i, from] of page.kvs.entries()) {
+      if (startsWith(from.value, ENCRYPTED_PREFIX)) encrypted++;
       await planKey(plan, request, { from, target: targets[i]!, existing: existingKvs[i] });
     }
     bar.advance(plan.length + plan.unchanged);
     ({ revision } = page);
   }
-  return revision;
+  return { revision, encrypted };
 }
 
 function createKeyMapper(request: CopyRequest): (key: Uint8Array) => Uint8Array {

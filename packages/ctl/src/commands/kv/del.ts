@@ -12,6 +12,7 @@ import {
   prefixRange,
 } from "../../input/key-range.ts";
 import { badArguments, TOO_MANY_ARGUMENTS, PREFIX_FROM_KEY_CONFLICT } from "../shared/arguments.ts";
+import { DECODE_FLAGS } from "../shared/flags.ts";
 
 /** Delay before a range is deleted without `--range`, so that the user can interrupt the command. */
 const RANGE_DELETE_DELAY_MS = 2_000;
@@ -73,7 +74,7 @@ export const del: Command = async (context) => {
   const isDryRun = flags.bool("dry-run");
   const isConfirmed = isDryRun || flags.bool("yes");
   const skipWarning = (): Promise<void> => Promise.resolve();
-  if (flags.bool("diff")) {
+  if (flags.bool("diff") || DECODE_FLAGS.some(({ name }) => flags.bool(name))) {
     (await import("../../bulk/run-bulk-change.ts")).checkPreviewFlags(context);
   }
   const request = await buildDeleteRequest(

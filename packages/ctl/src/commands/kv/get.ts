@@ -4,8 +4,9 @@ import {
   RangeRequest_SortOrder,
   RangeRequest_SortTarget,
   RangeResponse,
+  toBuffer,
 } from "@kvorum/proto";
-import type { Command } from "../../command.ts";
+import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
@@ -16,6 +17,8 @@ import {
   rangeBetween,
   prefixRange,
 } from "../../input/key-range.ts";
+import { chooseDecoder } from "../../session/choose-decoder.ts";
+import { choosePrinter } from "../../session/choose-printer.ts";
 import {
   badArguments,
   isSerializable,
@@ -131,30 +134,66 @@ async function mergeChunks(chunks: AsyncIterable<RangeResponse>): Promise<RangeR
   return { ...last, kvs };
 }
 
-export const get: Command = async (context) => {
-  const { args, flags, session } = context;
-  const request = buildRangeRequest(args, flags);
-  const isHistorical = flags.changed("at");
-  if (isHistorical && flags.changed("rev")) {
-    throw badArguments("--at and --rev are mutually exclusive");
-  }
-  const { client, call, printer } = await session();
+async function readCluster(context: CommandContext, request: RangeRequest): Promise<RangeResponse> {
+  const { flags, session } = context;
+  const { client, call } = await session();
   const read = (query: RangeRequest): Promise<RangeResponse> =>
     call((options) =>
       flags.bool("stream")
         ? mergeChunks(client.kv.rangeStream(query, options))
         : client.kv.range(query, options),
     );
-  const response = !isHistorical
-    ? await read(request)
-    : await (await import("./read-at.ts")).readAt(context, request, read);
+  return flags.changed("at")
+    ? (await import("./read-at.ts")).readAt(context, request, read)
+    : read(request);
+}
+
+function checkFlags(flags: FlagValues): void {
+  const sources = ["at", "rev", "snapshot"].filter((name) => flags.changed(name));
+  if (sources.length > 1) {
+    throw badArguments(`--${sources[0]} and --${sources[1]} are mutually exclusive`);
+  }
+  if (flags.changed("snapshot") && flags.string("snapshot") === "") {
+    throw badArguments("--snapshot is empty; give it a file or omit it");
+  }
+  const withoutValues = ["keys-only", "count-only"].find((name) => flags.bool(name));
+  if (flags.bool("decode") && withoutValues !== undefined) {
+    throw badArguments(`--decode and --${withoutValues} are mutually exclusive`);
+  }
+}
+
+const isKubernetesProtobuf = ({ value }: KeyValue): boolean =>
+  toBuffer(value).toString("latin1", 0, 4) === "k8s\0";
+
+export const get: Command = async (context) => {
+  const { args, flags, io, path, print, session } = context;
+  const request = buildRangeRequest(args, flags);
+  checkFlags(flags);
+  const file = flags.string("snapshot");
+  const printer = file === "" ? (await session()).printer : await choosePrinter(path, flags);
+  const { format } = printer;
+  const decoder = await chooseDecoder(flags, { format, isDefault: false, hasEtcdctlJson: true });
+  const response =
+    file === ""
+      ? await readCluster(context, request)
+      : await (await import("./read-snapshot.ts")).readSnapshot(io, file, request);
   const isStructured = printer.isStructured === true;
-  if (flags.bool("count-only") && printer.format !== "fields" && !isStructured) {
+  if (flags.bool("count-only") && format !== "fields" && !isStructured) {
     throw badArguments("--count-only is only for `--write-out=fields`");
   }
   const valueOnly = flags.bool("print-value-only");
-  if (valueOnly && printer.format !== "simple") {
+  if (valueOnly && format !== "simple") {
     throw badArguments("print-value-only is only for `--write-out=simple`");
   }
-  return { kind: "get", response, valueOnly, holds: requestedParts(request) };
+  const report = { kind: "get", response, valueOnly, holds: requestedParts(request) } as const;
+  if (decoder !== undefined) {
+    await (await import("./print-decoded.ts")).printDecoded(context, report, decoder, format);
+    return undefined;
+  }
+  await print(report);
+  const isInteractive = io.stdoutIsTerminal && io.stderrIsTTY && !flags.changed("decode");
+  if (isInteractive && response.kvs.some(isKubernetesProtobuf)) {
+    io.err("Add --decode to show Kubernetes objects as kubectl does.\n");
+  }
+  return undefined;
 };

@@ -2,6 +2,7 @@ import { PutRequest } from "@kvorum/proto";
 import { fromBytes, parseInt64, toBytes } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
+import { DECODED_INPUT_MESSAGE, isDecodedOutput } from "../../kubernetes/decoded-text.ts";
 import { badArguments, unwrapParsed } from "../shared/arguments.ts";
 
 const USAGE_ERROR = "put command needs 1 argument and input from stdin or 2 arguments";
@@ -26,6 +27,7 @@ export async function buildPutRequest(
     value = fromBytes(await readValue());
     if (value === "") throw badArguments(USAGE_ERROR);
   }
+  if (isDecodedOutput(value ?? "")) throw badArguments(DECODED_INPUT_MESSAGE);
   const lease = parseInt64(flags.string("lease"), 16);
   return PutRequest.create({
     key: toBytes(key),

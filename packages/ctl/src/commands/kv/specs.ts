@@ -1,5 +1,5 @@
 import type { CommandSpec } from "../../grammar/command-spec.ts";
-import { BULK_CHANGE_FLAGS, CONSISTENCY_FLAG } from "../shared/flags.ts";
+import { BULK_CHANGE_FLAGS, CONSISTENCY_FLAG, DECODE_FLAGS } from "../shared/flags.ts";
 
 const group = "Key-value commands";
 
@@ -60,6 +60,12 @@ export const get: CommandSpec = {
       kind: "string",
       usage: "read from history at this time ('10 min ago') or revision",
     },
+    {
+      name: "snapshot",
+      extension: true,
+      kind: "string",
+      usage: "read from this snapshot file instead of a cluster",
+    },
     { name: "keys-only", kind: "bool", usage: "omit the values" },
     {
       name: "count-only",
@@ -76,6 +82,7 @@ export const get: CommandSpec = {
       kind: "bool",
       usage: "receive the result in chunks, through the RangeStream RPC",
     },
+    ...DECODE_FLAGS,
   ],
   load: async () => (await import("./get.ts")).get,
 };

@@ -14,13 +14,13 @@ import { buildDeleteRequest } from "./del.ts";
 import { buildRangeRequest } from "./get.ts";
 import { buildPutRequest } from "./put.ts";
 
-/** Returns the commands allowed in a transaction, with the dry-run and confirmation flags of `del` removed. */
+/** Returns the commands allowed in a transaction, without Kvorum's own flags. `--at` stays for its specific error. */
 function txnCommandSpec({ commands = [] }: CommandSpec): CommandSpec {
   const operations = ["put", "get", "del"]
     .flatMap((name) => commands.filter((spec) => spec.name === name))
     .map(({ flags = [], ...spec }) => ({
       ...spec,
-      flags: flags.filter(({ extension }) => spec.name !== "del" || extension !== true),
+      flags: flags.filter(({ name, extension }) => name === "at" || extension !== true),
     }));
   return { name: "", use: "", short: "", commands: operations };
 }

@@ -3,7 +3,7 @@ import { isUtf8 } from "node:buffer";
 import { putOp } from "@kvorum/client";
 import type { KeyValue } from "@kvorum/proto";
 import { toUtf8 } from "@kvorum/proto/text";
-import { toBytes } from "@kvorum/proto/go";
+import { fromBytes, toBytes } from "@kvorum/proto/go";
 import { CtlError } from "../../ctl-error.ts";
 import { formatError } from "../../format-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -15,6 +15,7 @@ import {
 } from "../../bulk/guarded-writer.ts";
 import { formatKey, textField } from "../../printers/format-key.ts";
 import type { Store } from "../../keyspace/pages.ts";
+import { DECODED_INPUT_MESSAGE, isDecodedOutput } from "../../kubernetes/decoded-text.ts";
 import type { Listing } from "../../report.ts";
 import type { Io } from "../../io/io.ts";
 import type { Session } from "../../session/session.ts";
@@ -99,6 +100,7 @@ export async function editKey(io: Io, store: Session, name: string): Promise<Lis
     keepDraft = Buffer.compare(text, value) !== 0;
     if (failure !== undefined) throw failure;
     if (!keepDraft) return editReport(key, "not changed", 0);
+    if (isDecodedOutput(fromBytes(text))) throw new Error(DECODED_INPUT_MESSAGE);
     const revision = await writeIfUnchanged(store, key, text, before);
     keepDraft = false;
     return editReport(key, before === undefined ? "created" : "changed", revision);

@@ -8,6 +8,28 @@ export const NOOP_PREFIX_FLAG: FlagSpec = {
   hidden: true,
 };
 
+/** The flags of commands that display values. */
+export const DECODE_FLAGS: readonly FlagSpec[] = [
+  {
+    name: "decode",
+    extension: true,
+    kind: "bool",
+    usage: "show Kubernetes objects as kubectl does (on by default in text diffs and live views)",
+  },
+  {
+    name: "show-secrets",
+    extension: true,
+    kind: "bool",
+    usage: "do not mask the data of decoded Secrets",
+  },
+  {
+    name: "show-managed-fields",
+    extension: true,
+    kind: "bool",
+    usage: "keep the managedFields of decoded objects",
+  },
+];
+
 /** The flags of commands that change many keys. */
 export const BULK_CHANGE_FLAGS: readonly FlagSpec[] = [
   { name: "dry-run", kind: "bool", usage: "print the changes without applying them" },
@@ -16,6 +38,7 @@ export const BULK_CHANGE_FLAGS: readonly FlagSpec[] = [
     kind: "bool",
     usage: "with --dry-run, also show line-by-line diffs of the values",
   },
+  ...DECODE_FLAGS,
   { name: "yes", shorthand: "y", kind: "bool", usage: "skip the confirmation prompt" },
 ];
 

@@ -1,5 +1,5 @@
 import type { CommandSpec } from "../../grammar/command-spec.ts";
-import { NOOP_PREFIX_FLAG, SEPARATOR_FLAG } from "../shared/flags.ts";
+import { DECODE_FLAGS, NOOP_PREFIX_FLAG, SEPARATOR_FLAG } from "../shared/flags.ts";
 
 export const ui: CommandSpec = {
   name: "ui",
@@ -17,6 +17,7 @@ If your RBAC permissions cover only part of the keyspace, pass a prefix within t
   extension: true,
   flags: [
     { name: "read-only", kind: "bool", usage: "disable all actions that write" },
+    ...DECODE_FLAGS,
     NOOP_PREFIX_FLAG,
     SEPARATOR_FLAG,
   ],

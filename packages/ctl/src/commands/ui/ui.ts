@@ -4,6 +4,7 @@ import { CtlError } from "../../ctl-error.ts";
 import { openCollector } from "../../diagnosis/collect.ts";
 import { requireTerminal } from "../../io/require-terminal.ts";
 import { unstyled } from "../../io/style.ts";
+import { chooseDecoder } from "../../session/choose-decoder.ts";
 import { openSession, type Session } from "../../session/session.ts";
 import type { EditKey } from "../../ui/keys/key-writer.ts";
 import { runUi } from "../../ui/run.ts";
@@ -24,6 +25,7 @@ export const ui: Command = async ({ args, flags, io, path }) => {
   const prefix = optionalPrefix("ui", args);
   const separator = flags.string("separator");
   if (separator === "") throw badArguments("--separator must not be empty");
+  const decoder = await chooseDecoder(flags, { format: "simple", isDefault: true });
   let isOnScreen = false;
   // Client messages would garble the screen, and the UI shows the connection state itself.
   const err = (text: string): void => (isOnScreen ? undefined : io.err(text));
@@ -43,7 +45,7 @@ export const ui: Command = async ({ args, flags, io, path }) => {
     const edit = isReadOnly ? undefined : createEditor(io, session);
     const isDumb = isDumbTerminal(io.env);
     isOnScreen = true;
-    await runUi({ session, collect, findMembers, prefix, separator, edit, isDumb });
+    await runUi({ session, collect, findMembers, prefix, separator, edit, decoder, isDumb });
   } finally {
     session.close();
   }

@@ -2,6 +2,7 @@
 import { type Event, Origin, type WatchResponse, EtcdError } from "@kvorum/proto";
 import type { CommandContext } from "../../command.ts";
 import type { Store } from "../../keyspace/pages.ts";
+import type { Decoder } from "../../kubernetes/decoder.ts";
 import { changeJson, changeLine, changePatch } from "../../history/format-change.ts";
 import { type Change, eventToChange } from "../../history/history.ts";
 import { loadValueDiff } from "../../history/value-diff.ts";
@@ -53,8 +54,9 @@ class EventTimes {
 export async function createChangePrinter(
   { flags, print }: CommandContext,
   store: Store,
+  decoder: Decoder | undefined,
 ): Promise<ResponsePrinter> {
-  const diffValues = flags.bool("diff") ? await loadValueDiff() : undefined;
+  const diffValues = flags.bool("diff") ? await loadValueDiff(decoder) : undefined;
   const times = flags.bool("time") ? new EventTimes(store) : undefined;
   const withTime = async (event: Event): Promise<Change> => {
     const change = eventToChange(event);
@@ -69,9 +71,9 @@ export async function createChangePrinter(
         kind: "listing",
         lines: (style) =>
           diffValues === undefined
-            ? [changeLine(change, 0, style)]
+            ? [changeLine(change, 0, style, decoder)]
             : changePatch(change, diffValues, style),
-        json: () => changeJson(change),
+        json: () => changeJson(change, decoder),
       });
     }
   };

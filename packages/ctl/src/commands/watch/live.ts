@@ -4,6 +4,7 @@ import { CtlError } from "../../ctl-error.ts";
 import { formatError } from "../../format-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { prefixRange } from "../../input/key-range.ts";
+import { chooseDecoder } from "../../session/choose-decoder.ts";
 import { LiveRows } from "../../ui/live/live-rows.ts";
 import { showLiveTable } from "../../ui/live/live-table.ts";
 import { badArguments } from "../shared/arguments.ts";
@@ -22,13 +23,14 @@ export async function watchLive(context: CommandContext): Promise<undefined> {
   if (io.env["TERM"] === "dumb") throw new CtlError(ExitCode.badFeature, DUMB_TERMINAL_MESSAGE);
   if (args.length > 1) throw badArguments("watch --live takes one prefix");
   const [prefix = ""] = args;
+  const decoder = await chooseDecoder(context.flags, { format: "simple", isDefault: true });
   const { client, call } = await context.session();
   const range = prefixRange(prefix);
   const { kvs, header } = await call((options) =>
     client.kv.range({ ...range, limit: KEYS_MAX }, options),
   );
   const revision = header?.revision ?? 0;
-  const rows = new LiveRows();
+  const rows = new LiveRows(decoder);
   rows.load(kvs, revision);
   const watcher = client.watch({ ...range, startRevision: revision + 1, hasLeader: true });
   const title = prefix === "" ? "all keys" : prefix;

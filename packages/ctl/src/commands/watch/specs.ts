@@ -1,4 +1,5 @@
 import type { CommandSpec } from "../../grammar/command-spec.ts";
+import { DECODE_FLAGS } from "../shared/flags.ts";
 
 export const watch: CommandSpec = {
   name: "watch",
@@ -31,6 +32,7 @@ export const watch: CommandSpec = {
       kind: "bool",
       usage: "show the keys under a prefix in a live table (requires a terminal)",
     },
+    ...DECODE_FLAGS,
   ],
   load: async () => (await import("./watch.ts")).watch,
 };

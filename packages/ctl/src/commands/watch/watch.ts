@@ -1,7 +1,9 @@
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
+import { chooseDecoder } from "../../session/choose-decoder.ts";
 import { badArguments } from "../shared/arguments.ts";
+import { DECODE_FLAGS } from "../shared/flags.ts";
 import { follow } from "./follow.ts";
 import { keysFromEnvironment, buildWatchOptions, parseWatchTarget } from "./arguments.ts";
 
@@ -14,6 +16,9 @@ export const watch: Command = async (context) => {
   }
   const envKeys = keysFromEnvironment(io.env);
   if (flags.bool("interactive")) {
+    const decodeFlag = DECODE_FLAGS.find(({ name }) => flags.bool(name));
+    if (decodeFlag)
+      throw badArguments(`--${decodeFlag.name} cannot be combined with --interactive`);
     const { watchInteractive } = await import("./interactive.ts");
     return watchInteractive(context, envKeys);
   }
@@ -25,9 +30,14 @@ export const watch: Command = async (context) => {
   const options = buildWatchOptions(keys, flags);
   const store = await session();
   const usesChangeFormat = flags.bool("diff") || flags.bool("time");
+  const decoder = await chooseDecoder(flags, {
+    format: store.printer.format,
+    isDefault: flags.bool("diff"),
+    hasEtcdctlJson: !usesChangeFormat,
+  });
   const printer = usesChangeFormat
-    ? await (await import("./changes.ts")).createChangePrinter(context, store)
-    : undefined;
+    ? await (await import("./changes.ts")).createChangePrinter(context, store, decoder)
+    : decoder && (await import("./decoded.ts")).createDecodedPrinter(context, decoder);
   const watch = { ...options, prevKv: options.prevKv || usesChangeFormat };
   const path = flags.string("resume-file");
   const warn = (text: string): void => io.err(`${text}\n`);

@@ -1,4 +1,6 @@
 /** Selects the parser for the input and reads its entries. */
+import { InputError } from "@kvorum/proto/text";
+import { DECODED_HEADER, DECODED_INPUT_MESSAGE } from "../../kubernetes/decoded-text.ts";
 import { MIB } from "./limits.ts";
 import { peek } from "./peek.ts";
 import type { FileEntry } from "./record.ts";
@@ -38,6 +40,7 @@ async function sniff(
 ): Promise<{ syntax: Syntax; chunks: AsyncGenerator<string> }> {
   const { head, stream } = await peek(text, SNIFFED_LENGTH);
   const start = head.join("");
+  if (start.startsWith(DECODED_HEADER)) throw new InputError(1, DECODED_INPUT_MESSAGE);
   const syntax = detectSyntax(start, options);
   const { format, path } = options;
   const mayBeFlow =

@@ -1,6 +1,6 @@
 /** Formats plain data as readable YAML, with multi-line strings as blocks. */
 import { parseDocument, visit } from "yaml";
-import { exactScalar, stringifyYaml } from "../yaml-writer.ts";
+import { exactScalar, stringifyYaml, type YamlStyle } from "../yaml-writer.ts";
 import { JsonText } from "./json-text.ts";
 
 /** Parses JSON as YAML, so that long numbers keep all digits and the style matches the rest of the document. */
@@ -23,12 +23,12 @@ function toYamlNodes(value: unknown): unknown {
   if (value instanceof JsonText) return fromJson(value);
   if (Array.isArray(value)) return value.map(toYamlNodes);
   if (typeof value !== "object" || value === null) return value;
-  return new Map(
-    Object.entries(value).map(([name, member]) => [exactScalar(name), toYamlNodes(member)]),
-  );
+  const members =
+    value instanceof Map ? [...(value as Map<string, unknown>)] : Object.entries(value);
+  return new Map(members.map(([name, member]) => [exactScalar(name), toYamlNodes(member)]));
 }
 
 /** The result ends with a newline. */
-export function formatYaml(value: unknown): string {
-  return stringifyYaml(toYamlNodes(value));
+export function formatYaml(value: unknown, style?: YamlStyle): string {
+  return stringifyYaml(toYamlNodes(value), style);
 }

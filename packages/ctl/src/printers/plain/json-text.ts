@@ -23,16 +23,20 @@ export class JsonText {
     }
   }
 
+  /** The literals and punctuation, without whitespace. */
+  tokens(): readonly string[] {
+    return this.text.match(TOKENS) ?? [];
+  }
+
   /** Parses the text for field access. Numbers that JavaScript would round become strings. */
   toValue(): unknown {
-    const tokens = this.text.match(TOKENS) ?? [];
-    const exact = tokens.map((token) => (LONG_NUMBER.test(token) ? `"${token}"` : token));
+    const exact = this.tokens().map((token) => (LONG_NUMBER.test(token) ? `"${token}"` : token));
     return JSON.parse(exact.join(""));
   }
 }
 
 function stringifyCompact(value: unknown): string {
-  if (value instanceof JsonText) return (value.text.match(TOKENS) ?? []).join("");
+  if (value instanceof JsonText) return value.tokens().join("");
   if (Array.isArray(value)) return `[${value.map(stringifyCompact).join(",")}]`;
   if (typeof value !== "object" || value === null) return JSON.stringify(value);
   const members = Object.entries(value).filter(([, member]) => member !== undefined);

@@ -11,10 +11,16 @@ import type { ReportOf } from "../../report.ts";
 import type { Document, Fields } from "./document.ts";
 import { StoredValue } from "./stored-value.ts";
 
-function keyFields(kv: KeyValue, isKeyOnly = false): Fields {
+/** Returns the fields that replace `value`, or undefined to keep it. */
+export type DecodeValue = (key: Uint8Array, value: Uint8Array) => Fields | undefined;
+
+function keyFields(kv: KeyValue, isKeyOnly = false, decode?: DecodeValue): Fields {
+  const decoded = isKeyOnly ? undefined : decode?.(kv.key, kv.value);
   return {
     key: kv.key,
-    value: isKeyOnly ? undefined : new StoredValue(kv.value),
+    value: isKeyOnly || decoded !== undefined ? undefined : new StoredValue(kv.value),
+    // A template may name this field even if no entry has an object.
+    ...(decode && { valueObject: undefined, ...decoded }),
     createRevision: kv.createRevision,
     modRevision: kv.modRevision,
     version: kv.version,
@@ -22,7 +28,9 @@ function keyFields(kv: KeyValue, isKeyOnly = false): Fields {
   };
 }
 
-const previous = (kv: KeyValue | undefined): Fields => ({ previous: kv && keyFields(kv) });
+const previous = (kv: KeyValue | undefined, decode?: DecodeValue): Fields => ({
+  previous: kv && keyFields(kv, false, decode),
+});
 
 function rangeFields({ count, kvs, more }: RangeResponse): Fields {
   return { count, more, kvs: kvs.map((kv) => keyFields(kv)) };
@@ -34,11 +42,14 @@ function withExactValue(row: Fields): Fields {
   return value instanceof StoredValue ? { key, value, ...value.exactFields, ...row } : row;
 }
 
-export function getDocument({ response, holds = "pairs" }: ReportOf<"get">): Document {
+export function getDocument(
+  { response, holds = "pairs" }: ReportOf<"get">,
+  decode?: DecodeValue,
+): Document {
   const revision = response.header?.revision;
   if (holds === "count") return { fields: { revision, count: response.count } };
   const { count, more } = response;
-  const rows = response.kvs.map((kv) => keyFields(kv, holds === "keys"));
+  const rows = response.kvs.map((kv) => keyFields(kv, holds === "keys", decode));
   const fields = {
     revision,
     count,
@@ -83,14 +94,16 @@ export function txnDocument(response: TxnResponse): Document {
 }
 
 /** One document for each event, so that programs can read a watch line by line. */
-export function watchDocuments(response: WatchResponse): readonly Document[] {
+export function watchDocuments(response: WatchResponse, decode?: DecodeValue): readonly Document[] {
   const { canceled, compactRevision, events, header } = response;
   const revision = header?.revision;
   if (canceled) return [{ fields: { event: "canceled", compactRevision } }];
   if (events.length === 0) return [{ fields: { event: "progress", revision } }];
   return events.map(({ type, kv, prevKv }) => {
     const isPut = type === 0;
-    const kvFields = kv === undefined ? {} : keyFields(kv, !isPut);
-    return { fields: { event: isPut ? "put" : "delete", ...kvFields, ...previous(prevKv) } };
+    const kvFields = kv === undefined ? {} : keyFields(kv, !isPut, decode);
+    return {
+      fields: { event: isPut ? "put" : "delete", ...kvFields, ...previous(prevKv, decode) },
+    };
   });
 }

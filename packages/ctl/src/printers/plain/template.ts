@@ -8,6 +8,7 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Output, Part } from "../output.ts";
 import { type Document, getEntries, type Fields, formatInline } from "./document.ts";
+import { JsonText } from "./json-text.ts";
 import { StoredValue } from "./stored-value.ts";
 
 const FIELD = /\{\{\s*([\s\S]*?)\s*\}\}/g;
@@ -35,7 +36,8 @@ function asBytes(value: unknown): Uint8Array | undefined {
 }
 
 function lookupPath(value: unknown, names: readonly string[]): unknown {
-  const start = value instanceof StoredValue ? value.json?.toValue() : value;
+  const json = value instanceof StoredValue ? value.json : value;
+  const start = json instanceof JsonText ? json.toValue() : json;
   return names.reduce<unknown>((inner, name) => {
     const isObject = typeof inner === "object" && inner !== null && Object.hasOwn(inner, name);
     return isObject ? (inner as Fields)[name] : undefined;

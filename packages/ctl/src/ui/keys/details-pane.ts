@@ -37,7 +37,7 @@ export class DetailsPane {
   show(name: Uint8Array | undefined): void {
     const current = this.#details?.name;
     if (name !== undefined && current !== undefined && Buffer.compare(current, name) === 0) return;
-    this.#details = name && new KeyDetails(this.#context.session, name);
+    this.#details = name && new KeyDetails(this.#context.session, name, this.#context.decoder);
     this.resetView();
     if (this.#details !== undefined) this.#read((details) => details.refresh());
   }

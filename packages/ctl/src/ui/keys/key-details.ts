@@ -6,6 +6,7 @@ import type { Store } from "../../keyspace/pages.ts";
 import { type Change } from "../../history/history.ts";
 import { openHistory } from "../../history/open-history.ts";
 import { loadValueDiff } from "../../history/value-diff.ts";
+import type { Decoder } from "../../kubernetes/decoder.ts";
 import { summarizeError } from "../../session/error-summary.ts";
 import { normalizeWidth, valueLines } from "./value-lines.ts";
 import { wrapLine } from "../wrap.ts";
@@ -21,6 +22,7 @@ export interface HistoryEntry {
 export class KeyDetails {
   readonly name: Uint8Array;
   readonly #store: Store;
+  readonly #decoder: Decoder | undefined;
   kv: KeyValue | undefined;
   #lines: readonly string[] = [];
   /** Caches `#lines`, wrapped to the last requested width. */
@@ -32,7 +34,8 @@ export class KeyDetails {
   isLoaded = false;
   errorMessage: string | undefined;
 
-  constructor(store: Store, name: Uint8Array) {
+  constructor(store: Store, name: Uint8Array, decoder: Decoder | undefined) {
+    this.#decoder = decoder;
     this.#store = store;
     this.name = name;
   }
@@ -57,7 +60,8 @@ export class KeyDetails {
       this.errorMessage = undefined;
       if (!hasChanged) return;
       this.kv = kvs[0];
-      this.#lines = this.kv === undefined ? [] : valueLines(this.kv.value);
+      const value = this.kv?.value;
+      this.#lines = value ? valueLines(value, this.#decoder?.decode(this.name, value)) : [];
       this.#wrapped = undefined;
       if (this.history !== undefined) await this.readHistory();
     } catch (error) {
@@ -68,11 +72,19 @@ export class KeyDetails {
   async readHistory(): Promise<void> {
     const range = singleKeyRange(fromBytes(this.name));
     try {
-      const [source, compare] = [await openHistory(this.#store, range), await loadValueDiff()];
+      const source = await openHistory(this.#store, range);
+      const compare = await loadValueDiff(this.#decoder);
       const entries: HistoryEntry[] = [];
       for await (const change of source.changes(range, { limit: CHANGES_MAX })) {
-        const diff = compare(change.before?.value, change.after?.value).map(normalizeWidth);
-        entries.push({ change, diff });
+        let diff: readonly string[] | undefined;
+        entries.push({
+          change,
+          // Only the selected change is displayed, and decoding all of them would stall the screen.
+          get diff() {
+            const { key, before, after } = change;
+            return (diff ??= compare(key, before?.value, after?.value).map(normalizeWidth));
+          },
+        });
       }
       this.history = entries;
       this.discardsHistory = !source.survivesCompaction;

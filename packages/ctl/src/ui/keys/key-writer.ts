@@ -18,6 +18,7 @@ import type { Store } from "../../keyspace/pages.ts";
 import { findUndoTarget } from "../../history/undo-target.ts";
 import { openHistory } from "../../history/open-history.ts";
 import { summarizeValue } from "../../history/format-value.ts";
+import type { Decoder } from "../../kubernetes/decoder.ts";
 import type { SuspendFor } from "../context.ts";
 import type { SelectedKey } from "./key-list.ts";
 import { partialWriteError } from "../../bulk/run-bulk-change.ts";
@@ -55,10 +56,12 @@ function skipReason({ liveLease, leaseExpired, newer }: SkippedKeys): string {
 export class KeyWriter {
   readonly #store: Store;
   readonly #editKey: EditKey;
+  readonly #decoder: Decoder | undefined;
   /** The most recent undo plan. If the user declines it, it stays open until the next plan replaces it. */
   #plan: Plan | undefined;
 
-  constructor(store: Store, editKey: EditKey) {
+  constructor(store: Store, editKey: EditKey, decoder?: Decoder) {
+    this.#decoder = decoder;
     this.#store = withBackoff(store);
     this.#editKey = editKey;
   }
@@ -94,7 +97,7 @@ export class KeyWriter {
     const effect =
       value === undefined
         ? `undo the creation: delete ${formatKey(name)}`
-        : `revert ${formatKey(name)} to ${summarizeValue(value)}`;
+        : `revert ${formatKey(name)} to ${this.#decoder?.decode(name, value)?.title ?? summarizeValue(value)}`;
     return {
       question: `${effect}${leaseWarning(skipped)}?`,
       run: async () => {

@@ -2,7 +2,8 @@
 import { isUtf8 } from "node:buffer";
 import { fromBytes } from "@kvorum/proto/go";
 import { prettyJsonLines } from "../../history/pretty-json.ts";
-import { toDisplayLines } from "../../history/format-value.ts";
+import { displayLines, toDisplayLines } from "../../history/format-value.ts";
+import type { DecodedValue } from "../../kubernetes/decoded-value.ts";
 
 const BYTES_PER_LINE = 8;
 /** Hex dumps are truncated to this many bytes. */
@@ -31,7 +32,9 @@ function hexDump(value: Uint8Array): readonly string[] {
 export const normalizeWidth = (line: string): string =>
   line.replaceAll("\t", "  ").replaceAll(/\p{Variation_Selector}/gu, "");
 
-export function valueLines(value: Uint8Array): readonly string[] {
+export function valueLines(value: Uint8Array, decoded?: DecodedValue): readonly string[] {
+  if (decoded?.showsBytes === true) return [...decoded.lines(), ...valueLines(value)];
+  if (decoded !== undefined) return displayLines(value, decoded).map(normalizeWidth);
   if (!isUtf8(value)) return hexDump(value);
   const lines = toDisplayLines(value);
   const canPrettyPrint = lines.length === 1 && value.length <= JSON_MAX;

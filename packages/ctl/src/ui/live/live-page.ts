@@ -3,6 +3,7 @@ import type { Watcher } from "@kvorum/client";
 import type { Event } from "@kvorum/proto";
 import { fromBytes, toBytes } from "@kvorum/proto/go";
 import { prefixRange } from "../../input/key-range.ts";
+import type { Decoder } from "../../kubernetes/decoder.ts";
 import { formatKey } from "../../printers/format-key.ts";
 import { formatAge } from "../../printers/format-age.ts";
 import { SelectList } from "../select-list.ts";
@@ -19,11 +20,24 @@ const VALUE_MAX = 500;
 
 interface RecentChange {
   readonly key: Uint8Array;
-  /** The start of the new value; undefined for a deletion. */
+  /** Undefined for a deletion. */
   readonly value: Uint8Array | undefined;
+  /** The value of the key's previous change in the feed. */
+  readonly previous: Uint8Array | undefined;
+  /** Formatted when the row is first displayed. */
+  text?: string;
   readonly revision: number;
   /** From `performance.now()`. */
   readonly time: number;
+}
+
+function formatChange(
+  { key, value, previous }: RecentChange,
+  decoder: Decoder | undefined,
+): string {
+  if (value === undefined) return "deleted";
+  const [old, now] = decoder?.decodeChange(key, previous, value) ?? [];
+  return now?.summary(old) ?? formatKey(value.subarray(0, VALUE_MAX));
 }
 
 /** Holds the latest change for each recently changed key, and evicts the least recently changed keys. */
@@ -40,10 +54,17 @@ class RecentChanges {
     for (const { type, kv } of events) {
       if (kv === undefined) continue;
       const id = fromBytes(kv.key);
-      const value = type === 0 ? Buffer.from(kv.value.subarray(0, VALUE_MAX)) : undefined;
+      const value = type === 0 ? Buffer.from(kv.value) : undefined;
+      const previous = this.#byKey.get(id)?.value;
       // Reinserting moves the key to the end of the map's iteration order.
       this.#byKey.delete(id);
-      this.#byKey.set(id, { key: Buffer.from(kv.key), value, revision: kv.modRevision, time });
+      this.#byKey.set(id, {
+        key: Buffer.from(kv.key),
+        value,
+        previous,
+        revision: kv.modRevision,
+        time,
+      });
       this.count++;
     }
     for (const id of this.#byKey.keys()) {
@@ -119,8 +140,9 @@ export class LivePage implements Page {
     return textLine(`${scope}: ${state}`, "dim");
   }
 
-  #cells({ key, value, revision, time }: RecentChange): Line["cells"] {
-    const text = value === undefined ? "deleted" : normalizeWidth(formatKey(value));
+  #cells(change: RecentChange): Line["cells"] {
+    const { key, value, revision, time } = change;
+    const text = (change.text ??= normalizeWidth(formatChange(change, this.#context.decoder)));
     return [
       { text: normalizeWidth(formatKey(key)), width: this.#keyWidth },
       { text, ...(value === undefined && { style: "bad" as const }) },

@@ -2,8 +2,9 @@
  * The rows of the live table: the keys under a prefix, most recently changed first. A deleted key stays visible
  * briefly, so that the user sees the deletion. All times are milliseconds from the same clock.
  */
-import type { Event, KeyValue } from "@kvorum/proto";
+import { EMPTY_BYTES, type Event, type KeyValue } from "@kvorum/proto";
 import { fromBytes, quote } from "@kvorum/proto/go";
+import type { Decoder } from "../../kubernetes/decoder.ts";
 
 export const DELETED_VISIBLE_MS = 5_000;
 
@@ -25,20 +26,52 @@ export function formatForDisplay(bytes: Uint8Array): string {
   return UNPRINTABLE.test(text) ? quote(bytes) : text;
 }
 
-function toLiveRow(kv: KeyValue, changedAt: number | undefined): LiveRow {
-  return {
-    key: formatForDisplay(kv.key),
-    value: formatForDisplay(kv.value),
-    version: kv.version,
-    modRevision: kv.modRevision,
-    changedAt,
-    isDeleted: false,
-  };
+/** Formats its value on first use, because few of the rows fit on the screen. */
+class Row implements LiveRow {
+  readonly key: string;
+  readonly version: number;
+  readonly modRevision: number;
+  readonly changedAt: number | undefined;
+  readonly isDeleted: boolean;
+  /** The last value of a deleted key. */
+  readonly bytes: Uint8Array;
+  readonly #format: () => string;
+  #value: string | undefined;
+
+  constructor(
+    { kv, isDeleted }: { kv: KeyValue; isDeleted: boolean },
+    changedAt: number | undefined,
+    previous: Uint8Array | undefined,
+    decoder: Decoder | undefined,
+  ) {
+    this.key = formatForDisplay(kv.key);
+    this.version = kv.version;
+    this.modRevision = kv.modRevision;
+    this.changedAt = changedAt;
+    this.isDeleted = isDeleted;
+    // Copies, so that a row does not keep a whole response in memory.
+    const key = Buffer.from(kv.key);
+    const value = isDeleted ? (previous ?? EMPTY_BYTES) : Buffer.from(kv.value);
+    this.bytes = value;
+    this.#format = () => {
+      const [old, now] = decoder?.decodeChange(key, isDeleted ? undefined : previous, value) ?? [];
+      return now?.summary(old) ?? formatForDisplay(value);
+    };
+  }
+
+  get value(): string {
+    return (this.#value ??= this.#format());
+  }
 }
 
 export class LiveRows {
-  readonly #rows = new Map<string, LiveRow>();
+  readonly #rows = new Map<string, Row>();
+  readonly #decoder: Decoder | undefined;
   #revision = 0;
+
+  constructor(decoder?: Decoder) {
+    this.#decoder = decoder;
+  }
 
   /** The newest revision seen so far. */
   get revision(): number {
@@ -51,7 +84,10 @@ export class LiveRows {
   }
 
   load(kvs: readonly KeyValue[], revision: number): void {
-    for (const kv of kvs) this.#rows.set(fromBytes(kv.key), toLiveRow(kv, undefined));
+    for (const kv of kvs) {
+      const row = new Row({ kv, isDeleted: false }, undefined, undefined, this.#decoder);
+      this.#rows.set(fromBytes(kv.key), row);
+    }
     this.#revision = revision;
   }
 
@@ -60,9 +96,8 @@ export class LiveRows {
       if (kv === undefined) continue;
       const id = fromBytes(kv.key);
       const before = this.#rows.get(id);
-      const row = toLiveRow(kv, now);
-      const deleted = { ...row, value: before?.value ?? "", isDeleted: true };
-      this.#rows.set(id, type === 0 ? row : deleted);
+      const previous = before?.isDeleted === false ? before.bytes : undefined;
+      this.#rows.set(id, new Row({ kv, isDeleted: type !== 0 }, now, previous, this.#decoder));
       this.#revision = Math.max(this.#revision, kv.modRevision);
     }
   }

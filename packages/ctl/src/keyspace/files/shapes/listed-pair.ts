@@ -1,5 +1,6 @@
 /** Parses one key-value pair as printed by `etcdctl get -w json` or `kvorumctl get -o json|yaml`. */
 import { isDeepStrictEqual } from "node:util";
+import { DECODED_INPUT_MESSAGE } from "../../../kubernetes/decoded-text.ts";
 import type { LocatedRecord } from "../record.ts";
 import { compactJson, isScalar, type Node } from "../syntax/tree.ts";
 import type { EntryFields } from "./entry-fields.ts";
@@ -17,6 +18,7 @@ const GET_FIELDS: ReadonlySet<string> = new Set([
   "valueText",
   "kubernetes",
 ]);
+const DECODED_FIELDS = ["valueObject", "valueEncrypted", "valueError"];
 
 /** Keys and values are base64, even with `--hex`. An empty value is omitted. */
 export function parseEtcdctlPair(fields: EntryFields): LocatedRecord {
@@ -66,6 +68,7 @@ function parseValue(fields: EntryFields): Buffer {
 }
 
 export function parseGetPair(fields: EntryFields): LocatedRecord {
+  if (DECODED_FIELDS.some((name) => fields.has(name))) throw fields.error(DECODED_INPUT_MESSAGE);
   fields.allowOnly(GET_FIELDS);
   return {
     line: fields.line,
