@@ -22,7 +22,7 @@ const ROTATED = /\+ {2}password: "\*{3} \(after\)"/;
 const LEAK = /horse|b2xkLWhvcnNl|bmV3LWhvcnNl/;
 
 async function run(line: string, stdin = "") {
-  const result = await runInProcess({ args: [endpoints, ...line.split(" ")], env: {}, stdin });
+  const result = await runInProcess({ args: [endpoints, ...line.split(" ")], env: {} }, stdin);
   return { ...result, stdout: result.stdout.toString(), stderr: result.stderr.toString() };
 }
 
@@ -54,7 +54,11 @@ test("get decodes only with --decode, from a cluster or a snapshot file", async 
     name: "web",
   };
   const value = deployment(3, "hpa");
-  const row = { key: WEB, kubernetes: { ...kubernetes, bytes: value.length }, value: `${value}` };
+  const row = {
+    key: WEB,
+    kubernetes: { ...kubernetes, bytes: value.length },
+    valueBase64: value.toString("base64"),
+  };
   assert.ok((await ctl(`get ${WEB} -o json`)).includes(JSON.stringify(row).slice(0, -1)));
   assert.match(
     await ctl(`get ${WEB} --decode`),
@@ -91,7 +95,7 @@ test("put, import and apply refuse decoded output", async () => {
   for (const format of ["", " -o json", " -o yaml"]) {
     const output = await ctl(`get --prefix /registry/ --decode${format}`);
     assert.doesNotMatch(output, LEAK);
-    for (const line of [`put ${DB}`, "import - --force", "apply -f - --yes"]) {
+    for (const line of [`put ${DB}`, "import - --force", "apply - --yes"]) {
       const { exit, stderr } = await run(line, output);
       assert.match(stderr, /printed with --decode/, line);
       assert.notEqual(exit, 0);
@@ -117,7 +121,7 @@ test("watch and the UI show objects, and undo writes the stored bytes", async (t
   const stream = open(`watch ${WEB} --decode --rev ${revision}`);
   const browser = open("ui /registry/secrets/default/");
   await live.waitForText("Deployment default/web  spec.replicas=3", 'data.password="***"');
-  await stream.waitForText("  replicas: 3\n---");
+  await stream.waitForText("  replicas: 3\n", "\n---");
   await browser.waitForText("kind: Secret", 'password: "***"');
   await ctl(`undo --prefix /registry/ --to ${revision}`);
   assert.deepEqual((await client.kv.get(DB))?.value, secret("old-horse"));

@@ -22,20 +22,30 @@ const OBJECTS = 40;
 const GONE = 410;
 const LONG_WAIT = { timeoutMs: 120_000, intervalMs: 250 };
 
-/** Returns the binary named by KUBE_APISERVER, or else conda-forge's. Undefined if micromamba cannot install it. */
-export async function findKubeApiserver(): Promise<string | undefined> {
-  const fromEnv = process.env["KUBE_APISERVER"];
+/** Returns the binary that the variable names, or else conda-forge's. Undefined if micromamba cannot install it. */
+async function findProgram(
+  variable: string,
+  name: string,
+  condaPackage: string,
+): Promise<string | undefined> {
+  const fromEnv = process.env[variable];
   if (fromEnv !== undefined) return fromEnv;
-  const prefix = join(import.meta.dirname, "../../node_modules/.cache/kubernetes");
-  const program = join(prefix, "bin/kube-apiserver");
+  const prefix = join(import.meta.dirname, "../../node_modules/.cache", condaPackage);
+  const program = join(prefix, "bin", name);
   if (!existsSync(program)) {
-    const args = ["create", "-y", "-p", prefix, "-c", "conda-forge", "kubernetes-server"];
+    const args = ["create", "-y", "-p", prefix, "-c", "conda-forge", condaPackage];
     await runCommand("micromamba", args, { env: process.env, timeoutMs: 600_000 }).catch(
       () => undefined,
     );
   }
   return existsSync(program) ? program : undefined;
 }
+
+export const findKubeApiserver = (): Promise<string | undefined> =>
+  findProgram("KUBE_APISERVER", "kube-apiserver", "kubernetes-server");
+
+export const findKubectl = (): Promise<string | undefined> =>
+  findProgram("KUBECTL", "kubectl", "kubernetes-client");
 
 export interface ConfigMap {
   readonly metadata: { readonly name: string; readonly resourceVersion?: string | undefined };
@@ -65,16 +75,22 @@ export class KubeApiserver {
   readonly #deployment: Deployment;
   readonly #acknowledged = new Map<string, ConfigMap>();
   readonly #agent: Agent;
+  readonly #extraFlags: Readonly<Record<string, string>>;
   #port = 0;
   #child: ChildProcess | undefined;
 
-  constructor(deployment: Deployment) {
+  constructor(deployment: Deployment, extraFlags: Readonly<Record<string, string>> = {}) {
+    this.#extraFlags = extraFlags;
     this.#deployment = deployment;
     const { caFile, rootFiles } = deployment;
     const [ca, cert, key] = [caFile, rootFiles.certFile, rootFiles.keyFile].map((file) =>
       readFileSync(file),
     );
     this.#agent = new Agent({ keepAlive: true, ca, cert, key });
+  }
+
+  get url(): string {
+    return `https://127.0.0.1:${this.#port}`;
   }
 
   /**
@@ -104,6 +120,7 @@ export class KubeApiserver {
       "service-account-issuer": "https://localhost",
       "service-account-key-file": certFile,
       "service-account-signing-key-file": keyFile,
+      ...this.#extraFlags,
     };
     const args = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);
     const child = spawn(program, args, { stdio: ["ignore", "ignore", "pipe"] });

@@ -82,7 +82,7 @@ export const get: CommandSpec = {
       kind: "bool",
       usage: "receive the result in chunks, through the RangeStream RPC",
     },
-    ...DECODE_FLAGS,
+    ...DECODE_FLAGS.map((flag) => ({ ...flag, extension: true })),
   ],
   load: async () => (await import("./get.ts")).get,
 };

@@ -12,19 +12,16 @@ export const NOOP_PREFIX_FLAG: FlagSpec = {
 export const DECODE_FLAGS: readonly FlagSpec[] = [
   {
     name: "decode",
-    extension: true,
     kind: "bool",
     usage: "show Kubernetes objects as kubectl does (on by default in text diffs and live views)",
   },
   {
     name: "show-secrets",
-    extension: true,
     kind: "bool",
     usage: "do not mask the data of decoded Secrets",
   },
   {
     name: "show-managed-fields",
-    extension: true,
     kind: "bool",
     usage: "keep the managedFields of decoded objects",
   },

@@ -32,7 +32,7 @@ export const watch: CommandSpec = {
       kind: "bool",
       usage: "show the keys under a prefix in a live table (requires a terminal)",
     },
-    ...DECODE_FLAGS,
+    ...DECODE_FLAGS.map((flag) => ({ ...flag, extension: true })),
   ],
   load: async () => (await import("./watch.ts")).watch,
 };

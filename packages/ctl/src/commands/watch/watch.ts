@@ -17,8 +17,9 @@ export const watch: Command = async (context) => {
   const envKeys = keysFromEnvironment(io.env);
   if (flags.bool("interactive")) {
     const decodeFlag = DECODE_FLAGS.find(({ name }) => flags.bool(name));
-    if (decodeFlag)
+    if (decodeFlag !== undefined) {
       throw badArguments(`--${decodeFlag.name} cannot be combined with --interactive`);
+    }
     const { watchInteractive } = await import("./interactive.ts");
     return watchInteractive(context, envKeys);
   }
