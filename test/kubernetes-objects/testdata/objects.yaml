@@ -117,6 +117,8 @@ items:
       served: true
       storage: true
       subresources: {status: {}}
+      additionalPrinterColumns: [{name: Mode, type: string, jsonPath: .spec.mode}]
+      selectableFields: [{jsonPath: .spec.mode}]
       schema:
         openAPIV3Schema:
           type: object

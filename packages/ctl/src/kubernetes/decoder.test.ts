@@ -99,6 +99,28 @@ test("unknown fields, fields of an unexpected wire type and unknown kinds are sh
   );
 });
 
+test("a CustomResourceDefinition is converted from its stored version to the served one", () => {
+  const type = { kind: "CustomResourceDefinition", metadata: {} };
+  const spec = {
+    version: "v1",
+    versions: [{ name: "v1" }, { name: "v2" }],
+    validation: { openAPIV3Schema: {} },
+    additionalPrinterColumns: [{ JSONPath: ".a" }],
+    preserveUnknownFields: false,
+    conversion: { strategy: "Webhook", webhookClientConfig: { url: "u" } },
+  };
+  const shared = { schema: spec.validation, additionalPrinterColumns: [{ jsonPath: ".a" }] };
+  const value = json({ ...type, apiVersion: "apiextensions.k8s.io/v1beta1", spec });
+  assert.deepEqual(parse(yaml(value)), {
+    ...type,
+    apiVersion: "apiextensions.k8s.io/v1",
+    spec: {
+      conversion: { strategy: "Webhook", webhook: { clientConfig: { url: "u" } } },
+      versions: spec.versions.map((version) => ({ ...version, ...shared })),
+    },
+  });
+});
+
 test("every message that the table refers to is in it", async () => {
   const schema = await loadSchema();
   let section = "";
@@ -251,5 +273,5 @@ test("corrupt objects never throw, and nothing decoded contains a control charac
     for (const [offset, byte] of changes) value[offset % value.length] = byte;
     for (const line of allViews(value, KEY)) assert.ok(isPrintableLine(line), line);
   });
-  fc.assert(property, { ...SEEDED, numRuns: Number(process.env["N"] ?? 200) });
+  fc.assert(property, SEEDED);
 });

@@ -1,4 +1,5 @@
 /** Decodes the values that Kubernetes stores, for display. */
+import { convertDefinition } from "./convert-definition.ts";
 import { DecodedValue } from "./decoded-value.ts";
 import { maskSecret } from "./mask-secrets.ts";
 import { ProtobufDecoder } from "./protobuf.ts";
@@ -38,6 +39,7 @@ export class Decoder {
       const [value, original, object] = [values[i]!, stored[i], objects[i]];
       if (object === undefined) return original && new DecodedValue(original, value, showSecrets);
       if (!showManagedFields) getMap(object, "metadata")?.delete("managedFields");
+      convertDefinition(object);
       const isMasked = !showSecrets && isSecret(object);
       const shown = isMasked ? maskSecret(object, objects[1 - i], side) : object;
       return new DecodedValue({ form: "object", object: shown }, value, showSecrets);
