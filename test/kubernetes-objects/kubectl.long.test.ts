@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { isDeepStrictEqual } from "node:util";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { minimalEnv, runCommand } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
@@ -56,6 +57,16 @@ function writeEncryptionConfig(): string {
   return path;
 }
 
+/** Adds the fields that docs/kubernetes-objects.md lists as not stored. */
+function withUnstoredFields({ valueObject, modRevision }: Row): KubernetesObject {
+  const object = valueObject!;
+  return {
+    ...object,
+    metadata: { ...object.metadata, resourceVersion: String(modRevision) },
+    ...(object.kind === "PersistentVolumeClaim" && { status: { phase: "Pending" } }),
+  };
+}
+
 /** Names the stored version, which need not be the preferred one. */
 function resourceOf({ apiVersion, kind }: KubernetesObject): string {
   const [group, version] = apiVersion.split("/");
@@ -96,14 +107,14 @@ test("decoded objects equal kubectl's", { skip }, async (t) => {
     const resources = new Set(rows.map(({ valueObject }) => resourceOf(valueObject!)));
     const json = await kubectl(["get", [...resources].join(), "-A -o json", ...flags].join(" "));
     const { items } = parseExact<{ items: KubernetesObject[] }>(json);
-    for (const { valueObject, modRevision } of rows) {
-      const { metadata } = valueObject!;
-      metadata.resourceVersion = String(modRevision);
-      assert.deepEqual(
-        valueObject,
-        items.find((item) => item.metadata.uid === metadata.uid),
-      );
-    }
+    const different = rows.map(withUnstoredFields).flatMap((decoded) => {
+      const served = items.find(({ metadata }) => metadata.uid === decoded.metadata.uid);
+      return isDeepStrictEqual(decoded, served) ? [] : [{ decoded, served }];
+    });
+    assert.deepEqual(
+      different.map(({ decoded }) => decoded),
+      different.map(({ served }) => served),
+    );
     return resources.size;
   };
 

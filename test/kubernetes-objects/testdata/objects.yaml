@@ -59,7 +59,7 @@ items:
 - {apiVersion: apps/v1, kind: ControllerRevision, metadata: {name: web-1}, revision: 9007199254740993, data: {spec: {a: [1, null]}}}
 - apiVersion: batch/v1
   kind: Job
-  metadata: {name: once}
+  metadata: {name: once, labels: *labels}
   spec: &job {template: {spec: {restartPolicy: Never, containers: [{name: app, image: app}]}}}
 - {apiVersion: batch/v1, kind: CronJob, metadata: {name: daily}, spec: {schedule: 0 0 * * *, jobTemplate: {spec: *job}}}
 - apiVersion: autoscaling/v2
