@@ -68,7 +68,7 @@ auto-compaction-retention: "1h"
 # Shorten the first election timeout after startup. (no effect)
 #initial-election-tick-advance: true
 
-# Lock database pages in memory. (not supported yet: only the default is accepted)
+# Lock bbolt's pages in memory. Kvorum does not use bbolt. (no effect)
 #memory-mlock: false
 
 # Number of snapshot files to retain. Deprecated. (no effect)
@@ -80,12 +80,10 @@ auto-compaction-retention: "1h"
 # Freelist type for bbolt, which Kvorum does not use. (no effect)
 #backend-bbolt-freelist-type: ""
 
-# Maximum delay before applied changes are written to the storage engine. (not supported yet: only the default
-# is accepted)
+# Maximum delay before a bbolt transaction is committed. Kvorum schedules its own checkpoints. (no effect)
 #backend-batch-interval: 0s
 
-# Maximum number of applied changes to buffer before writing them to the storage engine. (not supported yet:
-# only the default is accepted)
+# Maximum number of operations in a bbolt transaction. Kvorum sizes its own checkpoints. (no effect)
 #backend-batch-limit: 0
 
 # Feature gates to enable or disable, as A=true,B=false. Available gates:
@@ -123,7 +121,7 @@ auto-compaction-retention: "1h"
 # Close a connection if a keepalive ping gets no response within this time.
 #grpc-keepalive-timeout: 20s
 
-# Set SO_REUSEPORT on listeners. (not supported yet: only the default is accepted)
+# Set SO_REUSEPORT on listeners. (no effect)
 #socket-reuse-port: false
 
 # Ignored: SO_REUSEADDR is always set. (no effect)
@@ -364,10 +362,10 @@ auto-compaction-retention: "1h"
 
 # --- Logging ---
 
-# Logger type. Only 'zap' (structured logging) is supported.
+# Logger type. The log is always in the format of 'zap' (structured logging). (no effect)
 #logger: zap
 
-# Log destinations: 'stderr', 'stdout' or file paths. 'default' means stderr.
+# Log destinations: 'stderr', 'stdout', 'systemd/journal' or file paths. 'default' means stderr.
 #log-outputs: [default]
 
 # Minimum log level: debug, info, warn, error, panic or fatal.
@@ -436,7 +434,7 @@ auto-compaction-retention: "1h"
 # Interval between progress notifications to idle watchers. 0 selects the default of 10m.
 #watch-progress-notify-interval: 0s
 
-# Interval between downgrade checks. (not supported yet: only the default is accepted)
+# Interval between downgrade checks. (no effect)
 #downgrade-check-time: 5s
 
 # Defragment at startup if that would free at least this many MiB. 0 disables it.

@@ -1,7 +1,11 @@
 /** Renders flags.md from the daemon's flag tables. */
 import { environmentName } from "../../packages/server/src/config/environment.ts";
 import type { FlagDefinition } from "../../packages/server/src/config/flags/definition.ts";
-import { FLAG_SECTIONS, FLAGS } from "../../packages/server/src/config/flags/flags.ts";
+import {
+  FLAG_SECTIONS,
+  FLAGS,
+  LEGACY_FLAGS,
+} from "../../packages/server/src/config/flags/flags.ts";
 import type { Subcommand } from "../../packages/server/src/config/flags/subcommand.ts";
 import { describeFlag } from "../../packages/server/src/config/help.ts";
 import { COMMAND as DEV } from "../../packages/server/src/embed/dev-command.ts";
@@ -25,6 +29,13 @@ export function flagsPage(): string[] {
         flags.map((flag) => flagRow(flag).toSpliced(1, 0, code(environmentName(flag.name)))),
       ),
     ]),
+    "## Flags of etcd 3.4 to 3.6",
+    "These also work as variables and as keys of a configuration file. Setting one together with its successor is an " +
+      "error, unless it is a variable or a key and both have the same value.",
+    table(
+      ["Flag", "Description"],
+      LEGACY_FLAGS.map((flag) => [code(`--${flag.name}`), escapeText(describeFlag(flag))]),
+    ),
     "## Ignored flags",
     `These etcd flags are accepted and ignored: ${ignored.map(({ name }) => code(`--${name}`)).join(", ")}.`,
     "## Subcommands",

@@ -66,10 +66,10 @@ const NESTED_FLAGS: Readonly<Record<string, Readonly<Record<string, string>>>> =
   },
 };
 
-/** Keys with no corresponding flag. Silently ignoring them would be unsafe, so any value is rejected. */
-const NOT_SUPPORTED: ReadonlySet<string> = new Set([
-  "discovery-config.secure.server-name",
-  "discovery-config.auth.token",
+/** Keys with no corresponding flag. Silently ignoring them would be unsafe, so any value is rejected with this remedy. */
+const NOT_SUPPORTED: ReadonlyMap<string, string> = new Map([
+  ["discovery-config.secure.server-name", "use that name in the endpoints instead"],
+  ["discovery-config.auth.token", "set username and password instead"],
 ]);
 
 /** Flags that a file cannot set. */
@@ -185,12 +185,15 @@ class FileLoader {
     location: { readonly path: string; readonly key: string },
     known: readonly string[],
   ): void {
-    if (!NOT_SUPPORTED.has(path)) {
+    const remedy = NOT_SUPPORTED.get(path);
+    if (remedy === undefined) {
       const nearest = nearestName(path.slice(path.lastIndexOf(".") + 1), known);
       const hint = nearest === undefined ? {} : { nearest };
       this.#warn("unrecognized configuration key", { ...location, ...hint });
     } else if (value.kind !== "null" && !(value.kind === "scalar" && value.text === "")) {
-      throw new ValueError(`${location.path}: ${path} is not supported by this version of kvorum`);
+      throw new ValueError(
+        `${location.path}: ${path} is not supported by this version of kvorum: ${remedy}`,
+      );
     }
   }
 
@@ -204,6 +207,8 @@ class FileLoader {
 
   #set(key: string, line: number, flag: FlagDefinition, value: YamlValue): void {
     if (value.kind === "null") return;
+    // Programs that generate the file write an empty string for a choice that they have not made.
+    if (flag.valid !== undefined && value.kind === "scalar" && value.text === "") return;
     try {
       const parsed = readFileValue(flag, value);
       if (typeof parsed === "string") this.#flags.set(flag.name, parsed);

@@ -16,7 +16,26 @@ const PREFIX = "ETCD_";
 const NON_FLAG_VARIABLES: ReadonlySet<string> = new Set([
   "ETCD_UNSUPPORTED_ARCH",
   "ETCD_CONFIG_FILE",
+  // Images and installers keep a release number here, which is not a value of --version.
+  "ETCD_VERSION",
 ]);
+
+/** Bitnami's startup scripts act on these variables. Without the scripts, nothing does. */
+const SCRIPT_VARIABLE_HINTS: Readonly<Record<string, string>> = {
+  ETCD_ROOT_PASSWORD: "it does not enable authentication: run 'kvorumctl auth enable'",
+  ETCD_START_FROM_SNAPSHOT: "it restores nothing: run 'kvorumctl snapshot restore'",
+  ETCD_DISASTER_RECOVERY: "it makes no backups: use --backup-to",
+};
+
+/** Matches a variable that Kubernetes derives from a Service, and captures the Service's name. */
+const SERVICE_VARIABLE =
+  /^(\w+?)_(?:SERVICE_(?:HOST|PORT(?:_\w+)?)|PORT(?:_\d+_(?:TCP|UDP|SCTP)(?:_PROTO|_PORT|_ADDR)?)?)$/;
+
+/** Every pod in the namespace of a Service named `etcd` or `etcd-…` has such variables. */
+function isServiceVariable(variable: string, environment: Environment): boolean {
+  const service = SERVICE_VARIABLE.exec(variable)?.[1];
+  return service !== undefined && environment[`${service}_SERVICE_HOST`] !== undefined;
+}
 
 export function environmentName(flag: string): string {
   return PREFIX + flag.toUpperCase().replaceAll("-", "_");
@@ -81,11 +100,17 @@ function unrecognizedVariableNotices(
 ): ConfigNotice[] {
   return Object.keys(environment)
     .filter((name) => name.startsWith(PREFIX) && !known.has(name) && !NON_FLAG_VARIABLES.has(name))
+    .filter((name) => !isServiceVariable(name, environment))
     .sort()
     .map((name) => {
       const variable = `${name}=${displayValue(name, environment[name] ?? "")}`;
-      const nearest = nearestName(name, [...known]);
-      const fields = { "environment-variable": variable, ...(nearest && { nearest }) };
+      const hint = SCRIPT_VARIABLE_HINTS[name];
+      const nearest = hint === undefined ? nearestName(name, [...known]) : undefined;
+      const fields = {
+        "environment-variable": variable,
+        ...(nearest && { nearest }),
+        ...(hint && { hint }),
+      };
       return {
         level: "warn",
         site: captureCallSite(),

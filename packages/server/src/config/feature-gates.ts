@@ -26,7 +26,8 @@ const META_GATES: Readonly<Record<string, Stage>> = { AllAlpha: "ALPHA", AllBeta
 /** The value of every gate by name, including the meta gates that cover a whole stage. */
 export type FeatureGates = ReadonlyMap<string, boolean>;
 
-function parseGateList(text: string): Map<string, boolean> {
+/** Returns only the gates that the list names. Throws `ValueError`. */
+export function parseGateList(text: string): Map<string, boolean> {
   const explicit = new Map<string, boolean>();
   for (const item of text.split(",")) {
     if (item === "") continue;

@@ -19,6 +19,7 @@ const FLOAT_MAX = 1e21;
 
 /** Settings written as YAML lists. Other list settings are comma-separated strings. */
 const LIST_SETTINGS: ReadonlySet<string> = new Set([
+  "log-output",
   "log-outputs",
   "cipher-suites",
   "discovery-endpoints",

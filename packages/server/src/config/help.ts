@@ -44,7 +44,7 @@ export const USAGE = `Usage:
 
 const SUPPORT_NOTES: Readonly<Record<FlagSupport, string>> = {
   supported: "",
-  planned: " (not supported yet: only the default is accepted)",
+  refused: " (only the default is accepted)",
   noop: " (no effect)",
 };
 
@@ -62,7 +62,7 @@ export function formatHelp(): string {
   const sections = FLAG_SECTIONS.map(
     (section) => `\n${section.title}:\n${section.flags.map(formatFlag).join("")}`,
   );
-  return `${sections.join("")}\n`;
+  return `${sections.join("")}\nThe --experimental-* flags of etcd 3.4 to 3.6 are accepted as aliases.\n\n`;
 }
 
 export function formatVersion(info: VersionInfo): string {

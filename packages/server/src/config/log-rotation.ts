@@ -4,6 +4,7 @@ import { ValueError } from "../lib/value-error.ts";
 const MEBIBYTE = 1024 * 1024;
 const SIZE_MIB_DEFAULT = 100;
 const DAY_MS = 86_400_000;
+const NON_FILE_OUTPUTS = ["default", "stderr", "stdout", "systemd/journal"];
 const NO_FILE_ERROR =
   "--log-outputs requires a single file path when --log-rotate-config-json is defined";
 
@@ -30,7 +31,7 @@ interface RotationJson {
 
 /** `outputs` must contain exactly one file, optionally with standard streams. Throws `ValueError`. */
 export function parseLogRotation(text: string, outputs: readonly string[]): LogRotation {
-  const files = outputs.filter((output) => !["default", "stderr", "stdout"].includes(output));
+  const files = outputs.filter((output) => !NON_FILE_OUTPUTS.includes(output));
   if (files.length > 1 || (files.length === 0 && outputs.length === 1)) {
     throw new ValueError(NO_FILE_ERROR);
   }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as yaml from "yaml";
 import { resolveJoin } from "../join/config/join-settings.ts";
-import { FLAG_SECTIONS, FLAGS } from "./flags/flags.ts";
+import { FLAG_SECTIONS, FLAGS, LEGACY_FLAGS } from "./flags/flags.ts";
 import { type ConfigInput, type ConfigResult, parseConfig } from "./parse-config.ts";
 import { USAGE } from "./help.ts";
 
@@ -86,11 +86,7 @@ const FILE_ARGS = ["--config-file", "kvorum.yml"];
 const syntaxErrors: [string[], string][] = [
   [["--foo"], "flag provided but not defined: -foo"],
   [["-x"], "flag provided but not defined: -x"],
-  [
-    ["--experimental-watch-progress-notify-interval=5s"],
-    "flag provided but not defined: -experimental-watch-progress-notify-interval",
-  ],
-  [["--discovery", "x"], "flag provided but not defined: -discovery"],
+  [["--experimental-name=a"], "flag provided but not defined: -experimental-name"],
   [["--name"], "flag needs an argument: -name"],
   [["---x"], "bad flag syntax: ---x"],
   [["-=1"], "bad flag syntax: -=1"],
@@ -140,8 +136,8 @@ const syntaxErrors: [string[], string][] = [
     'invalid value "bogus" for flag -initial-cluster-state: invalid value',
   ],
   [
-    ["--v2-deprecation=not-yet"],
-    'invalid value "not-yet" for flag -v2-deprecation: invalid value "not-yet"',
+    ["--v2-deprecation=never"],
+    'invalid value "never" for flag -v2-deprecation: invalid value "never"',
   ],
   [
     ["--feature-gates=Bogus=true"],
@@ -201,8 +197,7 @@ for (const flag of ["-h", "-help", "--help"]) {
     const result = exit([flag]);
     assert.equal(result.code, 0);
     assert.equal(result.stderr, USAGE);
-    for (const name of FLAGS.keys()) {
-      if (FLAGS.get(name)?.kind === "ignored") continue;
+    for (const { name } of FLAG_SECTIONS.flatMap((section) => section.flags)) {
       assert.ok(result.stdout.includes(`  --${name} '`), `${name} is missing`);
     }
   });
@@ -253,6 +248,7 @@ test("no flag is declared twice, or with a misspelled property, which the compil
 test("defaults: every flag accepts its default value", () => {
   const argv = [...FLAGS.values()]
     .filter((flag) => !["config-file", "version", "data-dir"].includes(flag.name))
+    .filter((flag) => !LEGACY_FLAGS.includes(flag))
     .map((flag) => `--${flag.name}=${flag.default}`);
   assert.equal(run(argv).name, "default");
 });
@@ -373,11 +369,10 @@ const validationErrors: [string[], string][] = [
     'multiple discovery or bootstrap flags are set. Choose one of "initial-cluster", "discovery-endpoints" or "discovery-srv"',
   ],
   [
-    ["--discovery-fallback=proxy"],
+    ["--discovery-fallback=proxy", "--discovery-token=t", "--discovery-endpoints=a"],
     'v2 proxy is deprecated, and --discovery-fallback can\'t be configured as "proxy"',
   ],
   [["--logger=foo"], 'unknown logger option "foo"'],
-  [["--logger=capnslog"], "--logger=capnslog is removed in v3.5"],
   [["--log-level=foo"], 'unrecognized level: "foo"'],
   [["--log-format=foo"], "unknown log format: foo, supported values json, console"],
   [["--log-outputs=default,stdout"], 'multi logoutput for "default" is not supported yet'],
@@ -479,15 +474,6 @@ validationErrors.push(
 );
 for (const [argv, text] of validationErrors) {
   test(`validation: rejects ${argv.join(" ")}`, () => assert.equal(getRejection(argv), text));
-}
-
-for (const argument of ["--log-outputs=systemd/journal"]) {
-  test(`unsupported settings: rejects ${argument} by name`, () => {
-    const name = argument.split("=")[0] ?? "";
-    const text = String(getRejection([argument]));
-    assert.ok(text.startsWith(name), text);
-    assert.ok(text.endsWith("is not supported by this version of kvorum"), text);
-  });
 }
 
 test("logging: rotation applies only when enabled, with lumberjack's defaults", () => {
@@ -757,7 +743,7 @@ const fileErrors: [string, string][] = [
   ["peer-transport-security: 1", "1: peer-transport-security: expected a map of settings"],
   [
     "discovery-config: {auth: {token: x}}",
-    "1: discovery-config.auth.token is not supported by this version of kvorum",
+    "1: discovery-config.auth.token is not supported by this version of kvorum: set username and password instead",
   ],
   [
     "client-transport-security:\n  allowed-cn: a",

@@ -15,6 +15,7 @@ import { ValueError } from "../lib/value-error.ts";
 import { redact, redactArguments } from "../lib/redact.ts";
 import { formatHelp, USAGE, type VersionInfo, formatVersion } from "./help.ts";
 import { findJoinSource, type JoinFiles, type JoinStep } from "./join-step.ts";
+import { applyLegacySettings } from "./legacy-settings.ts";
 import type { ConfigNotice } from "./notice.ts";
 import { readTextFile } from "./text-file.ts";
 import { validateConfig } from "./validate.ts";
@@ -127,7 +128,9 @@ function resolve(commandLine: FlagSet, input: ConfigInput): ConfigResult {
       applyBesideFile(flags, commandLine, input.env);
     }
     const source = findJoinSource(commandLine, input.env, flags);
+    const onCommandLine = hasConfigFile ? new Set<string>() : commandLine.setNames;
     if (!hasConfigFile) notices.push(...applyEnvironment(flags, FLAGS, input.env));
+    applyLegacySettings(flags, onCommandLine);
     applyAutoJoinDefaults(flags, input.hostName ?? "");
     const joinInput = { ...input, source, hasConfigFile };
     const { notices: joinNotices, ...joining } = input.resolveJoin(flags, joinInput);
@@ -234,6 +237,9 @@ function configWarnings(config: Config, flags: FlagSet): ConfigNotice[] {
     ...raisedTimeoutNotices(config, flags),
     ...tlsWarnings(config),
   ];
+  if (config.flags["discovery-fallback"] === "proxy") {
+    notices.push(warn("flag has no effect", { "flag-name": "discovery-fallback" }));
+  }
   if (config.name === "default") {
     notices.push(
       warn(

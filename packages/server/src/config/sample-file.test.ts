@@ -5,7 +5,7 @@ import { test } from "node:test";
 import * as yaml from "yaml";
 import { isFileSetting } from "./config-file.ts";
 import { resolveJoin } from "../join/config/join-settings.ts";
-import { FLAGS } from "./flags/flags.ts";
+import { FLAGS, LEGACY_FLAGS } from "./flags/flags.ts";
 import { parseConfig } from "./parse-config.ts";
 import { generateSampleFile } from "./sample-file.ts";
 
@@ -36,7 +36,9 @@ test("the sample file has every setting, and commented-out ones show their defau
   const text = generateSampleFile();
   const uncommented = text.replaceAll(/^#(?=[a-z])/gm, "");
   const keys = [...uncommented.matchAll(/^([a-z][\w-]*): /gm)].map(([, key]) => key);
-  const settings = [...FLAGS.values()].filter(isFileSetting).map(({ name }) => name);
+  const settings = [...FLAGS.values()]
+    .filter((flag) => isFileSetting(flag) && !LEGACY_FLAGS.includes(flag))
+    .map(({ name }) => name);
   assert.deepEqual(keys.sort(), settings.sort());
 
   const unchanged = parse(text);

@@ -25,7 +25,7 @@ const LOG_LEVELS: ReadonlySet<string> = new Set([
 function isIpAddress(host: string): boolean {
   const quads = /^([0-9]{1,3})\.([0-9]{1,3})\.([0-9]{1,3})\.([0-9]{1,3})$/.exec(host);
   if (quads !== null) return quads.slice(1).every((part) => Number(part) < 256);
-  return host.includes(":") && /^[0-9a-fA-F:.]+$/.test(host);
+  return host.includes(":") && /^[0-9a-fA-F:.]+(?:%.+)?$/.test(host);
 }
 
 function checkBindUrls(urls: readonly MemberUrl[]): void {
@@ -52,16 +52,14 @@ function checkAuditLog({ "audit-log": auditLog, "log-outputs": logOutputs }: Fla
 }
 
 function checkLogging(flags: FlagValues): void {
-  if (flags.logger === "capnslog") throw new ValueError("--logger=capnslog is removed in v3.5");
-  if (flags.logger !== "zap") throw new ValueError(`unknown logger option ${quote(flags.logger)}`);
+  if (flags.logger !== "zap" && flags.logger !== "capnslog") {
+    throw new ValueError(`unknown logger option ${quote(flags.logger)}`);
+  }
   if (flags["log-outputs"].length > 1 && flags["log-outputs"].includes("default")) {
     throw new ValueError('multi logoutput for "default" is not supported yet');
   }
   if (flags["log-outputs"].includes("")) {
     throw new ValueError("--log-outputs contains an empty name");
-  }
-  if (flags["log-outputs"].includes("systemd/journal")) {
-    throw notSupported("--log-outputs=systemd/journal");
   }
   checkAuditLog(flags);
   const level = flags["log-level"];
@@ -165,14 +163,10 @@ function checkFeatureGates(flags: FlagValues): void {
   }
 }
 
-function notSupported(what: string): ValueError {
-  return new ValueError(`${what} is not supported by this version of kvorum`);
-}
-
 function checkSupport(flags: FlagSet): void {
   for (const flag of FLAGS.values()) {
-    if (flag.support === "planned" && !flags.isDefault(flag.name)) {
-      throw notSupported(`--${flag.name}`);
+    if (flag.support === "refused" && !flags.isDefault(flag.name)) {
+      throw new ValueError(`--${flag.name} is not supported. ${flag.help}`);
     }
   }
 }
@@ -194,10 +188,11 @@ function checkRanges(flags: FlagValues): void {
   }
 }
 
-/** Throws `ValueError` for settings that conflict or are not supported yet. */
+/** Throws `ValueError` for settings that conflict or are not supported. */
 export function validateConfig(config: Config, given: FlagSet): void {
   const { flags } = config;
-  if (flags["discovery-fallback"] === "proxy") {
+  checkSupport(given);
+  if (flags["discovery-fallback"] === "proxy" && config.discovery?.kind === "service") {
     throw new ValueError(
       'v2 proxy is deprecated, and --discovery-fallback can\'t be configured as "proxy"',
     );
@@ -219,5 +214,4 @@ export function validateConfig(config: Config, given: FlagSet): void {
   checkRanges(flags);
   checkTls(config);
   checkAutoJoin(config);
-  checkSupport(given);
 }

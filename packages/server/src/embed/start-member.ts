@@ -110,7 +110,7 @@ async function start(plan: MemberPlan, initialCluster: string): Promise<RunningM
     const env = createNodeEnv({
       logLevel: config.flags["log-level"] as LogLevel,
       logFormat: config.flags["log-format"] as LogFormat,
-      writeLog: options.onLog ?? (() => undefined),
+      writeLog: (line) => options.onLog?.(line),
     });
     daemon = new Daemon({ config, env, onStopped: ended.resolve });
     await Promise.race([daemon.start(), ended.promise.then(failStart)]);

@@ -18,14 +18,16 @@ const SEVERITY: Readonly<Record<LogLevel, number>> = {
   fatal: 6,
 };
 
+/** Must have written the whole line, newline included, when it returns. */
+export type WriteLog = (line: string, level: LogLevel, caller: string) => void;
+
 export interface JsonLogOptions {
   readonly clock: Pick<Clock, "wallMs">;
   /** Lines below this level are dropped. */
   readonly level: LogLevel;
   /** Default `json`. */
   readonly format?: LogFormat;
-  /** Must have written the whole line, newline included, when it returns. */
-  readonly write: (line: string) => void;
+  readonly write: WriteLog;
 }
 
 export class JsonLog implements Log {
@@ -68,7 +70,7 @@ export class JsonLog implements Log {
       this.#options.format === "console"
         ? [ts, level, caller, redact(msg)].join("\t") + formatConsoleFields(fields)
         : JSON.stringify({ level, ts, caller, msg, ...fields }, jsonReplacer);
-    this.#options.write(`${line}\n`);
+    this.#options.write(`${line}\n`, level, caller);
   }
 }
 

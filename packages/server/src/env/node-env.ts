@@ -3,7 +3,7 @@ import { randomBytes, randomFillSync, randomInt } from "node:crypto";
 import { writeSync } from "node:fs";
 import { errorCode } from "../lib/error-code.ts";
 import type { Clock, Env, LogFormat, LogLevel, Random, Timer } from "./env.ts";
-import { JsonLog } from "./json-log.ts";
+import { JsonLog, type WriteLog } from "./json-log.ts";
 import { NodeFileSystem } from "./node-file-system.ts";
 
 const WRITE_ATTEMPTS_MAX = 1000;
@@ -81,7 +81,7 @@ export interface NodeEnvOptions {
   /** Default `json`. */
   readonly logFormat?: LogFormat;
   /** The sink for log lines. Defaults to standard error. */
-  readonly writeLog?: (line: string) => void;
+  readonly writeLog?: WriteLog;
 }
 
 export function createNodeEnv(options: NodeEnvOptions): Env {

@@ -2,10 +2,10 @@ import type { FlagKind } from "./flag-kinds.ts";
 import type { FlagUnit } from "./flag-units.ts";
 
 /**
- * A `planned` flag is rejected unless set to its default. A `noop` flag is accepted with a warning, because
- * the feature it tunes does not exist in Kvorum.
+ * A `noop` flag is accepted with a warning, because the feature it tunes does not exist in Kvorum. A `refused` flag
+ * accepts only its default, because ignoring it would change which cluster or data the member serves.
  */
-export type FlagSupport = "supported" | "planned" | "noop";
+export type FlagSupport = "supported" | "noop" | "refused";
 
 /**
  * Decides how a flag is treated when a member joins.

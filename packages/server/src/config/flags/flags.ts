@@ -1,10 +1,8 @@
-/**
- * Every flag of the daemon, with etcd's names, types and defaults. Flags that are not supported yet are defined too,
- * but accept only their default: silently ignoring a certificate or a token would be worse than refusing to start.
- */
+/** Every flag of the daemon, with etcd's names, types and defaults. */
 import { defineSection, type FlagDefinition, type FlagSection, supported } from "./definition.ts";
 import type { FlagValueByKind } from "./flag-kinds.ts";
 import type { FlagSet } from "./flag-set.ts";
+import { GATE_FLAGS, REMOVED, RENAMED_FLAGS } from "./legacy-flags.ts";
 import { LISTENERS, MEMBER } from "./member-flags.ts";
 import { AUTO_JOIN, CLUSTERING, DISCOVERY, JOINING, LEADERSHIP } from "./clustering-flags.ts";
 import { CLIENT_TLS, PEER_TLS, TLS_AND_AUTH } from "./security-flags.ts";
@@ -85,9 +83,32 @@ const IGNORED_NAMES = [
 const DECLARED = FLAG_SECTIONS.flatMap((section) => section.flags);
 const IGNORED = IGNORED_NAMES.map((name) => supported(name, "ignored", "", ""));
 
-/** Every flag by name, including those that are accepted and ignored. */
+function deprecation(name: string, successor: string): string {
+  return `--${name} is deprecated. Use '--${successor}' instead.`;
+}
+
+function defineRenamed([name, successor]: readonly [string, string]): FlagDefinition {
+  const flag = DECLARED.find((declared) => declared.name === successor)!;
+  const alias = { ...flag, name, scope: "run", help: `Same as --${successor}.` } as const;
+  return flag.support === "noop" ? alias : { ...alias, deprecation: deprecation(name, successor) };
+}
+
+function defineGateFlag([name, gate]: readonly [string, string]): FlagDefinition {
+  const successor = `feature-gates=${gate}=true|false`;
+  const flag = supported(name, "bool", "false", `Same as --${successor}.`);
+  return { ...flag, deprecation: deprecation(name, successor) };
+}
+
+/** The flags that only etcd 3.4 to 3.6 have. The help text and the sample file omit them. */
+export const LEGACY_FLAGS: readonly FlagDefinition[] = [
+  ...[...RENAMED_FLAGS].map(defineRenamed),
+  ...[...GATE_FLAGS].map(defineGateFlag),
+  ...defineSection("", REMOVED).flags,
+];
+
+/** Every flag by name, including those that are translated or ignored. */
 export const FLAGS: ReadonlyMap<string, FlagDefinition> = new Map(
-  [...DECLARED, ...IGNORED].map((flag) => [flag.name, flag]),
+  [...DECLARED, ...LEGACY_FLAGS, ...IGNORED].map((flag) => [flag.name, flag]),
 );
 
 export function readFlagValues(flags: FlagSet): FlagValues {

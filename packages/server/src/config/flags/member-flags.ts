@@ -68,8 +68,8 @@ export const MEMBER = {
   "memory-mlock": {
     kind: "bool",
     scope: "run",
-    support: "planned",
-    help: "Lock database pages in memory.",
+    support: "noop",
+    help: "Lock bbolt's pages in memory. Kvorum does not use bbolt.",
   },
   "max-snapshots": {
     kind: "uint",
@@ -95,14 +95,14 @@ export const MEMBER = {
   "backend-batch-interval": {
     kind: "duration",
     scope: "run",
-    support: "planned",
-    help: "Maximum delay before applied changes are written to the storage engine.",
+    support: "noop",
+    help: "Maximum delay before a bbolt transaction is committed. Kvorum schedules its own checkpoints.",
   },
   "backend-batch-limit": {
     kind: "int",
     scope: "run",
-    support: "planned",
-    help: "Maximum number of applied changes to buffer before writing them to the storage engine.",
+    support: "noop",
+    help: "Maximum number of operations in a bbolt transaction. Kvorum sizes its own checkpoints.",
   },
   "feature-gates": {
     kind: "gates",
@@ -169,7 +169,7 @@ export const LISTENERS = {
   "socket-reuse-port": {
     kind: "bool",
     scope: "saved",
-    support: "planned",
+    support: "noop",
     help: "Set SO_REUSEPORT on listeners.",
   },
   "socket-reuse-address": {

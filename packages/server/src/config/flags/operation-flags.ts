@@ -5,13 +5,14 @@ export const LOGGING = {
     kind: "string",
     default: "zap",
     scope: "run",
-    help: "Logger type. Only 'zap' (structured logging) is supported.",
+    support: "noop",
+    help: "Logger type. The log is always in the format of 'zap' (structured logging).",
   },
   "log-outputs": {
     kind: "strings",
     default: "default",
     scope: "run",
-    help: "Log destinations: 'stderr', 'stdout' or file paths. 'default' means stderr.",
+    help: "Log destinations: 'stderr', 'stdout', 'systemd/journal' or file paths. 'default' means stderr.",
   },
   "log-level": {
     kind: "string",
@@ -136,7 +137,7 @@ export const TUNING = {
     kind: "duration",
     default: "5s",
     scope: "run",
-    support: "planned",
+    support: "noop",
     help: "Interval between downgrade checks.",
   },
   "bootstrap-defrag-threshold-megabytes": {

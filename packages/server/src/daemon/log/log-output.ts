@@ -1,6 +1,8 @@
-/** Log destinations: `stderr` (or `default`), `stdout`, and files. */
+/** Log destinations: `stderr` (or `default`), `stdout`, the systemd journal, and files. */
 import type { LogRotation } from "../../config/log-rotation.ts";
 import type { LogFormat } from "../../env/env.ts";
+import { openJournal } from "../../env/journal.ts";
+import type { WriteLog } from "../../env/json-log.ts";
 import { createNodeEnv, writeLine } from "../../env/node-env.ts";
 import { LogFile } from "./log-file.ts";
 
@@ -14,25 +16,24 @@ export interface LogOutputOptions {
   readonly format: LogFormat;
 }
 
-type Write = (line: string) => void;
-
 /**
- * Returns a function that writes each line to every output. Duplicate outputs are ignored. Throws the system
- * error if a file cannot be opened.
+ * Returns a function that writes each line to every output. Duplicate outputs are ignored. Throws if a file
+ * or the journal cannot be opened.
  */
-export function openLogOutput({ format, outputs, rotation }: LogOutputOptions): Write {
+export function openLogOutput({ format, outputs, rotation }: LogOutputOptions): WriteLog {
   const { clock, log } = createNodeEnv({ logLevel: "warn", logFormat: format });
   const env = { clock, errorLog: log };
-  const open = (output: string): Write => {
+  const open = (output: string): WriteLog => {
     if (output === "stderr") return (line) => writeLine(STDERR, line);
     if (output === "stdout") return (line) => writeLine(STDOUT, line);
+    if (output === "systemd/journal") return openJournal((line) => writeLine(STDERR, line));
     const file = new LogFile({ path: output, rotation }, env);
     return (line) => file.write(line);
   };
   const names = new Set(outputs.map((name) => (name === "default" ? "stderr" : name)));
   // As in etcd, /dev/null disables all outputs, including any listed with it.
   const writers = names.has(DISCARD) ? [] : [...names].map(open);
-  return (line) => {
-    for (const write of writers) write(line);
+  return (line, level, caller) => {
+    for (const write of writers) write(line, level, caller);
   };
 }

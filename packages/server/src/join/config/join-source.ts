@@ -4,6 +4,7 @@ import { isSecretValue } from "../../lib/redact.ts";
 import { ValueError } from "../../lib/value-error.ts";
 import { FlagSet, FlagSyntaxError } from "../../config/flags/flag-set.ts";
 import { FLAGS } from "../../config/flags/flags.ts";
+import { applyLegacySettings } from "../../config/legacy-settings.ts";
 import type { JoinSource } from "../../config/join-step.ts";
 import { readTextFile } from "../../config/text-file.ts";
 
@@ -47,7 +48,10 @@ function parseLine(args: readonly string[], label: string): FlagSet {
   const flags = new FlagSet(FLAGS);
   const unquoted = args.map((word) => word.replace(/^((?:--?[\w-]+=)?)(["'])(.*)\2$/, "$1$3"));
   try {
-    if (flags.parse(unquoted).length === 0) return flags;
+    if (flags.parse(unquoted).length === 0) {
+      applyLegacySettings(flags, flags.setNames);
+      return flags;
+    }
   } catch (error) {
     if (!(error instanceof FlagSyntaxError)) throw error;
   }
