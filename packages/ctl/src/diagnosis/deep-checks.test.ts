@@ -152,6 +152,10 @@ test("reports operating system resource limits", () => {
   );
   assert.deepEqual(withMetrics({ process_max_fds: Infinity }), []);
   assert.match(withMetrics({ kvorum_memory_used_ratio: 0.9 }).join(), /^m3, memory: uses 90%/);
+  assert.match(
+    withMetrics({ kvorum_memory_used_ratio: 0.9, kvorum_memory_limit_bytes: 2e9 }).join(),
+    /uses 90% of the 2.0 GB that its machine or cgroup allows/,
+  );
 });
 
 test("reports slow disks and peers from their histogram buckets", () => {

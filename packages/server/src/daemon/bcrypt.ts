@@ -1,6 +1,6 @@
-import { availableParallelism } from "node:os";
 import type { PasswordHasher } from "../auth/passwords.ts";
 import { nodeClock } from "../env/node-env.ts";
+import { coresMax } from "../env/process-usage.ts";
 import { sleep } from "../env/sleep.ts";
 
 /** The event loop and the log need this many cores. With no more, sustained hashing gets only a part of one. */
@@ -14,7 +14,7 @@ const BURST_MS = 1_000;
  */
 export class Bcrypt implements PasswordHasher {
   readonly #cost: number;
-  readonly #share = availableParallelism() > RESERVED_CORES ? 1 : CORE_SHARE;
+  readonly #share = coresMax() > RESERVED_CORES ? 1 : CORE_SHARE * Math.min(1, coresMax());
   /** The time at which the hashing so far would have ended if it had kept to its share. */
   #pacedUntilMs = 0;
 

@@ -26,8 +26,13 @@ function systemMetrics({ system }: ProcessUsage): MetricFamily[] {
   return [
     gauge(
       "kvorum_memory_used_ratio",
-      "Fraction of the host's or container's memory that this member needs.",
+      "Fraction of kvorum_memory_limit_bytes that this member needs.",
       anonymousBytes / memoryBytesMax,
+    ),
+    gauge(
+      "kvorum_memory_limit_bytes",
+      "The host's memory, or the lowest limit of this member's cgroup and its ancestors.",
+      memoryBytesMax,
     ),
     gauge("process_virtual_memory_bytes", "Virtual memory size in bytes.", virtualBytes),
     gauge("process_open_fds", "Number of open file descriptors.", openFiles),

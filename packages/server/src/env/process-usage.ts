@@ -1,10 +1,11 @@
 /** Resource usage of this process, from the operating system and Node.js. */
 import { readdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { totalmem } from "node:os";
+import { availableParallelism, totalmem } from "node:os";
 import { performance } from "node:perf_hooks";
 
 import type * as V8 from "node:v8";
+import { Cgroup } from "./cgroup.ts";
 
 export interface ProcessUsage {
   /** The executable and its arguments. */
@@ -29,7 +30,7 @@ export interface SystemUsage {
   readonly virtualBytes: number;
   /** Anonymous resident memory (`RssAnon`), which the kernel cannot reclaim because no file backs it. */
   readonly anonymousBytes: number;
-  /** The host's total memory or the container's limit, whichever is lower. */
+  /** The host's total memory or the limit of the cgroup, whichever is lower. */
   readonly memoryBytesMax: number;
   readonly openFiles: number;
   readonly openFilesMax: number;
@@ -101,11 +102,20 @@ function readSystemUsage(): SystemUsage | undefined {
   }
 }
 
+let cgroup: Cgroup | undefined;
+
+/** The cores that the process may keep busy. A CPU quota can make this a fraction. */
+export function coresMax(): number {
+  cgroup ??= new Cgroup();
+  return Math.min(availableParallelism(), cgroup.coresMax());
+}
+
 /** Bytes of memory that the process may use. */
 export function memoryBytesMax(): number {
   // If there is no limit, Node.js returns 0 or a number larger than the total memory.
   const allowed = process.constrainedMemory() || Infinity;
-  return Math.min(allowed, totalmem() || ASSUMED_MEMORY_BYTES);
+  cgroup ??= new Cgroup();
+  return Math.min(allowed, cgroup.memoryBytesMax(), totalmem() || ASSUMED_MEMORY_BYTES);
 }
 
 /** The typical limit, assumed on systems that do not report one. */

@@ -2,6 +2,7 @@
 import { valueOf, type Observation, type MemberState, type ClusterState } from "../observations.ts";
 import { type Check, checkEachMember, type Finding, kvorumMetric } from "../finding.ts";
 import { slowSeries, processStartTime, type Metrics } from "../metrics.ts";
+import { humanizeBytes } from "../../go/humanize.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { connectionStep } from "../traffic/advice.ts";
 
@@ -102,9 +103,14 @@ export const memory: Check = {
     checkEachMember(
       state,
       ({ metrics }) => kvorumMetric(metrics, "kvorum_memory_used_ratio"),
-      (ratio, { name }) => {
+      (ratio, { name, metrics }) => {
         if (ratio < MEMORY_USAGE_MAX) return [];
-        const problem = `uses ${Math.floor(ratio * 100)}% of the memory of its machine or container`;
+        const limit = kvorumMetric(metrics, "kvorum_memory_limit_bytes");
+        const available =
+          "value" in limit
+            ? `the ${humanizeBytes(limit.value)} that its machine or cgroup allows`
+            : "the memory of its machine or container";
+        const problem = `uses ${Math.floor(ratio * 100)}% of ${available}`;
         const next = [
           "give it more memory, or remove keys and old versions: kvorumctl du --top 10",
         ];
