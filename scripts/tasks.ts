@@ -29,10 +29,11 @@ const build: Tasks = {
 
 const generate: Tasks = {
   "": {
-    summary: "the protobuf code, deploy/kvorum.conf.yml and docs/reference/",
+    summary: "the protobuf code, deploy/kvorum.conf.yml, the chart's alerts and docs/reference/",
     programs: [
       ["scripts/generate-proto.ts"],
       ["scripts/generate-sample-config.ts"],
+      ["scripts/generate-chart-rules.ts"],
       ["scripts/generate-reference.ts"],
     ],
   },
@@ -152,8 +153,9 @@ const test: Tasks = {
     programs: [["test/platform/main.ts"]],
   },
   deploy: {
-    usage: "[PART ...]",
-    summary: "systemd, the image, Compose, Kubernetes, Ansible, alerts, dashboard; needs root",
+    usage: "[--quick] [PART ...]",
+    summary:
+      "systemd, the image, Compose, Kubernetes, Helm, Ansible, alerts, dashboard; needs root",
     needs: "compile",
     programs: [["test/deploy/main.ts"]],
   },

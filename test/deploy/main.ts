@@ -1,12 +1,14 @@
 /**
  * Tests everything in deploy/: the service under systemd, the image built from the Dockerfile, three members
- * as Compose and Kubernetes would run them, and the alerts and dashboard against Prometheus.
+ * as Compose and Kubernetes would run them, the Helm chart, and the alerts and dashboard against Prometheus.
  *
  * Usage: `pnpm test deploy [part …]`, such as `pnpm test deploy compose`. A part whose prerequisites are
- * missing on this host is reported as skipped.
+ * missing on this host is reported as skipped. With `--quick`, the chart's pods run this checkout on the host's root
+ * file system, instead of the image.
  */
 import { accessSync, constants } from "node:fs";
 import { join } from "node:path";
+import { parseArgs } from "node:util";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { runCommand } from "../harness/run-command.ts";
 import { INSTALLERS, packTarball } from "../package/installed.ts";
@@ -14,8 +16,9 @@ import { checkUnit, systemdSkipReason } from "../package/systemd.ts";
 import { ansibleSkipReason, checkPlaybook } from "./ansible.ts";
 import { checkCompose, composeFile } from "./compose.ts";
 import { type Image, containerSkipReason } from "./containers.ts";
+import { chartSkipReason, checkChart } from "./helm/check-chart.ts";
 import { checkImage } from "./image.ts";
-import { dockerfileImage } from "./images.ts";
+import { dockerfileImage, hostAsImage } from "./images.ts";
 import { checkKubernetes, kubernetesFile } from "./kubernetes.ts";
 import { checkAlerts, checkDashboard } from "./monitoring.ts";
 import { checkSecureService } from "./secure-service.ts";
@@ -39,6 +42,11 @@ function missingBinary(name: string, debianPackage = name): string | undefined {
   });
   return isInstalled ? undefined : `needs ${name} (Debian package ${debianPackage})`;
 }
+
+const { values, positionals: filters } = parseArgs({
+  options: { quick: { type: "boolean", default: false } },
+  allowPositionals: true,
+});
 
 const imageSkipReason = async (): Promise<string | undefined> =>
   (await containerSkipReason()) ?? missingBinary("apt-get", "apt") ?? missingBinary("debootstrap");
@@ -100,11 +108,16 @@ const CHECKS: readonly Check[] = [
     skipReason: () => missingBinary("python3"),
     run: checkKubernetesSchema,
   },
+  ...(["lifecycle", "variants"] as const).map((scenario) => ({
+    name: `helm ${scenario}`,
+    skipReason: async () =>
+      (values.quick ? undefined : await imageSkipReason()) ?? chartSkipReason(),
+    run: async () => checkChart(scenario, values.quick ? hostAsImage() : await builtImage()),
+  })),
   { name: "alerts", skipReason: () => missingBinary("promtool", "prometheus"), run: checkAlerts },
   { name: "dashboard", skipReason: () => missingBinary("prometheus"), run: checkDashboard },
 ];
 
-const filters = process.argv.slice(2);
 const counts = { passed: 0, failed: 0, skipped: 0 };
 for (const { name, skipReason, run } of CHECKS) {
   if (filters.length > 0 && !filters.some((part) => name.includes(part))) continue;

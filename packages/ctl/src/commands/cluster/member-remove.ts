@@ -121,7 +121,7 @@ function reportAbsent(
 }
 
 /** Has the member pass on the CA key if necessary. Returns the advice to print once it has been removed. */
-async function prepareRemoval(
+export async function prepareRemoval(
   session: Session,
   io: Io,
   id: bigint,
