@@ -34,7 +34,8 @@ const SCALING: Steps = {
   },
   "scale 3 to 1, without the leader": async (release) => {
     const endpoints = release.pods.map(
-      ({ pod }) => `https://${pod.metadata.name}.${release.base}-members.${release.namespace}.svc:2379`,
+      ({ pod }) =>
+        `https://${pod.metadata.name}.${release.base}-members.${release.namespace}.svc:2379`,
     );
     const env = `ETCDCTL_ENDPOINTS=${endpoints.join()}`;
     const moved = await release.pods[0]!.exec(["env", env, "kvorumctl", "move-leader", "kvorum-2"]);
