@@ -73,8 +73,10 @@ backup:
 restore:
   # An archive, or the path of a snapshot file, that a new cluster starts from. It has no effect on one that exists.
   from: ""
-  # A time, or a revision. Empty selects the latest.
+  # An RFC 3339 time, or a revision. Empty selects the latest.
   at: ""
+  # Needed only if the archive has several current timelines.
+  timeline: ""
   # A Secret with the age private key under `identity`. It is mounted only while `from` is set.
   identitySecret: ""
 

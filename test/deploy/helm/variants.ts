@@ -8,6 +8,7 @@ import { TestCa } from "../../../packages/server/src/tls/testing/test-ca.ts";
 import { waitFor } from "../../harness/wait-for.ts";
 import type { EmulatedCluster } from "../kubelet/emulated-cluster.ts";
 import type { PodRunner } from "../kubelet/pod-runner.ts";
+import { chartDir } from "./helm.ts";
 import { LONG_WAIT, Release } from "./release.ts";
 import { runSteps, type Steps } from "./steps.ts";
 import { Writer } from "./writer.ts";
@@ -67,6 +68,27 @@ const DEFAULT_STEPS: Steps = {
     await assertRejected(release, { "persistence.size": "1Ti" }, /persistence cannot change/);
     const plain = { "tls.enabled": false, "tls.extraHosts": [], initialAuth: false };
     await assertRejected(release, plain, /tls.enabled cannot change/);
+  },
+  "renew the certificates that are due or deleted": async (release) => {
+    const { api } = release.cluster;
+    const names = ["peer", "server", "admin"].map((id) => `${release.base}-${id}`);
+    const read = (): Promise<(string | undefined)[]> =>
+      Promise.all(names.map(async (name) => (await release.secret(name))["tls.crt"]));
+    const before = await read();
+    const annotations = { "kvorum/renew-after": "2020-01-01T00:00:00Z" };
+    await api.call("PATCH", release.path(`secrets/${names[0]}`), { metadata: { annotations } });
+    await api.call("DELETE", release.path(`secrets/${names[1]}`));
+    // The patch has made this test the owner of the annotation.
+    await release.helm("upgrade", chartDir, "--reuse-values", "--force-conflicts");
+    const isRenewed = (await read()).map((cert, index) => cert !== before[index]);
+    assert.deepEqual(isRenewed, [true, true, false]);
+  },
+  "change the size of new volumes": async (release) => {
+    const { api } = release.cluster;
+    const path = release.path(`statefulsets/${release.base}`, "apis/apps/v1");
+    await api.call("DELETE", path, { propagationPolicy: "Orphan" });
+    await waitFor(async () => (await api.get(path)) === undefined, "the deletion", LONG_WAIT);
+    await release.upgrade({ "persistence.size": "20Gi" });
   },
   "uninstall and install again": async (release) => {
     await release.helm("uninstall");

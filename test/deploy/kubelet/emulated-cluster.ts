@@ -67,8 +67,8 @@ export async function startCluster(options: ClusterOptions): Promise<EmulatedClu
   const kubelet = new Kubelet(api, host, {
     domain,
     prepareNetwork: async (network) => {
-      if (forwardedPort !== undefined)
-        await forwardPort(host.namespacePath(network), forwardedPort);
+      if (forwardedPort === undefined) return;
+      await forwardPort(host.namespacePath(network), forwardedPort);
     },
   });
   for (const [index, zone] of options.zones.entries()) await kubelet.addNode(`node-${index}`, zone);

@@ -75,6 +75,7 @@ instead, which keeps client certificates out even if one CA issues both kinds.
   "backup-upload-interval" $backup.uploadInterval
   "initial-restore-from" $restore.from
   "initial-restore-at" $restore.at
+  "initial-restore-timeline" $restore.timeline
   "initial-restore-identity-file" (and $restore.from $restore.identitySecret "/etc/kvorum/restore/identity") -}}
 {{- with include "kvorum.scalar" $value -}}
 {{- $args = append $args (printf "--%s=%s" $flag (replace "$" "$$" .)) -}}

@@ -33,8 +33,8 @@
 {{- if get $backup $key }}{{ fail (printf "backup.%s is set, but nothing is backed up: set backup.to" $key) }}{{ end -}}
 {{- end -}}
 {{- end -}}
-{{- if and $restore.at (not $restore.from) -}}
-{{- fail "restore.at is set, but nothing is restored: set restore.from" -}}
+{{- if and (or $restore.at $restore.timeline) (not $restore.from) -}}
+{{- fail "restore.at or restore.timeline is set, but nothing is restored: set restore.from" -}}
 {{- end -}}
 {{- if and $restore.from (eq $restore.from $backup.to) $backup.recipients (not $restore.identitySecret) -}}
 {{- fail "the archive is encrypted: set restore.identitySecret to a Secret with the age private key under \"identity\"" -}}
