@@ -47,6 +47,8 @@ export interface MemberDetails {
   readonly unavailable?: string;
   /** Absent before 0.4.0. */
   readonly health?: MemberHealth;
+  /** The value of the member's `--read-replica`, present only if it contradicts the member's role. */
+  readonly readReplicaFlag?: boolean;
   /** The peer URLs in the member's own settings, which the member list may lack. Absent before 0.4.0. */
   readonly advertisedPeerURLs?: readonly string[];
   /** The address changes in its data directory that the member list does not reflect yet. Absent before 0.4.0. */

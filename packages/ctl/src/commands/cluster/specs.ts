@@ -2,6 +2,7 @@ import type { CommandSpec } from "../../grammar/command-spec.ts";
 import { CONSISTENCY_FLAG } from "../shared/flags.ts";
 import { move } from "./move-spec.ts";
 import { invitation, invite } from "./join/specs.ts";
+import { prune } from "./prune-spec.ts";
 
 const group = "Cluster maintenance commands";
 export const moveLeader: CommandSpec = {
@@ -20,7 +21,8 @@ const replace: CommandSpec = {
   short: "Replace a member with a new one",
   long: `Replace a failed member, or move a member to another host, without downtime. The command shows each step
 with the resulting quorum, prints the command that starts the new member, and waits until that member has
-caught up and is a voter. It rejects steps that could cost the cluster its quorum.
+caught up and is a voter. It rejects steps that could cost the cluster its quorum. A read replica is replaced
+by a read replica.
 
 A member that the leader is connected to remains a voter until the new one is promoted. If the old member
 holds the CA key, the new one receives it.
@@ -46,6 +48,11 @@ Rerun the command to resume after an interruption or after --no-wait. A rerun re
       kind: "string",
       usage: "comma-separated peer URLs of the new member (default: the old member's URLs)",
     },
+    {
+      name: "read-replica",
+      kind: "bool",
+      usage: "the old member is a read replica; needed only to resume after its removal",
+    },
     { name: "dry-run", kind: "bool", usage: "show the steps without running them" },
     {
       name: "no-wait",
@@ -66,10 +73,10 @@ const wait: CommandSpec = {
   name: "wait",
   use: "wait <member> [options]",
   completes: ["member"],
-  short: "Wait until a member is a running voter that has caught up",
-  long: `Wait until a member, given by name or ID, has started, is a voter, is connected to the leader and has caught up.
-The member does not have to exist yet. If the timeout expires, the command reports what it was waiting for and
-exits with code 1.`,
+  short: "Wait until a member is a running voter or read replica that has caught up",
+  long: `Wait until a member, given by name or ID, has started, is a voter or a read replica, is connected to the leader and
+has caught up. The member does not have to exist yet. If the timeout expires, the command reports what it was waiting
+for and exits with code 1.`,
   example: `  # Wait up to ten minutes for an invited member
   kvorumctl member wait m4 --timeout 10m`,
   extension: true,
@@ -102,6 +109,12 @@ export const member: CommandSpec = {
           usage: "URLs at which peers reach the new member, comma-separated",
         },
         { name: "learner", kind: "bool", usage: "add the member as a non-voting learner" },
+        {
+          name: "read-replica",
+          extension: true,
+          kind: "bool",
+          usage: "add the member as a read replica, which serves clients but never votes",
+        },
         {
           name: "force",
           extension: true,
@@ -155,7 +168,7 @@ export const member: CommandSpec = {
       long: `List members with their IDs and URLs.
 
 The default output is one comma-separated line per member: ID, status, name, peer URLs, client URLs, and
-whether the member is a learner.`,
+whether the member is a learner. A read replica counts as a learner; -o json and -o yaml tell them apart.`,
       flags: [CONSISTENCY_FLAG],
       load: async () => (await import("./member.ts")).memberList,
     },
@@ -164,10 +177,11 @@ whether the member is a learner.`,
       use: "promote <memberID>",
       completes: ["member"],
       short: "Promote a learner to voter",
-      long: "Promote a learner to voter. The request fails until the learner has caught up with the leader.",
+      long: "Promote a learner or a read replica to voter. The request fails until the member has caught up with the leader.",
       load: async () => (await import("./member.ts")).memberPromote,
     },
     move,
+    prune,
     replace,
     wait,
   ],
