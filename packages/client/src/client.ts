@@ -1,5 +1,6 @@
 import { Auth, EtcdError, EtcdErrors, type MethodDefinition } from "@kvorum/proto";
 import { Namespace } from "./namespace.ts";
+import { parseEndpoint } from "./net/endpoint.ts";
 import { ClusterClient } from "./rpc/cluster-client.ts";
 import { BackupClient } from "./rpc/backup-client.ts";
 import { MaintenanceClient } from "./rpc/maintenance-client.ts";
@@ -63,11 +64,18 @@ export class Client extends Namespace {
 
   /**
    * Replaces the endpoints with the client URLs of the cluster's members, excluding learners and members that
-   * have not started. Keeps the current endpoints if there are no such URLs.
+   * have not started. A read replica may be in a distant site, so it is kept if the client uses it, but never added.
+   * Keeps the current endpoints if there are no such URLs.
    */
   async syncEndpoints(options?: CallOptions): Promise<void> {
     const { members } = await this.cluster.memberList(options);
-    const usable = members.filter((member) => member.name !== "" && !member.isLearner);
+    const targetOf = (endpoint: string): string => parseEndpoint(endpoint, false).target;
+    const isInUse = (url: string): boolean =>
+      this.endpoints.some((endpoint) => targetOf(endpoint) === targetOf(url));
+    const usable = members.filter(
+      ({ name, isLearner, isReadReplica, clientURLs }) =>
+        name !== "" && (isReadReplica ? clientURLs.some(isInUse) : !isLearner),
+    );
     const endpoints = usable.flatMap((member) => member.clientURLs);
     if (endpoints.length > 0) this.#invoker.setEndpoints(endpoints);
   }

@@ -3,8 +3,10 @@ import type { BackupDeps } from "./backup/archiver/backup-target.ts";
 import { backupFeature, type RunningBackup } from "./backup/feature.ts";
 import { historyFeature, type RunningHistory } from "./history/service/feature.ts";
 import { type JoinDeps, joinFeature, type RunningJoin } from "./join/feature.ts";
+import type { RunningFeature } from "./member/feature.ts";
 import type { MemberDeps, MemberSettings } from "./member/member-options.ts";
 import { Member } from "./member/member.ts";
+import { readReplicaFeature } from "./read-replica/feature.ts";
 import { type RescueDeps, rescueFeature, type RunningRescue } from "./rescue/feature.ts";
 import { settingsFeature, type RunningSettings } from "./settings/feature.ts";
 import { type TrafficDeps, trafficFeature, type RunningTraffic } from "./traffic/feature.ts";
@@ -15,6 +17,7 @@ export type KvorumMember = Member<{
   traffic: RunningTraffic;
   settings: RunningSettings;
   join: RunningJoin;
+  readReplica: RunningFeature;
   history: RunningHistory;
   backup: RunningBackup;
   rescue: RunningRescue;
@@ -26,6 +29,7 @@ export function startMember(settings: MemberSettings, deps: KvorumDeps): Promise
     traffic: trafficFeature(deps),
     settings: settingsFeature(deps),
     join: joinFeature(deps),
+    readReplica: readReplicaFeature(),
     history: historyFeature(),
     backup: backupFeature(deps),
     rescue: rescueFeature(settings, deps),

@@ -13,6 +13,7 @@ import {
   type MemberRemoveResponse,
   type MemberUpdateRequest,
   type MemberUpdateResponse,
+  Replicas,
   ResponseHeader,
   Setting,
   Settings,
@@ -67,6 +68,11 @@ export class ClusterClient {
     return this.#invoker.unary(Cluster.memberAdd, request, "nonRepeatable", options);
   }
 
+  /** Adds a read replica. Requires Kvorum 0.4.0 on all members; etcd returns Unimplemented. */
+  memberAddReplica(peerUrls: readonly string[], options?: CallOptions): Promise<MemberAddResponse> {
+    return this.#invoker.unary(Replicas.add, { peerUrls: [...peerUrls] }, "nonRepeatable", options);
+  }
+
   memberRemove(ID: bigint, options?: CallOptions): Promise<MemberRemoveResponse> {
     return this.#invoker.unary(Cluster.memberRemove, { ID }, "nonRepeatable", options);
   }
@@ -91,26 +97,32 @@ export class ClusterClient {
   /**
    * Creates an invitation for one new member, which joins with `kvorum --join TOKEN`. The default name is the first
    * unused one of m1, m2, … The invitation is valid for `ttlSeconds`, one hour by default. `peerUrls` become the new
-   * member's default. etcd returns Unimplemented.
+   * member's default. With `readReplica`, it admits only a read replica. etcd returns Unimplemented.
    */
-  memberInvite(
+  async memberInvite(
     {
       name = "",
       ttlSeconds = 0,
       peerUrls = [],
+      readReplica = false,
     }: {
       readonly name?: string;
       readonly ttlSeconds?: number;
       readonly peerUrls?: readonly string[];
+      readonly readReplica?: boolean;
     } = {},
     options?: CallOptions,
   ): Promise<InvitationCreateResponse> {
-    return this.#invoker.unary(
+    const response = await this.#invoker.unary(
       Invitations.create,
-      { name, ttl: ttlSeconds, peerUrls: [...peerUrls] },
+      { name, ttl: ttlSeconds, peerUrls: [...peerUrls], readReplica },
       "nonRepeatable",
       options,
     );
+    if (response.readReplica === readReplica) return response;
+    // An older member has invited a voter. If it cannot revoke that, the token is still lost with this response.
+    await this.invitationRevoke([response.id], options).catch(() => undefined);
+    throw new EtcdError(GrpcCode.Unimplemented, "the member does not support read replicas");
   }
 
   /** Lists the invitations, without their secrets. Requires Kvorum 0.3.0. */

@@ -1,4 +1,4 @@
-/** Checks that continuous backup would go on unchanged, whichever member became the archiver. */
+/** Checks that continuous backup would go on unchanged, whichever member became the archiver. Read replicas never do. */
 import { type BackupMember, BackupState, type BackupStatus } from "@kvorum/proto";
 import { CLUSTER, type Finding, type Gap } from "./finding.ts";
 import { groupBy } from "./group-by.ts";
@@ -72,7 +72,8 @@ export function examineMembers(
   // Without these, the members have nothing to check yet, and the state says why.
   const isSettled = status.state === BackupState.RESTORABLE;
   const candidates: Candidate[] = [];
-  for (const { name, status: response, relayed, about = relayed?.about } of state.members) {
+  const eligible = state.members.filter(({ isReadReplica }) => !isReadReplica);
+  for (const { name, status: response, relayed, about = relayed?.about } of eligible) {
     const own = about?.backup?.member;
     if ("missing" in response && relayed === undefined) addUnknown(name, response.missing);
     else if (about === undefined || /^0\.[123]\./.test(about.version)) {

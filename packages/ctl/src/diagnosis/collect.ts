@@ -198,7 +198,7 @@ function toMemberState(
   { member, view, page, readError, traffic }: ProbedMember,
   ids: readonly bigint[],
 ): MemberState {
-  const { ID, name, isLearner, clientURLs, peerURLs } = member;
+  const { ID, name, isLearner, isReadReplica, clientURLs, peerURLs } = member;
   const { endpoint, status, about, local, rpcError } = view;
   const metrics = parseMetrics(page);
   const peerIds = ids.filter((id) => id !== ID && id !== 0n);
@@ -206,6 +206,7 @@ function toMemberState(
     id: ID,
     name: name || endpoint || ID.toString(16),
     isLearner,
+    isReadReplica,
     hasStarted: clientURLs.length > 0,
     clientUrls: clientURLs,
     peerUrls: peerURLs,
@@ -254,9 +255,9 @@ export const NOT_STARTED: EndpointView = {
 
 /** Builds a placeholder for the member at an endpoint when the member list is unavailable. */
 function placeholderMember({ endpoint, status }: EndpointView): Member {
-  const { header, isLearner = false } = valueOf(status) ?? {};
+  const { header, isLearner = false, isReadReplica = false } = valueOf(status) ?? {};
   const ID = header?.memberId ?? 0n;
-  return { ID, name: "", isLearner, clientURLs: [endpoint], peerURLs: [] };
+  return { ID, name: "", isLearner, isReadReplica, clientURLs: [endpoint], peerURLs: [] };
 }
 
 function findUnknownEndpoints(

@@ -12,6 +12,7 @@ import {
   learners,
   membersDown,
   rejectedMembers,
+  replicaFlags,
   voters,
 } from "./checks/membership.ts";
 import { faults, revisions } from "./checks/faults.ts";
@@ -59,6 +60,7 @@ export const CHECKS: readonly Check[] = [
   settings,
   voters,
   learners,
+  replicaFlags,
   leases,
   watchers,
   access,

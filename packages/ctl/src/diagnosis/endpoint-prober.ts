@@ -108,7 +108,7 @@ export class EndpointProber {
   async read(view: EndpointView, isProxyPossible: boolean): Promise<string | undefined> {
     const { endpoint, local } = view;
     const status = valueOf(view.status);
-    if (status === undefined || status.isLearner) return undefined;
+    if (status === undefined || (status.isLearner && !status.isReadReplica)) return undefined;
     if (local !== undefined) return local.readError;
     if (status.leader === 0n) return EtcdErrors.noLeader.message;
     // MemberList keeps the probe out of the KV metrics, but proxies and etcd before 3.5 serve it locally.

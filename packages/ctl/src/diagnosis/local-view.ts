@@ -106,6 +106,7 @@ function statusFromMetrics(metrics: Metrics): StatusResponse | undefined {
     version: label(metrics, "etcd_server_version", "server_version") ?? "",
     leader: read("server_is_leader") === 1 ? memberId : otherLeader,
     isLearner: read("server_is_learner") === 1,
+    isReadReplica: metrics.value("kvorum_server_is_read_replica") === 1,
     raftIndex: read("server_proposals_committed_total"),
     raftAppliedIndex: read("server_proposals_applied_total"),
     dbSize: read("mvcc_db_total_size_in_bytes"),

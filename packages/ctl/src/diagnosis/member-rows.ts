@@ -13,7 +13,7 @@ import type { Diagnosis } from "./diagnose.ts";
 
 export interface MemberRow {
   readonly member: MemberState;
-  readonly role: "leader" | "follower" | "learner" | undefined;
+  readonly role: "leader" | "follower" | "learner" | "replica" | undefined;
   /** "unknown" if the member is running but could not be queried. */
   readonly health: "ok" | "attention" | "no leader" | "down" | "unknown";
   /** The number of log entries that the member has yet to apply. */
@@ -50,7 +50,8 @@ export function memberRows(state: ClusterState, { findings }: Diagnosis): readon
   }));
 }
 
-function getRole({ id, isLearner, status }: MemberState): MemberRow["role"] {
+function getRole({ id, isLearner, isReadReplica, status }: MemberState): MemberRow["role"] {
+  if (isReadReplica) return "replica";
   if (isLearner) return "learner";
   if ("missing" in status) return undefined;
   return status.value.leader === id ? "leader" : "follower";

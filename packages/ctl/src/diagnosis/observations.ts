@@ -41,7 +41,9 @@ export interface MemberState {
   readonly id: bigint;
   /** The member's name, falling back to its address or its ID. */
   readonly name: string;
+  /** True if the member does not vote, so also for a read replica. */
   readonly isLearner: boolean;
+  readonly isReadReplica: boolean;
   /** False for a member that was added and has never run. */
   readonly hasStarted: boolean;
   readonly clientUrls: readonly string[];
@@ -55,7 +57,7 @@ export interface MemberState {
   readonly relayed?: RelayedReport | undefined;
   /** False for a member that has started and not yet reached a quorum. */
   readonly isReady: boolean;
-  /** Why a linearizable read through the member failed. Learners serve no such reads and are not tested. */
+  /** Why a linearizable read through the member failed. Learners other than read replicas serve no such reads, and are not tested. */
   readonly readError: string | undefined;
   /** Why the Status RPC failed, if the member responded over HTTP. */
   readonly rpcError: string | undefined;

@@ -35,7 +35,7 @@ async function isStillLed(
 ): Promise<boolean> {
   const view = await prober.probe(endpoint);
   // A learner serves no linearizable reads.
-  if (status.isLearner || "missing" in view.status) return false;
+  if ((status.isLearner && !status.isReadReplica) || "missing" in view.status) return false;
   if ((await prober.read(view, false)) !== undefined) return false;
   const after = valueOf((await prober.probe(endpoint)).status);
   return after?.leader === status.leader && after.raftTerm === status.raftTerm;

@@ -33,13 +33,17 @@ export function jsonArray(values: readonly string[]): string {
   return `[${values.join(",")}]`;
 }
 
+/** Kvorum numbers its additions to etcd's messages from here on. etcdctl does not print them. */
+const EXTENSION_FIELD_MIN = 1000;
+
 type Fields = readonly { readonly info: FieldInfo; readonly prefix: string }[];
 const fieldCache = new WeakMap<object, Fields>();
 
 function fieldsWithNames(type: MessageType<unknown>): Fields {
   let fields = fieldCache.get(type);
   if (fields === undefined) {
-    fields = type.fields().map((info) => ({ info, prefix: `${jsonString(info.name)}:` }));
+    const known = type.fields().filter(({ number }) => number < EXTENSION_FIELD_MIN);
+    fields = known.map((info) => ({ info, prefix: `${jsonString(info.name)}:` }));
     fieldCache.set(type, fields);
   }
   return fields;

@@ -156,9 +156,14 @@ function memberChangeFormatter(action: string) {
 /** Prints the added member, then the settings to start it with. */
 function memberAdd({ response, name, peerUrls }: ReportOf<"memberAdd">, output: Output): void {
   const added = response.member;
-  const learner = added?.isLearner === true ? " as learner " : " ";
+  const isReadReplica = added?.isReadReplica === true;
+  const role = isReadReplica
+    ? " as read replica "
+    : added?.isLearner === true
+      ? " as learner "
+      : " ";
   const cluster = formatPaddedId(response.header?.clusterId ?? 0n);
-  output.line(`Member ${formatPaddedId(added?.ID ?? 0n)} added${learner}to cluster ${cluster}`);
+  output.line(`Member ${formatPaddedId(added?.ID ?? 0n)} added${role}to cluster ${cluster}`);
   const initialCluster = response.members.flatMap((member) =>
     member.peerURLs.map((url) => `${member.ID === added?.ID ? name : member.name}=${url}`),
   );
@@ -167,6 +172,7 @@ function memberAdd({ response, name, peerUrls }: ReportOf<"memberAdd">, output: 
   output.line(`ETCD_INITIAL_CLUSTER=${quote(initialCluster.join(","))}`);
   output.line(`ETCD_INITIAL_ADVERTISE_PEER_URLS=${quote(peerUrls)}`);
   output.line('ETCD_INITIAL_CLUSTER_STATE="existing"');
+  if (isReadReplica) output.line('ETCD_READ_REPLICA="true"');
 }
 
 function endpointHealth({ items }: ReportOf<"endpointHealth">, output: Output): void {

@@ -12,6 +12,8 @@ export interface InvitationCreateRequest {
   ttl: number;
   /** The new member's default peer URLs, which the token carries. Members before 0.3.0 ignore them. */
   peerUrls: string[];
+  /** The invitation admits only a read replica. Members before 0.4.0 ignore this, so check the response. */
+  readReplica: boolean;
 }
 
 export const InvitationCreateRequest: MessageType<InvitationCreateRequest> = {
@@ -25,6 +27,7 @@ export const InvitationCreateRequest: MessageType<InvitationCreateRequest> = {
     { name: "name", localName: "name", number: 1, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "ttl", localName: "ttl", number: 2, kind: "int64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "peer_urls", localName: "peerUrls", number: 3, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "read_replica", localName: "readReplica", number: 4, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -33,6 +36,7 @@ function emptyInvitationCreateRequest(): InvitationCreateRequest {
     name: "",
     ttl: 0,
     peerUrls: [],
+    readReplica: false,
   };
 }
 
@@ -44,6 +48,7 @@ function createInvitationCreateRequest(init?: Partial<InvitationCreateRequest>):
     name: init.name ?? "",
     ttl: init.ttl ?? 0,
     peerUrls: init.peerUrls ?? [],
+    readReplica: init.readReplica ?? false,
   };
 }
 
@@ -61,6 +66,10 @@ function writeInvitationCreateRequest(m: InvitationCreateRequest, w: BinaryWrite
     w.byte(26);
     w.string(value);
   }
+  if (m.readReplica) {
+    w.byte(32);
+    w.bool(m.readReplica);
+  }
 }
 
 function readInvitationCreateRequest(r: BinaryReader, end: number, target?: InvitationCreateRequest): InvitationCreateRequest {
@@ -76,6 +85,9 @@ function readInvitationCreateRequest(r: BinaryReader, end: number, target?: Invi
         break;
       case 26:
         m.peerUrls.push(r.string());
+        break;
+      case 32:
+        m.readReplica = r.bool();
         break;
       default:
         r.skip(tag);
@@ -95,6 +107,7 @@ export interface InvitationCreateResponse {
   neededFlags: string[];
   /** Identifies the invitation in `List` and `Revoke`. Not a secret. */
   id: string;
+  readReplica: boolean;
 }
 
 export const InvitationCreateResponse: MessageType<InvitationCreateResponse> = {
@@ -111,6 +124,7 @@ export const InvitationCreateResponse: MessageType<InvitationCreateResponse> = {
     { name: "expires", localName: "expires", number: 4, kind: "int64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "needed_flags", localName: "neededFlags", number: 5, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "id", localName: "id", number: 6, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "read_replica", localName: "readReplica", number: 7, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -122,6 +136,7 @@ function emptyInvitationCreateResponse(): InvitationCreateResponse {
     expires: 0,
     neededFlags: [],
     id: "",
+    readReplica: false,
   };
 }
 
@@ -136,6 +151,7 @@ function createInvitationCreateResponse(init?: Partial<InvitationCreateResponse>
     expires: init.expires ?? 0,
     neededFlags: init.neededFlags ?? [],
     id: init.id ?? "",
+    readReplica: init.readReplica ?? false,
   };
 }
 
@@ -167,6 +183,10 @@ function writeInvitationCreateResponse(m: InvitationCreateResponse, w: BinaryWri
     w.byte(50);
     w.string(m.id);
   }
+  if (m.readReplica) {
+    w.byte(56);
+    w.bool(m.readReplica);
+  }
 }
 
 function readInvitationCreateResponse(r: BinaryReader, end: number, target?: InvitationCreateResponse): InvitationCreateResponse {
@@ -192,6 +212,9 @@ function readInvitationCreateResponse(r: BinaryReader, end: number, target?: Inv
         break;
       case 50:
         m.id = r.string();
+        break;
+      case 56:
+        m.readReplica = r.bool();
         break;
       default:
         r.skip(tag);
@@ -312,6 +335,7 @@ export interface InvitationInfo {
   state: string;
   /** The member that used the invitation; 0 if none has. */
   memberId: bigint;
+  readReplica: boolean;
 }
 
 export const InvitationInfo: MessageType<InvitationInfo> = {
@@ -327,6 +351,7 @@ export const InvitationInfo: MessageType<InvitationInfo> = {
     { name: "expires", localName: "expires", number: 3, kind: "int64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "state", localName: "state", number: 4, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "member_id", localName: "memberId", number: 5, kind: "uint64", repeated: false, bigint: true, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "read_replica", localName: "readReplica", number: 6, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -337,6 +362,7 @@ function emptyInvitationInfo(): InvitationInfo {
     expires: 0,
     state: "",
     memberId: 0n,
+    readReplica: false,
   };
 }
 
@@ -350,6 +376,7 @@ function createInvitationInfo(init?: Partial<InvitationInfo>): InvitationInfo {
     expires: init.expires ?? 0,
     state: init.state ?? "",
     memberId: init.memberId ?? 0n,
+    readReplica: init.readReplica ?? false,
   };
 }
 
@@ -374,6 +401,10 @@ function writeInvitationInfo(m: InvitationInfo, w: BinaryWriter): void {
     w.byte(40);
     w.bigint(m.memberId);
   }
+  if (m.readReplica) {
+    w.byte(48);
+    w.bool(m.readReplica);
+  }
 }
 
 function readInvitationInfo(r: BinaryReader, end: number, target?: InvitationInfo): InvitationInfo {
@@ -395,6 +426,9 @@ function readInvitationInfo(r: BinaryReader, end: number, target?: InvitationInf
         break;
       case 40:
         m.memberId = r.uint64();
+        break;
+      case 48:
+        m.readReplica = r.bool();
         break;
       default:
         r.skip(tag);
@@ -661,6 +695,8 @@ export interface JoinRequest {
   csr: Uint8Array;
   /** The shared flags that the new member's release supports. Members before 0.3.0 send none. */
   knownFlags: string[];
+  /** Join as a read replica. Members before 0.4.0 ignore this, so check the response to `Preflight`. */
+  readReplica: boolean;
 }
 
 export const JoinRequest: MessageType<JoinRequest> = {
@@ -681,6 +717,7 @@ export const JoinRequest: MessageType<JoinRequest> = {
     { name: "hosts", localName: "hosts", number: 8, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "csr", localName: "csr", number: 9, kind: "bytes", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "known_flags", localName: "knownFlags", number: 10, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "read_replica", localName: "readReplica", number: 11, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -696,6 +733,7 @@ function emptyJoinRequest(): JoinRequest {
     hosts: [],
     csr: EMPTY_BYTES,
     knownFlags: [],
+    readReplica: false,
   };
 }
 
@@ -714,6 +752,7 @@ function createJoinRequest(init?: Partial<JoinRequest>): JoinRequest {
     hosts: init.hosts ?? [],
     csr: init.csr ?? EMPTY_BYTES,
     knownFlags: init.knownFlags ?? [],
+    readReplica: init.readReplica ?? false,
   };
 }
 
@@ -761,6 +800,10 @@ function writeJoinRequest(m: JoinRequest, w: BinaryWriter): void {
     w.byte(82);
     w.string(value);
   }
+  if (m.readReplica) {
+    w.byte(88);
+    w.bool(m.readReplica);
+  }
 }
 
 function readJoinRequest(r: BinaryReader, end: number, target?: JoinRequest): JoinRequest {
@@ -798,6 +841,9 @@ function readJoinRequest(r: BinaryReader, end: number, target?: JoinRequest): Jo
       case 82:
         m.knownFlags.push(r.string());
         break;
+      case 88:
+        m.readReplica = r.bool();
+        break;
       default:
         r.skip(tag);
     }
@@ -814,6 +860,8 @@ export interface PreflightResponse {
   neededFlags: string[];
   /** The new member's peer URLs, each with a scheme. */
   peerUrls: string[];
+  /** The member would be added as a read replica. */
+  readReplica: boolean;
 }
 
 export const PreflightResponse: MessageType<PreflightResponse> = {
@@ -828,6 +876,7 @@ export const PreflightResponse: MessageType<PreflightResponse> = {
     { name: "settings", localName: "settings", number: 2, kind: "message", repeated: true, bigint: false, oneof: undefined, messageType: Setting as MessageType<unknown>, enumType: undefined },
     { name: "needed_flags", localName: "neededFlags", number: 3, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "peer_urls", localName: "peerUrls", number: 4, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "read_replica", localName: "readReplica", number: 5, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -837,6 +886,7 @@ function emptyPreflightResponse(): PreflightResponse {
     settings: [],
     neededFlags: [],
     peerUrls: [],
+    readReplica: false,
   };
 }
 
@@ -849,6 +899,7 @@ function createPreflightResponse(init?: Partial<PreflightResponse>): PreflightRe
     settings: init.settings ?? [],
     neededFlags: init.neededFlags ?? [],
     peerUrls: init.peerUrls ?? [],
+    readReplica: init.readReplica ?? false,
   };
 }
 
@@ -876,6 +927,10 @@ function writePreflightResponse(m: PreflightResponse, w: BinaryWriter): void {
     w.byte(34);
     w.string(value);
   }
+  if (m.readReplica) {
+    w.byte(40);
+    w.bool(m.readReplica);
+  }
 }
 
 function readPreflightResponse(r: BinaryReader, end: number, target?: PreflightResponse): PreflightResponse {
@@ -896,6 +951,9 @@ function readPreflightResponse(r: BinaryReader, end: number, target?: PreflightR
         break;
       case 34:
         m.peerUrls.push(r.string());
+        break;
+      case 40:
+        m.readReplica = r.bool();
         break;
       default:
         r.skip(tag);
@@ -1221,6 +1279,8 @@ export interface InvitationChange {
   secretHash: Uint8Array;
   name: string;
   expires: number;
+  /** Set only for a new invitation that admits only a read replica. */
+  readReplica: boolean;
 }
 
 export const InvitationChange: MessageType<InvitationChange> = {
@@ -1237,6 +1297,7 @@ export const InvitationChange: MessageType<InvitationChange> = {
     { name: "secret_hash", localName: "secretHash", number: 4, kind: "bytes", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "name", localName: "name", number: 5, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "expires", localName: "expires", number: 6, kind: "int64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "read_replica", localName: "readReplica", number: 7, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -1248,6 +1309,7 @@ function emptyInvitationChange(): InvitationChange {
     secretHash: EMPTY_BYTES,
     name: "",
     expires: 0,
+    readReplica: false,
   };
 }
 
@@ -1262,6 +1324,7 @@ function createInvitationChange(init?: Partial<InvitationChange>): InvitationCha
     secretHash: init.secretHash ?? EMPTY_BYTES,
     name: init.name ?? "",
     expires: init.expires ?? 0,
+    readReplica: init.readReplica ?? false,
   };
 }
 
@@ -1290,6 +1353,10 @@ function writeInvitationChange(m: InvitationChange, w: BinaryWriter): void {
     w.byte(48);
     w.int64Number(m.expires);
   }
+  if (m.readReplica) {
+    w.byte(56);
+    w.bool(m.readReplica);
+  }
 }
 
 function readInvitationChange(r: BinaryReader, end: number, target?: InvitationChange): InvitationChange {
@@ -1315,6 +1382,9 @@ function readInvitationChange(r: BinaryReader, end: number, target?: InvitationC
       case 48:
         m.expires = r.int64Number();
         break;
+      case 56:
+        m.readReplica = r.bool();
+        break;
       default:
         r.skip(tag);
     }
@@ -1330,8 +1400,8 @@ export const Invitations: {
   readonly greet: ApiMethod<GreetRequest, GreetResponse>;
   /**
    * Adds the caller as a learner and returns its startup configuration. The leader promotes it once it has
-   * caught up. Authenticated by an invitation instead of a user. A cluster that requires neither user
-   * authentication nor client certificates accepts members without an invitation.
+   * caught up, unless it is a read replica. Authenticated by an invitation instead of a user. A cluster that
+   * requires neither user authentication nor client certificates accepts members without an invitation.
    */
   readonly join: ApiMethod<JoinRequest, JoinResponse>;
   /** Verifies a join request and returns the cluster's requirements, without changing anything. Authenticated like `Join`. */

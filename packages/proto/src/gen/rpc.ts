@@ -3280,6 +3280,8 @@ export interface Member {
   clientURLs: string[];
   /** A learner receives the log, but does not vote. */
   isLearner: boolean;
+  /** A Kvorum extension: the learner is a read replica. Numbers from 1000 on stay clear of etcd's future fields. */
+  isReadReplica: boolean;
 }
 
 export const Member: MessageType<Member> = {
@@ -3295,6 +3297,7 @@ export const Member: MessageType<Member> = {
     { name: "peerURLs", localName: "peerURLs", number: 3, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "clientURLs", localName: "clientURLs", number: 4, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "isLearner", localName: "isLearner", number: 5, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "isReadReplica", localName: "isReadReplica", number: 1000, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -3305,6 +3308,7 @@ function emptyMember(): Member {
     peerURLs: [],
     clientURLs: [],
     isLearner: false,
+    isReadReplica: false,
   };
 }
 
@@ -3318,6 +3322,7 @@ function createMember(init?: Partial<Member>): Member {
     peerURLs: init.peerURLs ?? [],
     clientURLs: init.clientURLs ?? [],
     isLearner: init.isLearner ?? false,
+    isReadReplica: init.isReadReplica ?? false,
   };
 }
 
@@ -3344,6 +3349,10 @@ function writeMember(m: Member, w: BinaryWriter): void {
     w.byte(40);
     w.bool(m.isLearner);
   }
+  if (m.isReadReplica) {
+    w.uint32(8000);
+    w.bool(m.isReadReplica);
+  }
 }
 
 function readMember(r: BinaryReader, end: number, target?: Member): Member {
@@ -3365,6 +3374,9 @@ function readMember(r: BinaryReader, end: number, target?: Member): Member {
         break;
       case 40:
         m.isLearner = r.bool();
+        break;
+      case 8000:
+        m.isReadReplica = r.bool();
         break;
       default:
         r.skip(tag);
@@ -4661,6 +4673,8 @@ export interface StatusResponse {
   storageVersion: string;
   dbSizeQuota: number;
   downgradeInfo: DowngradeInfo | undefined;
+  /** A Kvorum extension, as in Member. */
+  isReadReplica: boolean;
 }
 
 export const StatusResponse: MessageType<StatusResponse> = {
@@ -4684,6 +4698,7 @@ export const StatusResponse: MessageType<StatusResponse> = {
     { name: "storageVersion", localName: "storageVersion", number: 11, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "dbSizeQuota", localName: "dbSizeQuota", number: 12, kind: "int64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "downgradeInfo", localName: "downgradeInfo", number: 13, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: DowngradeInfo as MessageType<unknown>, enumType: undefined },
+    { name: "isReadReplica", localName: "isReadReplica", number: 1000, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -4702,6 +4717,7 @@ function emptyStatusResponse(): StatusResponse {
     storageVersion: "",
     dbSizeQuota: 0,
     downgradeInfo: undefined,
+    isReadReplica: false,
   };
 }
 
@@ -4723,6 +4739,7 @@ function createStatusResponse(init?: Partial<StatusResponse>): StatusResponse {
     storageVersion: init.storageVersion ?? "",
     dbSizeQuota: init.dbSizeQuota ?? 0,
     downgradeInfo: init.downgradeInfo,
+    isReadReplica: init.isReadReplica ?? false,
   };
 }
 
@@ -4784,6 +4801,10 @@ function writeStatusResponse(m: StatusResponse, w: BinaryWriter): void {
     writeDowngradeInfo(m.downgradeInfo, w);
     w.join(mark);
   }
+  if (m.isReadReplica) {
+    w.uint32(8000);
+    w.bool(m.isReadReplica);
+  }
 }
 
 function readStatusResponse(r: BinaryReader, end: number, target?: StatusResponse): StatusResponse {
@@ -4831,6 +4852,9 @@ function readStatusResponse(r: BinaryReader, end: number, target?: StatusRespons
       case 106:
         m.downgradeInfo = readDowngradeInfo(r, r.enter(), m.downgradeInfo);
         r.leave();
+        break;
+      case 8000:
+        m.isReadReplica = r.bool();
         break;
       default:
         r.skip(tag);

@@ -27,6 +27,7 @@ import {
   type RestoreRequest,
   Settings,
   Traffic,
+  Replicas,
 } from "@kvorum/proto";
 import type { Target } from "./record.ts";
 import {
@@ -121,17 +122,22 @@ const MEMBERSHIP = [
     peer_urls: urlList(peerURLs),
     learner: isLearner,
   })),
+  row(Replicas.add, ({ peerUrls }, response) => ({
+    ...(response?.member && memberById(response.member)),
+    peer_urls: urlList(peerUrls),
+  })),
   row(Cluster.memberUpdate, (request) => ({
     ...memberById(request),
     peer_urls: urlList(request.peerURLs),
   })),
   row(Cluster.memberRemove, memberById),
   row(Cluster.memberPromote, memberById),
-  row(Invitations.create, ({ name, ttl, peerUrls }, response) => ({
+  row(Invitations.create, ({ name, ttl, peerUrls, readReplica }, response) => ({
     invitation: response?.id,
     name: clientText(response?.name ?? name),
     peer_urls: urlList(peerUrls),
     ttl,
+    ...(readReplica && { read_replica: true }),
   })),
   row(Invitations.revoke, ({ ids }, response) => ({
     invitations: firstItems(response?.revoked ?? ids).map(clientText),
@@ -139,6 +145,7 @@ const MEMBERSHIP = [
   row(Invitations.join, (request, response) => ({
     ...joiner(request),
     member_id: response && hexId(response.memberId),
+    ...(request.readReplica && { read_replica: true }),
   })),
   row(Invitations.withdraw, joiner),
   row(Invitations.preflight, joiner),

@@ -38,7 +38,11 @@ export function backupFeature(deps: BackupDeps): Feature<RunningBackup> {
         },
         close: async () => stopped,
         api: (member) => ({ methods: backupMethods(member, { service, restores }) }),
-        metrics: () => backupMetrics(service.status(), service.isArchiver),
+        metrics: () => {
+          const local = host.state.cluster.member(host.opened.identity.memberId);
+          const isReadReplica = local?.isReadReplica === true;
+          return backupMetrics(service.status(), { isArchiver: service.isArchiver, isReadReplica });
+        },
         details() {
           const backup = service.status();
           return backup.enabled || backup.timeline !== "" ? { backup } : {};

@@ -1,4 +1,7 @@
-/** Admits joining members as learners, and withdraws those that cannot start. `invited-learners.ts` promotes them. */
+/**
+ * Admits joining members as learners or read replicas, and withdraws those that cannot start. `invited-learners.ts`
+ * promotes the learners.
+ */
 import {
   areSameUrls,
   EtcdError,
@@ -24,7 +27,7 @@ import {
 import { alreadyUsedError, type Invitation, matchesSecret } from "../state/invitations.ts";
 import { parseUrlList } from "../lib/member-url.ts";
 import { ValueError, quoteInput } from "../lib/value-error.ts";
-import { formatId, type Member } from "../membership/member.ts";
+import { formatId, isPlainLearner, type Member } from "../membership/member.ts";
 import type { StateMachine } from "../state/state-machine.ts";
 import type { Identity } from "../member/member-options.ts";
 import type { ServiceOptions } from "../member/services/service-options.ts";
@@ -81,7 +84,7 @@ export class AdmissionService {
     const createFiles = await config.prepareFiles(request);
     // The invitation may have been used or revoked in the meantime.
     const applicant = this.#verify(request, config);
-    const memberId = applicant.learner?.id ?? (await this.#admit(request.name, applicant));
+    const memberId = applicant.learner?.id ?? (await this.#admit(request, applicant));
     try {
       const files = await createFiles(memberId);
       const members = await this.#options.membership.memberList(false);
@@ -105,7 +108,8 @@ export class AdmissionService {
     await membership.memberRemove(learner.id);
     if (invitation?.nextRecordId === undefined) return;
     const { name, expiresMs: expires, secretHash } = record;
-    await this.#submit({ id: invitation.nextRecordId, name, expires, secretHash });
+    const readReplica = record.isReadReplica === true;
+    await this.#submit({ id: invitation.nextRecordId, name, expires, secretHash, readReplica });
   }
 
   #verify(request: JoinRequest, config: AdmissionConfig): Applicant {
@@ -119,7 +123,9 @@ export class AdmissionService {
     }
     checkName(request.name, state);
     checkPeerTls(peerURLs, state);
-    if ((learner ?? findUnstartedLearner(state, peerURLs)) === undefined) this.#checkUrls(peerURLs);
+    const added = learner ?? findUnstartedLearner(state, peerURLs);
+    checkRole(request, invitation?.record, added);
+    if (added === undefined) this.#checkUrls(peerURLs);
     return applicant;
   }
 
@@ -145,13 +151,16 @@ export class AdmissionService {
     return { peerURLs, invitation, record, learner };
   }
 
-  async #admit(name: string, { record, peerURLs }: Applicant): Promise<bigint> {
+  async #admit(
+    { name, readReplica }: JoinRequest,
+    { record, peerURLs }: Applicant,
+  ): Promise<bigint> {
     const { env, identity, membership, state } = this.#options;
     const unstarted = findUnstartedLearner(state, peerURLs);
     // An earlier attempt may have used the invitation but failed to add the member. If so, reuse the ID it recorded.
     const memberId = unstarted?.id ?? record?.memberId ?? this.#newId(peerURLs);
     if (unstarted === undefined) {
-      withLearnerLimitHint(state, () => membership.checkLearner(memberId, peerURLs));
+      withLearnerLimitHint(state, () => membership.checkLearner(memberId, peerURLs, readReplica));
     }
     const id = record?.id ?? UNINVITED_ID_PREFIX + formatId(memberId);
     const expires = record?.expiresMs ?? Math.floor(env.clock.wallMs());
@@ -161,7 +170,8 @@ export class AdmissionService {
       return memberId;
     }
     try {
-      await membership.memberAdd(peerURLs, true, memberId);
+      if (readReplica) await membership.addReadReplica(peerURLs, memberId);
+      else await membership.memberAdd(peerURLs, true, memberId);
     } catch (error) {
       const added = state.cluster.member(memberId);
       if (added === undefined) throw error;
@@ -242,6 +252,26 @@ export class AdmissionService {
   }
 }
 
+/** `added` is the unstarted member that the joining host would become. */
+function checkRole(
+  { readReplica }: JoinRequest,
+  invitation: Invitation | undefined,
+  added: Member | undefined,
+): void {
+  if (invitation?.isReadReplica && !readReplica) {
+    throw failedPrecondition(
+      "the invitation admits only a read replica: start Kvorum 0.4.0 or newer with --read-replica",
+    );
+  }
+  if (added === undefined || readReplica === (added.isReadReplica === true)) return;
+  const [role, preposition] = readReplica ? ["learner", "without"] : ["read replica", "with"];
+  const id = formatId(added.id);
+  throw failedPrecondition(
+    `member ${id} at this peer URL was added as a ${role}: join ${preposition} --read-replica, ` +
+      `or run kvorumctl member remove ${id} first`,
+  );
+}
+
 /** One plaintext peer port would let anyone act as a member of a cluster that otherwise uses TLS. */
 function checkPeerTls(peerURLs: readonly string[], { cluster }: MembershipState): void {
   const plaintext = peerURLs.find((url) => url.startsWith("http:"));
@@ -315,7 +345,7 @@ function withLearnerLimitHint(state: MembershipState, check: () => void): void {
     check();
   } catch (error) {
     const isFull = error instanceof EtcdError && error.is(EtcdErrors.tooManyLearners);
-    const [waiting] = isFull ? unstartedLearners(state) : [];
+    const [waiting] = isFull ? unstartedLearners(state).filter(isPlainLearner) : [];
     if (!isFull || waiting === undefined) throw error;
     const urls = waiting.peerURLs.join(",");
     const reason =

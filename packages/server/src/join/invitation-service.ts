@@ -36,7 +36,7 @@ export class InvitationService {
 
   /** Requires the root role, which is checked when the entry is applied. */
   async create(
-    { name: requestedName, ttl, peerUrls }: InvitationCreateRequest,
+    { name: requestedName, ttl, peerUrls, readReplica }: InvitationCreateRequest,
     issue: IssueCredentials,
     getCaller: GetCaller,
   ): Promise<InvitationCreateResponse> {
@@ -56,7 +56,7 @@ export class InvitationService {
     const credentials = await issue({ id, expiresMs: expires });
     const secretHash = hashSecret(credentials.secret);
     const time = this.#options.state.invitations.discardTime(nowMs);
-    const change = InvitationChange.create({ id, name, expires, time, secretHash });
+    const change = InvitationChange.create({ id, name, expires, time, secretHash, readReplica });
     const { header } = await proposals.submit("invitation", change, getCaller());
     const token = encodeJoinToken({
       endpoints: this.#endpoints(),
@@ -65,9 +65,10 @@ export class InvitationService {
       expiresMs: expires,
       name,
       peerUrls,
+      isReadReplica: readReplica,
       ...credentials,
     });
-    return InvitationCreateResponse.create({ header, token, name, expires, id });
+    return InvitationCreateResponse.create({ header, token, name, expires, id, readReplica });
   }
 
   async list(): Promise<InvitationInfo[]> {
@@ -77,7 +78,8 @@ export class InvitationService {
       const { id, record } = status;
       const state = this.#getState(status);
       const memberId = state === "used" ? (record.memberId ?? 0n) : 0n;
-      return { id, name: record.name, expires: record.expiresMs, state, memberId };
+      const readReplica = record.isReadReplica === true;
+      return { id, name: record.name, expires: record.expiresMs, state, memberId, readReplica };
     });
   }
 

@@ -45,7 +45,7 @@ export function invitationMethods(
   const joinerMethods = createJoinerMethods(member, options);
   const methods = [
     handle(Invitations.create, async (scoped, request) => {
-      await requireSupport(member);
+      await requireSupport(member, request);
       const neededFlags = [...(await joinConfig.neededFlags())];
       scoped.checkRoot();
       return {
@@ -85,13 +85,14 @@ function createJoinerMethods(
     unary(
       Invitations.preflight,
       async (request) => {
-        await requireSupport(member);
+        await requireSupport(member, request);
         const peerUrls = await admissions.preflight(request, joinConfig);
         const neededFlags = [...(await joinConfig.neededFlags())];
         return PreflightResponse.create({
           settings: settingsFor(request, joinConfig),
           neededFlags,
           peerUrls,
+          readReplica: request.readReplica,
         });
       },
       complete,
@@ -99,7 +100,7 @@ function createJoinerMethods(
     unary(
       Invitations.join,
       async (request) => {
-        await requireSupport(member);
+        await requireSupport(member, request);
         const response = await admissions.join(request, joinConfig);
         return { ...response, settings: settingsFor(request, joinConfig) };
       },
@@ -116,8 +117,13 @@ function createJoinerMethods(
   ];
 }
 
-function requireSupport(member: MemberInterface): Promise<void> {
-  return requireClusterSupport("invitations", "invitations", member);
+function requireSupport(
+  member: MemberInterface,
+  request: { readonly readReplica: boolean },
+): Promise<void> {
+  return request.readReplica
+    ? requireClusterSupport("read-replicas", "read replicas", member)
+    : requireClusterSupport("invitations", "invitations", member);
 }
 
 /** A member refuses to start with a saved flag that its release does not know. */

@@ -14,6 +14,8 @@ export interface JoinToken {
   readonly name: string;
   /** The peer URLs that the cluster expects, if `member replace` has already added the member. */
   readonly peerUrls?: readonly string[];
+  /** True if the invitation admits only a read replica. */
+  readonly isReadReplica?: boolean;
   /** The SHA-256 of the CA certificate in hexadecimal. Empty if the cluster does not use TLS. */
   readonly caFingerprint: string;
   /**
@@ -35,6 +37,7 @@ interface SerializedToken {
   readonly x: number;
   readonly n: string;
   readonly p?: readonly string[];
+  readonly r?: 1;
   readonly a?: string;
   readonly t?: string;
 }
@@ -52,6 +55,7 @@ export function encodeJoinToken(token: JoinToken): string {
     x: Math.floor(token.expiresMs / 1000),
     n: token.name,
     ...(token.peerUrls !== undefined && token.peerUrls.length > 0 && { p: token.peerUrls }),
+    ...(token.isReadReplica === true && { r: 1 }),
     ...(token.caFingerprint !== "" && { a: token.caFingerprint }),
     ...(token.certificate.length > 0 && {
       t: Buffer.from(token.certificate).toString("base64url"),
@@ -73,6 +77,7 @@ export function parseJoinToken(text: string): JoinToken {
       expiresMs: serialized.x * 1000,
       name: String(serialized.n),
       ...(serialized.p !== undefined && { peerUrls: serialized.p.map(String) }),
+      ...(serialized.r === 1 && { isReadReplica: true }),
       caFingerprint: serialized.a ?? "",
       certificate: Buffer.from(serialized.t ?? "", "base64url"),
     };

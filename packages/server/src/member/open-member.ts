@@ -180,6 +180,12 @@ async function start(
   deps: MemberDeps,
   loaded: LoadedMember,
 ): Promise<OpenedMember> {
+  if (settings.flags["read-replica"] && deps.bootstrap.initialClusterState === "new") {
+    throw new StartError(
+      "a read replica cannot bootstrap a cluster: start it with --join, or run " +
+        '"kvorumctl member add --read-replica" and start it with --initial-cluster-state=existing',
+    );
+  }
   const initial = await bootstrap(deps.bootstrap);
   const { memberId, clusterId, entries, hardState, remotes } = initial;
   const metadata = { nodeId: memberId, clusterId };

@@ -28,6 +28,11 @@ export function isPlainLearner({ isLearner, isReadReplica }: Member): boolean {
   return isLearner && isReadReplica !== true;
 }
 
+/** True for a learner until it is promoted, and for a read replica until it has started. */
+export function isJoining(member: Member | undefined): boolean {
+  return member !== undefined && (member.isReadReplica ? member.name === "" : member.isLearner);
+}
+
 /** Returns the member as it is after its promotion. */
 export function toVoter({ isReadReplica: _, ...member }: Member): Member {
   return { ...member, isLearner: false };

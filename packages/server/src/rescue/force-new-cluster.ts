@@ -63,6 +63,7 @@ export interface ForcedMember extends RescuedMember {
 export async function forceNewCluster(member: ForcedMember): Promise<void> {
   const { identity, state, log, env } = member;
   const members = latestMembers(state, log.stableLog, identity.memberId);
+  const isReadReplica = members.get(identity.memberId)?.isReadReplica === true;
   const isMember = members.delete(identity.memberId);
   if (isMember) await checkOthersAreDown(member, [...members.values()]);
   const unapplied = entriesAfter(log.stableLog, state.applied.index);
@@ -74,6 +75,12 @@ export async function forceNewCluster(member: ForcedMember): Promise<void> {
   const isAlone = committedMembers(state, log.stableLog).size === 1;
   await recordRescue(member, { isForced: true });
   await removeOthers(member);
+  if (isReadReplica) {
+    env.log.warn("this read replica is now the only voter, and may lack acknowledged writes", {
+      reason: "the cluster acknowledged writes without waiting for it",
+      remedy: "keep the other members' data directories, and remove --read-replica",
+    });
+  }
   if (archive.url === "" || isAlone) return;
   env.log.warn("the backup archive may hold acknowledged writes that this member lacks", {
     url: archive.url,

@@ -3,7 +3,7 @@
  * that it excluded, and every member polls its disconnected peers, so one reachable address on either side is enough.
  * A member that finds itself left behind consults its peers (see `verdict.ts`), fences itself, and informs them.
  */
-import type { RescueDetails, RivalMember } from "@kvorum/proto";
+import { type RescueDetails, type RivalMember, sharesUrl } from "@kvorum/proto";
 import type { Env } from "../env/env.ts";
 import { sleep } from "../env/sleep.ts";
 import type { Cluster } from "../membership/cluster.ts";
@@ -183,10 +183,10 @@ export class RescueMonitor {
   }
 
   async #pollExcluded(): Promise<void> {
-    const reused = new Set(this.#members().flatMap(({ peerURLs }) => peerURLs));
+    const reused = this.#members().flatMap(({ peerURLs }) => peerURLs);
     const excluded = this.#record.rescues.flatMap((rescue) => rescue.excluded);
     const polls = excluded.map(async ({ id, name, peerURLs }) => {
-      const reply = await this.#send(peerURLs.filter((url) => !reused.has(url)));
+      const reply = await this.#send(peerURLs.filter((url) => !sharesUrl([url], reused)));
       if (typeof reply === "string") this.#recordRival({ id, name, isFenced: false });
     });
     await Promise.all(polls);
@@ -274,10 +274,15 @@ export class RescueMonitor {
         : findObjection(rescue, this.#report(), reports);
     if (objection !== undefined) return this.#dismiss(rescue, objection);
     const voters = this.#members().flatMap(({ id, isLearner }) => (isLearner ? [] : formatId(id)));
+    const replicas = this.#members().flatMap(({ id, isReadReplica }) =>
+      isReadReplica ? formatId(id) : [],
+    );
     const witnesses = [...reports, sender];
-    if (mayBeRemoved(rescue, this.#report(), witnesses, voters)) return;
+    if (mayBeRemoved(rescue, this.#report(), witnesses, { voters, replicas })) return;
     const isStarting = this.#options.env.clock.monotonicMs() - this.#startMs < START_GRACE_MS;
-    const isSettled = fromOriginal !== undefined || reports.some(({ fencedBy }) => fencedBy);
+    const isSettled =
+      fromOriginal !== undefined ||
+      reports.some(({ id, fencedBy }) => fencedBy && !replicas.includes(id));
     if (isStarting && !isSettled) return;
     await this.#fence(rescue);
   }

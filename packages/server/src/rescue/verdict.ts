@@ -47,21 +47,27 @@ export function findObjection(
  *
  * The rescued member counts as one of them, or a member that returns alone would never be fenced. That is wrong only if
  * its directory is a copy from before it acknowledged its removal, which no reachable member can tell.
+ *
+ * A read replica could wait forever, because the lost voters never answer, so one without a leader does not wait. Its
+ * fence is therefore no evidence for the others.
  */
 export function mayBeRemoved(
   rescue: Rescue,
   local: RescueReport,
   replies: readonly RescueReport[],
-  voters: readonly string[],
+  { voters, replicas }: Readonly<Record<"voters" | "replicas", readonly string[]>>,
 ): boolean {
   const { id: rescueId, memberId, wasLeaving = false } = rescue;
   const own = replies.filter(({ id }) => id === memberId);
   if (own.some(({ dismissed }) => dismissed.includes(rescueId))) return true;
   const side = [local, ...replies.filter(({ members }) => members.includes(local.id))];
   if (side.some(({ members }) => !members.includes(memberId))) return true;
-  if (side.some(({ fencedBy }) => fencedBy?.id === rescueId)) return false;
+  if (side.some(({ id, fencedBy }) => fencedBy?.id === rescueId && !replicas.includes(id)))
+    return false;
   if (rescue.fenced?.includes(local.id) === true) return false;
   const without = side.filter(({ leaving }) => leaving?.includes(memberId) !== true);
+  const isLeaderlessReplica = replicas.includes(local.id) && local.leaderSinceMs === undefined;
+  if (isLeaderlessReplica && !wasLeaving && without.length === side.length) return false;
   const ids = new Set([...without.map(({ id }) => id), ...(wasLeaving ? [] : [memberId])]);
   return !isUncommitted(voters.length, voters.filter((id) => ids.has(id)).length);
 }

@@ -41,6 +41,7 @@ import {
 import type { TxnResult } from "../mvcc/txn/apply-txn.ts";
 import type { Caller } from "../auth/caller.ts";
 import type { Capability } from "../lib/capabilities.ts";
+import { isJoining } from "../membership/member.ts";
 import { isTrafficRule } from "./traffic-rules.ts";
 import type { BackupChangeResult } from "./backup-store.ts";
 import type { LongWrite } from "../mvcc/txn/long-write.ts";
@@ -253,11 +254,11 @@ export const ENTRY_KINDS: { readonly [K in RaftRequestKind]: EntryKind<K> } = {
     apply: (state, { message }) => handlePurge(state, message),
   },
   invitation: {
-    capability: "invitations",
+    capability: ({ readReplica }) => (readReplica ? "read-replicas" : "invitations"),
     authorize: requireRoot,
     isArchived: false,
     apply: (state, { message }) => {
-      state.invitations.change(message, (id) => state.cluster.member(id)?.isLearner === true);
+      state.invitations.change(message, (id) => isJoining(state.cluster.member(id)));
       return emptyResponse(state);
     },
   },

@@ -20,6 +20,8 @@ export interface Invitation {
   readonly name: string;
   readonly expiresMs: number;
   readonly secretHash: Uint8Array;
+  /** It admits only a read replica. Absent unless true. */
+  readonly isReadReplica?: true;
   /** The member that redeemed the invitation. */
   readonly memberId: bigint | undefined;
 }
@@ -54,9 +56,9 @@ export class Invitations {
 
   /**
    * Applies a log entry. Throws an `EtcdError` if another member has already used the invitation, or if a new
-   * one would exceed the limit. `isLearner` reports which members are still joining.
+   * one would exceed the limit. `isJoining` reports which members still need their records.
    */
-  change(change: InvitationChange, isLearner: (id: bigint) => boolean): void {
+  change(change: InvitationChange, isJoining: (id: bigint) => boolean): void {
     const { id, time, memberId } = change;
     const existing = this.get(id);
     if (existing?.memberId !== undefined && existing.memberId !== memberId) {
@@ -64,11 +66,12 @@ export class Invitations {
     }
     const { name, expires: expiresMs, secretHash } = change;
     const others = this.#all.filter((other) => {
-      const isJoining = other.memberId !== undefined && isLearner(other.memberId);
-      return other.id !== id && (isJoining || other.expiresMs + RETENTION_MS > time);
+      const isNeeded = other.memberId !== undefined && isJoining(other.memberId);
+      return other.id !== id && (isNeeded || other.expiresMs + RETENTION_MS > time);
     });
     if (memberId === 0n && others.length >= COUNT_MAX) throw tooManyError();
-    const invitation = existing ?? { id, name, expiresMs, secretHash };
+    const role = change.readReplica && { isReadReplica: true as const };
+    const invitation = existing ?? { id, name, expiresMs, secretHash, ...role };
     this.#all = [...others, { ...invitation, memberId: memberId === 0n ? undefined : memberId }];
     this.#backend.put(buckets.meta, invitationsKey, encode(this.#all));
   }

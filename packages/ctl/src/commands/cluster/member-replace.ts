@@ -40,12 +40,13 @@ function parseReplacement({ args, flags }: CommandContext): Replacement {
   const urls = flags.string("peer-urls");
   const peerUrls = urls === "" ? [] : urls.split(",").map((url) => url.trim());
   checkPeerUrls(peerUrls);
-  return { old, name: flags.string("name"), peerUrls };
+  return { old, name: flags.string("name"), peerUrls, isReadReplica: flags.bool("read-replica") };
 }
 
 /** Returns a command that resumes the replacement, even between removing the old member and adding the new one. */
-function resumeCommand({ old, name, peerUrls }: Replacement): string {
+function resumeCommand({ old, name, peerUrls, isReadReplica }: Replacement): string {
   const words = [old, `--name=${name}`, `--peer-urls=${peerUrls.join(",")}`];
+  if (isReadReplica === true) words.push("--read-replica");
   return sanitize(`kvorumctl member replace ${words.map(shellQuote).join(" ")}`);
 }
 
@@ -71,6 +72,13 @@ function assumeDown(members: readonly MemberInfo[], old: string): readonly Membe
   return members.map((member) =>
     matches.includes(member) ? { ...member, isRunning: member.isRunning ?? false } : member,
   );
+}
+
+/** No promotion shows that a read replica has caught up, so one that this host cannot reach is asked through a peer. */
+async function readView(view: ClusterView): Promise<readonly MemberInfo[]> {
+  const members = await view.read();
+  const replicas = members.filter(({ isReadReplica, isRunning }) => isReadReplica && isRunning);
+  return replicas.length === 0 ? members : view.withRelayed(members, replicas);
 }
 
 /** Reads the members. If the leader and this host disagree about the old one, it gives the leader time to notice. */
@@ -128,10 +136,14 @@ function resultFields({ isChanged, isDone, startCommand }: ReplacerResult): Fiel
   };
 }
 
-function describeFinished({ name, peerUrls }: Replacement, requested: Replacement): string {
+function describeFinished(
+  { name, peerUrls, isReadReplica }: Replacement,
+  requested: Replacement,
+): string {
   const moveHint =
     requested.peerUrls.length > 0 ? "" : "; to move it, pass the new address with --peer-urls";
-  return `${sanitize(name)} at ${sanitize(peerUrls.join(","))} has its vote: nothing is left to do${moveHint}.`;
+  const state = isReadReplica === true ? "is a running read replica" : "has its vote";
+  return `${sanitize(name)} at ${sanitize(peerUrls.join(","))} ${state}: nothing is left to do${moveHint}.`;
 }
 
 function warnIfUnreachable(member: MemberInfo, notify: (line: string) => void): void {
@@ -150,7 +162,7 @@ export const memberReplace: Command = async (context) => {
   const view = new ClusterView(session);
   const isForced = flags.bool("force");
   const readMembers = async (): Promise<readonly MemberInfo[]> =>
-    isForced ? assumeDown(await view.read(), requested.old) : view.read();
+    isForced ? assumeDown(await readView(view), requested.old) : readView(view);
   const members = await readSettled(readMembers, requested.old);
   const replacement = resolveReplacement(members, requested);
   checkPeerTls(members, replacement);

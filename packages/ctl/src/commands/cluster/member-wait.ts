@@ -1,4 +1,4 @@
-/** `member wait`: waits until a member is a running voter that has caught up. */
+/** `member wait`: waits until a member is a running voter or read replica that has caught up. */
 import { setTimeout as pause } from "node:timers/promises";
 import { classifyError } from "@kvorum/proto";
 import { formatDuration, MILLISECOND } from "@kvorum/proto/go";
@@ -38,7 +38,7 @@ export class MemberWaiter {
     if (member === undefined) return describeAbsent(members);
     if (member.name === "") return "it has been added, but has not started";
     if (member.isRunning === false) return "the leader is not connected to it";
-    if (member.isLearner) {
+    if (member.isLearner && !member.isReadReplica) {
       return "it is a learner; unless it joined by invitation, promote it with kvorumctl member promote";
     }
     if (member.isRunning === undefined) {
@@ -135,7 +135,16 @@ export const memberWait: Command = async ({ args, flags, io, session }) => {
   const id = hexId(member.id);
   return {
     kind: "listing",
-    lines: () => [`${sanitize(name)} (${id}) is a running voter.`],
-    json: () => ({ id, name, peerUrls, clientUrls, changed: false }),
+    lines: () => [
+      `${sanitize(name)} (${id}) is a running ${member.isReadReplica ? "read replica" : "voter"}.`,
+    ],
+    json: () => ({
+      id,
+      name,
+      peerUrls,
+      clientUrls,
+      isReadReplica: member.isReadReplica || undefined,
+      changed: false,
+    }),
   };
 };

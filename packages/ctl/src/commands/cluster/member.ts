@@ -10,6 +10,8 @@ import {
   parseMemberArgument,
 } from "./change-member.ts";
 import { badArguments, isSerializable } from "../shared/arguments.ts";
+import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
+import { REPLICAS_UNSUPPORTED_MESSAGE } from "./replicas-unsupported.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { valueOf } from "../../diagnosis/observations.ts";
@@ -32,18 +34,30 @@ export const memberAdd: Command = async ({ args, flags, io, session }) => {
   }
   const peerUrls = flags.string("peer-urls");
   if (peerUrls === "") throw badArguments(NO_PEER_URLS_MESSAGE);
+  const isReadReplica = flags.bool("read-replica");
+  if (isReadReplica && flags.bool("learner")) {
+    throw badArguments(
+      "--learner and --read-replica are mutually exclusive: a read replica is not meant to be promoted",
+    );
+  }
   const openSession = await session();
   const { client, call } = openSession;
   const request = { peerURLs: peerUrls.split(","), isLearner: flags.bool("learner") };
   checkPeerUrls(request.peerURLs);
-  if (!request.isLearner && !flags.bool("force")) await confirmVoter(io, openSession, name);
-  const response = await call((options) => client.cluster.memberAdd(request, options));
+  const isVoter = !request.isLearner && !isReadReplica;
+  if (isVoter && !flags.bool("force")) await confirmVoter(io, openSession, name);
+  const response = isReadReplica
+    ? await withUnsupportedMessage(
+        call((options) => client.cluster.memberAddReplica(request.peerURLs, options)),
+        REPLICAS_UNSUPPORTED_MESSAGE,
+      )
+    : await call((options) => client.cluster.memberAdd(request, options));
   return {
     kind: "memberAdd",
     response,
     name,
     peerUrls,
-    outcome: outcomeFor(openSession, flags.bool("force")),
+    outcome: outcomeFor(openSession, flags.bool("force") || isReadReplica),
   };
 };
 

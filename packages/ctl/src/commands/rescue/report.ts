@@ -18,6 +18,8 @@ export interface SurvivingMember {
   /** The endpoint, if the member is running. */
   readonly endpoint?: string;
   readonly dataDir: string | undefined;
+  /** Absent unless true. */
+  readonly isReadReplica?: true | undefined;
 }
 
 export interface RescueReport {

@@ -33,6 +33,7 @@ function toSurvivingMember({ self, lastEntry, dataDir, ...rest }: Survivor): Sur
     revision,
     writtenMs,
     dataDir,
+    isReadReplica: self.isReadReplica,
   };
 }
 
@@ -48,17 +49,22 @@ function isAlreadyRecovered(
 }
 
 function summarize(
-  { survivors: [newest], lost, mayLackWrites, hasQuorum }: RecoverableData,
+  { survivors, lost, mayLackWrites, hasQuorum }: RecoverableData,
   archive: ArchiveComparison,
 ): readonly string[] {
+  const [newest] = survivors;
   const name = displayName(newest.self);
   if (newest.members.length === 1) {
     const compared = newest.hasLeftArchive ? [] : describeArchive(archive, sanitize(name));
     return [`${sanitize(name)} is a cluster of its own already.`, ...compared];
   }
   const { revision } = newest;
+  const absentReplicas = newest.members.filter(
+    ({ id, isReadReplica }) => isReadReplica && !survivors.some(({ self }) => self.id === id),
+  );
   const lines = formatSummary({
-    newest: { name, revision },
+    newest: { name, revision, isReadReplica: newest.self.isReadReplica },
+    absentReplicas: absentReplicas.map(displayName).sort(),
     lost: lost.map(displayName).sort(),
     mayLackWrites,
     archive,
@@ -101,6 +107,7 @@ function nextSteps(recoverable: RecoverableData): readonly string[] {
     dataDir,
     clientUrls: self.clientURLs,
     needsSigner,
+    wasReadReplica: self.isReadReplica === true,
   });
 }
 

@@ -43,6 +43,7 @@ function runningMembers(state: ClusterState): readonly SurvivingMember[] {
       writtenMs: member.about?.lastWriteMs,
       endpoint: member.endpoint,
       dataDir: member.about?.dataDir,
+      isReadReplica: member.isReadReplica || undefined,
     }))
     .toSorted((a, b) => (b.term ?? 0) - (a.term ?? 0) || (b.lastIndex ?? 0) - (a.lastIndex ?? 0));
 }
@@ -108,7 +109,10 @@ export async function rescueEndpoints(
     clusterId: hexId(status.header?.clusterId ?? 0n),
     backup: member.about?.backup,
   });
-  const summary = formatSummary({ newest: newest!, lost, mayLackWrites, archive });
+  const absentReplicas = state.members
+    .filter(({ isReadReplica, status }) => isReadReplica && "missing" in status)
+    .map(({ name }) => name);
+  const summary = formatSummary({ newest: newest!, lost, mayLackWrites, absentReplicas, archive });
   const report = {
     survivors: running,
     lost,

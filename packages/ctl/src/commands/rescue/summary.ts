@@ -12,11 +12,17 @@ export function joinNames(names: readonly string[]): string {
 }
 
 export interface RescueSummary {
-  readonly newest: { readonly name: string; readonly revision: number };
+  readonly newest: {
+    readonly name: string;
+    readonly revision: number;
+    readonly isReadReplica?: boolean | undefined;
+  };
   /** The voters whose data is unavailable. */
   readonly lost: readonly string[];
   /** True if the lost members form a quorum, so they could have committed writes that no surviving member has. */
   readonly mayLackWrites: boolean;
+  /** The read replicas whose data was not compared. */
+  readonly absentReplicas?: readonly string[];
   readonly archive: ArchiveComparison;
 }
 
@@ -42,8 +48,28 @@ export function formatSummary(summary: RescueSummary): readonly string[] {
     lost.length === 0 ? `${rank}, and no member is lost.` : `${rank}. Lost: ${joinNames(lost)}.`,
     ...describeArchive(archive, name),
     ...risk,
+    ...describeReplicas(summary),
     ...(mayLackWrites && archive.state === "none"
       ? [`${name} knows of no backup archive. If the cluster had one, name it with --from.`]
+      : []),
+  ];
+}
+
+function describeReplicas({
+  newest,
+  mayLackWrites,
+  absentReplicas = [],
+}: RescueSummary): readonly string[] {
+  const lag = mayLackWrites ? " No write waited for it, so it may be far behind." : "";
+  const advice = mayLackWrites ? " They may hold newer data." : "";
+  return [
+    ...(newest.isReadReplica === true
+      ? [`${sanitize(newest.name)} is a read replica, and becomes a voter.${lag}`]
+      : []),
+    ...(absentReplicas.length > 0
+      ? [
+          `Read replicas that were not compared, and must rejoin too: ${joinNames(absentReplicas)}.${advice}`,
+        ]
       : []),
   ];
 }
@@ -54,6 +80,7 @@ export interface RecoveredMember {
   readonly clientUrls: readonly string[];
   /** True if the cluster issued its certificate, but it has no CA key. */
   readonly needsSigner?: boolean;
+  readonly wasReadReplica?: boolean;
 }
 
 /** Returns the commands to run after a recovery. */
@@ -62,11 +89,12 @@ export function formatNextSteps({
   dataDir,
   clientUrls,
   needsSigner,
+  wasReadReplica,
 }: RecoveredMember): readonly string[] {
   const endpoints =
     clientUrls.length === 0 ? "" : ` --endpoints=${shellQuote(clientUrls.join(","))}`;
   return [
-    `Start ${sanitize(name)} with its usual flags or service:`,
+    `Start ${sanitize(name)} with its usual flags or service${wasReadReplica === true ? ", but without --read-replica" : ""}:`,
     `  kvorum --name ${shellQuote(name)} --data-dir ${shellQuote(dataDir)} …`,
     ...(needsSigner === true
       ? [

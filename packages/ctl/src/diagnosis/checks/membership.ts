@@ -168,11 +168,13 @@ function describeDown(
   }
   const hasLeader = responsiveMembers(state).some(([, status]) => status.leader !== 0n);
   const tolerance = hasLeader ? failureTolerance(state) : -1;
-  const problem = `down: ${missing}${tolerance === 0 ? "; if one more fails, writes stop" : ""}`;
+  const risk = tolerance === 0 ? "; if one more fails, writes stop" : "";
+  const problem = `down: ${missing}${member.isReadReplica ? "; it is a read replica, so the quorum is unaffected" : risk}`;
   const restart = `on its host: systemctl restart ${serviceName(state)}`;
   const replace = `if its data is lost: kvorumctl member replace ${shellQuote(member.name)}`;
   // A member cannot be replaced without quorum. The `leader` check gives the advice for that case.
-  return { problem, next: [...inspect, restart, ...(tolerance < 0 ? [] : [replace])] };
+  const next = [...inspect, restart, ...(tolerance < 0 ? [] : [replace])];
+  return { problem, next, ...(member.isReadReplica && { severity: "warning" }) };
 }
 
 /** Returns how many more voters can fail before quorum is lost. Negative if it is already lost. */
@@ -282,12 +284,32 @@ export const learners: Check = {
   name: "learners",
   examine: (state) => {
     const lag = applyLagByMember(state);
-    return state.members.flatMap(({ id, name, isLearner, metrics }): Finding[] => {
-      if (!isLearner || (lag.get(id) ?? Infinity) > CAUGHT_UP_ENTRIES_MAX) return [];
+    return state.members.flatMap(({ id, name, isLearner, isReadReplica, metrics }): Finding[] => {
+      if (!isLearner || isReadReplica || (lag.get(id) ?? Infinity) > CAUGHT_UP_ENTRIES_MAX)
+        return [];
       const problem = "is still a learner: it has caught up but has not been promoted";
       const since = processStartTime(valueOf(metrics));
       const next = [`kvorumctl member promote ${hexId(id)}`];
       return [{ where: name, severity: "warning", problem, since, next }];
     });
   },
+};
+
+/** Detects members whose `--read-replica` flag contradicts their role. */
+export const replicaFlags: Check = {
+  name: "replicas",
+  examine: (state) =>
+    responsiveMembers(state).flatMap(([{ id, name: where, isLearner, about }]): Finding[] => {
+      if (about?.readReplicaFlag === undefined) return [];
+      const [problem, ...next] = about.readReplicaFlag
+        ? ([
+            `runs with --read-replica, but is a ${isLearner ? "learner" : "voter"}`,
+            "remove the flag and restart it; to make it a replica, remove the member and let it join again",
+          ] as const)
+        : ([
+            "is a read replica, but runs without --read-replica",
+            `set the flag and restart it; to make it a voter: kvorumctl member promote ${hexId(id)}`,
+          ] as const);
+      return [{ where, severity: "warning", problem, next }];
+    }),
 };

@@ -29,7 +29,9 @@ export const links: Check = {
             const isBroken = !canSend && state.memberListError !== undefined;
             return isBroken ? [brokenLink(member, { name: `member ${id}` }, error)] : [];
           }
-          if (!isPresumedRunning(peer, state)) return [];
+          // Two read replicas exchange no Raft messages, and their sites may not be connected.
+          const isUnused = member.isReadReplica && peer.isReadReplica;
+          if (isUnused || !isPresumedRunning(peer, state)) return [];
           // A peer that reports its links names its own direction.
           const isUnheard = !canReceive && valueOf(peer.links) === undefined;
           return [

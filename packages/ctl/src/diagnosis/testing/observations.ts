@@ -66,6 +66,7 @@ export function member(id: number, overrides: Partial<MemberState> = {}): Member
     id: BigInt(id),
     name: `m${id}`,
     isLearner: false,
+    isReadReplica: false,
     hasStarted: true,
     clientUrls: [`http://127.0.0.1:${id}`],
     peerUrls: [],

@@ -14,6 +14,7 @@ function memberFields(member: Member): Fields {
     peerUrls: member.peerURLs,
     clientUrls: member.clientURLs,
     isLearner: member.isLearner,
+    isReadReplica: member.isReadReplica || undefined,
   };
 }
 
@@ -66,6 +67,7 @@ function statusFields({ endpoint, response: status, about }: EndpointStatus): Fi
     version: status.version,
     isLeader: status.leader === header?.memberId,
     isLearner: status.isLearner,
+    isReadReplica: status.isReadReplica || undefined,
     leader: status.leader === 0n ? undefined : status.leader,
     errors: status.errors,
     revision: header?.revision,

@@ -2,7 +2,16 @@
 import { BackupProgress, BackupState, type BackupStatus } from "@kvorum/proto";
 import { counter, gauge, type MetricFamily } from "../../metrics/metric-family.ts";
 
-export function backupMetrics(status: BackupStatus, isArchiver: boolean): MetricFamily[] {
+export interface BackupRole {
+  readonly isArchiver: boolean;
+  /** A read replica never archives, so it needs no backup location. */
+  readonly isReadReplica: boolean;
+}
+
+export function backupMetrics(
+  status: BackupStatus,
+  { isArchiver, isReadReplica }: BackupRole,
+): MetricFamily[] {
   const {
     enabled,
     state,
@@ -14,6 +23,8 @@ export function backupMetrics(status: BackupStatus, isArchiver: boolean): Metric
   } = status;
   const isEnabled = gauge("kvorum_backup_enabled", "1 if continuous backup is enabled.", +enabled);
   if (!enabled) return [isEnabled];
+  const isUnfit =
+    member === undefined || member.access?.error !== "" || Boolean(member.snapshot?.error);
   return [
     isEnabled,
     gauge("kvorum_backup_is_archiver", "1 if this member writes the backup archive.", +isArchiver),
@@ -35,7 +46,7 @@ export function backupMetrics(status: BackupStatus, isArchiver: boolean): Metric
     gauge(
       "kvorum_backup_member_unfit",
       "1 if this member could not continue the archive: it has no location or another one, or lacks access.",
-      +(member === undefined || member.access?.error !== "" || Boolean(member.snapshot?.error)),
+      +(isUnfit && !isReadReplica),
     ),
     gauge(
       "kvorum_backup_failing",

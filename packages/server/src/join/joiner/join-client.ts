@@ -27,8 +27,12 @@ const NO_INVITATIONS = new Error(
   "its members run etcd or a Kvorum release older than 0.2.0: use kvorumctl member add",
 );
 
+const NO_REPLICAS = new Error(
+  "read replicas require Kvorum 0.4.0 or newer on all members: upgrade them first",
+);
+
 /** The fields of the join request that describe the joining member. */
-export type Joiner = Pick<JoinRequest, "name" | "peerUrls"> &
+export type Joiner = Pick<JoinRequest, "name" | "peerUrls" | "readReplica"> &
   Partial<Pick<JoinRequest, "publicKey" | "hosts" | "csr">>;
 
 export interface JoinClientOptions {
@@ -51,12 +55,15 @@ export class JoinClient {
 
   /** Resolves to undefined if the members run release 0.2.0, which lacks this method. */
   async preflight(): Promise<PreflightResponse | undefined> {
-    try {
-      return await this.#callWithRetries(Invitations.preflight, UNAVAILABLE_MS_MAX);
-    } catch (error) {
-      if (hasCode(error, GrpcCode.Unimplemented)) return undefined;
-      throw joinError(error);
-    }
+    const response = await this.#callWithRetries(Invitations.preflight, UNAVAILABLE_MS_MAX).catch(
+      (error: unknown) => {
+        if (hasCode(error, GrpcCode.Unimplemented)) return undefined;
+        throw joinError(error);
+      },
+    );
+    // An older member would add this one as a learner, and promote it.
+    if (this.#joiner.readReplica && response?.readReplica !== true) throw joinError(NO_REPLICAS);
+    return response;
   }
 
   async join(): Promise<JoinResponse> {

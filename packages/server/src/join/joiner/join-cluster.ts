@@ -54,7 +54,8 @@ export async function joinCluster(
     const peerUrls = [...urls.peers.advertise];
     const fields = { name, endpoints: token.endpoints, "peer-urls": peerUrls, "data-dir": dataDir };
     env.log.info("joining a running cluster", fields);
-    const client = new JoinClient(token, { name, peerUrls, ...key?.request }, { env, tls });
+    const joiner = { name, peerUrls, readReplica: config.flags["read-replica"], ...key?.request };
+    const client = new JoinClient(token, joiner, { env, tls });
     return await admit({ config, join, token, urls, key }, { client, directories, input, env });
   } catch (error) {
     await directories.removeIfEmpty();
@@ -85,7 +86,9 @@ async function admit(plan: JoinPlan, context: JoinContext): Promise<Admission> {
   try {
     const config = mergeSettings(plan, createJoinedSettings(plan, response), input);
     await saveJoinSettings(plan, response, env.fs);
-    const msg = "the cluster added this member and will promote it once it has caught up";
+    const msg = plan.config.flags["read-replica"]
+      ? "the cluster added this member as a read replica"
+      : "the cluster added this member and will promote it once it has caught up";
     env.log.info(msg, { "local-member-id": id, "data-dir": config.dataDir });
     return { config, withdraw };
   } catch (error) {

@@ -22,7 +22,7 @@ import type { JoinerUrls } from "./joiner-urls.ts";
 
 /** Holds the choices that the joining host makes before the cluster responds. */
 export interface JoinPlan {
-  readonly config: Pick<Config, "dataDir" | "name">;
+  readonly config: Pick<Config, "dataDir" | "name" | "flags">;
   readonly join: JoinSettings;
   readonly token: JoinToken;
   readonly urls: JoinerUrls;

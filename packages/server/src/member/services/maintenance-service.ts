@@ -79,6 +79,7 @@ export class MaintenanceService {
       raftAppliedIndex: state.applied.index,
       errors: this.#errors(),
       isLearner: state.cluster.member(id)?.isLearner ?? false,
+      isReadReplica: state.cluster.member(id)?.isReadReplica ?? false,
       downgradeInfo: DowngradeInfo.create(),
     });
   }

@@ -1,5 +1,5 @@
 /** Serves membership changes: validates them, proposes them, and waits until they are applied. */
-import { EtcdError, EtcdErrors, Member as MemberMessage } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, Member as MemberMessage, sharesUrl } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
 import { checkSupport } from "../../lib/capabilities.ts";
 import type { Cluster } from "../../membership/cluster.ts";
@@ -57,6 +57,7 @@ export class MembershipService implements ClusterInterface {
     // A read replica never changes the quorum, so it can be added while a voter is down.
     if (isReadReplica) checkSupport(releases.list(), "read-replicas", "read replicas");
     else guard.checkAdd(true);
+    this.#checkUrlsUnused(id, peerURLs);
     const member = newLearner(id, peerURLs, isReadReplica);
     cluster().validate("add", { requestId: 0n, isPromote: false, member }, learnersMax);
   }
@@ -80,6 +81,7 @@ export class MembershipService implements ClusterInterface {
     id: bigint = this.newId(peerURLs),
   ): Promise<AddedMember> {
     this.#options.guard.checkAdd(isLearner);
+    this.#checkUrlsUnused(id, peerURLs);
     const member: Member = { id, name: "", peerURLs, clientURLs: [], isLearner };
     const type = isLearner ? "ConfChangeAddLearnerNode" : "ConfChangeAddNode";
     const members = await this.#change(type, member, false);
@@ -97,6 +99,7 @@ export class MembershipService implements ClusterInterface {
   async memberUpdate(id: bigint, peerURLs: string[]): Promise<MemberMessage[]> {
     const existing = this.#options.cluster().member(id);
     if (existing === undefined) throw EtcdError.from(EtcdErrors.memberNotFound);
+    this.#checkUrlsUnused(id, peerURLs);
     return this.#change("ConfChangeUpdateNode", { ...existing, peerURLs }, false);
   }
 
@@ -127,6 +130,14 @@ export class MembershipService implements ClusterInterface {
   async memberList(linearizable: boolean): Promise<MemberMessage[]> {
     if (linearizable) await this.#options.reads.wait();
     return this.#options.cluster().members().map(toMessage);
+  }
+
+  /** Apply compares the URLs as text, and must keep doing so for entries that are already in a log. */
+  #checkUrlsUnused(id: bigint, peerURLs: readonly string[]): void {
+    const members = this.#options.cluster().members();
+    if (members.some((other) => other.id !== id && sharesUrl(other.peerURLs, peerURLs))) {
+      throw EtcdError.from(EtcdErrors.peerUrlExists);
+    }
   }
 
   async #change(
@@ -161,5 +172,6 @@ function toMessage(member: Member): MemberMessage {
     peerURLs: [...member.peerURLs],
     clientURLs: [...member.clientURLs],
     isLearner: member.isLearner,
+    isReadReplica: member.isReadReplica === true,
   });
 }

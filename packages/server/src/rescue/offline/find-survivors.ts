@@ -28,9 +28,13 @@ export function rankSurvivors(candidates: readonly [Survivor, ...Survivor[]]): S
   const rank = (survivor: Survivor): number =>
     current.includes(survivor) ? Number(isSuperseded(survivor, current)) : 2;
   const isLeaving = ({ self, leaving }: Survivor): number => Number(leaving.includes(self.id));
+  const isReplica = ({ self }: Survivor): number => Number(self.isReadReplica === true);
   const survivors = [...candidates].sort(
     (a, b) =>
-      rank(a) - rank(b) || newestFirst(a.lastEntry, b.lastEntry) || isLeaving(a) - isLeaving(b),
+      rank(a) - rank(b) ||
+      newestFirst(a.lastEntry, b.lastEntry) ||
+      isLeaving(a) - isLeaving(b) ||
+      isReplica(a) - isReplica(b),
   );
   const newest = survivors[0]!;
   const voters = getVoters(newest);

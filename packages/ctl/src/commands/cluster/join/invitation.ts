@@ -10,9 +10,16 @@ import { withUnsupportedMessage } from "../../shared/with-unsupported-message.ts
 const UNSUPPORTED_MESSAGE =
   "listing and revoking invitations requires an endpoint that runs Kvorum 0.3.0 or newer";
 
-function toJson({ id, name, state, expires, memberId }: InvitationInfo) {
+function toJson({ id, name, state, expires, memberId, readReplica }: InvitationInfo) {
   const member = memberId === 0n ? undefined : memberId.toString(16);
-  return { id, name, state, expires: new Date(expires).toISOString(), member };
+  return {
+    id,
+    name,
+    state,
+    expires: new Date(expires).toISOString(),
+    member,
+    isReadReplica: readReplica || undefined,
+  };
 }
 
 export const invitationList: Command = async ({ args, session }) => {

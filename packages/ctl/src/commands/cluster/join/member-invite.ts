@@ -2,6 +2,7 @@
 import type { Command } from "../../../command.ts";
 import { badArguments } from "../../shared/arguments.ts";
 import { withUnsupportedMessage } from "../../shared/with-unsupported-message.ts";
+import { REPLICAS_UNSUPPORTED_MESSAGE } from "../replicas-unsupported.ts";
 
 const UNSUPPORTED_MESSAGE =
   "etcd does not support invitations: use member add; Kvorum supports them since 0.2.0";
@@ -30,10 +31,11 @@ export const memberInvite: Command = async ({ args, flags, io, session }) => {
   const ttlSeconds = Math.ceil(flags.number("ttl") / 1e9);
   if (ttlSeconds < 1) throw badArguments("--ttl must be at least one second");
   const { client, call } = await session();
-  const invitation = { name: flags.string("name"), ttlSeconds };
+  const readReplica = flags.bool("read-replica");
+  const invitation = { name: flags.string("name"), ttlSeconds, readReplica };
   const { id, token, name, expires, neededFlags } = await withUnsupportedMessage(
     call((options) => client.cluster.memberInvite(invitation, options)),
-    UNSUPPORTED_MESSAGE,
+    readReplica ? REPLICAS_UNSUPPORTED_MESSAGE : UNSUPPORTED_MESSAGE,
   );
   const command = ["kvorum --join", token, ...neededFlags.map(formatNeededFlag)].join(" ");
   const hints = neededFlags.map((flag) => HOST_FLAGS[flag]?.hint ?? CERTIFICATES_HINT);
@@ -47,6 +49,7 @@ export const memberInvite: Command = async ({ args, flags, io, session }) => {
       token,
       name,
       expires: new Date(expires).toISOString(),
+      isReadReplica: readReplica || undefined,
       changed: true,
     }),
   };

@@ -5,7 +5,7 @@ export const invite: CommandSpec = {
   use: "invite [options]",
   short: "Create an invitation for a new member to join",
   long: `Create an invitation and print the command that starts a new member on another host. The member is promoted
-to voter as soon as it has caught up. Not supported by etcd servers.
+to voter as soon as it has caught up, unless it is a read replica. Not supported by etcd servers.
 
 Anyone with the invitation can join the cluster, so keep it secret. It can be used once.`,
   example: `  # Invite a third member, which must start within ten minutes
@@ -16,6 +16,11 @@ Anyone with the invitation can join the cluster, so keep it secret. It can be us
       name: "name",
       kind: "string",
       usage: "name of the new member (default: the first unused of m1, m2, …)",
+    },
+    {
+      name: "read-replica",
+      kind: "bool",
+      usage: "invite a read replica, which serves clients but never votes",
     },
     {
       name: "ttl",

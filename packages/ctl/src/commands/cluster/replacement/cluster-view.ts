@@ -23,7 +23,11 @@ export interface MemberInfo {
   readonly name: string;
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
+  /** True if the member does not vote, so also for a read replica. */
   readonly isLearner: boolean;
+  readonly isReadReplica: boolean;
+  /** True if the member has applied its log and serves clients, as far as this host can tell. */
+  readonly isServing: boolean;
   /** True if the leader is connected to the member; undefined if that cannot be determined from this host. */
   readonly isRunning: boolean | undefined;
   readonly isLeader: boolean;
@@ -103,11 +107,11 @@ export class ClusterView {
       response === undefined ? [] : { endpoint: response.endpoint, about: response.details },
     );
     return Promise.all(
-      members.map(async (member) =>
-        wanted.includes(member) && member.response === undefined
-          ? { ...member, relayed: await prober.relay(member.id, views) }
-          : member,
-      ),
+      members.map(async (member) => {
+        if (!wanted.includes(member) || member.response !== undefined) return member;
+        const relayed = await prober.relay(member.id, views);
+        return { ...member, relayed, isServing: relayed?.isReady === true };
+      }),
     );
   }
 
@@ -147,7 +151,7 @@ export class ClusterView {
 const memberIdOf = ({ status }: StatusReply): bigint => status.header?.memberId ?? 0n;
 
 function toMemberInfo(
-  { ID, name, peerURLs, clientURLs, isLearner }: Member,
+  { ID, name, peerURLs, clientURLs, isLearner, isReadReplica }: Member,
   replies: readonly StatusReply[],
   witnesses: readonly Witness[],
 ): MemberInfo {
@@ -160,6 +164,8 @@ function toMemberInfo(
     peerUrls: peerURLs,
     clientUrls: clientURLs,
     isLearner,
+    isReadReplica,
+    isServing: response !== undefined,
     isRunning: isRunning(ID, leader, witnesses),
     isLeader: ID === leader,
     isSigner: response?.details?.pki?.isSigner ?? isKeyHolder,

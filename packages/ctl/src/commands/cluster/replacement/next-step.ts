@@ -23,6 +23,8 @@ export interface Replacement {
   readonly newId?: bigint | undefined;
   /** True if the new member must receive the CA key, because the old one was a signer. */
   readonly needsKey?: boolean;
+  /** True if both members are read replicas. */
+  readonly isReadReplica?: boolean;
 }
 
 export type Step =
@@ -31,6 +33,8 @@ export type Step =
   /** Wait until the operator starts the new member. */
   | { readonly kind: "start"; readonly member: MemberInfo }
   | { readonly kind: "promote"; readonly member: MemberInfo }
+  /** Wait until the new read replica serves clients. */
+  | { readonly kind: "catch-up"; readonly member: MemberInfo }
   | { readonly kind: "add-signer"; readonly member: MemberInfo };
 
 /** Returns a member's display name, or its peer URLs if it has no name. */
@@ -59,6 +63,11 @@ export function findMembers(
   return byId.length > 0 ? byId : members.filter(({ name }) => name === argument);
 }
 
+/** True for a learner until it is promoted, and for a read replica until it has started. */
+function isJoining({ name, isLearner, isReadReplica }: MemberInfo): boolean {
+  return isReadReplica ? name === "" : isLearner;
+}
+
 interface OldAndNew {
   readonly old: MemberInfo | undefined;
   readonly joiner: MemberInfo | undefined;
@@ -74,7 +83,7 @@ export function findOldAndNew(members: readonly MemberInfo[], replacement: Repla
   const isOldMember =
     candidate !== undefined &&
     candidate.id !== newId &&
-    !candidate.isLearner &&
+    !isJoining(candidate) &&
     candidate.isRunning !== true &&
     matches.includes(candidate);
   const joiner = isOldMember ? undefined : candidate;
@@ -96,18 +105,28 @@ export function nextStep(
     checkCanAdd(members, replacement, old);
     return old?.isRunning === false ? { kind: "remove", member: old } : { kind: "add" };
   }
-  if (joiner.name !== "" && joiner.name !== replacement.name) {
+  const hasOtherRole = joiner.isReadReplica !== (replacement.isReadReplica === true);
+  if (hasOtherRole || (joiner.name !== "" && joiner.name !== replacement.name)) {
     const url = sanitize(replacement.peerUrls.join(","));
     throw replacementError(
-      `${url} is the address of ${displayName(joiner)}; specify the new member's address`,
+      `${url} is the address of ${describeOccupant(joiner, hasOtherRole)}; specify the new member's address`,
     );
   }
-  if (joiner.isLearner) return { kind: joiner.name === "" ? "start" : "promote", member: joiner };
+  if (isJoining(joiner)) return { kind: joiner.name === "" ? "start" : "promote", member: joiner };
+  if (joiner.isReadReplica && !(joiner.isRunning === true && joiner.isServing)) {
+    return { kind: "catch-up", member: joiner };
+  }
   if (replacement.needsKey === true && joiner.isSigner !== true) {
     return { kind: "add-signer", member: joiner };
   }
   if (old === undefined) checkIsIntact(members, joiner);
   return old && { kind: "remove", member: old };
+}
+
+function describeOccupant(member: MemberInfo, hasOtherRole: boolean): string {
+  if (!hasOtherRole) return displayName(member);
+  const label = sanitize(member.name) || hexId(member.id);
+  return `${label}, which is ${member.isReadReplica ? "" : "not "}a read replica`;
 }
 
 /** A running member at the new address is taken for the finished replacement, which a damaged one cannot be. */
@@ -128,12 +147,12 @@ function checkIsIntact(members: readonly MemberInfo[], member: MemberInfo): void
 /** Throws if another member is still joining or the name is already in use. */
 function checkCanAdd(
   members: readonly MemberInfo[],
-  { name, peerUrls, newId }: Replacement,
+  { name, peerUrls, newId, isReadReplica }: Replacement,
   old: MemberInfo | undefined,
 ): void {
   if (newId !== undefined) throw replacementError("the new member was removed by another client");
-  const learner = members.find(({ isLearner }) => isLearner);
-  if (learner !== undefined) {
+  const learner = members.find((member) => member.isLearner && !member.isReadReplica);
+  if (learner !== undefined && isReadReplica !== true) {
     const remove = `kvorumctl member remove ${hexId(learner.id)}`;
     throw replacementError(
       `another member, ${displayName(learner)}, is still joining: wait until it is promoted, or remove it: ${remove}`,

@@ -39,13 +39,13 @@ export function countVoters(members: readonly MemberInfo[]): VoterCounts {
 export function applyStep(
   members: readonly MemberInfo[],
   step: Step,
-  { name, peerUrls }: Replacement,
+  { name, peerUrls, isReadReplica = false }: Replacement,
 ): readonly MemberInfo[] {
   switch (step.kind) {
     case "remove":
       return members.filter((member) => member !== step.member);
     case "add":
-      return [...members, { ...NEW_LEARNER, peerUrls }];
+      return [...members, { ...NEW_LEARNER, peerUrls, isReadReplica }];
     case "start":
       return members.map((member) =>
         member === step.member ? { ...member, name, isRunning: true } : member,
@@ -53,6 +53,10 @@ export function applyStep(
     case "promote":
       return members.map((member) =>
         member === step.member ? { ...member, isLearner: false } : member,
+      );
+    case "catch-up":
+      return members.map((member) =>
+        member === step.member ? { ...member, isRunning: true, isServing: true } : member,
       );
     case "add-signer":
       return members.map((member) =>
@@ -67,6 +71,8 @@ const NEW_LEARNER: MemberInfo = {
   peerUrls: [],
   clientUrls: [],
   isLearner: true,
+  isReadReplica: false,
+  isServing: false,
   isRunning: false,
   isLeader: false,
 };
@@ -93,6 +99,7 @@ export function describeQuorumLoss(
   replacement: Replacement,
 ): string | undefined {
   if (step.kind !== "remove" && step.kind !== "promote") return undefined;
+  if (step.member.isReadReplica) return undefined;
   const after = applyStep(members, step, replacement);
   const { quorum, running } = countVoters(after);
   if (running >= quorum) return undefined;
@@ -108,16 +115,18 @@ export function describeMissingVoters(members: readonly MemberInfo[]): string {
     .join(" and ");
 }
 
-export function formatStep(step: Step, { name, peerUrls }: Replacement): string {
+export function formatStep(step: Step, { name, peerUrls, isReadReplica }: Replacement): string {
   switch (step.kind) {
     case "remove":
       return `remove ${displayName(step.member)} (${hexId(step.member.id)})`;
     case "add":
-      return `add ${sanitize(name)} at ${sanitize(peerUrls.join(","))} as a learner`;
+      return `add ${sanitize(name)} at ${sanitize(peerUrls.join(","))} as a ${isReadReplica === true ? "read replica" : "learner"}`;
     case "start":
       return `start ${sanitize(name)} on its host`;
     case "promote":
       return `promote ${sanitize(name)} once it has caught up`;
+    case "catch-up":
+      return `wait until ${sanitize(name)} has caught up`;
     case "add-signer":
       return `send the CA key to ${sanitize(name)}`;
   }

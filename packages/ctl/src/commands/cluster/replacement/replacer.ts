@@ -79,7 +79,7 @@ export class Replacer {
     this.#options = options;
   }
 
-  /** Resolves when the old member is removed and the new one is a voter, or earlier if `waits` is false. */
+  /** Resolves when the old member is removed and the new one is a voter or a serving read replica, or earlier if `waits` is false. */
   async run(): Promise<ReplacerResult> {
     const { waits, notify } = this.#options;
     let progressMs = performance.now();
@@ -148,6 +148,11 @@ export class Replacer {
       case "promote":
         await this.#promote(step.member);
         return undefined;
+      case "catch-up":
+        return {
+          reason: `${displayName(step.member)} does not serve clients yet`,
+          isForNewMember: true,
+        };
       case "add-signer":
         await this.#addSigner(step.member, members);
         return undefined;
@@ -185,8 +190,11 @@ export class Replacer {
   async #add(): Promise<void> {
     const { view, session, report } = this.#options;
     const request = { peerURLs: [...this.#replacement.peerUrls], isLearner: true };
+    const { cluster } = view.client;
     const { member } = await session.call((options) =>
-      view.client.cluster.memberAdd(request, options),
+      this.#replacement.isReadReplica === true
+        ? cluster.memberAddReplica(request.peerURLs, options)
+        : cluster.memberAdd(request, options),
     );
     const id = member?.ID ?? 0n;
     this.#replacement = { ...this.#replacement, newId: id };
@@ -261,7 +269,8 @@ export class Replacer {
       notify(`${displayName(member)} now holds the CA key, because it replaces a signer.`);
       return;
     }
-    const text = `${displayName(member)} is a voter, but did not receive the CA key: ${problem}`;
+    const role = member.isReadReplica ? "read replica" : "voter";
+    const text = `${displayName(member)} is a ${role}, but did not receive the CA key: ${problem}`;
     if (isForced || (member.response !== undefined && !isManaged([member]))) {
       notify(`Warning: ${text}`);
       return;

@@ -23,13 +23,22 @@ export function resolveReplacement(
   const peerUrls = resolvePeerUrls(members, requested);
   const name = requested.name || defaultName(members, old, peerUrls);
   const replacement = { old, name, peerUrls };
-  const { old: oldMember } = findOldAndNew(members, replacement);
+  const { old: oldMember, joiner } = findOldAndNew(members, replacement);
+  if (requested.isReadReplica === true && oldMember?.isReadReplica === false) {
+    throw replacementError(`${displayName(oldMember)} is not a read replica: omit --read-replica`);
+  }
+  const isReadReplica =
+    requested.isReadReplica === true || (oldMember ?? joiner)?.isReadReplica === true;
   // Names are reused, so only its ID shows that a removed signer is the member being replaced.
   const wasSigner = oldMember?.isSigner ?? findRemovedHolder(members, old)?.id === old;
   const hasSigner = members.some(
     ({ isSigner, isRunning }) => isSigner === true && isRunning !== false,
   );
-  return { ...replacement, needsKey: wasSigner && hasSigner };
+  return {
+    ...replacement,
+    needsKey: wasSigner && hasSigner,
+    ...(isReadReplica && { isReadReplica }),
+  };
 }
 
 /** Returns the old member if it has held the CA key, even if an earlier run removed it. */
@@ -46,12 +55,13 @@ const findAt = (members: readonly MemberInfo[], urls: readonly string[]): Member
 
 function resolvePeerUrls(
   members: readonly MemberInfo[],
-  { old, name, peerUrls }: Replacement,
+  { old, name, peerUrls, isReadReplica = false }: Replacement,
 ): readonly string[] {
   const [oldMember, duplicate] = findMembers(members, old);
   if (peerUrls.length > 0) {
     const isKnown = oldMember !== undefined || findAt(members, peerUrls) !== undefined;
-    if (!isKnown && !mayBeMissingVoter(members)) throw unknownMemberError(members, old);
+    if (!isKnown && !isReadReplica && !mayBeMissingVoter(members))
+      throw unknownMemberError(members, old);
     return peerUrls;
   }
   if (duplicate !== undefined) {
@@ -59,10 +69,12 @@ function resolvePeerUrls(
       `several members are named ${sanitize(old)}: also specify the new member's --peer-urls`,
     );
   }
+  const unstarted = members.filter((member) => member.isLearner && member.name === "");
   const joiner =
     oldMember ??
     members.find((member) => name !== "" && member.name === name) ??
-    members.find((member) => member.isLearner && member.name === "");
+    unstarted.find((member) => member.isReadReplica === isReadReplica) ??
+    unstarted[0];
   if (joiner === undefined) throw unknownMemberError(members, old);
   return joiner.peerUrls;
 }

@@ -94,10 +94,10 @@ export async function createStartCommand(
     lines: formatStartCommand(view.binary, members, replacement),
   });
   if (view.binary !== "kvorum") return withFlags();
-  const { name, peerUrls } = replacement;
+  const { name, peerUrls, isReadReplica: readReplica = false } = replacement;
   try {
     const { token, expires, neededFlags } = await call((options) =>
-      view.client.cluster.memberInvite({ name, peerUrls }, options),
+      view.client.cluster.memberInvite({ name, peerUrls, readReplica }, options),
     );
     const files = neededFlags.map((flag) => ` ${formatNeededFlag(flag)}`).join("");
     // The token also carries the address, for a configuration file. The flag is for releases before 0.3.0.
@@ -120,7 +120,7 @@ export async function createStartCommand(
 export function formatStartCommand(
   binary: string,
   members: readonly MemberInfo[],
-  { name, peerUrls }: Replacement,
+  { name, peerUrls, isReadReplica }: Replacement,
 ): readonly string[] {
   const isNew = (member: MemberInfo): boolean => sharesUrl(member.peerUrls, peerUrls);
   const cluster = members.flatMap((member) =>
@@ -133,7 +133,7 @@ export function formatStartCommand(
       .map(([flag, value]) => `--${flag} ${shellQuote(value)}`)
       .join(" ");
   return [
-    `${binary} ${flags({ name, "initial-cluster-state": "existing" })} \\`,
+    `${binary} ${flags({ name, "initial-cluster-state": "existing" })}${isReadReplica === true ? " --read-replica" : ""} \\`,
     `  ${flags({ "initial-cluster": cluster.join(",") })} \\`,
     `  ${flags({ "initial-advertise-peer-urls": peerUrls.join(","), "listen-peer-urls": toListenUrls(peerUrls) })} \\`,
     `  ${flags({ "advertise-client-urls": clientUrls.join(","), "listen-client-urls": toListenUrls(clientUrls) })}`,

@@ -10,6 +10,8 @@ export function voter(n: number, overrides: Partial<MemberInfo> = {}): MemberInf
     peerUrls: [memberUrl(n)],
     clientUrls: [memberUrl(n, 2379)],
     isLearner: false,
+    isReadReplica: false,
+    isServing: true,
     isRunning: true,
     isLeader: n === 1,
     ...overrides,
