@@ -8,22 +8,28 @@ import { rejoin, replaceInPlace, rescueFrom, rotateCa, tokenOf } from "./repairs
 import type { Action, Prepare, Round } from "./round.ts";
 import { initMember, joinWith } from "./secure-setup.ts";
 
-/** Loses two members for good. The survivor is often the one that the fault has made lag. */
+/** Loses all members but one for good. The survivor is often the read replica, or the voter that the fault has made lag. */
 function rescue(round: Round): Action {
   const { cluster, workload, random, log } = round;
   const prefersFaulty = random.chance(0.75);
   let survivor = random.pick(cluster.hosts);
+  const prefersReplica = random.chance(0.5);
   return {
     attempt: async (faulty) => {
       if (prefersFaulty) survivor = faulty ?? survivor;
+      if (prefersReplica) survivor = cluster.replica ?? survivor;
       log(`  only ${survivor.name} survives`);
       await workload.stop();
-      for (const host of cluster.hosts) {
+      for (const host of cluster.members) {
         cluster.abandoned.add(host);
         await host.stop("SIGKILL");
       }
     },
     finish: async () => {
+      const others = cluster.members.filter((host) => host !== survivor);
+      await others[2]?.wipe();
+      cluster.hosts = [survivor, ...others.slice(0, 2)];
+      cluster.replica = undefined;
       await rescueFrom(round, survivor);
       await rejoin(cluster, survivor);
     },
@@ -33,7 +39,7 @@ function rescue(round: Round): Action {
 /** Replaces a member whose disk has failed. */
 function replace(round: Round): Action {
   const { cluster, random, log } = round;
-  const host = random.pick(cluster.hosts);
+  const host = random.pick(cluster.members);
   return {
     attempt: async () => {
       log(`  ${host.name} loses its disk (signer ${cluster.signer.name})`);

@@ -26,7 +26,7 @@ export const CALLERS = {
   password: ["admin", "dev"].map((user) => ({ user, usesPassword: true, certificate: "guest" })),
 } as const;
 
-/** Four hosts can be members, so that a member can move. The fifth runs trial copies. */
+/** Five hosts can be members, so that one can move while there is a read replica. The sixth runs trial copies. */
 export interface Machines {
   readonly disks: ReadonlyMap<Host, SmallDisk>;
   readonly trialHost: Host;
@@ -34,12 +34,12 @@ export interface Machines {
 
 export async function createMachines(): Promise<Machines> {
   const disks = new Map<Host, SmallDisk>();
-  for (const number of [1, 2, 3, 4]) {
+  for (const number of [1, 2, 3, 4, 5]) {
     const disk = SmallDisk.create(DISK_MIB);
     if (typeof disk === "string") throw new Error(disk);
     disks.set(await Host.create(number, disk.dir), disk);
   }
-  return { disks, trialHost: await Host.create(5) };
+  return { disks, trialHost: await Host.create(6) };
 }
 
 export class FaultCluster {
@@ -50,8 +50,10 @@ export class FaultCluster {
   /** The hosts whose data is given up. `start` ignores them, so that healing a fault does not bring them back. */
   readonly abandoned = new Set<Host>();
   readonly trialTimelines = new Set<string>();
-  /** The hosts of the members. */
+  /** The hosts of the voters. */
   hosts: readonly Host[];
+  /** The host of the read replica, in a round that has one. */
+  replica: Host | undefined;
   /** The members that the operator and the applications connect to. */
   endpoints: readonly Host[] = [];
   /** The only member that holds the CA key. */
@@ -99,9 +101,14 @@ export class FaultCluster {
     return join(this.operator.dir, "callers");
   }
 
-  /** The host that has no member. */
+  /** The hosts of the voters and of the read replica. */
+  get members(): readonly Host[] {
+    return this.replica === undefined ? this.hosts : [...this.hosts, this.replica];
+  }
+
+  /** A host that has no member. */
   get spare(): Host {
-    return [...this.disks.keys()].find((host) => !this.hosts.includes(host))!;
+    return [...this.disks.keys()].find((host) => !this.members.includes(host))!;
   }
 
   async issueCertificates(...flags: string[]): Promise<void> {

@@ -39,8 +39,8 @@ function block(host: Host, match: string, verdict: Target["verdict"]): Promise<v
   return host.shell(`nft 'add table inet faults; ${chain}; ${rule}'`);
 }
 
-export async function unblock({ hosts }: FaultCluster): Promise<void> {
-  await Promise.all(hosts.map((host) => host.shell("nft flush ruleset")));
+export async function unblock({ members }: FaultCluster): Promise<void> {
+  await Promise.all(members.map((host) => host.shell("nft flush ruleset")));
 }
 
 const link = (from: Host, to: Host): string => `${from.name} -> ${to.name}`;
@@ -55,7 +55,7 @@ const brokenLink = (from: Host, to: Host): Cause => ({
 });
 
 /** Blocks all traffic between `host` and each of `peers`. */
-async function cut(
+export async function cut(
   host: Host,
   peers: readonly Host[],
   verdict: Target["verdict"],
@@ -70,7 +70,7 @@ async function cut(
   };
 }
 
-async function kill(cluster: FaultCluster, hosts: readonly Host[]): Promise<Fault> {
+export async function kill(cluster: FaultCluster, hosts: readonly Host[]): Promise<Fault> {
   for (const host of hosts) await host.stop("SIGKILL");
   return {
     hidden: hosts.map((node) => ({ node, reason: REFUSED })),

@@ -5,6 +5,7 @@
  * - No acknowledged write is lost unless a command said so.
  * - Whatever is reported restorable restores, and matches the trace.
  * - `status` names each fault, and exits 0 only if all members agree and serve.
+ * - A read replica never returns a stale linearizable read, and is never promoted.
  * - A lock never has two holders, and only signers hold the CA key.
  */
 import assert from "node:assert/strict";
@@ -15,6 +16,7 @@ import { ArchiveChecks, waitUntilArchived } from "./archive-checks.ts";
 import { CALLERS, createMachines, FaultCluster, type Machines } from "./fault-cluster.ts";
 import { type Fault, unblock } from "./fault-kinds.ts";
 import type { Host } from "./network.ts";
+import { addReplica, disturbReplica, removeReplica } from "./read-replica.ts";
 import { holdsCaKey } from "./repairs.ts";
 import type { Log, Round } from "./round.ts";
 import { ACTIONS, describeDraw, type Draw, FAULTS, shuffle } from "./schedule.ts";
@@ -79,6 +81,7 @@ async function inject(round: Round, names: readonly string[]) {
     log(`  ${name}: member ${host.name}, peer ${peer.name}, ${verdict} (${roles})`);
     faults.push(await FAULTS[name]!({ ...round, host, peer, leader, verdict }));
   }
+  faults.push(...(await disturbReplica(round)));
   return { faults, faulty: hosts[0]! };
 }
 
@@ -87,11 +90,12 @@ async function checkMembers({ cluster, trace }: Round): Promise<void> {
   const acknowledged = Math.max(...trace.current.writes.values());
   const revision = await cluster.catchUp();
   assert.ok(revision >= acknowledged, `the revision fell from ${acknowledged} to ${revision}`);
-  for (const host of cluster.hosts) {
+  for (const host of cluster.members) {
+    await cluster.catchUp([host]);
     const { pairs } = await cluster.retry([host], (client) => readState(client, revision));
     assert.deepEqual(trace.read(revision, pairs), [], `${host.name} is wrong at ${revision}`);
   }
-  const holders = cluster.hosts.filter(holdsCaKey).map(({ name }) => name);
+  const holders = cluster.members.filter(holdsCaKey).map(({ name }) => name);
   const { name } = cluster.signer;
   assert.deepEqual(
     holders,
@@ -120,6 +124,7 @@ async function runRound(deployment: Deployment, draw: Draw, isVerbose: boolean, 
     if (isVerbose) log(samples.join("\n"));
   };
   const { timing } = draw;
+  if (draw.hasReplica) await addReplica(round);
   const action = await ACTIONS[draw.action]!(roundOf(1));
   const finish = async (): Promise<void> => {
     await action.finish();
@@ -151,6 +156,7 @@ async function runRound(deployment: Deployment, draw: Draw, isVerbose: boolean, 
     checkMembers(round),
     archiveChecks.checkAll(round),
   ]);
+  await removeReplica(round);
 }
 
 function tally(names: readonly string[]): string {
@@ -168,6 +174,7 @@ function summarize(passed: readonly Draw[], deployments: readonly Deployment[]):
   const checked = [
     `${sum(({ trace }) => trace.acknowledged)} writes`,
     `${sum(({ workload }) => workload.counts.reads)} long reads`,
+    `${sum(({ workload }) => workload.counts.replicaReads)} reads from replicas`,
     `${sum(({ workload }) => workload.counts.watchEvents)} watch events`,
     `${sum(({ workload }) => workload.counts.lockTurns)} lock turns`,
     `${sum(({ archiveChecks }) => archiveChecks.restores)} restores`,

@@ -43,6 +43,7 @@ export async function replaceInPlace(cluster: FaultCluster, host: Host): Promise
     return;
   }
   const replace = ["member", "replace", host.name, `--peer-urls=${host.peerUrl}`];
+  if (host === cluster.replica) replace.push("--read-replica");
   joinWith(host, tokenOf(await operator.retry(...replace, "--no-wait", "-o", "json")));
   await operator.out("member", "wait", host.name);
   await operator.retry(...replace);

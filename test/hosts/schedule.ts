@@ -24,6 +24,8 @@ export interface Draw {
   readonly timing: Timing;
   /** The second fault, if any, is aimed at another member. */
   readonly faults: readonly string[];
+  /** True if the cluster has a read replica during the round, which may have a fault of its own. */
+  readonly hasReplica: boolean;
   /** Seeds the choices within the round, so that they do not shift the later rounds. */
   readonly seed: number;
 }
@@ -67,10 +69,13 @@ export function drawRounds({ seed, rounds, actions, faults }: Selection): Draw[]
     const [action, fault] = [nextAction(), nextFault()];
     const second = fault in SIMPLE_FAULTS && random.chance(0.5) ? [random.pick(simple)] : [];
     const timing = random.pick(possibleTimings(action, fault));
-    return { action, timing, faults: [fault, ...second], seed: random.below(2 ** 20) };
+    const roundSeed = random.below(2 ** 20);
+    // The last release has no replicas, and the procedures of a staged fault are written for three members.
+    const hasReplica = action !== "upgrade" && !(fault in STAGED) && roundSeed % 3 !== 0;
+    return { action, timing, faults: [fault, ...second], hasReplica, seed: roundSeed };
   });
 }
 
-export function describeDraw({ action, timing, faults }: Draw): string {
-  return `${action} ${timing} ${faults.join(" and ")}`;
+export function describeDraw({ action, timing, faults, hasReplica }: Draw): string {
+  return `${action} ${timing} ${faults.join(" and ")}${hasReplica ? ", with a read replica" : ""}`;
 }

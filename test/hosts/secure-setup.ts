@@ -48,8 +48,19 @@ export async function initCluster(
   return operator;
 }
 
-export async function addMember(operator: Workstation, host: Host): Promise<void> {
-  const invitation = await operator.retry("member", "invite", `--name=${host.name}`, "-o", "json");
+export async function addMember(
+  operator: Workstation,
+  host: Host,
+  ...flags: string[]
+): Promise<void> {
+  const invitation = await operator.retry(
+    "member",
+    "invite",
+    `--name=${host.name}`,
+    ...flags,
+    "-o",
+    "json",
+  );
   joinWith(host, (JSON.parse(invitation) as { token: string }).token);
   await operator.out("member", "wait", host.name);
 }

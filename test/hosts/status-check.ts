@@ -55,7 +55,7 @@ export function checkStatus(
     const after = await probe();
     const isFailing = hosts.some((_, i) => before[i] !== undefined && after[i] !== undefined);
     const observed = {
-      nodes: hosts,
+      nodes: cluster.members,
       endpoints: query.endpoints,
       code,
       output,

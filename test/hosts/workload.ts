@@ -1,4 +1,4 @@
-/** The applications that run throughout: a writer, lock contenders, lagging watches and long reads. */
+/** The applications that run throughout: a writer, lock contenders, lagging watches, long reads, and reads from the replica. */
 import { setMaxListeners } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
 import { allKeys, type Client, prefixRange, putOp, toText } from "@kvorum/client";
@@ -39,7 +39,7 @@ export async function readState(client: Client, revision = 0, pauseMs = 0): Prom
 }
 
 interface Run {
-  readonly client: Client;
+  readonly clients: readonly Client[];
   readonly locks: LockContenders;
   readonly stopped: AbortController;
   readonly done: Promise<unknown>;
@@ -49,11 +49,13 @@ interface Run {
 export class Workload {
   readonly violations: string[] = [];
   /** How much was checked, for the summary. */
-  readonly counts = { reads: 0, watchEvents: 0, lockTurns: 0 };
+  readonly counts = { reads: 0, replicaReads: 0, watchEvents: 0, lockTurns: 0 };
   readonly #cluster: FaultCluster;
   readonly #trace: Trace;
   #run: Run | undefined;
   #runs = 0;
+  /** The highest revision that a write of the current run has returned. A rescue, which may lower it, ends the run. */
+  #acknowledgedRevision = 0;
 
   constructor(cluster: FaultCluster, trace: Trace) {
     this.#cluster = cluster;
@@ -72,12 +74,14 @@ export class Workload {
 
   /** Starts the applications, or restarts them if their endpoints or certificates have changed. */
   async start(): Promise<void> {
-    const { endpoints } = this.#cluster;
+    const { endpoints, replica } = this.#cluster;
     const { ca, cert } = this.#cluster.readTlsFiles();
-    const configuration = [ca, cert, ...endpoints.map(({ name }) => name)].join();
+    const configuration = [ca, cert, replica?.name, ...endpoints.map(({ name }) => name)].join();
     if (this.#run?.configuration === configuration) return;
     await this.stop();
     const client = this.#cluster.connect(endpoints);
+    const replicaClients = replica === undefined ? [] : [this.#cluster.connect([replica])];
+    this.#acknowledgedRevision = 0;
     const stopped = new AbortController();
     const { signal } = stopped;
     setMaxListeners(0, signal);
@@ -88,9 +92,14 @@ export class Workload {
       this.#repeat(signal, 50, () => this.#write(client)),
       this.#repeat(signal, 2000, () => this.#readSlowly(client)),
       this.#repeat(signal, 200, () => this.#watchFromStart(client, signal)),
+      ...replicaClients.flatMap((local) => [
+        this.#repeat(signal, 50, () => this.#readFromReplica(local)),
+        this.#repeat(signal, 500, () => this.#write(local)),
+        this.#repeat(signal, 200, () => this.#watchFromStart(local, signal)),
+      ]),
       ...[1, 2, 3].map(() => this.#repeat(signal, 500, () => locks.contend(signal))),
     ]);
-    this.#run = { client, locks, stopped, done, configuration };
+    this.#run = { clients: [client, ...replicaClients], locks, stopped, done, configuration };
   }
 
   /** Once this resolves, the trace gets no more responses. */
@@ -99,7 +108,7 @@ export class Workload {
     if (run === undefined) return;
     this.#run = undefined;
     run.stopped.abort();
-    run.client.close();
+    for (const client of run.clients) client.close();
     await run.done;
     this.counts.lockTurns += run.locks.turns;
   }
@@ -135,6 +144,18 @@ export class Workload {
     const key = this.#trace.send();
     const { header } = await kv.put({ key, value: valueOf(key) }, { timeoutMs: 3000 });
     this.#trace.acknowledge(key, header!.revision);
+    this.#acknowledgedRevision = Math.max(this.#acknowledgedRevision, header!.revision);
+  }
+
+  async #readFromReplica({ kv }: Client): Promise<void> {
+    const acknowledged = this.#acknowledgedRevision;
+    const { revision } = (await kv.range({ key: "/" }, { timeoutMs: 3000 })).header!;
+    if (revision < acknowledged) {
+      this.violations.push(
+        `the replica read revision ${revision} after ${acknowledged} was acknowledged`,
+      );
+    }
+    this.counts.replicaReads++;
   }
 
   async #readSlowly(client: Client): Promise<void> {

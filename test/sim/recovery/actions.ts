@@ -12,6 +12,7 @@ import type { World } from "./world.ts";
 export type Action = (world: World, operator: Operator) => Promise<unknown>;
 
 const WRITE_BACK_ATTEMPTS = 3;
+const REPLICAS_MAX = 2;
 
 /** Holds the command to its word. After any other failure, it may still take effect. */
 function settle(world: World, rollback: Rollback, { code, stderr }: CommandResult): void {
@@ -119,6 +120,15 @@ function inviteMember(_world: World, operator: Operator): Promise<unknown> {
   return operator.invite();
 }
 
+async function addReplica(world: World, operator: Operator): Promise<void> {
+  if (world.production.filter(({ member }) => member?.isReadReplica).length >= REPLICAS_MAX) return;
+  const machine = world.addMachine();
+  // The cluster may add the replica without a response.
+  world.needsRepair = true;
+  const token = await operator.invite(machine.name, true);
+  if (token !== undefined) await operator.join(machine, token);
+}
+
 async function removeMember(world: World): Promise<void> {
   const machine = world.pick(world.production);
   if (machine === undefined) return;
@@ -202,6 +212,7 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
   replaceMember,
   removeMember,
   inviteMember,
+  addReplica,
   rescue,
   rescueRemoved,
   startTrial,

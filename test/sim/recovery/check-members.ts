@@ -61,7 +61,7 @@ export async function checkStatus(world: World): Promise<void> {
   const machines = members.flatMap(({ name }) => world.find(name) ?? []);
   for (const machine of machines) {
     const endMs = world.time.nowMs + READ_WAIT_MS;
-    while (machine.member?.isLearner !== true && (await read(world, machine)) === undefined) {
+    while (machine.sim?.api?.isLearner !== true && (await read(world, machine)) === undefined) {
       // A fault or a removal that was under way may have ended the process since.
       if (countStarts() !== starts || machine.isRemoved) return;
       if (world.time.nowMs > endMs) {

@@ -33,8 +33,12 @@ export class Operator {
   }
 
   /** Resolves to the token. */
-  async invite(name = `spare${this.#world.prng.nextInt(1e6)}`): Promise<string | undefined> {
-    const { code, stdout } = await kvorumctl(this.#world, `member invite --name ${name} -w json`);
+  async invite(
+    name = `spare${this.#world.prng.nextInt(1e6)}`,
+    isReadReplica = false,
+  ): Promise<string | undefined> {
+    const line = `member invite --name ${name}${isReadReplica ? " --read-replica" : ""} -w json`;
+    const { code, stdout } = await kvorumctl(this.#world, line);
     if (code !== 0) return undefined;
     const { token } = JSON.parse(stdout) as { token: string };
     this.#invitations.push(token);
@@ -56,6 +60,7 @@ export class Operator {
     }));
     machine.id = memberId;
     machine.membership = { memberId, initialCluster, initialClusterState: "existing" };
+    if (request.readReplica) world.count("read replica");
     world.production.push(machine);
     machine.start();
     return true;
@@ -170,7 +175,7 @@ export class Operator {
       await kvorumctl(world, "config unset -- backup-to");
       return false;
     }
-    if (members.length >= this.#size) return true;
+    if (members.filter(({ isReadReplica }) => !isReadReplica).length >= this.#size) return true;
     const machine = world.addMachine();
     const token = await this.invite(machine.name);
     // The cluster admits a member only after the others have been connected for a few seconds.
@@ -211,7 +216,7 @@ export class Operator {
   }
 
   #toJoinRequest(token: string, name: string): JoinRequest {
-    const { invitation, secret, clusterId } = parseJoinToken(token);
+    const { invitation, secret, clusterId, isReadReplica = false } = parseJoinToken(token);
     const time = Math.floor(this.#world.clock.wallMs());
     return JoinRequest.create({
       invitation,
@@ -219,6 +224,7 @@ export class Operator {
       clusterId,
       name,
       time,
+      readReplica: isReadReplica,
       peerUrls: [`http://${name}:2380`],
     });
   }

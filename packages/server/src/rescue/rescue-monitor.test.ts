@@ -11,10 +11,12 @@ import { readRescueRecord } from "./rescue-record.ts";
 import { RescueMonitor } from "./rescue-monitor.ts";
 
 const ALL = [1, 2, 3];
+const REPLICA = 9;
 
 function createMember(id: number): Member {
   const peerURLs = [`url${id}`];
-  return { id: BigInt(id), name: `m${id}`, peerURLs, clientURLs: [], isLearner: false };
+  const member = { id: BigInt(id), name: `m${id}`, peerURLs, clientURLs: [], isLearner: false };
+  return id === REPLICA ? { ...member, isLearner: true, isReadReplica: true } : member;
 }
 
 interface NodeOptions {
@@ -235,3 +237,35 @@ for (const isForced of [true, false]) {
     assert.deepEqual(await network.run(), isForced ? [] : ["url2", "url3"]);
   });
 }
+
+test("a read replica without a leader is fenced although no voter returns", async () => {
+  for (const [leaderSinceMs, halted] of [
+    [undefined, ["url9"]],
+    [0, []],
+  ] as const) {
+    const network = new Network();
+    network.startRescued(network.rescue(1), { url: "url1" });
+    network.start(REPLICA, {
+      members: [...ALL, REPLICA],
+      ...(leaderSinceMs === 0 && { leaderSinceMs }),
+    });
+    assert.deepEqual(await network.run(), halted);
+  }
+});
+
+test("the fence of a read replica does not decide for a voter that holds the rescued member's removal", async () => {
+  const network = new Network();
+  const members = [...ALL, REPLICA];
+  network.startRescued(network.rescue(1), { url: "url1" });
+  network.start(REPLICA, { members });
+  assert.deepEqual(await network.run(), ["url9"]);
+  network.start(2, { members, leaving: [1n] });
+  assert.deepEqual(await network.run(), ["url9"]);
+});
+
+test("a quorum of voters is fenced by the rescue of a read replica", async () => {
+  const network = new Network();
+  network.startRescued(network.rescue(REPLICA), { url: "url9" });
+  for (const id of [2, 3]) network.start(id, { members: [...ALL, REPLICA] });
+  assert.deepEqual(await network.run(), ["url2", "url3"]);
+});

@@ -13,6 +13,7 @@ export interface ReconfigurationOptions {
 
 const ADDED_MAX = 2;
 const VOTERS_MIN = 3;
+const REPLICA_PROMOTION_CHANCE = 0.2;
 
 export class Reconfiguration {
   readonly #options: ReconfigurationOptions;
@@ -30,10 +31,14 @@ export class Reconfiguration {
     if (api === undefined) return;
     try {
       const memberList = await api.memberList(false);
-      const learner = memberList.find((member) => member.isLearner);
+      const voters = memberList.filter(({ isReadReplica }) => !isReadReplica);
+      const learner = memberList.find(
+        ({ isLearner, isReadReplica }) =>
+          isLearner && (!isReadReplica || prng.chance(REPLICA_PROMOTION_CHANCE)),
+      );
       if (learner !== undefined) await api.memberPromote(learner.ID);
       else if (this.#added < ADDED_MAX && prng.chance(0.6)) await this.#add(memberList);
-      else if (memberList.length > VOTERS_MIN) await this.#remove(memberList);
+      else if (voters.length > VOTERS_MIN) await this.#remove(voters);
       else return;
       report("membership changed");
     } catch (error) {

@@ -9,6 +9,7 @@ import type { BootstrapOptions } from "../../member/bootstrap/bootstrap.ts";
 import type { MemberSettings } from "../../member/member-options.ts";
 import { BusyLeases } from "./busy-leases.ts";
 import { checkArchive } from "./check-archive.ts";
+import { checkConfiguration } from "./check-configuration.ts";
 import { checkHistory, isPurge } from "./check-history.ts";
 import { checkRestores, findLeftovers } from "./check-restores.ts";
 import { checkRevocations, checkTxns } from "./check-txns.ts";
@@ -34,6 +35,7 @@ import { Nemesis } from "./nemesis.ts";
 import { Reconfiguration } from "./reconfiguration.ts";
 import { ReferenceModel } from "./reference-model.ts";
 import { type JoinCluster, Replacement } from "./replacement.ts";
+import { ReplicaOperator } from "./replica-operator.ts";
 import { RestoreOperator } from "./restore-operator.ts";
 import { type SimClock, SimTime } from "./sim-clock.ts";
 import { SimMember } from "./sim-member.ts";
@@ -78,6 +80,7 @@ const POLL_MS = 100;
 const CLIENTS = 4;
 const BACKUP_SHARE = 0.3;
 const BUSY_SHARE = 0.3;
+const REPLICA_SHARE = 0.4;
 const RESTORE_SHARE = 0.25;
 /** A snapshot of a run then has several chunks. */
 const RESTORE_REQUEST_BYTES = 32 * 1024;
@@ -100,6 +103,7 @@ class Simulation {
   readonly #partitioned = new Set<SimMember>();
   readonly #backup: ContinuousBackup | undefined;
   readonly #restores: RestoreOperator | undefined;
+  readonly #hasReplicas: boolean;
   #replacement: Replacement | undefined;
   #violation: Error | undefined;
 
@@ -121,6 +125,7 @@ class Simulation {
       const parts = { clock: this.#clock, history: this.#history, prng, report };
       this.#restores = new RestoreOperator({ ...parts, members: () => this.#liveMembers() });
     }
+    this.#hasReplicas = new Prng(options.seed + 2 ** 30).chance(REPLICA_SHARE);
   }
 
   async run(): Promise<SeedResult> {
@@ -179,16 +184,19 @@ class Simulation {
     const replaced = this.#replacement?.run() ?? Promise.resolve();
     const isNoisy = prng.chance(settings.longDeleteKeysMin === SLICED_KEYS_MIN ? 0.9 : 0.2);
     const all = [workload.run(CLIENTS, isNoisy), nemesis.run(), replaced];
+    const replicas = new ReplicaOperator({ members, clock, prng, report, join });
+    if (this.#hasReplicas) all.push(replicas.run());
     if (this.#backup !== undefined) all.push(this.#backup.injectFaults());
     if (this.#restores !== undefined) all.push(this.#restores.run(() => nemesis.strikeSoon()));
     const done = Promise.all(all).catch((error: unknown) => this.#recordViolation(error as Error));
     await this.#time.run(FAULT_PHASE_MS, () => this.#violation !== undefined);
     nemesis.stop();
     workload.stop();
+    replicas.stop();
     this.#backup?.stop();
     this.#restores?.stop();
     this.#report("peace");
-    if (!changesMembership && prng.chance(0.5)) this.#failMinority();
+    if (!changesMembership && prng.chance(0.5)) this.#failMinority(this.#members.slice(0, size));
     void done;
   }
 
@@ -196,9 +204,8 @@ class Simulation {
    * Permanently kills or partitions a minority, in one direction or both. The remaining members must make
    * progress without it.
    */
-  #failMinority(): void {
+  #failMinority(candidates: SimMember[]): void {
     const prng = this.#prng;
-    const candidates = [...this.#members];
     for (let count = prng.nextInt(Math.ceil(candidates.length / 2)); count > 0; count--) {
       const [broken] = candidates.splice(prng.nextInt(candidates.length), 1);
       if (broken === undefined) return;
@@ -358,7 +365,7 @@ class Simulation {
         const mayHaveGap = !this.#backup.isLogKeptBy(this.#members);
         await checkArchive({ archive, entries, model, prng: this.#prng, status, mayHaveGap });
       }
-      this.#checkConfigurations();
+      for (const member of this.#healthyMembers()) checkConfiguration(member);
       await this.#checkHashes();
       await this.#checkAlarms();
       await this.#checkHistories(model, entries.length);
@@ -386,22 +393,6 @@ class Simulation {
       for (let left; (left = await findLeftovers(member)).length > 0; ) {
         if (this.#time.nowMs > endMs) throw new Violation(`${member.name} keeps ${left.join()}`);
         await this.#clock.sleep(POLL_MS);
-      }
-    }
-  }
-
-  /** Checks that Raft's voters and learners match the membership records. */
-  #checkConfigurations(): void {
-    for (const { member, name } of this.#healthyMembers()) {
-      if (member === undefined) continue;
-      const { voters, learners } = member.core.node.status().config;
-      const raftConfig = [...voters.incoming].map((id) => `${id} voter`);
-      for (const id of learners) raftConfig.push(`${id} learner`);
-      const membership = member.core.members.map(
-        ({ id, isLearner }) => `${id} ${isLearner ? "learner" : "voter"}`,
-      );
-      if (raftConfig.sort().join() !== membership.sort().join() || voters.outgoing.size > 0) {
-        throw new Violation(`${name} counts [${raftConfig.join()}], knows [${membership.join()}]`);
       }
     }
   }

@@ -86,7 +86,7 @@ export class SimWorld {
 }
 
 export class SimCluster {
-  readonly machines: readonly SimMember[];
+  readonly machines: SimMember[];
   readonly network: SimNetwork;
   readonly record: CommitRecorder = new CommitRecorder();
   readonly #world: SimWorld;
@@ -116,6 +116,21 @@ export class SimCluster {
     machine.crash();
     machine.start();
     return this.#world.whenReady(machine);
+  }
+
+  /** Adds a member that does not vote, and resolves when it is ready. */
+  async addLearner(role: "learner" | "replica", flags: Flags = {}): Promise<SimMember> {
+    const position = this.#flags.push(flags) - 1;
+    const { membership } = this.machines[0]!.member!;
+    const peerURLs = [...initialMember(position).peerURLs];
+    await (role === "replica"
+      ? membership.addReadReplica(peerURLs)
+      : membership.memberAdd(peerURLs, true));
+    const machine = this.#createMachine(position, true);
+    this.machines.push(machine);
+    machine.start();
+    await this.#world.whenReady(machine);
+    return machine;
   }
 
   /** Resolves when all writes so far are restorable. */
@@ -155,7 +170,7 @@ export class SimCluster {
     );
   }
 
-  #createMachine(position: number): SimMember {
+  #createMachine(position: number, joins = false): SimMember {
     const { time, prng, archive, failure } = this.#world;
     const flags = this.#flags;
     const { name, peerURLs } = initialMember(position);
@@ -180,9 +195,12 @@ export class SimCluster {
         name,
         initialCluster: flags.map((_flags, other) => initialMember(other)),
         advertisePeerURLs: peerURLs,
-        initialClusterState: "new",
+        initialClusterState: joins ? "existing" : "new",
         initialClusterToken: CLUSTER_TOKEN,
-        fetchMembership: () => Promise.resolve(undefined),
+        fetchMembership: () => {
+          const member = joins ? this.machines[0]!.member : undefined;
+          return Promise.resolve(member && { ...member.identity, members: member.core.members });
+        },
       },
       diskLatencyMs: 1,
       applyMs: 0,
