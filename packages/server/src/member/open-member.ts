@@ -180,7 +180,9 @@ async function start(
   deps: MemberDeps,
   loaded: LoadedMember,
 ): Promise<OpenedMember> {
-  if (settings.flags["read-replica"] && deps.bootstrap.initialClusterState === "new") {
+  const { initialClusterState, initialState } = deps.bootstrap;
+  const wouldBootstrap = initialClusterState === "new" && initialState === undefined;
+  if (settings.flags["read-replica"] && wouldBootstrap) {
     throw new StartError(
       "a read replica cannot bootstrap a cluster: start it with --join, or run " +
         '"kvorumctl member add --read-replica" and start it with --initial-cluster-state=existing',

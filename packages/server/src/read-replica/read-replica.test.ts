@@ -50,16 +50,17 @@ test("replicas can be added while a voter is down, and a dead one blocks no chan
     (await cluster.addLearner("replica")).crash();
     await world.clock.sleep(SETTLE_MS);
     const learner = await cluster.addLearner("learner");
-    await cluster.api.memberPromote(learner.api!.id);
+    const { membership } = cluster.leader;
+    await membership.memberPromote(learner.api!.id);
     await world.clock.sleep(SETTLE_MS);
-    await cluster.api.memberRemove(learner.api!.id);
+    await membership.memberRemove(learner.api!.id);
     const follower = cluster.machines.slice(1, 3).find(({ member }) => !member!.isLeader)!;
     follower.crash();
     await world.clock.sleep(SETTLE_MS);
-    await assert.rejects(cluster.api.memberAdd(["http://x:1"], true), {
+    await assert.rejects(membership.memberAdd(["http://x:1"], true), {
       message: EtcdErrors.unhealthy.message,
     });
-    const { member } = await cluster.machines[0]!.member!.membership.addReadReplica(["http://x:1"]);
+    const { member } = await membership.addReadReplica(["http://x:1"]);
     assert.deepEqual([member.isLearner, member.isReadReplica], [true, true]);
   }));
 

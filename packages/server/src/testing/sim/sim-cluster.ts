@@ -22,7 +22,7 @@ import { SimArchive } from "./sim-archive.ts";
 import { type SimClock, SimTime } from "./sim-clock.ts";
 import { SimMember, type SimApi } from "./sim-member.ts";
 import { SimNetwork } from "./sim-network.ts";
-import type { KvorumDeps } from "../../features.ts";
+import type { KvorumDeps, KvorumMember } from "../../features.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 
 /** A member's flags. Without `backup`, it has no `--backup-to`. */
@@ -104,6 +104,10 @@ export class SimCluster {
     return this.machines[0]!.api!;
   }
 
+  get leader(): KvorumMember {
+    return this.machines.find(({ member }) => member?.isLeader === true)!.member!;
+  }
+
   /** As the first member sees it. */
   get status(): BackupStatus {
     return this.machines[0]!.member!.features.backup.service.status();
@@ -121,7 +125,7 @@ export class SimCluster {
   /** Adds a member that does not vote, and resolves when it is ready. */
   async addLearner(role: "learner" | "replica", flags: Flags = {}): Promise<SimMember> {
     const position = this.#flags.push(flags) - 1;
-    const { membership } = this.machines[0]!.member!;
+    const { membership } = this.leader;
     const peerURLs = [...initialMember(position).peerURLs];
     await (role === "replica"
       ? membership.addReadReplica(peerURLs)
