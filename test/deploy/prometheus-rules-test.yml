@@ -146,6 +146,34 @@ tests:
         expr: ALERTS
         exp_samples: []
 
+  - name: a read replica that is distant, lagging or down raises only its own alerts
+    interval: 1m
+    input_series:
+      - series: 'kvorum_server_is_read_replica{job="kvorum",instance="r1"}'
+        values: "1x5 stale"
+      - series: 'up{job="kvorum",instance="r1"}'
+        values: "1x5 0x35"
+      - series: 'kvorum_server_is_read_replica{job="kvorum",instance="r2"}'
+        values: "1x40"
+      - series: 'etcd_server_proposals_applied_total{job="kvorum",instance="r2"}'
+        values: "10x40"
+      - series: 'etcd_server_proposals_committed_total{job="kvorum",instance="m1"}'
+        values: "9000x40"
+      - series: 'kvorum_peer_is_read_replica{job="kvorum",instance="m1",To="b"}'
+        values: "1x40"
+      - series: 'etcd_network_peer_round_trip_time_seconds_bucket{job="kvorum",instance="m1",To="b",le="0.2048"}'
+        values: "0x40"
+      - series: 'etcd_network_peer_round_trip_time_seconds_bucket{job="kvorum",instance="m1",To="b",le="+Inf"}'
+        values: "0+60x40"
+    promql_expr_test:
+      - eval_time: 35m
+        expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - labels: '{alertname="KvorumReadReplicaDown",instance="r1"}'
+            value: 1
+          - labels: '{alertname="KvorumReadReplicaLagging",instance="r2"}'
+            value: 1
+
   - name: self-renewing certificates need a running signer
     interval: 1m
     input_series:

@@ -222,6 +222,24 @@ describe("unary calls", () => {
     assert.deepEqual(client.endpoints, [endpoint, "http://b:1", "http://b:2"]);
   });
 
+  test("syncEndpoints keeps the read replicas in use, and adds no others", async (t) => {
+    const server = new ScriptedServer().unary(rpc.Cluster.memberList, () => {
+      const role = { isLearner: true, isReadReplica: true };
+      const near = rpc.Member.create({
+        name: "a",
+        clientURLs: [`http://${server.endpoint}`],
+        ...role,
+      });
+      const far = rpc.Member.create({ name: "r", clientURLs: ["http://r:1"], ...role });
+      const voter = rpc.Member.create({ name: "b", clientURLs: ["http://b:1"] });
+      return rpc.MemberListResponse.create({ members: [near, far, voter] });
+    });
+    const { endpoint } = await start(t, server);
+    const client = connect(t, { endpoints: [endpoint] });
+    await client.syncEndpoints();
+    assert.deepEqual(client.endpoints, [endpoint, "http://b:1"]);
+  });
+
   test("a failed sync keeps the endpoints and is logged", async (t) => {
     const server = new ScriptedServer().unary(rpc.Cluster.memberList, () => {
       throw toStatus(EtcdErrors.permissionDenied);

@@ -212,3 +212,41 @@ test("a member that reuses the name of a removed signer does not pass for it", (
   const rerun = replaceArgs("m1", "m5", memberUrl(5));
   assert.deepEqual(planSteps([...others, managedVoter(5)], rerun), []);
 });
+
+test("a read replica is replaced by a read replica, which serves before the old one is removed", () => {
+  const role = { isLearner: true, isReadReplica: true };
+  const kinds = (members: readonly MemberInfo[], requested: Replacement): string[] =>
+    planReplacement(members, resolveReplacement(members, requested)).steps.map(
+      ({ step }) => step.kind,
+    );
+  const voters = [voter(1), voter(2), voter(3)];
+  const move = { old: "m4", name: "m5", peerUrls: [memberUrl(5)] };
+  const dead = voter(4, { ...role, isRunning: false });
+  assert.deepEqual(kinds([...voters, voter(4, role)], move), [
+    "add",
+    "start",
+    "catch-up",
+    "remove",
+  ]);
+  assert.deepEqual(kinds([...voters, dead], { old: "m4", name: "", peerUrls: [] }), [
+    "remove",
+    "add",
+    "start",
+    "catch-up",
+  ]);
+  assert.deepEqual(kinds(voters, { ...move, isReadReplica: true }), ["add", "start", "catch-up"]);
+  assert.deepEqual(kinds([...voters, dead], { ...move, old: "m3" }), [
+    "add",
+    "start",
+    "promote",
+    "remove",
+  ]);
+  assert.throws(
+    () => kinds([...voters, voter(5, role)], { ...move, old: "m3" }),
+    /which is a read replica/,
+  );
+  assert.throws(
+    () => kinds(voters, { ...move, old: "m3", isReadReplica: true }),
+    /m3 is not a read replica/,
+  );
+});
