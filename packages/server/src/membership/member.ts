@@ -34,8 +34,9 @@ export function isJoining(member: Member | undefined): boolean {
 }
 
 /** Returns the member as it is after its promotion. */
-export function toVoter({ isReadReplica: _, ...member }: Member): Member {
-  return { ...member, isLearner: false };
+export function toVoter(member: Member): Member {
+  const { isReadReplica: _isReadReplica, ...kept } = member;
+  return { ...kept, isLearner: false };
 }
 
 function hashToId(parts: readonly (string | Uint8Array)[]): bigint {

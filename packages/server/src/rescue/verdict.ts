@@ -62,8 +62,9 @@ export function mayBeRemoved(
   if (own.some(({ dismissed }) => dismissed.includes(rescueId))) return true;
   const side = [local, ...replies.filter(({ members }) => members.includes(local.id))];
   if (side.some(({ members }) => !members.includes(memberId))) return true;
-  if (side.some(({ id, fencedBy }) => fencedBy?.id === rescueId && !replicas.includes(id)))
+  if (side.some(({ id, fencedBy }) => fencedBy?.id === rescueId && !replicas.includes(id))) {
     return false;
+  }
   if (rescue.fenced?.includes(local.id) === true) return false;
   const without = side.filter(({ leaving }) => leaving?.includes(memberId) !== true);
   const isLeaderlessReplica = replicas.includes(local.id) && local.leaderSinceMs === undefined;

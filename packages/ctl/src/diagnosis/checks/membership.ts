@@ -285,8 +285,9 @@ export const learners: Check = {
   examine: (state) => {
     const lag = applyLagByMember(state);
     return state.members.flatMap(({ id, name, isLearner, isReadReplica, metrics }): Finding[] => {
-      if (!isLearner || isReadReplica || (lag.get(id) ?? Infinity) > CAUGHT_UP_ENTRIES_MAX)
+      if (!isLearner || isReadReplica || (lag.get(id) ?? Infinity) > CAUGHT_UP_ENTRIES_MAX) {
         return [];
+      }
       const problem = "is still a learner: it has caught up but has not been promoted";
       const since = processStartTime(valueOf(metrics));
       const next = [`kvorumctl member promote ${hexId(id)}`];

@@ -145,8 +145,9 @@ function applyLine(flags: FlagSet, { token, flags: lineFlags }: JoinLine): void 
   if (token?.peerUrls !== undefined && !flags.isSet("initial-advertise-peer-urls")) {
     flags.set("initial-advertise-peer-urls", token.peerUrls.join(","));
   }
-  if (token?.isReadReplica === true && !flags.isSet("read-replica"))
+  if (token?.isReadReplica === true && !flags.isSet("read-replica")) {
     flags.set("read-replica", "true");
+  }
   const conflicting = CONFLICTING_FLAGS.find((name) => flags.isSet(name) && !flags.isDefault(name));
   if (conflicting !== undefined) {
     throw new ValueError(`--join and --${conflicting} are mutually exclusive`);

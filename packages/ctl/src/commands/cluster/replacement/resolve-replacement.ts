@@ -60,8 +60,9 @@ function resolvePeerUrls(
   const [oldMember, duplicate] = findMembers(members, old);
   if (peerUrls.length > 0) {
     const isKnown = oldMember !== undefined || findAt(members, peerUrls) !== undefined;
-    if (!isKnown && !isReadReplica && !mayBeMissingVoter(members))
+    if (!isKnown && !isReadReplica && !mayBeMissingVoter(members)) {
       throw unknownMemberError(members, old);
+    }
     return peerUrls;
   }
   if (duplicate !== undefined) {
