@@ -55,7 +55,7 @@ export function checkStatus(
     const after = await probe();
     const isFailing = hosts.some((_, i) => before[i] !== undefined && after[i] !== undefined);
     const observed = {
-      nodes: cluster.members,
+      nodes: hosts,
       endpoints: query.endpoints,
       code,
       output,
