@@ -135,7 +135,7 @@ export const peers: Check = {
 
 function slowPeers(
   metrics: Metrics,
-  { name, isReadReplica }: MemberState,
+  { name }: MemberState,
   { members }: ClusterState,
 ): readonly Finding[] {
   const series = "etcd_network_peer_round_trip_time_seconds";
@@ -144,8 +144,6 @@ function slowPeers(
       const peer = members.find(({ id }) => hexId(id) === labels["To"]);
       // The metrics of removed members are still reported.
       if (peer === undefined) return [];
-      // A read replica may be distant by design, and no write waits for it.
-      if (isReadReplica || peer.isReadReplica) return [];
       const problem = `${slow} of ${total} round trips to ${peer.name} took over ${seconds} s`;
       const since = processStartTime(metrics);
       const next = [`check the network between ${name} and ${peer.name}, and the load of both`];
