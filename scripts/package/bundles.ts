@@ -63,6 +63,7 @@ export async function buildModules(root: string, target: string): Promise<string
       offline: "packages/server/src/offline/index.ts",
       "ink-renderer": "packages/ctl/src/ui/terminal/ink-renderer.tsx",
       "grammar-completions": "packages/ctl/src/completion/grammar-completions.ts",
+      "schema-table": "packages/ctl/src/kubernetes/schema-table.ts",
     },
     outdir: target,
   });

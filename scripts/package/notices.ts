@@ -8,6 +8,12 @@ interface Manifest {
   readonly license?: string;
 }
 
+const KUBERNETES_NOTICE = `k8s.io/api, k8s.io/apimachinery, k8s.io/apiextensions-apiserver and k8s.io/kube-aggregator (Apache-2.0)
+
+The field numbers and names in schema-table.js are generated from these Go modules.
+Copyright The Kubernetes Authors. Licensed under the Apache License, Version 2.0, whose text is in the file LICENSE.
+`;
+
 /**
  * Returns the notices text, which lists each license once under the libraries that it covers. `inputs` are
  * paths relative to `root`.
@@ -27,6 +33,7 @@ export function thirdPartyNotices(root: string, inputs: ReadonlySet<string>): st
   const sections = [...packagesByLicense].map(
     ([text, packages]) => `${[...packages].sort().join("\n")}\n\n${text}`,
   );
+  sections.push(KUBERNETES_NOTICE);
   const rule = `\n${"-".repeat(80)}\n\n`;
   return `Kvorum bundles code from the following libraries.\n${rule}${sections.sort().join(rule)}`;
 }

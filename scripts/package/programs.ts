@@ -125,7 +125,8 @@ const lazyLibraries: Plugin = {
 const externalModules: Plugin = {
   name: "external-modules",
   setup(build) {
-    const filter = /^@kvorum\/server\/offline$|\/(ink-renderer|grammar-completions)\.tsx?$/;
+    const filter =
+      /^@kvorum\/server\/offline$|\/(ink-renderer|grammar-completions|schema-table)\.tsx?$/;
     build.onResolve({ filter }, ({ path, kind }) =>
       kind === "dynamic-import"
         ? { path: basename(path, extname(path)), namespace: "external-modules" }
