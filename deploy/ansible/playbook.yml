@@ -1,6 +1,9 @@
 # Sets up a cluster with mTLS and auth, and adds or removes members until it matches the inventory. A second run
 # changes nothing. The hosts need Node.js, npm and systemd.
 #
+# A rerun completes an interrupted run, so no task may depend on what an earlier one changed in the same run. Instead,
+# kvorum.installed records the installed package, and kvorum.started the files that the member last started with.
+#
 #   ansible-playbook -i inventory.yml playbook.yml -e kvorum_package=/path/to/kvorum-VERSION.tgz
 #
 # Tested by `pnpm test deploy ansible`.
@@ -21,7 +24,6 @@
       loop:
         - { src: "{{ kvorum_package }}", dest: /usr/local/lib/kvorum.tgz }
         - { src: ../kvorum.service, dest: /etc/systemd/system/ }
-      register: files
 
     - name: Create the configuration directory
       ansible.builtin.file:
@@ -37,7 +39,6 @@
           initial-cluster-state: existing
         dest: /etc/kvorum/kvorum.conf.yml
         mode: "0644"
-      register: config
 
     - name: Check for an installed package
       ansible.builtin.command: kvorum --version
@@ -45,21 +46,75 @@
       changed_when: false
       failed_when: false
 
-    - name: Install the package
-      ansible.builtin.command: npm install --global /usr/local/lib/kvorum.tgz
-      when: files.results[0] is changed or installed.rc != 0
+    - name: Read the checksum of the package
+      ansible.builtin.stat:
+        path: /usr/local/lib/kvorum.tgz
+      register: package
+
+    - name: Check which package was installed
+      ansible.builtin.stat:
+        path: /usr/local/lib/kvorum.installed
+      register: installed_record
+
+    - name: Install
+      when: >-
+        installed.rc != 0
+        or installed_record.stat.checksum | default('') != package.stat.checksum | hash('sha1')
+      block:
+        # A failed installation may damage the previous package, which a rollback must then install again.
+        - name: Forget the previous package
+          ansible.builtin.file:
+            path: /usr/local/lib/kvorum.installed
+            state: absent
+
+        - name: Locate the global packages
+          ansible.builtin.command: npm root --global
+          register: npm_root
+          changed_when: false
+
+        # npm moves the previous package aside, and fails with ENOTEMPTY if a killed npm has left it there.
+        - name: Find what an interrupted installation left behind
+          ansible.builtin.find:
+            paths: "{{ npm_root.stdout_lines }}"
+            patterns: .kvorum-*
+            hidden: true
+            file_type: directory
+          register: leftovers
+
+        - name: Delete what it left behind
+          ansible.builtin.file:
+            path: "{{ item }}"
+            state: absent
+          loop: "{{ leftovers.files | map(attribute='path') }}"
+
+        - name: Install the package
+          ansible.builtin.command: npm install --global /usr/local/lib/kvorum.tgz
+
+        - name: Record the installed package
+          ansible.builtin.copy:
+            content: "{{ package.stat.checksum }}"
+            dest: /usr/local/lib/kvorum.installed
+            mode: "0644"
 
     - name: Check for a member
       ansible.builtin.stat:
-        path: /var/lib/kvorum/data/joined/settings.json
+        path: "{{ item.path }}"
+      loop:
+        - { path: /var/lib/kvorum/data/joined/settings.json }
+        - { path: /var/lib/kvorum/data/init.json }
       register: member
+
+    # init.json remains after an interrupted `kvorum init`, whose member cannot start until init has run again.
+    - name: Decide whether the host has a member
+      ansible.builtin.set_fact:
+        has_member: "{{ member.results[0].stat.exists and not member.results[1].stat.exists }}"
 
     - name: Create the cluster
       ansible.builtin.command: >-
         kvorum init --name {{ inventory_hostname | quote }} --advertise-address {{ kvorum_address | quote }} -w json
       when:
         - inventory_hostname == kvorum_admin
-        - groups.kvorum | map('extract', hostvars, ['member', 'stat', 'exists']) is not any
+        - groups.kvorum | map('extract', hostvars, 'has_member') is not any
       register: init
       changed_when: (init.stdout | from_json).changed
 
@@ -70,7 +125,7 @@
         enabled: true
         state: started
         daemon_reload: true
-      when: member.stat.exists or init is changed
+      when: has_member or init is changed
 
 - name: Join or restart one member at a time
   hosts: kvorum
@@ -83,10 +138,28 @@
     kvorumctl: &kvorumctl >-
       kvorumctl --context kvorum -o json --endpoints
       {{ groups.kvorum | map('extract', hostvars, 'kvorum_address')
+         | map('regex_replace', '^(.*:.*)$', '[\1]')
          | map('regex_replace', '^(.*)$', 'https://\1:2379') | join(',') | quote }}
+    url_host: "{{ '[%s]' % kvorum_address if ':' in kvorum_address else kvorum_address }}"
+    # Unlike checksums, these also reveal a change that was rolled back after the member had started with it.
+    file_times: "{{ files.results | map(attribute='stat.mtime') | join(' ') }}"
   tasks:
+    - name: Read when the member's files changed
+      ansible.builtin.stat:
+        path: "{{ item.path }}"
+      loop:
+        - { path: /usr/local/lib/kvorum.installed }
+        - { path: /etc/systemd/system/kvorum.service }
+        - { path: /etc/kvorum/kvorum.conf.yml }
+      register: files
+
+    - name: Check which files the member started with
+      ansible.builtin.stat:
+        path: /usr/local/lib/kvorum.started
+      register: started_record
+
     - name: Join the cluster
-      when: not member.stat.exists and init is not changed
+      when: not has_member and init is not changed
       block:
         - name: Create an invitation
           ansible.builtin.command: "{{ kvorumctl }} member invite --name {{ inventory_hostname | quote }} --ttl 10m"
@@ -105,8 +178,8 @@
           ansible.builtin.copy:
             content: >
               ETCD_JOIN={{ (invitation.stdout | from_json).token }}
-              --advertise-client-urls=https://{{ kvorum_address }}:2379
-              --initial-advertise-peer-urls=https://{{ kvorum_address }}:2380
+              --advertise-client-urls=https://{{ url_host }}:2379
+              --initial-advertise-peer-urls=https://{{ url_host }}:2380
             dest: /etc/kvorum/join.env
             mode: "0600"
           no_log: true
@@ -119,20 +192,29 @@
             daemon_reload: true
       always:
         - name: Delete the token
-          ansible.builtin.file:
+          ansible.builtin.file: &delete_token
             path: /etc/kvorum/join.env
             state: absent
+
+    - name: Delete the token of an interrupted run
+      ansible.builtin.file: *delete_token
 
     - name: Restart the member with its new files
       ansible.builtin.systemd_service:
         name: kvorum
         state: restarted
-      when: member.stat.exists and (files is changed or config is changed)
+      when: has_member and started_record.stat.checksum | default('') != file_times | hash('sha1')
 
     - name: Wait until the member is a voter and has caught up
       ansible.builtin.command: "{{ kvorumctl }} member wait {{ inventory_hostname | quote }}"
       delegate_to: "{{ kvorum_admin }}"
       changed_when: false
+
+    - name: Record the files that the member started with
+      ansible.builtin.copy:
+        content: "{{ file_times }}"
+        dest: /usr/local/lib/kvorum.started
+        mode: "0644"
 
     - name: Make the member a signer
       ansible.builtin.command: "{{ kvorumctl }} cert add-signer {{ inventory_hostname | quote }}"

@@ -1,6 +1,6 @@
-/** Runs deploy/ansible/playbook.yml against three hosts: twice to set them up, and twice to remove one. */
+/** Runs deploy/ansible/playbook.yml against three hosts, to set them up, upgrade them and remove one, with interruptions. */
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { makeTempDir } from "../harness/cleanup.ts";
@@ -9,8 +9,12 @@ import { packTarball } from "../package/installed.ts";
 import { systemdSkipReason } from "../package/systemd.ts";
 import { findCgroupRoot, type Host, runOn, withHosts } from "./systemd-hosts.ts";
 
-const playbookDir = join(import.meta.dirname, "../../deploy/ansible");
+const deployDir = join(import.meta.dirname, "../../deploy");
 const TIMEOUT_MS = 900_000;
+const INTERRUPTED = "interrupted-by-the-test";
+/** An expression for the name under which npm keeps the previous package during an installation. */
+const RETIRED_NAME = String.raw`".kvorum-" + crypto.createHash("sha1").update(path.resolve("kvorum"))
+  .digest("base64").replace(/\W/g, "").slice(0, 8)`;
 const TOKEN = /kvorum1_\w/;
 
 export async function ansibleSkipReason(): Promise<string | undefined> {
@@ -56,21 +60,37 @@ function writeSsh(dir: string, hosts: readonly Host[], env: Record<string, strin
   return path;
 }
 
-/** Runs the playbook with the example inventory, changed by `edit`. Resolves to the output. */
+interface PlayOptions {
+  readonly editInventory?: (inventory: string) => string;
+  /** The name of a task before which the run ends with a failure. */
+  readonly interruptAt?: string;
+}
+
+function editFile(source: string, target: string, edit: (text: string) => string): string {
+  writeFileSync(target, edit(readFileSync(source, "utf8")));
+  return target;
+}
+
+/** Runs the playbook with the example inventory and the files in `dir`/deploy. Resolves to the output. */
 async function play(
   dir: string,
   variables: Record<string, unknown>,
-  edit = (inventory: string): string => inventory,
+  { editInventory = (text) => text, interruptAt }: PlayOptions = {},
 ): Promise<string> {
-  const inventory = join(dir, "inventory.yml");
-  writeFileSync(inventory, edit(readFileSync(join(playbookDir, "inventory.yml"), "utf8")));
-  const playbook = join(playbookDir, "playbook.yml");
+  const copy = (name: string, edit: (text: string) => string): string =>
+    editFile(join(deployDir, "ansible", name), join(dir, "deploy/ansible", name), edit);
+  const inventory = copy("inventory.yml", editInventory);
+  const task = new RegExp(`^( +)- name: ${interruptAt}$`, "m");
+  const playbook = copy("playbook.yml", (text) =>
+    interruptAt === undefined ? text : text.replace(task, `$1- fail: msg=${INTERRUPTED}\n$&`),
+  );
   const { code, stdout, stderr } = await runCommand(
     "ansible-playbook",
     ["-vvv", "-i", inventory, "-e", JSON.stringify(variables), playbook],
     { env: { PATH: process.env["PATH"], HOME: dir, LC_ALL: "C.UTF-8" }, timeoutMs: TIMEOUT_MS },
   );
-  assert.equal(code, 0, `${stdout.slice(-6000)}${stderr}`);
+  const isExpected = interruptAt === undefined ? code === 0 : stdout.includes(`"${INTERRUPTED}"`);
+  assert.ok(isExpected, `${stdout.slice(-6000)}${stderr}`);
   assert.ok(!TOKEN.test(stdout + stderr), "Ansible printed a token");
   return stdout;
 }
@@ -91,10 +111,63 @@ function removeFirst(inventory: string): string {
   return inventory.replace(line, "").replace("hosts: {}\n", `hosts:\n${line}`);
 }
 
+/** Returns a package that differs from `tarball` by the file `upgraded`. */
+async function makeUpgrade(dir: string, tarball: string): Promise<string> {
+  const script = 'tar xf "$1" && touch package/dist/upgraded && tar czf upgrade.tgz package';
+  const { code, stderr } = await runCommand("sh", ["-ec", script, "sh", tarball], { cwd: dir });
+  assert.equal(code, 0, stderr);
+  return join(dir, "upgrade.tgz");
+}
+
+/** Kills `kvorum init` once it has saved the member's settings, and before it has finished. */
+async function interruptInit(host: Host): Promise<void> {
+  await runOn(
+    host,
+    `kvorum init --name m1 --advertise-address ${host.address} >/dev/null &
+    until [ -e /var/lib/kvorum/data/joined/settings.json ]; do kill -0 $!; sleep 0.01; done
+    kill -9 $!; test -e /var/lib/kvorum/data/init.json`,
+  );
+}
+
+async function checkUpgrade(
+  dir: string,
+  variables: Record<string, unknown>,
+  hosts: readonly Host[],
+): Promise<void> {
+  const onEach = (command: string): Promise<string[]> =>
+    Promise.all(hosts.map((host) => runOn(host, command)));
+  /** Resolves to whether each member was restarted. */
+  const restartsOf = async (options?: PlayOptions): Promise<boolean[]> => {
+    const before = await onEach("systemctl show -p MainPID kvorum");
+    await play(dir, variables, options);
+    const after = await onEach("systemctl show -p MainPID kvorum");
+    return after.map((pid, index) => pid !== before[index]);
+  };
+  await play(dir, variables, { interruptAt: "Install the package" });
+  // The state that npm leaves if it is killed after it has moved the previous package aside.
+  await onEach(`cd /usr/local/lib/node_modules; cp -r kvorum "$(node -p '${RETIRED_NAME}')"`);
+  await play(dir, variables, { interruptAt: "Start the existing members" });
+  await onEach("test -e /usr/local/lib/node_modules/kvorum/dist/upgraded");
+  assert.deepEqual(await restartsOf({ interruptAt: "Make the member a signer" }), [
+    true,
+    false,
+    false,
+  ]);
+  assert.deepEqual(await restartsOf(), [false, true, true]);
+
+  for (const name of ["kvorum.service", "kvorum.conf.yml"]) {
+    editFile(join(deployDir, name), join(dir, "deploy", name), (text) => `# Edited.\n${text}`);
+    await play(dir, variables, { interruptAt: "Check for an installed package" });
+    assert.deepEqual(await restartsOf(), [true, true, true], name);
+  }
+}
+
 export async function checkPlaybook(): Promise<void> {
   const dir = makeTempDir("ansible");
   const tarball = await packTarball();
   const npmEnv = await fillNpmCache(dir, tarball);
+  const upgrade = await makeUpgrade(dir, tarball);
+  cpSync(deployDir, join(dir, "deploy"), { recursive: true });
   await withHosts(3, async (hosts) => {
     const [m1, m2] = hosts;
     assert.ok(m1 !== undefined && m2 !== undefined, "no hosts");
@@ -107,6 +180,9 @@ export async function checkPlaybook(): Promise<void> {
       ansible_ssh_pipelining: true,
       ansible_ssh_transfer_method: "piped",
     };
+    await play(dir, variables, { interruptAt: "Create the cluster" });
+    await interruptInit(m1);
+    await play(dir, variables, { interruptAt: "Start the new member" });
     await play(dir, variables);
     assert.deepEqual(await listVoters(m1, m1), ["m1", "m2", "m3"]);
     await runOn(m1, "kvorumctl status");
@@ -118,8 +194,12 @@ export async function checkPlaybook(): Promise<void> {
     assert.ok(!TOKEN.test(commands), "a token was on a command line");
     assert.deepEqual(changeCounts(await play(dir, variables)), [0, 0, 0]);
 
-    assert.match(await play(dir, variables, removeFirst), /rotate the certificate authority/);
+    variables.kvorum_package = upgrade;
+    await checkUpgrade(dir, variables, hosts);
+
+    const removal = { editInventory: removeFirst };
+    assert.match(await play(dir, variables, removal), /rotate the certificate authority/);
     assert.deepEqual(await listVoters(m1, m2), ["m2", "m3"]);
-    assert.deepEqual(changeCounts(await play(dir, variables, removeFirst)), [0, 0, 0]);
+    assert.deepEqual(changeCounts(await play(dir, variables, removal)), [0, 0, 0]);
   });
 }
