@@ -20,12 +20,35 @@ groups:
           description: Writes fail. The cluster has lost quorum, or this member is partitioned from it.
 
       - alert: KvorumMemberDown
-        expr: up{job="kvorum"} == 0
+        expr: >-
+          up{job="kvorum"} == 0
+          unless on (job, instance) last_over_time(kvorum_server_is_read_replica{job="kvorum"}[1d]) == 1
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} is unreachable"
           description: A three-member cluster loses quorum if one more member fails.
+
+      - alert: KvorumReadReplicaDown
+        expr: >-
+          up{job="kvorum"} == 0
+          and on (job, instance) last_over_time(kvorum_server_is_read_replica{job="kvorum"}[1d]) == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The read replica {{ $labels.instance }} is unreachable"
+          description: The quorum is unaffected. After a day, KvorumMemberDown fires instead.
+
+      - alert: KvorumReadReplicaLagging
+        expr: >-
+          max by (job) (etcd_server_proposals_committed_total{job="kvorum"})
+          - on (job) group_right etcd_server_proposals_applied_total{job="kvorum"} > 5000
+          and on (job, instance) kvorum_server_is_read_replica{job="kvorum"} == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The read replica {{ $labels.instance }} is {{ $value | humanize }} log entries behind"
+          description: Its linearizable reads wait, and its watches are late. Check its disk and its link to the leader.
 
       - alert: KvorumLeaderChanges
         expr: increase(etcd_server_leader_changes_seen_total{job="kvorum"}[15m]) >= 4
@@ -68,6 +91,8 @@ groups:
       - alert: KvorumSlowPeer
         expr: >-
           histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket{job="kvorum"}[5m])) > 0.15
+          unless on (job, instance) kvorum_server_is_read_replica{job="kvorum"} == 1
+          unless on (job, instance, To) kvorum_peer_is_read_replica{job="kvorum"} == 1
         for: 10m
         labels: { severity: warning }
         annotations:
