@@ -187,3 +187,17 @@ test("a purge of a name that matches nothing warns", async () => {
   assert.equal(code, 0);
   assert.match(stderr, /no key in the store or the history begins with mistyped; check the name/);
 });
+
+test("undo warns that Kubernetes will delete a terminating object again", { skip }, async () => {
+  const key = "/registry/example.test/widgets/shop/w";
+  const widget = (metadata: object): string =>
+    JSON.stringify({ apiVersion: "example.test/v1", kind: "Widget", metadata });
+  const revision = await put(key, widget({ name: "w" }));
+  await put(key, widget({ name: "w", deletionTimestamp: "2026-01-01T00:00:00Z" }));
+  await ctl(["del", key]);
+  assert.match(
+    await ctl(["undo", key]),
+    /1 created\nWarning: this version has a deletionTimestamp/,
+  );
+  assert.equal(await ctl(["undo", key, `--to=${revision}`]), `~ ${key}\n1 changed\n`);
+});

@@ -16,9 +16,11 @@ import { checkUnit, systemdSkipReason } from "../package/systemd.ts";
 import { ansibleSkipReason, checkPlaybook } from "./ansible.ts";
 import { checkCompose, composeFile } from "./compose.ts";
 import { type Image, containerSkipReason } from "./containers.ts";
+import { checkEtcdImage } from "./etcd-image.ts";
 import { chartSkipReason, checkChart } from "./helm/check-chart.ts";
 import { checkImage } from "./image.ts";
 import { dockerfileImage, hostAsImage } from "./images.ts";
+import { KUBEADM_SCENARIOS, kubeadmSkipReason } from "./kubeadm/clusters.ts";
 import { checkKubernetes, kubernetesFile } from "./kubernetes.ts";
 import { checkAlerts, checkDashboard } from "./monitoring.ts";
 import { checkSecureService } from "./secure-service.ts";
@@ -88,6 +90,16 @@ const CHECKS: readonly Check[] = [
     skipReason: imageSkipReason,
     run: async () => checkImage(await builtImage()),
   },
+  {
+    name: "etcd image",
+    skipReason: imageSkipReason,
+    run: async () => checkEtcdImage(await dockerfileImage("etcd")),
+  },
+  ...Object.entries(KUBEADM_SCENARIOS).map(([scenario, check]) => ({
+    name: `kubeadm ${scenario}`,
+    skipReason: async () => (await imageSkipReason()) ?? kubeadmSkipReason(),
+    run: async () => check(await dockerfileImage("etcd")),
+  })),
   {
     name: "compose",
     skipReason: imageSkipReason,

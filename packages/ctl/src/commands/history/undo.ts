@@ -6,6 +6,7 @@ import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { KeyRange } from "../../input/key-range.ts";
+import { getMap, getString } from "../../kubernetes/tree.ts";
 import type { Store } from "../../keyspace/pages.ts";
 import { rejectIfPrefix } from "../../history/reject-if-prefix.ts";
 import { findUndoTarget } from "../../history/undo-target.ts";
@@ -18,6 +19,9 @@ import { optionalTimeFlag } from "../shared/time-flag.ts";
 
 const LEASE_WARNING =
   "Warning: the key has a live lease; if it is a lock, this change bypasses the lease's holder";
+
+const TERMINATING_WARNING =
+  "Warning: this version has a deletionTimestamp, so Kubernetes will delete the object again; find an earlier one with history --diff, and pass its revision to --to";
 
 /** Throws if two versions of the key have the timestamp `time`, which makes `--to` ambiguous. */
 async function rejectAmbiguousTime(
@@ -48,6 +52,19 @@ async function resolveTarget(
     await rejectAmbiguousTime(history, range, revision, time);
   }
   return { revision };
+}
+
+/** The last version of an object with finalizers is marked for deletion, so Kubernetes would delete it again. */
+async function terminatingNotes({ history, range, revision }: UndoRequest): Promise<string[]> {
+  for await (const { kvs } of history.pages(range, { revision })) {
+    for (const { key, value } of kvs) {
+      const { loadDecoder } = await import("../../kubernetes/decoder.ts");
+      const decoder = await loadDecoder({ showSecrets: false, showManagedFields: false });
+      const metadata = getMap(decoder.decode(key, value)?.object, "metadata");
+      if (getString(metadata, "deletionTimestamp") !== "") return [TERMINATING_WARNING];
+    }
+  }
+  return [];
 }
 
 function skipNotes(skipped: SkippedKeys, isOneKey: boolean): string[] {
@@ -93,6 +110,7 @@ export const undo: Command = async (context) => {
       notes = isOneKey && plan.length > 0 ? [] : skipNotes(skipped, isOneKey);
       if (plan.length > 0) {
         if (skipped.leasedChanges > 0 && !flags.bool("include-leased")) notes.push(LEASE_WARNING);
+        if (isOneKey) notes.push(...(await terminatingNotes(request)));
         return;
       }
       const isUnknown = skipped.noHistory.count > 0 || skipped.incomplete.warning !== undefined;
