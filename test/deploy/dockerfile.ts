@@ -170,6 +170,10 @@ export async function buildImage(target?: string): Promise<string> {
   }
   const script = BUILD + instructions.map(toShell).join("\n");
   const namespaces = ["--mount", "--pid", "--fork", "--kill-child"];
+  // Only package managers get the host's network, because another stage starts a member.
+  if (!/\b(apt-get|npm|npx) /.test(instructions.map(({ text }) => text).join())) {
+    namespaces.push("--net");
+  }
   await mustRun("unshare", [...namespaces, "bash", "-c", script], {
     ROOT: root,
     CONTEXT: await (context ??= createContext()),

@@ -48,8 +48,12 @@ const TALOS = {
   "peer-auto-tls": false,
   "feature-gates": "InitialCorruptCheck=true,CompactHashCheck=true",
   "watch-progress-notify-interval": "5s",
-  "tls-min-version": "TLS1.3",
 };
+
+/** Talos restricts TLS with these suites, including two under Go's older names, or else with a minimum version. */
+const CIPHER_SUITES = ["AES_128_GCM_SHA256", "AES_256_GCM_SHA384", "CHACHA20_POLY1305"]
+  .flatMap((cipher) => [`TLS_ECDHE_ECDSA_WITH_${cipher}`, `TLS_ECDHE_RSA_WITH_${cipher}`])
+  .join();
 
 const RKE2 = {
   ...COMMON,
@@ -71,7 +75,7 @@ const toFlags = (settings: object): string[] =>
   Object.entries(settings).map(([name, value]) => `--${name}=${String(value)}`);
 
 /** Starts a container without a home directory or capabilities, on a read-only root file system. */
-type Run = (data: string, entrypoint: readonly string[]) => Container;
+type Run = (data: string, entrypoint: readonly string[], env?: Record<string, string>) => Container;
 
 async function waitUntilHealthy(member: Container, etcdctl = ETCDCTL): Promise<void> {
   const isHealthy = async (): Promise<boolean> =>
@@ -89,12 +93,14 @@ async function runToEnd(container: Container): Promise<string> {
 /** Talos passes the initial cluster only while the data directory is empty. */
 async function checkTalos(run: Run): Promise<void> {
   const data = newVolume(USER);
-  const first = run(data, ["/usr/local/bin/etcd", ...toFlags({ ...TALOS, ...BOOTSTRAP })]);
+  const first = run(data, ["/usr/local/bin/etcd", ...toFlags({ ...TALOS, ...BOOTSTRAP })], {
+    ETCD_CIPHER_SUITES: CIPHER_SUITES,
+  });
   await waitUntilHealthy(first);
   await expectOutput(first, [...ETCDCTL, "put", "greeting", "hello"], "OK\n");
   assert.equal(await first.stop(), 0, first.log());
   await runToEnd(run(data, ["etcdutl", "defrag", `--data-dir=${DATA}`]));
-  const second = run(data, ["/usr/local/bin/etcd", ...toFlags(TALOS)]);
+  const second = run(data, ["/usr/local/bin/etcd", ...toFlags(TALOS), "--tls-min-version=TLS1.3"]);
   await waitUntilHealthy(second);
   await expectOutput(second, [...ETCDCTL, "get", "greeting"], "greeting\nhello\n");
   await second.stop();
@@ -141,9 +147,9 @@ export async function checkEtcdImage(image: Image): Promise<void> {
   await checkTrustStore(image);
   const host = await ContainerHost.start(image);
   const pki = newVolume(USER);
-  const run: Run = (data, entrypoint) => {
+  const run: Run = (data, entrypoint, env = {}) => {
     const volumes = { [DATA]: data, "/pki": pki };
-    return host.run({ name: "etcd", user: USER, isReadOnly: true, volumes, entrypoint });
+    return host.run({ name: "etcd", user: USER, isReadOnly: true, volumes, entrypoint, env });
   };
   try {
     const script = `etcd --version; etcdctl version; etcdutl version

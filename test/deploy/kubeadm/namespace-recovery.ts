@@ -1,4 +1,4 @@
-/** Deletes a namespace, and recovers it with the script in docs/kubernetes.md. */
+/** Deletes a namespace, and recovers it with the commands in docs/kubernetes.md. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -73,15 +73,38 @@ function describeObjects(node: ControlPlaneNode): Promise<string> {
   return node.kubectl(`-n ${namespace} get ${kinds} -o custom-columns=${columns}`);
 }
 
-async function recover(node: ControlPlaneNode, revision: string, expected: string): Promise<void> {
-  const script = /```sh\n(export ETCDCTL_[^`]*)```/.exec(readFileSync(MANUAL, "utf8"))![1]!;
-  await node.stop("kube-controller-manager");
-  outputOf(
-    await node.etcd.exec(["sh", "-ec", script.replace(/rev=\d+/, `rev=${revision}`)], LONG_WAIT),
+/** Runs the commands of the manual's steps 2 to 4 in the etcd pod. */
+async function runManual(node: ControlPlaneNode): Promise<void> {
+  const section = readFileSync(MANUAL, "utf8").split("## Recover a deleted namespace")[1]!;
+  const [login, find, restore] = [...section.matchAll(/```sh\n([^`]*)```/g)].map(
+    (each) => each[1]!,
   );
+  const run = async (script: string): Promise<string> =>
+    outputOf(await node.etcd.exec(["sh", "-c", login + script], LONG_WAIT));
+  const changes = (await run(find!)).split(/^revision /m);
+  const deletions = changes.filter((change) => /^\+ +deletionTimestamp: /m.test(change));
+  assert.notEqual(deletions.length, 0, changes.join(""));
+  const revision = Math.max(...deletions.map((change) => Number.parseInt(change, 10))) - 1;
+  const script = restore!.replace(/rev=\d+/, `rev=${revision}`);
+  const secret = `/registry/secrets/${namespace}/web`;
+  assert.ok((await run(script.replaceAll("--yes", "--dry-run"))).includes(secret));
+  assert.equal(await node.etcdctl(`get ${secret} --keys-only`), "");
+  await run(script);
+}
+
+async function recover(node: ControlPlaneNode, expected: string): Promise<void> {
+  // kube-apiserver compacts every five minutes, so the old versions are usually only in the history.
+  await node.etcdctl(`compact ${await currentRevision(node)} --physical`);
+  await node.kubectl(`create configmap -n default newer-${await currentRevision(node)}`);
+  const others = await node.kubectl("get configmaps -n default -o name");
+
+  await node.stop("kube-controller-manager");
+  await runManual(node);
   // The API server's watch cache must follow without a restart.
   const cached = `get --raw /api/v1/namespaces/${namespace}/secrets?resourceVersion=0`;
   await waitFor(async () => (await node.kubectl(cached)).includes("password"), "the watch cache");
+  await node.stop("kube-apiserver");
+  await node.startApiServer();
   node.start("kube-controller-manager");
   await waitForPod(node);
   const isUnchanged = async (): Promise<boolean> => {
@@ -90,6 +113,17 @@ async function recover(node: ControlPlaneNode, revision: string, expected: strin
   };
   await waitFor(isUnchanged, "the same objects", LONG_WAIT);
   assert.match(await node.kubectl(`get namespace ${namespace}`), / Active /);
+  assert.equal(await node.kubectl("get configmaps -n default -o name"), others);
+
+  const address = await node.kubectl(
+    `-n ${namespace} get service web -o jsonpath={.spec.clusterIP}`,
+  );
+  for (const taken of [`nodeport --node-port=${NODE_PORT}`, `clusterip --clusterip=${address}`]) {
+    await assert.rejects(
+      node.kubectl(`create service ${taken} other --tcp=80`),
+      /already allocated/,
+    );
+  }
 }
 
 async function waitForPod(node: ControlPlaneNode): Promise<void> {
@@ -110,7 +144,7 @@ export async function checkNamespaceRecovery(node: ControlPlaneNode): Promise<vo
   const isBound = async (): Promise<boolean> =>
     (await describeObjects(node)).match(/Bound/g)?.length === 2;
   await waitFor(isBound, "a bound volume", LONG_WAIT);
-  const [expected, revision] = [await describeObjects(node), await currentRevision(node)];
+  const expected = await describeObjects(node);
 
   // The widget's finalizer keeps the namespace terminating.
   await node.kubectl(`delete namespace ${namespace} --wait=false`);
@@ -118,21 +152,14 @@ export async function checkNamespaceRecovery(node: ControlPlaneNode): Promise<vo
     (await node.kubectl(`-n ${namespace} get secrets,pods,pvc,services,deployments -o name`)) ===
     "";
   await waitFor(isEmptied, "the deletion of the contents", LONG_WAIT);
-  await recover(node, revision, expected);
+  await recover(node, expected);
 
   await node.kubectl(
     `-n ${namespace} patch widget web --type=merge -p {"metadata":{"finalizers":null}}`,
   );
   await node.kubectl(`delete namespace ${namespace}`);
   const key = `/registry/namespaces/${namespace}`;
-  assert.match(await node.etcdctl(`history ${key} --diff`), /\+ +deletionTimestamp: /);
   const preview = await node.etcd.exec([...ETCDCTL, "undo", key, "--dry-run"]);
   assert.match(preview.stderr, /Kubernetes will delete the object again/);
-  await recover(node, revision, expected);
-
-  await node.stop("kube-controller-manager");
-  await node.stop("kube-apiserver");
-  await node.startApiServer();
-  const duplicate = node.kubectl(`create service nodeport other --tcp=80 --node-port=${NODE_PORT}`);
-  await assert.rejects(duplicate, /already allocated/);
+  await recover(node, expected);
 }
