@@ -16,9 +16,12 @@ export class AutoJoinCluster {
   readonly #root = this.#ca.issueFiles(this.directory, "root", { commonName: "root" });
   readonly #clients: Client[] = [];
   readonly #flags: Record<string, string>;
+  readonly #programs: string | undefined;
 
-  constructor(flags: Record<string, string> = {}) {
+  /** `programs` is the directory of another build's launchers. */
+  constructor(flags: Record<string, string> = {}, programs?: string) {
     this.#flags = flags;
+    this.#programs = programs;
   }
 
   /** Adds members to every `--initial-cluster`. Does not start them. */
@@ -58,7 +61,14 @@ export class AutoJoinCluster {
       flags[`${side}trusted-ca-file`] = this.#caFile;
       flags[`${side}client-cert-auth`] = "true";
     }
-    return new Member({ name, command: launcher("kvorum"), flags, clientPort, peerPort, dataDir });
+    return new Member({
+      name,
+      command: launcher("kvorum", this.#programs),
+      flags,
+      clientPort,
+      peerPort,
+      dataDir,
+    });
   }
 
   /** Connects as root. */
@@ -74,7 +84,7 @@ export class AutoJoinCluster {
   ctl(members: readonly Member[] = this.members): Ctl {
     const { certFile, keyFile } = this.#root;
     const tls = [`--cacert=${this.#caFile}`, `--cert=${certFile}`, `--key=${keyFile}`];
-    const command = [...launcher("kvorumctl"), ...tls, "--command-timeout=25s"];
+    const command = [...launcher("kvorumctl", this.#programs), ...tls, "--command-timeout=25s"];
     return new Ctl("kvorumctl", command, members.map(clientUrl).join(","));
   }
 

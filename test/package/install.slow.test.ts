@@ -11,6 +11,7 @@ import {
   INSTALLERS,
   packTarball,
 } from "./installed.ts";
+import { checkCluster } from "./installed-cluster.ts";
 import { checkUnit, systemdSkipReason } from "./systemd.ts";
 
 const isOnline = (await runCommand("npm", ["ping"], { env: process.env })).code === 0;
@@ -28,6 +29,9 @@ describe("the package, installed with npm alone", {
     checkInstalled(binDir, dir));
 
   test("provides the names of etcd's programs, but only on request", () => checkDropIn(binDir));
+
+  test("runs a cluster that restores itself, and decodes Kubernetes objects", () =>
+    checkCluster(binDir));
 
   test("provides the terminal UI", () => checkUi(binDir));
 
