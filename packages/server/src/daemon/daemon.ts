@@ -21,6 +21,7 @@ import type { PeerHandler, Transport } from "../member/interfaces.ts";
 import { formatId } from "../membership/member.ts";
 import { Mover } from "../move/mover.ts";
 import { Dialer } from "../peer/dialer.ts";
+import { withNeededRelease } from "../peer/peer-builds.ts";
 import { fetchRemoteCluster } from "../peer/remote-cluster.ts";
 import { exchangeRescueReports } from "../peer/rescue-exchange.ts";
 import { PeerServer } from "../peer/server.ts";
@@ -353,6 +354,8 @@ export class Daemon {
     const { config, env } = this.#options;
     const identity = { ...local, originId: () => host.originId };
     const { log } = env;
+    const pki = this.#tls?.pki;
+    const requirements = withNeededRelease(host, () => pki?.neededRelease);
     const transport = new PeerTransport({
       dialer: this.#dialer,
       env: { clock: env.clock, log },
@@ -362,18 +365,19 @@ export class Daemon {
       requestTimeoutMs: timeoutMs,
       streamIdleTimeoutMs: config.flags["raft-write-timeout"],
       receiver: host,
+      requirements,
       onRemoved: (by) => host.removedFromCluster(by),
       onClusterMismatch: (id, clusterId) => host.reportClusterMismatch(id, clusterId),
     });
     this.#transport = transport;
     const readTimeoutMs = config.flags["raft-read-timeout"];
     this.#peerHost = host;
-    const pki = this.#tls?.pki;
     const certificates =
       pki && ((name: string, request: unknown) => pki.handlePeerRequest(name, request));
     this.#peers.serve({
       identity,
       host,
+      requirements,
       transport,
       log,
       certificates,

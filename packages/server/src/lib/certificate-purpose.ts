@@ -1,11 +1,23 @@
 /**
- * The purpose of a certificate that the cluster issued, recorded in a URI subject alternative name. One CA signs for
- * members, users and invitations, so the purpose is what keeps one from being used as another.
+ * The purpose of a certificate that the cluster issued, recorded in a subject alternative name. One CA signs for members,
+ * users and invitations, so the purpose is what keeps one from being used as another.
  */
 export type CertificatePurpose =
   | { readonly kind: "member"; readonly memberId: bigint }
   | { readonly kind: "client" }
   | { readonly kind: "invitation"; readonly id: string };
+
+/**
+ * The type of that name. Under a CA with any name constraint, Go rejects a URI without a host, so the purpose is then
+ * the common name of a directory name.
+ */
+export type PurposeForm = "uri" | "directoryName";
+
+/** Older releases would take a certificate of this form for the operator's own, and accept it for every purpose. */
+export const DIRECTORY_NAME_SINCE = "0.4.0";
+
+/** No member has this ID, so a certificate with it is not tied to one member's data. */
+export const ANY_MEMBER_ID = 0n;
 
 const PREFIX = "urn:kvorum:";
 
@@ -16,15 +28,21 @@ export function formatPurpose(purpose: CertificatePurpose): string {
 
 /** Node escapes commas inside a name, so no other name can imitate this entry. */
 const ENTRY =
-  /(?:^|, )URI:urn:kvorum:(?:member:([0-9a-f]{1,16})|invitation:([\w-]+)|client)(?:, |$)/;
+  /(?:^|, )(URI:|DirName:CN=)urn:kvorum:(?:member:([0-9a-f]{1,16})|invitation:([\w-]+)|client)(?:, |$)/;
+
+type Named = { readonly subjectAltName?: string | undefined } | undefined;
 
 /** Returns undefined for a certificate that the cluster did not issue, or that a release before 0.3.0 did. */
-export function getPurpose(
-  certificate: { readonly subjectAltName?: string | undefined } | undefined,
-): CertificatePurpose | undefined {
+export function getPurpose(certificate: Named): CertificatePurpose | undefined {
   const match = ENTRY.exec(certificate?.subjectAltName ?? "");
   if (match === null) return undefined;
-  const [, memberId, id] = match;
+  const [memberId, id] = match.slice(2);
   if (memberId !== undefined) return { kind: "member", memberId: BigInt(`0x${memberId}`) };
   return id === undefined ? { kind: "client" } : { kind: "invitation", id };
+}
+
+export function getPurposeForm(certificate: Named): PurposeForm | undefined {
+  const [, prefix] = ENTRY.exec(certificate?.subjectAltName ?? "") ?? [];
+  if (prefix === undefined) return undefined;
+  return prefix === "URI:" ? "uri" : "directoryName";
 }

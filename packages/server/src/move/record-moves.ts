@@ -12,7 +12,8 @@ import {
 } from "../join/config/joined-settings.ts";
 import { isSecureUrl, joinUrls, parseUrl, parseUrlList } from "../lib/member-url.ts";
 import { ValueError } from "../lib/value-error.ts";
-import { readManagedKeystore } from "../pki/keystore.ts";
+import { type Keystore, readManagedKeystore } from "../pki/keystore.ts";
+import { findAncestors, hasNameConstraints } from "../tls/ca-chain.ts";
 import type { RescueDeps } from "../rescue/offline/opened-directory.ts";
 import {
   memberLabel,
@@ -97,6 +98,20 @@ function checkUrlFlags(
   }
 }
 
+/** Rejects with `ValueError` if the cluster's CA cannot issue a certificate for a new address. */
+async function checkPermitted(keystore: Keystore, targets: readonly Target[]): Promise<void> {
+  const [leaf] = keystore.sides.peer.chain;
+  if (leaf === undefined || !keystore.renews("peer") || !keystore.trusted.some(hasNameConstraints))
+    return;
+  const { findConstraintViolation } = await import("../tls/name-constraints.ts");
+  const hosts = targets.flatMap(({ peerURLs }) => urlHosts(peerURLs));
+  const violation = findConstraintViolation(findAncestors(leaf, keystore.trusted), { hosts });
+  if (violation === undefined) return;
+  throw new ValueError(
+    `${violation}: choose another address, or first replace the CA with kvorumctl cert rotate-ca`,
+  );
+}
+
 function moveSettings(
   settings: JoinedSettings,
   { own, targets }: { readonly own: Move | undefined; readonly targets: readonly Target[] },
@@ -136,6 +151,7 @@ export async function recordMoves(deps: RescueDeps, options: MoveOptions): Promi
     targets.some(({ member }) => member.id === localId),
   );
   const keystore = await readManagedKeystore(dataDir, env);
+  await checkPermitted(keystore, targets);
   const savedUrls = settings?.flags["initial-advertise-peer-urls"]?.split(",") ?? [];
   const moves = new Map(stored.map((move) => [move.memberId, move]));
   const endpoints = new Map<string, string>();

@@ -12,7 +12,7 @@ import type { ArchiveOptions, BackupArchive, RestoredState } from "../backup/res
 import type { FileDifference } from "../snapshot-file/offline/compare-files.ts";
 import type { DefragmentResult } from "./defragment.ts";
 import type { FileHash } from "../snapshot-file/offline/hash-kv.ts";
-import type { IssueOptions } from "./issue-certificate.ts";
+import type { IssueHostOptions, IssueOptions } from "./issue-certificate.ts";
 import type { ArchiveComparison, ArchivedWrites } from "../rescue/offline/compare-archive.ts";
 import { addDeprecatedFields, type RecoverableData } from "./deprecated.ts";
 import type { DataLocation } from "../rescue/offline/opened-directory.ts";
@@ -22,6 +22,7 @@ import type { SnapshotStatus } from "../snapshot-file/offline/status.ts";
 
 export { dumpWal, type WalDumpItem } from "../wal/dump-wal.ts";
 export { openObject, type OpenedObject } from "./objects.ts";
+export { findGoRejection, type GoRejection } from "../tls/go-compatibility.ts";
 export type { MoveOptions, MoveResult } from "../move/record-moves.ts";
 export type { RestoreTarget } from "../backup/format/restore-plan.ts";
 export type { RetentionPolicy } from "../backup/format/retention.ts";
@@ -142,6 +143,14 @@ export async function issueClientCertificate(
 ): Promise<IssuedClientCertificate> {
   const { issueFromDataDir } = await import("./issue-certificate.ts");
   return issueFromDataDir(options, createNodeEnv({ logLevel: "warn" }));
+}
+
+/** Like `issueClientCertificate`, for a member that keeps its certificate outside its data directory. */
+export async function issueMemberCertificate(
+  options: IssueHostOptions,
+): Promise<IssuedClientCertificate> {
+  const { issueHostFromDataDir } = await import("./issue-certificate.ts");
+  return issueHostFromDataDir(options, createNodeEnv({ logLevel: "warn" }));
 }
 
 /** Records new addresses of members in a data directory. Its member may be running. */

@@ -1,32 +1,36 @@
-/** Signs a client certificate with the CA key in a signer's data directory, for an operator who cannot connect. */
+/** Signs a certificate with the CA key in a signer's data directory, for an operator who cannot connect. */
 import type { Env } from "../env/env.ts";
-import { type ClientSubject, type IssuedClientCertificate, signClient } from "../pki/issuer.ts";
-import { readKeystore } from "../pki/keystore.ts";
-import { ManagedFiles, type Side, sideFileName } from "../pki/managed-files.ts";
+import {
+  type ClientSubject,
+  type HostSubject,
+  type IssuedClientCertificate,
+  signClient,
+  signHost,
+} from "../pki/issuer.ts";
+import { type Keystore, readManagedKeystore } from "../pki/keystore.ts";
+import { SIDES } from "../pki/managed-files.ts";
+import { choosePurposeForm } from "../pki/purpose-form.ts";
+import type { SigningCa } from "../tls/signing-ca.ts";
 
 export interface IssueOptions extends ClientSubject {
   readonly dataDir: string;
 }
 
+export interface IssueHostOptions extends HostSubject {
+  readonly dataDir: string;
+}
+
+type IssueEnv = Pick<Env, "clock" | "fs" | "random">;
+
 /** Only reads the directory, so the member may be running. */
-export async function issueFromDataDir(
-  { dataDir, ...subject }: IssueOptions,
-  env: Pick<Env, "clock" | "fs" | "random">,
-): Promise<IssuedClientCertificate> {
-  const files = new ManagedFiles(env.fs, dataDir);
-  const existing = async (name: string): Promise<string> =>
-    (await files.read(name)) === "" ? "" : files.path(name);
-  const findPaths = async (side: Side) => ({
-    certFile: await existing(sideFileName(side, "cert-file")),
-    keyFile: "",
-    dialCertFile: "",
-    trustedCaFile: await existing(sideFileName(side, "trusted-ca-file")),
-  });
-  const paths = { client: await findPaths("client"), peer: await findPaths("peer") };
-  const keystore = await readKeystore({ paths, caKeyFiles: [], files }, env);
+async function openSigner(
+  dataDir: string,
+  env: IssueEnv,
+): Promise<{ keystore: Keystore; ca: SigningCa }> {
+  const keystore = await readManagedKeystore(dataDir, env);
   const ca = keystore.signingCa("client");
-  if (ca !== undefined) return signClient(ca, subject, { ...env, trusted: keystore.clientTrust });
-  if (paths.client.certFile + paths.peer.certFile === "") {
+  if (ca !== undefined) return { keystore, ca };
+  if (SIDES.every((side) => keystore.sides[side].chain.length === 0)) {
     throw new Error(
       `${dataDir} is not the data directory of a member that kvorum init or an invitation created: correct the path`,
     );
@@ -37,4 +41,24 @@ export async function issueFromDataDir(
     keystore.keyError ??
       `${dataDir} holds no key of the cluster's CA: use the data directory of a signer${hint}`,
   );
+}
+
+export async function issueFromDataDir(
+  { dataDir, ...subject }: IssueOptions,
+  env: IssueEnv,
+): Promise<IssuedClientCertificate> {
+  const { keystore, ca } = await openSigner(dataDir, env);
+  return signClient(ca, subject, {
+    ...env,
+    trusted: keystore.clientTrust,
+    form: choosePurposeForm(keystore),
+  });
+}
+
+export async function issueHostFromDataDir(
+  { dataDir, ...subject }: IssueHostOptions,
+  env: IssueEnv,
+): Promise<IssuedClientCertificate> {
+  const { keystore } = await openSigner(dataDir, env);
+  return signHost(keystore, subject, { ...env, form: choosePurposeForm(keystore) });
 }

@@ -8,6 +8,24 @@ import type { NodeId } from "../raft/messages.ts";
 
 export type LogRequirements = Pick<PeerHandler, "neededRelease" | "neededCapabilities">;
 
+/** Adds the release that something other than the log needs. */
+export function withNeededRelease(
+  log: LogRequirements,
+  other: () => string | undefined,
+): LogRequirements {
+  return {
+    get neededRelease() {
+      const release = other();
+      return release !== undefined && isReleaseBefore(log.neededRelease, release)
+        ? release
+        : log.neededRelease;
+    },
+    get neededCapabilities() {
+      return log.neededCapabilities;
+    },
+  };
+}
+
 /** Empty for a build that advertises nothing, which is judged by its release alone. */
 export function missingCapabilities({ capabilities }: Build, log: LogRequirements): string[] {
   return log.neededCapabilities.filter((name) => capabilities?.includes(name) === false);

@@ -24,7 +24,7 @@ import {
   STATUS_TOO_OLD,
   STREAM_PROTOCOL,
 } from "./protocol.ts";
-import { canApplyLog, missingCapabilities } from "./peer-builds.ts";
+import { canApplyLog, type LogRequirements, missingCapabilities } from "./peer-builds.ts";
 import { PeerRejectionLog } from "./peer-rejection-log.ts";
 import { isRescueExchange, type RescueResponder, serveRescueExchange } from "./rescue-exchange.ts";
 import { type CertificateHandler, handlePeerRequest } from "./server-routes.ts";
@@ -34,6 +34,8 @@ import type { PeerTransport } from "./transport.ts";
 export interface PeerServerOptions {
   readonly identity: PeerIdentity;
   readonly host: PeerHandler;
+  /** Default: those of `host`. */
+  readonly requirements?: LogRequirements;
   readonly transport: PeerTransport;
   readonly rescues?: () => RescueResponder | undefined;
   readonly log: Log;
@@ -70,7 +72,7 @@ function streamRejectionStatus(
   const hasClusterId = parseHex(request.headers[HEADERS.clusterId]) !== undefined;
   const isMember = hasClusterId && parseHex(request.headers[HEADERS.from]) !== undefined;
   if (request.headers.upgrade !== STREAM_PROTOCOL || !isMember) return STATUS_MISMATCH;
-  const isTooOld = !canApplyLog(parseBuild(request), options.host);
+  const isTooOld = !canApplyLog(parseBuild(request), options.requirements ?? options.host);
   return rejectionStatus(request, options) ?? (isTooOld ? STATUS_TOO_OLD : undefined);
 }
 
@@ -94,13 +96,13 @@ function acceptStream(
   const status = streamRejectionStatus(request, options);
   const build = parseBuild(request);
   if (from === undefined || status !== undefined) {
-    const { identity, host, rejections } = options;
+    const { identity, host, rejections, requirements = host } = options;
     rejections.add(request, status ?? STATUS_MISMATCH);
     if (status === STATUS_TOO_OLD) options.transport.recordRejection(from!, build);
     const fields = {
       ...clusterHeaders(identity),
-      [HEADERS.neededVersion]: host.neededRelease,
-      [HEADERS.missingCapabilities]: missingCapabilities(build, host).join(),
+      [HEADERS.neededVersion]: requirements.neededRelease,
+      [HEADERS.missingCapabilities]: missingCapabilities(build, requirements).join(),
     };
     return rejectUpgrade(socket, status ?? STATUS_MISMATCH, fields);
   }
@@ -197,7 +199,15 @@ export class PeerServer {
 
   serve(options: PeerServerOptions): void {
     const { clock } = this.#env;
-    this.#options = { ...options, clock, rejections: new PeerRejectionLog({ ...options, clock }) };
+    this.#options = {
+      ...options,
+      clock,
+      rejections: new PeerRejectionLog({
+        ...options,
+        host: options.requirements ?? options.host,
+        clock,
+      }),
+    };
   }
 
   async close(): Promise<void> {

@@ -37,6 +37,8 @@ export interface PeerTransportOptions {
   /** An outgoing stream is considered dead if nothing is received for this long. */
   readonly streamIdleTimeoutMs: number;
   readonly receiver: Pick<PeerHandler, "reportUnreachable"> & LogRequirements;
+  /** Default: those of `receiver`. */
+  readonly requirements?: LogRequirements;
   /** Called when a peer reports that this member was removed from the cluster. */
   readonly onRemoved: (reporter: NodeId) => void;
   /** Called when a member of a different cluster responds at the URL of peer `id`. */
@@ -59,7 +61,7 @@ export class PeerTransport implements Transport {
 
   constructor(options: PeerTransportOptions) {
     this.#options = options;
-    this.#builds = new PeerBuilds(options.receiver);
+    this.#builds = new PeerBuilds(options.requirements ?? options.receiver);
     this.#incoming = new IncomingStreams(options.env.clock);
   }
 

@@ -1,14 +1,16 @@
 /** Signs for invitations and joining members, and finds a signer for members that hold no CA key. */
 import { createPublicKey, type KeyObject } from "node:crypto";
-import { EtcdError, GrpcCode, type JoinRequest } from "@kvorum/proto";
+import { EtcdError, GrpcCode, isUnspecifiedHost, type JoinRequest } from "@kvorum/proto";
 import type { TlsSettings } from "../config/tls-settings.ts";
 import type { Env } from "../env/env.ts";
+import { DIRECTORY_NAME_SINCE, type PurposeForm } from "../lib/certificate-purpose.ts";
 import { toError } from "../lib/error-code.ts";
 import { failedPrecondition } from "../lib/status-errors.ts";
 import { readConfiguredFile } from "../tls/certificate-files.ts";
 import { getFingerprint } from "../tls/fingerprint.ts";
 import { formatKeys } from "./certificates.ts";
 import {
+  checkNames,
   readRequestedKey,
   requireSigningCa,
   servingCa,
@@ -18,7 +20,13 @@ import {
 import type { Keystore } from "./keystore.ts";
 import type { LocalMember } from "./local-member.ts";
 import { CA_KEY_FLAG, type Side, sideFlag, SIDES } from "./managed-files.ts";
-import type { JoinerDescription, PkiCluster, SignerOperations } from "./peer-protocol.ts";
+import type {
+  Applicant,
+  JoinerDescription,
+  PkiCluster,
+  SignerOperations,
+} from "./peer-protocol.ts";
+import { choosePurposeForm, readsDirectoryName } from "./purpose-form.ts";
 import { memberLabel } from "./rotator.ts";
 
 export interface AdmissionOptions {
@@ -90,7 +98,8 @@ export class Admission implements SignerOperations {
     hosts,
     publicKey,
     csr,
-  }: Pick<JoinRequest, "name" | "hosts" | "publicKey" | "csr">): Promise<
+    release,
+  }: Pick<JoinRequest, "name" | "hosts" | "publicKey" | "csr" | "release">): Promise<
     ((id: bigint) => Promise<Record<string, string>>) | undefined
   > {
     // A joining member that has its own certificates sends no key.
@@ -99,6 +108,7 @@ export class Admission implements SignerOperations {
     const key = canRenew ? await readRequestedKey(csr) : decodePublicKey(publicKey);
     const signer = await this.findSigner();
     if (signer === undefined) return undefined;
+    await signer.checkSigner({ joiner: { name, hosts, release } });
     const encoded = key.export({ type: "spki", format: "der" }).toString("base64");
     return async (id: bigint): Promise<Record<string, string>> => {
       const joiner = { memberId: id.toString(16), name, hosts, publicKey: encoded, canRenew };
@@ -106,8 +116,17 @@ export class Admission implements SignerOperations {
     };
   }
 
-  async checkSigner(): Promise<null> {
-    await this.#readSigner();
+  async checkSigner({ joiner }: { readonly joiner?: Applicant } = {}): Promise<null> {
+    const keystore = await this.#readSigner();
+    if (joiner === undefined) return null;
+    const form = this.#purposeForm(keystore);
+    if (form === "directoryName" && !readsDirectoryName(joiner.release)) {
+      throw failedPrecondition(
+        `the cluster's CA has name constraints, so its members need Kvorum ${DIRECTORY_NAME_SINCE} or newer: upgrade this host`,
+      );
+    }
+    for (const side of SIDES)
+      await checkNames(servingCa(keystore, side), this.#joinerNames(joiner), form);
     return null;
   }
 
@@ -115,9 +134,16 @@ export class Admission implements SignerOperations {
     publicKey,
     ...invitation
   }: Parameters<SignerOperations["signInvitation"]>[0]): Promise<{ readonly certificate: string }> {
-    const ca = requireSigningCa(await this.#readSigner(), "client");
+    const keystore = await this.#readSigner();
+    const ca = requireSigningCa(keystore, "client");
     const key = decodePublicKey(Buffer.from(publicKey, "base64"));
-    return { certificate: await signInvitation(ca, { ...invitation, publicKey: key }) };
+    return {
+      certificate: await signInvitation(
+        ca,
+        { ...invitation, publicKey: key },
+        this.#purposeForm(keystore),
+      ),
+    };
   }
 
   async signJoiner(joiner: JoinerDescription): Promise<{ readonly files: Record<string, string> }> {
@@ -153,12 +179,25 @@ export class Admission implements SignerOperations {
     const isRenewed = joiner.canRenew && ttlMs > 0 && tls.peer.trustedCaFile !== "";
     const subject = {
       memberId: BigInt(`0x${joiner.memberId}`),
-      commonName: tls.peer.allowedNames[0] ?? joiner.name,
-      hosts: [...joiner.hosts, ...tls.peer.allowedHostnames.slice(0, 1)],
+      ...this.#joinerNames(joiner),
+      form: this.#purposeForm(keystore),
       publicKey: decodePublicKey(Buffer.from(joiner.publicKey, "base64")),
       notAfterMs: isRenewed ? env.clock.wallMs() + ttlMs : undefined,
     };
     return signMember(servingCa(keystore, side), subject, keystore.rotation);
+  }
+
+  #joinerNames({ name, hosts }: Pick<Applicant, "name" | "hosts">) {
+    const { allowedNames, allowedHostnames } = this.#options.tls.peer;
+    return {
+      commonName: allowedNames[0] ?? name,
+      // The hosts include those of listeners, which may be 0.0.0.0.
+      hosts: [...hosts.filter((host) => !isUnspecifiedHost(host)), ...allowedHostnames.slice(0, 1)],
+    };
+  }
+
+  #purposeForm(keystore: Keystore): PurposeForm {
+    return choosePurposeForm(keystore, this.#options.cluster.members());
   }
 
   async #shareKeys({ memberId: id, name }: JoinerDescription, { cas }: Keystore): Promise<string> {

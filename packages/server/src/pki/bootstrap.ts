@@ -1,8 +1,10 @@
 /** Creates the CA and the first certificates of a new cluster. */
+import type { X509Certificate } from "node:crypto";
 import type { Env } from "../env/env.ts";
 import { formatTimestamp } from "../env/timestamp.ts";
 import { CertificateError } from "../tls/certificate-error.ts";
 import { createCertificateRequest } from "../tls/certificate-request.ts";
+import { findGoRejection } from "../tls/go-compatibility.ts";
 import { SigningCa } from "../tls/signing-ca.ts";
 import { formatCertificates, formatKeys, parseCertificates, parseKeys } from "./certificates.ts";
 import { signClient, signMember } from "./issuer.ts";
@@ -49,13 +51,16 @@ export async function createClusterPki(
     options.ca === undefined ? [ca.certificate] : parseCertificates(options.ca.certificate);
   const { privateKey, publicKey } = await createCertificateRequest(name);
   const notAfterMs = memberCertTtlMs > 0 ? env.clock.wallMs() + memberCertTtlMs : undefined;
+  const form = ca.isConstrained ? "directoryName" : "uri";
   const certificate = await signMember(ca, {
     memberId,
     commonName: name,
     hosts,
     publicKey,
     notAfterMs,
+    form,
   });
+  if (ca.isConstrained) await checkGoAccepts(certificate, trusted);
   const files = new Map([[CA_KEY_FLAG, formatKeys([ca.key])]]);
   for (const side of SIDES) {
     files.set(sideFlag(side, "cert-file"), certificate);
@@ -63,8 +68,20 @@ export async function createClusterPki(
     files.set(sideFlag(side, "trusted-ca-file"), formatCertificates(trusted));
   }
   const { privateKey: key, csr } = await createCertificateRequest(adminUser);
-  const admin = await signClient(ca, { user: adminUser, csr, ttlSeconds: 0 }, { ...env, trusted });
+  const admin = await signClient(
+    ca,
+    { user: adminUser, csr, ttlSeconds: 0 },
+    { ...env, trusted, form },
+  );
   return { files, admin: { ca: admin.trustedCas, certificate: admin.certificate, key } };
+}
+
+async function checkGoAccepts(pem: string, trusted: readonly X509Certificate[]): Promise<void> {
+  const rejection = await findGoRejection(parseCertificates(pem)[0]!, trusted, "server");
+  if (rejection === undefined) return;
+  throw new CertificateError(
+    `Go clients would reject the member's certificate, because ${rejection.reason}: use another CA`,
+  );
 }
 
 function openCa(pem: NonNullable<ClusterPkiOptions["ca"]>, env: CaEnv): SigningCa {
@@ -80,7 +97,7 @@ function openCa(pem: NonNullable<ClusterPkiOptions["ca"]>, env: CaEnv): SigningC
   if (certificate === undefined) {
     throw new CertificateError("the CA key does not match the CA certificate");
   }
-  return new SigningCa(certificate, key, env);
+  return new SigningCa(certificate, key, env, certificates);
 }
 
 function parseOrThrow<T>(parse: () => T[], reason: string): [T, ...T[]] {

@@ -4,6 +4,7 @@ import {
   EtcdError,
   EtcdErrors,
   GrpcCode,
+  type MemberCertificateRequest,
   type RotateCaRequest,
   type RotateCaResponse,
 } from "@kvorum/proto";
@@ -15,10 +16,11 @@ import { failedPrecondition } from "../lib/status-errors.ts";
 import { getFingerprint } from "../tls/fingerprint.ts";
 import { Admission, type AdmissionOptions } from "./admission.ts";
 import { getSchedule, parseCertificates } from "./certificates.ts";
-import { type IssuedClientCertificate, requireSigningCa, signClient } from "./issuer.ts";
+import { type IssuedClientCertificate, requireSigningCa, signClient, signHost } from "./issuer.ts";
 import type { Keystore } from "./keystore.ts";
 import { SIDES } from "./managed-files.ts";
 import type { PeerOperations, PkiCluster, PkiMember } from "./peer-protocol.ts";
+import { choosePurposeForm } from "./purpose-form.ts";
 import { type Observation, Renewer } from "./renewer.ts";
 import { describeFailure, memberLabel, Rotator } from "./rotator.ts";
 import { quoteInput } from "../lib/value-error.ts";
@@ -84,7 +86,7 @@ export class CertificateService {
       request: () => local.request(),
       install: (request) => local.install(request),
       storeKeys: (request) => local.storeKeys(request),
-      checkSigner: () => admission.checkSigner(),
+      checkSigner: (request) => admission.checkSigner(request),
       signInvitation: (request) => admission.signInvitation(request),
       signJoiner: (request) => admission.signJoiner(request),
     };
@@ -118,16 +120,17 @@ export class CertificateService {
     });
   }
 
-  /** Changes whenever a peer joins, leaves or reconnects. Undefined while one is disconnected. */
+  /** Changes whenever a peer joins, leaves, reconnects or is upgraded. Undefined while one is disconnected. */
   #describeConnections(): string | undefined {
     const { cluster } = this.#options;
     const peers = cluster.members().filter(({ id }) => id !== cluster.localId);
     const times = peers.map(({ id }) => cluster.connectedSince(id));
-    return times.includes(undefined) ? undefined : times.join();
+    const releases = cluster.members().map(({ release }) => release);
+    return times.includes(undefined) ? undefined : [...times, ...releases].join();
   }
 
   async issue({ user, csr, ttl }: CertificateIssueRequest): Promise<IssuedClientCertificate> {
-    const { local, tls, env } = this.#options;
+    const { local, cluster, tls, env } = this.#options;
     const { allowedNames, allowedHostnames, trustedCaFile } = tls.client;
     if (trustedCaFile === "") {
       throw failedPrecondition(
@@ -141,10 +144,33 @@ export class CertificateService {
     }
     const keystore = await local.refresh();
     const subject = { user, csr, ttlSeconds: ttl, hosts: allowedHostnames.slice(0, 1) };
-    const context = { clock: env.clock, trusted: keystore.clientTrust };
+    const form = choosePurposeForm(keystore, cluster.members());
+    const context = { clock: env.clock, trusted: keystore.clientTrust, form };
     const issued = await signClient(requireSigningCa(keystore, "client"), subject, context);
     env.log.info("issued a client certificate", {
       user,
+      "not-after": formatTimestamp(issued.expires),
+    });
+    return issued;
+  }
+
+  async issueMember({
+    name,
+    hosts,
+    csr,
+    ttl,
+  }: MemberCertificateRequest): Promise<IssuedClientCertificate> {
+    const { local, cluster, tls, env } = this.#options;
+    const { allowedNames, allowedHostnames } = tls.peer;
+    const keystore = await local.refresh();
+    const required = hosts.length === 0 ? [] : allowedHostnames.slice(0, 1);
+    const commonName = allowedNames.includes(name) ? name : allowedNames[0];
+    const subject = { name, hosts: [...hosts, ...required], csr, ttlSeconds: ttl, commonName };
+    const form = choosePurposeForm(keystore, cluster.members());
+    const issued = await signHost(keystore, subject, { clock: env.clock, form });
+    env.log.info("issued a member certificate", {
+      name,
+      hosts,
       "not-after": formatTimestamp(issued.expires),
     });
     return issued;

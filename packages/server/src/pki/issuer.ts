@@ -1,13 +1,27 @@
 /** Issues the three kinds of certificates: for members, users and invitations. */
 import type { KeyObject, X509Certificate } from "node:crypto";
-import { EtcdError, GrpcCode } from "@kvorum/proto";
+import { isIP } from "node:net";
+import {
+  canonicalHost,
+  EtcdError,
+  GrpcCode,
+  isLoopbackHost,
+  isUnspecifiedHost,
+} from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
-import { formatPurpose } from "../lib/certificate-purpose.ts";
+import {
+  ANY_MEMBER_ID,
+  type CertificatePurpose,
+  formatPurpose,
+  type PurposeForm,
+} from "../lib/certificate-purpose.ts";
 import { toError } from "../lib/error-code.ts";
 import { failedPrecondition } from "../lib/status-errors.ts";
+import { quoteInput } from "../lib/value-error.ts";
 import { readCertificateRequest } from "../tls/certificate-request.ts";
 import { isIssuedBy } from "../tls/revocation.ts";
-import type { SigningCa } from "../tls/signing-ca.ts";
+import type { ConstrainedNames } from "../tls/name-constraints.ts";
+import type { SigningCa, SigningRequest } from "../tls/signing-ca.ts";
 import { formatCertificates, notAfterMs, parseCertificates } from "./certificates.ts";
 import type { Keystore } from "./keystore.ts";
 import { type Side, sideFlag } from "./managed-files.ts";
@@ -15,6 +29,8 @@ import { type Side, sideFlag } from "./managed-files.ts";
 const CLIENT_TTL_SECONDS: number = 365 * 24 * 60 * 60;
 /** RFC 5280's limit for a common name, in characters. */
 const COMMON_NAME_MAX = 64;
+const MEMBER_NAME = /^\w[\w.-]{0,63}$/;
+const HOST_NAME = /^(?:\*\.)?(?:\w[\w-]*\.)*(?![0-9]+$)\w[\w-]*$/;
 
 export interface MemberSubject {
   readonly memberId: bigint;
@@ -23,6 +39,18 @@ export interface MemberSubject {
   readonly publicKey: KeyObject;
   /** Undefined for a certificate that expires with the CA. */
   readonly notAfterMs: number | undefined;
+  readonly form: PurposeForm;
+}
+
+/** A member whose certificate is kept outside its data directory, and outlives it. */
+export interface HostSubject {
+  readonly name: string;
+  readonly hosts: readonly string[];
+  readonly csr: Uint8Array;
+  /** 0 for the default. */
+  readonly ttlSeconds: number;
+  /** Default: `name`. */
+  readonly commonName?: string | undefined;
 }
 
 export interface ClientSubject {
@@ -86,39 +114,131 @@ export function intermediates(ca: X509Certificate, rotation?: Keystore["rotation
   return ca.checkIssued(ca) ? "" : ca.toString();
 }
 
+/** Rejects with an `EtcdError` if the CA's name constraints forbid the certificate. */
+export async function checkNames(
+  ca: SigningCa,
+  names: Omit<ConstrainedNames, "hasUrn">,
+  form: PurposeForm,
+): Promise<void> {
+  const violation = await ca.findViolation(names);
+  if (violation !== undefined) {
+    const others = { ...names, hosts: names.hosts.filter((host) => !isLoopbackHost(host)) };
+    const isLoopback =
+      (await ca.findViolation({ hosts: others.hosts })) === undefined &&
+      (await ca.findViolation({ hosts: names.hosts })) !== undefined;
+    throw failedPrecondition(
+      isLoopback
+        ? `${violation}: members also serve clients on their own host, so use a CA that permits localhost and the loopback address`
+        : `${violation}: use other names, or a CA that permits these`,
+    );
+  }
+  const urn = form === "uri" ? await ca.findViolation({ hosts: [], hasUrn: true }) : undefined;
+  if (urn !== undefined) throw failedPrecondition(`${urn}: upgrade all members first`);
+}
+
+async function sign(
+  ca: SigningCa,
+  request: SigningRequest,
+  purpose: CertificatePurpose,
+  form: PurposeForm,
+): Promise<string> {
+  await checkNames(ca, request, form);
+  const names = [formatPurpose(purpose)];
+  return ca.sign({ ...request, ...(form === "uri" ? { uris: names } : { directoryNames: names }) });
+}
+
 /** Returns the certificate followed by its intermediates, in PEM. */
 export async function signMember(
   ca: SigningCa,
-  { memberId, notAfterMs, ...subject }: MemberSubject,
+  { memberId, notAfterMs, form, ...subject }: MemberSubject,
   rotation?: Keystore["rotation"],
 ): Promise<string> {
-  const certificate = await ca.sign({
+  const request: SigningRequest = {
     ...subject,
     ...(notAfterMs !== undefined && { notAfterMs }),
-    uris: [formatPurpose({ kind: "member", memberId })],
     usages: ["server", "client"],
-  });
+  };
+  const certificate = await sign(ca, request, { kind: "member", memberId }, form);
   return certificate + intermediates(ca.certificate, rotation);
+}
+
+function invalidArgument(reason: string): EtcdError {
+  return new EtcdError(GrpcCode.InvalidArgument, reason);
+}
+
+function toExpiry(clock: Clock, ttlSeconds: number): number {
+  if (ttlSeconds < 0) throw invalidArgument("the TTL must not be negative");
+  return clock.wallMs() + (ttlSeconds || CLIENT_TTL_SECONDS) * 1000;
+}
+
+/** The certificate serves both ports. It is valid only for `hosts`, which is what limits it to one member. */
+export async function signHost(
+  keystore: Keystore,
+  { name, hosts: given, csr, ttlSeconds, commonName = name }: HostSubject,
+  { clock, form }: { readonly clock: Clock; readonly form: PurposeForm },
+): Promise<IssuedClientCertificate> {
+  if (!MEMBER_NAME.test(name)) {
+    throw invalidArgument(
+      `invalid member name ${quoteInput(name)}: use 1 to 64 letters, digits and . _ -`,
+    );
+  }
+  const hosts = [...new Set(given.map((host) => canonicalHost(host.trim())))];
+  const isValid = (host: string): boolean =>
+    isIP(host) === 0 ? HOST_NAME.test(host) : !isUnspecifiedHost(host) && !host.includes("%");
+  const invalid = hosts.length === 0 ? "" : hosts.find((host) => !isValid(host));
+  if (invalid !== undefined) {
+    throw invalidArgument(
+      `invalid host ${quoteInput(invalid)}: give an IP address or a host name, without a scheme or port`,
+    );
+  }
+  const ca = servingCa(keystore, "peer");
+  if (servingCa(keystore, "client") !== ca) {
+    throw failedPrecondition(
+      "clients and peers have separate CAs: issue this member's certificates with your own tools",
+    );
+  }
+  const publicKey = await readRequestedKey(csr);
+  const subject = {
+    memberId: ANY_MEMBER_ID,
+    commonName,
+    hosts,
+    publicKey,
+    notAfterMs: toExpiry(clock, ttlSeconds),
+    form,
+  };
+  const certificate = await signMember(ca, subject, keystore.rotation);
+  return {
+    certificate,
+    trustedCas: formatCertificates(keystore.trusted),
+    expires: notAfterMs(parseCertificates(certificate)[0]!),
+  };
 }
 
 export async function signClient(
   ca: SigningCa,
   { user, csr, ttlSeconds, hosts = [] }: ClientSubject,
-  { clock, trusted }: { readonly clock: Clock; readonly trusted: readonly X509Certificate[] },
+  {
+    clock,
+    trusted,
+    form,
+  }: {
+    readonly clock: Clock;
+    readonly trusted: readonly X509Certificate[];
+    readonly form: PurposeForm;
+  },
 ): Promise<IssuedClientCertificate> {
   if (user === "" || Array.from(user).length > COMMON_NAME_MAX || /\p{Cc}/u.test(user)) {
     const reason = `a certificate needs a user name of 1 to ${COMMON_NAME_MAX} characters, without control characters`;
-    throw new EtcdError(GrpcCode.InvalidArgument, reason);
+    throw invalidArgument(reason);
   }
-  if (ttlSeconds < 0) throw new EtcdError(GrpcCode.InvalidArgument, "the TTL must not be negative");
-  const certificate = await ca.sign({
+  const request: SigningRequest = {
+    notAfterMs: toExpiry(clock, ttlSeconds),
     publicKey: await readRequestedKey(csr),
     commonName: user,
     hosts,
-    uris: [formatPurpose({ kind: "client" })],
     usages: ["client"],
-    notAfterMs: clock.wallMs() + (ttlSeconds || CLIENT_TTL_SECONDS) * 1000,
-  });
+  };
+  const certificate = await sign(ca, request, { kind: "client" }, form);
   return {
     certificate,
     trustedCas: formatCertificates(trusted),
@@ -133,15 +253,16 @@ export function signInvitation(
     publicKey,
     expiresMs,
   }: { readonly id: string; readonly publicKey: KeyObject; readonly expiresMs: number },
+  form: PurposeForm,
 ): Promise<string> {
-  return ca.sign({
+  const request: SigningRequest = {
     publicKey,
     commonName: `invitation-${id}`,
     hosts: [],
-    uris: [formatPurpose({ kind: "invitation", id })],
     usages: ["client"],
     notAfterMs: expiresMs,
-  });
+  };
+  return sign(ca, request, { kind: "invitation", id }, form);
 }
 
 /** Returns the public key of a certificate signing request. Rejects with an `EtcdError`. */

@@ -243,6 +243,8 @@ function parseKeystore(
   const trusted = allTrusted(sides);
   const cas: SigningCa[] = [];
   const state = parseState(texts.state);
+  const crossChain = state.rotation?.phase === "complete" ? "" : (state.rotation?.crossChain ?? "");
+  const known = { trusted, pool: [...trusted, ...parseCertificates(crossChain)] };
   const isManaged = SIDES.every((side) => {
     const { certFile, trustedCaFile } = paths[side];
     const hasOwnTrust = trustedCaFile === "" || isAt(side, "trusted-ca-file", trustedCaFile);
@@ -253,7 +255,7 @@ function parseKeystore(
   let ownKeys: KeyObject[] = [];
   for (const keyFile of texts.operatorKeys) {
     try {
-      cas.push(...parseOperatorCas(keyFile, trusted, env));
+      cas.push(...parseOperatorCas(keyFile, known, env));
     } catch (error) {
       if (isManaged && state.rotation !== undefined) obsoleteKeyError ??= toError(error).message;
       else keyError ??= toError(error).message;
@@ -262,7 +264,7 @@ function parseKeystore(
   try {
     if (texts.ownKeys !== "") ownKeys = readKeys(texts.ownKeys, files.path(CA_KEY_FILE));
     // A key that matches no CA is left over from a rotation by hand, and is harmless.
-    cas.push(...matchCas(ownKeys, trusted, env));
+    cas.push(...matchCas(ownKeys, known, env));
   } catch (error) {
     keyError ??= toError(error).message;
   }
@@ -273,7 +275,9 @@ function parseKeystore(
 function parseState(text: string): PkiState {
   try {
     const state = toState(JSON.parse(text));
-    parseCertificates(`${state.rotation?.ca}${state.rotation?.retiring}`);
+    parseCertificates(
+      `${state.rotation?.ca}${state.rotation?.retiring}${state.rotation?.crossChain}`,
+    );
     return state;
   } catch {
     return EMPTY_STATE;
@@ -291,27 +295,29 @@ function readKeys(pem: string, path: string): KeyObject[] {
   throw new CertificateError(`${path} does not contain an unencrypted private key in PEM format`);
 }
 
+interface KnownCas {
+  readonly trusted: readonly X509Certificate[];
+  /** Adds the cross certificates, through which a retiring CA's name constraints still apply. */
+  readonly pool: readonly X509Certificate[];
+}
+
 /** A CA certificate may have been reissued for the same key, so the one that expires last is used. */
 function matchCas(
   keys: readonly KeyObject[],
-  trusted: readonly X509Certificate[],
+  { trusted, pool }: KnownCas,
   env: KeystoreEnv,
 ): SigningCa[] {
   const latestFirst = trusted.toSorted((a, b) => notAfterMs(b) - notAfterMs(a));
   return keys.flatMap((key) => {
     const certificate = latestFirst.find((ca) => ca.checkPrivateKey(key));
-    return certificate === undefined ? [] : [new SigningCa(certificate, key, env)];
+    return certificate === undefined ? [] : [new SigningCa(certificate, key, env, pool)];
   });
 }
 
-function parseOperatorCas(
-  file: KeyFile,
-  trusted: readonly X509Certificate[],
-  env: KeystoreEnv,
-): SigningCa[] {
+function parseOperatorCas(file: KeyFile, known: KnownCas, env: KeystoreEnv): SigningCa[] {
   if ("error" in file) throw new CertificateError(file.error);
   const { path, pem } = file;
-  const cas = matchCas(readKeys(pem, path), trusted, env);
+  const cas = matchCas(readKeys(pem, path), known, env);
   if (cas.length > 0) return cas;
   throw new CertificateError(
     `${path} is not the key of a CA in --trusted-ca-file or --peer-trusted-ca-file`,

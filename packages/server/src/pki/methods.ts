@@ -34,6 +34,9 @@ export function certificateMethods(
     handle(Certificates.issue, async (scoped, request) =>
       CertificateIssueResponse.create(await (await authorizeChange(scoped)).issue(request)),
     ),
+    handle(Certificates.issueMember, async (scoped, request) =>
+      CertificateIssueResponse.create(await (await authorizeChange(scoped)).issueMember(request)),
+    ),
     handle(Certificates.addSigner, async (scoped, { memberId }) =>
       AddSignerResponse.create({
         changed: await (await authorizeChange(scoped)).addSigner(memberId),

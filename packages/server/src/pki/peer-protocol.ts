@@ -22,6 +22,13 @@ export interface MemberReport {
   readonly formerHosts?: readonly string[];
 }
 
+export interface Applicant {
+  readonly name: string;
+  readonly hosts: readonly string[];
+  /** Empty before 0.4.0. */
+  readonly release: string;
+}
+
 export interface JoinerDescription {
   readonly memberId: string;
   readonly name: string;
@@ -43,7 +50,8 @@ export interface MemberOperations {
 
 /** A signer serves these operations to members that invite and admit. Each rejects with the reason if it cannot sign. */
 export interface SignerOperations {
-  checkSigner(request: Record<string, never>): Promise<null>;
+  /** Given a joining member, also rejects if that member would get no certificate. Signers before 0.4.0 ignore it. */
+  checkSigner(request: { readonly joiner?: Applicant }): Promise<null>;
   signInvitation(request: {
     readonly id: string;
     readonly publicKey: string;
@@ -70,6 +78,8 @@ export interface PkiMember {
   /** Empty until the member has started. */
   readonly name: string;
   readonly peerURLs: readonly string[];
+  /** The release that the member last published. */
+  readonly release?: string;
 }
 
 /** The cluster as one member sees it. */

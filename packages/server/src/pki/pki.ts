@@ -5,6 +5,7 @@ import type { Config } from "../config/config.ts";
 import type { Env, Timer } from "../env/env.ts";
 import { sharedPermissions } from "../env/private-directory.ts";
 import { assert } from "../lib/assert.ts";
+import { DIRECTORY_NAME_SINCE } from "../lib/certificate-purpose.ts";
 import { toError } from "../lib/error-code.ts";
 import { isSocketUrl } from "../lib/member-url.ts";
 import type { MetricFamily } from "../metrics/metric-family.ts";
@@ -18,6 +19,7 @@ import { type Keystore, readableKeyMessage, readKeystore } from "./keystore.ts";
 import { LocalMember } from "./local-member.ts";
 import { CA_KEY_FILE, ManagedFiles, type Side } from "./managed-files.ts";
 import { OPERATIONS, type PkiCluster } from "./peer-protocol.ts";
+import { hasDirectoryName } from "./purpose-form.ts";
 import { isSameRotation } from "./state.ts";
 
 /** Bounds how long a member with an expired certificate waits for a running signer. */
@@ -35,6 +37,7 @@ export class Pki {
   #rotation: Keystore["rotation"];
   #timer: Timer | undefined;
   #lastError: string | undefined;
+  #hasDirectoryName = false;
   #isClosed = false;
 
   private constructor(config: Config, env: Env, files: ManagedFiles, keystore: Keystore) {
@@ -51,11 +54,11 @@ export class Pki {
       source: toSource(config, files),
       hosts: [...new Set(hosts)].filter((host) => host !== ""),
       whileReloading: (write: () => Promise<void>) => this.#whileReloading(write),
-      onChange: (latest: Keystore) => this.#followRotation(latest),
+      onChange: (latest: Keystore) => this.#onChange(latest),
       env,
     };
     this.#local = new LocalMember(options, keystore);
-    this.#followRotation(keystore);
+    this.#onChange(keystore);
   }
 
   /** Call before the TLS files are loaded. Rejects with `CertificateError` if one is unreadable. */
@@ -162,6 +165,11 @@ export class Pki {
     });
   }
 
+  /** The oldest release that enforces the purposes of the cluster's certificates, if not all do. */
+  get neededRelease(): string | undefined {
+    return this.#hasDirectoryName ? DIRECTORY_NAME_SINCE : undefined;
+  }
+
   get details(): PkiDetails {
     return describePki(this.#local, (id) => this.#isRemoved(id));
   }
@@ -197,6 +205,11 @@ export class Pki {
       guarded = () => listener.replaceFiles(inner);
     }
     return guarded();
+  }
+
+  #onChange(keystore: Keystore): void {
+    this.#hasDirectoryName = hasDirectoryName(keystore);
+    this.#followRotation(keystore);
   }
 
   #followRotation({ rotation }: Keystore): void {

@@ -4,7 +4,7 @@
  */
 import type { X509Certificate } from "node:crypto";
 import type { Env } from "../env/env.ts";
-import { getPurpose } from "../lib/certificate-purpose.ts";
+import { getPurpose, getPurposeForm, type PurposeForm } from "../lib/certificate-purpose.ts";
 import { toError } from "../lib/error-code.ts";
 import { getCommonName } from "../tls/certificate-names.ts";
 import { getFingerprint } from "../tls/fingerprint.ts";
@@ -16,6 +16,7 @@ import type { LocalMember } from "./local-member.ts";
 import { type Side, SIDES } from "./managed-files.ts";
 import { chooseHosts } from "./member-hosts.ts";
 import type { MemberReport, PkiCluster, PkiMember } from "./peer-protocol.ts";
+import { choosePurposeForm } from "./purpose-form.ts";
 import { toState } from "./state.ts";
 
 /** Certificates record whole seconds, and signing takes a moment. */
@@ -38,6 +39,7 @@ export class Renewer {
   readonly #options: RenewerOptions;
   /** The last renewal error of each member, so that a lasting one is logged once. */
   readonly #errors = new Map<bigint, string>();
+  readonly #violations = new Map<bigint, string | undefined>();
 
   constructor(options: RenewerOptions) {
     this.#options = options;
@@ -83,12 +85,14 @@ export class Renewer {
   async #renewMember(member: PkiMember, report: MemberReport, round: Round): Promise<void> {
     const { cluster, ttlMs, env } = this.#options;
     const { keystore } = round;
+    const form = choosePurposeForm(keystore, cluster.members());
+    const permitted = { ...report, hosts: await this.#permittedHosts(member, report, keystore) };
     const due = SIDES.flatMap((side) => {
       const chain = parseCertificates(report.certificates[side] ?? "");
       const [leaf] = chain;
       if (leaf === undefined) return [];
-      const context = { ...round, member, report, ttlMs, nowMs: env.clock.wallMs() };
-      const { hosts, isChanged } = chooseHosts(leaf, { member, report, cluster });
+      const context = { ...round, member, report, form, ttlMs, nowMs: env.clock.wallMs() };
+      const { hosts, isChanged } = chooseHosts(leaf, { member, report: permitted, cluster });
       return isDue(side, chain, { ...context, hasOtherHosts: isChanged })
         ? [{ side, leaf, hosts }]
         : [];
@@ -106,10 +110,28 @@ export class Renewer {
         hosts,
         publicKey,
         notAfterMs,
+        form,
       };
       certificates[side] = await signMember(servingCa(keystore, side), subject, keystore.rotation);
     }
     await operations.install({ certificates });
+  }
+
+  /** Omits the hosts that the CA forbids, so that they do not hold up the renewal. */
+  async #permittedHosts(
+    { id, name }: PkiMember,
+    { hosts }: MemberReport,
+    keystore: Keystore,
+  ): Promise<string[]> {
+    const ca = servingCa(keystore, "peer");
+    const violations = await Promise.all(hosts.map((host) => ca.findViolation({ hosts: [host] })));
+    const error = violations.find((violation) => violation !== undefined);
+    if (error !== undefined && error !== this.#violations.get(id)) {
+      const fields = { "member-id": id.toString(16), name, error };
+      this.#options.env.log.warn("cannot add a host to a member's certificate", fields);
+    }
+    this.#violations.set(id, error);
+    return hosts.filter((_, index) => violations[index] === undefined);
   }
 
   #logFailure({ id, name }: PkiMember, error: string): void {
@@ -133,6 +155,7 @@ interface DueContext extends Round {
   readonly ttlMs: number;
   readonly nowMs: number;
   readonly hasOtherHosts: boolean;
+  readonly form: PurposeForm;
 }
 
 function isDue(side: Side, chain: readonly X509Certificate[], context: DueContext): boolean {
@@ -162,6 +185,8 @@ function isDue(side: Side, chain: readonly X509Certificate[], context: DueContex
     (ttlMs > 0 && lifetimeMs > ttlMs + LIFETIME_SLACK_MS) ||
     purpose.memberId !== member.id ||
     context.hasOtherHosts ||
+    // Only in one direction, because signers switch at different times.
+    (context.form === "directoryName" && getPurposeForm(leaf) === "uri") ||
     hasObsoleteChain ||
     mayMove
   );

@@ -31,6 +31,8 @@ export interface CertificateFields {
   /** IP addresses and DNS names that the certificate is valid for. */
   readonly hosts: readonly string[];
   readonly uris?: readonly string[];
+  /** Alternative names that consist of one common name each. */
+  readonly directoryNames?: readonly string[];
   readonly usages: readonly CertificateUsage[];
   readonly isCa: boolean;
   readonly extensions?: readonly x509.Extension[];
@@ -94,7 +96,7 @@ function toHostName(host: string): asn1.GeneralName {
 }
 
 function createExtensions(fields: CertificateFields): x509.Extension[] {
-  const { hosts, uris = [], usages, isCa } = fields;
+  const { hosts, uris = [], directoryNames = [], usages, isCa } = fields;
   const { digitalSignature, keyCertSign, cRLSign } = x509.KeyUsageFlags;
   const extensions: x509.Extension[] = [
     new x509.BasicConstraintsExtension(isCa, undefined, true),
@@ -108,6 +110,9 @@ function createExtensions(fields: CertificateFields): x509.Extension[] {
   const names = new asn1.SubjectAlternativeName([
     ...hosts.map(toHostName),
     ...uris.map((uri) => new asn1.GeneralName({ uniformResourceIdentifier: checkAscii(uri) })),
+    ...directoryNames.map(
+      (name) => new asn1.GeneralName({ directoryName: toAsn1Name(createName("CN", name)) }),
+    ),
   ]);
   if (names.length > 0) {
     const value = AsnConvert.serialize(names);

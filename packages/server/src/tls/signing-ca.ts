@@ -2,6 +2,7 @@
 import { type KeyObject, X509Certificate } from "node:crypto";
 import type { Env } from "../env/env.ts";
 import { formatTimestamp, parseOpensslTime } from "../env/timestamp.ts";
+import { describeCa, findAncestors, hasNameConstraints } from "./ca-chain.ts";
 import type { CertificateFields } from "./certificate.ts";
 import { CertificateError } from "./certificate-error.ts";
 import {
@@ -10,6 +11,7 @@ import {
   getSignatureScheme,
   SUPPORTED_KEY_TYPES,
 } from "./key-types.ts";
+import type { ConstrainedNames } from "./name-constraints.ts";
 
 const SERIAL_BYTES = 16;
 /** Certificates are backdated, because they are used immediately and clocks may be skewed. */
@@ -25,13 +27,10 @@ export interface SigningRequest {
   readonly commonName: string;
   readonly hosts: readonly string[];
   readonly uris?: readonly string[];
+  readonly directoryNames?: readonly string[];
   readonly usages: readonly ("server" | "client")[];
   /** Capped at the expiry of the CA certificate, which is also the default. */
   readonly notAfterMs?: number;
-}
-
-function describeCa({ subject }: X509Certificate): string {
-  return `the CA certificate ${JSON.stringify((subject ?? "").replaceAll("\n", ", "))}`;
 }
 
 /** A version 1 root has no extensions that could mark it as a CA, but OpenSSL and Go accept it as one. */
@@ -57,9 +56,19 @@ export class SigningCa {
   readonly certificate: X509Certificate;
   readonly key: KeyObject;
   readonly #env: CaEnv;
+  /** The CAs whose name constraints apply to the certificates of this one. */
+  readonly #constraining: readonly X509Certificate[];
 
-  /** Throws `CertificateError` if this CA can never sign. Its dates are checked when it signs. */
-  constructor(certificate: X509Certificate, key: KeyObject, env: CaEnv) {
+  /**
+   * Throws `CertificateError` if this CA can never sign. Its dates are checked when it signs. `pool` holds the CAs above
+   * it, and its cross certificates.
+   */
+  constructor(
+    certificate: X509Certificate,
+    key: KeyObject,
+    env: CaEnv,
+    pool: readonly X509Certificate[] = [],
+  ) {
     const problem = findProblem(certificate, key);
     if (problem !== undefined) {
       throw new CertificateError(`${describeCa(certificate)} cannot sign: ${problem}`);
@@ -67,6 +76,24 @@ export class SigningCa {
     this.certificate = certificate;
     this.key = key;
     this.#env = env;
+    const crossSigned = pool.filter(({ publicKey }) => publicKey.equals(certificate.publicKey));
+    const above = pool.some(hasNameConstraints)
+      ? [certificate, ...crossSigned].flatMap((ca) => findAncestors(ca, pool))
+      : [];
+    this.#constraining = [certificate, ...above].filter(hasNameConstraints);
+  }
+
+  get isConstrained(): boolean {
+    return this.#constraining.length > 0;
+  }
+
+  /** Returns why the name constraints forbid a certificate with these names, or undefined if they do not. */
+  async findViolation(names: ConstrainedNames): Promise<string | undefined> {
+    if (!this.isConstrained) return undefined;
+    return (await import("./name-constraints.ts")).findConstraintViolation(
+      this.#constraining,
+      names,
+    );
   }
 
   /** Creates a P-256 root without a path length limit, so that it can cross-sign its successor. */
@@ -94,13 +121,23 @@ export class SigningCa {
     return new SigningCa(new X509Certificate(pem), privateKey, env);
   }
 
-  /** Returns a certificate in PEM. Rejects with `CertificateError` if the CA has expired or a name is invalid. */
+  /** Returns a certificate in PEM. Rejects with `CertificateError` if the CA has expired or a name is invalid or forbidden. */
   async sign(request: SigningRequest): Promise<string> {
     const { createIdentity, createName } = await import("./certificate.ts");
-    const { publicKey, commonName, hosts, uris = [], usages, notAfterMs = Infinity } = request;
+    const {
+      publicKey,
+      commonName,
+      hosts,
+      uris = [],
+      directoryNames = [],
+      usages,
+      notAfterMs = Infinity,
+    } = request;
     this.checkValidity();
+    const violation = await this.findViolation({ hosts, commonName, hasUrn: uris.length > 0 });
+    if (violation !== undefined) throw new CertificateError(violation);
     const subject = createIdentity(createName("CN", commonName), publicKey);
-    return this.#issue({ subject, hosts, uris, usages, notAfterMs, isCa: false });
+    return this.#issue({ subject, hosts, uris, directoryNames, usages, notAfterMs, isCa: false });
   }
 
   /**

@@ -16,6 +16,7 @@ import { sleep } from "../../env/sleep.ts";
 import { toError } from "../../lib/error-code.ts";
 import { flagsInScope } from "../../config/flags/flag-scopes.ts";
 import type { JoinToken } from "../../lib/join-token.ts";
+import { KVORUM_VERSION } from "../../lib/version.ts";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
 
 const TIMEOUT_MS = 15_000;
@@ -109,6 +110,7 @@ export class JoinClient {
       secret,
       clusterId,
       knownFlags: flagsInScope("shared"),
+      release: KVORUM_VERSION,
     };
     const errors: Error[] = [];
     for (const endpoint of endpoints) {

@@ -7,6 +7,7 @@ import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { nodeClock, nodeRandom } from "../../env/node-env.ts";
 import { ManualClock } from "../../env/testing/manual-clock.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
+import { KVORUM_VERSION } from "../../lib/version.ts";
 import { createCertificateRequest } from "../../tls/certificate-request.ts";
 import { createClusterPki } from "../bootstrap.ts";
 import { CertificateService } from "../certificate-service.ts";
@@ -72,9 +73,15 @@ export class PkiTestCluster {
     return readKeystore({ paths, caKeyFiles: [path], files }, env);
   }
 
-  async join(id: bigint, through: bigint): Promise<void> {
+  async join(id: bigint, through: bigint, release: string = KVORUM_VERSION): Promise<void> {
     const { privateKey, csr } = await createCertificateRequest("joiner");
-    const request = { name: `m${id}`, hosts: [`host${id}`], publicKey: new Uint8Array(), csr };
+    const request = {
+      name: `m${id}`,
+      hosts: [`host${id}`],
+      publicKey: new Uint8Array(),
+      csr,
+      release,
+    };
     const sign = await this.member(through).service.admission.prepareJoiner(request);
     this.#list.push({ id, name: "", peerURLs: [] });
     const keys = {
