@@ -11,7 +11,8 @@ export interface CallerCertificate {
   readonly isClusterIssued: boolean;
 }
 
-const CLIENT_URI = "URI:urn:kvorum:client";
+/** The second form is for CAs with name constraints. */
+const CLIENT_PURPOSE = /(?:^|, )(?:URI:|DirName:CN=)urn:kvorum:client(?:, |$)/;
 
 /** Returns undefined if `pem` holds no valid certificate. */
 export function parseCallerCertificate(
@@ -30,6 +31,6 @@ export function parseCallerCertificate(
     user: names.at(-1) ?? "",
     notBeforeMs: Date.parse(x509.validFrom),
     notAfterMs: Date.parse(x509.validTo),
-    isClusterIssued: x509.subjectAltName?.split(", ").includes(CLIENT_URI) === true,
+    isClusterIssued: CLIENT_PURPOSE.test(x509.subjectAltName ?? ""),
   };
 }

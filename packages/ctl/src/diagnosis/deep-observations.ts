@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { allKeys, type CallOptions, type Client } from "@kvorum/client";
 import { Auth, EtcdError, GrpcCode } from "@kvorum/proto";
+import { withOffline } from "../offline.ts";
 import {
   responsiveMembers,
   type ClusterState,
@@ -70,12 +71,15 @@ async function observeMember(
       return { hash: response.hash, compactRevision: response.compactRevision };
     }),
   ]);
+  const page = await fetchPage(endpoint, "/metrics");
+  const [leaf, ...cas] = valueOf(page)?.chain ?? [];
   return {
+    goRejection: leaf && (await withOffline((offline) => offline.findGoRejection(leaf, cas))),
     clock: deep.clock,
     settings: "value" in vars ? parseSettings(vars.value.text) : vars,
     lagging,
     hash,
-    metricsAfterHash: parseMetrics(await fetchPage(endpoint, "/metrics")),
+    metricsAfterHash: parseMetrics(page),
   };
 }
 

@@ -1,6 +1,7 @@
 import type { ClusterState } from "./observations.ts";
 import type { Check, Finding, Gap } from "./finding.ts";
-import { certificates } from "./checks/certificates.ts";
+import { addresses, withMoveAdvice } from "./checks/addresses.ts";
+import { certificates, goClients } from "./checks/certificates.ts";
 import { access } from "./checks/security.ts";
 import { archive, backups } from "./checks/backups.ts";
 import { divergence } from "./checks/divergence.ts";
@@ -30,6 +31,7 @@ export const CHECKS: readonly Check[] = [
   splitBrain,
   divergence,
   overload,
+  addresses,
   leader,
   membersDown,
   rejectedMembers,
@@ -49,6 +51,7 @@ export const CHECKS: readonly Check[] = [
   compaction,
   fragmentation,
   certificates,
+  goClients,
   archive,
   backups,
   fileLimit,
@@ -84,7 +87,10 @@ export function diagnose(state: ClusterState, checks: readonly Check[]): Diagnos
     examine(state).map((result) => ({ ...result, check })),
   );
   const problems = results.filter((result) => "problem" in result);
-  const findings = withoutUnsafeAdvice(withOverloadAdvice(problems, state), state);
+  const findings = withoutUnsafeAdvice(
+    withMoveAdvice(withOverloadAdvice(problems, state), state),
+    state,
+  );
   const gaps = results.filter((result) => "reason" in result);
   const rank = ({ severity }: Finding): number => (severity === "critical" ? 0 : 1);
   return { findings: findings.toSorted((a, b) => rank(a) - rank(b)), gaps };

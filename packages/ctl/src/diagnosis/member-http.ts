@@ -1,9 +1,10 @@
 /** Fetches an HTTP page, such as /metrics, that members serve alongside gRPC. */
+import { X509Certificate } from "node:crypto";
 import { type IncomingMessage, type RequestOptions, request as requestPlain } from "node:http";
 import { request as requestSecure } from "node:https";
 import { isIP } from "node:net";
 import { text as readText } from "node:stream/consumers";
-import type { ConnectionOptions, TLSSocket } from "node:tls";
+import type { ConnectionOptions, DetailedPeerCertificate, TLSSocket } from "node:tls";
 import { parseEndpoint, type TlsOptions, verifyHost } from "@kvorum/client";
 import { canonicalHost } from "@kvorum/proto";
 import type { Missing, Observation } from "./observations.ts";
@@ -19,6 +20,8 @@ export interface Page {
   readonly receivedAt: number;
   /** The expiry time of the certificate that the member presented. */
   readonly certificateExpiry: number | undefined;
+  /** That certificate, followed by the CAs that it was verified with. Empty without TLS. */
+  readonly chain: readonly X509Certificate[];
 }
 
 /** An IP address is verified like a host name, but must not be sent as the server name (RFC 6066). */
@@ -50,10 +53,13 @@ function buildRequestOptions(
   return { host: canonicalHost(host), port, isSecure, ...tlsOptions };
 }
 
-function certificateExpiry({ socket }: IncomingMessage): number | undefined {
-  const certificate = (socket as Partial<TLSSocket>).getPeerCertificate?.();
-  const expiry = Date.parse(certificate?.valid_to ?? "");
-  return Number.isNaN(expiry) ? undefined : expiry;
+function readChain({ socket }: IncomingMessage): X509Certificate[] {
+  const links = new Set<DetailedPeerCertificate>();
+  let link = (socket as Partial<TLSSocket>).getPeerCertificate?.(true);
+  // A root is its own issuer.
+  for (; link?.raw !== undefined && !links.has(link); link = link.issuerCertificate)
+    links.add(link);
+  return Array.from(links, ({ raw }) => new X509Certificate(raw));
 }
 
 export interface PageOptions {
@@ -67,12 +73,14 @@ const SILENT: Missing = { missing: "accepts connections but does not respond", k
 
 function readResponse(response: IncomingMessage, sentAt: number): Promise<Page> {
   const date = Date.parse(response.headers.date ?? "");
+  const chain = readChain(response);
   const head = {
     statusCode: response.statusCode ?? 0,
     clock: Number.isNaN(date) ? undefined : date,
     sentAt,
     receivedAt: Date.now(),
-    certificateExpiry: certificateExpiry(response),
+    certificateExpiry: chain[0] && Date.parse(chain[0].validTo),
+    chain,
   };
   return readText(response).then((text) => ({ ...head, text }));
 }

@@ -1,5 +1,6 @@
 /** The observed state of a cluster at one point in time. It is the only input to the checks. */
 import type { MemberDetails, PeerLink, StatusResponse } from "@kvorum/proto";
+import type { GoRejection } from "@kvorum/server/offline";
 import type { CallerCertificate } from "./caller-certificate.ts";
 import type { Metrics } from "./metrics.ts";
 import type { ClientName } from "./traffic/client-name.ts";
@@ -99,6 +100,8 @@ export interface DeepObservations {
   /** The number of watchers that lagged for several seconds. */
   readonly lagging: Observation<number>;
   readonly clock: Observation<ClockReading>;
+  /** Present if Go clients would reject the certificate that the member presents. */
+  readonly goRejection?: GoRejection | undefined;
 }
 
 export interface ClockReading {

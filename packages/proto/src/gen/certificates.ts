@@ -84,6 +84,97 @@ function readCertificateIssueRequest(r: BinaryReader, end: number, target?: Cert
   return m;
 }
 
+export interface MemberCertificateRequest {
+  /** The member's name, which becomes the certificate's common name. */
+  name: string;
+  /** The addresses and DNS names that the certificate is valid for. */
+  hosts: string[];
+  /** As in CertificateIssueRequest. */
+  csr: Uint8Array;
+  ttl: number;
+}
+
+export const MemberCertificateRequest: MessageType<MemberCertificateRequest> = {
+  typeName: "kvorumpb.MemberCertificateRequest",
+  create: createMemberCertificateRequest,
+  write: writeMemberCertificateRequest,
+  read: readMemberCertificateRequest,
+  encode: (message) => encodeWith(message, writeMemberCertificateRequest),
+  decode: (bytes) => decodeWith(bytes, readMemberCertificateRequest),
+  fields: () => [
+    { name: "name", localName: "name", number: 1, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "hosts", localName: "hosts", number: 2, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "csr", localName: "csr", number: 3, kind: "bytes", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "ttl", localName: "ttl", number: 4, kind: "int64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyMemberCertificateRequest(): MemberCertificateRequest {
+  return {
+    name: "",
+    hosts: [],
+    csr: EMPTY_BYTES,
+    ttl: 0,
+  };
+}
+
+function createMemberCertificateRequest(init?: Partial<MemberCertificateRequest>): MemberCertificateRequest {
+  if (init === undefined) {
+    return emptyMemberCertificateRequest();
+  }
+  return {
+    name: init.name ?? "",
+    hosts: init.hosts ?? [],
+    csr: init.csr ?? EMPTY_BYTES,
+    ttl: init.ttl ?? 0,
+  };
+}
+
+function writeMemberCertificateRequest(m: MemberCertificateRequest, w: BinaryWriter): void {
+  if (m.name.length !== 0) {
+    w.byte(10);
+    w.string(m.name);
+  }
+  for (let i = 0; i < m.hosts.length; i++) {
+    const value = m.hosts[i] as string;
+    w.byte(18);
+    w.string(value);
+  }
+  if (m.csr.length !== 0) {
+    w.byte(26);
+    w.bytes(m.csr);
+  }
+  if (m.ttl !== 0) {
+    w.byte(32);
+    w.int64Number(m.ttl);
+  }
+}
+
+function readMemberCertificateRequest(r: BinaryReader, end: number, target?: MemberCertificateRequest): MemberCertificateRequest {
+  const m = target ?? emptyMemberCertificateRequest();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10:
+        m.name = r.string();
+        break;
+      case 18:
+        m.hosts.push(r.string());
+        break;
+      case 26:
+        m.csr = r.bytes();
+        break;
+      case 32:
+        m.ttl = r.int64Number();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
 export interface CertificateIssueResponse {
   header: ResponseHeader | undefined;
   certificate: string;
@@ -796,6 +887,11 @@ function readStaleClient(r: BinaryReader, end: number, target?: StaleClient): St
 export const Certificates: {
   /** Signs a client certificate for a user. The responding member must be a signer. */
   readonly issue: ApiMethod<CertificateIssueRequest, CertificateIssueResponse>;
+  /**
+   * Signs a certificate for both ports of a member that keeps it outside its data directory. It names no member ID, is
+   * not renewed, and is nobody's user. The responding member must be a signer.
+   */
+  readonly issueMember: ApiMethod<MemberCertificateRequest, CertificateIssueResponse>;
   /** Sends the CA key to another member. The responding member must be a signer. */
   readonly addSigner: ApiMethod<AddSignerRequest, AddSignerResponse>;
   /**
@@ -822,6 +918,22 @@ export const Certificates: {
       routes: ["/v3/kvorum/cert/issue"],
       traffic: "admin",
       audit: {"category":"admin","name":"cert.issue","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
+  },
+  issueMember: {
+    path: "/kvorumpb.Certificates/IssueMember",
+    service: "kvorumpb.Certificates",
+    name: "IssueMember",
+    requestType: MemberCertificateRequest,
+    responseType: CertificateIssueResponse,
+    requestStream: false,
+    responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/kvorum/cert/issue-member"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"cert.issue-member","hasSecrets":false,"isInvited":false},
       isOnLearner: false,
     },
   },

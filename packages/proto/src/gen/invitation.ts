@@ -697,6 +697,8 @@ export interface JoinRequest {
   knownFlags: string[];
   /** Join as a read replica. Members before 0.4.0 ignore this, so check the response to `Preflight`. */
   readReplica: boolean;
+  /** The new member's Kvorum release. Members before 0.4.0 send none. */
+  release: string;
 }
 
 export const JoinRequest: MessageType<JoinRequest> = {
@@ -718,6 +720,7 @@ export const JoinRequest: MessageType<JoinRequest> = {
     { name: "csr", localName: "csr", number: 9, kind: "bytes", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "known_flags", localName: "knownFlags", number: 10, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "read_replica", localName: "readReplica", number: 11, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "release", localName: "release", number: 12, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -734,6 +737,7 @@ function emptyJoinRequest(): JoinRequest {
     csr: EMPTY_BYTES,
     knownFlags: [],
     readReplica: false,
+    release: "",
   };
 }
 
@@ -753,6 +757,7 @@ function createJoinRequest(init?: Partial<JoinRequest>): JoinRequest {
     csr: init.csr ?? EMPTY_BYTES,
     knownFlags: init.knownFlags ?? [],
     readReplica: init.readReplica ?? false,
+    release: init.release ?? "",
   };
 }
 
@@ -804,6 +809,10 @@ function writeJoinRequest(m: JoinRequest, w: BinaryWriter): void {
     w.byte(88);
     w.bool(m.readReplica);
   }
+  if (m.release.length !== 0) {
+    w.byte(98);
+    w.string(m.release);
+  }
 }
 
 function readJoinRequest(r: BinaryReader, end: number, target?: JoinRequest): JoinRequest {
@@ -843,6 +852,9 @@ function readJoinRequest(r: BinaryReader, end: number, target?: JoinRequest): Jo
         break;
       case 88:
         m.readReplica = r.bool();
+        break;
+      case 98:
+        m.release = r.string();
         break;
       default:
         r.skip(tag);

@@ -150,6 +150,11 @@ const MEMBERSHIP = [
   row(Invitations.withdraw, joiner),
   row(Invitations.preflight, joiner),
   row(Certificates.issue, ({ user, ttl }) => ({ user: clientText(user), ttl })),
+  row(Certificates.issueMember, ({ name, hosts, ttl }) => ({
+    name: clientText(name),
+    hosts: firstItems(hosts).map(clientText),
+    ttl,
+  })),
   row(Certificates.addSigner, ({ memberId: ID }) => memberById({ ID })),
   row(
     Certificates.rotateCa,

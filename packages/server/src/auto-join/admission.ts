@@ -60,6 +60,14 @@ export class Admission {
           "set --peer-client-cert-auth, --peer-trusted-ca-file and https:// peer URLs on all members",
       );
     }
+    const { memberName = request.name, hasMemberId } = credential;
+    if (hasMemberId === true || memberName !== request.name) {
+      const owner =
+        hasMemberId === true ? "an earlier member ID" : `member ${quoteInput(memberName)}`;
+      throw failedPrecondition(
+        `the peer certificate belongs to ${owner}: issue one for ${quoteInput(request.name)} with kvorumctl cert issue-member`,
+      );
+    }
     const uncovered = hostsOf(request.peerUrls).find((host) => !credential.isValidFor(host));
     if (uncovered === undefined) return;
     throw failedPrecondition(
@@ -136,8 +144,14 @@ function isEarlierIdentity(known: Member, { name, peerUrls }: AdmitRequest): boo
 
 /** A certificate replaces only the member on its own host, or the one that it names, which may have moved. */
 function checkReplaceable(known: Member, credential: PeerCredential | undefined): void {
-  if (credential === undefined || (known.name !== "" && credential.commonName === known.name)) {
-    return;
+  if (credential === undefined) return;
+  const { commonName, memberName } = credential;
+  if (known.name !== "" && (memberName ?? commonName) === known.name) return;
+  if (known.name !== "" && memberName !== undefined) {
+    throw failedPrecondition(
+      `member ${quoteInput(known.name)} has that peer URL, and the peer certificate belongs to member ${quoteInput(memberName)}: ` +
+        `use another URL, or run kvorumctl member remove ${formatId(known.id)}`,
+    );
   }
   if (hostsOf(known.peerURLs).every((host) => credential.isValidFor(host))) return;
   throw failedPrecondition(

@@ -2,6 +2,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { TLSSocket } from "node:tls";
 import { EtcdError, GrpcCode } from "@kvorum/proto";
+import { ANY_MEMBER_ID, getMemberName, getPurpose } from "../lib/certificate-purpose.ts";
 import { parseUrlList } from "../lib/member-url.ts";
 import { invalidArgument } from "../lib/status-errors.ts";
 import type { Dialer } from "../peer/dialer.ts";
@@ -60,8 +61,11 @@ function getCredential({ socket }: IncomingMessage): PeerCredential | undefined 
   if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
   const certificate = socket.getPeerX509Certificate();
   if (certificate === undefined) throw new EtcdError(GrpcCode.Unavailable, "connection closed");
+  const purpose = getPurpose(certificate);
   return {
     commonName: getCommonName(certificate),
+    memberName: getMemberName(certificate),
+    hasMemberId: purpose?.kind === "member" && purpose.memberId !== ANY_MEMBER_ID,
     isValidFor: (host) => isValidFor(certificate, host),
   };
 }

@@ -57,6 +57,10 @@ export interface AutoJoinPeers {
 /** The verified peer certificate of a request. */
 export interface PeerCredential {
   readonly commonName: string;
+  /** The only member that the certificate admits, if `cert issue-member` issued it. */
+  readonly memberName?: string | undefined;
+  /** True if the cluster issued the certificate for one member ID, whose removal revokes it. */
+  readonly hasMemberId?: boolean;
   readonly isValidFor: (host: string) => boolean;
 }
 

@@ -29,6 +29,7 @@ export function formatPurpose(purpose: CertificatePurpose): string {
 /** Node escapes commas inside a name, so no other name can imitate this entry. */
 const ENTRY =
   /(?:^|, )(URI:|DirName:CN=)urn:kvorum:(?:member:([0-9a-f]{1,16})|invitation:([\w-]+)|client)(?:, |$)/;
+const NAME_ENTRY = /(?:^|, )(?:URI:|DirName:CN=)urn:kvorum:name:([\w.-]+)(?:, |$)/;
 
 type Named = { readonly subjectAltName?: string | undefined } | undefined;
 
@@ -39,6 +40,15 @@ export function getPurpose(certificate: Named): CertificatePurpose | undefined {
   const [memberId, id] = match.slice(2);
   if (memberId !== undefined) return { kind: "member", memberId: BigInt(`0x${memberId}`) };
   return id === undefined ? { kind: "client" } : { kind: "invitation", id };
+}
+
+/** A second entry, of the same form, that limits a certificate with `ANY_MEMBER_ID` to one member name. */
+export function formatMemberName(name: string): string {
+  return `${PREFIX}name:${name}`;
+}
+
+export function getMemberName(certificate: Named): string | undefined {
+  return NAME_ENTRY.exec(certificate?.subjectAltName ?? "")?.[1];
 }
 
 export function getPurposeForm(certificate: Named): PurposeForm | undefined {

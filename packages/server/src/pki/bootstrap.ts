@@ -77,7 +77,7 @@ export async function createClusterPki(
 }
 
 async function checkGoAccepts(pem: string, trusted: readonly X509Certificate[]): Promise<void> {
-  const rejection = await findGoRejection(parseCertificates(pem)[0]!, trusted, "server");
+  const rejection = await findGoRejection(parseCertificates(pem)[0]!, trusted);
   if (rejection === undefined) return;
   throw new CertificateError(
     `Go clients would reject the member's certificate, because ${rejection.reason}: use another CA`,

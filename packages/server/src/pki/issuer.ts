@@ -11,7 +11,7 @@ import {
 import type { Clock } from "../env/env.ts";
 import {
   ANY_MEMBER_ID,
-  type CertificatePurpose,
+  formatMemberName,
   formatPurpose,
   type PurposeForm,
 } from "../lib/certificate-purpose.ts";
@@ -40,6 +40,8 @@ export interface MemberSubject {
   /** Undefined for a certificate that expires with the CA. */
   readonly notAfterMs: number | undefined;
   readonly form: PurposeForm;
+  /** The only name under which the certificate may join. */
+  readonly memberName?: string;
 }
 
 /** A member whose certificate is kept outside its data directory, and outlives it. */
@@ -139,18 +141,17 @@ export async function checkNames(
 async function sign(
   ca: SigningCa,
   request: SigningRequest,
-  purpose: CertificatePurpose,
+  names: readonly string[],
   form: PurposeForm,
 ): Promise<string> {
   await checkNames(ca, request, form);
-  const names = [formatPurpose(purpose)];
   return ca.sign({ ...request, ...(form === "uri" ? { uris: names } : { directoryNames: names }) });
 }
 
 /** Returns the certificate followed by its intermediates, in PEM. */
 export async function signMember(
   ca: SigningCa,
-  { memberId, notAfterMs, form, ...subject }: MemberSubject,
+  { memberId, notAfterMs, form, memberName, ...subject }: MemberSubject,
   rotation?: Keystore["rotation"],
 ): Promise<string> {
   const request: SigningRequest = {
@@ -158,7 +159,9 @@ export async function signMember(
     ...(notAfterMs !== undefined && { notAfterMs }),
     usages: ["server", "client"],
   };
-  const certificate = await sign(ca, request, { kind: "member", memberId }, form);
+  const names = [formatPurpose({ kind: "member", memberId })];
+  if (memberName !== undefined) names.push(formatMemberName(memberName));
+  const certificate = await sign(ca, request, names, form);
   return certificate + intermediates(ca.certificate, rotation);
 }
 
@@ -171,7 +174,7 @@ function toExpiry(clock: Clock, ttlSeconds: number): number {
   return clock.wallMs() + (ttlSeconds || CLIENT_TTL_SECONDS) * 1000;
 }
 
-/** The certificate serves both ports. It is valid only for `hosts`, which is what limits it to one member. */
+/** The certificate serves both ports. Its name and hosts limit it to one member. */
 export async function signHost(
   keystore: Keystore,
   { name, hosts: given, csr, ttlSeconds, commonName = name }: HostSubject,
@@ -200,6 +203,7 @@ export async function signHost(
   const publicKey = await readRequestedKey(csr);
   const subject = {
     memberId: ANY_MEMBER_ID,
+    memberName: name,
     commonName,
     hosts,
     publicKey,
@@ -238,7 +242,7 @@ export async function signClient(
     hosts,
     usages: ["client"],
   };
-  const certificate = await sign(ca, request, { kind: "client" }, form);
+  const certificate = await sign(ca, request, [formatPurpose({ kind: "client" })], form);
   return {
     certificate,
     trustedCas: formatCertificates(trusted),
@@ -262,7 +266,7 @@ export function signInvitation(
     usages: ["client"],
     notAfterMs: expiresMs,
   };
-  return sign(ca, request, { kind: "invitation", id }, form);
+  return sign(ca, request, [formatPurpose({ kind: "invitation", id })], form);
 }
 
 /** Returns the public key of a certificate signing request. Rejects with an `EtcdError`. */

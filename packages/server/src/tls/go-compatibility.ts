@@ -11,18 +11,17 @@ export interface GoRejection {
   readonly reason: string;
 }
 
-/** `pool` holds the intermediates and the trusted CAs. */
+/** `leaf` is a server certificate, and `pool` holds the intermediates and the trusted CAs. */
 export async function findGoRejection(
   leaf: X509Certificate,
   pool: readonly X509Certificate[],
-  use: "server" | "client",
 ): Promise<GoRejection | undefined> {
   const cas = findAncestors(leaf, pool);
   const pss = cas.find(({ publicKey }) => publicKey.asymmetricKeyType === "rsa-pss");
   if (pss !== undefined) return { kind: "ca", reason: `${describeCa(pss)} has an RSA-PSS key` };
   const { addresses, dnsNames } = getSubjectAltNames(leaf);
   const hosts = [...addresses, ...dnsNames];
-  if (use === "server" && hosts.length === 0) {
+  if (hosts.length === 0) {
     return { kind: "hosts", reason: "it names its host only in the common name" };
   }
   const constrained = cas.filter(hasNameConstraints);

@@ -1,51 +1,36 @@
 /** `cert issue`: creates a client certificate for a user. */
-import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { Auth, EtcdError, EtcdErrors } from "@kvorum/proto";
-import { toUtf8 } from "@kvorum/proto/text";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { withOsError } from "../../io/os-error.ts";
 import { shellQuote } from "../../io/shell-quote.ts";
 import { withOffline } from "../../offline.ts";
 import { formatZonedTime } from "../../printers/wall-time.ts";
 import type { Listing } from "../../report.ts";
 import type { Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { findSigners, noSignerError, readMemberPki } from "../shared/signers.ts";
 import { contextDestination, type Destination, directoryDestination } from "./destinations.ts";
 import { checkOutputFormat, resultReport } from "../shared/result.ts";
-import { createKey, type Issued, signAt, type SigningRequest } from "./sign.ts";
-
-const CSR_BLOCK = /-----BEGIN (?:NEW )?CERTIFICATE REQUEST-----([^-]+)-----END/;
-const DER_SEQUENCE = 0x30;
+import {
+  checkRequestFlags,
+  findSignerEndpoint,
+  prepareRequest,
+  type Issued,
+  signAt,
+  type SigningRequest,
+} from "./sign.ts";
 
 function checkArguments({ args, flags }: CommandContext): void {
   const isUserOptional = flags.bool("update-context");
   if (args.length > 1 || args[0] === "" || (args.length === 0 && !isUserOptional)) {
     throw badArguments("cert issue takes one user name");
   }
-  for (const name of ["output-dir", "csr", "data-dir"]) {
-    if (!flags.changed(name)) continue;
-    if (flags.string(name) === "") throw badArguments(`--${name} must not be empty`);
-    if (flags.bool("update-context") && name !== "data-dir") {
-      throw badArguments(`--update-context and --${name} cannot be combined`);
-    }
+  checkRequestFlags(flags);
+  const conflicting = ["output-dir", "csr"].find((name) => flags.changed(name));
+  if (flags.bool("update-context") && conflicting !== undefined) {
+    throw badArguments(`--update-context and --${conflicting} cannot be combined`);
   }
-  if (flags.changed("ttl") && flags.number("ttl") < 1e9) {
-    throw badArguments("--ttl must be at least one second");
-  }
-}
-
-/** Returns the request in DER. The signer validates it. */
-async function readCsr(path: string): Promise<Uint8Array> {
-  const content = toUtf8(await withOsError("open", path, () => readFile(path)));
-  const [, base64] = CSR_BLOCK.exec(content.toString("latin1")) ?? [];
-  if (base64 !== undefined) return Buffer.from(base64, "base64");
-  if (content[0] === DER_SEQUENCE) return content;
-  const text = `${path} holds no certificate signing request; expected "BEGIN CERTIFICATE REQUEST" or DER`;
-  throw new CtlError(ExitCode.invalidInput, text);
 }
 
 /** A certificate for a misspelled user would connect, and then be denied everything. */
@@ -73,12 +58,9 @@ async function sign(context: CommandContext, request: SigningRequest): Promise<I
     return issued;
   }
   const session = await context.session();
-  await session.checkWritable();
-  const members = await readMemberPki(session);
-  const [signer] = findSigners(members);
-  if (signer === undefined) throw noSignerError(members);
+  const endpoint = await findSignerEndpoint(session);
   await checkUserExists(session, request.user);
-  return signAt(session, signer.endpoint, request);
+  return signAt(session, endpoint, request);
 }
 
 function issueReport({ user, paths, context }: Destination, { expires }: Issued): Listing {
@@ -114,10 +96,7 @@ export const certIssue: Command = async (context) => {
         hasKey: !flags.changed("csr"),
       });
   const { user } = destination;
-  const { privateKey, csr } = flags.changed("csr")
-    ? { privateKey: "", csr: await readCsr(flags.string("csr")) }
-    : await createKey(user);
-  const ttlSeconds = Math.ceil(flags.number("ttl") / 1e9);
+  const { privateKey, csr, ttlSeconds } = await prepareRequest(flags, user);
   const issued = await sign(context, { user, csr, ttlSeconds });
   await destination.store(issued, privateKey);
   return issueReport(destination, issued);

@@ -1,5 +1,30 @@
 import type { CommandSpec } from "../../grammar/command-spec.ts";
 
+const fileFlags = [
+  {
+    name: "output-dir",
+    kind: "string",
+    usage: "directory for the files (default: the working directory)",
+  },
+  {
+    name: "ttl",
+    kind: "duration",
+    unit: "seconds",
+    usage: "lifetime of the certificate, which never outlives the CA (default: one year)",
+  },
+  {
+    name: "csr",
+    kind: "string",
+    usage: "sign this certificate signing request (PEM or DER) instead of generating a key",
+  },
+] as const;
+
+const dataDirFlag = {
+  name: "data-dir",
+  kind: "string",
+  usage: "sign with the CA key in this data directory of a signer, without connecting",
+} as const;
+
 const issue: CommandSpec = {
   name: "issue",
   use: "issue <user> [options]",
@@ -22,33 +47,14 @@ If your own certificate is lost or expired, run the command with --data-dir on a
   extension: true,
   completes: ["user"],
   flags: [
-    {
-      name: "output-dir",
-      kind: "string",
-      usage: "directory for the files (default: the working directory)",
-    },
-    {
-      name: "ttl",
-      kind: "duration",
-      unit: "seconds",
-      usage: "lifetime of the certificate, which never outlives the CA (default: one year)",
-    },
-    {
-      name: "csr",
-      kind: "string",
-      usage: "sign this certificate signing request (PEM or DER) instead of generating a key",
-    },
+    ...fileFlags,
     {
       name: "update-context",
       kind: "bool",
       usage:
         "replace the files of the current context; the user defaults to that of its certificate",
     },
-    {
-      name: "data-dir",
-      kind: "string",
-      usage: "sign with the CA key in this data directory of a signer, without connecting",
-    },
+    dataDirFlag,
     {
       name: "force",
       kind: "bool",
@@ -56,6 +62,31 @@ If your own certificate is lost or expired, run the command with --data-dir on a
     },
   ],
   load: async () => (await import("./issue.ts")).certIssue,
+};
+
+const issueMember: CommandSpec = {
+  name: "issue-member",
+  use: "issue-member <name> --hosts <host>,... [options]",
+  short: "Issue a certificate with which a member can replace itself",
+  long: `Issue a certificate for both ports of a member, and write ca.pem, NAME.pem and NAME-key.pem. Keep the files outside
+the member's data directory: with "kvorum --auto-join", they let it rejoin after losing its disk. The certificate admits
+only that name on those hosts, and is not a user. It is not renewed, and removing the member does not revoke it.
+
+Requires the root role and a running signer of Kvorum 0.4.0, or --data-dir on a signer's host.`,
+  example: `  kvorumctl cert issue-member m2 --hosts 10.0.0.2,m2.example.com --output-dir m2-tls`,
+  extension: true,
+  completes: ["member"],
+  flags: [
+    {
+      name: "hosts",
+      kind: "strings",
+      usage: "IP addresses and host names of the member's peer and client URLs",
+    },
+    ...fileFlags,
+    dataDirFlag,
+    { name: "force", kind: "bool", usage: "overwrite existing files" },
+  ],
+  load: async () => (await import("./issue-member.ts")).certIssueMember,
 };
 
 const status: CommandSpec = {
@@ -139,5 +170,5 @@ authority (CA); it issues client certificates and renews those of the members. R
   kvorumctl cert issue app`,
   group: "Authentication commands",
   extension: true,
-  commands: [issue, status, addSigner, rotateCa],
+  commands: [issue, issueMember, status, addSigner, rotateCa],
 };

@@ -248,3 +248,24 @@ function expiringCaller({ now, callerCertificate }: ClusterState): readonly Find
     },
   ];
 }
+
+/** Detects certificates that kvorumctl accepts, but that etcdctl, Kubernetes and other Go programs reject. */
+export const goClients: Check = {
+  name: "go-clients",
+  examine: (state) =>
+    responsiveMembers(state).flatMap(([{ name: where, about, deep }]): Finding[] => {
+      if (deep.goRejection === undefined) return [];
+      const { kind, reason } = deep.goRejection;
+      const isRenewed = about?.certificates.some(({ side, renews }) => side === "client" && renews);
+      const steps = {
+        uri: isRenewed
+          ? "run Kvorum 0.4.0 or newer on all members; a signer then replaces the certificate"
+          : "reissue the certificate without that URI; if the cluster issued it, first run Kvorum 0.4.0 or newer on all members",
+        hosts:
+          "reissue the certificate with its hosts as subject alternative names that the CA permits",
+        ca: about?.pki?.isManaged ? `replace the CA: ${ROTATE}` : "replace the CA (docs/tls.md)",
+      };
+      const problem = `Go clients, such as etcdctl and Kubernetes, reject its certificate: ${reason}`;
+      return [{ where, severity: "critical", problem, next: [steps[kind]] }];
+    }),
+};
