@@ -9,10 +9,24 @@ import { minimalEnv, runCommand, type RunResult, startCommand } from "../harness
 import { launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
+export interface ManagedOptions {
+  /** The loopback addresses of m1 to m3. Default: 127.0.0.1 for all. */
+  readonly hosts?: readonly string[];
+  readonly initFlags?: readonly string[];
+  /** The directory of the launchers that create the cluster, for an earlier release. */
+  readonly bin?: string;
+}
+
 export class ManagedCluster {
   readonly dir: string = makeTempDir("managed");
   /** The client URLs, by member name. */
   readonly urls: Map<string, string> = new Map();
+  /** The peer URLs that the members were created with. */
+  readonly peerUrls: Map<string, string> = new Map();
+  /** The log of each member's latest process. */
+  readonly logs: Map<string, string> = new Map();
+  /** The directory of the launchers for the next commands. Undefined for the current build. */
+  bin: string | undefined;
   readonly #options = {
     cwd: this.dir,
     env: minimalEnv({ KVORUMCTL_CONTEXTS: join(this.dir, "contexts.json") }),
@@ -21,16 +35,25 @@ export class ManagedCluster {
   readonly #running = new Map<string, ChildProcess>();
 
   /** Starts m1, which is the signer, m2 and m3. Each data directory is named after its member. */
-  static async start(): Promise<ManagedCluster> {
+  static async start({
+    hosts = [],
+    initFlags = [],
+    bin,
+  }: ManagedOptions = {}): Promise<ManagedCluster> {
     const cluster = new ManagedCluster();
-    const init = ["init", "--name=m1", "--config-file=m1.yml", ...(await cluster.#hostFlags("m1"))];
+    cluster.bin = bin;
+    const first = await cluster.#hostFlags("m1", hosts[0]);
+    const init = ["init", "--name=m1", "--config-file=m1.yml", ...first, ...initFlags];
     const { code, stderr } = await cluster.#run("kvorum", init);
     assert.equal(code, 0, stderr);
     cluster.#args.set("m1", ["--config-file=m1.yml"]);
     await cluster.startMember("m1");
-    for (const name of ["m2", "m3"]) {
+    for (const [index, name] of ["m2", "m3"].entries()) {
       const { token } = await cluster.json<{ token: string }>("member", "invite", "--name", name);
-      cluster.#args.set(name, [`--join=${token}`, ...(await cluster.#hostFlags(name))]);
+      cluster.#args.set(name, [
+        `--join=${token}`,
+        ...(await cluster.#hostFlags(name, hosts[index + 1])),
+      ]);
       await cluster.startMember(name);
       await waitFor(async () => !/true$/m.test(await cluster.out("member", "list")), "promotion");
     }
@@ -38,18 +61,36 @@ export class ManagedCluster {
   }
 
   async startMember(name: string, ...flags: string[]): Promise<void> {
-    const [program = "", ...args] = [
-      ...launcher("kvorum"),
-      ...(this.#args.get(name) ?? []),
-      ...flags,
-    ];
+    this.spawn(name, [...(this.#args.get(name) ?? []), ...flags]);
+    await this.waitForLog(name, /published local member/);
+  }
+
+  /** Starts a process with only these arguments, and does not wait. */
+  spawn(name: string, flags: readonly string[]): void {
+    const [program = "", ...args] = [...launcher("kvorum", this.bin), ...flags];
     const child = startCommand(program, args, this.#options);
     this.#running.set(name, child);
-    let log = "";
-    child.stderr?.on("data", (chunk: Buffer) => (log += chunk.toString()));
-    const isDone = (): boolean => log.includes("published local member") || child.exitCode !== null;
-    await waitFor(isDone, `${name} to start`, { timeoutMs: 60_000 });
-    assert.equal(child.exitCode, null, log);
+    this.logs.set(name, "");
+    child.stderr?.on("data", (chunk: Buffer) => {
+      if (this.#running.get(name) === child)
+        this.logs.set(name, this.logs.get(name)! + chunk.toString());
+    });
+  }
+
+  /** Fails if the member exits first. */
+  async waitForLog(name: string, pattern: RegExp): Promise<void> {
+    const log = (): string => this.logs.get(name) ?? "";
+    const isDone = (): boolean => pattern.test(log()) || this.#running.get(name)?.exitCode !== null;
+    await waitFor(isDone, `${name} to log`, { timeoutMs: 60_000 }).catch(() => undefined);
+    assert.match(log(), pattern);
+  }
+
+  /** Waits until `status` finds nothing. */
+  async waitUntilHealthy(): Promise<void> {
+    let last: RunResult | undefined;
+    const isHealthy = async (): Promise<boolean> => (last = await this.ctl("status")).code === 0;
+    await waitFor(isHealthy, "a healthy cluster", { timeoutMs: 60_000 }).catch(() => undefined);
+    assert.equal(last?.code, 0, `${last?.stdout}${last?.stderr}`);
   }
 
   async stopMember(name: string): Promise<void> {
@@ -78,13 +119,14 @@ export class ManagedCluster {
   }
 
   #run(name: "kvorum" | "kvorumctl", args: readonly string[]): Promise<RunResult> {
-    const [program = "", ...rest] = [...launcher(name), ...args];
+    const [program = "", ...rest] = [...launcher(name, this.bin), ...args];
     return runCommand(program, rest, { ...this.#options, timeoutMs: 60_000 });
   }
 
-  async #hostFlags(name: string): Promise<readonly string[]> {
-    const [client, peer] = (await freePorts(2)).map((port) => `https://127.0.0.1:${port}`);
+  async #hostFlags(name: string, host = "127.0.0.1"): Promise<readonly string[]> {
+    const [client, peer] = (await freePorts(2)).map((port) => `https://${host}:${port}`);
     this.urls.set(name, client ?? "");
+    this.peerUrls.set(name, peer ?? "");
     return [
       `--data-dir=${name}`,
       `--listen-client-urls=${client}`,

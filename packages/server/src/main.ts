@@ -38,6 +38,14 @@ function failureMessage(error: unknown): string {
   return error instanceof StartError ? "discovery failed" : "failed to start etcd";
 }
 
+/** A member cannot listen on its old address once its host has another. */
+function moveRemedy(error: unknown, { name, dataDir }: Config): { remedy?: string } {
+  if (!(error instanceof ListenError) || error.code !== "EADDRNOTAVAIL") return {};
+  return {
+    remedy: `if this member's address has changed, run kvorumctl member move ${name}=ADDRESS --data-dir ${dataDir}`,
+  };
+}
+
 /**
  * Re-raises the signal, so that the parent process sees it as the cause of death. PID 1 cannot be killed that way, so
  * it exits instead.
@@ -184,7 +192,7 @@ async function serve(config: Config, env: Env, joined: Admission | undefined): P
       notifier?.ready();
     } catch (error) {
       exitAfterUndo(() => {
-        env.log.fatal(failureMessage(error), { error });
+        env.log.fatal(failureMessage(error), { error, ...moveRemedy(error, config) });
         process.exit(ExitCode.failure);
       });
     }

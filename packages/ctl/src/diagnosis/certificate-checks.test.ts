@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { test } from "node:test";
 import { rootCertificates } from "node:tls";
-import { certificates } from "./checks/certificates.ts";
+import { certificates, goClients } from "./checks/certificates.ts";
 import { diagnose } from "./diagnose.ts";
 import type { ClusterState, MemberState } from "./observations.ts";
-import { cluster, down, NOW } from "./testing/observations.ts";
+import { cluster, deepObservations, down, member, NOW } from "./testing/observations.ts";
 import { DAY_MS, managedMember, servedCertificate, trustedCa } from "./testing/pki.ts";
 
 /** Formats each finding as "severity where: problem -> step | step". */
@@ -101,4 +101,14 @@ test("the caller's certificate is reported near the end of its lifetime", () => 
   assert.equal(examineCaller(1, 2), "");
   assert.match(examineCaller(360, 5), /^warning .*expires in 5d -> kvorumctl cert issue root \|/);
   assert.match(examineCaller(366, -1), /^critical .*--data-dir/);
+});
+
+test("a certificate that Go rejects is critical, and the advice depends on who issues it", () => {
+  const deep = deepObservations({ goRejection: { kind: "ca", reason: "of its CA" } });
+  const members = [{ ...managedMember(1), deep }, member(2, { deep }), member(3)];
+  const { findings } = diagnose(cluster(members), [goClients]);
+  assert.deepEqual(
+    findings.map(({ severity, next }) => `${severity} ${next.join()}`),
+    ["critical replace the CA: kvorumctl cert rotate-ca", "critical replace the CA (docs/tls.md)"],
+  );
 });

@@ -88,7 +88,7 @@ export function diagnose(state: ClusterState, checks: readonly Check[]): Diagnos
   );
   const problems = results.filter((result) => "problem" in result);
   const findings = withoutUnsafeAdvice(
-    withMoveAdvice(withOverloadAdvice(problems, state), state),
+    withOverloadAdvice(withMoveAdvice(problems, state), state),
     state,
   );
   const gaps = results.filter((result) => "reason" in result);

@@ -42,6 +42,8 @@ export function applyAutoJoinDefaults(flags: FlagSet, hostName: string): void {
   const setDefault = (name: string, values: readonly string[]): void => {
     if (!flags.isSet(name) && values.length > 0) flags.set(name, [...new Set(values)].join(","));
   };
+  // The random token that `kvorum init` saved is known only to the first member, so it must not apply.
+  setDefault("initial-cluster-token", [flags.get("initial-cluster-token", "string")]);
   const listed = parseInitialCluster(flags.get("initial-cluster", "string"));
   const isListed = listed.some(({ name }) => name === hostName);
   setDefault("name", [isListed ? hostName : hostName.split(".")[0]!]);

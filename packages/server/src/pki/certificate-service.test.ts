@@ -56,7 +56,7 @@ test("an invited member gets a certificate in its name and no CA key, also throu
 test("a signer does not sign for a member that has started", async () => {
   const cluster = await PkiTestCluster.create(2);
   const { csr } = await createCertificateRequest("m9");
-  const request = { name: "m9", hosts: [], publicKey: new Uint8Array(), csr };
+  const request = { name: "m9", hosts: [], publicKey: new Uint8Array(), csr, release: "" };
   const sign = await cluster.member(2n).service.admission.prepareJoiner(request);
   for (const id of [1n, 9n]) await assert.rejects(sign!(id), /is not joining the cluster/);
 });

@@ -9,7 +9,7 @@ import { ManualClock } from "../../env/testing/manual-clock.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
 import { KVORUM_VERSION } from "../../lib/version.ts";
 import { createCertificateRequest } from "../../tls/certificate-request.ts";
-import { createClusterPki } from "../bootstrap.ts";
+import { type ClusterPkiOptions, createClusterPki } from "../bootstrap.ts";
 import { CertificateService } from "../certificate-service.ts";
 import { type Keystore, readKeystore } from "../keystore.ts";
 import { LocalMember } from "../local-member.ts";
@@ -41,15 +41,21 @@ export class PkiTestCluster {
   readonly #removed = new Set<bigint>();
 
   /** Member 1 is the signer, and admits the others. */
-  static async create(size: number, signerCertTtlMs: number = TTL_MS): Promise<PkiTestCluster> {
+  static async create(
+    size: number,
+    signerCertTtlMs: number = TTL_MS,
+    ca?: ClusterPkiOptions["ca"],
+  ): Promise<PkiTestCluster> {
     const cluster = new PkiTestCluster();
-    cluster.clock.advance(Date.UTC(2030, 0, 1) - cluster.clock.wallMs());
+    // A given CA is valid around the real time.
+    cluster.clock.advance((ca ? Date.now() : Date.UTC(2030, 0, 1)) - cluster.clock.wallMs());
     const options = {
       name: "m1",
       memberId: 1n,
       hosts: ["host1"],
       memberCertTtlMs: signerCertTtlMs,
       adminUser: "root",
+      ca,
     };
     const { files } = await createClusterPki(options, { clock: cluster.clock, random: nodeRandom });
     await cluster.#start(1n, Object.fromEntries(files));
@@ -153,7 +159,7 @@ export class PkiTestCluster {
     this.members.set(id, { id, env, files, local, service, hosts, formerHosts: [], isDown: false });
     this.#list = [
       ...this.#list.filter((member) => member.id !== id),
-      { id, name: `m${id}`, peerURLs: [`https://host${id}:2380`] },
+      { id, name: `m${id}`, peerURLs: [`https://host${id}:2380`], release: KVORUM_VERSION },
     ];
   }
 

@@ -56,11 +56,22 @@ function createKeys(): KeyPairKeyObjectResult {
   return generateKeyPairSync("ec", { namedCurve: "P-256" });
 }
 
-/** Name constraints (RFC 5280, section 4.2.1.10) with one permitted subtree. */
-function createNameConstraint(domain: string): Extension {
-  const subtree = new asn1.GeneralSubtree({ base: new asn1.GeneralName({ dNSName: domain }) });
+type Subtrees = readonly Partial<asn1.GeneralName>[];
+
+/** Name constraints (RFC 5280, section 4.2.1.10). */
+export interface TestConstraints {
+  readonly permitted?: Subtrees;
+  readonly excluded?: Subtrees;
+}
+
+function createNameConstraints({ permitted, excluded }: TestConstraints): Extension {
+  const toSubtrees = (names: Subtrees): asn1.GeneralSubtrees =>
+    new asn1.GeneralSubtrees(
+      names.map((name) => new asn1.GeneralSubtree({ base: new asn1.GeneralName(name) })),
+    );
   const constraints = new asn1.NameConstraints({
-    permittedSubtrees: new asn1.GeneralSubtrees([subtree]),
+    ...(permitted && { permittedSubtrees: toSubtrees(permitted) }),
+    ...(excluded && { excludedSubtrees: toSubtrees(excluded) }),
   });
   return new Extension(asn1.id_ce_nameConstraints, true, AsnConvert.serialize(constraints));
 }
@@ -74,15 +85,16 @@ export class TestCa {
   readonly #privateKey: KeyObject;
 
   /**
-   * Without `parent`, the CA is self-signed. With `domain`, it may issue certificates only for DNS names in
-   * that domain.
+   * Without `parent`, the CA is self-signed. A string as `limits` is the only DNS domain that it may issue
+   * certificates for.
    */
-  constructor(commonName = "test CA", parent?: TestCa, domain?: string) {
+  constructor(commonName = "test CA", parent?: TestCa, limits?: string | TestConstraints) {
     const { publicKey, privateKey } = createKeys();
     this.#commonName = commonName;
     this.#identity = createIdentity(createName("CN", commonName), publicKey);
     this.#privateKey = privateKey;
-    const extensions = domain === undefined ? [] : [createNameConstraint(domain)];
+    const constraints = typeof limits === "string" ? { permitted: [{ dNSName: limits }] } : limits;
+    const extensions = constraints === undefined ? [] : [createNameConstraints(constraints)];
     const fields = { subject: this.#identity, extensions, hosts: [], usages: [], isCa: true };
     this.cert = (parent ?? this).#sign({ ...fields, serial: this.serial }, 30);
   }

@@ -1,0 +1,115 @@
+/** Clusters whose CA has name constraints, as Go's verifier in etcdctl sees them. */
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { TestCa, type TestConstraints } from "../../packages/server/src/tls/testing/test-ca.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
+import { goTools } from "../harness/go-tools.ts";
+import { InitHost } from "../harness/init-host.ts";
+import { runCommand, type RunResult } from "../harness/run-command.ts";
+import { waitFor } from "../harness/wait-for.ts";
+import { releasedBuild } from "../upgrade/released-build.ts";
+import { RELEASES } from "../upgrade/releases.ts";
+import { ManagedCluster } from "./managed-cluster.ts";
+
+const tools = await goTools("etcdctl");
+const old = await releasedBuild(RELEASES.find(({ version }) => version === "0.3.0")!);
+const LOCAL: TestConstraints = {
+  permitted: [{ dNSName: "localhost" }, { iPAddress: "127.0.0.0/8" }],
+};
+
+/** Returns init's flags for an intermediate CA. Either it or its root has the constraints. */
+function caFlags(
+  constraints: TestConstraints,
+  holder: "root" | "intermediate" = "intermediate",
+): string[] {
+  const root = new TestCa("root CA", undefined, holder === "root" ? constraints : undefined);
+  const ca = new TestCa("team CA", root, holder === "root" ? undefined : constraints);
+  const dir = makeTempDir("ca");
+  writeFileSync(join(dir, "ca.pem"), ca.cert + root.cert);
+  writeFileSync(join(dir, "key.pem"), ca.key, { mode: 0o600 });
+  return [`--ca-file=${dir}/ca.pem`, `--ca-key-file=${dir}/key.pem`];
+}
+
+function etcdctl(dir: string, endpoint: string, user = "root"): Promise<RunResult> {
+  assert.ok(tools.skip === false);
+  const tls = ["--cacert=ca.pem", `--cert=${user}.pem`, `--key=${user}-key.pem`];
+  return runCommand(tools.path.etcdctl, [`--endpoints=${endpoint}`, ...tls, "put", "a", "1"], {
+    cwd: dir,
+  });
+}
+
+const CASES = [
+  ["DNS and IP ranges", LOCAL, "intermediate"],
+  ["a constrained root", LOCAL, "root"],
+  ["a URI domain", { permitted: [{ uniformResourceIdentifier: ".corp.test" }] }, "intermediate"],
+  [
+    "only exclusions",
+    { excluded: [{ dNSName: "corp.test" }, { iPAddress: "10.0.0.0/8" }] },
+    "root",
+  ],
+] as const;
+
+for (const [title, constraints, holder] of CASES) {
+  test(`etcdctl connects under a CA with ${title}`, { skip: tools.skip }, async () => {
+    const host = await InitHost.create();
+    const init = await host.init(...caFlags(constraints, holder));
+    assert.equal(init.code, 0, init.stderr);
+    await host.withMember([`--config-file=${host.configFile}`], async () => {
+      await host.ctl("cert", "issue", "--update-context");
+      const result = await etcdctl(
+        join(host.dir, "home/kvorum"),
+        `https://127.0.0.1:${host.clientPort}`,
+      );
+      assert.equal(result.code, 0, result.stderr);
+      assert.doesNotMatch((await host.run("kvorumctl", ["doctor"])).stdout, /Go clients/);
+    });
+  });
+}
+
+test("a cluster of 0.3.0 works throughout its upgrade, after which Go accepts it", {
+  skip: tools.skip || old.skip,
+}, async (t) => {
+  assert.ok(old.skip === false);
+  const bin = join(old.dir, "bin");
+  const cluster = await ManagedCluster.start({ initFlags: caFlags(LOCAL), bin });
+  t.after(() => cluster.stop());
+  const dir = join(cluster.dir, "kvorum");
+  const doctor = async (): Promise<string> => (await cluster.ctl("doctor")).stdout;
+  const upgrade = async (name: string): Promise<void> => {
+    await cluster.stopMember(name);
+    await cluster.startMember(name);
+    await cluster.waitUntilHealthy();
+  };
+  cluster.bin = undefined;
+  for (const name of ["m1", "m2"]) await upgrade(name);
+  assert.match((await etcdctl(dir, cluster.urls.get("m1")!)).stderr, /x509/);
+  assert.match(
+    await doctor(),
+    /Go clients.*has name constraints[^]*0\.4\.0 or newer on all members/,
+  );
+  // A member of 0.3.0 must still recognize a new member certificate, or it would accept this one as root.
+  await cluster.out("cert", "issue-member", "root", "--hosts=127.0.0.1", "--output-dir=tls");
+  const as = ["--cacert=tls/ca.pem", "--cert=tls/root.pem", "--key=tls/root-key.pem"];
+  const denied = await cluster.ctl(...as, `--endpoints=${cluster.urls.get("m3")}`, "get", "a");
+  assert.match(denied.stderr, /user name is empty/);
+
+  await upgrade("m3");
+  await waitFor(async () => !(await doctor()).includes("Go clients"), "new certificates", {
+    timeoutMs: 60_000,
+  });
+  for (const url of cluster.urls.values()) assert.equal((await etcdctl(dir, url)).code, 0);
+  await cluster.waitUntilHealthy();
+  const refused = await cluster.ctl("member", "move", "m2=10.0.0.2", "--data-dir=m2");
+  assert.match(refused.stderr, /name constraints .* do not permit 10\.0\.0\.2/);
+
+  await cluster.stopMember("m3");
+  cluster.bin = bin;
+  cluster.spawn("m3", ["--data-dir=m3"]);
+  cluster.bin = undefined;
+  const isRejected = async (): Promise<boolean> =>
+    /install Kvorum 0\.4\.0/.test((await cluster.ctl("status")).stdout);
+  await waitFor(isRejected, "the rejection of a downgraded member", { timeoutMs: 60_000 });
+  await upgrade("m3");
+});
