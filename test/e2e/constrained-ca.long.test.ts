@@ -76,7 +76,7 @@ test("a cluster of 0.3.0 works throughout its upgrade, after which Go accepts it
   const cluster = await ManagedCluster.start({ initFlags: caFlags(LOCAL), bin });
   t.after(() => cluster.stop());
   const dir = join(cluster.dir, "kvorum");
-  const doctor = async (): Promise<string> => (await cluster.ctl("doctor")).stdout;
+  const doctor = (): Promise<string> => cluster.advice("doctor");
   const upgrade = async (name: string): Promise<void> => {
     await cluster.stopMember(name);
     await cluster.startMember(name);
@@ -109,7 +109,7 @@ test("a cluster of 0.3.0 works throughout its upgrade, after which Go accepts it
   cluster.spawn("m3", ["--data-dir=m3"]);
   cluster.bin = undefined;
   const isRejected = async (): Promise<boolean> =>
-    /install Kvorum 0\.4\.0/.test((await cluster.ctl("status")).stdout);
+    /install Kvorum 0\.4\.0/.test(await cluster.advice("status"));
   await waitFor(isRejected, "the rejection of a downgraded member", { timeoutMs: 60_000 });
   await upgrade("m3");
 });

@@ -85,6 +85,11 @@ export class ManagedCluster {
     assert.match(log(), pattern);
   }
 
+  /** Returns the output without its line wrapping. */
+  async advice(command: "status" | "doctor"): Promise<string> {
+    return (await this.ctl(command)).stdout.replaceAll(/\s+/g, " ");
+  }
+
   /** Waits until `status` finds nothing. */
   async waitUntilHealthy(): Promise<void> {
     let last: RunResult | undefined;

@@ -78,7 +78,7 @@ test("bad input changes nothing", async () => {
 test("a planned move is reported, and can be canceled", async () => {
   await move("m1", "m3=127.0.9.3");
   const isReported = async (): Promise<boolean> =>
-    /its move from .* is unfinished/.test((await cluster.ctl("status")).stdout);
+    /its move from .* is unfinished/.test(await cluster.advice("status"));
   await waitFor(isReported, "the finding");
   await move("m1", "m3=127.0.1.3");
   await assertMoved(["127.0.1.1", "127.0.1.2", "127.0.1.3"]);
@@ -92,7 +92,7 @@ test("one member moves, and status names the remaining step", async () => {
   let advice = "";
   const isAdvised = async (): Promise<boolean> =>
     /signer's: kvorumctl member move m2=https:\/\/127\.0\.2\.2:/.test(
-      (advice = (await cluster.ctl("status")).stdout),
+      (advice = await cluster.advice("status")),
     );
   await waitFor(isAdvised, "the advice", { timeoutMs: 30_000 });
   assert.doesNotMatch(advice, /systemctl restart|member replace|rescue/);

@@ -30,7 +30,7 @@ test("unfinished moves replace the advice to restart and rescue with one command
   const advice = advise(reporting(1, { moves }, 0n), down(2), down(3));
   assert.match(
     advice,
-    /signer's: kvorumctl member move m2=https:\/\/new2:2380 m3=https:\/\/new3:2380 /,
+    /signer's: \| kvorumctl member move m2=https:\/\/new2:2380 m3=https:\/\/new3:2380 /,
   );
   assert.doesNotMatch(advice, /systemctl|rescue|replace/);
 });
@@ -66,7 +66,7 @@ test("a host that has vanished may have moved, unlike one that refuses connectio
   const vanished = [down(2, "no route to host"), down(3, "no response")];
   assert.match(
     advise(reporting(1, {}, 0n), ...vanished),
-    /^critical cluster: if the address has changed: kvorumctl member move m2=ADDRESS m3=ADDRESS /,
+    /^critical cluster: if the address has changed: \| kvorumctl member move m2=ADDRESS m3=ADDRESS /,
   );
   assert.doesNotMatch(advise(member(1), member(2), down(3)), /member move/);
 });

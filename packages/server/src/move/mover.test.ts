@@ -14,7 +14,7 @@ const url = (host: string): string[] => [`https://${host}:2380`];
 /** Member 1 is listed at `a` and member 2 at `b`. Member 1 was moved to `target`, and runs at `host`. */
 async function setUp(target: string, host: string) {
   const fs = new MemoryFileSystem({ clock: nodeClock });
-  await fs.mkdir("/data/member");
+  for (const path of ["/data", "/data/member"]) await fs.mkdir(path, 0o700);
   const files = new MoveFiles(fs, "/data");
   await files.write(MOVES_FILE, [
     { id: "x", memberId: "1", peerURLs: url(target), formerHosts: ["a"] },

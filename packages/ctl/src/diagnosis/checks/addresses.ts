@@ -73,7 +73,8 @@ export const addresses: Check = {
       severity: isPlanned === true ? "warning" : "critical",
       problem,
       next: [
-        `on its host${hasSigners ? " and on a running signer's" : ""}: ${formatCommand(pairs)}`,
+        `on its host${hasSigners ? " and on a running signer's" : ""}:`,
+        formatCommand(pairs),
         "then restart it at the new address; to cancel the move, give the listed address instead",
       ],
     }));
@@ -99,12 +100,14 @@ export function withMoveAdvice<T extends Finding & { readonly check: string }>(
     isPlanned ? [] : member.name,
   );
   const isEtcd = responsiveMembers(state).some(([{ about }]) => about === undefined);
-  const vanished = isEtcd ? [] : state.members.filter((member) => mayHaveMoved(member, state));
+  const isOverloaded = findings.some(({ check }) => check === "overload");
+  const vanished =
+    isEtcd || isOverloaded ? [] : state.members.filter((member) => mayHaveMoved(member, state));
   const pair = ({ id, name }: MemberState): string => `${id === 0n ? "NAME" : name}=ADDRESS`;
   const hint = (members: readonly MemberState[]): string[] =>
     members.length === 0
       ? []
-      : [`if the address has changed: ${formatCommand([...new Set(members.map(pair))])}`];
+      : ["if the address has changed:", formatCommand([...new Set(members.map(pair))])];
   return findings.map((finding) => {
     const { check, where, problem, next } = finding;
     if (!["leader", "down", "links", "reads"].includes(check)) return finding;
