@@ -72,8 +72,9 @@ export class ManagedCluster {
     this.#running.set(name, child);
     this.logs.set(name, "");
     child.stderr?.on("data", (chunk: Buffer) => {
-      if (this.#running.get(name) === child)
+      if (this.#running.get(name) === child) {
         this.logs.set(name, this.logs.get(name)! + chunk.toString());
+      }
     });
   }
 

@@ -23,8 +23,9 @@ async function listMembers(): Promise<string[][]> {
 
 async function restart(...names: string[]): Promise<void> {
   for (const name of names) await cluster.stopMember(name);
-  for (const name of names)
+  for (const name of names) {
     cluster.spawn(name, [name === "m1" ? "--config-file=m1.yml" : `--data-dir=${name}`]);
+  }
 }
 
 /** The members keep their IDs and data, and each is listed and certified at its new address only. */

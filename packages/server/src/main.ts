@@ -112,8 +112,9 @@ async function joinIfNeeded(
 ): Promise<Admission | undefined> {
   if (config.join === undefined) return undefined;
   // An unusable engine or audit log must fail before the invitation is used up.
-  if (config.flags["audit-log"] !== "")
+  if (config.flags["audit-log"] !== "") {
     (await import("./audit/audit-file.ts")).checkAuditPath(config.flags["audit-log"]);
+  }
   const { checkEngine } = await import("./storage/engines.ts");
   await checkEngine(env, config.dataDir, config.storageEngine);
   const { joinCluster } = await import("./join/joiner/join-cluster.ts");

@@ -57,8 +57,9 @@ function readChain({ socket }: IncomingMessage): X509Certificate[] {
   const links = new Set<DetailedPeerCertificate>();
   let link = (socket as Partial<TLSSocket>).getPeerCertificate?.(true);
   // A root is its own issuer.
-  for (; link?.raw !== undefined && !links.has(link); link = link.issuerCertificate)
+  for (; link?.raw !== undefined && !links.has(link); link = link.issuerCertificate) {
     links.add(link);
+  }
   return Array.from(links, ({ raw }) => new X509Certificate(raw));
 }
 

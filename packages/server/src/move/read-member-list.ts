@@ -49,8 +49,9 @@ export async function readMemberList(
 
 async function readStopped(deps: RescueDeps, location: DataLocation): Promise<MemberList> {
   const stopped = await readSurvivor(deps, location);
-  if ("reason" in stopped)
+  if ("reason" in stopped) {
     throw new ValueError(`cannot read ${location.dataDir}: ${stopped.reason}`);
+  }
   return {
     localId: formatId(stopped.self.id),
     members: stopped.members.map(({ id, name, peerURLs, clientURLs }) => {

@@ -85,24 +85,31 @@ function checkUrlFlags(
   isLocal: boolean,
 ): void {
   for (const [flag, value] of Object.entries(urlFlags)) {
-    if (!isLocal)
+    if (!isLocal) {
       throw new ValueError(
         `--${flag} applies only on the host of a member that moves: omit it here`,
       );
+    }
     if (settings === undefined) {
       throw new ValueError(`this member has no saved settings: pass --${flag} to kvorum instead`);
     }
     const isSecure = parseUrlList(settings.flags[flag] || value).every(isSecureUrl);
-    if (isSecure && !parseUrlList(value).every(isSecureUrl))
+    if (isSecure && !parseUrlList(value).every(isSecureUrl)) {
       throw new ValueError(`--${flag} must use https`);
+    }
   }
 }
 
 /** Rejects with `ValueError` if the cluster's CA cannot issue a certificate for a new address. */
 async function checkPermitted(keystore: Keystore, targets: readonly Target[]): Promise<void> {
   const [leaf] = keystore.sides.peer.chain;
-  if (leaf === undefined || !keystore.renews("peer") || !keystore.trusted.some(hasNameConstraints))
+  if (
+    leaf === undefined ||
+    !keystore.renews("peer") ||
+    !keystore.trusted.some(hasNameConstraints)
+  ) {
     return;
+  }
   const { findConstraintViolation } = await import("../tls/name-constraints.ts");
   const hosts = targets.flatMap(({ peerURLs }) => urlHosts(peerURLs));
   const violation = findConstraintViolation(findAncestors(leaf, keystore.trusted), { hosts });
@@ -123,8 +130,9 @@ function moveSettings(
   for (const { member, peerURLs } of targets) {
     const others = entries.filter((entry) => !entry.startsWith(`${member.name}=`));
     const moved = peerURLs.map((url) => `${member.name}=${url}`);
-    if (others.length === entries.length || moved.every((entry) => entries.includes(entry)))
+    if (others.length === entries.length || moved.every((entry) => entries.includes(entry))) {
       continue;
+    }
     entries = [...others, ...moved];
     flags["initial-cluster"] = entries.join(",");
   }

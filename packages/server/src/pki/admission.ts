@@ -125,8 +125,9 @@ export class Admission implements SignerOperations {
         `the cluster's CA has name constraints, so its members need Kvorum ${DIRECTORY_NAME_SINCE} or newer: upgrade this host`,
       );
     }
-    for (const side of SIDES)
+    for (const side of SIDES) {
       await checkNames(servingCa(keystore, side), this.#joinerNames(joiner), form);
+    }
     return null;
   }
 

@@ -24,8 +24,9 @@ export function hasDirectoryName({ sides }: Keystore): boolean {
  * `members`, as in an offline command, it follows the signer's own certificate.
  */
 export function choosePurposeForm(keystore: Keystore, members?: readonly PkiMember[]): PurposeForm {
-  if (hasDirectoryName(keystore))
+  if (hasDirectoryName(keystore)) {
     return keystore.trusted.some(hasNameConstraints) ? "directoryName" : "uri";
+  }
   const isConstrained = SIDES.some((side) => keystore.signingCa(side)?.isConstrained === true);
   // A member that has not started has published no release. If that is too old, it is refused when it joins.
   const started = members?.filter(({ name }) => name !== "");

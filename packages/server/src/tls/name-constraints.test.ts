@@ -25,10 +25,12 @@ test("a DNS constraint covers whole labels, and leaves addresses unconstrained",
 
 test("an IP constraint covers one range of one family", () => {
   const constraints = { permitted: [{ iPAddress: "10.1.0.0/16" }, { iPAddress: "fd00::/8" }] };
-  for (const host of ["10.1.255.1", "fd12::1", "a.test"])
+  for (const host of ["10.1.255.1", "fd12::1", "a.test"]) {
     assert.equal(violation(constraints, host), "", host);
-  for (const host of ["10.2.0.1", "::1"])
+  }
+  for (const host of ["10.2.0.1", "::1"]) {
     assert.match(violation(constraints, host), /do not permit/);
+  }
   const noIpv6 = { excluded: [{ iPAddress: "::/0" }] };
   assert.equal(violation(noIpv6, "10.0.0.1"), "");
   assert.match(violation(noIpv6, "fd00::1"), /exclude fd00::1/);
@@ -40,8 +42,9 @@ test("an exclusion overrides a permission, and forbids a wildcard above it", () 
     permitted: [{ dNSName: "corp.test" }],
     excluded: [{ dNSName: "hr.corp.test" }],
   };
-  for (const host of ["a.hr.corp.test", "*.corp.test"])
+  for (const host of ["a.hr.corp.test", "*.corp.test"]) {
     assert.match(violation(constraints, host), /exclude/);
+  }
 });
 
 test("a dotted common name counts as a DNS name unless the certificate has one", () => {

@@ -86,8 +86,9 @@ function findViolation(
   const limitsUris = [...permitted, ...excluded].some(
     (name) => name.uniformResourceIdentifier !== undefined,
   );
-  if (hasUrn === true && limitsUris)
+  if (hasUrn === true && limitsUris) {
     return "limit URIs, which members before 0.4.0 need in every certificate";
+  }
   const isHostName = DOTTED_NAME.test(commonName) && hosts.every((host) => isIP(host) !== 0);
   const asName = isHostName && isIP(commonName) === 0 ? [commonName] : [];
   return [...hosts, ...asName].map((host) => findHostViolation(host, constraints)).find(Boolean);

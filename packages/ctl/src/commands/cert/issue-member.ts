@@ -38,8 +38,9 @@ export const certIssueMember: Command = async (context) => {
   const { args, flags } = context;
   const [name = ""] = args;
   const hosts = [...flags.strings("hosts")];
-  if (args.length !== 1 || name === "")
+  if (args.length !== 1 || name === "") {
     throw badArguments("cert issue-member takes one member name");
+  }
   if (hosts.length === 0) {
     throw badArguments(
       "cert issue-member requires --hosts, with the hosts of the member's peer and client URLs",
