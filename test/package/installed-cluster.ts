@@ -18,6 +18,7 @@ async function restoreAll(cluster: AutoJoinCluster, flags: Record<string, string
     Object.assign(member.flags, flags);
   }
   await startAll(cluster.members);
+  assert.doesNotMatch(cluster.members.flatMap(({ log }) => log).join("\n"), /was restored without/);
   assert.match(await cluster.ctl().out("get", KEY, "--decode"), DECODED);
 }
 

@@ -16,7 +16,7 @@ import { HOW_TO_RESTORE } from "./recovery-hints.ts";
  */
 export async function checkRestoredMembership(
   restored: { readonly clusterId: bigint; readonly members: readonly Member[] },
-  { name, initialCluster, fetchMembership }: BootstrapOptions,
+  { name, initialCluster, initialState, fetchMembership }: BootstrapOptions,
   log: Pick<Log, "warn">,
 ): Promise<void> {
   const isRestored = (listed: InitialMember): boolean =>
@@ -34,6 +34,8 @@ export async function checkRestoredMembership(
     throw new StartError(`${problem}, and ${url} runs as a separate cluster: ${HOW_TO_RESTORE}`);
   };
   await Promise.all(missing.flatMap(({ peerURLs }) => peerURLs).map(probe));
+  // With --auto-join, one member restores and the others join it.
+  if (initialState !== undefined) return;
   log.warn(`${problem}; using the restored membership`, {
     "restored-members": restored.members.map((member) => member.name),
     remedy: `if this is unintended, ${HOW_TO_RESTORE}`,
