@@ -6,13 +6,13 @@ import { join } from "node:path";
 import { trackChild } from "../../harness/cleanup.ts";
 import { UNSHARE_FLAGS } from "../../harness/netns.ts";
 import { findS3Program } from "../../harness/s3-server.ts";
-import { findKubeApiserver } from "../../soak/kube-apiserver.ts";
+import { findKubeApiserver, findKubectl } from "../../soak/kube-apiserver.ts";
 import { containerSkipReason, type Image } from "../containers.ts";
 import { installHelm } from "./helm.ts";
 
 export interface Scenario {
   /** `variants` runs on an IPv6-only network with a custom cluster domain. */
-  readonly name: "lifecycle" | "variants";
+  readonly name: "lifecycle" | "recovery" | "variants";
   readonly image: Image;
   readonly kubeApiserver: string;
 }
@@ -23,6 +23,7 @@ export async function chartSkipReason(): Promise<string | undefined> {
   if (reason !== undefined) return reason;
   if ((await installHelm()) === undefined) return "needs helm or micromamba";
   if ((await findKubeApiserver()) === undefined) return "needs KUBE_APISERVER or micromamba";
+  if ((await findKubectl()) === undefined) return "needs KUBECTL or micromamba";
   return (await findS3Program("rclone")).skip || undefined;
 }
 

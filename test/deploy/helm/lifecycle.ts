@@ -4,6 +4,7 @@ import { createAgeKey } from "../../../packages/server/src/backup/format/testing
 import type { S3Server } from "../../harness/s3-server.ts";
 import { waitFor } from "../../harness/wait-for.ts";
 import type { EmulatedCluster } from "../kubelet/emulated-cluster.ts";
+import type { PodRunner } from "../kubelet/pod-runner.ts";
 import { LONG_WAIT, Release } from "./release.ts";
 import { runSteps, type Steps } from "./steps.ts";
 import { PREFIX, Writer } from "./writer.ts";
@@ -88,6 +89,14 @@ const FAULTS: Steps = {
     await release.ctl("status");
   },
   "empty the volume of a read replica": (release) => emptyVolume(release, 3),
+  "uninstall, and install again on the retained volumes": async (release) => {
+    const before = await release.members();
+    const values = await release.values();
+    await release.helm("uninstall");
+    await waitFor(() => release.pods.length === 0, "the pods to go", LONG_WAIT);
+    await release.install(values);
+    assert.deepEqual(await release.members(), before);
+  },
   "remove the read replicas": (release) => release.upgrade({ "readReplicas.replicas": 0 }),
 };
 
@@ -112,7 +121,16 @@ function recoverySteps(archive: string): Steps {
     },
     "unset restore.from": (release) => release.upgrade({ "restore.from": "" }),
     "scale 3 to 5, on volumes of the lost cluster": async (release) => {
-      await scale(release, 5);
+      assert.equal((await release.tryUpgrade({ replicas: 5 })).code, 0);
+      // These volumes may hold the last copy of that cluster, so only the operator may discard them.
+      // A member that was stopped before it learned of its removal campaigns instead.
+      const staysOut = (pod: PodRunner): boolean =>
+        /the others belong to cluster|starting a new election/.test(pod.log());
+      const added = (): PodRunner[] => release.pods.slice(3);
+      await waitFor(() => added().filter(staysOut).length === 2, "both to stay out", LONG_WAIT);
+      assert.equal((await release.members()).length, 3);
+      await release.deletePods(added(), { withVolumes: true });
+      await release.settle();
       await waitFor(() => release.ctl("backup", "status"), "a healthy backup", LONG_WAIT);
     },
   };

@@ -2,8 +2,10 @@
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
 import { type Client, createClient } from "@kvorum/client";
-import type { RunResult } from "../../harness/run-command.ts";
+import { makeTempDir } from "../../harness/cleanup.ts";
+import { minimalEnv, runCommand, type RunResult } from "../../harness/run-command.ts";
 import { waitFor } from "../../harness/wait-for.ts";
+import { findKubectl } from "../../soak/kube-apiserver.ts";
 import type { EmulatedCluster } from "../kubelet/emulated-cluster.ts";
 import type { PodRunner } from "../kubelet/pod-runner.ts";
 import type { Metadata } from "../kubelet/pod-spec.ts";
@@ -25,6 +27,7 @@ export class Release {
   readonly namespace: string;
   /** The name of the voters' StatefulSet, and the base of all other names. */
   base = "";
+  readonly #home = makeTempDir("kubectl");
 
   constructor(cluster: EmulatedCluster, name: string, namespace: string) {
     this.cluster = cluster;
@@ -67,6 +70,21 @@ export class Release {
     await this.helm("install", chartDir, ...toFlags(values));
     this.base = (await this.#statefulSets())[0]!.metadata.name;
     await this.settle();
+  }
+
+  /** The values that differ from the chart's defaults. */
+  async values(): Promise<Values> {
+    const args = ["get", "values", this.name, "--output=json", `--namespace=${this.namespace}`];
+    return JSON.parse((await runHelm(args, this.cluster.api.kubeconfig)).stdout) as Values;
+  }
+
+  async kubectl(...args: string[]): Promise<string> {
+    const all = [`--namespace=${this.namespace}`, ...args];
+    const env = minimalEnv({ HOME: this.#home, KUBECONFIG: this.cluster.api.kubeconfig });
+    const program = (await findKubectl())!;
+    const { code, stdout, stderr } = await runCommand(program, all, { env, timeoutMs: 240_000 });
+    assert.equal(code, 0, `kubectl ${args.join(" ")}: ${stderr}`);
+    return stdout;
   }
 
   tryUpgrade(values: Values): Promise<RunResult> {

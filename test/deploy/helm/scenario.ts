@@ -6,6 +6,7 @@ import { S3Server } from "../../harness/s3-server.ts";
 import { type EmulatedCluster, startCluster } from "../kubelet/emulated-cluster.ts";
 import type { Scenario } from "./check-chart.ts";
 import { checkLifecycle } from "./lifecycle.ts";
+import { checkRecovery } from "./recovery.ts";
 import { checkDefaults, checkOwnCertificates, checkPlaintext } from "./variants.ts";
 
 const { name, ...options } = JSON.parse(process.argv[2]!) as Scenario;
@@ -32,6 +33,12 @@ async function runVariants(): Promise<void> {
   await checkPlaintext(cluster);
 }
 
+async function runRecovery(): Promise<void> {
+  const zones = ["a", "b", "c"];
+  cluster = await startCluster({ ...options, family: 4, domain: "cluster.local", zones });
+  await checkRecovery(cluster);
+}
+
 function reportPods({ kubelet }: EmulatedCluster): void {
   const directory = makeTempDir("pod-logs");
   for (const [index, runner] of kubelet.history.entries()) {
@@ -45,7 +52,7 @@ function reportPods({ kubelet }: EmulatedCluster): void {
 }
 
 try {
-  await (name === "lifecycle" ? runLifecycle() : runVariants());
+  await { lifecycle: runLifecycle, recovery: runRecovery, variants: runVariants }[name]();
   process.exit(0);
 } catch (error) {
   if (cluster !== undefined) reportPods(cluster);
