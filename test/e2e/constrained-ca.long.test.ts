@@ -19,13 +19,17 @@ const LOCAL: TestConstraints = {
   permitted: [{ dNSName: "localhost" }, { iPAddress: "127.0.0.0/8" }],
 };
 
-/** Returns init's flags for an intermediate CA. Either it or its root has the constraints. */
+/** Returns init's flags for an intermediate CA. Either it or its root has the constraints. With `self`, it has no root. */
 function caFlags(
   constraints: TestConstraints,
-  holder: "root" | "intermediate" = "intermediate",
+  holder: "root" | "intermediate" | "self" = "intermediate",
 ): string[] {
   const root = new TestCa("root CA", undefined, holder === "root" ? constraints : undefined);
-  const ca = new TestCa("team CA", root, holder === "root" ? undefined : constraints);
+  const ca = new TestCa(
+    "team CA",
+    holder === "self" ? undefined : root,
+    holder === "root" ? undefined : constraints,
+  );
   const dir = makeTempDir("ca");
   writeFileSync(join(dir, "ca.pem"), ca.cert + root.cert);
   writeFileSync(join(dir, "key.pem"), ca.key, { mode: 0o600 });
@@ -73,7 +77,7 @@ test("a cluster of 0.3.0 works throughout its upgrade, after which Go accepts it
 }, async (t) => {
   assert.ok(old.skip === false);
   const bin = join(old.dir, "bin");
-  const cluster = await ManagedCluster.start({ initFlags: caFlags(LOCAL), bin });
+  const cluster = await ManagedCluster.start({ initFlags: caFlags(LOCAL, "self"), bin });
   t.after(() => cluster.stop());
   const dir = join(cluster.dir, "kvorum");
   const doctor = (): Promise<string> => cluster.advice("doctor");
@@ -112,4 +116,11 @@ test("a cluster of 0.3.0 works throughout its upgrade, after which Go accepts it
     /install Kvorum 0\.4\.0/.test(await cluster.advice("status"));
   await waitFor(isRejected, "the rejection of a downgraded member", { timeoutMs: 60_000 });
   await upgrade("m3");
+});
+
+test("members join under a constrained intermediate CA", { skip: tools.skip }, async (t) => {
+  const cluster = await ManagedCluster.start({ initFlags: caFlags(LOCAL) });
+  t.after(() => cluster.stop());
+  const result = await etcdctl(join(cluster.dir, "kvorum"), cluster.urls.get("m3")!);
+  assert.equal(result.code, 0, result.stderr);
 });

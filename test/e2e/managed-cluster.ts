@@ -96,7 +96,8 @@ export class ManagedCluster {
     let last: RunResult | undefined;
     const isHealthy = async (): Promise<boolean> => (last = await this.ctl("status")).code === 0;
     await waitFor(isHealthy, "a healthy cluster", { timeoutMs: 60_000 }).catch(() => undefined);
-    assert.equal(last?.code, 0, `${last?.stdout}${last?.stderr}`);
+    const tails = [...this.logs].map(([name, log]) => `${name}:\n${log.slice(-6_000)}`);
+    assert.equal(last?.code, 0, [last?.stdout, last?.stderr, ...tails].join("\n"));
   }
 
   async stopMember(name: string): Promise<void> {

@@ -1,6 +1,6 @@
 /** The gRPC channel to one endpoint, with its connectivity state and the reason for its last failure. */
 import { isIP } from "node:net";
-import type { ConnectionOptions } from "node:tls";
+import { type ConnectionOptions, createSecureContext } from "node:tls";
 import type {
   ChannelCredentials,
   Client,
@@ -247,7 +247,12 @@ function tlsCredentials(grpc: GrpcJs, tls: TlsOptions): ChannelCredentials {
     tls.insecureSkipVerify === true
       ? { rejectUnauthorized: false }
       : { checkServerIdentity: verifyHost };
-  const credentials = grpc.credentials.createSsl(ca, key, cert, verify);
+  let credentials = grpc.credentials.createSsl(ca, key, cert, verify);
+  if (ca !== null) {
+    // Go trusts an intermediate CA without its root, and an invitation pins one. Node.js needs this option for that.
+    const options = { ca, key: tls.key, cert: tls.cert, allowPartialTrustChain: true };
+    credentials = grpc.credentials.createFromSecureContext(createSecureContext(options), verify);
+  }
   omitAddressFromSni(credentials);
   return credentials;
 }

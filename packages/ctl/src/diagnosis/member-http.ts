@@ -42,6 +42,7 @@ function buildRequestOptions(
     cert,
     key,
     ca,
+    allowPartialTrustChain: true,
     // A port that serves only gRPC rejects a client that offers HTTP/1.1, but accepts one that offers nothing.
     ALPNProtocols: [],
     rejectUnauthorized: !insecureSkipVerify,
