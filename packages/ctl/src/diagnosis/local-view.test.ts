@@ -8,7 +8,13 @@ import { cluster, down, member } from "./testing/observations.ts";
 function serving(pages: Readonly<Record<string, readonly [number, string]>>): PageRequester {
   return (path) => {
     const [statusCode, text] = pages[path] ?? [404, "404 page not found"];
-    const times = { clock: undefined, sentAt: 0, receivedAt: 0, certificateExpiry: undefined };
+    const times = {
+      clock: undefined,
+      sentAt: 0,
+      receivedAt: 0,
+      certificateExpiry: undefined,
+      chain: [],
+    };
     return Promise.resolve({ value: { statusCode, text, ...times } });
   };
 }
