@@ -3,6 +3,7 @@ import type { IncomingMessage, RequestListener, ServerResponse } from "node:http
 import { unescape } from "node:querystring";
 import { Auth, DIAGNOSIS_PATH, EtcdErrors, GrpcCode } from "@kvorum/proto";
 import { getClient } from "../rpc/client.ts";
+import { isWebSocketHandshake } from "../rpc/http1-upgrade.ts";
 import { type Action, ACTIONS } from "./actions.ts";
 import { OK, type Status } from "./outcome.ts";
 import type { Origin, Recorder } from "./recorder.ts";
@@ -11,6 +12,7 @@ import { clientText } from "./targets.ts";
 const REQUEST: Action = { category: "access", name: "http.request" };
 const DENIALS: Readonly<Record<number, Status>> = {
   401: { code: GrpcCode.Unauthenticated, message: "missing or invalid credentials" },
+  403: { code: GrpcCode.PermissionDenied, message: "the origin is not in --cors" },
   421: { code: GrpcCode.PermissionDenied, message: "the host is not in --host-whitelist" },
 };
 /** The results of `/diagnosis` for a password. It responds with 502 only after it has accepted the password. */
@@ -35,8 +37,9 @@ export function auditHttp(
       if (status !== undefined) recorder.record(REQUEST, origin, { status, target });
     };
     listener(request, response);
-    // The host is checked synchronously. The gateway and the v2 API record their own denials.
-    if (response.statusCode === 421) return recordDenial();
+    // The host and the origin are checked synchronously. The gateway and the v2 API record their own denials.
+    const isOriginDenied = response.statusCode === 403 && isWebSocketHandshake(request);
+    if (response.statusCode === 421 || isOriginDenied) return recordDenial();
     if (path !== DIAGNOSIS_PATH || request.method !== "GET" || !isAuthEnabled()) return;
     const name = getBasicName(request);
     response.once("close", () => {

@@ -47,7 +47,7 @@ test("access: serves only whitelisted hosts, ignoring the port", async () => {
 });
 
 test("access: sets CORS headers for allowed origins", async () => {
-  const origins = ["http://a.example"];
+  const origins = ["http://A.example:80"];
   assert.deepEqual(await send({ origins }, { origin: "http://a.example" }), [
     204,
     "http://a.example",

@@ -1,6 +1,7 @@
 /**
  * The API as JSON over HTTP, on the paths of etcd's gRPC gateway. Requests go through the same handlers and
- * interceptors as gRPC calls. Streaming methods respond with one message per line.
+ * interceptors as gRPC calls. Streaming methods respond with one message per line. Every method is also served
+ * over a WebSocket.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { type ApiMethod, Auth, listMethods } from "@kvorum/proto";
@@ -9,7 +10,9 @@ import { runSliced, type Slicer } from "../lib/steps.ts";
 import { UNSLICED } from "../lib/sliced-text.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { getClient } from "../rpc/client.ts";
-import { sendResponse } from "../rpc/http1-response.ts";
+import { trackRequestBytes } from "../rpc/http1-memory.ts";
+import { type ResponseWriter, sendResponse } from "../rpc/http1-response.ts";
+import { isWebSocketHandshake } from "../rpc/http1-upgrade.ts";
 import type {
   BidiRegistration,
   Call,
@@ -26,6 +29,7 @@ import { readRequest } from "./json-request.ts";
 import { JSON_TYPE, JsonSink } from "./json-sink.ts";
 import { JsonSplitter } from "./json-splitter.ts";
 import { isSpace } from "./json-syntax.ts";
+import type { WebSocketChannel } from "./websocket.ts";
 
 const NOT_FOUND = 5;
 const INVALID_ARGUMENT = 3;
@@ -52,8 +56,14 @@ export interface GatewayOptions {
   readonly usesCertificates: () => boolean;
 }
 
-interface Exchange {
+interface Transport {
   readonly request: IncomingMessage;
+  readonly response: ResponseWriter;
+  /** If set, it is also the response, and its messages replace the request's body. */
+  readonly webSocket?: WebSocketChannel;
+}
+
+interface Exchange extends Transport {
   readonly call: HttpCall;
   readonly sink: JsonSink;
   readonly method: ApiMethod;
@@ -64,6 +74,7 @@ export class Gateway {
   readonly #options: GatewayOptions;
   readonly #registrations: ReadonlyMap<string, MethodRegistration>;
   readonly #calls = new Set<HttpCall>();
+  #isStopped = false;
 
   constructor(options: GatewayOptions) {
     this.#options = options;
@@ -76,29 +87,45 @@ export class Gateway {
   }
 
   serve(path: string, request: IncomingMessage, response: ServerResponse): void {
+    if (!isWebSocketHandshake(request)) return this.#route(path, { request, response });
+    this.#upgrade(path, request, response).catch((error: unknown) => {
+      this.#options.errorToStatus(error);
+      request.socket.destroy();
+    });
+  }
+
+  stop(): void {
+    const { stopStatus } = this.#options;
+    this.#isStopped = true;
+    for (const call of [...this.#calls]) if (call.isOpenEnded) call.abort(stopStatus);
+  }
+
+  async #upgrade(path: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { acceptWebSocket } = await import("./websocket.ts");
+    const { receiveBytesMax, stopStatus } = this.#options;
+    if (this.#isStopped) return rejectRequest(request, response, stopStatus);
+    response.detachSocket(request.socket);
+    acceptWebSocket(request, JSON_SIZE_FACTOR * receiveBytesMax, (webSocket) =>
+      this.#route(path, { request, response: webSocket, webSocket }),
+    );
+  }
+
+  #route(path: string, transport: Transport): void {
+    const { request, response, webSocket } = transport;
     const method = ROUTES.get(path);
     const registration = this.#registrations.get(method?.path ?? "");
     if (method === undefined || registration === undefined) {
       return rejectRequest(request, response, new RpcError(NOT_FOUND, "Not Found"));
     }
-    if (request.method !== "POST") {
+    if (request.method !== "POST" && webSocket === undefined) {
       const status = new RpcError(StatusCode.Unimplemented, "Method Not Allowed");
       return rejectRequest(request, response, status);
     }
-    this.#run(registration, this.#open(registration, method, request, response));
+    this.#run(registration, this.#open(registration, method, transport));
   }
 
-  stop(): void {
-    const { stopStatus } = this.#options;
-    for (const call of [...this.#calls]) if (call.isOpenEnded) call.abort(stopStatus);
-  }
-
-  #open(
-    registration: MethodRegistration,
-    method: ApiMethod,
-    request: IncomingMessage,
-    response: ServerResponse,
-  ): Exchange {
+  #open(registration: MethodRegistration, method: ApiMethod, transport: Transport): Exchange {
+    const { request, response } = transport;
     const { clock, interceptors, reads } = this.#options;
     const onAbort = (status: RpcError): void => {
       if (registration.kind === "unary") sink.reject(status);
@@ -125,7 +152,7 @@ export class Gateway {
       this.#calls.delete(call);
       call.responseClosed();
     });
-    return { request, call, sink, method, getSlicer };
+    return { ...transport, call, sink, method, getSlicer };
   }
 
   #run(registration: MethodRegistration, exchange: Exchange): void {
@@ -179,6 +206,7 @@ export class Gateway {
       if (!call.isOpen) return;
       await receiver.onMessage(request);
     }
+    exchange.webSocket?.discardInput();
     if (call.isOpen) receiver.onEnd();
   }
 
@@ -191,21 +219,36 @@ export class Gateway {
         throw new ValueError("the method accepts one message, but the request body contains more");
       }
       message = json;
+      // A WebSocket's body has no end to wait for.
+      if (exchange.webSocket !== undefined) break;
     }
+    exchange.webSocket?.discardInput();
     return parse(message ?? Buffer.from("{}"), exchange);
   }
 
   /** Yields each message in the body, then any trailing bytes other than whitespace. */
-  async *#readMessages({ request, getSlicer }: Exchange): AsyncGenerator<Buffer> {
+  async *#readMessages({ request, webSocket, getSlicer }: Exchange): AsyncGenerator<Buffer> {
+    const { socket, headers } = request;
     const splitter = new JsonSplitter();
     let slicer: Slicer | undefined;
-    for await (const chunk of request.iterator({ destroyOnReturn: false })) {
-      // One turn can deliver many chunks.
-      if (splitter.pendingBytes > 0) await (slicer ??= getSlicer()).pause();
-      yield* splitter.push(chunk as Buffer);
-      if (splitter.pendingBytes > JSON_SIZE_FACTOR * this.#options.receiveBytesMax) {
-        throw new RpcError(StatusCode.ResourceExhausted, "http: request body too large");
+    try {
+      for await (const chunk of webSocket?.read() ?? request.iterator({ destroyOnReturn: false })) {
+        // One turn can deliver many chunks, and one chunk many messages.
+        if (splitter.pendingBytes > INLINE_BYTES_MAX) await (slicer ??= getSlicer()).pause();
+        for (const [index, json] of splitter.push(chunk as Buffer).entries()) {
+          if (index > 0) await (slicer ??= getSlicer()).pause();
+          yield json;
+        }
+        if (splitter.pendingBytes > JSON_SIZE_FACTOR * this.#options.receiveBytesMax) {
+          throw new RpcError(StatusCode.ResourceExhausted, "http: request body too large");
+        }
+        if (webSocket !== undefined && splitter.hasStrayBytes) break;
+        if (!("content-length" in headers) || webSocket !== undefined) {
+          trackRequestBytes(socket, "json", splitter.pendingBytes);
+        }
       }
+    } finally {
+      trackRequestBytes(socket, "json", 0);
     }
     const rest = splitter.takePending();
     if (!rest.every(isSpace)) yield rest;
@@ -236,7 +279,7 @@ async function parse(json: Buffer, { method, call, getSlicer }: Exchange): Promi
   return request;
 }
 
-function rejectRequest(request: IncomingMessage, response: ServerResponse, status: RpcError): void {
+function rejectRequest(request: IncomingMessage, response: ResponseWriter, status: RpcError): void {
   request.resume();
   sendResponse(response, toHttpStatus(status), JSON_TYPE, JSON.stringify(errorBody(status)));
 }

@@ -1,9 +1,8 @@
-import type { ServerResponse } from "node:http";
 import type { ApiMethod } from "@kvorum/proto";
 import type { LongMessage } from "../lib/long-message.ts";
 import type { Slicer } from "../lib/steps.ts";
 import { slicedText, waitForDrain } from "../lib/sliced-text.ts";
-import { sendResponse } from "../rpc/http1-response.ts";
+import { type ResponseWriter, sendResponse } from "../rpc/http1-response.ts";
 import { Http1Delivery } from "../rpc/http1-delivery.ts";
 import type { ResponseSink } from "../rpc/service.ts";
 import type { RpcError } from "../rpc/status.ts";
@@ -32,7 +31,7 @@ export interface JsonSinkOptions {
 /** Writes the response to one request: a single message, or a stream with one message per line. */
 export class JsonSink implements ResponseSink<unknown> {
   readonly delivery: Http1Delivery;
-  readonly #response: ServerResponse;
+  readonly #response: ResponseWriter;
   readonly #method: ApiMethod;
   readonly #options: JsonSinkOptions;
   #drainListener: (() => void) | undefined = undefined;
@@ -41,7 +40,7 @@ export class JsonSink implements ResponseSink<unknown> {
   /** Set once the call has ended: the text that follows the queued messages. */
   #lastLine: string | undefined = undefined;
 
-  constructor(response: ServerResponse, method: ApiMethod, options: JsonSinkOptions) {
+  constructor(response: ResponseWriter, method: ApiMethod, options: JsonSinkOptions) {
     this.#response = response;
     this.delivery = new Http1Delivery(response);
     this.#method = method;

@@ -1,8 +1,12 @@
+import { isSpace } from "./json-syntax.ts";
+
 const QUOTE = 0x22;
 /** The characters that matter inside a string: a quote ends it, and a backslash escapes the next character. */
 const STRING_SPECIALS = /["\\]/g;
 const OPENING = new Set([0x7b, 0x5b]);
 const CLOSING = new Set([0x7d, 0x5d]);
+/** More pieces than this are joined, because each costs far more memory than a few bytes. */
+const PIECES_MAX = 256;
 
 /** Splits a stream of bytes into consecutive JSON objects. */
 export class JsonSplitter {
@@ -11,10 +15,16 @@ export class JsonSplitter {
   #depth = 0;
   #isInString = false;
   #isEscaped = false;
+  #hasStrayBytes = false;
 
   /** The number of buffered bytes of the incomplete object. */
   get pendingBytes(): number {
     return this.#bytes;
+  }
+
+  /** True if the buffered bytes are invalid whatever follows, because they do not start with an object. */
+  get hasStrayBytes(): boolean {
+    return this.#hasStrayBytes;
   }
 
   /** Returns the objects that end in `chunk`. */
@@ -34,6 +44,7 @@ export class JsonSplitter {
     if (start < chunk.length) {
       this.#pending.push(chunk.subarray(start));
       this.#bytes += chunk.length - start;
+      if (this.#pending.length > PIECES_MAX) this.#pending = [Buffer.concat(this.#pending)];
     }
     return objects;
   }
@@ -44,6 +55,7 @@ export class JsonSplitter {
     const bytes = others.length === 0 ? only : Buffer.concat(this.#pending);
     this.#pending = [];
     this.#bytes = 0;
+    this.#hasStrayBytes = false;
     return bytes;
   }
 
@@ -63,6 +75,7 @@ export class JsonSplitter {
 
   /** Consumes a byte outside a string. Returns true if it completes an object. */
   #consume(byte: number): boolean {
+    if (this.#depth <= 0 && !OPENING.has(byte) && !isSpace(byte)) this.#hasStrayBytes = true;
     if (byte === QUOTE) this.#isInString = true;
     else if (OPENING.has(byte)) this.#depth += 1;
     else if (CLOSING.has(byte)) {

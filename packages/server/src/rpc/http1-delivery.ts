@@ -1,14 +1,14 @@
-import type { ServerResponse } from "node:http";
 import { trackUnsentBytes } from "./http1-memory.ts";
+import type { ResponseWriter } from "./http1-response.ts";
 import type { Delivery } from "./read-admission.ts";
 
 /** Writes an HTTP/1 response body in chunks, and lets read admission monitor and cancel it. */
 export class Http1Delivery implements Delivery {
-  readonly #response: ServerResponse;
+  readonly #response: ResponseWriter;
   #progress = 0;
   #queuedBytes = 0;
 
-  constructor(response: ServerResponse) {
+  constructor(response: ResponseWriter) {
     this.#response = response;
   }
 

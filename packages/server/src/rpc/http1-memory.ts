@@ -2,7 +2,7 @@
  * Applies the HTTP/2 memory budgets to HTTP/1: request bodies go through admission, and unsent responses are
  * accounted for.
  */
-import type { RequestListener, ServerResponse } from "node:http";
+import type { RequestListener } from "node:http";
 import type { Duplex } from "node:stream";
 import { runWithAdmission } from "../lib/read-memory.ts";
 import { getClient } from "./client.ts";
@@ -17,22 +17,38 @@ const BODY_COPIES = 3;
  */
 const BODY_BYTES_MAX = 4 * 1024 * 1024;
 
-const ACCOUNTS = new WeakMap<Duplex, MemoryAccount>();
+/** The memory that a connection retains: responses, incomplete WebSocket messages, and incomplete JSON requests. */
+interface Charges {
+  unsent: number;
+  frames: number;
+  json: number;
+}
+
+const ACCOUNTS = new WeakMap<Duplex, Charges & { readonly account: MemoryAccount }>();
+
+function charge(socket: Duplex, kind: keyof Charges, bytes: number): void {
+  const charges = ACCOUNTS.get(socket);
+  if (charges === undefined) return;
+  charges[kind] = bytes;
+  charges.account.set(charges.unsent + charges.frames + charges.json, charges.unsent);
+}
 
 /**
  * Registers the socket with the memory budget. Under memory pressure, the budget closes the socket to free the bytes
- * that `trackUnsentBytes` reported.
+ * that `trackUnsentBytes` and `trackRequestBytes` reported.
  */
 export function openAccount(socket: Duplex, budget: MemoryBudget, onRejection?: OnRejection): void {
   const close = (): void => {
     if (!socket.destroyed) onRejection?.("unread_response", getClient(socket).address);
     socket.destroy();
+    ACCOUNTS.delete(socket);
     account.set(0, 0);
   };
   const account = budget.open({ shed: close, close });
-  ACCOUNTS.set(socket, account);
-  socket.on("drain", () => account.set(0, 0));
+  ACCOUNTS.set(socket, { account, unsent: 0, frames: 0, json: 0 });
+  socket.on("drain", () => charge(socket, "unsent", 0));
   socket.once("close", () => {
+    ACCOUNTS.delete(socket);
     account.drop();
     account.set(0, 0);
   });
@@ -42,11 +58,18 @@ export function openAccount(socket: Duplex, budget: MemoryBudget, onRejection?: 
  * Charges the response's unsent bytes, and those queued behind them, to the memory budget. Call it after any write that
  * may be large.
  */
-export function trackUnsentBytes({ socket }: ServerResponse, queuedBytes = 0): void {
+export function trackUnsentBytes(
+  { socket }: { readonly socket: Duplex | null },
+  queuedBytes = 0,
+): void {
   // Charge the bytes only if a `drain` or `close` event will follow to release them.
   if (socket?.writableNeedDrain !== true) return;
-  const bytes = socket.writableLength + queuedBytes;
-  ACCOUNTS.get(socket)?.set(bytes, bytes);
+  charge(socket, "unsent", socket.writableLength + queuedBytes);
+}
+
+/** Sets the memory that a request of unknown length retains, which `withBodyAdmission` cannot reserve in advance. */
+export function trackRequestBytes(socket: Duplex, kind: "frames" | "json", bytes: number): void {
+  charge(socket, kind, bytes);
 }
 
 /**

@@ -4,12 +4,13 @@ import {
   type IncomingMessage,
   type RequestListener,
   type Server,
-  type ServerResponse,
+  ServerResponse,
 } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { Clock } from "../env/env.ts";
 import { trackRequest } from "./connection-limit.ts";
+import { UpgradableRequest } from "./http1-upgrade.ts";
 import { CLOSE_TIMEOUT_MS, PREFACE_TIMEOUT_MS, STALLED_WRITE_TIMEOUT_MS } from "./http2/limits.ts";
 
 /** Idle timeout for keep-alive connections. Long enough for scrapers and load balancers that poll once a minute. */
@@ -87,6 +88,20 @@ function closeWithSocket(response: ServerResponse, socket: Socket): void {
   response.once("socket", () => waiting.delete(response));
 }
 
+/** Node creates no response for an upgrade, but a handshake must pass the same listeners as any other request. */
+function createHandshakeResponse(request: IncomingMessage): ServerResponse {
+  const { socket } = request;
+  const response = new ServerResponse(request);
+  response.shouldKeepAlive = false;
+  response.assignSocket(socket);
+  response.once("finish", () => socket.destroySoon());
+  socket.on("error", () => socket.destroy());
+  socket.on("timeout", () => {
+    if (socket.writableLength > 0) socket.destroy();
+  });
+  return response;
+}
+
 export interface Http1ServerOptions {
   readonly clock: Clock;
   /** Timeout for receiving the request headers. Defaults to 10 seconds. */
@@ -104,17 +119,26 @@ export function createHttp1Server(
   }: Http1ServerOptions,
 ): Server {
   const options = {
+    IncomingMessage: UpgradableRequest as typeof IncomingMessage,
     headersTimeout: headerTimeoutMs,
     // No limit: a stream of requests to the JSON gateway may stay open indefinitely.
     requestTimeout: 0,
     keepAliveTimeout: IDLE_TIMEOUT_MS,
     connectionsCheckingInterval: headerTimeoutMs / CHECKS_PER_TIMEOUT,
   };
-  const server = createServer(options, (request, response) => {
+  const serve: RequestListener = (request, response) => {
     trackRequest(request, response, clock.monotonicMs());
     if (response.socket === null) closeWithSocket(response, request.socket);
     normalizeAbsoluteForm(request);
     listener(request, response);
+  };
+  const server = createServer(options, serve);
+  server.on("upgrade", (request: IncomingMessage, socket: Socket, head: Buffer) => {
+    // A response to an earlier, pipelined request would be mixed into the new protocol.
+    if (getCurrentResponse(socket) !== undefined) return void socket.destroy();
+    if (head.length > 0) socket.unshift(head);
+    socket.setTimeout(unreadTimeoutMs);
+    serve(request, createHandshakeResponse(request));
   });
   server.timeout = unreadTimeoutMs;
   server.on("timeout", handleTimeout);

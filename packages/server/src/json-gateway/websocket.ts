@@ -1,0 +1,189 @@
+/**
+ * Carries one call of the gateway over a WebSocket, like etcd's grpc-websocket-proxy: the client's messages form the
+ * request body, and each line of the response body is a text message.
+ */
+import { EventEmitter } from "node:events";
+import type { IncomingMessage } from "node:http";
+import type { Socket } from "node:net";
+import { type WebSocket, WebSocketServer } from "ws";
+import { waitForDrain } from "../lib/sliced-text.ts";
+import { trackRequestBytes } from "../rpc/http1-memory.ts";
+import type { ResponseWriter } from "../rpc/http1-response.ts";
+import { CLOSE_TIMEOUT_MS } from "../rpc/http2/limits.ts";
+
+const BEARER = "Bearer";
+const NORMAL_CLOSURE = 1000;
+const NEWLINE = 0x0a;
+/** The size of a client's ping or pong without its payload. */
+const CONTROL_HEADER_BYTES = 6;
+/** A large message is handed on in pieces, so that splitting it can be sliced. */
+const PIECE_BYTES = 64 * 1024;
+/** Above this, a client must read its responses before more of its requests are served. */
+const UNSENT_BYTES_MAX = 1024 * 1024;
+
+/** Completes the handshake and calls `onOpen`. An invalid handshake gets an HTTP error instead. */
+export function acceptWebSocket(
+  request: IncomingMessage,
+  messageBytesMax: number,
+  onOpen: (channel: WebSocketChannel) => void,
+): void {
+  const { socket, headers } = request;
+  const { timeout = 0 } = socket;
+  const options = {
+    noServer: true,
+    clientTracking: false,
+    maxPayload: messageBytesMax,
+    closeTimeout: CLOSE_TIMEOUT_MS,
+    // One message or ping per event-loop iteration, so that a flood of small ones cannot stall the member.
+    allowSynchronousEvents: false,
+    autoPong: false,
+    handleProtocols: (offered: Set<string>) => offered.has(BEARER) && BEARER,
+  };
+  const token = findToken(request);
+  if (token !== undefined) headers.authorization = `${BEARER} ${token}`;
+  new WebSocketServer(options).handleUpgrade(request, socket, Buffer.alloc(0), (webSocket) => {
+    // The library clears the timeout that detects a client that does not read.
+    socket.setTimeout(timeout);
+    onOpen(new WebSocketChannel(webSocket, socket));
+  });
+}
+
+/** A browser cannot set the Authorization header. As in etcd, a cookie takes precedence over the subprotocols. */
+function findToken({ headers }: IncomingMessage): string | undefined {
+  return (
+    /(?:^|;)\s*token="?([^";\s]+)/.exec(headers.cookie ?? "")?.[1] ??
+    /(?:^|,)\s*Bearer\s*,\s*([^,\s]+)/.exec(headers["sec-websocket-protocol"] ?? "")?.[1]
+  );
+}
+
+export class WebSocketChannel extends EventEmitter implements ResponseWriter {
+  readonly socket: Socket;
+  /** There is no HTTP status to send. A client learns of an error from the last message. */
+  readonly headersSent = true;
+  readonly #webSocket: WebSocket;
+  /** Undefined once the call needs no more messages. */
+  #unread: Buffer[] | undefined = [];
+  #unreadBytes = 0;
+  /** The bytes received since the last complete message. Its successor's fragments may retain all of them. */
+  #receivedBytes = 0;
+  /** The part of `#receivedBytes` that belongs to pings and pongs. */
+  #controlBytes = 0;
+  #wakeReader: (() => void) | undefined = undefined;
+  /** True while a message has been sent in part. */
+  #isInMessage = false;
+  #isClosed = false;
+
+  constructor(webSocket: WebSocket, socket: Socket) {
+    super();
+    this.socket = socket;
+    this.#webSocket = webSocket;
+    socket.on("drain", () => this.emit("drain"));
+    socket.on("data", (chunk: Buffer) => {
+      this.#receivedBytes += chunk.length;
+      this.#trackMemory();
+    });
+    webSocket.on("message", (message: Buffer) => this.#onMessage(message));
+    webSocket.on("pong", (payload) => this.#onControlFrame(payload));
+    webSocket.on("ping", (payload) => {
+      this.#onControlFrame(payload);
+      // Pongs would accumulate without limit for a client that does not read.
+      if (!this.writableNeedDrain) webSocket.pong(payload);
+    });
+    // After a protocol error, the library closes the connection with the matching code.
+    webSocket.on("error", () => this.#onClose());
+    webSocket.on("close", () => this.#onClose());
+  }
+
+  get destroyed(): boolean {
+    return this.#isClosed;
+  }
+
+  get writableLength(): number {
+    return this.socket.writableLength;
+  }
+
+  get writableNeedDrain(): boolean {
+    return this.socket.writableNeedDrain || this.#webSocket.readyState !== this.#webSocket.OPEN;
+  }
+
+  /** Yields the request body. Throws when the connection closes, because a WebSocket cannot be half-closed. */
+  async *read(): AsyncGenerator<Buffer> {
+    for (;;) {
+      if (this.writableLength > UNSENT_BYTES_MAX) await waitForDrain(this);
+      if (this.#isClosed || this.#unread === undefined) throw new Error("the WebSocket is closed");
+      const message = this.#unread.shift();
+      if (message === undefined) {
+        this.#webSocket.resume();
+        await new Promise<void>((resolve) => (this.#wakeReader = resolve));
+        continue;
+      }
+      // Copied, because a few bytes of an incomplete request would otherwise retain the buffer that they arrived in.
+      for (let start = 0; start < message.length; start += PIECE_BYTES) {
+        yield Buffer.from(message.subarray(start, start + PIECE_BYTES));
+      }
+      this.#unreadBytes -= message.length;
+      this.#trackMemory();
+    }
+  }
+
+  /** Discards further messages, but keeps reading, so that pings and the client's close are seen. */
+  discardInput(): void {
+    this.#unread = undefined;
+    this.#trackMemory();
+    this.#webSocket.resume();
+  }
+
+  writeHead(): this {
+    return this;
+  }
+
+  /** A long line is sent in fragments as it is produced. JSON text contains no newline but the one that ends it. */
+  write(bytes: Uint8Array, onSent: (error?: Error | null) => void): boolean {
+    const fin = bytes.at(-1) === NEWLINE;
+    this.#webSocket.send(fin ? bytes.subarray(0, -1) : bytes, { binary: false, fin }, onSent);
+    this.#isInMessage = !fin;
+    return !this.writableNeedDrain;
+  }
+
+  end(body: string | Uint8Array = ""): void {
+    this.discardInput();
+    const close = (): void => this.#webSocket.close(NORMAL_CLOSURE);
+    // The closing handshake has a short timeout, so it starts only once a slow client has received the rest.
+    if (body.length > 0 || this.#isInMessage) this.#webSocket.send(body, { binary: false }, close);
+    else if (this.socket.writable) this.socket.write("", close);
+  }
+
+  destroy(): void {
+    this.#webSocket.terminate();
+  }
+
+  #onMessage(message: Buffer): void {
+    this.#receivedBytes = this.#controlBytes = 0;
+    if (this.#unread !== undefined) {
+      this.#unread.push(message);
+      this.#unreadBytes += message.length;
+      this.#webSocket.pause();
+      this.#wakeReader?.();
+    }
+    this.#trackMemory();
+  }
+
+  #onControlFrame(payload: Buffer): void {
+    this.#controlBytes += CONTROL_HEADER_BYTES + payload.length;
+    if (this.#controlBytes < this.#receivedBytes) return;
+    this.#receivedBytes = this.#controlBytes = 0;
+    this.#trackMemory();
+  }
+
+  #trackMemory(): void {
+    const unreadBytes = this.#unread === undefined ? 0 : this.#unreadBytes;
+    trackRequestBytes(this.socket, "frames", this.#receivedBytes + unreadBytes);
+  }
+
+  #onClose(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.emit("close");
+    this.#wakeReader?.();
+  }
+}
