@@ -14,7 +14,6 @@ const skip =
   ((await runInNetns("ip addr add fd00::1/64 dev lo", {})).code !== 0 && "IPv6 is disabled");
 
 const PROGRAMS = `
-set -x
 kvorum="${launcher("kvorum").join(" ")}"
 kvorumctl="${launcher("kvorumctl").join(" ")} --command-timeout=30s"
 retry() { for _ in $(seq 100); do "$@" && return; sleep 0.2; done; return 1; }
@@ -36,7 +35,7 @@ for n in 1 2 3 4; do
   ip -n h$n link set eth0 up
   ip netns exec h$n ${process.execPath} ${join(import.meta.dirname, "directory-s3.js")} bucket &
 done
-ctl() { ip netns exec h1 $kvorumctl "$@"; }
+ctl() { echo "kvorumctl $*" >&2; ip netns exec h1 $kvorumctl "$@"; }
 start() { n=$1; shift; ip netns exec h$n $kvorum "$@" 2>m$n.log & }
 token() { grep -o -- '--join[ =][^ "]*' | head -1 | cut -c8-; }
 `;
@@ -55,7 +54,7 @@ ctl member wait m3
 for url in 'https://[FD00:0:0::0002]:2380' https://host3.TEST:2380; do
   ctl member add twin --learner --peer-urls "$url" 2>>twins || true
 done
-ctl --endpoints 'https://[::1]:2379,https://[FD00:0::2]:2379,https://host3.test:2379' --context default endpoint health
+ctl --endpoints 'https://[::1]:2379,https://[FD00:0::2]:2379,https://host3.test:2379' --context kvorum endpoint health
 
 archive='s3://bucket/prod?endpoint=http://[::1]:9000'
 ctl config set backup-to "$archive"
@@ -68,17 +67,17 @@ ctl member wait m4
 ctl member replace m2 --name m4 --peer-urls 'https://[fd00::4]:2380'
 
 ctl member list >members
-ctl --context default --endpoints 'https://[fd00::4]:2379' get greeting --print-value-only >greeting
+ctl --context kvorum --endpoints 'https://[fd00::4]:2379' get greeting --print-value-only >greeting
 ctl auth status >auth
 retry ctl status >status
 retry ctl doctor >doctor
-ctl backup verify "$archive"
+ctl backup verify --from "$archive"
 `;
 
 async function run(script: string): Promise<(name: string) => string> {
   const cwd = makeTempDir("ipv6");
   const env = minimalEnv({ ...KEYS, HOME: cwd, KVORUMCTL_CONTEXTS: join(cwd, "contexts.json") });
-  const logs = "trap 'tail -n 5 *.log >&2' EXIT";
+  const logs = "trap 'tail -n 3 *.log >&2' EXIT";
   const options = { cwd, env, timeoutMs: 240_000 };
   const { code, stdout, stderr } = await runInNetns(`${logs}${PROGRAMS}${script}`, options);
   assert.equal(code, 0, `${stdout.slice(-3000)}\n${stderr.slice(-8000)}`);
@@ -96,7 +95,7 @@ test("a cluster is created, extended, backed up and repaired without IPv4", { sk
   );
   assert.equal(read("greeting"), "hello\n");
   assert.match(read("auth"), /Authentication Status: true/);
-  assert.doesNotMatch(read("status") + read("doctor"), /unreachable|not valid for/);
+  for (const report of ["status", "doctor"]) assert.match(read(report), /^All is well\.$/m);
 });
 
 test("the default settings and kvorum dev work without 127.0.0.1", { skip }, async () => {
@@ -121,7 +120,9 @@ $kvorum --data-dir data --audit-log audit --listen-client-urls http://0.0.0.0:23
 retry $kvorumctl user add alice --no-password
 $kvorum gateway start --listen-addr 0.0.0.0:23790 2>gateway.log &
 retry $kvorumctl --endpoints '${endpoints}' endpoint health
-$kvorumctl client list -o json >clients
+$kvorumctl watch a &
+listed() { $kvorumctl client list -o json >clients && grep -q address clients; }
+retry listed
 retry grep -q alice audit
 `);
     for (const file of ["clients", "audit"]) assert.match(read(file), /"127\.0\.0\.1:\d+"/);

@@ -56,7 +56,7 @@ test("WebSockets are authenticated, limited, audited, killed and stopped like ot
   await ctl.out("client", "kill", "address", "::ffff:7f00:1", "--yes");
   assert.equal(await killed.closed, 1006);
   const stopped = await watch();
-  assert.equal((await member.stop()).code, 0);
+  assert.equal((await member.stop()).signal, "SIGTERM");
   assert.equal((await stopped.next()).error?.code, 14);
   assert.equal(await stopped.closed, 1000);
 
