@@ -120,7 +120,7 @@ const CHECKS: readonly Check[] = [
     skipReason: () => missingBinary("python3"),
     run: checkKubernetesSchema,
   },
-  ...(["lifecycle", "variants"] as const).map((scenario) => ({
+  ...(["lifecycle", "recovery", "variants"] as const).map((scenario) => ({
     name: `helm ${scenario}`,
     skipReason: async () =>
       (values.quick ? undefined : await imageSkipReason()) ?? chartSkipReason(),

@@ -8,6 +8,8 @@ import { freePorts } from "../harness/free-ports.ts";
 import { dataDirOf, Member } from "../harness/member.ts";
 import { launcher } from "../harness/server-kind.ts";
 
+type MembersOf<Names extends string[]> = { [Position in keyof Names]: Member };
+
 export class AutoJoinCluster {
   readonly directory: string = makeTempDir("auto-join");
   readonly members: Member[] = [];
@@ -25,7 +27,7 @@ export class AutoJoinCluster {
   }
 
   /** Adds members to every `--initial-cluster`. Does not start them. */
-  async list(...names: string[]): Promise<Member[]> {
+  async list<Names extends string[]>(...names: Names): Promise<MembersOf<Names>> {
     const added: Member[] = [];
     for (const name of names) {
       const member = await this.create(name);
@@ -34,7 +36,7 @@ export class AutoJoinCluster {
     }
     const initial = this.members.map((member) => `${member.name}=${peerUrl(member)}`).join(",");
     for (const member of this.members) member.flags["initial-cluster"] = initial;
-    return added;
+    return added as MembersOf<Names>;
   }
 
   async create(name: string, label: string = name): Promise<Member> {

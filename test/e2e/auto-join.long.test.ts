@@ -7,8 +7,8 @@ import type { Member } from "../harness/member.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { AutoJoinCluster, killAll, peerUrl, probe, startAll } from "./auto-join-cluster.ts";
 
-async function start(t: TestContext, flags: Record<string, string> = {}, names = ["a", "b", "c"]) {
-  const cluster = new AutoJoinCluster(flags);
+async function start<Names extends string[]>(t: TestContext, ...names: Names) {
+  const cluster = new AutoJoinCluster();
   t.after(() => cluster.dispose());
   const members = await cluster.list(...names);
   await startAll(members);
@@ -31,12 +31,14 @@ function getValue(cluster: AutoJoinCluster, through: Member): Promise<string> {
 }
 
 test("a member that is removed stays out while it runs, and rejoins when it is restarted", async (t) => {
-  const { cluster, members } = await start(t);
+  const { cluster, members } = await start(t, "a", "b", "c");
   const [a, , c] = members;
   c.flags["wal-dir"] = join(cluster.directory, "c.wal");
   await loseDisks([c]);
   await startAll([c]);
-  await waitFor(() => cluster.ctl([a]).out("member", "remove", "c"), "the removal");
+  const listed = await cluster.client([a]).cluster.memberList();
+  const id = listed.members.find(({ name }) => name === "c")!.ID.toString(16);
+  await waitFor(() => cluster.ctl([a]).out("member", "remove", id), "the removal");
   await c.waitForLog("restart it to discard its data");
   assert.equal((await probe(c, "/livez"))[0], 200);
   assert.match((await probe(c, "/readyz")).join(), /^503,.*was removed/);
@@ -50,7 +52,7 @@ test("a member that is removed stays out while it runs, and rejoins when it is r
 });
 
 test("without a quorum, empty members wait for a rescue and then join it", async (t) => {
-  const { cluster, members } = await start(t);
+  const { cluster, members } = await start(t, "a", "b", "c");
   const [a, b, c] = members;
   await loseDisks([a, b]);
   a.spawn();
@@ -68,7 +70,7 @@ test("without a quorum, empty members wait for a rescue and then join it", async
 });
 
 test("a member whose --initial-cluster omits the others does not bootstrap beside them", async (t) => {
-  const { cluster, members } = await start(t, {}, ["a"]);
+  const { cluster, members } = await start(t, "a");
   const [a] = members;
   const alone = a.flags["initial-cluster"]!;
   await startAll(await cluster.list("b", "c"));
@@ -79,7 +81,7 @@ test("a member whose --initial-cluster omits the others does not bootstrap besid
 });
 
 test("a certificate admits only its own host, and replaces only its own member", async (t) => {
-  const { cluster, members } = await start(t);
+  const { cluster, members } = await start(t, "a", "b", "c");
   const [a, b, c] = members;
   await c.kill();
   const other = await cluster.create("c", "other");
@@ -136,12 +138,12 @@ test("after the loss of every disk, the archive blocks an empty cluster, and one
   await Promise.all(members.map((member) => member.ready(120_000)));
   assert.equal(await getValue(cluster, a), "v\n");
   const { header } = await cluster.client().kv.put({ key: "after", value: "" });
-  assert.ok(header.revision > 1_000_000_000);
+  assert.ok(header!.revision > 1_000_000_000);
   await waitFor(() => cluster.ctl().out("backup", "status"), "the backup to resume");
 });
 
 test("a snapshot file is restored", async (t) => {
-  const { cluster, members } = await start(t, {}, ["a"]);
+  const { cluster, members } = await start(t, "a");
   const [a] = members;
   const file = join(cluster.directory, "backup.db");
   await cluster.ctl().out("snapshot", "save", file);

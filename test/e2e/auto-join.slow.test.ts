@@ -25,12 +25,10 @@ test("members wait for each other, bootstrap with auth, and replace the first on
   a.wipe();
   await startAll([a]);
   const replaced = await cluster.client([a]).cluster.memberList();
-  assert.equal(replaced.header.clusterId, before.header.clusterId);
-  assert.deepEqual(replaced.members.map(({ name, isLearner }) => [name, isLearner]).sort(), [
-    ["a", false],
-    ["b", false],
-    ["c", false],
-  ]);
+  assert.equal(replaced.header!.clusterId, before.header!.clusterId);
+  const voters = replaced.members.filter(({ isLearner }) => !isLearner);
+  assert.deepEqual(voters.map(({ name }) => name).sort(), ["a", "b", "c"]);
+  assert.equal(replaced.members.length, 3);
   const idOfA = ({ members }: typeof before) => members.find(({ name }) => name === "a")?.ID;
   assert.notEqual(idOfA(replaced), idOfA(before));
   assert.equal(await cluster.ctl([a]).out("get", "k", "--print-value-only"), "v\n");

@@ -1,10 +1,9 @@
-/** The flags of `--auto-join`: the defaults that let all members share a command line, and their validation. */
-import { areSameUrls, canonicalUrl } from "@kvorum/proto";
+/** The flags of `--auto-join`: the defaults that let all members share a command line, and the initial restore. */
 import { parseStoreUrl, type StoreUrl } from "../backup/store/store-url.ts";
+import { parseRfc3339 } from "../env/timestamp.ts";
 import { parseInitialCluster } from "../lib/initial-cluster.ts";
-import { isSecureUrl, isSocketUrl, joinHostPort, parseUrl } from "../lib/member-url.ts";
+import { isSocketUrl, joinHostPort } from "../lib/member-url.ts";
 import { quoteInput, ValueError } from "../lib/value-error.ts";
-import type { Config } from "./config.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
 import type { FlagValues } from "./flags/flags.ts";
 
@@ -15,7 +14,6 @@ const ARCHIVE_FLAGS = [
   "initial-restore-timeline",
   "initial-restore-identity-file",
 ];
-const RFC_3339 = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/;
 
 export type InitialRestore =
   | { readonly kind: "file"; readonly path: string }
@@ -87,62 +85,9 @@ export function initialRestore(flags: FlagValues): InitialRestore | undefined {
 function parsePoint(text: string): { readonly revision?: number; readonly timeMs?: number } {
   if (text === "") return {};
   if (/^[1-9]\d{0,14}$/.test(text)) return { revision: Number(text) };
-  const timeMs = RFC_3339.test(text) ? Date.parse(text) : Number.NaN;
+  const timeMs = parseRfc3339(text);
   if (!Number.isNaN(timeMs)) return { timeMs };
   throw new ValueError(
     `--initial-restore-at must be a revision or a time such as 2026-03-01T09:30:00Z, not ${quoteInput(text)}`,
-  );
-}
-
-/** Throws `ValueError`. */
-export function checkAutoJoin(config: Config): void {
-  const { flags, clientTls } = config;
-  if (!flags["auto-join"]) {
-    const stray = flags["initial-auth"] ? "auth" : config.initialRestore && "restore-from";
-    if (stray !== undefined) throw new ValueError(`--initial-${stray} needs --auto-join`);
-    return;
-  }
-  if (flags["initial-auth"] && !clientTls.clientCertAuth) {
-    throw new ValueError("--initial-auth needs --client-cert-auth, because root has no password");
-  }
-  if (config.initialRestore !== undefined && flags["initial-cluster-state"] === "existing") {
-    throw new ValueError(
-      "--initial-restore-from and --initial-cluster-state=existing are mutually exclusive",
-    );
-  }
-  checkListed(config);
-  checkCredential(config);
-}
-
-function checkListed({ flags, name }: Config): void {
-  const listed = parseInitialCluster(flags["initial-cluster"]);
-  const urls = listed.flatMap(({ peerURLs }) => peerURLs.map(canonicalUrl));
-  const duplicate = urls.find((url, position) => urls.indexOf(url) !== position);
-  if (duplicate !== undefined) throw new ValueError(`--initial-cluster has ${duplicate} twice`);
-  const local = listed.find((member) => member.name === name);
-  const advertised = flags["initial-advertise-peer-urls"];
-  const isDefault = advertised.every(({ hostname }) => hostname === "localhost");
-  if (local === undefined && (flags["initial-cluster-state"] !== "existing" || isDefault)) {
-    throw new ValueError(
-      `--initial-cluster has no member named ${quoteInput(name)}: add it, or correct --name; to join without ` +
-        "being listed, set --initial-cluster-state=existing and --initial-advertise-peer-urls",
-    );
-  }
-  const texts = advertised.map((url) => url.text);
-  if (local === undefined || areSameUrls(local.peerURLs, texts)) return;
-  throw new ValueError(
-    `--initial-cluster has ${name}=${local.peerURLs.join(",")}, but --initial-advertise-peer-urls is ${texts.join(",")}`,
-  );
-}
-
-/** The leader would refuse every applicant, which only shows once a member is lost. */
-function checkCredential({ flags, clientTls, peerTls }: Config): void {
-  if (clientTls.trustedCaFile === "" && peerTls.trustedCaFile === "") return;
-  const listed = parseInitialCluster(flags["initial-cluster"]).flatMap(({ peerURLs }) => peerURLs);
-  const urls = [...flags["listen-peer-urls"], ...listed.map((url) => parseUrl(url))];
-  if (peerTls.trustedCaFile !== "" && urls.every(isSecureUrl)) return;
-  throw new ValueError(
-    "--auto-join needs peer mTLS in a cluster that uses certificates: set --peer-cert-file, --peer-key-file, " +
-      "--peer-trusted-ca-file and --peer-client-cert-auth, and use https:// in all peer URLs",
   );
 }

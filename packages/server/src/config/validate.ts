@@ -2,7 +2,7 @@
 import { parseDurationMs } from "@kvorum/proto";
 import { formatDurationMs, quote } from "@kvorum/proto/go";
 import { parseCompaction } from "../lib/auto-compaction.ts";
-import { checkAutoJoin } from "./auto-join-settings.ts";
+import { checkAutoJoin } from "./validate-auto-join.ts";
 import type { Config } from "./config.ts";
 import type { FlagSet } from "./flags/flag-set.ts";
 import { FLAGS, type FlagValues } from "./flags/flags.ts";

@@ -25,3 +25,9 @@ export function parseOpensslTime(text: string): number {
 export function parseHttpDate(text: string): number {
   return Date.parse(text);
 }
+
+/** Parses an RFC 3339 time (`2006-01-02T15:04:05Z`) into milliseconds since the Unix epoch, or NaN. */
+export function parseRfc3339(text: string): number {
+  const isWellFormed = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/.test(text);
+  return isWellFormed ? Date.parse(text) : Number.NaN;
+}

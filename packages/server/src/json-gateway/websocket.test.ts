@@ -75,7 +75,10 @@ async function startGateway({
   const listener = await listen(address, (socket) =>
     unreadTimeoutMs === 0 ? server.accept(socket) : impatient.emit("connection", socket),
   );
-  closeAfterTest(() => Promise.all([listener.close(), server.stop(0), impatient.close()]));
+  closeAfterTest(() => {
+    impatient.close();
+    return Promise.all([listener.close(), server.stop(0)]);
+  });
   const open = async (path: string, more?: CallOptions): Promise<WebSocketCall> => {
     const call = await WebSocketCall.open(`ws://127.0.0.1:${listener.port}/v3/${path}`, more);
     closeAfterTest(() => call.socket.terminate());
