@@ -82,6 +82,11 @@ const test: Tasks = {
     summary: "random kvorumctl commands on simulated members, with reverted disks and clock jumps",
     programs: [["test/sim/recovery.ts"]],
   },
+  "sim-self-replacement": {
+    usage: "[--seeds N] [--from N] [--seed N]",
+    summary: "simulated members with --auto-join, under lost disks and partitions",
+    programs: [["test/sim/self-replacement.ts"]],
+  },
   etcd: {
     usage: "[--suite common|e2e|robustness] [--run REGEXP] [--count N] [--ctl kvorumctl]",
     summary: "etcd's own suites against Kvorum; needs Go",

@@ -44,6 +44,12 @@ const SIMULATIONS: readonly TieredSuite[] = [
     script: ["test/sim/recovery.ts", "--seeds", "1"],
     isScript: true,
   },
+  {
+    name: "simulation, self-replacement",
+    tier: "extended",
+    script: ["test/sim/self-replacement.ts", "--seeds", "4"],
+    isScript: true,
+  },
 ];
 
 function tierOf(file: string): Tier {

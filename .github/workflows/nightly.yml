@@ -22,6 +22,8 @@ jobs:
             command: pnpm test sim --from "${GITHUB_RUN_NUMBER}000" --seeds 1000
           - name: recovery simulator
             command: pnpm test sim-recovery --from "${GITHUB_RUN_NUMBER}00" --seeds 100
+          - name: self-replacement simulator
+            command: pnpm test sim-self-replacement --from "${GITHUB_RUN_NUMBER}00" --seeds 100
           - name: soak
             command: pnpm test soak --seed "$GITHUB_RUN_NUMBER"
           - name: etcd robustness

@@ -49,6 +49,8 @@ export interface SimMemberOptions {
   readonly files?: MemoryFileSystem;
   /** Called at each start, to replace some of the dependencies of the new process. */
   readonly deps?: (clock: SimClock, defaults: KvorumDeps) => Partial<KvorumDeps>;
+  /** Replaces `startMember`, as `--auto-join` wraps it. */
+  readonly start?: typeof startMember;
   /** Called when the member retires by itself: it was removed, or refuses to start with this error. */
   readonly onRetired?: (refusal: StartError | undefined) => void;
   readonly report: (event: string) => void;
@@ -150,7 +152,7 @@ export class SimMember {
     report(`${this.name} starts`);
     const defaults = this.#createDeps(incarnation);
     const deps = { ...defaults, ...this.#options.deps?.(clock, defaults) };
-    startMember(this.#options.settings, deps).then(
+    (this.#options.start ?? startMember)(this.#options.settings, deps).then(
       (member) => {
         incarnation.member = member;
       },

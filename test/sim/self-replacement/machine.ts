@@ -1,0 +1,226 @@
+/** A simulated machine whose member runs with `--auto-join`. */
+import { AutoJoin } from "../../../packages/server/src/auto-join/auto-join.ts";
+import type { AutoJoinPeers } from "../../../packages/server/src/auto-join/protocol.ts";
+import { MemoryFileSystem } from "../../../packages/server/src/env/testing/memory-file-system.ts";
+import {
+  type KvorumDeps,
+  type KvorumMember,
+  startMember,
+} from "../../../packages/server/src/features.ts";
+import type { Prng } from "../../../packages/server/src/lib/testing/prng.ts";
+import type { MemberSettings } from "../../../packages/server/src/member/member-options.ts";
+import { CLUSTER_TOKEN } from "../../../packages/server/src/testing/sim/cluster-config.ts";
+import type { CommitRecorder } from "../../../packages/server/src/testing/sim/commit-record.ts";
+import type { SimClock, SimTime } from "../../../packages/server/src/testing/sim/sim-clock.ts";
+import { SimMember } from "../../../packages/server/src/testing/sim/sim-member.ts";
+import type { SimNetwork } from "../../../packages/server/src/testing/sim/sim-network.ts";
+
+const REQUEST_TIMEOUT_MS = 5_000;
+
+export interface World {
+  readonly time: SimTime;
+  readonly prng: Prng;
+  readonly network: SimNetwork;
+  readonly settings: MemberSettings;
+  readonly machines: readonly Machine[];
+  isPartitioned(from: Machine, to: Machine): boolean;
+  /** The network identifies members by ID, so call this when a machine gets a new one. */
+  applyPartitions(): void;
+  /** Throws if another machine holds data of a different cluster. */
+  recorderOf(clusterId: bigint): CommitRecorder;
+  report(event: string): void;
+  fail(error: Error): void;
+}
+
+export class Machine {
+  readonly name: string;
+  readonly peerUrl: string;
+  readonly isReadReplica: boolean;
+  identity: { readonly memberId: bigint; readonly clusterId: bigint } | undefined;
+  /** The cluster whose data this machine is known to hold. */
+  heldClusterId: bigint | undefined;
+  /** True if the member has served clients since it joined. Its data then survives a crash. */
+  hasServed = false;
+  readonly #world: World;
+  #files: MemoryFileSystem;
+  #sim: SimMember | undefined;
+  #process:
+    | { readonly autoJoin: AutoJoin; readonly clock: SimClock; isServing: boolean }
+    | undefined;
+
+  constructor(world: World, name: string, isReadReplica: boolean) {
+    this.#world = world;
+    this.name = name;
+    this.peerUrl = `http://${name}:2380`;
+    this.isReadReplica = isReadReplica;
+    this.#files = this.#createDisk();
+  }
+
+  get sim(): SimMember | undefined {
+    return this.#sim?.isRunning === true ? this.#sim : undefined;
+  }
+
+  get isServing(): boolean {
+    return this.sim !== undefined && this.#process?.isServing === true;
+  }
+
+  get waitReason(): string | undefined {
+    return this.#process?.autoJoin.waitReason;
+  }
+
+  start(removedFrom?: bigint): void {
+    if (this.sim !== undefined) return;
+    this.#sim = this.#createMember(removedFrom);
+    this.#sim.start();
+  }
+
+  crash(): void {
+    this.#sim?.retire();
+    if (!this.hasServed) this.heldClusterId = undefined;
+  }
+
+  loseDisk(): void {
+    this.#world.report(`${this.name} loses its disk`);
+    this.hasServed = false;
+    this.crash();
+    this.#files = this.#createDisk();
+  }
+
+  #createDisk(): MemoryFileSystem {
+    const { time, prng } = this.#world;
+    const limitMs = prng.nextFloat() * 10;
+    return new MemoryFileSystem({
+      clock: time.createClock(),
+      latencyMs: () => prng.nextFloat() * limitMs,
+    });
+  }
+
+  #createMember(removedFrom: bigint | undefined): SimMember {
+    const world = this.#world;
+    const { name } = this;
+    const { time, prng, network } = world;
+    const recorder = (): CommitRecorder => {
+      this.heldClusterId = this.identity!.clusterId;
+      return world.recorderOf(this.heldClusterId);
+    };
+    return new SimMember({
+      name,
+      time,
+      prng,
+      network,
+      files: this.#files,
+      record: {
+        recordApplied: (id, entry, nowMs) => recorder().recordApplied(id, entry, nowMs),
+        recordLeader: (id, term) => recorder().recordLeader(id, term),
+      },
+      settings: { ...world.settings, name, clientURLs: [`http://${name}:2379`] },
+      bootstrap: {
+        name,
+        initialCluster: [],
+        initialClusterState: "new",
+        initialClusterToken: CLUSTER_TOKEN,
+        advertisePeerURLs: [this.peerUrl],
+        fetchMembership: () => Promise.resolve(undefined),
+      },
+      deps: (clock, defaults) => {
+        this.#process = {
+          autoJoin: this.#createAutoJoin(clock, defaults, removedFrom),
+          clock,
+          isServing: false,
+        };
+        return {
+          connect: (identity, host) => {
+            this.identity = identity;
+            world.applyPartitions();
+            return defaults.connect(identity, host);
+          },
+        };
+      },
+      start: (settings, deps) => this.#startMember(settings, deps),
+      diskLatencyMs: 10,
+      applyMs: 0,
+      clockReadMs: 0,
+      skipsWalSync: false,
+      report: (event) => world.report(event),
+      onViolation: (error) => world.fail(error),
+      onRetired: (refusal) => {
+        if (refusal !== undefined) return world.fail(refusal);
+        if (this.#process!.autoJoin.onRemoved()) this.start(this.identity!.clusterId);
+      },
+    });
+  }
+
+  async #startMember(settings: MemberSettings, deps: KvorumDeps): Promise<KvorumMember> {
+    const process = this.#process!;
+    const member = await process.autoJoin.start((initialState) =>
+      startMember(settings, { ...deps, bootstrap: { ...deps.bootstrap, initialState } }),
+    );
+    process.autoJoin.finish(member).then(
+      () => {
+        process.isServing = this.hasServed = true;
+      },
+      (error: unknown) => this.#world.report(`${this.name} does not serve: ${String(error)}`),
+    );
+    return member;
+  }
+
+  #createAutoJoin(clock: SimClock, { env }: KvorumDeps, removedFrom: bigint | undefined): AutoJoin {
+    const { name, isReadReplica } = this;
+    const peers: AutoJoinPeers = {
+      probe: (url) => this.#request(clock, url, async (peer) => peer.probe()),
+      admit: async (url, request) => {
+        const response = await this.#request(clock, url, (peer) => peer.admit(request, undefined));
+        // A removed member now discards its data.
+        this.heldClusterId = undefined;
+        this.hasServed = false;
+        return response;
+      },
+    };
+    const settings = {
+      name,
+      token: CLUSTER_TOKEN,
+      peerUrls: [this.peerUrl],
+      listed: this.#world.machines.map(({ name, peerUrl }) => ({ name, peerURLs: [peerUrl] })),
+      mayBootstrap: !isReadReplica,
+      isReadReplica,
+      restores: false,
+      enablesAuth: false,
+      isOpen: true,
+      dataDir: "/data",
+      walDir: this.#world.settings.walDirectory,
+    };
+    const initialData = {
+      checkArchive: () => Promise.resolve(),
+      restore: () => Promise.reject(new Error("no member has --initial-restore-from")),
+    };
+    return new AutoJoin({ settings, env, peers, initialData, removedFrom });
+  }
+
+  /** A request can arrive after its sender has died or given up. */
+  #request<T>(clock: SimClock, url: string, handle: (peer: AutoJoin) => Promise<T>): Promise<T> {
+    const world = this.#world;
+    const peer = world.machines.find(({ peerUrl }) => peerUrl === url)!;
+    const transmit = (from: Machine, to: Machine, deliver: () => void): void => {
+      if (world.isPartitioned(from, to) || world.prng.chance(world.network.faults.loss)) return;
+      const delayMs = world.prng.chance(0.02)
+        ? world.prng.nextFloat() * 8_000
+        : world.network.delayMs();
+      world.time.createClock().setTimer(delayMs, deliver);
+    };
+    return new Promise((resolve, reject) => {
+      clock.setTimer(REQUEST_TIMEOUT_MS, () => reject(new Error("no response")));
+      const respond = (settle: () => void): void => transmit(peer, this, () => clock.defer(settle));
+      transmit(this, peer, () => {
+        const process = peer.#process;
+        if (process?.clock.isAlive !== true)
+          return respond(() => reject(new Error("connection refused")));
+        process.clock.defer(() => {
+          handle(process.autoJoin).then(
+            (response) => respond(() => resolve(response)),
+            (error: unknown) => respond(() => reject(error)),
+          );
+        });
+      });
+    });
+  }
+}

@@ -1,0 +1,244 @@
+/**
+ * Members with `--auto-join` under crashes, pauses, partitions and lost disks. No two machines may ever hold different
+ * clusters. Odd seeds lose one disk at a time, and must recover by themselves with every acknowledged write. Even
+ * seeds lose any disks and remove members, so they may end without a quorum.
+ */
+import { createDeferred } from "../../../packages/server/src/lib/deferred.ts";
+import { Prng } from "../../../packages/server/src/lib/testing/prng.ts";
+import type { MemberSettings } from "../../../packages/server/src/member/member-options.ts";
+import { randomSettings } from "../../../packages/server/src/testing/sim/cluster-config.ts";
+import {
+  CommitRecorder,
+  Violation,
+} from "../../../packages/server/src/testing/sim/commit-record.ts";
+import { SimTime } from "../../../packages/server/src/testing/sim/sim-clock.ts";
+import { get, put } from "../../../packages/server/src/testing/sim/sim-cluster.ts";
+import {
+  NO_NETWORK_FAULTS,
+  SimNetwork,
+} from "../../../packages/server/src/testing/sim/sim-network.ts";
+import { Machine, type World } from "./machine.ts";
+
+const FAULTS_MS = 120_000;
+const RECOVERY_MS = 120_000;
+const TICK_MS = 250;
+
+export class Simulation implements World {
+  readonly time: SimTime = new SimTime();
+  readonly prng: Prng;
+  readonly network: SimNetwork;
+  readonly settings: MemberSettings;
+  readonly machines: Machine[] = [];
+  readonly #clock = this.time.createClock();
+  readonly #keepsQuorum: boolean;
+  readonly #print: ((line: string) => void) | undefined;
+  readonly #failure = createDeferred<never>();
+  readonly #recorders = new Map<bigint, CommitRecorder>();
+  readonly #acknowledged: { readonly clusterId: bigint; readonly key: string }[] = [];
+  #partitions: (readonly [Machine, Machine])[] = [];
+  #isWriting = true;
+  #lostDisks = 0;
+
+  constructor(seed: number, print?: (line: string) => void) {
+    this.prng = new Prng(seed);
+    this.network = new SimNetwork(this.prng, this.#clock);
+    this.settings = { ...randomSettings(this.prng), strictReconfigCheck: true };
+    this.#keepsQuorum = seed % 2 === 1;
+    this.#print = print;
+    const voters = this.#pick(this.#keepsQuorum ? [3, 3, 5] : [2, 3, 3, 5]);
+    const replicas = this.prng.nextInt(2);
+    // The replica's name sorts first, although it must not bootstrap.
+    for (let position = 0; position < replicas + voters; position++) {
+      this.machines.push(new Machine(this, `m${position + 1}`, position < replicas));
+    }
+  }
+
+  /** Resolves to a summary, or rejects with the first violation. */
+  async run(): Promise<string> {
+    const ended = Promise.race([this.#runPhases(), this.#failure.promise]);
+    await this.time.settle(ended, FAULTS_MS + 4 * RECOVERY_MS);
+    return `${this.#lostDisks} disks lost, ${this.#recorders.size} clusters in turn, ${this.#acknowledged.length} writes acknowledged`;
+  }
+
+  isPartitioned(from: Machine, to: Machine): boolean {
+    return this.#partitions.some((link) => link[0] === from && link[1] === to);
+  }
+
+  applyPartitions(): void {
+    this.network.heal();
+    for (const [{ identity: from }, { identity: to }] of this.#partitions) {
+      if (from !== undefined && to !== undefined)
+        this.network.disconnect(from.memberId, to.memberId);
+    }
+  }
+
+  recorderOf(clusterId: bigint): CommitRecorder {
+    const holder = this.machines.find(
+      ({ heldClusterId = clusterId }) => heldClusterId !== clusterId,
+    );
+    if (holder !== undefined)
+      throw new Violation(`a second cluster runs beside that of ${holder.name}`);
+    const recorder = this.#recorders.get(clusterId) ?? new CommitRecorder();
+    this.#recorders.set(clusterId, recorder);
+    return recorder;
+  }
+
+  report(event: string): void {
+    this.#print?.(`${this.time.nowMs.toFixed(0)} ${event}`);
+  }
+
+  fail(error: Error): void {
+    this.#failure.reject(error);
+  }
+
+  async #runPhases(): Promise<void> {
+    this.#tick();
+    this.network.faults = {
+      ...NO_NETWORK_FAULTS,
+      loss: this.prng.nextFloat() * 0.02,
+      delayMeanMs: 5,
+    };
+    for (const machine of this.machines) this.#startLater(machine);
+    while (this.time.nowMs < FAULTS_MS) {
+      await this.#clock.sleep(this.prng.nextFloat() * this.#pick([300, 3_000, 10_000]));
+      this.#injectFault();
+    }
+    this.network.faults = NO_NETWORK_FAULTS;
+    this.#partition([]);
+    if (!(await this.#recover())) {
+      if (!this.#keepsQuorum) this.#loseDisks(this.machines);
+      if (this.#keepsQuorum || !(await this.#recover())) {
+        const reasons = this.machines.map(({ name, waitReason }) => `${name}: ${waitReason}`);
+        throw new Violation(`the cluster does not recover: ${reasons.join("; ")}`);
+      }
+    }
+    this.#isWriting = false;
+    await this.#checkData();
+  }
+
+  #injectFault(): void {
+    const { prng, machines } = this;
+    const machine = this.#pick(machines);
+    const some = machines.filter(() => prng.chance(0.5));
+    const others = machines.filter((other) => !some.includes(other));
+    const links = some.flatMap((from) => others.map((to) => [from, to] as const));
+    const loseDisk = (): void => {
+      if (!this.#keepsQuorum) this.#loseDisks(this.#pick([[machine], [machine], some, machines]));
+      else if (machines.every((other) => other === machine || other.hasServed))
+        this.#loseDisks([machine]);
+    };
+    this.#pick([
+      loseDisk,
+      loseDisk,
+      () => this.#crash([machine]),
+      () => this.#crash(some),
+      () => machine.sim?.pause(prng.nextFloat() * 8_000),
+      () =>
+        this.#partition(
+          prng.chance(0.3) ? links : [...links, ...links.map(([a, b]) => [b, a] as const)],
+        ),
+      () => this.#partition([]),
+      () => this.#partition([]),
+      () => this.#remove(machine),
+    ])();
+  }
+
+  #partition(links: (readonly [Machine, Machine])[]): void {
+    this.report(`partitions: ${links.map(([from, to]) => `${from.name}>${to.name}`).join(" ")}`);
+    this.#partitions = links;
+    this.applyPartitions();
+  }
+
+  #crash(machines: readonly Machine[]): void {
+    for (const machine of machines) {
+      machine.crash();
+      this.#startLater(machine);
+    }
+  }
+
+  #loseDisks(machines: readonly Machine[]): void {
+    this.#lostDisks += machines.length;
+    for (const machine of machines) machine.loseDisk();
+    this.#crash(machines);
+  }
+
+  #remove({ name, identity }: Machine): void {
+    const leader = this.machines.find(({ sim }) => sim?.member?.isLeader === true)?.sim?.member;
+    if (this.#keepsQuorum || leader === undefined || identity === undefined) return;
+    leader.membership.memberRemove(identity.memberId).then(
+      () => this.report(`${name} is removed`),
+      (error: unknown) => this.report(`${name} is not removed: ${String(error)}`),
+    );
+  }
+
+  #startLater(machine: Machine): void {
+    this.#clock.setTimer(this.prng.nextFloat() * this.#pick([200, 5_000]), () => machine.start());
+  }
+
+  /** Writes a key, and stands in for the streams that the real transport keeps between all members. */
+  #tick(): void {
+    this.#clock.setTimer(TICK_MS, () => this.#tick());
+    for (const { sim } of this.machines) {
+      const member = sim?.member;
+      for (const { id } of member?.core.members ?? []) {
+        if (id !== member!.identity.memberId)
+          this.network.transmit(member!.identity.memberId, id, () => {});
+      }
+    }
+    const { isServing, sim, identity } = this.#pick(this.machines);
+    if (!this.#isWriting || !isServing) return;
+    const key = `key-${this.time.nowMs}`;
+    put(sim!.api!, key, "value").then(
+      () => this.#acknowledged.push({ clusterId: identity!.clusterId, key }),
+      // The write may or may not have been applied.
+      () => {},
+    );
+  }
+
+  /** Resolves to true once every machine serves in its role, and the member list has no other entry. */
+  async #recover(): Promise<boolean> {
+    const endMs = this.time.nowMs + RECOVERY_MS;
+    // Lets pauses, delayed requests and removals end.
+    await this.#clock.sleep(20_000);
+    while (this.time.nowMs < endMs) {
+      for (const machine of this.machines) machine.start();
+      if (this.machines.every((machine) => this.#isSettled(machine))) return true;
+      await this.#clock.sleep(TICK_MS);
+    }
+    return false;
+  }
+
+  #isSettled({ isServing, sim }: Machine): boolean {
+    if (!isServing) return false;
+    const { core, leaderId } = sim!.member!;
+    const hasMachine = (id: bigint, isLearner: boolean): boolean =>
+      this.machines.some(
+        (machine) => machine.identity?.memberId === id && machine.isReadReplica === isLearner,
+      );
+    return (
+      hasMachine(leaderId, false) &&
+      core.members.length === this.machines.length &&
+      core.members.every(({ id, isLearner }) => hasMachine(id, isLearner))
+    );
+  }
+
+  async #checkData(): Promise<void> {
+    const [first] = this.machines;
+    await put(first!.sim!.api!, "last", "value");
+    const { clusterId } = first!.identity!;
+    const writes = this.#acknowledged.filter(
+      (write) => this.#keepsQuorum || write.clusterId === clusterId,
+    );
+    const keys = ["last", ...writes.map(({ key }) => key)];
+    for (const { name, sim } of this.machines) {
+      const values = await Promise.all(keys.map((key) => get(sim!.api!, key)));
+      const lost = keys.find((_key, position) => values[position] !== "value");
+      if (lost !== undefined)
+        throw new Violation(`${name} lacks the acknowledged write of ${lost}`);
+    }
+  }
+
+  #pick<T>(items: readonly T[]): T {
+    return items[this.prng.nextInt(items.length)]!;
+  }
+}
