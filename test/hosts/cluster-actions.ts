@@ -7,6 +7,7 @@ import { type Host, LONG_WAIT, succeeded } from "./network.ts";
 import { rejoin, replaceInPlace, rescueFrom, rotateCa, tokenOf } from "./repairs.ts";
 import type { Action, Prepare, Round } from "./round.ts";
 import { initMember, joinWith } from "./secure-setup.ts";
+import { selfReplacement } from "./self-replacement.ts";
 
 /** Loses all members but one for good. The survivor is often the read replica, or the voter that the fault has made lag. */
 function rescue(round: Round): Action {
@@ -193,4 +194,10 @@ export const ONLINE_ACTIONS: Readonly<Record<string, Prepare>> = {
 };
 
 /** These stop members. */
-export const MEMBER_ACTIONS: Readonly<Record<string, Prepare>> = { rescue, replace, move, upgrade };
+export const MEMBER_ACTIONS: Readonly<Record<string, Prepare>> = {
+  rescue,
+  replace,
+  "self-replacement": selfReplacement,
+  move,
+  upgrade,
+};

@@ -49,6 +49,8 @@ export class FaultCluster {
   readonly trialHost: Host;
   /** The hosts whose data is given up. `start` ignores them, so that healing a fault does not bring them back. */
   readonly abandoned = new Set<Host>();
+  /** Added to each start of a host's member. */
+  readonly extraFlags = new Map<Host, readonly string[]>();
   readonly trialTimelines = new Set<string>();
   /** The hosts of the voters. */
   hosts: readonly Host[];
@@ -172,7 +174,8 @@ export class FaultCluster {
   start(host: Host, ...flags: string[]): void {
     if (host.isRunning || this.abandoned.has(host)) return;
     host.checkNotExited();
-    host.start([`--data-dir=${host.dataDir}`, this.archive.flag, ...flags]);
+    const extra = this.extraFlags.get(host) ?? [];
+    host.start([`--data-dir=${host.dataDir}`, this.archive.flag, ...extra, ...flags]);
   }
 
   async restart(host: Host, ...flags: string[]): Promise<void> {

@@ -56,8 +56,8 @@ function possibleTimings(action: string, fault: string): readonly Timing[] {
     const overlapping = action in MEMBER_ACTIONS ? "during" : "interrupted by";
     return ["during", "during", overlapping, overlapping, "after"];
   }
-  // The last release does not withstand all of these faults.
-  if (action === "upgrade") return ["before"];
+  // The last release does not withstand all of these faults, and their procedures expect removed members to exit.
+  if (action === "upgrade" || action === "self-replacement") return ["before"];
   return action in MEMBER_ACTIONS ? ["before", "after"] : ["before", "during", "during", "after"];
 }
 

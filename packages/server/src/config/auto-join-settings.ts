@@ -27,8 +27,12 @@ export type InitialRestore =
       };
     };
 
-/** Derives the member's name and URLs from its entry in `--initial-cluster`. Throws `ValueError`. */
-export function applyAutoJoinDefaults(flags: FlagSet, hostName: string): void {
+function setDefault(flags: FlagSet, name: string, values: readonly string[]): void {
+  if (!flags.isSet(name) && values.length > 0) flags.set(name, [...new Set(values)].join(","));
+}
+
+/** Call before the saved settings are applied, because the name locates them. Throws `ValueError`. */
+export function applyAutoJoinName(flags: FlagSet, hostName: string): void {
   if (!flags.get("auto-join", "bool")) return;
   const conflicting = CONFLICTING_FLAGS.find((name) => !flags.isDefault(name));
   if (conflicting !== undefined) {
@@ -37,27 +41,34 @@ export function applyAutoJoinDefaults(flags: FlagSet, hostName: string): void {
   if (!flags.isSet("initial-cluster")) {
     throw new ValueError("--auto-join needs --initial-cluster with every member, as name=url");
   }
-  const setDefault = (name: string, values: readonly string[]): void => {
-    if (!flags.isSet(name) && values.length > 0) flags.set(name, [...new Set(values)].join(","));
-  };
   // The random token that `kvorum init` saved is known only to the first member, so it must not apply.
-  setDefault("initial-cluster-token", [flags.get("initial-cluster-token", "string")]);
+  setDefault(flags, "initial-cluster-token", [flags.get("initial-cluster-token", "string")]);
   const listed = parseInitialCluster(flags.get("initial-cluster", "string"));
   const isListed = listed.some(({ name }) => name === hostName);
-  setDefault("name", [isListed ? hostName : hostName.split(".")[0]!]);
+  setDefault(flags, "name", [isListed ? hostName : hostName.split(".")[0]!]);
+}
+
+/**
+ * Derives the member's URLs from its entry in `--initial-cluster`. Call after the saved settings are applied, so that
+ * a member keeps its saved listeners and TLS.
+ */
+export function applyAutoJoinUrls(flags: FlagSet): void {
+  if (!flags.get("auto-join", "bool")) return;
+  const listed = parseInitialCluster(flags.get("initial-cluster", "string"));
   const local = listed.find(({ name }) => name === flags.get("name", "string"));
-  setDefault("initial-advertise-peer-urls", local?.peerURLs ?? []);
+  setDefault(flags, "initial-advertise-peer-urls", local?.peerURLs ?? []);
   if (!flags.isSet("initial-advertise-peer-urls")) return;
   const peers = flags.get("initial-advertise-peer-urls", "urls").filter((url) => !isSocketUrl(url));
   const hasClientTls = flags.get("cert-file", "string") !== "" || flags.get("auto-tls", "bool");
   const clientUrl = (host: string): string =>
     `${hasClientTls ? "https" : "http"}://${joinHostPort(host, CLIENT_PORT)}`;
   const listenUrls = peers.map(({ scheme, port }) => `${scheme}://0.0.0.0:${port}`);
-  setDefault("listen-peer-urls", listenUrls);
+  setDefault(flags, "listen-peer-urls", listenUrls);
   // Another port or scheme would make the default wrong, so the advertised URLs must then be given too.
   if (flags.isSet("listen-client-urls")) return;
-  setDefault("listen-client-urls", [clientUrl("0.0.0.0")]);
+  setDefault(flags, "listen-client-urls", [clientUrl("0.0.0.0")]);
   setDefault(
+    flags,
     "advertise-client-urls",
     peers.map(({ hostname }) => clientUrl(hostname)),
   );

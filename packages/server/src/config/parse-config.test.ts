@@ -807,3 +807,57 @@ test("a joining member can use https URLs before it has a certificate", () => {
   assert.equal(flags["listen-client-urls"][0]?.text, "https://10.0.0.2:2379");
   assert.ok(join !== undefined);
 });
+
+const AUTO_JOIN = [
+  "--auto-join",
+  "--initial-cluster=m1=https://m1.test:2380,m2=https://m2.test:2390",
+];
+
+function autoJoinUrls(argv: string[], overrides: Partial<ConfigInput>): string[] {
+  const { flags } = run([...AUTO_JOIN, ...argv], { hostName: "m2.test", ...overrides });
+  const names = [
+    "listen-client-urls",
+    "advertise-client-urls",
+    "listen-peer-urls",
+    "initial-advertise-peer-urls",
+  ] as const;
+  return names.flatMap((name) => flags[name].map(({ text }) => text));
+}
+
+test("--auto-join derives the name and URLs from the host name", () => {
+  assert.deepEqual(autoJoinUrls(["--auto-tls", "--peer-auto-tls"], {}), [
+    "https://0.0.0.0:2379",
+    "https://m2.test:2379",
+    "https://0.0.0.0:2390",
+    "https://m2.test:2390",
+  ]);
+});
+
+test("--auto-join keeps the saved listeners and TLS of a member that has joined", () => {
+  const saved = (flags: Record<string, string>): Partial<ConfigInput> => {
+    const files = ["cert-file", "key-file", "peer-cert-file", "peer-key-file"];
+    const settings = { invitation: "", memberId: "1", clusterId: "2", flags, files };
+    return { readSaved: () => Buffer.from(JSON.stringify(settings)) };
+  };
+  assert.equal(autoJoinUrls([], saved({}))[0], "https://0.0.0.0:2379");
+  const url = "https://10.0.0.2:3379";
+  const urls = autoJoinUrls([], saved({ "listen-client-urls": url, "advertise-client-urls": url }));
+  assert.deepEqual(urls.slice(0, 2), [url, url]);
+});
+
+test("--auto-join rejects settings that cannot work", () => {
+  const cases = [
+    [["--auto-join"], /needs --initial-cluster/],
+    [["--initial-auth"], /--initial-auth needs --auto-join/],
+    [[...AUTO_JOIN, "--name=m3"], /has no member named "m3"/],
+    [[...AUTO_JOIN, "--initial-auth"], /needs --client-cert-auth/],
+    [[...AUTO_JOIN, "--initial-restore-at=7"], /needs the URL of an archive/],
+    [
+      [...AUTO_JOIN, "--initial-restore-from=file:///a", "--initial-restore-at=now"],
+      /must be a revision or a time/,
+    ],
+  ] as const;
+  for (const [argv, expected] of cases) {
+    assert.match(String(getRejection([...argv, "--peer-auto-tls"], { hostName: "m2" })), expected);
+  }
+});

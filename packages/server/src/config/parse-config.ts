@@ -4,7 +4,7 @@
  */
 import { formatDurationMs, quote } from "@kvorum/proto/go";
 import { captureCallSite } from "../lib/call-site.ts";
-import { applyAutoJoinDefaults } from "./auto-join-settings.ts";
+import { applyAutoJoinName, applyAutoJoinUrls } from "./auto-join-settings.ts";
 import { applyConfigFile, FileUrlError } from "./config-file.ts";
 import { buildConfig, type Config } from "./config.ts";
 import { applyEnvironment, type Environment, ShadowedVariableError } from "./environment.ts";
@@ -131,10 +131,11 @@ function resolve(commandLine: FlagSet, input: ConfigInput): ConfigResult {
     const onCommandLine = hasConfigFile ? new Set<string>() : commandLine.setNames;
     if (!hasConfigFile) notices.push(...applyEnvironment(flags, FLAGS, input.env));
     applyLegacySettings(flags, onCommandLine);
-    applyAutoJoinDefaults(flags, input.hostName ?? "");
+    applyAutoJoinName(flags, input.hostName ?? "");
     const joinInput = { ...input, source, hasConfigFile };
     const { notices: joinNotices, ...joining } = input.resolveJoin(flags, joinInput);
     notices.push(...joinNotices);
+    applyAutoJoinUrls(flags);
     const config = buildConfig(flags, hasConfigFile, joining);
     validateConfig(config, flags);
     return {
