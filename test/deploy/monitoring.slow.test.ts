@@ -13,7 +13,10 @@ const withoutSelectors = (expr: string): string => expr.replaceAll(/\{[^}]*\}/g,
 
 test("members export every metric that the alerts and dashboard use", async () => {
   const exprs = [...alertRules(), ...dashboardQueries()].map(({ expr }) => withoutSelectors(expr));
-  const queried = new Set(exprs.flatMap((expr) => expr.match(/\b[a-z]+(?:_[a-z]+){2,}\b/g) ?? []));
+  // A name before a parenthesis is a PromQL function.
+  const queried = new Set(
+    exprs.flatMap((expr) => expr.match(/\b[a-z]+(?:_[a-z]+){2,}\b(?!\()/g) ?? []),
+  );
   for (const metric of CONDITIONAL_METRICS) queried.delete(metric);
   assert.ok(queried.size > 30, `only ${queried.size} metrics found`);
   const cluster = await startMonitoredCluster();

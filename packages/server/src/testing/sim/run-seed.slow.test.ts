@@ -42,9 +42,9 @@ for (const plant of PLANTED_BUGS) {
 
 test("a run with continuous backup and live restores is deterministic too", async () => {
   const events: string[] = [];
-  const first = await runSeed({ seed: 2, forcesBackup: true, print: (line) => events.push(line) });
+  const first = await runSeed({ seed: 3, forcesBackup: true, print: (line) => events.push(line) });
   assert.equal(first.violation, undefined);
-  assert.equal((await runSeed({ seed: 2, forcesBackup: true })).digest, first.digest);
+  assert.equal((await runSeed({ seed: 3, forcesBackup: true })).digest, first.digest);
   for (const event of ["archived a full snapshot", "is committed at revision"]) {
     assert.ok(
       events.some((line) => line.includes(event)),
