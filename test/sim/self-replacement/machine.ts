@@ -212,8 +212,9 @@ export class Machine {
       const respond = (settle: () => void): void => transmit(peer, this, () => clock.defer(settle));
       transmit(this, peer, () => {
         const process = peer.#process;
-        if (process?.clock.isAlive !== true)
+        if (process?.clock.isAlive !== true) {
           return respond(() => reject(new Error("connection refused")));
+        }
         process.clock.defer(() => {
           handle(process.autoJoin).then(
             (response) => respond(() => resolve(response)),

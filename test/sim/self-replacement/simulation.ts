@@ -67,8 +67,9 @@ export class Simulation implements World {
   applyPartitions(): void {
     this.network.heal();
     for (const [{ identity: from }, { identity: to }] of this.#partitions) {
-      if (from !== undefined && to !== undefined)
+      if (from !== undefined && to !== undefined) {
         this.network.disconnect(from.memberId, to.memberId);
+      }
     }
   }
 
@@ -76,8 +77,9 @@ export class Simulation implements World {
     const holder = this.machines.find(
       ({ heldClusterId = clusterId }) => heldClusterId !== clusterId,
     );
-    if (holder !== undefined)
+    if (holder !== undefined) {
       throw new Violation(`a second cluster runs beside that of ${holder.name}`);
+    }
     const recorder = this.#recorders.get(clusterId) ?? new CommitRecorder();
     this.#recorders.set(clusterId, recorder);
     return recorder;
@@ -124,8 +126,9 @@ export class Simulation implements World {
     const links = some.flatMap((from) => others.map((to) => [from, to] as const));
     const loseDisk = (): void => {
       if (!this.#keepsQuorum) this.#loseDisks(this.#pick([[machine], [machine], some, machines]));
-      else if (machines.every((other) => other === machine || other.hasServed))
+      else if (machines.every((other) => other === machine || other.hasServed)) {
         this.#loseDisks([machine]);
+      }
     };
     this.#pick([
       loseDisk,
@@ -181,8 +184,9 @@ export class Simulation implements World {
     for (const { sim } of this.machines) {
       const member = sim?.member;
       for (const { id } of member?.core.members ?? []) {
-        if (id !== member!.identity.memberId)
+        if (id !== member!.identity.memberId) {
           this.network.transmit(member!.identity.memberId, id, () => {});
+        }
       }
     }
     const { isServing, sim, identity } = this.#pick(this.machines);
@@ -233,8 +237,9 @@ export class Simulation implements World {
     for (const { name, sim } of this.machines) {
       const values = await Promise.all(keys.map((key) => get(sim!.api!, key)));
       const lost = keys.find((_key, position) => values[position] !== "value");
-      if (lost !== undefined)
+      if (lost !== undefined) {
         throw new Violation(`${name} lacks the acknowledged write of ${lost}`);
+      }
     }
   }
 
