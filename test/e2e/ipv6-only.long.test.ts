@@ -52,7 +52,7 @@ start 3 --data-dir m3 --join "$(ctl member invite --name m3 | token)" \\
 ctl member wait m3
 
 for url in 'https://[FD00:0:0::0002]:2380' https://host3.TEST:2380; do
-  ctl member add twin --learner --peer-urls "$url" 2>>twins || true
+  ctl member add duplicate --learner --peer-urls "$url" 2>>duplicates || true
 done
 ctl --endpoints 'https://[::1]:2379,https://[FD00:0::2]:2379,https://host3.test:2379' --context kvorum endpoint health
 
@@ -86,7 +86,7 @@ async function run(script: string): Promise<(name: string) => string> {
 
 test("a cluster is created, extended, backed up and repaired without IPv4", { skip }, async () => {
   const read = await run(HOSTS + OPERATIONS);
-  assert.equal(read("twins").match(/^Error: .*Peer URLs already exists/gm)?.length, 2);
+  assert.equal(read("duplicates").match(/^Error: .*Peer URLs already exists/gm)?.length, 2);
   assert.deepEqual(
     read("members")
       .match(/(?<=started, )m\d/g)
