@@ -861,3 +861,10 @@ test("--auto-join rejects settings that cannot work", () => {
     assert.match(String(getRejection([...argv, "--peer-auto-tls"], { hostName: "m2" })), expected);
   }
 });
+
+test("--initial-restore-at rejects a day that its month lacks", () => {
+  const argv = [...AUTO_JOIN, "--name=m2", "--peer-auto-tls", "--initial-restore-from=file:///a"];
+  const at = (day: string): string[] => [...argv, `--initial-restore-at=${day}T23:30:00-05:00`];
+  assert.equal(run(at("2026-02-28")).initialRestore?.kind, "archive");
+  assert.match(String(getRejection(at("2026-02-30"))), /must be a revision or a time/);
+});

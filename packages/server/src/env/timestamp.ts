@@ -29,5 +29,7 @@ export function parseHttpDate(text: string): number {
 /** Parses an RFC 3339 time (`2006-01-02T15:04:05Z`) into milliseconds since the Unix epoch, or NaN. */
 export function parseRfc3339(text: string): number {
   const isWellFormed = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/.test(text);
-  return isWellFormed ? Date.parse(text) : Number.NaN;
+  // Date.parse would turn February 30 into a day in March.
+  const isRealDay = new Date(text.slice(0, 10)).getUTCDate() === Number(text.slice(8, 10));
+  return isWellFormed && isRealDay ? Date.parse(text) : Number.NaN;
 }
