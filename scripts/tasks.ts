@@ -83,7 +83,7 @@ const test: Tasks = {
     programs: [["test/sim/recovery.ts"]],
   },
   "sim-self-replacement": {
-    usage: "[--seeds N] [--from N] [--seed N]",
+    usage: "[--seeds N] [--from N] [--seed N] [--plant]",
     summary: "simulated members with --auto-join, under lost disks and partitions",
     programs: [["test/sim/self-replacement.ts"]],
   },

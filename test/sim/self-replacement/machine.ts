@@ -1,6 +1,9 @@
 /** A simulated machine whose member runs with `--auto-join`. */
 import { AutoJoin } from "../../../packages/server/src/auto-join/auto-join.ts";
-import type { AutoJoinPeers } from "../../../packages/server/src/auto-join/protocol.ts";
+import type {
+  AutoJoinPeers,
+  ProbeResponse,
+} from "../../../packages/server/src/auto-join/protocol.ts";
 import { MemoryFileSystem } from "../../../packages/server/src/env/testing/memory-file-system.ts";
 import {
   type KvorumDeps,
@@ -23,6 +26,10 @@ export interface World {
   readonly network: SimNetwork;
   readonly settings: MemberSettings;
   readonly machines: readonly Machine[];
+  /** Injects a bug: a probe that fails reports an empty member. */
+  readonly takesSilenceForEmpty: boolean;
+  /** Called at each start, for the machine's `--initial-cluster`. */
+  listFor(machine: Machine): readonly Machine[];
   isPartitioned(from: Machine, to: Machine): boolean;
   /** The network identifies members by ID, so call this when a machine gets a new one. */
   applyPartitions(): void;
@@ -35,7 +42,7 @@ export interface World {
 export class Machine {
   readonly name: string;
   readonly peerUrl: string;
-  readonly isReadReplica: boolean;
+  isReadReplica: boolean;
   identity: { readonly memberId: bigint; readonly clusterId: bigint } | undefined;
   /** The cluster whose data this machine is known to hold. */
   heldClusterId: bigint | undefined;
@@ -166,8 +173,13 @@ export class Machine {
 
   #createAutoJoin(clock: SimClock, { env }: KvorumDeps, removedFrom: bigint | undefined): AutoJoin {
     const { name, isReadReplica } = this;
+    const listed = this.#world.listFor(this);
     const peers: AutoJoinPeers = {
-      probe: (url) => this.#request(clock, url, async (peer) => peer.probe()),
+      probe: (url) => {
+        const response = this.#request(clock, url, async (peer) => peer.probe());
+        if (!this.#world.takesSilenceForEmpty) return response;
+        return response.catch(() => this.#machineAt(url).#describeAsEmpty(listed));
+      },
       admit: async (url, request) => {
         const response = await this.#request(clock, url, (peer) => peer.admit(request, undefined));
         // A removed member now discards its data.
@@ -180,7 +192,7 @@ export class Machine {
       name,
       token: CLUSTER_TOKEN,
       peerUrls: [this.peerUrl],
-      listed: this.#world.machines.map(({ name, peerUrl }) => ({ name, peerURLs: [peerUrl] })),
+      listed: listed.map(({ name, peerUrl }) => ({ name, peerURLs: [peerUrl] })),
       mayBootstrap: !isReadReplica,
       isReadReplica,
       restores: false,
@@ -196,10 +208,27 @@ export class Machine {
     return new AutoJoin({ settings, env, peers, initialData, removedFrom });
   }
 
+  #machineAt(url: string): Machine {
+    return this.#world.machines.find(({ peerUrl }) => peerUrl === url)!;
+  }
+
+  #describeAsEmpty(listed: readonly Machine[]): ProbeResponse {
+    const { name, isReadReplica } = this;
+    const empty = {
+      processId: "silent",
+      listed: listed.map((machine) => machine.name).sort(),
+      mayBootstrap: !isReadReplica,
+      isReadReplica,
+      restores: false,
+      isClaiming: false,
+    };
+    return { name, token: CLUSTER_TOKEN, empty };
+  }
+
   /** A request can arrive after its sender has died or given up. */
   #request<T>(clock: SimClock, url: string, handle: (peer: AutoJoin) => Promise<T>): Promise<T> {
     const world = this.#world;
-    const peer = world.machines.find(({ peerUrl }) => peerUrl === url)!;
+    const peer = this.#machineAt(url);
     const transmit = (from: Machine, to: Machine, deliver: () => void): void => {
       if (world.isPartitioned(from, to) || world.prng.chance(world.network.faults.loss)) return;
       const delayMs = world.prng.chance(0.02)

@@ -1,7 +1,8 @@
 /**
  * Members with `--auto-join` under crashes, pauses, partitions and lost disks. No two machines may ever hold different
  * clusters. Odd seeds lose one disk at a time, and must recover by themselves with every acknowledged write. Even
- * seeds lose any disks and remove members, so they may end without a quorum.
+ * seeds lose any disks and remove members, so they may end without a quorum. Half of each kind start some
+ * members with an incomplete `--initial-cluster`.
  */
 import { createDeferred } from "../../../packages/server/src/lib/deferred.ts";
 import { Prng } from "../../../packages/server/src/lib/testing/prng.ts";
@@ -23,12 +24,19 @@ const FAULTS_MS = 120_000;
 const RECOVERY_MS = 120_000;
 const TICK_MS = 250;
 
+export interface SimulationOptions {
+  readonly print?: ((line: string) => void) | undefined;
+  /** See `World.takesSilenceForEmpty`. */
+  readonly plant?: boolean;
+}
+
 export class Simulation implements World {
   readonly time: SimTime = new SimTime();
   readonly prng: Prng;
   readonly network: SimNetwork;
   readonly settings: MemberSettings;
   readonly machines: Machine[] = [];
+  readonly takesSilenceForEmpty: boolean;
   readonly #clock = this.time.createClock();
   readonly #keepsQuorum: boolean;
   readonly #print: ((line: string) => void) | undefined;
@@ -36,14 +44,19 @@ export class Simulation implements World {
   readonly #recorders = new Map<bigint, CommitRecorder>();
   readonly #acknowledged: { readonly clusterId: bigint; readonly key: string }[] = [];
   #partitions: (readonly [Machine, Machine])[] = [];
+  /** The machines that last started with an incomplete list. */
+  readonly #misconfigured = new Set<Machine>();
+  #drawsLists: boolean;
   #isWriting = true;
   #lostDisks = 0;
 
-  constructor(seed: number, print?: (line: string) => void) {
+  constructor(seed: number, { print, plant = false }: SimulationOptions = {}) {
     this.prng = new Prng(seed);
     this.network = new SimNetwork(this.prng, this.#clock);
     this.settings = { ...randomSettings(this.prng), strictReconfigCheck: true };
     this.#keepsQuorum = seed % 2 === 1;
+    this.#drawsLists = seed % 4 >= 2;
+    this.takesSilenceForEmpty = plant;
     this.#print = print;
     const voters = this.#pick(this.#keepsQuorum ? [3, 3, 5] : [2, 3, 3, 5]);
     const replicas = this.prng.nextInt(2);
@@ -58,6 +71,23 @@ export class Simulation implements World {
     const ended = Promise.race([this.#runPhases(), this.#failure.promise]);
     await this.time.settle(ended, FAULTS_MS + 4 * RECOVERY_MS);
     return `${this.#lostDisks} disks lost, ${this.#recorders.size} clusters in turn, ${this.#acknowledged.length} writes acknowledged`;
+  }
+
+  /**
+   * Every list includes the last machine, whose own list is complete. Members that list only each other cannot know of
+   * a cluster behind a partition, and would rightly bootstrap.
+   */
+  listFor(machine: Machine): readonly Machine[] {
+    const { machines, prng } = this;
+    const last = machines.at(-1);
+    this.#misconfigured.delete(machine);
+    if (!this.#drawsLists || machine === last || !prng.chance(0.2)) return machines;
+    const listed = machines.filter(
+      (other) => other === machine || other === last || prng.chance(0.5),
+    );
+    this.#misconfigured.add(machine);
+    this.report(`${machine.name} lists ${listed.map(({ name }) => name).join(" ")}`);
+    return listed;
   }
 
   isPartitioned(from: Machine, to: Machine): boolean {
@@ -107,6 +137,8 @@ export class Simulation implements World {
     }
     this.network.faults = NO_NETWORK_FAULTS;
     this.#partition([]);
+    this.#drawsLists = false;
+    this.#crash([...this.#misconfigured]);
     if (!(await this.#recover())) {
       if (!this.#keepsQuorum) this.#loseDisks(this.machines);
       if (this.#keepsQuorum || !(await this.#recover())) {
@@ -124,15 +156,14 @@ export class Simulation implements World {
     const some = machines.filter(() => prng.chance(0.5));
     const others = machines.filter((other) => !some.includes(other));
     const links = some.flatMap((from) => others.map((to) => [from, to] as const));
-    const loseDisk = (): void => {
-      if (!this.#keepsQuorum) this.#loseDisks(this.#pick([[machine], [machine], some, machines]));
-      else if (machines.every((other) => other === machine || other.hasServed)) {
-        this.#loseDisks([machine]);
-      }
-    };
+    const loseDisk = (): void =>
+      this.#loseDisksIfAllowed(
+        this.#keepsQuorum ? [machine] : this.#pick([[machine], [machine], some, machines]),
+      );
     this.#pick([
       loseDisk,
       loseDisk,
+      () => this.#isolateBootstrapper(),
       () => this.#crash([machine]),
       () => this.#crash(some),
       () => machine.sim?.pause(prng.nextFloat() * 8_000),
@@ -144,6 +175,19 @@ export class Simulation implements World {
       () => this.#partition([]),
       () => this.#remove(machine),
     ])();
+  }
+
+  /** The member that would bootstrap is empty and hears from nobody, which independent faults rarely bring about. */
+  #isolateBootstrapper(): void {
+    const first = this.machines.find(({ isReadReplica }) => !isReadReplica)!;
+    const others = this.machines.filter((other) => other !== first);
+    this.#partition(others.flatMap((other) => [[first, other] as const, [other, first] as const]));
+    this.#loseDisksIfAllowed([first]);
+  }
+
+  #loseDisksIfAllowed(lost: readonly Machine[]): void {
+    const isSafe = this.machines.every((other) => lost.includes(other) || other.hasServed);
+    if (isSafe || !this.#keepsQuorum) this.#loseDisks(lost);
   }
 
   #partition(links: (readonly [Machine, Machine])[]): void {

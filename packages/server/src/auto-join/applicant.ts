@@ -9,9 +9,15 @@
 import { sharesUrl } from "@kvorum/proto";
 import type { Env } from "../env/env.ts";
 import { toError } from "../lib/error-code.ts";
-import { quoteInput } from "../lib/value-error.ts";
 import type { BootstrapState } from "../member/bootstrap/bootstrap.ts";
 import { formatId } from "../membership/member.ts";
+import {
+  describeProblems,
+  listNames,
+  type Probed,
+  probeMember,
+  QUORUM_LOSS_HINT,
+} from "./probe-member.ts";
 import type {
   AdmitResponse,
   AutoJoinPeers,
@@ -39,20 +45,13 @@ export interface ApplicantOptions {
   readonly removedFrom: bigint | undefined;
 }
 
-interface Probed {
-  readonly name: string;
-  readonly response?: ProbeResponse;
-  readonly problem?: string;
+interface Peer extends Probed {
   /** True if the member has dialed this one as a member of a cluster. */
   readonly isContact?: boolean;
 }
 
 function wait(reason: string): Decision {
   return { kind: "wait", reason };
-}
-
-function listNames(members: readonly Probed[]): string {
-  return members.map(({ name }) => name).join(", ");
 }
 
 export class Applicant {
@@ -123,7 +122,7 @@ export class Applicant {
     };
   }
 
-  #probeAll(): Promise<Probed[]> {
+  #probeAll(): Promise<Peer[]> {
     const { settings, env } = this.#options;
     const others = settings.listed.filter(({ name }) => name !== settings.name);
     for (const [url, lastMs] of this.#contacts) {
@@ -142,26 +141,10 @@ export class Applicant {
     ]);
   }
 
-  /** An empty `name` accepts a response from any member. */
   async #probe(name: string, urls: readonly string[]): Promise<Probed> {
-    const { settings, peers } = this.#options;
-    let problem = "";
-    for (const url of urls) {
-      try {
-        const response = await peers.probe(url);
-        if (response.token !== settings.token) problem = "it has another --initial-cluster-token";
-        // After a restart of all pods, a stale DNS record can point to another member.
-        else if (name !== "" && response.name !== name) {
-          problem = `${quoteInput(response.name)} responds at ${url}`;
-        } else {
-          if (response.empty !== undefined) this.#contacts.delete(url);
-          return { name, response };
-        }
-      } catch (error) {
-        problem = toError(error).message;
-      }
-    }
-    return { name, problem };
+    const probed = await probeMember(this.#options, name, urls);
+    if (probed.response?.empty !== undefined) this.#contacts.delete(probed.url!);
+    return probed;
   }
 
   /** Returns why this member must not bootstrap, given that no member has reported data. */
@@ -254,17 +237,12 @@ function chooseBootstrapper(all: readonly (EmptyState & { name: string })[]): st
     .sort()[0];
 }
 
-function describeProblems(members: readonly Probed[]): string {
-  const problems = members.flatMap(({ name, problem }) => (problem ? [`${name}: ${problem}`] : []));
-  return problems.length === 0 ? "" : ` (${problems.join("; ")})`;
-}
-
 function describeNoLeader(withData: readonly Probed[], all: readonly Probed[]): string {
   const empty = all.filter(({ response }) => response?.empty !== undefined);
   return (
     `waiting for a leader among the members that have data: ${listNames(withData)}${describeProblems(all)}` +
     (empty.length === 0 ? "" : `; also empty: ${listNames(empty)}`) +
-    '; if a majority has lost its data, see "Recover from quorum loss" in docs/recovery.md'
+    `; ${QUORUM_LOSS_HINT}`
   );
 }
 

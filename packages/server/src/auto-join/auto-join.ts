@@ -14,6 +14,7 @@ import type { Member } from "../member/member.ts";
 import { formatId, isPlainLearner } from "../membership/member.ts";
 import { Admission } from "./admission.ts";
 import { Applicant } from "./applicant.ts";
+import { explainNoLeader } from "./explain-no-leader.ts";
 import { PendingWork } from "./pending-work.ts";
 import type {
   AdmitRequest,
@@ -27,6 +28,7 @@ import type {
 const RETRY_MS = 500;
 /** A failed restore may have downloaded the whole database. */
 const RESTORE_RETRY_MS = 30_000;
+const EXPLAIN_INTERVAL_MS = 2_000;
 const REMINDER_MS = 60_000;
 
 /** The data of a new cluster. Both methods reject with a message for the operator. */
@@ -101,7 +103,7 @@ export class AutoJoin {
     this.#isBootstrapping = bootstrap !== undefined;
     if (this.#isBootstrapping) this.#report("bootstrapping the cluster");
     else this.#admission = new Admission({ member, settings, peers, log: env.log });
-    await member.ready;
+    await this.#awaitReady(member);
     this.#isResuming = false;
     if (this.#isBootstrapping) {
       if (settings.enablesAuth) await this.#retry("enabling auth", () => enableAuth(member));
@@ -113,7 +115,10 @@ export class AutoJoin {
       await this.#pending.clear();
       this.#isBootstrapping = false;
     }
-    await this.#retry("waiting for promotion to a voter", () => promote(member));
+    // The flag may have been set after the member was added as a learner.
+    if (!settings.isReadReplica) {
+      await this.#retry("waiting for promotion to a voter", () => promote(member));
+    }
     await this.#hangIfStopped();
     this.#wait = undefined;
   }
@@ -143,7 +148,7 @@ export class AutoJoin {
     if (member === undefined) throw new EtcdError(GrpcCode.Unavailable, "it is starting");
     const { name, token } = this.#options.settings;
     const leader = member.core.members.find(({ id }) => id === member.leaderId);
-    const leaderUrls = this.#isStopped ? [] : (leader?.peerURLs ?? []);
+    const leaderUrls = this.#isStopped || !hasLeader(member) ? [] : (leader?.peerURLs ?? []);
     return { name, token, member: { clusterId: formatId(member.identity.clusterId), leaderUrls } };
   }
 
@@ -162,6 +167,32 @@ export class AutoJoin {
   /** Call when a member of a cluster dials this one before it has started. */
   recordContact(url: string): void {
     this.#applicant?.recordContact(url);
+  }
+
+  /** A member whose cluster no longer exists never becomes ready, and only the other members can tell it so. */
+  async #awaitReady(member: Member): Promise<void> {
+    const usualReason = this.waitReason;
+    const isResuming = this.#isResuming || this.#isBootstrapping;
+    let isReady = false;
+    const isWaiting = (): boolean => !isReady && !this.#isStopped;
+    const report = (reason = usualReason): void => {
+      if (reason === undefined) this.#wait = undefined;
+      else this.#report(reason);
+    };
+    const explain = async (): Promise<void> => {
+      while (isWaiting()) {
+        await sleep(this.#options.env.clock, EXPLAIN_INTERVAL_MS);
+        const isLeaderless = isWaiting() && !hasLeader(member);
+        const reason = isLeaderless
+          ? await explainNoLeader(this.#options, member, isResuming)
+          : undefined;
+        if (isWaiting()) report(reason);
+      }
+    };
+    void explain();
+    await member.ready;
+    if (isWaiting()) report();
+    isReady = true;
   }
 
   /** Resolves to undefined if the member has no data, or only that of a removed member. */
@@ -261,6 +292,11 @@ export class AutoJoin {
     this.#wait = { reason, loggedMs: nowMs };
     log[isRepeated ? "warn" : "info"]("not serving clients yet", { reason });
   }
+}
+
+/** A learner holds no elections, so it remembers a leader that is gone. */
+function hasLeader({ core, isLeader, leaderId }: Member): boolean {
+  return isLeader || core.transport.activeSince(leaderId) !== undefined;
 }
 
 function isSoleVoter({ core }: Member): boolean {
