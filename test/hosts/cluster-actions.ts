@@ -97,6 +97,32 @@ function move(round: Round): Action {
   };
 }
 
+/** Renumbers one host or all. The fault may prevent some of the `member move` commands, which are then rerun. */
+function addressChange({ cluster, random, log }: Round): Action {
+  const { members } = cluster;
+  const moved = random.chance(0.5) ? members : [random.pick(members)];
+  const pairs = moved.map(({ name, nextAddress }) => `${name}=${nextAddress}`);
+  const informed = [...new Set([...moved, cluster.signer])];
+  const record = (host: Host) =>
+    host.run("kvorumctl", ["member", "move", ...pairs, `--data-dir=${host.dataDir}`]);
+  return {
+    attempt: async () => {
+      log(`  moving ${pairs.join(" ")}`);
+      await Promise.all(informed.map(record));
+    },
+    finish: async () => {
+      for (const host of informed) succeeded(await record(host), `member move on ${host.name}`);
+      for (const host of moved) {
+        await host.stop("SIGKILL");
+        await host.renumber();
+      }
+      for (const host of moved) cluster.start(host);
+      await cluster.useEndpoints(cluster.hosts);
+      await cluster.catchUp(members);
+    },
+  };
+}
+
 /** Starts on a cluster of the last release. The fault finds one or two members upgraded. */
 async function upgrade({ cluster, random, log }: Round): Promise<Action> {
   const { spare } = cluster;
@@ -199,5 +225,6 @@ export const MEMBER_ACTIONS: Readonly<Record<string, Prepare>> = {
   replace,
   "self-replacement": selfReplacement,
   move,
+  "address-change": addressChange,
   upgrade,
 };

@@ -35,7 +35,7 @@ export function createBridge(): Promise<void> {
 
 export class Host {
   readonly name: string;
-  readonly address: string;
+  address: string;
   /** The working directory of the host's commands. */
   readonly dir: string;
   readonly dataDir: string;
@@ -87,6 +87,17 @@ export class Host {
   /** False if an earlier release is installed. */
   get isCurrent(): boolean {
     return this.daemon.join() === launcher("kvorum").join();
+  }
+
+  /** The address that `renumber` assigns. A host alternates between 10.0.0.N and 10.0.0.10N. */
+  get nextAddress(): string {
+    return this.address.replace(/\d+$/, (last) => String((Number(last) + 100) % 200));
+  }
+
+  async renumber(): Promise<void> {
+    const next = this.nextAddress;
+    await this.shell(`ip addr del ${this.address}/24 dev e0; ip addr add ${next}/24 dev e0`);
+    this.address = next;
   }
 
   shell(script: string): Promise<void> {

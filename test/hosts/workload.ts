@@ -76,7 +76,8 @@ export class Workload {
   async start(): Promise<void> {
     const { endpoints, replica } = this.#cluster;
     const { ca, cert } = this.#cluster.readTlsFiles();
-    const configuration = [ca, cert, replica?.name, ...endpoints.map(({ name }) => name)].join();
+    const urls = [replica, ...endpoints].map((host) => host?.clientUrl);
+    const configuration = [ca, cert, ...urls].join();
     if (this.#run?.configuration === configuration) return;
     await this.stop();
     const client = this.#cluster.connect(endpoints);
