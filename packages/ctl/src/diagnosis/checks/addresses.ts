@@ -1,5 +1,5 @@
 /** Detects members whose address has changed. Their data is intact, so a restart, replacement or rescue is wrong. */
-import { areSameUrls } from "@kvorum/proto";
+import { areSameUrls, sharesUrl } from "@kvorum/proto";
 import { shellQuote } from "../../io/shell-quote.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
@@ -13,6 +13,8 @@ import {
 
 /** How Node.js and Kvorum describe a certificate for other hosts. */
 const WRONG_HOST = /does not match certificate's altnames|certificate is valid for/;
+/** The host that the dialing member expected. It follows a move that the connected peer has announced. */
+const DIALED_HOST = /(?:IP|Host): (\S+?)\.? is not |valid for .*, not (\S+)$/;
 
 interface Change {
   readonly member: MemberState;
@@ -45,10 +47,20 @@ function findChange(member: MemberState, state: ClusterState): Change[] {
     return [{ member, peerUrls: advertised, problem }];
   }
   const isManaged = reports.some(({ pki }) => pki?.isManaged);
-  if (!isManaged || !links.some(({ error = "" }) => WRONG_HOST.test(error))) return [];
-  return [
-    { member, peerUrls: listed, problem: `its certificate is not valid for ${listed.join(",")}` },
-  ];
+  const error = links.find(({ error = "" }) => WRONG_HOST.test(error))?.error;
+  if (!isManaged || error === undefined) return [];
+  const peerUrls = findDialedUrls(error, listed);
+  return [{ member, peerUrls, problem: `its certificate is not valid for ${peerUrls.join(",")}` }];
+}
+
+/** Advising the listed address to a member that has left it would cancel its move. */
+function findDialedUrls(error: string, listed: readonly string[]): readonly string[] {
+  const match = DIALED_HOST.exec(error);
+  const host = match?.[1] ?? match?.[2];
+  if (host === undefined) return listed;
+  const bracketed = host.includes(":") ? `[${host}]` : host;
+  const dialed = listed.map((url) => url.replace(/\/\/.*(?=:\d+$)/, () => `//${bracketed}`));
+  return sharesUrl(dialed, listed) ? listed : [...new Set(dialed)];
 }
 
 function findChanges(state: ClusterState): Change[] {
