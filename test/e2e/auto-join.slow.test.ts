@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { renameSync, rmSync } from "node:fs";
 import { after, test } from "node:test";
 import { AutoJoinCluster, probe, startAll } from "./auto-join-cluster.ts";
 
@@ -33,4 +34,24 @@ test("members wait for each other, bootstrap with auth, and replace the first on
   assert.notEqual(idOfA(replaced), idOfA(before));
   assert.equal(await cluster.ctl([a]).out("get", "k", "--print-value-only"), "v\n");
   assert.deepEqual(await probe(a, "/readyz"), [200, "ok\n"]);
+});
+
+test("a waiting member restarts from data that appears in its directory, instead of bootstrapping over it", async () => {
+  const cluster = new AutoJoinCluster();
+  after(() => cluster.dispose());
+  const [a] = await cluster.list("a");
+  await startAll([a]);
+  await cluster.ctl().out("put", "k", "v");
+  await a.stop();
+  const volume = `${a.dataDir}-volume`;
+  renameSync(a.dataDir, volume);
+
+  const [b] = await cluster.list("b");
+  a.spawn();
+  await a.waitForLog("waiting for b to respond");
+  rmSync(a.dataDir, { recursive: true });
+  renameSync(volume, a.dataDir);
+  await startAll([b]);
+  await a.ready();
+  assert.equal(await cluster.ctl([b]).out("get", "k", "--print-value-only"), "v\n");
 });

@@ -83,14 +83,12 @@ export class AutoJoin {
 
   /** Never resolves after `stop`. Rejects like `startMember`. */
   async start<M extends Member>(startMember: StartMember<M>): Promise<M> {
-    const restarted = await this.#restart(startMember);
-    this.#isResuming = restarted !== undefined;
+    const member = (await this.#restart(startMember)) ?? (await this.#obtainData(startMember));
     if (this.#isResuming && this.#options.settings.restores) {
       this.#options.env.log.warn("ignoring --initial-restore-from, because this member has data", {
         remedy: "remove the flag, so that a later loss of all data is not restored unnoticed",
       });
     }
-    const member = restarted ?? (await this.#obtainData(startMember));
     this.#member = member;
     this.#applicant = undefined;
     return member;
@@ -200,7 +198,10 @@ export class AutoJoin {
     if (this.#options.removedFrom !== undefined) return undefined;
     await this.#pending.recover();
     try {
-      return await startMember(throwNoData);
+      const member = await startMember(throwNoData);
+      this.#isResuming = true;
+      this.#wait = undefined;
+      return member;
     } catch (error) {
       if (error instanceof NoDataError) return undefined;
       throw error;
@@ -219,6 +220,10 @@ export class AutoJoin {
         await this.#pause(decision.reason, RETRY_MS);
         continue;
       }
+      // A volume may have been mounted, or data copied, while this member waited.
+      const restarted = await this.#restart(startMember);
+      if (restarted !== undefined) return restarted;
+      await this.#hangIfStopped();
       if (decision.kind === "join") {
         // The cluster holds everything that was committed, and has just shown that it has a quorum.
         this.#applicant = undefined;
@@ -239,18 +244,21 @@ export class AutoJoin {
     const { settings, env, initialData } = this.#options;
     // Random, so that a cluster that is bootstrapped again shares no ID with its predecessor.
     const token = Buffer.from(env.random.bytes(16)).toString("hex");
-    let backoffMs = 10 * RETRY_MS;
+    let isRestoring = false;
     try {
       await initialData.checkArchive();
       await this.#pending.discardData();
       await this.#pending.beginBootstrap(voters === 1);
       if (settings.restores) {
-        backoffMs = RESTORE_RETRY_MS;
+        isRestoring = true;
         this.#report("restoring the data of --initial-restore-from");
         await initialData.restore(token, this.#pending.directory);
       }
     } catch (error) {
+      // Once the claim is withdrawn another member may bootstrap, so no restored data may remain to start from.
+      if (isRestoring) await this.#pending.discardData();
       applicant.withdrawClaim();
+      const backoffMs = isRestoring ? RESTORE_RETRY_MS : 10 * RETRY_MS;
       await this.#pause(`cannot bootstrap the cluster: ${toError(error).message}`, backoffMs);
       return undefined;
     }

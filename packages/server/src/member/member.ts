@@ -368,9 +368,10 @@ export class Member<F extends Features = Features> {
     log.warn("this member was removed from the cluster; stopping", {
       "local-member-id": formatId(this.identity.memberId),
       "data-dir": this.#opened.store.dataDirectory,
-      remedy:
-        "delete the obsolete data directory, unless the cluster was rescued and lacks its writes; to rejoin, " +
-        'run the command that "kvorumctl member invite" prints',
+      remedy: this.#settings.flags["auto-join"]
+        ? "disable this member's service; with --auto-join, a start discards its data and rejoins"
+        : "delete the obsolete data directory, unless the cluster was rescued and lacks its writes; to rejoin, " +
+          'run the command that "kvorumctl member invite" prints',
     });
     clock.setTimer(electionTimeoutMs(this.#settings), () => this.#stopWith(undefined));
   }
