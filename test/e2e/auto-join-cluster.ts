@@ -51,7 +51,6 @@ export class AutoJoinCluster {
       "data-dir": dataDir,
       "listen-peer-urls": `https://${host}:${peerPort}`,
       "listen-client-urls": `https://${host}:${clientPort}`,
-      "advertise-client-urls": `https://${host}:${clientPort}`,
       "listen-metrics-urls": `http://127.0.0.1:${metricsPort}`,
       // Connections within the loopback network all come from 127.0.0.1.
       "peer-skip-client-san-verification": "true",

@@ -1,4 +1,5 @@
 /** The flags of `--auto-join`: the defaults that let all members share a command line, and the initial restore. */
+import { canonicalHost, isUnspecifiedHost } from "@kvorum/proto";
 import { parseStoreUrl, type StoreUrl } from "../backup/store/store-url.ts";
 import { parseRfc3339 } from "../env/timestamp.ts";
 import { parseInitialCluster } from "../lib/initial-cluster.ts";
@@ -60,18 +61,21 @@ export function applyAutoJoinUrls(flags: FlagSet): void {
   if (!flags.isSet("initial-advertise-peer-urls")) return;
   const peers = flags.get("initial-advertise-peer-urls", "urls").filter((url) => !isSocketUrl(url));
   const hasClientTls = flags.get("cert-file", "string") !== "" || flags.get("auto-tls", "bool");
-  const clientUrl = (host: string): string =>
-    `${hasClientTls ? "https" : "http"}://${joinHostPort(host, CLIENT_PORT)}`;
   const listenUrls = peers.map(({ scheme, port }) => `${scheme}://0.0.0.0:${port}`);
   setDefault(flags, "listen-peer-urls", listenUrls);
-  // Another port or scheme would make the default wrong, so the advertised URLs must then be given too.
-  if (flags.isSet("listen-client-urls")) return;
-  setDefault(flags, "listen-client-urls", [clientUrl("0.0.0.0")]);
-  setDefault(
-    flags,
-    "advertise-client-urls",
-    peers.map(({ hostname }) => clientUrl(hostname)),
+  const clientScheme = hasClientTls ? "https" : "http";
+  setDefault(flags, "listen-client-urls", [`${clientScheme}://0.0.0.0:${CLIENT_PORT}`]);
+  const listeners = flags.get("listen-client-urls", "urls").filter((url) => !isSocketUrl(url));
+  const advertised = peers.flatMap(({ hostname }) =>
+    listeners
+      .filter((listener) => isReachedAt(listener.hostname, hostname))
+      .map(({ scheme, port }) => `${scheme}://${joinHostPort(hostname, port)}`),
   );
+  setDefault(flags, "advertise-client-urls", advertised);
+}
+
+function isReachedAt(listenHost: string, host: string): boolean {
+  return isUnspecifiedHost(listenHost) || canonicalHost(listenHost) === canonicalHost(host);
 }
 
 /** Throws `ValueError`. */
