@@ -48,6 +48,9 @@ const ENCRYPTED = { to: "s3://b/p", recipients: ["age1x"] };
 const REJECTED: readonly (readonly [Values, RegExp])[] = [
   [{ replicaCount: 3 }, /replicaCount/],
   [{ replicas: 0 }, /replicas/],
+  [{ "image.repository": "a/kvorum:0.4.0" }, /image.repository/],
+  [{ "restore.from": "s3://b/p", "restore.at": "yesterday" }, /restore.at/],
+  [{ "backup.to": "s3://b/p", "backup.uploadInterval": "5ms" }, /backup.uploadInterval/],
   [{ "backup.to": "https://b" }, /backup.to/],
   [{ "tls.enabled": false }, /set initialAuth=false/],
   [{ "tls.source": "secrets" }, /needs three Secrets/],
