@@ -86,7 +86,8 @@ async function run(script: string): Promise<(name: string) => string> {
 
 test("a cluster is created, extended, backed up and repaired without IPv4", { skip }, async () => {
   const read = await run(HOSTS + OPERATIONS);
-  assert.equal(read("duplicates").match(/^Error: .*Peer URLs already exists/gm)?.length, 2);
+  const duplicates = read("duplicates");
+  assert.equal(duplicates.match(/^Error: .*Peer URLs already exists/gm)?.length, 2, duplicates);
   assert.deepEqual(
     read("members")
       .match(/(?<=started, )m\d/g)

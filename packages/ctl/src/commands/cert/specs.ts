@@ -80,7 +80,8 @@ Requires the root role and a running signer of Kvorum 0.4.0, or --data-dir on a 
     {
       name: "hosts",
       kind: "strings",
-      usage: "IP addresses and host names of the member's peer and client URLs",
+      usage:
+        "IP addresses and host names of the member's peer and client URLs, and its source address",
     },
     ...fileFlags,
     dataDirFlag,
