@@ -51,8 +51,11 @@ start 3 --data-dir m3 --join "$(ctl member invite --name m3 | token)" \\
   --initial-advertise-peer-urls https://HOST3.test:2380 --advertise-client-urls https://HOST3.test:2379
 ctl member wait m3
 
+# As in etcd, no member can be added until the others have been connected for five seconds.
+add() { ctl member add duplicate --learner --peer-urls "$1" 2>added; ! grep -q 'unhealthy cluster' added; }
 for url in 'https://[FD00:0:0::0002]:2380' https://host3.TEST:2380; do
-  ctl member add duplicate --learner --peer-urls "$url" 2>>duplicates || true
+  retry add "$url"
+  cat added >>duplicates
 done
 ctl --endpoints 'https://[::1]:2379,https://[FD00:0::2]:2379,https://host3.test:2379' --context kvorum endpoint health
 

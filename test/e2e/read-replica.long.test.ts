@@ -60,6 +60,7 @@ test("a read replica serves clients, is replaced by a replica, and survives the 
     await admin.out("member", "invite", "--name=r1", "--read-replica"),
   );
   await checkServes(first.url);
+  assert.match((await admin.run(["move-leader", "r1"])).stderr, /a read replica cannot lead/);
 
   await first.daemon.kill();
   const isReported = async () =>
