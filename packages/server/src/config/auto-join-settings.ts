@@ -45,8 +45,16 @@ export function applyAutoJoinName(flags: FlagSet, hostName: string): void {
   // The random token that `kvorum init` saved is known only to the first member, so it must not apply.
   setDefault(flags, "initial-cluster-token", [flags.get("initial-cluster-token", "string")]);
   const listed = parseInitialCluster(flags.get("initial-cluster", "string"));
-  const isListed = listed.some(({ name }) => name === hostName);
-  setDefault(flags, "name", [isListed ? hostName : hostName.split(".")[0]!]);
+  if (flags.isSet("name")) return;
+  const shortName = hostName.split(".")[0]!;
+  const local = [hostName, shortName].find((host) => listed.some(({ name }) => name === host));
+  // Saved URLs would let a converted member start under the host's name, and fail only once it has lost its disk.
+  if (local === undefined && !flags.isSet("initial-advertise-peer-urls")) {
+    throw new ValueError(
+      `--initial-cluster has no member named ${quoteInput(shortName)}, which is this host's name: set --name`,
+    );
+  }
+  flags.set("name", local ?? shortName);
 }
 
 /**

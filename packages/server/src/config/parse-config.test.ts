@@ -850,6 +850,10 @@ test("--auto-join rejects settings that cannot work", () => {
     [["--auto-join"], /needs --initial-cluster/],
     [["--initial-auth"], /--initial-auth needs --auto-join/],
     [[...AUTO_JOIN, "--name=m3"], /has no member named "m3"/],
+    [
+      ["--auto-join", "--initial-cluster=m1=https://m1.test:2380"],
+      /has no member named "m2", which is this host's name: set --name/,
+    ],
     [[...AUTO_JOIN, "--initial-auth"], /needs --client-cert-auth/],
     [[...AUTO_JOIN, "--initial-restore-at=7"], /needs the URL of an archive/],
     [
