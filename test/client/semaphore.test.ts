@@ -77,7 +77,10 @@ describe("semaphores", () => {
     await new Semaphore(session, "loss", 1).lock();
     const mutex = new Mutex(await client.session(), "loss");
     const third = await createSemaphore("loss");
-    const waiting = Promise.all([mutex.lock(), third.lock()]);
+    // The mutex must be queued first, or it would wait for a permit that is never released.
+    const second = mutex.lock();
+    await waitForQueued("loss", 2);
+    const waiting = Promise.all([second, third.lock()]);
     await waitForQueued("loss", 3);
     const { header } = await client.kv.put({ key: "k" });
     await client.kv.compact({ revision: header?.revision ?? 0 });
