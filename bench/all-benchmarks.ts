@@ -1,9 +1,11 @@
 import { backupBenchmarks } from "./rows/backup.ts";
 import { bulkCommandsBenchmark } from "./rows/bulk-commands.ts";
 import { disturbancesBenchmark } from "./rows/disturbances.ts";
+import { failoverBenchmark } from "./rows/failover.ts";
 import { storeSizeBenchmark } from "./rows/growth.ts";
 import { historyDayBenchmark } from "./rows/history-day.ts";
 import { kubeApiserverBenchmark } from "./rows/kube-apiserver.ts";
+import { lightLoadBenchmarks } from "./rows/light-load.ts";
 import { kubernetesBenchmark, listBenchmarks, secureListBenchmark } from "./rows/lists.ts";
 import { manyKeysBenchmark } from "./rows/many-keys.ts";
 import { millionKeysBenchmark } from "./rows/million.ts";
@@ -17,6 +19,8 @@ import type { Benchmark } from "./benchmark.ts";
 
 /** All benchmarks, in report order. */
 export const benchmarks: readonly Benchmark[] = [
+  ...lightLoadBenchmarks,
+  failoverBenchmark,
   ...secureRequestBenchmarks,
   ...steadyStateBenchmarks,
   kubeApiserverBenchmark,

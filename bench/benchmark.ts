@@ -11,6 +11,8 @@ export interface Sample {
   readonly loadCpuMicros?: number | undefined;
   /** Peak resident memory of the largest member. */
   readonly peakMiB?: number;
+  /** Peak anonymous memory of the largest member. */
+  readonly anonymousMiB?: number;
   /** Bytes written to disk per member, divided by the bytes of the keys and values that were put. */
   readonly writeAmplification?: number;
   /** `value` divided by its value without a noisy client. */
@@ -32,6 +34,7 @@ export interface Goal {
     | "p99Ms"
     | "cpuMicros"
     | "peakMiB"
+    | "anonymousMiB"
     | "timesQuiet"
     | "errors"
     | "leasesLost"
@@ -49,6 +52,8 @@ export interface Goal {
 export interface Metric {
   readonly title: string;
   readonly unit: string;
+  /** True if the value is a median latency, so that the p99 is reported beside it. */
+  readonly isMedian?: boolean;
   readonly goals: readonly Goal[];
   /** Empty for a server to which the metric does not apply. */
   readonly samples: Samples;

@@ -7,6 +7,7 @@ const METRIC_PREFIXES = {
   cpuMicros: "CPU ",
   p99Ms: "p99 ",
   peakMiB: "memory ",
+  anonymousMiB: "anonymous memory ",
   timesQuiet: "÷ quiet ",
   errors: "errors ",
   leasesLost: "leases lost ",
@@ -28,7 +29,8 @@ function ratioToBaseline(metric: Metric, { of, comparedWith = "etcd" }: Goal): n
 }
 
 function formatLimit(metric: Metric, { of, atLeast, atMost, comparedWith = "etcd" }: Goal): string {
-  const prefix = of === "p99Ms" && metric.unit === "ms" ? "" : METRIC_PREFIXES[of];
+  const isValue = of === "p99Ms" && metric.unit === "ms" && metric.isMedian !== true;
+  const prefix = isValue ? "" : METRIC_PREFIXES[of];
   const limit = atLeast === undefined ? `≤ ${atMost}` : `≥ ${atLeast}`;
   if (comparedWith === "leveldb") return `RocksDB ${prefix}${limit} × LevelDB`;
   if (comparedWith === "base") return `${prefix}${limit} × ${metric.baseName}`;

@@ -48,6 +48,13 @@ export async function settle(cluster: Cluster): Promise<void> {
   await waitFor(isIdle, `${cluster.kind} to become idle`, options);
 }
 
+/** Empties the servers' own caches. The operating system's page cache stays warm for both. */
+export async function restart(cluster: Cluster): Promise<void> {
+  for (const member of cluster.members) await member.stop();
+  await cluster.startAll();
+  await settle(cluster);
+}
+
 /** Waits for the background work of the workload's last run. */
 export async function finish({
   cluster,

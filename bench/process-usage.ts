@@ -41,6 +41,11 @@ export function residentMiB(pids: readonly number[]): number {
   return Math.max(...pids.map((pid) => statusMiB(pid, "VmRSS")));
 }
 
+/** Resident memory of the largest process that no file backs. The kernel cannot reclaim it under a memory limit. */
+export function anonymousMiB(pids: readonly number[]): number {
+  return Math.max(...pids.map((pid) => statusMiB(pid, "RssAnon")));
+}
+
 /** Peak resident memory of any of the processes since `resetPeak`. */
 export function peakMiB(pids: readonly number[]): number {
   return Math.max(...pids.map((pid) => statusMiB(pid, "VmHWM")));

@@ -15,6 +15,7 @@ const DETAIL_HEADINGS: Readonly<Record<Detail, string>> = {
   cpuMicros: "server CPU, µs/op",
   loadCpuMicros: "client CPU, µs/op",
   peakMiB: "peak RSS, MiB",
+  anonymousMiB: "anonymous memory, MiB",
   writeAmplification: "disk bytes per byte put",
 };
 const HEADINGS = [

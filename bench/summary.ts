@@ -15,6 +15,7 @@ export const DETAILS = [
   "cpuMicros",
   "loadCpuMicros",
   "peakMiB",
+  "anonymousMiB",
   "writeAmplification",
 ] as const;
 export type Detail = (typeof DETAILS)[number];
@@ -68,7 +69,7 @@ export function summarize(metric: Metric): Summary {
   const measured = SERVER_KINDS.filter((kind) => metric.samples[kind].length > 0);
   for (const field of DETAILS) {
     // A metric in milliseconds is a latency itself, so a p99 column would be redundant.
-    if (field === "p99Ms" && metric.unit === "ms") continue;
+    if (field === "p99Ms" && metric.unit === "ms" && metric.isMedian !== true) continue;
     const values = measured.flatMap((kind) => getTypicalValue(metric, kind, field) ?? []);
     if (values.length > 0 && values.length === measured.length) {
       const rocksdb = getTypicalValue(onRocksdb(metric), "kvorum", field);

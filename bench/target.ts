@@ -1,5 +1,6 @@
 /** Starts the clusters that loads run against, with the same flags for both servers. */
 import { Cluster } from "../test/harness/cluster.ts";
+import type { Member } from "../test/harness/member.ts";
 import type { ServerKind } from "../test/harness/server-kind.ts";
 import { deploy, type Deployment } from "../test/soak/deployment.ts";
 import { SERVER_KINDS } from "./benchmark.ts";
@@ -17,6 +18,8 @@ export interface Target {
 export interface SecureTarget extends Target {
   readonly deployment: Deployment;
 }
+
+type Role = "leader" | "follower";
 
 interface EndpointStatus {
   readonly Endpoint: string;
@@ -44,17 +47,20 @@ export async function startSecure(
   return { cluster, tlsFlags, deployment };
 }
 
+/** Returns a member that currently has the role. */
+export async function findMember(role: Role, target: SecureTarget): Promise<Member> {
+  const statuses = await target.deployment.ctl.json<EndpointStatus[]>("endpoint", "status");
+  const found = statuses.find(
+    ({ Status }) => (Status.header.member_id === Status.leader) === (role === "leader"),
+  );
+  const member = target.cluster.members.find(({ endpoint }) => found?.Endpoint.endsWith(endpoint));
+  if (member === undefined) throw new Error(`the cluster has no ${role}`);
+  return member;
+}
+
 /** Restricts loads to one member that has the role at the start of the run. */
-export function pinTo(role: "leader" | "follower", target: SecureTarget): Target {
-  const selectEndpoints = async (): Promise<string> => {
-    const statuses = await target.deployment.ctl.json<EndpointStatus[]>("endpoint", "status");
-    const found = statuses.find(
-      ({ Status }) => (Status.header.member_id === Status.leader) === (role === "leader"),
-    );
-    if (found === undefined) throw new Error(`the cluster has no ${role}`);
-    return found.Endpoint;
-  };
-  return { ...target, selectEndpoints };
+export function pinTo<T extends SecureTarget>(role: Role, target: T): T {
+  return { ...target, selectEndpoints: async () => (await findMember(role, target)).endpoint };
 }
 
 /** Runs a load through all members, without measuring the servers. */

@@ -1,5 +1,4 @@
 /** Benchmarks large responses: lists of 300 MB, and a Kubernetes-like request mix. */
-import type { Cluster } from "../../test/harness/cluster.ts";
 import { alternateRuns } from "../alternate-runs.ts";
 import {
   type Benchmark,
@@ -12,12 +11,13 @@ import {
 } from "../benchmark.ts";
 import { createLoadBenchmark } from "../load-benchmark.ts";
 import type { Load } from "../load.ts";
-import { loadWorkload, measure, settle } from "../measure.ts";
+import { loadWorkload, measure, restart } from "../measure.ts";
 import { fillListedKeys } from "../setup.ts";
 import { startPlain, startSecure, type Target, withTargets } from "../target.ts";
 
 const PAGE_KEYS = 500;
 const RESTARTS_MAX = 3;
+const SMALL_KEYS = 200_000;
 const MIX_KEYS = 10_000;
 
 const GOALS: readonly Goal[] = [
@@ -35,13 +35,6 @@ interface ListOptions {
 function list(keys: number, page: number): Load {
   const args = (total: number) => ["list", `--page=${page}`, `--keys=${keys}`, `--total=${total}`];
   return { tool: "load", conns: 1, clients: 1, args, isReadOnly: true };
-}
-
-/** Empties the servers' own caches. The operating system's page cache stays warm for both. */
-async function restart(cluster: Cluster): Promise<void> {
-  for (const member of cluster.members) await member.stop();
-  await cluster.startAll();
-  await settle(cluster);
 }
 
 async function measureFirstLists(
@@ -105,7 +98,32 @@ export const secureListBenchmark: Benchmark = createListBenchmark({
   isSecure: true,
 });
 
+function sorted(target: string): Load {
+  const args = (total: number) => ["sorted", `--sort-by=${target}`, `--total=${total}`];
+  return { tool: "load", conns: 1, clients: 1, args, isReadOnly: true };
+}
+
+async function measureSmallKeys(targets: readonly Target[], config: RunConfig): Promise<Metric[]> {
+  for (const target of targets) await fillListedKeys(target, SMALL_KEYS, 100, "random");
+  const metrics: Metric[] = [];
+  for (const [title, load] of [
+    [`unary list, ${SMALL_KEYS / 1000} k × 100 B, 1 member`, list(SMALL_KEYS, SMALL_KEYS)],
+    ["… sorted by modification revision, with a limit of 10", sorted("MOD")],
+    ["… sorted by value, with a limit of 10", sorted("VALUE")],
+  ] as const) {
+    const workloads = targets.map((target) => loadWorkload(target, load));
+    metrics.push(toLatencyMetric(title, await alternateRuns(workloads, config, { initial: 2 })));
+  }
+  return metrics;
+}
+
 export const listBenchmarks: readonly Benchmark[] = [
+  {
+    name: "list-small-keys",
+    isSlow: true,
+    fullConfig: { runs: 3, seconds: 2 },
+    run: (config) => withTargets(startPlain, (targets) => measureSmallKeys(targets, config)),
+  },
   createListBenchmark({ name: "list-300k-1k", keys: 300_000, valueKiB: 1 }),
   createListBenchmark({ name: "list-30k-10k", keys: 30_000, valueKiB: 10 }),
 ];

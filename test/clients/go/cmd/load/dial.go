@@ -1,13 +1,16 @@
 package main
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
 	"math"
 	"os"
+	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 )
@@ -57,6 +60,21 @@ func dialPool(endpoints []string, conns int) ([]*grpc.ClientConn, error) {
 		pool = append(pool, conn)
 	}
 	return pool, nil
+}
+
+// connectPool completes the handshakes, which would otherwise count toward the first requests.
+func connectPool(pool []*grpc.ClientConn) error {
+	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	defer cancel()
+	for _, conn := range pool {
+		conn.Connect()
+		for state := conn.GetState(); state != connectivity.Ready; state = conn.GetState() {
+			if !conn.WaitForStateChange(ctx, state) {
+				return fmt.Errorf("cannot connect to %s", conn.Target())
+			}
+		}
+	}
+	return nil
 }
 
 func closePool(pool []*grpc.ClientConn) {

@@ -215,3 +215,36 @@ func lists(endpoints []string, clients, page, keys, total int) error {
 	report(time.Since(start), total, took)
 	return nil
 }
+
+// sorted repeatedly reads the ten listed keys that come last in the given order.
+func sorted(endpoint, sortBy string, total int) error {
+	target, isKnown := pb.RangeRequest_SortTarget_value[sortBy]
+	if !isKnown {
+		return fmt.Errorf("unknown order %q", sortBy)
+	}
+	conn, err := dial(endpoint)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	all := []byte(listed)
+	request := &pb.RangeRequest{
+		Key: all, RangeEnd: prefixEnd(all), Limit: 10,
+		SortOrder: pb.RangeRequest_DESCEND, SortTarget: pb.RangeRequest_SortTarget(target),
+	}
+	took := make([]time.Duration, total)
+	start := time.Now()
+	for at := range took {
+		var response rangeResponse
+		begin := time.Now()
+		if err := listPage(conn, request, &response); err != nil {
+			return err
+		}
+		if int64(response.keys) != request.Limit {
+			return fmt.Errorf("a list of %d keys instead of %d", response.keys, request.Limit)
+		}
+		took[at] = time.Since(begin)
+	}
+	report(time.Since(start), total, took)
+	return nil
+}

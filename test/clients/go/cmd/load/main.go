@@ -8,10 +8,12 @@
 //	load fill        puts the keys that the next loads read
 //	load list        reads all of them, by one stream or by pages
 //	load mix         updates, lists and watches them, as Kubernetes does
-//	load overwrite   overwrites them under watch, and compacts regularly
+//	load overwrite   overwrites them under watch, and compacts regularly; with --rate, at a fixed rate
+//	load sorted      reads the first ten of them in some order
+//	load stall       puts at a fixed rate until its standard input ends, and reports the longest stall
 //	load scatter     puts new keys in no order, a hundred a transaction
 //
-// The TLS flags apply to fan-out, hold, fill, list, mix and overwrite.
+// The TLS flags apply to fan-out, hold, fill, list, mix, overwrite, sorted and stall.
 package main
 
 import (
@@ -34,20 +36,22 @@ import (
 
 func main() {
 	if len(os.Args) < 2 {
-		fatal(fmt.Errorf("usage: load grant|first-read|steady|fan-out|hold|fill|list|mix|overwrite|scatter"))
+		fatal(fmt.Errorf("usage: load grant|first-read|steady|fan-out|hold|fill|list|mix|overwrite|sorted|stall|scatter"))
 	}
 	flags := flag.NewFlagSet("load", flag.ExitOnError)
 	endpoints := flags.String("endpoints", "", "of the cluster, separated by commas")
 	conns := flags.Int("conns", 1, "connections")
 	clients := flags.Int("clients", 1, "requests under way")
 	total := flags.Int("total", 10000, "requests")
-	rate := flags.Int("rate", 500, "puts a second")
+	rate := flags.Int("rate", 0, "requests a second")
+	reads := flags.Bool("reads", false, "every other request of overwrite is a linearizable get")
+	sortBy := flags.String("sort-by", "MOD", "order of sorted: KEY, VERSION, CREATE, MOD or VALUE")
 	watchers := flags.Int("watchers", 0, "watchers")
 	keys := flags.Int("keys", 10000, "keys of a list")
 	valueBytes := flags.Int("value-bytes", 1024, "length of the values; 0 for mixed lengths")
 	content := flags.String("values", "pattern", "content of the values: pattern, random or json")
 	page := flags.Int("page", 0, "keys of a page; 0 for a stream")
-	compactEvery := flags.Int64("compact-every", 2500, "revisions between compactions")
+	compactEvery := flags.Int64("compact-every", 2500, "revisions between compactions; 0 for none")
 	retain := flags.Int64("retain", 10000, "revisions that a compaction keeps")
 	caFile := flags.String("cacert", "", "CA certificate; enables TLS")
 	certFile := flags.String("cert", "", "client certificate")
@@ -83,9 +87,13 @@ func main() {
 		fatal(err)
 		load := overwriteLoad{
 			endpoints: targets, conns: *conns, clients: *clients, watchers: *watchers, keys: *keys,
-			values: values, compactEvery: *compactEvery, retain: *retain, root: root,
+			values: values, compactEvery: *compactEvery, retain: *retain, root: root, rate: *rate, reads: *reads,
 		}
 		fatal(load.run(*total))
+	case "sorted":
+		fatal(sorted(targets[0], *sortBy, *total))
+	case "stall":
+		fatal(stall(targets, *rate))
 	case "scatter":
 		fatal(scatter(targets[0], *clients, *keys))
 	default:

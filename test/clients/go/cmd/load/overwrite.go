@@ -23,12 +23,16 @@ type overwriteLoad struct {
 	compactEvery, retain int64
 	// Compaction requires the root role.
 	root credentials.TransportCredentials
+	// Requests a second. With 0, each client sends its next request as soon as it has a response.
+	rate  int
+	reads bool
 
 	compactor   pb.KVClient
 	compactions sync.WaitGroup
 	next        atomic.Int64
 	bytesPut    atomic.Int64
 	took        []time.Duration
+	start       time.Time
 }
 
 // run reports the time until every watcher has received every put. It returns when the compactions have finished.
@@ -51,15 +55,22 @@ func (l *overwriteLoad) run(total int) error {
 	l.took = make([]time.Duration, total)
 	// An error ends the process, because the watchers would otherwise wait forever for the missing puts.
 	var wg sync.WaitGroup
-	start := time.Now()
+	puts := total
+	if l.reads {
+		puts = (total + 1) / 2
+	}
+	if err := connectPool(pool); err != nil {
+		return err
+	}
+	l.start = time.Now()
 	for _, stream := range streams {
-		wg.Go(func() { fatal(stream.receive(total)) })
+		wg.Go(func() { fatal(stream.receive(puts)) })
 	}
 	for i := range l.clients {
-		wg.Go(func() { fatal(l.put(pb.NewKVClient(pool[i%len(pool)]))) })
+		wg.Go(func() { fatal(l.send(pb.NewKVClient(pool[i%len(pool)]))) })
 	}
 	wg.Wait()
-	elapsed := time.Since(start)
+	elapsed := time.Since(l.start)
 	l.compactions.Wait()
 	report(elapsed, total, l.took)
 	fmt.Printf("  Bytes put: %d\n", l.bytesPut.Load())
@@ -78,21 +89,48 @@ func (l *overwriteLoad) watch() ([]*watchStream, error) {
 	})
 }
 
-func (l *overwriteLoad) put(kv pb.KVClient) error {
+func (l *overwriteLoad) send(kv pb.KVClient) error {
 	generator := l.values.newGenerator()
 	for at := int(l.next.Add(1)) - 1; at < len(l.took); at = int(l.next.Add(1)) - 1 {
 		key := rand.IntN(l.keys)
 		request := &pb.PutRequest{Key: listedKey(key), Value: generator.next(key)}
-		begin := time.Now()
-		response, err := kv.Put(context.Background(), request)
+		begin := l.waitUntilDue(at)
+		var err error
+		if l.reads && at%2 == 1 {
+			_, err = kv.Range(context.Background(), &pb.RangeRequest{Key: request.Key})
+		} else {
+			err = l.put(kv, request)
+		}
 		if err != nil {
 			return err
 		}
 		l.took[at] = time.Since(begin)
-		l.bytesPut.Add(int64(len(request.Key) + len(request.Value)))
-		if revision := response.Header.Revision; revision%l.compactEvery == 0 && revision > l.retain {
-			l.compactions.Go(func() { fatal(l.compact(revision - l.retain)) })
+	}
+	return nil
+}
+
+// waitUntilDue returns the time from which a request's latency counts. A request that is late because all clients were
+// busy counts from when it was due. Otherwise the imprecision of the sleep, up to a millisecond, is left out.
+func (l *overwriteLoad) waitUntilDue(at int) time.Time {
+	if l.rate > 0 {
+		due := l.start.Add(time.Duration(at) * time.Second / time.Duration(l.rate))
+		if time.Now().After(due) {
+			return due
 		}
+		time.Sleep(time.Until(due))
+	}
+	return time.Now()
+}
+
+func (l *overwriteLoad) put(kv pb.KVClient, request *pb.PutRequest) error {
+	response, err := kv.Put(context.Background(), request)
+	if err != nil {
+		return err
+	}
+	l.bytesPut.Add(int64(len(request.Key) + len(request.Value)))
+	revision := response.Header.Revision
+	if l.compactEvery > 0 && revision%l.compactEvery == 0 && revision > l.retain {
+		l.compactions.Go(func() { fatal(l.compact(revision - l.retain)) })
 	}
 	return nil
 }
