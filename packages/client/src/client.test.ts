@@ -275,13 +275,16 @@ describe("unary calls", () => {
     await assert.rejects(call, withStatus(EtcdErrors.compacted));
   });
 
-  test("without a server the call times out and reports the reason", async (t) => {
+  test("without a server the call times out and reports the reason", {
+    timeout: 60_000,
+  }, async (t) => {
     const client = connect(t, { endpoints: [await deadEndpoint()] });
-    await assert.rejects(client.kv.put({}, { timeoutMs: 150 }), (error: EtcdError) => {
+    // On a slow host, the first call may time out before its connection is refused.
+    let error: EtcdError;
+    do {
+      error = await client.kv.put({}, { timeoutMs: 150 }).then(assert.fail, (error) => error);
       assert.ok(error.is(EtcdErrors.contextDeadlineExceeded));
-      assert.match(String(error.cause), /connection refused/);
-      return true;
-    });
+    } while (!/connection refused/.test(String(error.cause)));
   });
 
   test("with failFast, a permanent failure fails the call immediately", async (t) => {
