@@ -1,4 +1,4 @@
-import { assert } from "./assert.ts";
+import { assert, fail } from "./assert.ts";
 
 /**
  * A FIFO queue of at most `capacity` items that does not shift its items on removal. Its storage grows in
@@ -26,7 +26,7 @@ export class RingBuffer<T> {
 
   /** The caller must check `isFull` first. */
   push(item: T): void {
-    assert(this.#size < this.capacity, `ring buffer is full: ${this.capacity} items`);
+    if (this.#size >= this.capacity) fail(`ring buffer is full: ${this.capacity} items`);
     if (this.#size === this.#slots.length) this.#grow();
     this.#slots[(this.#head + this.#size) & (this.#slots.length - 1)] = item;
     this.#size += 1;

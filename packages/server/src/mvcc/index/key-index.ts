@@ -10,7 +10,7 @@
  * `history` as four numbers each, so that no revision needs an object. A generation, the span between two
  * tombstones, needs no structure of its own, because every entry stores its create revision and version.
  */
-import { assert } from "../../lib/assert.ts";
+import { assert, fail } from "../../lib/assert.ts";
 
 const MAIN = 0;
 const SUB = 1;
@@ -84,7 +84,7 @@ export class KeyIndex {
 
   /** Sets the key's first known revision after a restart: a put, or a lone tombstone (version 0). */
   restore(main: number, sub: number, created: number, version: number): void {
-    assert(this.main === 0, `restore of a key that has revision ${this.main}.${this.sub}`);
+    if (this.main !== 0) fail(`restore of a key that has revision ${this.main}.${this.sub}`);
     this.#add(main, sub, created, version);
   }
 
@@ -216,7 +216,7 @@ export class KeyIndex {
 
   #add(main: number, sub: number, created: number, version: number): void {
     const isNewer = main > this.main || (main === this.main && sub > this.sub);
-    assert(isNewer, `revision ${main}.${sub} is not above ${this.main}.${this.sub}`);
+    if (!isNewer) fail(`revision ${main}.${sub} is not above ${this.main}.${this.sub}`);
     if (this.main !== 0) this.#pushNewestToHistory();
     this.main = main;
     this.sub = sub;

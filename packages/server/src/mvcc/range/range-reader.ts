@@ -19,7 +19,7 @@ import { scan, scanStep } from "../index/scan.ts";
 import type { VersionId } from "../records/corrupt-records.ts";
 import type { StoreState } from "../store-state.ts";
 import type { RangePlan } from "./range.ts";
-import { Ranking, type Row } from "./ranking.ts";
+import { type Row, toValueRow } from "./ranking.ts";
 import { Selection } from "./selection.ts";
 import { sortByRevision } from "./sort-by-revision.ts";
 
@@ -137,16 +137,15 @@ function* sortByValue(
   { request }: RangePlan,
   meter: Meter,
 ): Steps<RangeResponse> {
-  const ranking = Ranking.byValue(request);
+  const ranking = selection.valueRanking!;
   for (let position = 0; position < selection.size; position++) {
     const record = selection.recordAt(position);
-    ranking.add({ position, value: KeyValue.decode(record).value });
-    meter.count(1, record.length);
-    yield;
+    if (record !== undefined) ranking.add(toValueRow(position, record));
+    meter.count(1, record?.length);
+    if (record !== undefined || position % MAX_BATCH_RECORDS === 0) yield;
     if (ranking.hasExcess) yield* ranking.sort(meter);
   }
-  for (const { position } of yield* ranking.sort(meter)) {
-    const record = selection.recordAt(position);
+  for (const { position, record } of yield* ranking.sort(meter)) {
     const copy = request.keysOnly
       ? KeyValue.encode({ ...KeyValue.decode(record), value: EMPTY })
       : copyBytes(record);
@@ -198,6 +197,8 @@ async function readMissing(read: Read, selection: Selection): Promise<void> {
     readBytes += bytes;
     reserve(read.memory, selection, (readBytes / end) * (positions.length - end));
     count = nextBatchSize(records.length, bytes);
+    const { valueRanking } = selection;
+    if (valueRanking?.hasExcess === true) await runSliced(valueRanking.sort(slicer), slicer);
   }
 }
 

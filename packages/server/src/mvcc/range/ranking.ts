@@ -1,5 +1,10 @@
 /** Sorts the versions of a range. With a limit, it retains only those that can still be in the result. */
-import { type RangeRequest, RangeRequest_SortOrder, RangeRequest_SortTarget } from "@kvorum/proto";
+import {
+  KeyValue,
+  type RangeRequest,
+  RangeRequest_SortOrder,
+  RangeRequest_SortTarget,
+} from "@kvorum/proto";
 import { compareBytes } from "../../lib/bytes.ts";
 import { type Meter, sortInSteps, type Steps } from "../../lib/steps.ts";
 import type { KeyVersion } from "../index/key-index.ts";
@@ -11,7 +16,12 @@ export interface Row extends KeyVersion {
 export interface ValueRow {
   /** The version's position in key order. */
   readonly position: number;
+  readonly record: Uint8Array;
   readonly value: Uint8Array;
+}
+
+export function toValueRow(position: number, record: Uint8Array): ValueRow {
+  return { position, record, value: KeyValue.decode(record).value };
 }
 
 type Compare<T> = (a: T, b: T) => number;
@@ -29,7 +39,17 @@ const EXCESS_ROWS_MIN = 128;
 const STEP_ROWS = 256;
 const STEP_BYTES = 256 * 1024;
 
-/** Rows must be added in key order, which then decides ties. */
+function isDescending({ sortOrder }: RangeRequest): boolean {
+  return sortOrder === RangeRequest_SortOrder.DESCEND;
+}
+
+/** True if the revision by which the request sorts decreases along the result. */
+export function isNewestFirst(request: RangeRequest): boolean {
+  const { MOD, CREATE } = RangeRequest_SortTarget;
+  return isDescending(request) && (request.sortTarget === MOD || request.sortTarget === CREATE);
+}
+
+/** Key order decides ties. A `Row` has no position, so those must be added in key order. */
 export class Ranking<T> {
   readonly #compare: Compare<T>;
   readonly #bytesOf: (row: T) => number;
@@ -39,23 +59,26 @@ export class Ranking<T> {
   #last: T | undefined = undefined;
   #added = 0;
   #rowBytesMax = 1;
-  /** An upper bound on the length of the retained keys or values. */
+  /** An upper bound on the length of the retained keys or records. */
   bytes = 0;
 
-  private constructor(request: RangeRequest, ascending: Compare<T>, bytesOf: (row: T) => number) {
-    const isDescending = request.sortOrder === RangeRequest_SortOrder.DESCEND;
-    this.#compare = isDescending ? (a, b) => ascending(b, a) : ascending;
+  private constructor(request: RangeRequest, compare: Compare<T>, bytesOf: (row: T) => number) {
+    this.#compare = compare;
     this.#bytesOf = bytesOf;
     this.#limit = request.limit > 0 ? request.limit : Infinity;
   }
 
   static byIndex(request: RangeRequest): Ranking<Row> {
-    return new Ranking(request, BY_INDEX[request.sortTarget] ?? (() => 0), ({ key }) => key.length);
+    const ascending = BY_INDEX[request.sortTarget] ?? (() => 0);
+    const compare: Compare<Row> = isDescending(request) ? (a, b) => ascending(b, a) : ascending;
+    return new Ranking(request, compare, ({ key }) => key.length);
   }
 
   static byValue(request: RangeRequest): Ranking<ValueRow> {
-    const compare: Compare<ValueRow> = (a, b) => compareBytes(a.value, b.value);
-    return new Ranking(request, compare, ({ value }) => value.length);
+    const sign = isDescending(request) ? -1 : 1;
+    const compare: Compare<ValueRow> = (a, b) =>
+      sign * compareBytes(a.value, b.value) || a.position - b.position;
+    return new Ranking(request, compare, ({ record }) => record.length);
   }
 
   get size(): number {
@@ -71,13 +94,19 @@ export class Ranking<T> {
     return this.#rows.length - this.#limit >= Math.max(this.#limit, EXCESS_ROWS_MIN);
   }
 
-  add(row: T): void {
+  /** A row that every further one must precede to be retained. Undefined until the limit has been exceeded. */
+  get cutoff(): T | undefined {
+    return this.isTruncated ? this.#last : undefined;
+  }
+
+  /** If the row is retained, it first passes through `copy`. */
+  add(row: T, copy?: (row: T) => T): void {
     this.#added++;
     if (this.#last !== undefined && this.#compare(row, this.#last) >= 0) return;
     const bytes = this.#bytesOf(row);
     this.bytes += bytes;
     this.#rowBytesMax = Math.max(this.#rowBytesMax, bytes);
-    this.#rows.push(row);
+    this.#rows.push(copy?.(row) ?? row);
   }
 
   /** Returns the rows within the limit, in order. */

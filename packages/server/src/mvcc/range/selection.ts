@@ -1,5 +1,5 @@
 /** Collects the result of a range: the versions that the index selects, and then their records. */
-import { KeyValue, RangeResponse, ResponseHeader } from "@kvorum/proto";
+import { KeyValue, RangeRequest_SortTarget, RangeResponse, ResponseHeader } from "@kvorum/proto";
 import { copyBytes, EMPTY, keyToBytes } from "../../lib/bytes.ts";
 import type { SlabArena } from "../../lib/slab-arena.ts";
 import type { SlabPool } from "../../lib/slab-pool.ts";
@@ -11,10 +11,13 @@ import { RecordBuffer } from "../records/record-buffer.ts";
 import type { RecordCache } from "../records/record-cache.ts";
 import { LargeRangeResponse } from "./large-range.ts";
 import { passesFilters, type RangePlan, visiblePosition } from "./range.ts";
-import { Ranking, type Row } from "./ranking.ts";
+import { isNewestFirst, Ranking, type Row, toValueRow, type ValueRow } from "./ranking.ts";
 
 /** Larger results are sent as stored, which is cheaper than decoding and re-encoding them. */
 const DECODED_KEYS_MAX = 8;
+
+/** Copying only the best records pays if the range has this many keys for each one within the limit. */
+const KEYS_PER_RANKED_MIN = 4;
 
 /** Memory overhead per key, excluding the record: in a buffer, and as a decoded message or a row to sort. */
 export const STORED_KEY_BYTES = 32;
@@ -33,6 +36,8 @@ export class Selection implements Visitor {
   readonly missing: number[] = [];
   /** Receives the visited versions if the index determines their order. Pass them to `addRow` once they are sorted. */
   readonly ranking: Ranking<Row> | undefined;
+  /** Defined if the values determine the order. */
+  readonly valueRanking: Ranking<ValueRow> | undefined;
   /** Number of keys found, including those beyond the limit. */
   total = 0;
   hasMore = false;
@@ -49,21 +54,32 @@ export class Selection implements Visitor {
     this.#cache = cache;
     this.#slabs = slabs;
     this.ranking = plan.order === "index" ? Ranking.byIndex(plan.request) : undefined;
+    this.valueRanking = plan.order === "values" ? Ranking.byValue(plan.request) : undefined;
   }
 
   get size(): number {
     return this.mains.length;
   }
 
+  /** True if records go to `valueRanking` as they are read, because the limit excludes most of them. */
+  get #ranksWhileReading(): boolean {
+    const { order, request } = this.#plan;
+    const isSelective = request.limit > 0 && request.limit * KEYS_PER_RANKED_MIN < this.size;
+    return order === "values" && this.buffer !== undefined && isSelective;
+  }
+
   /** Returns the memory needed for the result, assuming that the unread records total `unreadBytes`. */
   memoryBytes(unreadBytes = 0): number {
-    const rows = (this.ranking?.size ?? 0) + (this.#plan.order === "values" ? this.size : 0);
-    const sortBytes = rows * DECODED_KEY_BYTES + (this.ranking?.bytes ?? 0);
+    const ranking = this.ranking ?? this.valueRanking;
+    const isRanked = this.#plan.order !== "values" || this.#ranksWhileReading;
+    const rows = isRanked ? (ranking?.size ?? 0) : this.size;
+    const sortBytes = rows * DECODED_KEY_BYTES + (ranking?.bytes ?? 0);
+    const addedBytes = this.#ranksWhileReading ? 0 : unreadBytes;
     // A decoded result holds each record twice, once as read and once as encoded.
     const resultBytes =
       this.buffer === undefined
-        ? this.size * DECODED_KEY_BYTES + 2 * (this.#recordBytes + unreadBytes)
-        : this.size * STORED_KEY_BYTES + this.buffer.fieldBytes + unreadBytes;
+        ? this.size * DECODED_KEY_BYTES + 2 * (this.#recordBytes + addedBytes)
+        : this.size * STORED_KEY_BYTES + this.buffer.fieldBytes + addedBytes;
     return Math.ceil(sortBytes + resultBytes);
   }
 
@@ -86,10 +102,23 @@ export class Selection implements Visitor {
     const { atRevision, beforeSub, request, withTotal, hasFilters } = this.#plan;
     const isSettled = beforeSub === Infinity ? maxRevision <= atRevision : maxRevision < atRevision;
     const isFull = withTotal && (hasFilters ? this.hasMore : this.#isFull);
-    if (!isSettled || !(isFull || request.countOnly || live === 0)) return false;
+    if (!isSettled) return false;
+    if (!(isFull || request.countOnly || live === 0 || this.#isTooOld(maxRevision))) return false;
     this.total += live;
     if (isFull && live > 0) this.hasMore = true;
     return true;
+  }
+
+  /** True if no key whose revisions are at most `maxRevision` can be in the result. */
+  #isTooOld(maxRevision: number): boolean {
+    const { request, withTotal } = this.#plan;
+    // Without a total, `count` ends at the first key beyond the limit.
+    if (!withTotal) return false;
+    if (maxRevision < Math.max(request.minModRevision, request.minCreateRevision)) return true;
+    const cutoff = this.ranking?.cutoff;
+    if (cutoff === undefined || !isNewestFirst(request)) return false;
+    const isByMod = request.sortTarget === RangeRequest_SortTarget.MOD;
+    return maxRevision <= (isByMod ? cutoff.main : cutoff.created);
   }
 
   get #isFull(): boolean {
@@ -146,6 +175,12 @@ export class Selection implements Visitor {
     records: readonly Uint8Array[],
     memory?: SlabArena,
   ): void {
+    if (this.#ranksWhileReading) {
+      for (const [i, position] of positions.entries()) {
+        this.valueRanking!.add(toValueRow(position, records[i]!), copyValueRow);
+      }
+      return;
+    }
     if (this.buffer !== undefined && memory !== undefined) {
       this.buffer.setAll(positions, records, memory);
       return;
@@ -157,8 +192,10 @@ export class Selection implements Visitor {
     }
   }
 
-  recordAt(position: number): Uint8Array {
-    return this.buffer?.at(position) ?? this.records[position]!;
+  /** Undefined if `setRecords` has passed the record to `valueRanking`. */
+  recordAt(position: number): Uint8Array | undefined {
+    if (this.buffer === undefined) return this.records[position];
+    return this.buffer.lengthAt(position) > 0 ? this.buffer.at(position) : undefined;
   }
 
   /** Call once, when no record is missing. */
@@ -172,4 +209,8 @@ export class Selection implements Visitor {
     const kvs = this.records.map((record) => KeyValue.decode(record!));
     return RangeResponse.create({ header, kvs, more, count });
   }
+}
+
+function copyValueRow({ position, record }: ValueRow): ValueRow {
+  return toValueRow(position, copyBytes(record));
 }

@@ -12,7 +12,7 @@ import { type Engine, type EngineBatch, type EngineSnapshot, ListBatch } from ".
 import { entryBatches } from "../entry-batches.ts";
 import { BlockDirectory, directoryEntry } from "./block-directory.ts";
 import { BlockView, readBlock, readBlocks } from "./read-blocks.ts";
-import { BLOCK_BYTES, findInBlock, withoutRecords } from "./record-block.ts";
+import { BLOCK_BYTES, BlockCursor, findInBlock, withoutRecords } from "./record-block.ts";
 
 const { keyValue, keyValueBlocks } = buckets;
 const PAGES_PER_READ = 16;
@@ -139,12 +139,12 @@ export class BlockStore {
     );
     const distinct = [...new Set(blockKeys)].filter((blockKey) => blockKey !== undefined);
     const read = await this.#readShared(distinct);
-    const blocks = new Map<string | undefined, Uint8Array | undefined>(
-      distinct.map((blockKey, i) => [blockKey, read[i]]),
+    const cursors = new Map<string | undefined, BlockCursor | undefined>(
+      distinct.map((blockKey, i) => [blockKey, read[i] && new BlockCursor(read[i])]),
     );
     return keys.map((key, i) => {
-      const block = blocks.get(blockKeys[i]);
-      return block === undefined ? values[i] : findInBlock(block, key);
+      const cursor = cursors.get(blockKeys[i]);
+      return cursor === undefined ? values[i] : (cursor.findNext(key) ?? cursor.find(key));
     });
   }
 
@@ -153,14 +153,16 @@ export class BlockStore {
     useNativeChecksums();
     const values: Values = [];
     let lastKey: string | undefined;
-    let block: Uint8Array | undefined;
+    let cursor: BlockCursor | undefined;
     for (const key of keys) {
-      const blockKey = this.#directory.findBlock(key);
+      const next = cursor?.findNext(key);
+      const blockKey = next === undefined ? this.#directory.findBlock(key) : lastKey;
       if (blockKey !== lastKey) {
         lastKey = blockKey;
-        block = blockKey ? this.#engine.getWarm?.(blockEngineKey(blockKey), memory) : undefined;
+        const block = blockKey && this.#engine.getWarm?.(blockEngineKey(blockKey), memory);
+        cursor = block ? new BlockCursor(block) : undefined;
       }
-      values.push(block && findInBlock(block, key));
+      values.push(next ?? cursor?.find(key));
     }
     return values;
   }

@@ -98,18 +98,44 @@ export function recordValue(bytes: Uint8Array, start: number): Uint8Array {
  * only that record's checksum is verified.
  */
 export function findInBlock(block: Uint8Array, key: Uint8Array): Uint8Array | undefined {
-  for (let pos = 0; pos + RECORD_OVERHEAD_BYTES <= block.length; pos = recordEnd(block, pos)) {
-    if (hasKey(block, pos, key) && intactRecordEnd(block, pos) > 0) {
-      const valueStart = pos + HEADER_BYTES + keyLengthAt(block, pos);
-      return block.subarray(valueStart, recordEnd(block, pos) - CHECKSUM_BYTES);
+  return new BlockCursor(block).find(key);
+}
+
+/** Looks up records in one block. Keys in ascending order take a single pass over it. */
+export class BlockCursor {
+  readonly #block: Uint8Array;
+  /** The end of the last record found. */
+  #pos = 0;
+
+  constructor(block: Uint8Array) {
+    this.#block = block;
+  }
+
+  /** Like `findInBlock`, but searches only after the last record found, and may miss one after a corrupt record. */
+  findNext(key: Uint8Array): Uint8Array | undefined {
+    const block = this.#block;
+    const lastStart = block.length - RECORD_OVERHEAD_BYTES;
+    for (let pos = this.#pos; pos <= lastStart; pos = recordEnd(block, pos)) {
+      const end = hasKey(block, pos, key) ? intactRecordEnd(block, pos) : 0;
+      if (end === 0) continue;
+      this.#pos = end;
+      return block.subarray(pos + HEADER_BYTES + key.length, end - CHECKSUM_BYTES);
     }
+    return undefined;
   }
-  // A corrupt length in an earlier record may have made the search skip this one.
-  const reader = new BlockReader(block);
-  for (let record = reader.next(); record !== undefined; record = reader.next()) {
-    if (compareBytes(record.key, key) === 0) return record.value;
+
+  /** Like `findInBlock`. */
+  find(key: Uint8Array): Uint8Array | undefined {
+    this.#pos = 0;
+    const value = this.findNext(key);
+    if (value !== undefined) return value;
+    // A corrupt length in an earlier record may have made the search skip this one.
+    const reader = new BlockReader(this.#block);
+    for (let record = reader.next(); record !== undefined; record = reader.next()) {
+      if (compareBytes(record.key, key) === 0) return record.value;
+    }
+    return undefined;
   }
-  return undefined;
 }
 
 export function isIntactBlock(block: Uint8Array): boolean {

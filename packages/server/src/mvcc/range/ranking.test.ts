@@ -1,0 +1,106 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import {
+  type RangeRequest,
+  RangeRequest_SortOrder,
+  RangeRequest_SortTarget,
+  RangeResponse,
+  RequestOp,
+  TxnRequest,
+} from "@kvorum/proto";
+import type { ReadMemory } from "../../lib/read-memory.ts";
+import { type Meter, runToEnd } from "../../lib/steps.ts";
+import { Prng } from "../../lib/testing/prng.ts";
+import { scan } from "../index/scan.ts";
+import { putRequest, rangeRequest, TestStore } from "../testing/test-store.ts";
+import { TxnModel } from "../testing/txn-model.ts";
+import { planRange } from "./range.ts";
+import { Selection } from "./selection.ts";
+
+const { DESCEND } = RangeRequest_SortOrder;
+const KEYS = 900;
+
+function keyAt(number: number): string {
+  return `k${String(number).padStart(4, "0")}`;
+}
+
+/** Each transaction writes neighboring keys, so that revisions tie and the leaves differ in age. */
+function writeRuns(t: TestStore, model: TxnModel, prng: Prng, runs: number): void {
+  for (let run = 0; run < runs; run++) {
+    const first = prng.nextInt(KEYS);
+    const puts = Array.from({ length: 1 + prng.nextInt(100) }, (_none, i) =>
+      putRequest(keyAt(first + i), `v${prng.nextInt(50)}`),
+    );
+    const txn = t.store.beginWrite();
+    for (const { key, value } of puts) txn.put(key, value, 0n);
+    txn.end();
+    model.txn(
+      TxnRequest.create({ success: puts.map((requestPut) => RequestOp.create({ requestPut })) }),
+    );
+  }
+}
+
+function randomOptions(prng: Prng, revision: number): Partial<RangeRequest> {
+  const maybeRevision = (): number => (prng.chance(0.2) ? 1 + prng.nextInt(revision) : 0);
+  return {
+    limit: prng.nextInt(prng.chance(0.8) ? 12 : 300),
+    sortTarget: prng.nextInt(5) as RangeRequest_SortTarget,
+    sortOrder: prng.chance(0.5) ? DESCEND : (prng.nextInt(2) as RangeRequest_SortOrder),
+    keysOnly: prng.chance(0.2),
+    revision: maybeRevision(),
+    minModRevision: maybeRevision(),
+    maxModRevision: maybeRevision(),
+    minCreateRevision: maybeRevision(),
+    maxCreateRevision: maybeRevision(),
+  };
+}
+
+test("sorted and filtered ranges over many leaves equal the model, including ties", async () => {
+  const prng = new Prng(1);
+  const t = await TestStore.open({ cacheBytesMax: 10_000 });
+  const model = new TxnModel();
+  for (let round = 0; round < 3; round++) {
+    writeRuns(t, model, prng, 15);
+    await t.checkpoint();
+    for (let i = 0; i < 60; i++) {
+      const options = randomOptions(prng, model.revision);
+      const request = rangeRequest("k", "l", options);
+      const { header, kvs, more, count } = await t.store.range(request);
+      const actual = RangeResponse.encode({ header, kvs, more, count });
+      assert.deepEqual(actual, RangeResponse.encode(model.range(request)), JSON.stringify(options));
+    }
+  }
+  await t.close();
+});
+
+test("a minimum revision skips the leaves that are older", async () => {
+  const t = await TestStore.open();
+  for (let i = 0; i < KEYS; i++) t.put(keyAt(i), "v");
+  const { state } = t.store;
+  const request = rangeRequest("k", "l", { minModRevision: KEYS });
+  const plan = planRange(state, request, state.currentRevision, true);
+  const selection = new Selection(plan, state.cache);
+  let visited = 0;
+  const meter: Meter = { count: (keys) => void (visited += keys) };
+  runToEnd(scan(state.index, plan.range, selection, meter));
+  assert.deepEqual([selection.size, selection.total], [2, KEYS]);
+  assert.ok(visited < KEYS / 4, `${visited} keys visited`);
+  await t.close();
+});
+
+test("a range sorted by value with a limit holds only the best records", async () => {
+  const t = await TestStore.open({ cacheBytesMax: 1 });
+  const [keys, valueBytes] = [2000, 1000];
+  for (let i = 0; i < keys; i++) t.put(keyAt(i), keyAt(i).padEnd(valueBytes));
+  await t.checkpoint();
+  let peakBytes = 0;
+  const memory: ReadMemory = {
+    readBytesMax: Infinity,
+    reserve: (bytes) => void (peakBytes = Math.max(peakBytes, bytes)),
+  };
+  const options = { limit: 1, sortTarget: RangeRequest_SortTarget.VALUE, sortOrder: DESCEND };
+  const { kvs } = await t.store.range(rangeRequest("k", "l", options), { memory });
+  assert.equal(kvs[0]!.modRevision, t.store.currentRevision);
+  assert.ok(peakBytes < (keys * valueBytes) / 3, `${peakBytes} bytes reserved`);
+  await t.close();
+});
