@@ -282,7 +282,10 @@ describe("unary calls", () => {
     // On a slow host, the first call may time out before its connection is refused.
     let error: EtcdError;
     do {
-      error = await client.kv.put({}, { timeoutMs: 150 }).then(assert.fail, (error) => error);
+      error = await client.kv.put({}, { timeoutMs: 150 }).then(
+        () => assert.fail("the put succeeded"),
+        (thrown: EtcdError) => thrown,
+      );
       assert.ok(error.is(EtcdErrors.contextDeadlineExceeded));
     } while (!/connection refused/.test(String(error.cause)));
   });
