@@ -220,6 +220,7 @@ export class AutoJoin {
         await this.#pause(decision.reason, RETRY_MS);
         continue;
       }
+      if (decision.kind !== "join" && !(await this.#checkArchive(applicant))) continue;
       // A volume may have been mounted, or data copied, while this member waited.
       const restarted = await this.#restart(startMember);
       if (restarted !== undefined) return restarted;
@@ -236,6 +237,26 @@ export class AutoJoin {
     }
   }
 
+  /** Resolves to false, after a backoff, if the archive forbids a bootstrap or cannot be read. */
+  async #checkArchive(applicant: Applicant): Promise<boolean> {
+    try {
+      await this.#options.initialData.checkArchive();
+      return true;
+    } catch (error) {
+      await this.#postponeBootstrap(applicant, error);
+      return false;
+    }
+  }
+
+  #postponeBootstrap(
+    applicant: Applicant,
+    error: unknown,
+    backoffMs = 10 * RETRY_MS,
+  ): Promise<void> {
+    applicant.withdrawClaim();
+    return this.#pause(`cannot bootstrap the cluster: ${toError(error).message}`, backoffMs);
+  }
+
   /** Resolves to undefined, after a backoff, if the member cannot bootstrap yet. */
   async #prepareBootstrap(
     applicant: Applicant,
@@ -246,7 +267,6 @@ export class AutoJoin {
     const token = Buffer.from(env.random.bytes(16)).toString("hex");
     let isRestoring = false;
     try {
-      await initialData.checkArchive();
       await this.#pending.discardData();
       await this.#pending.beginBootstrap(voters === 1);
       if (settings.restores) {
@@ -257,9 +277,7 @@ export class AutoJoin {
     } catch (error) {
       // Once the claim is withdrawn another member may bootstrap, so no restored data may remain to start from.
       if (isRestoring) await this.#pending.discardData();
-      applicant.withdrawClaim();
-      const backoffMs = isRestoring ? RESTORE_RETRY_MS : 10 * RETRY_MS;
-      await this.#pause(`cannot bootstrap the cluster: ${toError(error).message}`, backoffMs);
+      await this.#postponeBootstrap(applicant, error, isRestoring ? RESTORE_RETRY_MS : undefined);
       return undefined;
     }
     await this.#hangIfStopped();
