@@ -78,9 +78,24 @@ test("applied entries are checkpointed promptly, but the log is released only pe
   assert.equal(stableLog.firstIndex(), 1);
   state.applied = 30;
   checkpointer.onApplied();
-  await time.run(2_000);
+  await time.run(4_000);
   assert.deepEqual(events, ["checkpoint 30", "note 30", "relieved", "release 25"]);
   assert.equal(stableLog.firstIndex(), 26);
+});
+
+test("a trickle of changes is collected for seconds, unless it grows", async () => {
+  const { time, checkpointer, state, events } = setUp();
+  const applyUntil = async (endMs: number, pendingBytes: number) => {
+    Object.assign(state, { pendingBytes, applied: state.applied + 1 });
+    checkpointer.onApplied();
+    await time.run(endMs);
+    return events.splice(0).filter((event) => event.startsWith("checkpoint"));
+  };
+  assert.deepEqual(await applyUntil(500, 100), ["checkpoint 1"]);
+  assert.deepEqual(await applyUntil(1_500, 100), []);
+  assert.deepEqual(await applyUntil(3_500, 200), ["checkpoint 3"]);
+  assert.deepEqual(await applyUntil(4_000, 100), []);
+  assert.deepEqual(await applyUntil(4_300, MIB), ["checkpoint 5"]);
 });
 
 test("a large WAL is released before the entry count is reached", async () => {

@@ -1,8 +1,8 @@
 /**
  * Periodically persists the applied state, then releases log entries that are no longer needed.
  *
- * A checkpoint starts shortly after entries are applied, or immediately if many changes are pending. Applying
- * pauses while the pending changes exceed their memory limit.
+ * A checkpoint starts shortly after entries are applied, or immediately if many changes are pending. A trickle of
+ * changes is collected for longer. Applying pauses while the pending changes exceed their memory limit.
  */
 import type { Clock, Timer } from "../../env/env.ts";
 import { assert } from "../../lib/assert.ts";
@@ -35,6 +35,12 @@ export interface CheckpointerOptions {
 
 const INTERVAL_MS = 200;
 /**
+ * A checkpoint costs several syncs whatever its size, and WAL syncs queue behind them. Checkpoints of fewer bytes than
+ * this are therefore spaced out. The WAL holds their changes in the meantime.
+ */
+const SMALL_BYTES = 512 * 1024;
+const SMALL_INTERVAL_MS = 3_000;
+/**
  * A checkpoint starts immediately once this many bytes are pending. The engine's batch is a single buffer
  * that grows by doubling, and growing a large one blocks the event loop.
  */
@@ -51,6 +57,8 @@ const RETAINED_FRACTION = 3 / 4;
 export class Checkpointer {
   readonly #options: CheckpointerOptions;
   #timer: Timer | undefined;
+  #timerDueMs = Infinity;
+  #lastStartMs = -Infinity;
   #running: Promise<void> | undefined;
   /** The checkpoint index at the last log compaction. */
   #lastCompactionIndex: number;
@@ -71,8 +79,20 @@ export class Checkpointer {
   /** Call after applying entries. */
   onApplied(): void {
     if (this.#isStopped || this.#isSuspended || this.#running !== undefined) return;
-    if (this.#options.backend().pendingBytes > EAGER_BYTES) this.#start();
-    else this.#timer ??= this.#options.clock.setTimer(INTERVAL_MS, () => this.#start());
+    const { backend, clock } = this.#options;
+    const { pendingBytes } = backend();
+    if (pendingBytes > EAGER_BYTES) return this.#start();
+    const isSmall = pendingBytes < SMALL_BYTES;
+    if (isSmall && this.#timer !== undefined) return;
+    const nowMs = clock.monotonicMs();
+    const dueMs = Math.max(
+      nowMs + INTERVAL_MS,
+      isSmall ? this.#lastStartMs + SMALL_INTERVAL_MS : 0,
+    );
+    if (this.#timer !== undefined && this.#timerDueMs <= dueMs) return;
+    this.#timer?.cancel();
+    this.#timerDueMs = dueMs;
+    this.#timer = clock.setTimer(dueMs - nowMs, () => this.#start());
   }
 
   /** Call periodically, because background tasks modify the store even when nothing is applied. */
@@ -120,6 +140,7 @@ export class Checkpointer {
   /** Call after a snapshot at this index has replaced the log. */
   reset(index: number): void {
     this.#lastCompactionIndex = index;
+    this.#lastStartMs = -Infinity;
     this.#isSuspended = false;
   }
 
@@ -134,6 +155,7 @@ export class Checkpointer {
     this.#timer?.cancel();
     this.#timer = undefined;
     if (this.#isStopped || this.#isSuspended || this.#running !== undefined) return;
+    this.#lastStartMs = this.#options.clock.monotonicMs();
     this.#running = this.#run();
   }
 
