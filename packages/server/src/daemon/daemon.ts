@@ -11,6 +11,7 @@ import type { Config } from "../config/config.ts";
 import { DiskSpaceMonitor } from "../env/disk-space-monitor.ts";
 import type { Env } from "../env/env.ts";
 import { readEventLoopBusyMs } from "../env/event-loop.ts";
+import type { FilePoller } from "../env/file-poller.ts";
 import { createMonitoringHttp } from "../http/client-http.ts";
 import type { MemberUrl } from "../lib/member-url.ts";
 import type { BootstrapState } from "../member/bootstrap/bootstrap.ts";
@@ -85,6 +86,7 @@ export class Daemon {
   #transport: PeerTransport | undefined;
   #peerHost: PeerHandler | undefined;
   #mover: Mover | undefined;
+  #rootResets: FilePoller | undefined;
   #stopping: Promise<void> | undefined;
 
   constructor(options: DaemonOptions) {
@@ -153,7 +155,7 @@ export class Daemon {
       "cluster-id": formatId(member.identity.clusterId),
     });
     this.#clients.serve();
-    void serveRootPasswordResets(member, env, () => this.#stopping !== undefined, this.#audit);
+    this.#rootResets = serveRootPasswordResets(member, env, this.#audit);
   }
 
   /** True if the member has known a leader at any time since it started. */
@@ -189,7 +191,7 @@ export class Daemon {
     await Promise.all([this.#member?.flush(), this.#audit?.close()]);
     await Promise.all([this.#metricsPorts.close(), this.#tracing?.close()]);
     await Promise.all([this.#tls?.pki?.close(), this.#mover?.stop()]);
-    await this.#member?.stop();
+    await Promise.all([this.#rootResets?.stop(), this.#member?.stop()]);
     await this.#peers.close();
     this.#tls?.clients?.close();
     this.#tls?.peers?.close();

@@ -4,7 +4,7 @@ import type { Audit } from "../audit/audit.ts";
 import { ROOT } from "../auth/auth-store.ts";
 import type { Env } from "../env/env.ts";
 import { replaceFile, tryStat } from "../env/file-io.ts";
-import { sleep } from "../env/sleep.ts";
+import { FilePoller } from "../env/file-poller.ts";
 import { toError } from "../lib/error-code.ts";
 import type { MemberInterface } from "../member/interfaces.ts";
 import { MemberApi } from "../member/member-api.ts";
@@ -16,30 +16,23 @@ import {
   type RootPasswordResult,
 } from "../offline/root-password-request.ts";
 
-const POLL_MS = 1_000;
-
 type RootApi = Pick<MemberInterface, "authenticate" | "changeAuth">;
 
-/** Polls for requests until `isStopped` returns true. Never rejects. */
-export async function serveRootPasswordResets(
-  member: Member,
-  env: Env,
-  isStopped: () => boolean,
-  audit?: Audit,
-): Promise<void> {
+/** Serves requests until the returned poller is stopped. */
+export function serveRootPasswordResets(member: Member, env: Env, audit?: Audit): FilePoller {
   const internal = MemberApi.internal(member);
   const api = audit?.observeLocal(internal) ?? internal;
   let lastFailure = "";
-  while (!isStopped()) {
+  const directory = `${member.dataDirectory}/member`;
+  return new FilePoller(env, [`${directory}/${REQUEST_FILE}`], async () => {
     try {
-      await handleResetRequest(api, `${member.dataDirectory}/member`, env);
+      await handleResetRequest(api, directory, env);
     } catch (error) {
       const { message } = toError(error);
       if (message !== lastFailure) env.log.warn("root password reset failed", { error });
       lastFailure = message;
     }
-    await sleep(env.clock, POLL_MS);
-  }
+  });
 }
 
 /** Handles the request in `directory`, if there is one. Rejects on a file system error. */

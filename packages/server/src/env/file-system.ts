@@ -99,6 +99,11 @@ export interface FileSystem {
    * code, such as the storage engine. Undefined if all files always belong to the current user.
    */
   matchOwner?(directory: string, referencePath?: string): Promise<void>;
+  /**
+   * Calls `onChange` when one of the files is created, written, replaced or removed. Resolves to a function that stops
+   * watching, or to undefined if such changes cannot be observed.
+   */
+  watch?(paths: readonly string[], onChange: () => void): Promise<(() => void) | undefined>;
   /** When resolved, creations, renames and removals of entries of this directory are durable. */
   syncDirectory(path: string): Promise<void>;
 }

@@ -4,6 +4,7 @@ import { promisify } from "node:util";
 import { errorCode } from "../lib/error-code.ts";
 import { DirectWriter } from "./direct-writer.ts";
 import type { DiskSpace, File, FileStat, FileSystem, OpenOptions } from "./file-system.ts";
+import { watchFiles } from "./watch-files.ts";
 
 /** Errors of systems that cannot sync a directory: Windows, and some network and FUSE file systems. */
 const NO_DIRECTORY_SYNC: ReadonlySet<string | undefined> = new Set(["EPERM", "EINVAL", "ENOTSUP"]);
@@ -228,6 +229,10 @@ export class NodeFileSystem implements FileSystem {
     const stats = await call<fs.StatsFs>((done) => fs.statfs(path, done));
     const unit = await fragmentSize(path, stats);
     return { totalBytes: stats.blocks * unit, freeBytes: stats.bavail * unit };
+  }
+
+  async watch(paths: readonly string[], onChange: () => void): Promise<(() => void) | undefined> {
+    return this.#platform === "linux" ? watchFiles(paths, onChange) : undefined;
   }
 
   async syncDirectory(path: string): Promise<void> {

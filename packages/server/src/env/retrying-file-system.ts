@@ -56,6 +56,10 @@ export class RetryingFileSystem implements FileSystem {
     return this.#inner.remove(path);
   }
 
+  async watch(paths: readonly string[], onChange: () => void): Promise<(() => void) | undefined> {
+    return this.#inner.watch?.(paths, onChange);
+  }
+
   syncDirectory(path: string): Promise<void> {
     return this.#inner.syncDirectory(path);
   }

@@ -21,7 +21,7 @@ export interface Feature<Running extends RunningFeature = RunningFeature> extend
 
 /** A part of a running member. */
 export interface Component {
-  /** Called on every Raft tick, with the monotonic time. */
+  /** Called on Raft ticks, with the monotonic time. An idle member skips some: see `ComponentTicker`. */
   tick?(nowMs: number): void;
   /** Called when the member shuts down. The store stays open until the result settles. */
   stop?(): void | Promise<void>;

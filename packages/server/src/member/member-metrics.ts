@@ -258,7 +258,7 @@ function diskMetrics(member: MetricSources): MetricFamily[] {
   return [
     gauge(
       "etcd_mvcc_db_total_size_in_bytes",
-      "Size of the store on disk in bytes, measured every second.",
+      "Size of the store on disk in bytes, measured every second while it changes.",
       space.sizeBytes,
     ),
     gauge(

@@ -57,6 +57,7 @@ import type { LeaseService } from "./services/lease-service.ts";
 import type { MaintenanceService } from "./services/maintenance-service.ts";
 import type { MembershipService } from "./services/membership-service.ts";
 import { PeerService } from "./services/peer-service.ts";
+import { ComponentTicker } from "./component-ticker.ts";
 import { SpaceReclaimer } from "./space/space-reclaimer.ts";
 import { LowDiskMonitor } from "./space/low-disk-monitor.ts";
 import { SpaceGuard } from "./space/space-guard.ts";
@@ -92,6 +93,7 @@ export class Member<F extends Features = Features> {
   readonly #features: RunningFeature[] = [];
   /** Ticked and stopped in this order. */
   readonly #components: readonly Component[];
+  readonly #ticker: ComponentTicker;
   #stopping: Promise<void> | undefined;
   #isRemoved = false;
   #hasFailed = false;
@@ -181,6 +183,12 @@ export class Member<F extends Features = Features> {
       this.watches,
       ...this.#features,
     ];
+    this.#ticker = new ComponentTicker({
+      components: this.#components,
+      tickCounters: [state, this.leaderTransfer, this.leaderLoss],
+      status: () => core.driver.basicStatus(),
+      lastIndex: () => opened.stableLog.lastIndex(),
+    });
   }
 
   #attach(features: Unattached<F>, parts: MemberParts): F {
@@ -406,9 +414,7 @@ export class Member<F extends Features = Features> {
       opened,
       hooks,
       host: new PeerService(peer),
-      onTick: (nowMs) => {
-        for (const component of this.#components) component.tick?.(nowMs);
-      },
+      onTick: (nowMs) => this.#ticker.tick(nowMs),
       isApplyThrottled: () => this.#space.isApplyThrottled,
       onSnapshotApplied: () => this.#publisher.onSnapshotApplied(),
       delegateSnapshots: () => !this.#hasFailed && this.leaderTransfer.delegateSnapshots(),

@@ -4,8 +4,9 @@
  * updates the member list, so the cluster is unaffected until it runs at its new address.
  */
 import { areSameUrls, type MoveDetails, sharesUrl } from "@kvorum/proto";
-import type { Env, Timer } from "../env/env.ts";
+import type { Env } from "../env/env.ts";
 import { tryStat } from "../env/file-io.ts";
+import { FilePoller } from "../env/file-poller.ts";
 import { toError } from "../lib/error-code.ts";
 import { formatId, type Member } from "../membership/member.ts";
 import {
@@ -15,9 +16,8 @@ import {
   type MemberList,
   type Move,
   MoveFiles,
+  MOVES_FILE,
 } from "./moves-file.ts";
-
-const POLL_MS = 1_000;
 
 export interface MoverOptions {
   readonly env: Pick<Env, "clock" | "fs" | "log">;
@@ -48,8 +48,7 @@ export class Mover {
   #isUpdating = false;
   #isStopped = false;
   #lastError = "";
-  #timer: Timer | undefined;
-  #polling: Promise<void> | undefined;
+  #poller: FilePoller | undefined;
 
   constructor(options: MoverOptions) {
     this.#options = options;
@@ -62,7 +61,11 @@ export class Mover {
 
   /** Resolves once the recorded moves are in effect. Never rejects. */
   async start(): Promise<void> {
-    await this.#poll();
+    const paths = [MOVES_FILE, FINISHED_FILE, LIST_REQUEST_FILE].map((name) =>
+      this.#files.path(name),
+    );
+    this.#poller = new FilePoller(this.#options.env, paths, () => this.#poll());
+    await this.#poller.poll();
     const own = this.#pending.find((move) => move === this.#own);
     if (own === undefined || this.#hasMoved) return;
     this.#options.env.log.warn("this member was moved, but its flags advertise other peer URLs", {
@@ -73,8 +76,7 @@ export class Mover {
 
   async stop(): Promise<void> {
     this.#isStopped = true;
-    this.#timer?.cancel();
-    await this.#polling;
+    await this.#poller?.stop();
   }
 
   /** Returns the URLs that a member is moving to, or none. */
@@ -97,14 +99,15 @@ export class Mover {
     return this.#own !== undefined && areSameUrls(this.#own.peerURLs, this.#options.localUrls);
   }
 
-  #poll(): Promise<void> {
-    this.#polling = this.#step()
-      .catch((error: unknown) => this.#logFailure(error))
-      .then(() => {
-        if (this.#isStopped) return;
-        this.#timer = this.#options.env.clock.setTimer(POLL_MS, () => void this.#poll());
-      });
-    return this.#polling;
+  /** Resolves to true while a move can advance without a change to the files. */
+  async #poll(): Promise<boolean> {
+    try {
+      await this.#step();
+      return this.#pending.length > 0 || !this.#isReady;
+    } catch (error) {
+      this.#logFailure(error);
+      return true;
+    }
   }
 
   async #step(): Promise<void> {

@@ -18,9 +18,9 @@ export interface IncomingStreamOptions {
 }
 
 /**
- * Reads `socket` until it closes, times out, or delivers a malformed message. Sends a heartbeat every second,
- * so that the peer knows the connection is alive even while it is sending us a large message. Acknowledges
- * each of the peer's heartbeats immediately, so that the peer can measure the round-trip time.
+ * Reads `socket` until it closes, times out, or delivers a malformed message. Acknowledges each of the peer's
+ * heartbeats immediately, so that the peer can measure the round-trip time. Sends a heartbeat after a second without
+ * one, so that the peer knows the connection is alive even while it is sending us a large message.
  */
 export function readIncomingStream(
   socket: Socket,
@@ -30,6 +30,7 @@ export function readIncomingStream(
   const idle = new IdleDetector(clock, idleTimeoutMs);
   const reader = new FrameReader();
   let reason = "";
+  let hasAcknowledged = false;
   // Writing to an ended socket would destroy it, together with the messages that have not been read yet.
   const writeIfIdle = (bytes: Uint8Array): void => {
     if (socket.writable && socket.writableLength === 0) socket.write(bytes);
@@ -39,7 +40,10 @@ export function readIncomingStream(
     try {
       const { heartbeats } = reader;
       const frames = reader.push(chunk);
-      if (reader.heartbeats > heartbeats) writeIfIdle(LINK_ACK);
+      if (reader.heartbeats > heartbeats) {
+        writeIfIdle(LINK_ACK);
+        hasAcknowledged = true;
+      }
       const messages = frames.map(decodeMessage);
       if (messages.length > 0) handlers.onMessages(messages);
     } catch (error) {
@@ -60,7 +64,8 @@ export function readIncomingStream(
       socket.destroy();
       return;
     }
-    writeIfIdle(LINK_HEARTBEAT);
+    if (!hasAcknowledged) writeIfIdle(LINK_HEARTBEAT);
+    hasAcknowledged = false;
     timer = clock.setTimer(LINK_HEARTBEAT_INTERVAL_MS, heartbeat);
   };
   heartbeat();

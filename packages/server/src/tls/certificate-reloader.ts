@@ -1,8 +1,6 @@
-/**
- * Hot-reloads certificates. The files are polled every second, which works regardless of how they are
- * replaced: overwritten, renamed into place or symlinked.
- */
-import type { Clock, Env, Log, Timer } from "../env/env.ts";
+/** Hot-reloads certificates, however their files are replaced: overwritten, renamed into place or symlinked. */
+import type { Clock, Env, Log } from "../env/env.ts";
+import { FilePoller } from "../env/file-poller.ts";
 import { formatTimestamp } from "../env/timestamp.ts";
 import { toError } from "../lib/error-code.ts";
 import { Mutex } from "../lib/mutex.ts";
@@ -24,8 +22,6 @@ import {
   readNamedFiles,
   toCertificates,
 } from "./certificate-files.ts";
-
-const CHECK_INTERVAL_MS = 1_000;
 
 /** Each group is reloaded independently, so that new revocations take effect even while a certificate is invalid. */
 const GROUPS: readonly (readonly FileName[])[] = [
@@ -50,8 +46,7 @@ export class CertificateReloader {
   readonly #lastErrors = new Map<readonly FileName[], string>();
   readonly #expiryLog: ExpiryLog;
   readonly #mutex = new Mutex();
-  #timer: Timer | undefined;
-  #isClosed = false;
+  readonly #poller: FilePoller;
 
   private constructor(
     files: CertificateFiles,
@@ -65,7 +60,10 @@ export class CertificateReloader {
     this.#current = current;
     this.#expiryLog = new ExpiryLog(env);
     this.#logExpiries();
-    this.#schedule();
+    const paths = GROUPS.flat()
+      .map((name) => files[name])
+      .filter((path) => path !== "");
+    this.#poller = new FilePoller(env, paths, () => this.#mutex.run(() => this.#check()));
   }
 
   /** Rejects with `CertificateError`. */
@@ -101,20 +99,14 @@ export class CertificateReloader {
   }
 
   close(): void {
-    this.#isClosed = true;
-    this.#timer?.cancel();
+    void this.#poller.stop();
   }
 
-  #schedule(): void {
-    if (this.#isClosed) return;
-    this.#timer = this.#env.clock.setTimer(CHECK_INTERVAL_MS, () => {
-      void this.#mutex.run(() => this.#check()).then(() => this.#schedule());
-    });
-  }
-
-  async #check(): Promise<void> {
+  /** Resolves to true if a file is unusable, which time alone can fix if a certificate is not yet valid. */
+  async #check(): Promise<boolean> {
     for (const group of GROUPS) await this.#reload(group);
     this.#logExpiries();
+    return this.#lastErrors.size > 0;
   }
 
   #logExpiries(): void {

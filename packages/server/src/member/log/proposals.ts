@@ -319,8 +319,8 @@ export class Proposals {
   expire(nowMs: number): void {
     this.#gate.tick(nowMs);
     const isDue = ({ deadlineMs }: PendingProposal): boolean => deadlineMs <= nowMs;
-    const due = [...this.#listInOrder().filter(isDue), ...this.#gate.removeWhile(isDue)];
-    for (const pending of due) this.#timeOut(pending);
+    const admitted = this.#inOrder.size === 0 ? [] : this.#listInOrder().filter(isDue);
+    for (const pending of admitted.concat(this.#gate.removeWhile(isDue))) this.#timeOut(pending);
     while (this.#inOrder.at(0)?.reply.isSettled === true) this.#inOrder.shift();
     for (const pending of this.#outOfOrder.values()) {
       if (pending.deadlineMs <= nowMs) this.#timeOut(pending);

@@ -443,7 +443,7 @@ export class RaftDriver {
     this.#proposeHeld();
     this.#retryReads(false);
     onTick(now);
-    this.wake();
+    if (!this.#isScheduled) this.#processReady();
   }
 
   #failOnError(work: Promise<void>): void {

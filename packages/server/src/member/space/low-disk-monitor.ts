@@ -21,7 +21,10 @@ export interface LowDiskMonitorOptions {
 }
 
 const INTERVAL_MS = 1_000;
+const INTERVAL_MS_MAX = 10_000;
 const MIB = 1024 * 1024;
+/** A disk is measured before a writer of this speed could fill it. */
+const FILL_BYTES_PER_MS = 2 * MIB;
 
 export class LowDiskMonitor {
   readonly #options: LowDiskMonitorOptions;
@@ -63,7 +66,8 @@ export class LowDiskMonitor {
   /** Call on every tick. */
   tick(nowMs: number): void {
     if (nowMs < this.#nextMs || this.#isChecking || this.#options.disks.length === 0) return;
-    this.#nextMs = nowMs + INTERVAL_MS;
+    const fillMs = this.#isLow ? 0 : (this.freeBytes ?? 0) / FILL_BYTES_PER_MS;
+    this.#nextMs = nowMs + Math.max(INTERVAL_MS, Math.min(fillMs, INTERVAL_MS_MAX));
     this.#isChecking = true;
     this.#check()
       .catch((error: unknown) =>

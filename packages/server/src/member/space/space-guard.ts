@@ -32,6 +32,8 @@ export interface SpaceGuardOptions {
 }
 
 const MEASURE_INTERVAL_MS = 1_000;
+/** The files of a store without recent changes are measured at this interval, because only the engine changes them. */
+const IDLE_MEASURE_INTERVAL_MS = 10_000;
 /**
  * While a compaction is pending, writes are admitted up to this multiple of the quota. Beyond that they are rejected
  * with `too many requests`.
@@ -60,6 +62,8 @@ export class SpaceGuard {
   #hasBacklog = false;
   #nextMeasureMs = 0;
   #isMeasuring = false;
+  #measuredMs = -Infinity;
+  #changedMs = -Infinity;
   readonly #alarm: SpaceAlarm;
   readonly #warnings: QuotaWarnings;
 
@@ -105,16 +109,26 @@ export class SpaceGuard {
   tick(nowMs: number): void {
     this.live.tick(nowMs);
     this.#updateCompactionDebt();
+    if (this.#options.state.backend.pendingBytes > 0) this.#changedMs = nowMs;
     if (nowMs < this.#nextMeasureMs || this.#isMeasuring) return;
     this.#nextMeasureMs = nowMs + MEASURE_INTERVAL_MS;
     this.#isMeasuring = true;
     if (this.live.scan !== undefined) this.growth.record(nowMs, this.sizeInUseBytes);
-    this.measure()
+    this.#measureIfDue(nowMs)
       .then(() => this.#updateAlarm(nowMs))
       .catch((error: unknown) => this.#options.log.warn("failed to measure the store", { error }))
       .finally(() => {
         this.#isMeasuring = false;
       });
+  }
+
+  async #measureIfDue(nowMs: number): Promise<void> {
+    const isIdle = this.live.isSettled && nowMs - this.#changedMs > IDLE_MEASURE_INTERVAL_MS;
+    if (isIdle && nowMs - this.#measuredMs < IDLE_MEASURE_INTERVAL_MS) return;
+    const before = this.#sizeBytes;
+    this.#measuredMs = nowMs;
+    await this.measure();
+    if (this.#sizeBytes !== before) this.#changedMs = nowMs;
   }
 
   #updateAlarm(nowMs: number): void {
