@@ -365,6 +365,8 @@ export interface TransportReceiver {
   receiveSnapshot(message: Message, chunks: AsyncIterable<Uint8Array>): Promise<void>;
   /** Called when messages to this peer were dropped. */
   reportUnreachable(id: NodeId): void;
+  /** Called repeatedly while this peer has no stream to this member and dialing it fails, as when its process has died. */
+  reportDown(id: NodeId): void;
 }
 
 /** The peer network: unreliable, but ordered per peer within a connection. */

@@ -9,6 +9,7 @@ import { type Entry, type Message, NONE } from "../raft/messages.ts";
 import type { RawNode } from "../raft/raw-node.ts";
 import { ApplyQueue, type LongApply } from "./log/apply-queue.ts";
 import { EntryApplier } from "./log/entry-applier.ts";
+import { Failover } from "./log/failover.ts";
 import { LogLookahead } from "./log/log-lookahead.ts";
 import { campaignTermMin } from "./bootstrap/repeated-restore.ts";
 import { authorize } from "../state/entry-kinds.ts";
@@ -59,6 +60,7 @@ export class MemberCore {
   readonly reads: LinearizableReads;
   readonly lookahead: LogLookahead;
   readonly driver: RaftDriver;
+  readonly failover: Failover;
   readonly applyQueue: ApplyQueue;
   readonly checkpointer: Checkpointer;
   readonly snapshots: SnapshotTransfer;
@@ -114,6 +116,7 @@ export class MemberCore {
     this.applyQueue = this.#createApplyQueue();
     this.checkpointer = this.#createCheckpointer();
     this.driver = this.#createDriver();
+    this.failover = new Failover({ driver: this.driver, clock, tickMs: settings.tickMs });
   }
 
   /** The applied state. */

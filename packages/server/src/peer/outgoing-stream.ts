@@ -56,6 +56,8 @@ export interface OutgoingStreamOptions {
   /** Called once per outage, when the connection breaks or cannot be established. */
   readonly onDown: (reason: string) => void;
   readonly onUp: () => void;
+  /** Called for each dial that fails or is rejected. */
+  readonly onDialFailed: () => void;
   /** Called when the peer reports that this member was removed from the cluster. */
   readonly onRemoved: () => void;
   /** Called with the peer's cluster id if the peer belongs to a different cluster. */
@@ -114,6 +116,7 @@ export class OutgoingStream {
   /** Why there is no connection. */
   #failure = networkFailure("not connected yet");
   #isDown = false;
+  #hasDialFailed = false;
   #isClosed = false;
 
   constructor(urls: readonly string[], options: OutgoingStreamOptions) {
@@ -128,6 +131,11 @@ export class OutgoingStream {
     return isRecent(this.#options.clock, this.#confirmedMs)
       ? undefined
       : networkFailure("no response");
+  }
+
+  /** True if a dial has failed since the last connection. */
+  get hasDialFailed(): boolean {
+    return this.#hasDialFailed;
   }
 
   /** Keeps a connection to one of the URLs. */
@@ -190,7 +198,7 @@ export class OutgoingStream {
     });
     dial.once("response", (response) => this.#onRejected(response));
     dial.once("timeout", () => dial.destroy(new Error("dial timed out")));
-    dial.on("error", (error) => this.#redial(dialFailure(error, dial.socket)));
+    dial.on("error", (error) => this.#onDialFailed(dialFailure(error, dial.socket)));
     dial.end();
   }
 
@@ -204,7 +212,7 @@ export class OutgoingStream {
     // A wrong URL can point to any server, so trust a removal notice only from our own cluster.
     else if (clusterId !== undefined && statusCode === STATUS_REMOVED) onRemoved();
     const isPermanent = PERMANENT_STATUSES.has(statusCode);
-    this.#redial(
+    this.#onDialFailed(
       isMismatch
         ? { error: OTHER_CLUSTER_ERROR, errorKind: "otherCluster" }
         : { error: rejectionReason(response), errorKind: "refused" },
@@ -221,8 +229,10 @@ export class OutgoingStream {
     const { clock, idleTimeoutMs, traffic } = this.#options;
     this.#socket = socket;
     this.#idle = new IdleDetector(clock, idleTimeoutMs);
-    this.#confirmedMs = clock.monotonicMs();
+    const connectedMs = clock.monotonicMs();
+    this.#confirmedMs = connectedMs;
     this.#isDown = false;
+    this.#hasDialFailed = false;
     traffic.isActive = true;
     socket.setNoDelay(true);
     socket.setTimeout(0);
@@ -235,7 +245,9 @@ export class OutgoingStream {
       traffic.disconnects += 1;
       this.#timer?.cancel();
       const reason = isRecent(clock, this.#confirmedMs) ? "connection closed" : "no response";
-      this.#redial(networkFailure(reason));
+      // The next dial shows whether the peer is down, so it waits only if the connection was short-lived.
+      const delayMs = Math.max(0, connectedMs + REDIAL_DELAY_MS - clock.monotonicMs());
+      this.#redial(networkFailure(reason), delayMs);
     });
     this.#options.onUp();
     this.#scheduleHeartbeat(url);
@@ -279,6 +291,13 @@ export class OutgoingStream {
       this.#sendOrigin(url);
       this.#scheduleHeartbeat(url);
     });
+  }
+
+  #onDialFailed(failure: LinkFailure, delayMs = REDIAL_DELAY_MS): void {
+    this.#redial(failure, delayMs);
+    if (this.#isClosed) return;
+    this.#hasDialFailed = true;
+    this.#options.onDialFailed();
   }
 
   #redial(failure: LinkFailure, delayMs = REDIAL_DELAY_MS): void {

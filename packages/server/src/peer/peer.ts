@@ -24,6 +24,7 @@ export interface PeerOptions {
   readonly log: Log;
   /** Called when messages to this peer were dropped. */
   readonly onUnreachable: () => void;
+  readonly onDialFailed: () => void;
   readonly onRemoved: () => void;
   /** Called with the peer's cluster id if the peer belongs to a different cluster. */
   readonly onClusterMismatch: (clusterId: bigint) => void;
@@ -75,6 +76,7 @@ export class Peer {
       clock,
       onRemoved,
       onClusterMismatch,
+      onDialFailed: options.onDialFailed,
       onUp: () => {
         log.info("connected to peer", { "remote-peer-id": formatId(id) });
         onUp();
@@ -91,6 +93,10 @@ export class Peer {
   /** Why messages do not reach the peer; undefined if they do. */
   get sendFailure(): LinkFailure | undefined {
     return this.#outgoing.failure;
+  }
+
+  get hasDialFailed(): boolean {
+    return this.#outgoing.hasDialFailed;
   }
 
   reconnect(): void {

@@ -36,7 +36,7 @@ export interface PeerTransportOptions {
   readonly requestTimeoutMs: number;
   /** An outgoing stream is considered dead if nothing is received for this long. */
   readonly streamIdleTimeoutMs: number;
-  readonly receiver: Pick<PeerHandler, "reportUnreachable"> & LogRequirements;
+  readonly receiver: Pick<PeerHandler, "reportUnreachable" | "reportDown"> & LogRequirements;
   /** Default: those of `receiver`. */
   readonly requirements?: LogRequirements;
   /** Called when a peer reports that this member was removed from the cluster. */
@@ -114,6 +114,7 @@ export class PeerTransport implements Transport {
       onUp: () => this.#mismatchedClusters.delete(id),
       onClusterMismatch: (clusterId) => this.#reportClusterMismatch(id, clusterId),
       onUnreachable: () => receiver.reportUnreachable(id),
+      onDialFailed: () => this.#reportIfDown(id),
     });
     this.#peers.set(id, peer);
   }
@@ -201,6 +202,7 @@ export class PeerTransport implements Transport {
     const isDisconnected = this.#incoming.activeSince(id) === undefined;
     if (isDisconnected && this.#unknownPeers.has(id)) this.#dropPeer(id);
     else if (isDisconnected) this.recordMove(id, []);
+    this.#reportIfDown(id);
   }
 
   peer(id: NodeId): PeerRequests | undefined {
@@ -224,6 +226,13 @@ export class PeerTransport implements Transport {
    */
   #supportsLog(id: NodeId): boolean {
     return this.#builds.supportsLog(this.build(id));
+  }
+
+  /** Closed streams alone prove little, because a proxy or a firewall can reset those of a healthy peer. */
+  #reportIfDown(id: NodeId): void {
+    const isDown =
+      this.#peers.get(id)?.hasDialFailed === true && this.activeSince(id) === undefined;
+    if (isDown) this.#options.receiver.reportDown(id);
   }
 
   #reportClusterMismatch(id: NodeId, clusterId: bigint): void {

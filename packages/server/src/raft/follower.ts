@@ -1,4 +1,5 @@
 import { hup } from "./election/campaign.ts";
+import { handlePollResponse } from "./election/failover.ts";
 import { RaftError } from "./errors.ts";
 import { hex, type Message, NONE } from "./messages.ts";
 import type { Raft } from "./raft.ts";
@@ -32,6 +33,9 @@ export function stepFollower(raft: Raft, message: Message): void {
     case "MsgReadIndexResp":
       raft.readStates.push({ index: message.index, context: message.context });
       break;
+    case "MsgPreVoteResp":
+      handlePollResponse(raft, message);
+      break;
     case "MsgForgetLeader":
       forgetLeader(raft);
       break;
@@ -50,6 +54,7 @@ export function stepFollower(raft: Raft, message: Message): void {
 function acknowledgeLeader(raft: Raft, message: Message): void {
   raft.electionElapsed = 0;
   raft.lead = message.from;
+  raft.leaderHealth = "Trusted";
 }
 
 function forwardProposal(raft: Raft, message: Message): void {

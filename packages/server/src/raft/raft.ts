@@ -15,6 +15,7 @@ import { stepCandidate } from "./candidate.ts";
 import { restoreConfig } from "./confchange/apply.ts";
 import type { ResolvedConfig } from "./config.ts";
 import { handleVoteRequest, hup } from "./election/campaign.ts";
+import { handleRivalPoll, type LeaderHealth } from "./election/failover.ts";
 import { admitHigherTerm, handleLowerTerm } from "./election/term.ts";
 import { stepFollower } from "./follower.ts";
 import { stepLeader } from "./leader.ts";
@@ -49,6 +50,8 @@ export class Raft {
   state: RaftState = "StateFollower";
   /** The leader of `term`, or NONE if unknown. */
   lead: NodeId = NONE;
+  /** Follower only. */
+  leaderHealth: LeaderHealth = "Trusted";
   /** The target of the leader transfer in progress, or NONE. */
   leadTransferee: NodeId = NONE;
   isLearner = false;
@@ -134,8 +137,11 @@ export class Raft {
         hup(this, this.config.preVote ? "PreElection" : "Election");
         break;
       case "MsgVote":
-      case "MsgPreVote":
         handleVoteRequest(this, message);
+        break;
+      case "MsgPreVote":
+        if (this.leaderHealth === "Polling") handleRivalPoll(this, message);
+        else handleVoteRequest(this, message);
         break;
       case "MsgStorageAppendResp":
         handleStorageAppendResponse(this, message);
@@ -186,9 +192,11 @@ export class Raft {
       if (term === 0) fail(`term should be set when sending ${type} [term(${this.term})]`);
       return;
     }
+    // A proposal has a term only if its proposer has restricted it to that term.
+    if (type === "MsgProp") return;
     if (term !== 0) fail(`term should not be set when sending ${type} [term(${term})]`);
-    // Forwarded requests carry no term: the member that is the leader when they arrive handles them in its own term.
-    if (type !== "MsgProp" && type !== "MsgReadIndex") message.term = this.term;
+    // A forwarded read carries no term: the member that is the leader when it arrives handles it in its own term.
+    if (type !== "MsgReadIndex") message.term = this.term;
   }
 
   becomeFollower(term: number, lead: NodeId): void {
@@ -212,6 +220,7 @@ export class Raft {
     assert(this.state !== "StateLeader", "invalid transition [leader -> pre-candidate]");
     this.tracker.resetVotes();
     this.lead = NONE;
+    this.leaderHealth = "Trusted";
     this.state = "StatePreCandidate";
     this.config.logger.info(`${hex(this.id)} became pre-candidate at term ${this.term}`);
   }
@@ -242,6 +251,7 @@ export class Raft {
       this.vote = NONE;
     }
     this.lead = NONE;
+    this.leaderHealth = "Trusted";
     this.electionElapsed = 0;
     this.heartbeatElapsed = 0;
     const { electionTick, random } = this.config;

@@ -3,6 +3,7 @@ import { encodeConfChange } from "./codec.ts";
 import { type Config, resolveConfig } from "./config.ts";
 import { applyConfChange } from "./confchange/apply.ts";
 import { type AnyConfChange, asConfChangeV2 } from "./confchange/conf-change.ts";
+import { poll, suspectLeader } from "./election/failover.ts";
 import { RaftError } from "./errors.ts";
 import { entriesSize } from "./log/entry-size.ts";
 import {
@@ -70,13 +71,16 @@ export class RawNode {
    * Atomically proposes one entry per payload, at consecutive indexes. The payloads must not be modified
    * afterward. Throws ErrProposalDropped if there is no leader or it is not accepting proposals. A proposal
    * can still be lost silently if it is forwarded or the leader changes.
+   *
+   * With `isForThisTerm`, a leader of a later term ignores the proposal. It is therefore safe to propose it again
+   * if an entry of a later term is committed without it.
    */
-  propose(payloads: readonly Uint8Array[]): void {
+  propose(payloads: readonly Uint8Array[], isForThisTerm = false): void {
     const entries: Entry[] = new Array(payloads.length);
     for (let i = 0; i < payloads.length; i++) {
       entries[i] = { term: 0, index: 0, type: "EntryNormal", data: payloads[i]! };
     }
-    this.#proposeEntries(entries);
+    this.#proposeEntries(entries, isForThisTerm ? this.raft.term : 0);
   }
 
   /**
@@ -85,11 +89,12 @@ export class RawNode {
    */
   proposeConfChange(change: AnyConfChange): void {
     const { type, data } = encodeConfChange(change);
-    this.#proposeEntries([{ term: 0, index: 0, type, data }]);
+    this.#proposeEntries([{ term: 0, index: 0, type, data }], 0);
   }
 
-  #proposeEntries(entries: Entry[]): void {
+  #proposeEntries(entries: Entry[], term: number): void {
     const message = createMessage("MsgProp");
+    message.term = term;
     message.from = this.raft.id;
     message.entries = entries;
     this.raft.step(message);
@@ -140,6 +145,19 @@ export class RawNode {
   /** Makes a follower forget its leader, so that it can vote for another candidate immediately. */
   forgetLeader(): void {
     this.raft.step(createMessage("MsgForgetLeader"));
+  }
+
+  /**
+   * Reports that `id` seems to be down. If it is the leader, this member may vote for another until it hears from `id`
+   * again. Returns its position among the voters that could succeed `id`, or undefined if it is not one of them.
+   */
+  suspectLeader(id: NodeId): number | undefined {
+    return suspectLeader(this.raft, id);
+  }
+
+  /** While the leader is suspected, asks the voters for pre-votes, and campaigns if a quorum grants them. */
+  pollVoters(): void {
+    poll(this.raft);
   }
 
   /** Reports that the last messages to `id` were probably lost. */

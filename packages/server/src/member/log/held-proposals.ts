@@ -1,6 +1,7 @@
 /**
  * Buffers proposals that peers forwarded during or just after a leader transfer, so that they can be passed
- * to the next leader. Otherwise their clients would get no response until they time out.
+ * to the next leader. Otherwise their clients would get no response until they time out. A proposal that is
+ * restricted to its term is accepted only if the transfer is aborted, and is otherwise retried by its proposer.
  */
 import { entriesSize } from "../../raft/log/entry-size.ts";
 import type { Message } from "../../raft/messages.ts";

@@ -1,9 +1,10 @@
 /**
- * Fails proposals whose entries were overwritten, as soon as it is certain that no member will apply them.
+ * Retries proposals that a leader change has lost, as soon as it is certain that no member will apply them.
  *
- * An entry that a new leader overwrote here may survive on another member, which could become leader and
- * commit it. But terms never decrease along a log, so once an entry of a later term is applied, no entry of
- * an earlier term will be. The client then gets `leader changed`, meaning that its request was not executed.
+ * A proposal can be appended only in the term in which it was made. Its entry may survive on another member, which
+ * could become leader and commit it. But terms never decrease along a log, so once an entry of a later term is applied,
+ * no entry of an earlier term will be. A request that cannot be retried, such as an overwritten membership change, then
+ * fails with `leader changed`, meaning that it was not executed.
  *
  * When a snapshot replaces the log, this member cannot tell which requests it includes. Their clients get an
  * error indicating that the outcome is unknown.
@@ -23,6 +24,9 @@ interface OverwrittenProposal {
 export class LostProposals {
   readonly #proposals: Proposals;
   #overwritten: OverwrittenProposal[] = [];
+  /** Proposals that a snapshot may include. */
+  readonly #uncertain = new WeakSet<PendingProposal>();
+  #appliedTerm = 0;
 
   constructor(proposals: Proposals) {
     this.#proposals = proposals;
@@ -36,8 +40,12 @@ export class LostProposals {
     }
   }
 
-  /** Call with the term of each applied entry. */
+  /** Call with the term of each entry, before it is applied and after the previous one has been. */
   onApplied(term: number): void {
+    if (term > this.#appliedTerm) {
+      this.#appliedTerm = term;
+      this.#retryBefore(term);
+    }
     if (this.#overwritten.length === 0) return;
     const isLost = (item: OverwrittenProposal): boolean => item.term < term;
     const lost = this.#overwritten.filter(isLost);
@@ -46,12 +54,33 @@ export class LostProposals {
     this.#reject(lost, EtcdError.from(EtcdErrors.leaderChanged));
   }
 
+  #retryBefore(term: number): void {
+    const proposals = this.#proposals;
+    const retried = new Set<PendingProposal>();
+    for (const pending of proposals.listProposedBefore(term)) {
+      if (this.#uncertain.has(pending)) {
+        proposals.settle(pending, undefined, EtcdError.from(EtcdErrors.timeoutDueToLeaderFail));
+      } else if (pending.asLeader) {
+        proposals.settle(pending, undefined, EtcdError.from(EtcdErrors.leaderChanged));
+      } else {
+        retried.add(pending);
+      }
+    }
+    if (retried.size === 0) return;
+    this.#overwritten = this.#overwritten.filter(({ pending }) => !retried.has(pending));
+    proposals.retry([...retried]);
+  }
+
   /** Call when a snapshot at `index` replaces the log. `entries` are the log's unapplied entries. */
   onLogReplaced(entries: readonly Entry[], index: number): void {
     this.onOverwritten(entries.filter((entry) => entry.index <= index));
     this.#reject(this.#overwritten, EtcdError.from(EtcdErrors.timeoutDueToLeaderFail));
     this.#overwritten = [];
     this.onOverwritten(entries.filter((entry) => entry.index > index));
+    const excluded = new Set(this.#overwritten.map(({ pending }) => pending));
+    for (const pending of this.#proposals.listProposedBefore(Infinity)) {
+      if (!excluded.has(pending)) this.#uncertain.add(pending);
+    }
   }
 
   #reject(requests: readonly OverwrittenProposal[], error: EtcdError): void {

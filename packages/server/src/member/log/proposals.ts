@@ -35,6 +35,8 @@ export interface PendingProposal {
   readonly reply: Reply<ApplyResponse | undefined>;
   /** Undefined if the proposal bypasses the gate. */
   readonly ticket: Ticket | undefined;
+  /** The only term in which the entry can be appended, or 0 while Raft does not have the proposal. */
+  term: number;
 }
 
 export interface ProposalsOptions {
@@ -149,7 +151,8 @@ export class Proposals {
     if (rejection !== undefined) return Reply.rejected(EtcdError.from(rejection));
     const nowMs = clock.monotonicMs();
     const reply = new Reply<ApplyResponse | undefined>();
-    const pending = { id, data, request, deadlineMs: nowMs + timeoutMs, asLeader, reply, ticket };
+    const deadlineMs = nowMs + timeoutMs;
+    const pending = { id, data, request, deadlineMs, asLeader, reply, ticket, term: 0 };
     this.#count += 1;
     scheduler.begin();
     this.#bytes += data.length;
@@ -166,7 +169,7 @@ export class Proposals {
     const parts = { data: NO_DATA, request: undefined, asLeader: false, reply, ticket: undefined };
     this.#count += 1;
     this.#options.scheduler.begin();
-    this.#outOfOrder.set(id, { id, ...parts, deadlineMs: this.#deadlineMs() });
+    this.#outOfOrder.set(id, { id, ...parts, deadlineMs: this.#deadlineMs(), term: 0 });
     return reply;
   }
 
@@ -180,8 +183,11 @@ export class Proposals {
     this.#queue.push(pending);
   }
 
-  /** Removes and returns the proposals that may go to Raft, in order. The caller must propose or `requeue` them. */
-  takeQueued(): PendingProposal[] {
+  /**
+   * Removes and returns the proposals that may go to Raft, in order. The caller must propose them for `term` only, or
+   * `requeue` them.
+   */
+  takeQueued(term = 0): PendingProposal[] {
     const { clock, timeoutMs } = this.#options;
     const nowMs = clock.monotonicMs();
     while (this.#gate.hasNext) {
@@ -192,6 +198,7 @@ export class Proposals {
     }
     const taken = this.#queue;
     this.#queue = [];
+    for (const pending of taken) pending.term = term;
     return taken;
   }
 
@@ -214,7 +221,19 @@ export class Proposals {
    */
   requeue(dropped: PendingProposal[]): void {
     const waiting = dropped.filter((pending) => !pending.reply.isSettled);
+    for (const pending of waiting) pending.term = 0;
     this.#queue = [...waiting, ...this.#queue];
+  }
+
+  /** Proposes again what can no longer be applied. */
+  retry(lost: PendingProposal[]): void {
+    this.requeue(lost);
+    this.#options.onQueued();
+  }
+
+  /** Lists the pending proposals that Raft took in a term before `term`. */
+  listProposedBefore(term: number): PendingProposal[] {
+    return this.#listPending().filter((pending) => pending.term > 0 && pending.term < term);
   }
 
   /**

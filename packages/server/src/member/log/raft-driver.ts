@@ -268,10 +268,13 @@ export class RaftDriver {
     if (!proposals.hasQueued || this.#leader === NONE || this.#isLeaderUnreachable) return;
     // The core may have stepped down since its last Ready, earlier in this event-loop iteration.
     if (node.basicStatus().raftState !== "StateLeader") proposals.rejectLeaderOnly();
-    const taken = proposals.takeQueued();
+    const taken = proposals.takeQueued(node.term);
     if (taken.length === 0) return;
     try {
-      node.propose(taken.map(({ data }) => data));
+      node.propose(
+        taken.map(({ data }) => data),
+        true,
+      );
     } catch (error) {
       if (!isRaftError(error, "ErrProposalDropped")) throw error;
       proposals.requeue(taken);
@@ -293,6 +296,7 @@ export class RaftDriver {
     }
     this.#leader = lead;
     this.#isLeader = isLeader;
+    this.#isLeaderUnreachable = false;
     this.#options.proposals.rejectLeaderOnly();
     this.#options.reads.rejectLeaderOnly();
     this.#options.onLeaderChange(lead, isLeader);

@@ -42,7 +42,7 @@ interface PeerServiceMember {
   readonly identity: Identity;
   readonly leaderId: bigint;
   readonly isLeader: boolean;
-  readonly core: Pick<MemberCore, "driver" | "snapshots" | "transport">;
+  readonly core: Pick<MemberCore, "driver" | "failover" | "snapshots" | "transport">;
   readonly membership: Pick<MembershipService, "promoteAsLeader">;
   readonly leases: Pick<LeaseService, "renewAsLeader" | "timeToLiveAsLeader">;
   readonly maintenance: Pick<MaintenanceService, "hashKV">;
@@ -223,6 +223,10 @@ export class PeerService implements PeerHandler {
 
   reportUnreachable(id: NodeId): void {
     this.#options.member().core.driver.run((node) => node.reportUnreachable(id));
+  }
+
+  reportDown(id: NodeId): void {
+    this.#options.member().core.failover.onPeerDown(id);
   }
 
   async promoteMember(id: bigint): Promise<void> {

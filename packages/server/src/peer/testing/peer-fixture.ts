@@ -47,6 +47,7 @@ export class RecordingHost implements PeerHandler {
   /** The outcome of each snapshot: its contents, or a marker if it was aborted. */
   readonly snapshots = new AsyncQueue<string>();
   readonly unreachable = new AsyncQueue<bigint>();
+  readonly down = new AsyncQueue<bigint>();
   /** The peers that reported that this member was removed. */
   readonly removals = new AsyncQueue<bigint>();
   readonly mismatches = new AsyncQueue<{ readonly id: bigint; readonly clusterId: bigint }>();
@@ -90,6 +91,10 @@ export class RecordingHost implements PeerHandler {
 
   reportUnreachable(id: bigint): void {
     this.unreachable.add(id);
+  }
+
+  reportDown(id: bigint): void {
+    this.down.add(id);
   }
 
   async promoteMember(): Promise<void> {}

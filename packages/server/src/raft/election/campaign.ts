@@ -33,7 +33,7 @@ export function hup(raft: Raft, type: CampaignType): void {
  * A change takes effect when it is applied. With a committed but unapplied change, this member would count
  * votes under a possibly obsolete configuration.
  */
-function hasUnappliedConfChanges(raft: Raft): boolean {
+export function hasUnappliedConfChanges(raft: Raft): boolean {
   const { log } = raft;
   let lo = log.applied + 1;
   while (lo <= log.committed) {
@@ -66,7 +66,7 @@ export function campaign(raft: Raft, type: CampaignType): void {
   }
 }
 
-function requestVote(raft: Raft, id: NodeId, term: number, type: CampaignType): void {
+export function requestVote(raft: Raft, id: NodeId, term: number, type: CampaignType): void {
   const request = createMessage(type === "PreElection" ? "MsgPreVote" : "MsgVote", id);
   request.term = term;
   request.index = raft.log.lastIndex();
@@ -79,10 +79,16 @@ function requestVote(raft: Raft, id: NodeId, term: number, type: CampaignType): 
   raft.send(request);
 }
 
-/** True while this member must not vote, because it received a message from its leader within the election timeout. */
+/**
+ * True while this member must not vote, because it received a message from its leader within the election timeout and
+ * has no evidence that the leader has failed since.
+ */
 export function inLease(raft: Raft): boolean {
   return (
-    raft.config.checkQuorum && raft.lead !== NONE && raft.electionElapsed < raft.config.electionTick
+    raft.config.checkQuorum &&
+    raft.lead !== NONE &&
+    raft.leaderHealth === "Trusted" &&
+    raft.electionElapsed < raft.config.electionTick
   );
 }
 

@@ -1,0 +1,43 @@
+/** Turns the transport's reports that the leader is down into polls for a successor (`raft/election/failover.ts`). */
+import type { Clock } from "../../env/env.ts";
+import type { NodeId } from "../../raft/messages.ts";
+import type { RaftDriver } from "./raft-driver.ts";
+
+export interface FailoverOptions {
+  readonly driver: Pick<RaftDriver, "leader" | "run">;
+  readonly clock: Pick<Clock, "setTimer">;
+  readonly tickMs: number;
+}
+
+/** All followers notice at once, so they poll in turn. A tick is configured to exceed a round trip. */
+const TURN_TICKS = 0.25;
+
+export class Failover {
+  readonly #options: FailoverOptions;
+  #isWaiting = false;
+
+  constructor(options: FailoverOptions) {
+    this.#options = options;
+  }
+
+  /** The transport repeats its report while the peer is down, which repeats a poll that came too early or was lost. */
+  onPeerDown(id: NodeId): void {
+    const { driver } = this.#options;
+    if (id !== driver.leader) return;
+    driver.run((node) => {
+      const position = node.suspectLeader(id);
+      if (position === 0) node.pollVoters();
+      else if (position !== undefined) this.#pollAfter(position);
+    });
+  }
+
+  #pollAfter(turns: number): void {
+    const { driver, clock, tickMs } = this.#options;
+    if (this.#isWaiting) return;
+    this.#isWaiting = true;
+    clock.setTimer(turns * TURN_TICKS * tickMs, () => {
+      this.#isWaiting = false;
+      driver.run((node) => node.pollVoters());
+    });
+  }
+}
