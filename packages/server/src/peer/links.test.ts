@@ -36,3 +36,24 @@ test("a link that drops traffic is reported in its direction while its connectio
   const refused = await waitForLink(one, (link) => link.error?.includes("ECONNREFUSED") === true);
   assert.equal(refused.canSend, false);
 });
+
+test("a peer is reported down only once it also refuses a new stream", async () => {
+  const [one, two] = [await startPeer({ id: 1n }), await startPeer({ id: 2n })];
+  const [toOne, toTwo] = [await Relay.to(one.port), await Relay.to(two.port)];
+  one.transport.addPeer(2n, [toTwo.url]);
+  two.transport.addPeer(1n, [toOne.url]);
+  const isUp = (link: PeerLink): boolean => link.canSend && link.canReceive;
+  await Promise.all([waitForLink(one, isUp), waitForLink(two, isUp)]);
+  let isReported = false;
+  const reported = one.host.down.next().finally(() => (isReported = true));
+
+  toOne.dropConnections();
+  toTwo.dropConnections();
+  await waitForLink(one, (link) => toOne.accepted > 1 && toTwo.accepted > 1 && isUp(link));
+  toTwo.close();
+  await waitForLink(one, (link) => link.error?.includes("ECONNREFUSED") === true);
+  assert.equal(isReported, false);
+
+  await two.close();
+  assert.equal(await reported, 2n);
+});

@@ -12,8 +12,8 @@ import { LostProposals } from "./lost-proposals.ts";
 import { Proposals } from "./proposals.ts";
 import { RequestIds } from "./request-ids.ts";
 
-/** Three pending puts, at entries 11 to 13 of term 2. */
-function setUp() {
+/** Three pending puts, at entries 11 to 13 of term 2. With `term`, they were proposed for that term only. */
+function setUp(term = 0) {
   const proposals = new Proposals({
     clock: new ManualClock(),
     scheduler: new Scheduler(new ManualClock()),
@@ -28,7 +28,7 @@ function setUp() {
   const replies = ["a", "b", "c"].map((key) =>
     proposals.submit("put", PutRequest.create({ key: Buffer.from(key) }), ANONYMOUS),
   );
-  const entries = proposals.takeQueued().map(({ data }, index): Entry => {
+  const entries = proposals.takeQueued(term).map(({ data }, index): Entry => {
     // Entries that come from the disk or a peer are copies.
     return { term: 2, index: 11 + index, type: "EntryNormal", data: Buffer.from(data) };
   });
@@ -75,4 +75,24 @@ test("a client whose membership change is lost gets an error", async () => {
   lost.onOverwritten([{ term: 2, index: 14, ...encodeConfChange(change) }]);
   lost.onApplied(4);
   await rejects(reply, EtcdErrors.leaderChanged);
+});
+
+test("proposals for an earlier term are retried once, whether or not they reached the log", () => {
+  const { proposals, entries, lost } = setUp(2);
+  lost.onOverwritten(entries.slice(2));
+  lost.onApplied(2);
+  assert.equal(proposals.hasQueued, false);
+  lost.onApplied(3);
+  lost.onApplied(4);
+  assert.equal(proposals.takeQueued(4).length, 3);
+  assert.equal(proposals.pendingCount, 3);
+});
+
+test("a forwarded proposal that a snapshot may include is not retried", async () => {
+  const { proposals, replies, entries, lost } = setUp(2);
+  lost.onLogReplaced(entries.slice(2), 12);
+  lost.onApplied(3);
+  await rejects(replies[0]!, EtcdErrors.timeoutDueToLeaderFail);
+  await rejects(replies[1]!, EtcdErrors.timeoutDueToLeaderFail);
+  assert.equal(proposals.takeQueued(3).length, 1);
 });

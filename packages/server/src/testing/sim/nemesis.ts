@@ -1,6 +1,6 @@
 /**
- * Injects the faults of a run: crashes, pauses, disk failures and stalls, partitions, an unreliable network,
- * and membership changes.
+ * Injects the faults of a run: crashes, pauses, disk failures and stalls, partitions, flapping links, an
+ * unreliable network, and membership changes.
  */
 import type { Prng } from "../../lib/testing/prng.ts";
 import type { SimClock } from "./sim-clock.ts";
@@ -21,6 +21,8 @@ export interface NemesisOptions {
 
 const FAULT_INTERVAL_MS_MAX = 1_500;
 const STRIKE_WRITES = 12;
+const FLAPS_MAX = 12;
+const FLAP_MS_MAX = 300;
 
 export class Nemesis {
   readonly #options: NemesisOptions;
@@ -80,7 +82,8 @@ export class Nemesis {
     else if (roll < 32) this.#stopOne();
     else if (roll < 36) await this.#moveLeader();
     else if (roll < 44) this.#randomMember()?.pause(prng.nextFloat() * 3_000);
-    else if (roll < 60) this.#partition();
+    else if (roll < 56) this.#partition();
+    else if (roll < 61) void this.#flapLink();
     else if (roll < 64) this.#stallLeaderDisk();
     else if (roll < 75) network.heal();
     else if (roll < 90) network.faults = this.#randomNetworkFaults();
@@ -94,8 +97,24 @@ export class Nemesis {
     const victims = prng.chance(0.15) ? [...members()] : [this.#randomMember()];
     for (const victim of victims) {
       if (victim?.isRunning !== true) continue;
-      victim.crash();
+      if (prng.chance(0.6)) victim.kill();
+      else victim.crash();
       this.#restartLater(victim);
+    }
+  }
+
+  /** Repeatedly resets one or both of the streams between the leader and another member. */
+  async #flapLink(): Promise<void> {
+    const { network, clock, prng, report } = this.#options;
+    const [leader, other] = [this.#findLeader(), this.#randomMember()];
+    const [a, b] = [leader, other].map((machine) => machine?.member?.identity.memberId);
+    if (a === undefined || b === undefined || a === b) return;
+    report(`the link between ${leader?.name} and ${other?.name} flaps`);
+    for (let flaps = 1 + prng.nextInt(FLAPS_MAX); flaps > 0 && this.#running; flaps--) {
+      const downMs = prng.nextFloat() * FLAP_MS_MAX;
+      if (prng.chance(0.8)) network.resetStream(a, b, downMs);
+      if (prng.chance(0.8)) network.resetStream(b, a, downMs);
+      await clock.sleep(downMs + prng.nextFloat() * FLAP_MS_MAX);
     }
   }
 

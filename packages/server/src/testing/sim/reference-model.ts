@@ -126,6 +126,7 @@ export class ReferenceModel {
     }
     const text = VALUE_PATTERN.exec(Buffer.from(entry.data).toString("latin1"))?.[0];
     if (text !== undefined && store.currentRevision > before) {
+      if (this.#writeRevisions.has(text)) throw new Violation(`write ${text} was applied twice`);
       this.#writeRevisions.set(text, store.currentRevision);
     }
     return undefined;

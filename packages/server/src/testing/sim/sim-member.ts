@@ -181,6 +181,13 @@ export class SimMember {
     this.#disk.crash("random", prng);
   }
 
+  /** Like `crash`, but the peers notice at once, as they do after SIGKILL. */
+  kill(): void {
+    const id = this.member?.identity.memberId;
+    this.crash();
+    if (id !== undefined) this.#options.network.resetConnections(id);
+  }
+
   /** Crashes the member permanently. */
   retire(): void {
     this.crash();
@@ -271,6 +278,7 @@ export class SimMember {
     incarnation.clock.kill();
     if (incarnation.member !== undefined) {
       this.#options.network.detach(incarnation.member.identity.memberId);
+      this.#options.network.resetConnections(incarnation.member.identity.memberId);
     }
     this.#disk.kill();
   }

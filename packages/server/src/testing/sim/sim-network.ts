@@ -1,6 +1,6 @@
 /**
  * A network that drops, delays, duplicates and reorders messages, and disconnects links in one direction or
- * both. In-flight messages to a member that dies are lost. Every message is encoded and decoded in transit.
+ * both, silently or with a reset. In-flight messages to a member that dies are lost. Every message is encoded and decoded in transit.
  */
 import type {
   LeaseTimeToLiveRequest,
@@ -41,6 +41,7 @@ export interface SimNode {
 const PEER_TIMEOUT_MS = 5_000;
 /** A snapshot has a longer response timeout than other requests. */
 const SNAPSHOT_TIMEOUT_MS = 30_000;
+const REDIAL_DELAY_MS = 100;
 
 export class SimNetwork {
   faults: NetworkFaults = NO_NETWORK_FAULTS;
@@ -51,6 +52,8 @@ export class SimNetwork {
   readonly #nodes = new Map<NodeId, SimNode>();
   /** The disconnected links, one per direction: "from>to". */
   readonly #disconnected = new Set<string>();
+  /** The streams that were reset and cannot be dialed again yet, with the number of faults that hold each. */
+  readonly #resets = new Map<string, number>();
 
   constructor(prng: Prng, clock: SimClock) {
     this.#prng = prng;
@@ -63,6 +66,43 @@ export class SimNetwork {
 
   detach(id: NodeId): void {
     this.#nodes.delete(id);
+  }
+
+  /** Call after `detach` if the machine has survived its process, and so resets its connections and refuses new ones. */
+  resetConnections(id: NodeId): void {
+    for (const [observer, node] of this.#nodes) {
+      const isRefused = (): boolean => !this.#nodes.has(id) && !this.isDisconnected(id, observer);
+      this.#reportDownWhile(node, id, isRefused);
+    }
+  }
+
+  /** Resets the stream that `from` has dialed, and refuses its redials for this duration. */
+  resetStream(from: NodeId, to: NodeId, durationMs: number): void {
+    const key = `${from}>${to}`;
+    const count = (change: number): void =>
+      void this.#resets.set(key, (this.#resets.get(key) ?? 0) + change);
+    count(1);
+    this.#clock.setTimer(durationMs, () => count(-1));
+    this.#nodes.get(to)?.transport.markInactive(from);
+    const isDown = (): boolean => this.isReset(from, to) && this.isReset(to, from);
+    if (!isDown()) return;
+    this.#reportDownWhile(this.#nodes.get(from), to, isDown);
+    this.#reportDownWhile(this.#nodes.get(to), from, isDown);
+  }
+
+  isReset(from: NodeId, to: NodeId): boolean {
+    return (this.#resets.get(`${from}>${to}`) ?? 0) > 0;
+  }
+
+  /** Reports each failed dial, as the peer transport does. */
+  #reportDownWhile(observer: SimNode | undefined, id: NodeId, isDown: () => boolean): void {
+    const dial = (): void => {
+      if (observer?.transport.peer(id) === undefined || !isDown()) return;
+      observer.transport.markInactive(id);
+      observer.host.reportDown(id);
+      observer.clock.setTimer(REDIAL_DELAY_MS, dial);
+    };
+    observer?.clock.setTimer(this.delayMs(), dial);
   }
 
   node(id: NodeId): PeerHandler | undefined {
@@ -83,7 +123,7 @@ export class SimNetwork {
   }
 
   isDisconnected(from: NodeId, to: NodeId): boolean {
-    return this.#disconnected.has(`${from}>${to}`);
+    return this.#disconnected.has(`${from}>${to}`) || this.isReset(from, to);
   }
 
   createTransport(id: NodeId, clock: SimClock): SimTransport {
@@ -161,13 +201,15 @@ export class SimTransport implements Transport {
   }
 
   /**
-   * Sends the messages, and returns those addressed to members that are down and so have no connection. The
+   * Sends the messages, and returns those addressed to members that are down or whose stream was reset. The
    * sender cannot detect a partition.
    */
   send(messages: Message[]): Message[] {
     const unsent: Message[] = [];
     for (const message of messages) {
-      if (!this.#peers.has(message.to) || this.#network.node(message.to) === undefined) {
+      const { to } = message;
+      const isUp = this.#network.node(to) !== undefined && !this.#network.isReset(this.#id, to);
+      if (!this.#peers.has(to) || !isUp) {
         unsent.push(message);
         continue;
       }
@@ -243,6 +285,11 @@ export class SimTransport implements Transport {
     const since =
       activity !== undefined && now - activity.last < PEER_TIMEOUT_MS ? activity.since : now;
     this.#activity.set(id, { since, last: now });
+  }
+
+  /** Call this when the stream from a peer closes. */
+  markInactive(id: NodeId): void {
+    this.#activity.delete(id);
   }
 
   peer(id: NodeId): PeerRequests | undefined {
