@@ -191,8 +191,8 @@ export class Daemon {
     await Promise.all([this.#member?.flush(), this.#audit?.close()]);
     await Promise.all([this.#metricsPorts.close(), this.#tracing?.close()]);
     await Promise.all([this.#tls?.pki?.close(), this.#mover?.stop()]);
-    await Promise.all([this.#rootResets?.stop(), this.#member?.stop()]);
-    await this.#peers.close();
+    // While the peer port is open, peers would redial and take this member for a live one.
+    await Promise.all([this.#rootResets?.stop(), this.#member?.stop(), this.#peers.close()]);
     this.#tls?.clients?.close();
     this.#tls?.peers?.close();
     log.info("closed etcd server");

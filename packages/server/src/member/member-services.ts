@@ -75,6 +75,8 @@ export function createLeaderTransfer(
     voters: () => state.cluster.voters(),
     driver: core.driver,
     transport: core.transport,
+    reads: core.reads,
+    clock: deps.env.clock,
     wal,
     maintenance,
     electionTicks,

@@ -328,7 +328,7 @@ export class Member<F extends Features = Features> {
 
   /** Transfers leadership if this member is the leader and there is another voter. Never rejects. */
   async transferLeadership(): Promise<void> {
-    if (!this.#hasFailed) await this.leaderTransfer.transferLeadership();
+    if (!this.#hasFailed) await this.leaderTransfer.resign();
   }
 
   /** See `FeatureHost.halt`. */

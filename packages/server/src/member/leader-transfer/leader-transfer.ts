@@ -2,10 +2,12 @@
  * Manages leader transfers. A leader transfers leadership when it stops, when its disk stalls, when it cannot send a
  * snapshot, and when another member has a higher priority. Raft handles elections after a leader fails.
  */
-import type { Log } from "../../env/env.ts";
+import type { Clock, Log } from "../../env/env.ts";
+import { sleep } from "../../env/sleep.ts";
 import { formatId } from "../../membership/member.ts";
 import { NONE } from "../../raft/messages.ts";
 import type { Wal } from "../../wal/wal.ts";
+import type { LinearizableReads } from "../log/linearizable-reads.ts";
 import type { RaftDriver } from "../log/raft-driver.ts";
 import type { Transport } from "../interfaces.ts";
 import type { MaintenanceService } from "../services/maintenance-service.ts";
@@ -17,6 +19,8 @@ export interface LeaderTransferOptions {
   readonly memberId: bigint;
   readonly voters: () => readonly { readonly id: bigint }[];
   readonly driver: RaftDriver;
+  readonly reads: Pick<LinearizableReads, "readIndex">;
+  readonly clock: Pick<Clock, "setTimer">;
   readonly transport: Pick<Transport, "activeSince" | "leaderPriority" | "peer">;
   readonly wal: Pick<Wal, "last" | "inFlight">;
   readonly maintenance: Pick<MaintenanceService, "transferLeadership">;
@@ -100,6 +104,19 @@ export class LeaderTransfer {
     await maintenance.transferLeadership(transferee, isPossible).catch((error: unknown) => {
       log.warn("leadership transfer failed", { error });
     });
+  }
+
+  /**
+   * Transfers leadership before a shutdown, and then waits for up to an election timeout until the new leader has
+   * committed an entry. Otherwise its first writes would have to wait for the slowest follower. Never rejects.
+   */
+  async resign(): Promise<void> {
+    const { driver, reads, clock, electionTicks, tickMs } = this.#options;
+    if (!driver.isLeader) return;
+    await this.transferLeadership();
+    if (driver.isLeader || driver.leader === NONE) return;
+    const committed = Promise.resolve(reads.readIndex(false)).catch(() => undefined);
+    await Promise.race([committed, sleep(clock, electionTicks * tickMs)]);
   }
 
   /**

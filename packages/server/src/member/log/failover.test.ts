@@ -104,3 +104,13 @@ test("writes that are forwarded during a leader transfer are applied once", () =
     await world.clock.sleep(ELECTION_TIMEOUT_MS);
     assert.equal(await getVersion(leader, "k"), followers.length);
   }));
+
+test("a leader that resigns stays until its successor has committed an entry", () =>
+  SimWorld.run(async (world) => {
+    const { cluster, leader } = await startCluster(world, 3);
+    cluster.network.faults = { loss: 0, duplicate: 0, delayMinMs: 20, delayMeanMs: 20 };
+    await leader.member!.transferLeadership();
+    const { node } = cluster.leader.core;
+    assert.notEqual(cluster.leader, leader.member);
+    assert.equal(node.termAt(node.basicStatus().commit), node.term);
+  }));

@@ -13,3 +13,10 @@ test("a proposal that is repeatedly rejected eventually expires", () => {
   }
   assert.deepEqual(held.take(6_000), []);
 });
+
+test("a proposal that is restricted to its term is dropped in a later one", () => {
+  const held = new HeldProposals();
+  const proposals = [0, 2, 3].map((term) => ({ ...createMessage("MsgProp", 1n), term }));
+  for (const proposal of proposals) held.add(proposal, 0);
+  assert.deepEqual(held.take(0, 3), [proposals[0], proposals[2]]);
+});

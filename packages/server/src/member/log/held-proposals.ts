@@ -25,10 +25,13 @@ export class HeldProposals {
     if (!this.#deadlineMs.has(message)) this.#deadlineMs.set(message, nowMs + HOLD_MS);
   }
 
-  /** Empties the buffer and returns the messages that have not expired. */
-  take(nowMs: number): Message[] {
+  /** Empties the buffer and returns the messages that have not expired and are valid in `term`. */
+  take(nowMs: number, term = 0): Message[] {
     if (this.#held.length === 0) return [];
-    const unexpired = this.#held.filter((message) => this.#deadlineMs.get(message)! > nowMs);
+    const unexpired = this.#held.filter(
+      (message) =>
+        this.#deadlineMs.get(message)! > nowMs && (message.term === 0 || message.term >= term),
+    );
     this.#held = [];
     this.#bytes = 0;
     return unexpired;

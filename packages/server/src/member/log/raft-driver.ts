@@ -176,8 +176,9 @@ export class RaftDriver {
   /** Resubmits buffered proposals with this member as the sender, which the next leader requires. */
   #proposeHeld(): void {
     if (this.#leader === NONE) return;
-    for (const message of this.#heldProposals.take(this.#options.clock.monotonicMs())) {
-      this.step(Object.assign(message, { from: this.#options.id }));
+    const { clock, node, id } = this.#options;
+    for (const message of this.#heldProposals.take(clock.monotonicMs(), node.term)) {
+      this.step(Object.assign(message, { from: id }));
     }
   }
 
