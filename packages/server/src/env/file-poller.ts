@@ -2,7 +2,13 @@
  * Runs a check of some files when they may have changed. Change notifications spare an idle member the polling. It still
  * polls rarely, because they miss the replacement of an ancestor directory.
  */
-import type { Env, Timer } from "./env.ts";
+import type { Clock, Timer } from "./env.ts";
+import type { FileSystem } from "./file-system.ts";
+
+interface PollerEnv {
+  readonly clock: Pick<Clock, "setTimer">;
+  readonly fs: Pick<FileSystem, "watch">;
+}
 
 const POLL_MS = 1_000;
 const WATCHED_POLL_MS = 10_000;
@@ -10,7 +16,7 @@ const WATCHED_POLL_MS = 10_000;
 const SETTLE_MS = 200;
 
 export class FilePoller {
-  readonly #env: Pick<Env, "clock" | "fs">;
+  readonly #env: PollerEnv;
   readonly #paths: readonly string[];
   readonly #check: () => Promise<boolean | void>;
   /** Undefined if the files are not being watched. */
@@ -21,11 +27,7 @@ export class FilePoller {
   #isStopped = false;
 
   /** `check` must not reject. It resolves to true if it has unfinished work, and then runs again within a second. */
-  constructor(
-    env: Pick<Env, "clock" | "fs">,
-    paths: readonly string[],
-    check: () => Promise<boolean | void>,
-  ) {
+  constructor(env: PollerEnv, paths: readonly string[], check: () => Promise<boolean | void>) {
     this.#env = env;
     this.#paths = paths;
     this.#check = check;
