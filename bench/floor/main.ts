@@ -1,17 +1,19 @@
 /**
- * Measures what Node.js needs for the I/O of a put or a list alone: `pnpm bench floor`. It is a lower bound for
+ * Measures what Node.js needs for the I/O of heartbeats, a put or a list alone: `pnpm bench floor`. It is a lower bound for
  * a member on this host. See server.mjs.
  */
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { connect as connectPlain } from "node:net";
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import { connect } from "node:tls";
 import { TestCa } from "../../packages/server/src/tls/testing/test-ca.ts";
 import { makeTempDir, trackChild } from "../../test/harness/cleanup.ts";
 import { cpuSeconds } from "../process-usage.ts";
 
 const RUN_MS = 4000;
+const IDLE_SECONDS = 20;
 const LIST_BYTES = 300 * 1024 * 1000;
 const REPEATED_LISTS = 5;
 
@@ -57,12 +59,20 @@ async function measurePuts(requestBytes: number, conns: number, clients: number)
   });
   const run = async (): Promise<number> => {
     const before = completed;
-    await new Promise((resolve) => setTimeout(resolve, RUN_MS));
+    await pause(RUN_MS);
     return completed - before;
   };
   await run();
   await report(`put ${requestBytes} B, 3 processes, mTLS, ${clients} clients`, run);
   for (const socket of sockets) socket.destroy();
+  stopAll();
+}
+
+async function measureIdle(): Promise<void> {
+  const ports = [await start({ role: "echo" }), await start({ role: "echo" })];
+  await start({ role: "idleLeader", ports });
+  await pause(RUN_MS);
+  await report("a second of heartbeats, 3 processes, mTLS", () => pause(1000 * IDLE_SECONDS, IDLE_SECONDS));
   stopAll();
 }
 
@@ -78,6 +88,7 @@ async function measureLists(recordBytes: number): Promise<void> {
   stopAll();
 }
 
+await measureIdle();
 await measurePuts(256, 30, 300);
 await measurePuts(4096, 30, 300);
 await measurePuts(100_000, 12, 12);

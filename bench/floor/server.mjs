@@ -11,6 +11,8 @@ import { crc32c } from "@node-rs/crc32";
 const LOG_BYTES = 64 * 1024 * 1024;
 const SEND_BYTES = 256 * 1024;
 const ACK_BYTES = 8;
+const HEARTBEAT_BYTES = 32;
+const HEARTBEAT_MS = 100;
 
 /** Returns a function that appends with group commit to a preallocated file, and reports the total durable bytes. */
 function openLog(path, onDurable) {
@@ -84,6 +86,20 @@ function leader({ tls, path, ports, requestBytes }) {
   });
 }
 
+function echo({ tls }) {
+  return createServer({ ...tls, requestCert: true, noDelay: true }, (socket) => {
+    socket.on("data", (chunk) => socket.write(chunk));
+  });
+}
+
+/** Sends a heartbeat to each of `ports` at the default interval. */
+function idleLeader({ tls, ports }) {
+  const peers = ports.map((port) => connect({ ...tls, port, host: "127.0.0.1" }).resume());
+  const heartbeat = Buffer.alloc(HEARTBEAT_BYTES);
+  setInterval(() => peers.forEach((peer) => peer.write(heartbeat)), HEARTBEAT_MS);
+  return createPlainServer();
+}
+
 /** Sends every record of a file to each connection, reading them one by one in scattered order and checksumming them. */
 function list({ path, records, recordBytes }) {
   const fd = openSync(path, "w+");
@@ -104,5 +120,5 @@ function list({ path, records, recordBytes }) {
 }
 
 const [options] = await once(process, "message");
-const server = { follower, leader, list }[options.role](options);
+const server = { follower, leader, list, echo, idleLeader }[options.role](options);
 server.listen(0, "127.0.0.1", () => process.send(server.address().port));
