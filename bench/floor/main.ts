@@ -72,7 +72,9 @@ async function measureIdle(): Promise<void> {
   const ports = [await start({ role: "echo" }), await start({ role: "echo" })];
   await start({ role: "idleLeader", ports });
   await pause(RUN_MS);
-  await report("a second of heartbeats, 3 processes, mTLS", () => pause(1000 * IDLE_SECONDS, IDLE_SECONDS));
+  await report("a second of heartbeats, 3 processes, mTLS", () =>
+    pause(1000 * IDLE_SECONDS, IDLE_SECONDS),
+  );
   stopAll();
 }
 

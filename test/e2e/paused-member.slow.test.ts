@@ -34,7 +34,7 @@ test("a lease that is kept alive survives a pause longer than its TTL", async (t
   await waitFor(async () => (await client.get("held").string()) === null, "the lease to expire");
 });
 
-test("a write whose log entry was replaced gets an error, and has no effect", async (t) => {
+test("a write whose log entry was replaced is retried, and takes effect once", async (t) => {
   if (!isKvorum) return t.skip("etcd leaves the request pending until it times out");
   const cluster = await Cluster.start({ size: 3 });
   after(() => cluster.dispose());
@@ -46,7 +46,7 @@ test("a write whose log entry was replaced gets an error, and has no effect", as
   const key = Buffer.from("lost");
   await client.call(KV.range, { key, serializable: true });
   for (const other of others) other.pause();
-  const failure = client.call(KV.put, { key, value: Buffer.from("1") }).then(
+  const outcome = client.call(KV.put, { key, value: Buffer.from("1") }).then(
     () => "the put succeeded",
     (error: Error) => error.message,
   );
@@ -61,6 +61,9 @@ test("a write whose log entry was replaced gets an error, and has no effect", as
   await waitFor(() => cluster.clientOf(next).put("next").value("1"), "another leader");
   oldLeader.resume();
 
-  assert.match(await failure, /etcdserver: leader changed/);
-  assert.equal(await cluster.clientOf(next).get("lost").string(), null);
+  assert.equal(await outcome, "the put succeeded");
+  const [retried] = (await client.call(KV.range, { key })).kvs;
+  const [intervening] = (await client.call(KV.range, { key: Buffer.from("next") })).kvs;
+  assert.equal(retried?.version, 1);
+  assert.ok(retried.modRevision > intervening!.modRevision);
 });

@@ -78,24 +78,28 @@ test("applied entries are checkpointed promptly, but the log is released only pe
   assert.equal(stableLog.firstIndex(), 1);
   state.applied = 30;
   checkpointer.onApplied();
-  await time.run(4_000);
+  await time.run(2_000);
   assert.deepEqual(events, ["checkpoint 30", "note 30", "relieved", "release 25"]);
   assert.equal(stableLog.firstIndex(), 26);
 });
 
-test("a trickle of changes is collected for seconds, unless it grows", async () => {
-  const { time, checkpointer, state, events } = setUp();
-  const applyUntil = async (endMs: number, pendingBytes: number) => {
-    Object.assign(state, { pendingBytes, applied: state.applied + 1 });
-    checkpointer.onApplied();
-    await time.run(endMs);
-    return events.splice(0).filter((event) => event.startsWith("checkpoint"));
+test("a trickle of changes is collected for seconds, unless it ends or grows", async () => {
+  const countCheckpoints = async (entries: number, entryBytes: number) => {
+    const { time, checkpointer, state, events } = setUp();
+    for (let i = 1; i <= entries; i++) {
+      state.applied = i;
+      state.pendingBytes += entryBytes;
+      checkpointer.onApplied();
+      await time.run(i * 70);
+    }
+    await time.run(entries * 70 + 300);
+    const checkpoints = events.filter((event) => event.startsWith("checkpoint"));
+    assert.equal(checkpoints.at(-1), `checkpoint ${entries}`);
+    return checkpoints.length;
   };
-  assert.deepEqual(await applyUntil(500, 100), ["checkpoint 1"]);
-  assert.deepEqual(await applyUntil(1_500, 100), []);
-  assert.deepEqual(await applyUntil(3_500, 200), ["checkpoint 3"]);
-  assert.deepEqual(await applyUntil(4_000, 100), []);
-  assert.deepEqual(await applyUntil(4_300, MIB), ["checkpoint 5"]);
+  assert.equal(await countCheckpoints(20, 100), 1);
+  assert.equal(await countCheckpoints(100, 100), 3);
+  assert.equal(await countCheckpoints(18, MIB / 2), 5);
 });
 
 test("a large WAL is released before the entry count is reached", async () => {

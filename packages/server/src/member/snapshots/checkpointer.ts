@@ -35,8 +35,9 @@ export interface CheckpointerOptions {
 
 const INTERVAL_MS = 200;
 /**
- * A checkpoint costs several syncs whatever its size, and WAL syncs queue behind them. Checkpoints of fewer bytes than
- * this are therefore spaced out. The WAL holds their changes in the meantime.
+ * A checkpoint costs several syncs whatever its size, and WAL syncs queue behind them. One of fewer bytes than this is
+ * therefore postponed while entries keep arriving. It is not postponed otherwise, because corruption of the WAL's last
+ * group can pass for a torn write.
  */
 const SMALL_BYTES = 512 * 1024;
 const SMALL_INTERVAL_MS = 3_000;
@@ -57,8 +58,7 @@ const RETAINED_FRACTION = 3 / 4;
 export class Checkpointer {
   readonly #options: CheckpointerOptions;
   #timer: Timer | undefined;
-  #timerDueMs = Infinity;
-  #lastStartMs = -Infinity;
+  #lastAppliedMs = -Infinity;
   #running: Promise<void> | undefined;
   /** The checkpoint index at the last log compaction. */
   #lastCompactionIndex: number;
@@ -78,26 +78,27 @@ export class Checkpointer {
 
   /** Call after applying entries. */
   onApplied(): void {
-    if (this.#isStopped || this.#isSuspended || this.#running !== undefined) return;
-    const { backend, clock } = this.#options;
-    const { pendingBytes } = backend();
-    if (pendingBytes > EAGER_BYTES) return this.#start();
-    const isSmall = pendingBytes < SMALL_BYTES;
-    if (isSmall && this.#timer !== undefined) return;
-    const nowMs = clock.monotonicMs();
-    const dueMs = Math.max(
-      nowMs + INTERVAL_MS,
-      isSmall ? this.#lastStartMs + SMALL_INTERVAL_MS : 0,
-    );
-    if (this.#timer !== undefined && this.#timerDueMs <= dueMs) return;
-    this.#timer?.cancel();
-    this.#timerDueMs = dueMs;
-    this.#timer = clock.setTimer(dueMs - nowMs, () => this.#start());
+    this.#lastAppliedMs = this.#options.clock.monotonicMs();
+    this.#schedule();
   }
 
   /** Call periodically, because background tasks modify the store even when nothing is applied. */
   tick(): void {
-    if (this.#options.backend().pendingBytes > 0) this.onApplied();
+    if (this.#options.backend().pendingBytes > 0) this.#schedule();
+  }
+
+  #schedule(): void {
+    if (this.#isStopped || this.#isSuspended || this.#running !== undefined) return;
+    const { backend, clock } = this.#options;
+    if (backend().pendingBytes > EAGER_BYTES) return this.#start();
+    if (this.#timer !== undefined) return;
+    const deadlineMs = clock.monotonicMs() + SMALL_INTERVAL_MS;
+    const onTimer = (): void => {
+      const delayMs = Math.min(this.#lastAppliedMs + INTERVAL_MS, deadlineMs) - clock.monotonicMs();
+      if (delayMs < 1 || backend().pendingBytes >= SMALL_BYTES) this.#start();
+      else this.#timer = clock.setTimer(delayMs, onTimer);
+    };
+    this.#timer = clock.setTimer(INTERVAL_MS, onTimer);
   }
 
   #onDurable(checkpoint: SnapshotMetadata): void {
@@ -140,7 +141,6 @@ export class Checkpointer {
   /** Call after a snapshot at this index has replaced the log. */
   reset(index: number): void {
     this.#lastCompactionIndex = index;
-    this.#lastStartMs = -Infinity;
     this.#isSuspended = false;
   }
 
@@ -155,7 +155,6 @@ export class Checkpointer {
     this.#timer?.cancel();
     this.#timer = undefined;
     if (this.#isStopped || this.#isSuspended || this.#running !== undefined) return;
-    this.#lastStartMs = this.#options.clock.monotonicMs();
     this.#running = this.#run();
   }
 
@@ -170,7 +169,7 @@ export class Checkpointer {
     this.#running = undefined;
     if (this.#isStopped) return;
     this.#options.onCaughtUp();
-    if (this.#options.backend().pendingBytes > 0) this.onApplied();
+    this.tick();
   }
 
   #compactLog(checkpoint: SnapshotMetadata): void {
