@@ -1,47 +1,135 @@
 const { availableParallelism } = require("node:os");
-const { PerformanceObserver } = require("node:perf_hooks");
-const { getHeapStatistics, setFlagsFromString } = require("node:v8");
+const { constants, PerformanceObserver } = require("node:perf_hooks");
+const { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } = require("node:v8");
+const trimMalloc = require("./trim-malloc.js");
 
+const MIB = 1024 * 1024;
 const V8_POOL_THREADS = 4;
 /**
  * V8 counts buffers, even short-lived ones, as growth of the heap, but collects them in a minor collection only once
  * there are 32 MiB. With less headroom than that, large requests would cause a full collection every few megabytes.
  */
-const HEADROOM_BYTES_MIN = 48 * 1024 * 1024;
+const BUSY_HEADROOM = { bytes: 48 * MIB, percent: 100 };
+const LIGHT_HEADROOM = { bytes: 16 * MIB, percent: 50 };
 const PERCENT_STEP = 25;
 const PERCENT_MAX = 400;
-/** V8 sizes its heap to half of the memory that it detects, but to no less than this. */
-const HEAP_BYTES_MIN = 256 * 1024 * 1024;
+/** Collections that follow each other more closely than this are worth avoiding with more memory. */
+const MINOR_INTERVAL_MS = 250;
+const MAJOR_INTERVAL_MS = 2000;
+/** A burst is over once no collections have been that frequent for this long. */
+const BURST_END_MS = 10_000;
+/** A young generation up to this size is not worth a full collection to shrink it. */
+const YOUNG_BYTES_SMALL = 8 * MIB;
+/** V8 starts incremental marking once buffers have grown by 64 MiB. */
+const MARKING_TRIGGER_BYTES = 65 * MIB;
 
-let growthPercent;
+const flags = new Map();
 
-/**
- * Lets the heap at least double between marking cycles; by default, several can run back to back. V8 reads the flag
- * at the end of a full collection, so it is updated after every collection as the heap grows.
- *
- * V8 grows the heap at most halfway to its maximum size, but that size ignores the limits of ancestor cgroups and
- * cannot be changed at run time. So the same rule is applied here to `heapBytesMax`.
- */
-function setHeadroom(heapBytesMax) {
-  const used = getHeapStatistics().used_heap_size;
-  const toPercent = (bytes) => PERCENT_STEP * Math.ceil((100 * bytes) / used / PERCENT_STEP);
-  const next = Math.min(
-    PERCENT_MAX,
-    Math.max(100, toPercent(HEADROOM_BYTES_MIN)),
-    Math.max(PERCENT_STEP, toPercent((heapBytesMax - used) / 2)),
-  );
-  if (next !== growthPercent) setFlagsFromString(`--heap-growing-percent=${next}`);
-  growthPercent = next;
+function setFlag(name, value) {
+  if (flags.get(name) === value) return;
+  flags.set(name, value);
+  if (typeof value === "number") setFlagsFromString(`--${name}=${value}`);
+  else setFlagsFromString(value ? `--${name}` : `--no-${name}`);
+}
+
+function youngBytes() {
+  return getHeapSpaceStatistics().find((space) => space.space_name === "new_space").space_size;
 }
 
 /**
- * Tunes the garbage collector for request latency. Call it only once the server is serving: after a flag
+ * Sizes the heap by how often it is collected. By default, V8 grows the young generation to its maximum under any
+ * steady load, and does not shrink it while the process allocates at all.
+ */
+class HeapSizer {
+  #memoryBytes;
+  #headroom = LIGHT_HEADROOM;
+  #lastMinorMs = -Infinity;
+  #lastMajorMs = -Infinity;
+  #isShrinking = false;
+  /** Startup counts as a burst. */
+  #burstEnd = setTimeout(() => this.#shrink(), BURST_END_MS).unref();
+
+  constructor(memoryBytes) {
+    this.#memoryBytes = memoryBytes;
+    this.#setYoungGrowth(false);
+    this.#setHeadroom();
+  }
+
+  onCollection({ detail, startTime }) {
+    if (detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR) this.#onMajor(startTime);
+    else if (detail.kind === constants.NODE_PERFORMANCE_GC_MINOR) this.#onMinor(startTime);
+    this.#setHeadroom();
+  }
+
+  #onMinor(nowMs) {
+    const isFrequent = nowMs - this.#lastMinorMs < MINOR_INTERVAL_MS;
+    this.#lastMinorMs = nowMs;
+    this.#setYoungGrowth(isFrequent);
+    if (isFrequent) this.#burstEnd.refresh();
+  }
+
+  #onMajor(nowMs) {
+    if (!this.#isShrinking && nowMs - this.#lastMajorMs < MAJOR_INTERVAL_MS) {
+      this.#headroom = BUSY_HEADROOM;
+      this.#burstEnd.refresh();
+    }
+    this.#lastMajorMs = nowMs;
+    if (this.#isShrinking) setFlag("optimize-for-size", false);
+    this.#isShrinking = false;
+    trimMalloc();
+  }
+
+  /** V8's own maximum ignores the limits of ancestor cgroups. */
+  #setYoungGrowth(isWanted) {
+    const mayGrow = isWanted && youngBytes() < this.#memoryBytes / 32;
+    setFlag("semi-space-growth-factor", mayGrow ? 2 : 1);
+  }
+
+  /**
+   * Sets how far the heap grows between marking cycles; by default, several can run back to back. V8 reads the flag
+   * at the end of a full collection, so it is updated after every collection as the heap grows.
+   *
+   * V8 grows the heap at most halfway to its maximum size, but that size ignores the limits of ancestor cgroups and
+   * cannot be changed at run time. So the same rule is applied here to half of the memory.
+   */
+  #setHeadroom() {
+    const used = getHeapStatistics().used_heap_size;
+    const toPercent = (bytes) => PERCENT_STEP * Math.ceil((100 * bytes) / used / PERCENT_STEP);
+    const percent = Math.min(
+      PERCENT_MAX,
+      Math.max(this.#headroom.percent, toPercent(this.#headroom.bytes)),
+      Math.max(PERCENT_STEP, toPercent((this.#memoryBytes / 2 - used) / 2)),
+    );
+    setFlag("heap-growing-percent", percent);
+  }
+
+  /**
+   * Starts an incremental collection that also shrinks both generations. Node.js can request only collections that
+   * block the event loop throughout, so a large buffer provokes this one. Its pages are never touched.
+   */
+  #shrink() {
+    if (this.#headroom === LIGHT_HEADROOM && youngBytes() <= YOUNG_BYTES_SMALL) return;
+    this.#headroom = LIGHT_HEADROOM;
+    this.#setHeadroom();
+    this.#isShrinking = true;
+    setFlag("optimize-for-size", true);
+    try {
+      Buffer.allocUnsafeSlow(MARKING_TRIGGER_BYTES);
+    } catch {
+      // The address space is limited. The next regular collection shrinks the heap instead.
+    }
+  }
+}
+
+/**
+ * Tunes the garbage collector for request latency and memory use. Call it only once the server is serving: after a flag
  * change, V8 rejects all cached code, including Node's own.
  */
 module.exports = function tuneGc({ memoryBytes = Infinity, cores = availableParallelism() } = {}) {
-  const update = () => setHeadroom(Math.max(memoryBytes / 2, HEAP_BYTES_MIN));
-  update();
-  new PerformanceObserver(update).observe({ entryTypes: ["gc"] });
+  const sizer = new HeapSizer(memoryBytes);
+  new PerformanceObserver((list) => {
+    for (const entry of list.getEntries()) sizer.onCollection(entry);
+  }).observe({ entryTypes: ["gc"] });
 
   // A parallel collection wakes V8's whole thread pool, and on few cores requests then wait for a CPU. Only Node's
   // command line can shrink the pool, and a portable shebang line cannot pass options.

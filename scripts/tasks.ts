@@ -141,6 +141,12 @@ const test: Tasks = {
     needs: "bundle",
     programs: [["test/soak/main.ts"]],
   },
+  "small-member": {
+    usage: "[--minutes N] [--limit-mib N] [--data-mb N]",
+    summary: "kube-apiserver on a member with a memory limit; needs micromamba or KUBE_APISERVER",
+    needs: "bundle",
+    programs: [["test/soak/small-member.ts"]],
+  },
   hosts: {
     usage: "lifecycle | faults [--seed N] [--rounds N] [--minutes N]",
     summary: "secure clusters in network namespaces; needs root, iproute2, nftables, libfaketime",

@@ -76,3 +76,24 @@ test("V8 recognizes every flag that the launcher sets", async () => {
   const { code, stderr } = await runCommand(process.execPath, ["-e", script], { cwd });
   assert.deepEqual([code, stderr], [0, ""]);
 });
+
+test("the young generation grows only under frequent collections, and shrinks after a burst", async () => {
+  const script = `
+    const { setTimeout: setTimer } = globalThis;
+    globalThis.setTimeout = (callback, ms) => setTimer(callback, ms / 20);
+    const { setTimeout: pause } = require("node:timers/promises");
+    const isLarge = () => v8.getHeapSpaceStatistics().some(
+      (space) => space.space_name === "new_space" && space.space_size > 8 * 1024 * 1024);
+    const live = [];
+    const allocate = (count) => { for (let i = 0; i < count; i++) live[i % 50000] = { i }; };
+    require("./tune-gc.js")();
+    (async () => {
+      allocate(1e6);
+      console.log(isLarge());
+      for (; !isLarge(); await pause(1)) allocate(2e5);
+      while (isLarge()) await pause(20);
+    })();`;
+  const cwd = dirname(launcher("kvorum").at(-1)!);
+  const { code, stdout, stderr } = await runCommand(process.execPath, ["-e", script], { cwd });
+  assert.deepEqual([code, stdout, stderr], [0, "false\n", ""]);
+});

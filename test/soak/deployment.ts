@@ -26,6 +26,8 @@ export interface DeploymentOptions {
   readonly appPrefix?: string;
   /** As in `ClusterOptions`. */
   readonly command?: readonly string[];
+  /** Called before the members start. */
+  readonly prepare?: (cluster: Cluster) => void;
 }
 
 export function readTls(
@@ -41,7 +43,7 @@ export function connect(endpoints: readonly string[], caFile: string, files: Iss
 
 export async function deploy(
   flags: Readonly<Record<string, string>>,
-  { kind = "kvorum", appPrefix = "/soak/", ...options }: DeploymentOptions = {},
+  { kind = "kvorum", appPrefix = "/soak/", prepare, ...options }: DeploymentOptions = {},
 ): Promise<Deployment> {
   const {
     caFile,
@@ -52,6 +54,7 @@ export async function deploy(
   // The secure cluster has switched every URL to https, which an S3 server's endpoint does not follow.
   const archive = flags["backup-to"];
   if (archive !== undefined) for (const each of cluster.members) each.flags["backup-to"] = archive;
+  prepare?.(cluster);
   await cluster.startAll();
   const endpoints = cluster.members.map(({ endpoint }) => `https://${endpoint}`);
   const rootFiles = issue("root");

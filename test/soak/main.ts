@@ -1,8 +1,11 @@
 /** Usage: `pnpm test soak [--quotas 50] [--quota-mib 256] [--seed 1]` */
+import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
 import { findKubeApiserver } from "./kube-apiserver.ts";
 import { assertNoLeak } from "./resources.ts";
 import { soak } from "./soak.ts";
+
+const MEMORY_BYTES_MAX = 500 * 1024 * 1024;
 
 const { values } = parseArgs({
   options: {
@@ -26,5 +29,8 @@ const samples = await soak({
   kubeApiserver,
   log: (line) => console.log(`${Math.round(performance.now() / 1000)} s: ${line}`),
 });
+const peakBytes = Math.max(...samples.map(({ memoryBytes }) => memoryBytes));
+console.log(`peak memory: ${Math.round(peakBytes / 1024 / 1024)} MiB`);
+assert.ok(peakBytes < MEMORY_BYTES_MAX, "the member used too much memory");
 assertNoLeak(samples);
 console.log("1 passed, 0 failed");

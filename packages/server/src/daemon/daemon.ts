@@ -257,7 +257,7 @@ export class Daemon {
     const dataDir = resolve(config.dataDir);
     const walDirectory = getWalDirectory(config);
     const settings = memberSettings(config, walDirectory);
-    const snapshotThreads = new SnapshotThreads();
+    const snapshotThreads = new SnapshotThreads(clock);
     const engines = createEngines(
       { clock, fs, log, sharing: snapshotThreads },
       config.storageEngine,

@@ -18,6 +18,7 @@ export function getWalDirectory({ flags, dataDir }: Config): string {
 
 export function memberSettings(config: Config, walDirectory: string): MemberSettings {
   const { flags } = config;
+  const budgets = memoryBudgets(memoryBytesMax());
   const isGateEnabled = (gate: string): boolean => flags["feature-gates"].get(gate) === true;
   return {
     flags,
@@ -30,7 +31,8 @@ export function memberSettings(config: Config, walDirectory: string): MemberSett
     strictReconfigCheck: flags["strict-reconfig-check"],
     snapshotCount: flags["snapshot-count"],
     catchupEntries: flags["snapshot-catchup-entries"],
-    logBytesMax: memoryBudgets(memoryBytesMax()).raftLog,
+    logBytesMax: budgets.raftLog,
+    walSegmentBytes: budgets.walSegment,
     quotaBytes: flags["quota-backend-bytes"],
     txnOpsMax: flags["max-txn-ops"],
     requestBytesMax: flags["max-request-bytes"],

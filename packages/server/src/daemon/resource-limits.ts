@@ -38,10 +38,12 @@ function connectionLimits(openFiles: number): Record<ListenerKind, number> {
 /** The budgets leave most of the memory to the index, the caches, and buffers awaiting garbage collection. */
 export function memoryBudgets(
   availableBytes: number,
-): Record<"reads" | "singleRead" | "connections" | "raftLog", number> {
+): Record<"reads" | "singleRead" | "connections" | "raftLog" | "walSegment", number> {
   return {
     singleRead: availableBytes / 2,
     raftLog: clamp(availableBytes / 8, 32 * MIB, LOG_BYTES_MAX),
+    // Startup reads whole segments into memory.
+    walSegment: clamp(availableBytes / 16 / MIB, 16, 64) * MIB,
     reads: clamp(availableBytes / 8, 16 * MIB, 1024 * MIB),
     connections: clamp(availableBytes / 4, 128 * MIB, SERVER_BYTES_MAX),
   };

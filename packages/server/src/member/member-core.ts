@@ -201,6 +201,7 @@ export class MemberCore {
         return written;
       },
       retainedAfter: () => this.#context.hooks.retainedAfter(),
+      replicatedIndex: () => Math.min(...this.driver.matches().values()),
       raftApplied: () => this.driver.basicStatus().applied,
       snapshotCount: settings.snapshotCount,
       catchupEntries: settings.catchupEntries,

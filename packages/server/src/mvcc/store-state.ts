@@ -53,6 +53,7 @@ export class StoreState {
   readRecord(key: string, main: number, sub: number): Uint8Array {
     const record = this.backend.get(buckets.keyValue, encodeRevision(main, sub));
     if (record === undefined) throw this.corruptRecords.report({ key, main, sub });
+    this.cache.onMiss(record);
     return record;
   }
 

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
@@ -8,6 +9,8 @@ import workerThreads from "node:worker_threads";
 import { KeyValue } from "@kvorum/proto";
 import { openSnapshotStream, type SnapshotFile } from "./snapshot-stream.ts";
 import { collect } from "./testing/images.ts";
+import type { Clock } from "../env/env.ts";
+import { SimTime } from "../testing/sim/sim-clock.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { NodeFileSystem } from "../env/node-file-system.ts";
 import { EntrySlice } from "../lib/entry-slice.ts";
@@ -47,9 +50,9 @@ interface Store {
   readonly checkpoint: () => Promise<void>;
 }
 
-async function createFilledStore(t: TestContext): Promise<Store> {
+async function createFilledStore(t: TestContext, clock: Clock = nodeClock): Promise<Store> {
   const directory = await mkdtemp(join(tmpdir(), "kvorum-snapshot-"));
-  const threads = new SnapshotThreads(SOURCE_SCRIPT);
+  const threads = new SnapshotThreads(clock, SOURCE_SCRIPT);
   const fs = new NodeFileSystem();
   const openEngine = classicLevelOpener({ clock: nodeClock, fs, sharing: threads });
   const backend = await openBackend(await openEngine(directory));
@@ -97,6 +100,16 @@ test("a thread creates the same snapshot files as the event loop", async (t) => 
     await view.close();
     assert.ok(image.equals(expected));
   }
+});
+
+test("an idle thread exits, and the next file gets a new one", async (t) => {
+  const time = new SimTime();
+  const store = await createFilledStore(t, time.createClock());
+  const started = once(process, "worker");
+  const image = await createFile(store);
+  const [worker] = await started;
+  await Promise.all([once(worker, "exit"), time.run(60_000)]);
+  assert.ok(image.equals(await createFile(store)));
 });
 
 test("a thread that has finished its file is reused", async (t) => {
@@ -168,7 +181,7 @@ test("a snapshot file falls back to the event loop when no thread can be created
     worker.mock.restore();
     syncBuiltinESMExports();
   });
-  const threads = new SnapshotThreads(SOURCE_SCRIPT);
+  const threads = new SnapshotThreads(nodeClock, SOURCE_SCRIPT);
   threads.onOpened("store");
   assert.equal(
     threads.open("store", async () => undefined, requestCounter),

@@ -2,6 +2,7 @@
 import { on } from "node:events";
 import { Worker } from "node:worker_threads";
 import type { Position } from "../state/checkpoint-position.ts";
+import type { Clock, Timer } from "../env/env.ts";
 import { onProcessExit } from "../env/process-exit.ts";
 import { assert } from "../lib/assert.ts";
 import { errorCode } from "../lib/error-code.ts";
@@ -11,6 +12,8 @@ import type { EngineSharing } from "../storage/engine.ts";
 
 /** Each thread uses a few tens of megabytes and one CPU. */
 const THREADS_MAX = 2;
+/** An idle thread exits after this long, to free its memory. */
+const IDLE_MS = 10_000;
 /** How long process exit waits for a thread to close the database. */
 const EXIT_WAIT_MS = 2_000;
 
@@ -51,6 +54,7 @@ export type StopRequest = "stop";
 /** A thread that serves one directory. */
 interface Thread {
   readonly worker: Worker;
+  readonly clock: Clock;
   /** Resolves when the thread has exited. */
   readonly exited: Promise<void>;
   /** 1 from when a request is sent until the thread has closed the database; otherwise 0. */
@@ -60,14 +64,17 @@ interface Thread {
    * code.
    */
   isIdle: boolean;
+  idleTimer?: Timer;
 }
 
 export class SnapshotThreads implements EngineSharing {
   /** Keyed by the directories of the open databases. */
   readonly #threads = new Map<string, Set<Thread>>();
+  readonly #clock: Clock;
   readonly #script: ThreadScript;
 
-  constructor(script: ThreadScript = BUNDLED_SCRIPT) {
+  constructor(clock: Clock, script: ThreadScript = BUNDLED_SCRIPT) {
+    this.#clock = clock;
     this.#script = script;
   }
 
@@ -105,6 +112,7 @@ export class SnapshotThreads implements EngineSharing {
     const thread = idle ?? this.#start(threads);
     if (thread === undefined) return undefined;
     thread.isIdle = false;
+    thread.idleTimer?.cancel();
     return requestFile(thread, checkpoint, { directory, requestCounter, isPartial });
   }
 
@@ -120,13 +128,14 @@ export class SnapshotThreads implements EngineSharing {
       throw error;
     }
     const exited = new Promise<void>((resolve) => worker.once("exit", () => resolve()));
-    const thread = { worker, exited, mayHaveOpen, isIdle: false };
+    const thread: Thread = { worker, clock: this.#clock, exited, mayHaveOpen, isIdle: false };
     const unregister = onProcessExit(() => stopThreadSync(thread));
     threads.add(thread);
     // The reader of the snapshot file gets the error. This listener prevents a crash if there is no reader.
     worker.on("error", () => undefined);
     worker.on("exit", () => {
       unregister();
+      thread.idleTimer?.cancel();
       threads.delete(thread);
     });
     return thread;
@@ -140,6 +149,17 @@ export class SnapshotThreads implements EngineSharing {
 function stopThread({ worker, exited }: Thread): Promise<void> {
   worker.postMessage("stop" satisfies StopRequest);
   return exited;
+}
+
+function keepIdle(thread: Thread): void {
+  thread.isIdle = true;
+  thread.idleTimer?.cancel();
+  // A thread that has already exited has no ID.
+  if (thread.worker.threadId === -1) return;
+  thread.idleTimer = thread.clock.setTimer(IDLE_MS, () => {
+    thread.isIdle = false;
+    void stopThread(thread);
+  });
 }
 
 /** Called on process exit. Node is about to terminate the thread, which must close the database first. */
@@ -199,7 +219,7 @@ class ThreadSnapshotFile implements SnapshotFile {
     this.#isClosed = true;
     await this.#messages.return?.();
     if (this.#remainingBytes > 0) await stopThread(this.#thread);
-    else this.#thread.isIdle = true;
+    else keepIdle(this.#thread);
   }
 
   async *#read(): AsyncGenerator<Buffer> {

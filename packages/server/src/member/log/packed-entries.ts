@@ -7,8 +7,8 @@ import { partitionPoint } from "../../lib/partition-point.ts";
 import type { Entry, EntryType } from "../../raft/messages.ts";
 
 const SLAB_BYTES = 256 * 1024;
-/** Free slabs are kept for reuse up to this number, or up to twice the number in use. */
-const FREE_SLABS_MIN = 16;
+/** Free slabs are kept for reuse up to this number, which covers the entries between two checkpoints. */
+const FREE_SLABS_MAX = 64;
 
 /** The start of consecutive entries of the same term and type. */
 interface Run {
@@ -117,6 +117,6 @@ export class PackedEntries {
 
   #release(slabs: readonly Buffer[]): void {
     this.#free.push(...slabs);
-    this.#free.splice(Math.max(FREE_SLABS_MIN, 2 * this.#slabs.length));
+    this.#free.splice(FREE_SLABS_MAX);
   }
 }

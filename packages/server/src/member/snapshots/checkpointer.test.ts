@@ -17,7 +17,9 @@ interface Fixture {
   readonly time: SimTime;
   readonly checkpointer: Checkpointer;
   readonly stableLog: StableLog;
-  readonly state: { pendingBytes: number; applied: number; raftApplied: number; fails: boolean };
+  readonly state: Record<"pendingBytes" | "applied" | "raftApplied" | "replicated", number> & {
+    fails: boolean;
+  };
   readonly events: string[];
 }
 
@@ -25,7 +27,7 @@ interface Fixture {
 function setUp(entryBytes = 0, catchupEntries = 5, logBytesMax?: number): Fixture {
   const time = new SimTime();
   const clock = time.createClock();
-  const state = { pendingBytes: 0, applied: 0, raftApplied: Infinity, fails: false };
+  const state = { pendingBytes: 0, applied: 0, raftApplied: Infinity, replicated: 0, fails: false };
   const events: string[] = [];
   const data = Buffer.alloc(entryBytes);
   const entries = Array.from({ length: 100 }, (_, i) => {
@@ -50,6 +52,7 @@ function setUp(entryBytes = 0, catchupEntries = 5, logBytesMax?: number): Fixtur
     backend: () => state,
     stableLog,
     wal,
+    replicatedIndex: () => state.replicated,
     raftApplied: () => state.raftApplied,
     checkpoint: async () => {
       const { applied } = state;
@@ -125,6 +128,19 @@ test("a member with little memory retains a shorter log", async () => {
   checkpointer.onApplied();
   await time.run(1_000);
   assert.equal(stableLog.bytes, 24 * MIB);
+});
+
+test("entries are retained for a lagging follower, and only a few once it has caught up", async () => {
+  const { time, checkpointer, stableLog, state, events } = setUp(MIB, 5000);
+  Object.assign(state, { applied: 99, replicated: 40 });
+  checkpointer.onApplied();
+  await time.run(1_000);
+  assert.equal(stableLog.firstIndex(), 41);
+  Object.assign(state, { applied: 100, replicated: 100 });
+  checkpointer.onApplied();
+  await time.run(2_000);
+  assert.equal(stableLog.bytes, 6 * MIB);
+  assert.equal(events.at(-1), "release 94");
 });
 
 test("a large backlog is written at once, and applying waits for it", async () => {

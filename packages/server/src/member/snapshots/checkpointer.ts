@@ -26,6 +26,8 @@ export interface CheckpointerOptions {
   readonly logBytesMax?: number | undefined;
   /** Entries after this index are retained, unless the log exceeds its size limit. Default: none. */
   readonly retainedAfter?: () => number;
+  /** The lowest match index of the followers, or Infinity if this member is not the leader. Default 0. */
+  readonly replicatedIndex?: () => number;
   /** The applied index as Raft knows it, which lags while a batch is partly applied. Default: no limit. */
   readonly raftApplied?: () => number;
   /** Called when applying can resume. */
@@ -53,6 +55,11 @@ const PENDING_BYTES_MAX = 32 * 1024 * 1024;
  * are kept, so that a follower that lags slightly or is receiving a snapshot does not need another snapshot.
  */
 export const LOG_BYTES_MAX: number = 256 * 1024 * 1024;
+/**
+ * The size limit for entries that no follower is known to lack. They are needed only if this member becomes the leader
+ * while another one lags.
+ */
+const SPARE_BYTES_MAX = 8 * 1024 * 1024;
 const RETAINED_FRACTION = 3 / 4;
 
 export class Checkpointer {
@@ -172,6 +179,12 @@ export class Checkpointer {
     this.tick();
   }
 
+  #lastSpareIndex(): number {
+    const { stableLog, replicatedIndex } = this.#options;
+    const bySize = stableLog.indexRetaining(SPARE_BYTES_MAX * RETAINED_FRACTION);
+    return Math.min(bySize, replicatedIndex?.() ?? 0);
+  }
+
   #compactLog(checkpoint: SnapshotMetadata): void {
     const { stableLog, wal, snapshotCount, catchupEntries, onFatal } = this.#options;
     const { index, term } = checkpoint;
@@ -179,13 +192,16 @@ export class Checkpointer {
     const isLarge = stableLog.bytes > logBytesMax;
     // An entry that is synced alone takes a whole page of the WAL.
     const isDue = index - this.#lastCompactionIndex >= snapshotCount || wal.bytes > LOG_BYTES_MAX;
-    if (!isDue && !isLarge) return;
-    this.#lastCompactionIndex = index;
+    const hasSpare = stableLog.bytes > SPARE_BYTES_MAX;
+    if (!isDue && !isLarge && !hasSpare) return;
+    if (isDue || isLarge) this.#lastCompactionIndex = index;
+    const byCount = isDue || isLarge ? index - catchupEntries : 0;
+    const bySpare = hasSpare ? Math.min(index, this.#lastSpareIndex()) : 0;
     const bySize = isLarge
       ? Math.min(index, stableLog.indexRetaining(logBytesMax * RETAINED_FRACTION))
       : 0;
     const retainedAfter = this.#options.retainedAfter?.() ?? Infinity;
-    const wanted = Math.max(bySize, Math.min(index - catchupEntries, retainedAfter));
+    const wanted = Math.max(bySize, Math.min(Math.max(byCount, bySpare), retainedAfter));
     // Raft reads the entries after its applied index when it campaigns.
     const compactTo = Math.min(wanted, this.#options.raftApplied?.() ?? Infinity);
     if (compactTo < stableLog.firstIndex()) return;

@@ -234,6 +234,7 @@ function cacheSmallResult(state: StoreState, selection: Selection): void {
     const keyIndex = state.index.get(key);
     const isNewest = keyIndex?.main === selection.mains[i] && keyIndex?.sub === selection.subs[i];
     if (keyIndex !== undefined && isNewest && state.cache.get(keyIndex) === undefined) {
+      state.cache.onMiss(selection.records[i]!);
       state.cache.put(keyIndex, selection.records[i]!);
     }
   });

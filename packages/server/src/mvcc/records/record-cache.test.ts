@@ -70,3 +70,19 @@ test("frequently overwritten keys use little memory", () => {
   for (const keyIndex of keys) assert.ok(cache.get(keyIndex) !== undefined);
   assert.ok(cache.bytes < 50_000, `${cache.bytes} bytes`);
 });
+
+test("the cache grows only while lookups miss", () => {
+  const mib = 1024 * 1024;
+  const cache = new RecordCache(8 * mib);
+  const record = createRecord(1, 64 * 1024);
+  const add = (count: number, isMiss: boolean): number => {
+    for (let i = 0; i < count; i++) {
+      const keyIndex = new KeyIndex();
+      keyIndex.put(2, 0);
+      if (isMiss) cache.onMiss(record);
+      cache.put(keyIndex, record);
+    }
+    return Math.round(cache.bytes / mib);
+  };
+  assert.deepEqual([add(200, false), add(200, true), add(600, false)], [4, 8, 4]);
+});

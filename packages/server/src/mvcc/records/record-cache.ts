@@ -6,7 +6,7 @@
  * Each record is stored with its revision, and a lookup that finds a different revision or nothing is a miss.
  *
  * A page whose records are all obsolete releases its memory immediately, so a few frequently overwritten keys
- * use little memory.
+ * use little memory. The cache grows beyond a small size only while lookups miss, and writes slowly shrink it again.
  */
 import { RingBuffer } from "../../lib/ring-buffer.ts";
 import type { KeyIndex } from "../index/key-index.ts";
@@ -15,11 +15,16 @@ import { SLOTS_PER_PAGE, RecordPage } from "./record-page.ts";
 const PAGE_BYTES = 16 * 1024;
 /** A small cache uses smaller pages, so that evicting one does not empty it. */
 const PAGES_MIN = 8;
+const BYTES_MIN = 4 * 1024 * 1024;
+/** The size limit falls by this fraction of the bytes that are added. */
+const DECAY = 1 / 8;
 /** Page numbers wrap around here, so that the page number and slot together fit in 31 bits. */
 const PAGE_NUMBERS = 2 ** 31 / SLOTS_PER_PAGE;
 
 export class RecordCache {
   readonly #bytesMax: number;
+  readonly #bytesMin: number;
+  #limitBytes: number;
   readonly #pageBytes: number;
   readonly #pages = new RingBuffer<RecordPage>(PAGE_NUMBERS);
   /** Number of the oldest page. Starts at 1, because keys without a cached record have handle 0. */
@@ -31,6 +36,8 @@ export class RecordCache {
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
+    this.#bytesMin = Math.min(BYTES_MIN, bytesMax);
+    this.#limitBytes = this.#bytesMin;
     this.#pageBytes = Math.min(PAGE_BYTES, Math.floor(bytesMax / PAGES_MIN));
   }
 
@@ -60,6 +67,12 @@ export class RecordCache {
     return this.#lastPage.recordAt(slot);
   }
 
+  /** Raises the size limit, because a record had to be read from the store. */
+  onMiss(record: Uint8Array): void {
+    const bytes = 2 * RecordPage.bytesFor(record);
+    this.#limitBytes = Math.min(this.#limitBytes + bytes, this.#bytesMax);
+  }
+
   #findPage(cacheHandle: number): RecordPage | undefined {
     const pageNumber = Math.floor(cacheHandle / SLOTS_PER_PAGE);
     return this.#pages.at((pageNumber - this.#firstPageNumber + PAGE_NUMBERS) % PAGE_NUMBERS);
@@ -74,7 +87,8 @@ export class RecordCache {
   }
 
   #addPage(bytes: number): RecordPage {
-    while (this.#pages.size > 0 && this.#bytes + bytes > this.#bytesMax) {
+    this.#limitBytes = Math.max(this.#limitBytes - bytes * DECAY, this.#bytesMin);
+    while (this.#pages.size > 0 && this.#bytes + bytes > this.#limitBytes) {
       const oldest = this.#pages.shift()!;
       this.#bytes -= oldest.bytes;
       this.#allocatedBytes -= oldest.allocatedBytes;

@@ -112,7 +112,7 @@ function createOpener(options: EngineHost): (directory: string) => Promise<Class
       keyEncoding: "buffer",
       valueEncoding: "buffer",
       // LevelDB flushes its memtable at this size, and may hold twice as much in memory.
-      writeBufferSize: 16 * MIB,
+      writeBufferSize: 8 * MIB,
       cacheSize: 16 * MIB,
       // Tables are kept small, because LevelDB syncs a whole table in one call and WAL writes wait for that sync.
       maxFileSize: MIB,
