@@ -38,19 +38,30 @@ function openLog(path, onDurable) {
   };
 }
 
+/** A connection carries puts, unless its ALPN protocol is this one: heartbeats between servers, or a client's reads. */
+const ROUNDS = { ALPNProtocols: ["rounds"] };
+
+function listen(tls, onPuts, onRounds) {
+  return createServer({ ...tls, ...ROUNDS, requestCert: true, noDelay: true }, (socket) =>
+    (socket.alpnProtocol ? onRounds : onPuts)(socket),
+  );
+}
+
 function follower({ tls, path }) {
-  return createServer({ ...tls, requestCert: true, noDelay: true }, (socket) => {
+  const echo = (socket) => socket.on("data", (chunk) => socket.write(chunk));
+  const replicate = (socket) => {
     const append = openLog(path, (durable) => {
       const ack = Buffer.allocUnsafe(ACK_BYTES);
       ack.writeDoubleLE(durable);
       socket.write(ack);
     });
     socket.on("data", append);
-  });
+  };
+  return listen(tls, replicate, echo);
 }
 
 /** Responds with one byte to every `requestBytes` received, once they are durable here and on one follower. */
-function leader({ tls, path, ports, requestBytes }) {
+function servePuts({ tls, path, ports, requestBytes }) {
   const waiting = [];
   let [received, local, remote] = [0, 0, 0];
   const respond = () => {
@@ -73,7 +84,7 @@ function leader({ tls, path, ports, requestBytes }) {
         respond();
       }),
   );
-  return createServer({ ...tls, requestCert: true, noDelay: true }, (socket) => {
+  return (socket) => {
     let partial = 0;
     socket.on("data", (chunk) => {
       for (const peer of peers) peer.write(chunk);
@@ -83,21 +94,37 @@ function leader({ tls, path, ports, requestBytes }) {
       partial = (partial + chunk.length) % requestBytes;
       if (count > 0) waiting.push({ socket, count, end: received });
     });
-  });
+  };
 }
 
-function echo({ tls }) {
-  return createServer({ ...tls, requestCert: true, noDelay: true }, (socket) => {
-    socket.on("data", (chunk) => socket.write(chunk));
-  });
+/** Sends heartbeats at the default interval. Echoes a client's data once a follower has confirmed a later heartbeat. */
+function serveReads({ tls, ports }) {
+  const waiting = [];
+  let round = 0;
+  const onAcks = (acks) => {
+    const confirmed = acks.readDoubleLE(acks.length - HEARTBEAT_BYTES);
+    while (waiting[0]?.round <= confirmed) waiting.shift().respond();
+  };
+  const peers = ports.map((port) =>
+    connect({ ...tls, ...ROUNDS, port, host: "127.0.0.1" })
+      .setNoDelay()
+      .on("data", onAcks),
+  );
+  const sendHeartbeats = () => {
+    const heartbeat = Buffer.allocUnsafe(HEARTBEAT_BYTES);
+    heartbeat.writeDoubleLE(++round);
+    for (const peer of peers) peer.write(heartbeat);
+  };
+  setInterval(sendHeartbeats, HEARTBEAT_MS);
+  return (socket) =>
+    socket.on("data", (chunk) => {
+      sendHeartbeats();
+      waiting.push({ round, respond: () => socket.write(chunk) });
+    });
 }
 
-/** Sends a heartbeat to each of `ports` at the default interval. */
-function idleLeader({ tls, ports }) {
-  const peers = ports.map((port) => connect({ ...tls, port, host: "127.0.0.1" }).resume());
-  const heartbeat = Buffer.alloc(HEARTBEAT_BYTES);
-  setInterval(() => peers.forEach((peer) => peer.write(heartbeat)), HEARTBEAT_MS);
-  return createPlainServer();
+function leader(options) {
+  return listen(options.tls, servePuts(options), serveReads(options));
 }
 
 /** Sends every record of a file to each connection, reading them one by one in scattered order and checksumming them. */
@@ -120,5 +147,5 @@ function list({ path, records, recordBytes }) {
 }
 
 const [options] = await once(process, "message");
-const server = { follower, leader, list, echo, idleLeader }[options.role](options);
+const server = { follower, leader, list }[options.role](options);
 server.listen(0, "127.0.0.1", () => process.send(server.address().port));

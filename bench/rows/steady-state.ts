@@ -47,6 +47,7 @@ function createSteadyStateBenchmark(content: ValueContent, label: string): Bench
     );
     const goals = [
       { of: "value", atLeast: 1 },
+      { of: "p99Ms", atMost: 1 },
       { of: "cpuMicros", atMost: 1 },
       ROCKSDB_GOAL,
     ] as const;

@@ -28,8 +28,10 @@ export function commonOptions(root: string): BuildOptions & { metafile: true } {
     conditions: ["source"],
     external: EXTERNAL,
     define: { "process.env.NODE_ENV": '"production"', ...QUIET_AWS_SDK },
-    minify: true,
-    keepNames: true,
+    // Names stay, for stack traces and profiles. `keepNames` would restore them whenever a closure is created, which
+    // is slow.
+    minifyWhitespace: true,
+    minifySyntax: true,
     legalComments: "none",
     logLevel: "warning",
   };
