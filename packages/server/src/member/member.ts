@@ -431,6 +431,7 @@ export class Member<F extends Features = Features> {
       replayedIndex: this.#opened.stableLog.lastIndex(),
       proposals: this.core.proposals,
       disk: this.disk,
+      onApplyResumed: () => this.core.applyQueue.resume(),
       log: this.#deps.env.log,
     });
   }

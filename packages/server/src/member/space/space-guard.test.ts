@@ -70,9 +70,8 @@ test("space: writes that far outpace a compaction are throttled, and the compact
   assert.equal(guard.isApplyThrottled, false);
   void store.store.compact(store.store.currentRevision);
   guard.tick(0);
+  store.put("key", "x".repeat(600 * KB));
   assert.equal(guard.isApplyThrottled, true);
-  await store.checkpoint();
-  assert.equal(guard.isApplyThrottled, false);
   pins.unpin(1);
   while (store.store.compactionsQueued > 0) {
     await store.checkpoint().then(() => yieldToEventLoop(state.clock));
@@ -81,6 +80,7 @@ test("space: writes that far outpace a compaction are throttled, and the compact
   await guard.live.refresh();
   guard.tick(0);
   assert.equal(state.scheduler.hasCompactionDebt, false);
+  assert.equal(guard.isApplyThrottled, false);
 });
 
 test("space: after a snapshot, the replaced store no longer counts toward the quota", async () => {

@@ -3,6 +3,7 @@ import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Log } from "../../env/env.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
+import { ApplyThrottle } from "./apply-throttle.ts";
 import { LiveSize } from "./live-size.ts";
 import type { LowDiskMonitor } from "./low-disk-monitor.ts";
 import { SpaceAlarm } from "./space-alarm.ts";
@@ -28,6 +29,8 @@ export interface SpaceGuardOptions {
   readonly replayedIndex: number;
   readonly proposals: Pick<Proposals, "submit">;
   readonly disk: Pick<LowDiskMonitor, "isFull" | "needsAlarm">;
+  /** Called when `isApplyThrottled` may have become false. */
+  readonly onApplyResumed: () => void;
   readonly log: Log;
 }
 
@@ -42,13 +45,9 @@ const QUOTA_OVERSHOOT_FACTOR = 2;
 /** There is compaction debt once the store has grown by this fraction of its live data since the compaction started. */
 const DEBT_FRACTION = 1 / 8;
 const DEBT_BYTES_MIN = 4 * 1024 * 1024;
-/**
- * If the debt exceeds this fraction of the live data and a second compaction is queued, applying is limited to
- * `THROTTLED_BYTES` per checkpoint.
- */
+/** If the debt exceeds this fraction of the live data and a second compaction is queued, applying is throttled. */
 const BACKLOG_FRACTION = 1 / 4;
 const BACKLOG_BYTES_MIN = 32 * 1024 * 1024;
-const THROTTLED_BYTES = 512 * 1024;
 /** Space counts as available again once the store is below this fraction of its quota. */
 const CLEAR_ALARM_FRACTION = 0.9;
 
@@ -59,7 +58,7 @@ export class SpaceGuard {
   #sizeBytes = 0;
   /** The backend's appended bytes the last time no compaction was pending. */
   #appendedWhenSettled = 0;
-  #hasBacklog = false;
+  readonly #throttle: ApplyThrottle;
   #nextMeasureMs = 0;
   #isMeasuring = false;
   #measuredMs = -Infinity;
@@ -70,6 +69,12 @@ export class SpaceGuard {
   constructor(options: SpaceGuardOptions) {
     this.#options = options;
     this.live = new LiveSize(options.state, options.log);
+    const { state } = options;
+    this.#throttle = new ApplyThrottle({
+      clock: state.clock,
+      appliedBytes: () => state.backend.appendedBytes + state.backend.pendingAppendedBytes,
+      onResume: () => options.onApplyResumed(),
+    });
     this.#warnings = new QuotaWarnings(options.log);
     this.#alarm = new SpaceAlarm({
       ...options,
@@ -100,9 +105,13 @@ export class SpaceGuard {
     return this.#warnings.level;
   }
 
-  /** True if applying must wait for the next checkpoint, so that compactions catch up. */
+  /** True if applying must wait, so that compactions catch up. */
   get isApplyThrottled(): boolean {
-    return this.#hasBacklog && this.#options.state.backend.pendingAppendedBytes > THROTTLED_BYTES;
+    return this.#throttle.isPaused;
+  }
+
+  stop(): void {
+    this.#throttle.stop();
   }
 
   /** Call on every tick. */
@@ -140,9 +149,8 @@ export class SpaceGuard {
     const { backend, scheduler, store } = this.#options.state;
     if (this.live.isSettled) this.#appendedWhenSettled = backend.appendedBytes;
     const grownBytes = backend.appendedBytes - this.#appendedWhenSettled;
-    this.#hasBacklog =
-      store.compactionsQueued > 1 &&
-      grownBytes > Math.max(BACKLOG_BYTES_MIN, this.sizeInUseBytes * BACKLOG_FRACTION);
+    const backlogBytes = Math.max(BACKLOG_BYTES_MIN, this.sizeInUseBytes * BACKLOG_FRACTION);
+    this.#throttle.update(store.compactionsQueued > 1 && grownBytes > backlogBytes);
     // A snapshot transfer or a hash pins garbage until it finishes.
     const isPinning = this.#sizeBytes > this.sizeInUseBytes * 1.5 + BACKLOG_BYTES_MIN;
     scheduler.hasCompactionDebt =

@@ -30,7 +30,15 @@ export async function createGuardedStore(
   } as unknown as StateMachine;
   const raised: unknown[] = [];
   const proposals = { submit: async (_kind: string, alarm: unknown) => void raised.push(alarm) };
-  const options = { memberId: 1n, quotaBytes, state, proposals, disk: {}, log: silentLog };
+  const options = {
+    memberId: 1n,
+    quotaBytes,
+    state,
+    proposals,
+    disk: {},
+    onApplyResumed() {},
+    log: silentLog,
+  };
   const guard = new SpaceGuard(options as unknown as SpaceGuardOptions);
   await guard.live.refresh();
   await guard.measure();
