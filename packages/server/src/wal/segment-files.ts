@@ -1,6 +1,7 @@
 /** Lists the segment files of a directory, checks that none is missing, and reads them. */
 import type { File, FileSystem } from "../env/file-system.ts";
 import { readFully } from "../env/file-io.ts";
+import { EMPTY } from "../lib/bytes.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
 import { parseSegmentName } from "./segment-header.ts";
 
@@ -39,14 +40,20 @@ export async function listSegments(fs: ReadOnlyFs, directory: string): Promise<S
   return segments;
 }
 
-export async function readSegmentBytes(fs: ReadOnlyFs, path: string): Promise<Uint8Array> {
+/** Overwrites the memory of `previous`, an earlier result, if it is large enough. */
+export async function readSegmentBytes(
+  fs: ReadOnlyFs,
+  path: string,
+  previous: Uint8Array = EMPTY,
+): Promise<Uint8Array> {
   const file = await fs.open(path);
   try {
     const { size } = await file.stat();
     if (size > SEGMENT_BYTES_MAX) {
       throw new CorruptionError(path, 0, `invalid segment size of ${size} bytes`);
     }
-    const bytes = new Uint8Array(size);
+    const fits = size <= previous.buffer.byteLength;
+    const bytes = fits ? new Uint8Array(previous.buffer, 0, size) : new Uint8Array(size);
     return bytes.subarray(0, await readFully(file, bytes, 0));
   } finally {
     await file.close();

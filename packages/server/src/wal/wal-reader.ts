@@ -49,7 +49,11 @@ export async function readWal(fs: FileSystem, directory: string): Promise<WalRea
   let log: LogAssembler | undefined;
   let lastBytes = EMPTY;
   for (const file of files) {
-    const bytes = await withPathInError(file.path, "read", readSegmentBytes(fs, file.path));
+    const bytes = await withPathInError(
+      file.path,
+      "read",
+      readSegmentBytes(fs, file.path, lastBytes),
+    );
     const header = decodeHeader(bytes, file.path);
     log ??= new LogAssembler(header);
     verifyHeader(file, header, segments.at(-1), log);

@@ -12,8 +12,14 @@ import type { StoreState } from "../../mvcc/store-state.ts";
 
 /** Maximum record bytes per part. */
 const PART_BYTES = 64 * 1024 * 1024;
+/** Each part reads the blocks of small records again, so those get at least this much, and few parts. */
+const SMALL_RECORDS_PART_BYTES_MIN = 8 * 1024 * 1024;
+const SMALL_RECORDS_PARTS = 4;
+/** Records of this size hardly share blocks, so a larger part would only take more memory. */
+const LARGE_RECORD_BYTES = 2048;
+const LARGE_RECORDS_PART_BYTES = 2 * 1024 * 1024;
 /** Number of versions in the first part. Later parts are sized from the observed record sizes. */
-const FIRST_PART_VERSIONS = 1024;
+const FIRST_PART_VERSIONS = 256;
 /** Parts target this fraction of the limit, because record sizes vary. */
 const TARGET_FILL = 0.8;
 /** Maximum factor by which the version count grows from one part to the next. */
@@ -58,7 +64,9 @@ export async function* recordParts(
       if (await part.read(source, versions, partBytes, pause)) {
         yield part;
         start = part.end;
-        const planned = (length * partBytes * TARGET_FILL) / part.bytes;
+        const recordBytes = part.bytes / length;
+        const wanted = wantedPartBytes(recordBytes, versions.length);
+        const planned = Math.min(wanted, partBytes * TARGET_FILL) / recordBytes;
         length = Math.ceil(Math.min(planned, length * GROWTH_MAX));
       } else {
         length = Math.ceil(length / 2);
@@ -67,6 +75,11 @@ export async function* recordParts(
       part.release();
     }
   }
+}
+
+function wantedPartBytes(recordBytes: number, count: number): number {
+  if (recordBytes >= LARGE_RECORD_BYTES) return LARGE_RECORDS_PART_BYTES;
+  return Math.max(SMALL_RECORDS_PART_BYTES_MIN, (recordBytes * count) / SMALL_RECORDS_PARTS);
 }
 
 /** The records of the versions in [start, end). */

@@ -3,6 +3,8 @@ import type { Change } from "../change.ts";
 
 /** Memory used by a change, excluding its record. */
 const OVERHEAD_BYTES = 200;
+/** The part of the size limit that applies while no watcher lags. It serves watches that resume after a reconnect. */
+const SYNCED_FRACTION = 1 / 8;
 const REVISIONS_MAX = 2 ** 20;
 
 interface Entry {
@@ -32,14 +34,17 @@ export class ChangeWindow {
   }
 
   /** Adds the changes of one revision. Revisions must be consecutive. */
-  add(changes: readonly Change[]): void {
+  add(changes: readonly Change[], hasSlowWatchers: boolean): void {
     let bytes = OVERHEAD_BYTES;
     for (const change of changes) {
       bytes += change.recordBytes + OVERHEAD_BYTES;
     }
     this.#entries.push({ changes, bytes });
     this.#bytes += bytes;
-    while (this.#bytes > this.#bytesMax || this.#entries.isFull) {
+    // The newest revision may be about to block a watcher, so it does not count toward the lower limit.
+    const syncedBytesMax = Math.min(this.#bytesMax * SYNCED_FRACTION + bytes, this.#bytesMax);
+    const bytesMax = hasSlowWatchers ? this.#bytesMax : syncedBytesMax;
+    while (this.#bytes > bytesMax || this.#entries.isFull) {
       this.#bytes -= this.#entries.shift()!.bytes;
       this.#firstRevision++;
     }

@@ -192,7 +192,7 @@ export class WatchableStore implements StreamOwner {
     } else if (changes.length > LIVE_CHANGES_MAX) {
       this.#window.clear(revision);
     } else {
-      this.#window.add(changes);
+      this.#window.add(changes, this.#synced.size < this.#watcherCount);
     }
     if (this.#synced.size > 0) {
       if (changes.length === 1) {
