@@ -130,6 +130,8 @@ module.exports = function tuneGc({ memoryBytes = Infinity, cores = availablePara
   new PerformanceObserver((list) => {
     for (const entry of list.getEntries()) sizer.onCollection(entry);
   }).observe({ entryTypes: ["gc"] });
+  // Code that runs rarely, such as an election, would otherwise be compiled again when it is most urgent.
+  setFlag("flush-bytecode", false);
 
   // A parallel collection wakes V8's whole thread pool, and on few cores requests then wait for a CPU. Only Node's
   // command line can shrink the pool, and a portable shebang line cannot pass options.

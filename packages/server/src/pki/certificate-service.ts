@@ -92,10 +92,10 @@ export class CertificateService {
     };
   }
 
-  /** Rereads the member's files, and renews what is due if it holds a CA key. Call it periodically. */
+  /** Renews what is due if the member holds a CA key. Call it periodically. */
   async check(): Promise<void> {
     const { local, cluster, ttlMs, env } = this.#options;
-    if ((await local.refresh()).cas.length === 0) return;
+    if (local.keystore.cas.length === 0) return;
     const nowMs = env.clock.monotonicMs();
     const isRecent = nowMs < (this.#quiet?.untilMs ?? -Infinity);
     const connections = this.#describeConnections();

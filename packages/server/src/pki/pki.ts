@@ -3,6 +3,7 @@ import type { X509Certificate } from "node:crypto";
 import { EtcdError, GrpcCode, type PkiDetails, TrustResponse } from "@kvorum/proto";
 import type { Config } from "../config/config.ts";
 import type { Env, Timer } from "../env/env.ts";
+import { FilePoller } from "../env/file-poller.ts";
 import { sharedPermissions } from "../env/private-directory.ts";
 import { assert } from "../lib/assert.ts";
 import { DIRECTORY_NAME_SINCE } from "../lib/certificate-purpose.ts";
@@ -36,7 +37,8 @@ export class Pki {
   #service: CertificateService | undefined;
   #rotation: Keystore["rotation"];
   #timer: Timer | undefined;
-  #lastError: string | undefined;
+  #poller: FilePoller | undefined;
+  readonly #lastErrors = new Map<string, string | undefined>();
   #hasDirectoryName = false;
   #isClosed = false;
 
@@ -116,12 +118,19 @@ export class Pki {
       sharesCaKey: flags["share-ca-key"],
       env: this.#env,
     });
+    const paths = [clientTls, peerTls].flatMap((tls) => [tls.certFile, tls.trustedCaFile]);
+    const watched = new Set([...paths.filter((path) => path !== ""), ...keyFiles(this.#config)]);
+    this.#poller = new FilePoller(this.#env, [...watched], async () => {
+      await this.#logFailure("read", this.#local.refresh());
+      return this.#local.writeError !== undefined;
+    });
     this.#check();
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#timer?.cancel();
+    await this.#poller?.stop();
     await this.#local.close();
   }
 
@@ -184,18 +193,21 @@ export class Pki {
 
   #check(): void {
     if (this.#isClosed) return;
-    const { clock, log } = this.#env;
     this.#clients.closeRemoved((id) => this.#isRemoved(id));
-    const checked = this.service.check().then(() => undefined, toError);
-    void checked.then((error) => {
+    void this.#logFailure("check", this.service.check()).then(() => {
       if (this.#isClosed) return;
-      if (error !== undefined && error.message !== this.#lastError) {
-        log.warn("failed to check the member certificates", { error });
-      }
-      this.#lastError = error?.message;
       const delayMs = checkInterval(this.#config.flags["member-cert-ttl"], CHECK_INTERVAL_MS_MAX);
-      this.#timer = clock.setTimer(delayMs, () => this.#check());
+      this.#timer = this.#env.clock.setTimer(delayMs, () => this.#check());
     });
+  }
+
+  /** Logs a lasting error once. */
+  async #logFailure(step: "check" | "read", work: Promise<unknown>): Promise<void> {
+    const error = await work.then(() => undefined, toError);
+    if (error !== undefined && error.message !== this.#lastErrors.get(step) && !this.#isClosed) {
+      this.#env.log.warn("failed to check the member certificates", { error });
+    }
+    this.#lastErrors.set(step, error?.message);
   }
 
   #whileReloading(write: () => Promise<void>): Promise<void> {

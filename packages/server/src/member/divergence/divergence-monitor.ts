@@ -50,12 +50,16 @@ interface PeerState {
   settledIndex: number | undefined;
   held: Message[];
   requestedMs: number;
+  /** When the peer last sent a request that showed no conflict. One exchange informs both members. */
+  agreedMs: number;
   /** True if a response has arrived since the last request. */
   hasResponded: boolean;
   requests: number;
 }
 
 const COMPARE_INTERVAL_MS = 2_000;
+/** Longer, so that one member of a pair keeps asking and the other only responds. */
+const AGREED_INTERVAL_MS = 3_000;
 /** While messages are held, a request that gets no response is repeated after this time. */
 const RETRY_MS = 300;
 const HELD_MESSAGES_MAX = 64;
@@ -136,7 +140,7 @@ export class DivergenceMonitor {
     // The peer's own verdict may be outdated, so it only prompts a comparison.
     else if (report.isConflict && peer.conflict === undefined) {
       peer.comparedOn = peer.settledIndex = undefined;
-    }
+    } else if (peer.conflict === undefined) peer.agreedMs = this.#options.clock.monotonicMs();
     return this.#report(isConflict || (this.#isHalted && peer.conflict !== undefined));
   }
 
@@ -162,6 +166,7 @@ export class DivergenceMonitor {
         lacksEntries: false,
         held: [],
         requestedMs: -Infinity,
+        agreedMs: -Infinity,
         hasResponded: false,
         requests: 0,
       };
@@ -194,6 +199,7 @@ export class DivergenceMonitor {
     const isDue = isBlocking
       ? peer.hasResponded || elapsedMs >= RETRY_MS
       : elapsedMs >= COMPARE_INTERVAL_MS &&
+        nowMs - peer.agreedMs >= AGREED_INTERVAL_MS &&
         peer.requests === 0 &&
         peer.settledIndex !== state.applied.index;
     // The links report a peer that cannot be reached.

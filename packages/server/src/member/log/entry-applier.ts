@@ -2,7 +2,7 @@
 import { EtcdError } from "@kvorum/proto";
 import { isMember } from "../../auth/caller.ts";
 import type { Log } from "../../env/env.ts";
-import { assert } from "../../lib/assert.ts";
+import { fail } from "../../lib/assert.ts";
 import { decodeMemberChange, toChangeKind } from "../../membership/member-change.ts";
 import { formatId, type Member } from "../../membership/member.ts";
 import { CorruptRecordError, formatVersions } from "../../mvcc/records/corrupt-records.ts";
@@ -53,10 +53,10 @@ export class EntryApplier {
     const { index, term } = entry;
     let { confState } = state.applied;
     let longApply: LongApply | undefined;
-    assert(index === state.applied.index + 1, `apply ${index} after ${state.applied.index}`);
+    if (index !== state.applied.index + 1) fail(`apply ${index} after ${state.applied.index}`);
     if (entry.type === "EntryConfChange") confState = this.#applyMemberChange(entry);
     else if (entry.data.length > 0) longApply = this.#applyNormal(entry);
-    assert(entry.type !== "EntryConfChangeV2", `entry ${index} is a joint membership change`);
+    if (entry.type === "EntryConfChangeV2") fail(`entry ${index} is a joint membership change`);
     const applied = { index, term, confState };
     if (longApply === undefined) {
       state.setApplied(applied, entry);

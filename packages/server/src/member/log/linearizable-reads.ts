@@ -246,8 +246,8 @@ export class LinearizableReads {
   /** Rejects all pending and future reads. */
   stop(reason: EtcdStatus = EtcdErrors.stopped): void {
     this.#stopReason = reason;
+    this.#rejectAll(() => true, reason);
     const error = EtcdError.from(reason);
-    this.#rejectAll(() => true, error);
     for (const read of this.#released.removeWhile(() => true)) read.reject(error);
   }
 
@@ -309,21 +309,21 @@ export class LinearizableReads {
       batch.reject(EtcdError.from(EtcdErrors.timeoutWaitAppliedIndex));
       return false;
     });
-    this.#rejectAll(isExpired, EtcdError.from(EtcdErrors.timeout));
+    this.#rejectAll(isExpired, EtcdErrors.timeout);
   }
 
-  #rejectAll(predicate: (batch: ReadBatch) => boolean, error: EtcdError): void {
+  #rejectAll(predicate: (batch: ReadBatch) => boolean, reason: EtcdStatus): void {
     if (this.#round !== undefined && predicate(this.#round.batch)) {
-      this.#round.batch.reject(error);
+      this.#round.batch.reject(EtcdError.from(reason));
       this.#round = undefined;
     }
     if (this.#queued !== undefined && predicate(this.#queued)) {
-      this.#queued.reject(error);
+      this.#queued.reject(EtcdError.from(reason));
       this.#queued = undefined;
     }
     this.#confirmed = this.#confirmed.filter(({ batch }) => {
       if (!predicate(batch)) return true;
-      batch.reject(error);
+      batch.reject(EtcdError.from(reason));
       return false;
     });
   }

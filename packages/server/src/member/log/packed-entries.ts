@@ -2,7 +2,7 @@
  * Log entries in index order, with their payloads packed into reused slabs. Entries retained for lagging followers are
  * rarely read. As separate objects and buffers, they would survive just long enough to need a full garbage collection.
  */
-import { assert } from "../../lib/assert.ts";
+import { fail } from "../../lib/assert.ts";
 import { partitionPoint } from "../../lib/partition-point.ts";
 import type { Entry, EntryType } from "../../raft/messages.ts";
 
@@ -35,7 +35,7 @@ export class PackedEntries {
   /** Appends a copy of an entry, which must follow the last one. */
   push({ index, term, type, data }: Entry): void {
     if (this.size === 0) this.#firstIndex = index;
-    assert(index === this.#nextIndex, `packed entry ${index}, expected ${this.#nextIndex}`);
+    if (index !== this.#nextIndex) fail(`packed entry ${index}, expected ${this.#nextIndex}`);
     const run = this.#runs.at(-1);
     if (run?.term !== term || run.type !== type) this.#runs.push({ first: index, term, type });
     const start = this.#offsetOf(index);
@@ -107,7 +107,7 @@ export class PackedEntries {
   }
 
   #findRun(index: number): number {
-    assert(index >= this.#firstIndex && index < this.#nextIndex, `entry ${index} is not packed`);
+    if (index < this.#firstIndex || index >= this.#nextIndex) fail(`entry ${index} is not packed`);
     return partitionPoint(this.#runs.length, (run) => this.#runs[run]!.first <= index) - 1;
   }
 

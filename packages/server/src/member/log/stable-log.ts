@@ -2,7 +2,7 @@
  * The in-memory copy of the stable Raft log. All of its entries are also in the WAL. Entries older than the last
  * checkpoint are retained for slightly lagging followers; a follower that is further behind gets a snapshot.
  */
-import { assert } from "../../lib/assert.ts";
+import { assert, fail } from "../../lib/assert.ts";
 import { RaftError } from "../../raft/errors.ts";
 import { entrySize, payloadsSize } from "../../raft/log/entry-size.ts";
 import {
@@ -63,7 +63,7 @@ export class StableLog implements LogStorage {
 
   entries(lo: number, hi: number, maxBytes: number): Entry[] {
     if (lo < this.firstIndex()) throw new RaftError("ErrCompacted");
-    assert(hi <= this.lastIndex() + 1, `entries up to ${hi} beyond last ${this.lastIndex()}`);
+    if (hi > this.lastIndex() + 1) fail(`entries up to ${hi} beyond last ${this.lastIndex()}`);
     const found: Entry[] = [];
     let bytes = 0;
     for (let index = lo; index < hi; index++) {
@@ -101,11 +101,10 @@ export class StableLog implements LogStorage {
     const first = entries[0];
     if (first === undefined) return;
     const last = this.lastIndex();
-    assert(
-      first.index >= this.firstIndex(),
-      `append at ${first.index} below first ${this.firstIndex()}`,
-    );
-    assert(first.index <= last + 1, `append at ${first.index} after last ${last}`);
+    if (first.index < this.firstIndex()) {
+      fail(`append at ${first.index} below first ${this.firstIndex()}`);
+    }
+    if (first.index > last + 1) fail(`append at ${first.index} after last ${last}`);
     this.#truncate(first.index);
     for (const entry of entries) {
       this.#recent.push(entry);

@@ -109,7 +109,11 @@ export class PkiTestCluster {
 
   /** Runs the periodic check of every running member. */
   async check(): Promise<void> {
-    for (const { isDown, service } of this.members.values()) if (!isDown) await service.check();
+    for (const { isDown, local, service } of this.members.values()) {
+      if (isDown) continue;
+      await local.refresh();
+      await service.check();
+    }
   }
 
   rotate(id: bigint, request: Partial<RotateCaRequest> = {}): Promise<RotateCaResponse> {

@@ -1,4 +1,4 @@
-import { assert } from "../../lib/assert.ts";
+import { fail } from "../../lib/assert.ts";
 import {
   createMessage,
   EMPTY_BYTES,
@@ -39,7 +39,7 @@ const TYPE_CODES: ReadonlyMap<MessageType, number> = new Map(
 );
 
 export function writeMessage(writer: ByteWriter, message: Message): void {
-  assert(isEncodable(message), `${message.type} to ${message.to} must not leave the member`);
+  if (!isEncodable(message)) fail(`${message.type} to ${message.to} must not leave the member`);
   writer.u8(TYPE_CODES.get(message.type)!);
   writer.u8(computeFlags(message));
   writer.u64(message.to);
