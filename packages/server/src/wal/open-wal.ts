@@ -28,7 +28,7 @@ export type WalEnv = Pick<Env, "clock" | "fs" | "log">;
 export interface WalOptions {
   /** Size of a segment file, a multiple of 4096. Default 64 MiB. */
   readonly segmentBytes?: number;
-  /** The size of the first segment. Each later one doubles, up to `segmentBytes`. Default 4 MiB. */
+  /** The size of the first segment. Later ones grow with the load, up to `segmentBytes`. Default 4 MiB. */
   readonly firstSegmentBytes?: number;
   /** Appends are rejected while more than this many bytes are queued. Default 64 MiB. */
   readonly queueBytesMax?: number;

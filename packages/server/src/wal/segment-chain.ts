@@ -219,7 +219,8 @@ export class SegmentChain {
   #prepareNext(growth: number): SegmentAllocator {
     const { env, directory, sizes } = this.#options;
     const desired = growth * Math.max(this.#capacity, sizes.firstSegmentBytes);
-    const size = Math.min(sizes.segmentBytes, desired);
+    const aligned = Math.ceil(desired / PAGE_BYTES) * PAGE_BYTES;
+    const size = Math.min(sizes.segmentBytes, Math.max(aligned, sizes.firstSegmentBytes));
     return new SegmentAllocator(env.fs, env.clock, directory, size);
   }
 }

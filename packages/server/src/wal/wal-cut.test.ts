@@ -58,3 +58,30 @@ test("a cut is reported as an in-flight write, and does not increase the segment
   assert.ok((await env.fs.stat(`wal/${last}`)).size <= 2 * sizes.firstSegmentBytes);
   await wal.close();
 });
+
+test("segments grow while they fill quickly, and shrink again under a light load", async () => {
+  let nowMs = 0;
+  const base = createTestEnv();
+  const env = { ...base, clock: { ...base.clock, monotonicMs: () => nowMs } };
+  const wal = await createWal(env, "wal", metadata, {
+    firstSegmentBytes: 16_384,
+    segmentBytes: 65_536,
+  });
+  /** Resolves to the size of the last segment. */
+  const write = async (intervalMs: number): Promise<number> => {
+    for (let i = 0; i < 70; i++) {
+      nowMs += intervalMs;
+      await wal.append({ entries: [entry(wal.last.index + 1, 1)] }, sync);
+    }
+    const names = (await env.fs.readdir("wal")).filter((name) => name.endsWith(".wal"));
+    return (await env.fs.stat(`wal/${names.toSorted().at(-1)}`)).size;
+  };
+  assert.deepEqual(
+    [await write(1), await write(1000), await write(20_000)],
+    [65_536, 65_536, 16_384],
+  );
+  await wal.close();
+  const reopened = await openWal(env, "wal");
+  assert.equal(reopened.entries.length, 210);
+  await reopened.wal.close();
+});

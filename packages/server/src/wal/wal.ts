@@ -22,6 +22,11 @@ import { type LogPosition, PAGE_BYTES } from "./segment-header.ts";
 
 /** A sync that takes longer than this logs a warning. */
 const SLOW_WRITE_MS = 1000;
+/**
+ * A cut delays writes, but startup reads whole segments into memory. So segments double while they fill up faster than
+ * this range, and halve while they take longer.
+ */
+const SEGMENT_FILL_MS = { min: 5_000, max: 30_000 };
 
 export interface WalAppend {
   /** A received snapshot that replaces the log. Earlier entries are discarded, and `entries` follow it. */
@@ -76,6 +81,7 @@ export class Wal {
   #failure: WalError | undefined;
   /** True if the next group must start a new segment. */
   #isCutDue = false;
+  #cutMs: number;
   #hasWritten = false;
   #closed = false;
 
@@ -84,6 +90,7 @@ export class Wal {
     this.#filling = new WriteGroup(deps.head);
     this.#spare = new WriteGroup(deps.head);
     this.#durable = deps.head;
+    this.#cutMs = deps.clock.monotonicMs();
   }
 
   get last(): LogPosition {
@@ -244,7 +251,9 @@ export class Wal {
 
   /** Starts a new segment for the filling group, which keeps accepting records meanwhile. */
   async #cut(): Promise<void> {
-    const growth = this.#isCutDue ? 1 : 2;
+    const nowMs = this.#deps.clock.monotonicMs();
+    const growth = this.#isCutDue ? 1 : getGrowth(nowMs - this.#cutMs);
+    this.#cutMs = nowMs;
     this.#isCutDue = false;
     // A disk stall here blocks all appends, so it must be visible to the leader's stall detection.
     this.#inFlight = { lastIndex: this.last.index };
@@ -286,6 +295,11 @@ export class Wal {
     this.#failure ??= new WalError("wal/failed", `write-ahead log failed: ${cause.message}`, cause);
     return this.#failure;
   }
+}
+
+function getGrowth(fillMs: number): number {
+  if (fillMs < SEGMENT_FILL_MS.min) return 2;
+  return fillMs > SEGMENT_FILL_MS.max ? 1 / 2 : 1;
 }
 
 function addEntries(group: WriteGroup, entries: readonly Entry[]): void {
