@@ -32,8 +32,9 @@ function createWriter(valueBytes: number) {
 
 test("a backlog slows writes gradually and in short pauses, until it ends", () => {
   const { runSecond } = createWriter(20_000);
-  for (let i = 0; i < 5; i++)
+  for (let i = 0; i < 5; i++) {
     assert.deepEqual(runSecond(false), { megabytes: 20, longestPauseMs: 0 });
+  }
   const seconds = Array.from({ length: 8 }, () => runSecond(true));
   const rates = seconds.map(({ megabytes }) => Math.round(2 * megabytes) / 2);
   assert.deepEqual(rates, [8.5, 6, 4, 3, 2.5, 2.5, 2.5, 2.5]);
