@@ -20,6 +20,7 @@ const MAJOR_INTERVAL_MS = 2000;
 const BURST_END_MS = 10_000;
 /** A young generation up to this size is not worth a full collection to shrink it. */
 const YOUNG_BYTES_SMALL = 8 * MIB;
+const RSS_GROWTH_MAX = 1.25;
 /** V8 starts incremental marking once buffers have grown by 64 MiB. */
 const MARKING_TRIGGER_BYTES = 65 * MIB;
 
@@ -46,8 +47,10 @@ class HeapSizer {
   #lastMinorMs = -Infinity;
   #lastMajorMs = -Infinity;
   #isShrinking = false;
-  /** Startup counts as a burst. */
-  #burstEnd = setTimeout(() => this.#shrink(), BURST_END_MS).unref();
+  #hadBurst = false;
+  /** The lowest RSS since the last shrinking. It starts at 0, because startup leaves garbage. */
+  #settledBytes = 0;
+  #quiet = setInterval(() => this.#onQuiet(), BURST_END_MS).unref();
 
   constructor(memoryBytes) {
     this.#memoryBytes = memoryBytes;
@@ -65,18 +68,33 @@ class HeapSizer {
     const isFrequent = nowMs - this.#lastMinorMs < MINOR_INTERVAL_MS;
     this.#lastMinorMs = nowMs;
     this.#setYoungGrowth(isFrequent);
-    if (isFrequent) this.#burstEnd.refresh();
+    if (isFrequent) this.#onBurst();
   }
 
   #onMajor(nowMs) {
     if (!this.#isShrinking && nowMs - this.#lastMajorMs < MAJOR_INTERVAL_MS) {
       this.#headroom = BUSY_HEADROOM;
-      this.#burstEnd.refresh();
+      this.#onBurst();
     }
     this.#lastMajorMs = nowMs;
     if (this.#isShrinking) setFlag("optimize-for-size", false);
     this.#isShrinking = false;
     trimMalloc();
+  }
+
+  #onBurst() {
+    this.#hadBurst = true;
+    this.#quiet.refresh();
+  }
+
+  /** Large buffers, such as those of a snapshot, can leave garbage without having caused frequent collections. */
+  #onQuiet() {
+    const bytes = process.memoryUsage.rss();
+    const isHeapLarge = this.#headroom === BUSY_HEADROOM || youngBytes() > YOUNG_BYTES_SMALL;
+    const isDue = (this.#hadBurst && isHeapLarge) || bytes > this.#settledBytes * RSS_GROWTH_MAX;
+    this.#hadBurst = false;
+    this.#settledBytes = isDue ? Infinity : Math.min(this.#settledBytes, bytes);
+    if (isDue) this.#shrink();
   }
 
   /** V8's own maximum ignores the limits of ancestor cgroups. */
@@ -108,7 +126,6 @@ class HeapSizer {
    * block the event loop throughout, so a large buffer provokes this one. Its pages are never touched.
    */
   #shrink() {
-    if (this.#headroom === LIGHT_HEADROOM && youngBytes() <= YOUNG_BYTES_SMALL) return;
     this.#headroom = LIGHT_HEADROOM;
     this.#setHeadroom();
     this.#isShrinking = true;

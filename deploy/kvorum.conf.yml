@@ -56,7 +56,8 @@ auto-compaction-retention: "1h"
 # Applied entries between Raft log compactions.
 #snapshot-count: 10000
 
-# Entries retained after a Raft log compaction so that lagging followers can catch up.
+# Entries retained after a Raft log compaction so that lagging followers can catch up. Unless this is raised,
+# at most 8 MiB are retained while no member lags.
 #snapshot-catchup-entries: 5000
 
 # Interval between leader heartbeats, in milliseconds.

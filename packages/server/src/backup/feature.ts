@@ -49,6 +49,7 @@ export function backupFeature(deps: BackupDeps): Feature<RunningBackup> {
         },
         hooks: {
           retainedAfter: () => service.retainedAfter,
+          unarchivedAfter: () => service.unarchivedAfter,
           isArchived: (index) => service.isArchived(index),
           isStaging: () => restorer.isStaging,
           switchStore: (...commit) => restorer.switchStore(...commit),

@@ -8,6 +8,8 @@ export interface MemberHooks
     Pick<PeerRequests, "diagnose" | "erase" | "historyChunk" | "historySegments" | "restoreSpace"> {
   /** The log after this index must not be released. */
   retainedAfter(): number;
+  /** Entries after this index are not released earlier than `--snapshot-catchup-entries` asks. */
+  unarchivedAfter(): number;
   /** True if the log up to this index is no longer needed outside Raft. */
   isArchived(index: number): boolean;
   /** True while a second store is being built, other than from a Raft snapshot. */
@@ -28,6 +30,7 @@ function unavailable(): Promise<never> {
 
 export const DEFAULT_HOOKS: Readonly<MemberHooks> = {
   retainedAfter: () => Infinity,
+  unarchivedAfter: () => Infinity,
   isArchived: () => true,
   isStaging: () => false,
   isExcluded: () => false,

@@ -30,6 +30,7 @@ import type { OpenedMember } from "./open-member.ts";
 import type { PeerHandler, Transport } from "./interfaces.ts";
 import type { RaftRequest } from "../state/raft-request.ts";
 import { Checkpointer } from "./snapshots/checkpointer.ts";
+import { getReplicatedIndex } from "./snapshots/lagging-members.ts";
 import { installSnapshot, SnapshotTransfer } from "./snapshots/snapshot-transfer.ts";
 import type { MemberHooks } from "./hooks.ts";
 
@@ -201,7 +202,7 @@ export class MemberCore {
         return written;
       },
       retainedAfter: () => this.#context.hooks.retainedAfter(),
-      replicatedIndex: () => Math.min(...this.driver.matches().values()),
+      neededAfter: () => Math.min(this.#replicatedIndex(), this.#context.hooks.unarchivedAfter()),
       raftApplied: () => this.driver.basicStatus().applied,
       snapshotCount: settings.snapshotCount,
       catchupEntries: settings.catchupEntries,
@@ -209,6 +210,17 @@ export class MemberCore {
       onCaughtUp: () => this.applyQueue.resume(),
       onFatal,
     });
+  }
+
+  #replicatedIndex(): number {
+    const { deps, opened } = this.#context;
+    const nowMs = deps.env.clock.monotonicMs();
+    const connectedMs = opened.state.cluster
+      .members()
+      .filter(({ id }) => id !== opened.identity.memberId)
+      .map(({ id }) => this.transport.activeSince(id))
+      .map((sinceMs) => (sinceMs === undefined ? undefined : nowMs - sinceMs));
+    return getReplicatedIndex({ matches: this.driver.matches(), connectedMs });
   }
 
   #createDriver(): RaftDriver {

@@ -24,7 +24,7 @@ const ZEROS = new Uint8Array(128 * 1024);
 
 export interface SegmentSizes {
   readonly segmentBytes: number;
-  /** The size of the first segment. Each later one is twice as large, up to `segmentBytes`. */
+  /** The size of the first segment. Later ones grow with the load, up to `segmentBytes`. */
   readonly firstSegmentBytes: number;
 }
 

@@ -85,6 +85,10 @@ export class BackupService {
     return this.#standby.unarchived?.retainedAfter ?? Infinity;
   }
 
+  get unarchivedAfter(): number {
+    return this.#standby.unarchived?.unspooledAfter ?? Infinity;
+  }
+
   get isArchiver(): boolean {
     return this.#backup.record.archiverId === this.#options.opened.identity.memberId;
   }

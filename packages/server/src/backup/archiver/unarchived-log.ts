@@ -75,8 +75,12 @@ export class UnarchivedLog {
 
   /** The Raft log must keep the entries after this index. */
   get retainedAfter(): number {
-    const isEnabled = this.#options.state.backup.timeline !== undefined;
-    return isEnabled ? Math.max(this.#spooledTo, this.#releasedTo) : Infinity;
+    return Math.max(this.unspooledAfter, this.#releasedTo);
+  }
+
+  /** The entries after this index are neither archived nor spooled. */
+  get unspooledAfter(): number {
+    return this.#options.state.backup.timeline === undefined ? Infinity : this.#spooledTo;
   }
 
   /** True if an entry after the archived index is neither in the spool nor in the Raft log. */

@@ -52,7 +52,7 @@ function setUp(entryBytes = 0, catchupEntries = 5, logBytesMax?: number): Fixtur
     backend: () => state,
     stableLog,
     wal,
-    replicatedIndex: () => state.replicated,
+    neededAfter: () => state.replicated,
     raftApplied: () => state.raftApplied,
     checkpoint: async () => {
       const { applied } = state;
@@ -141,6 +141,14 @@ test("entries are retained for a lagging follower, and only a few once it has ca
   await time.run(2_000);
   assert.equal(stableLog.bytes, 6 * MIB);
   assert.equal(events.at(-1), "release 94");
+});
+
+test("more catch-up entries than the default are retained even if no follower lags", async () => {
+  const { time, checkpointer, stableLog, state } = setUp(MIB, 5001);
+  Object.assign(state, { applied: 100, replicated: 100 });
+  checkpointer.onApplied();
+  await time.run(1_000);
+  assert.equal(stableLog.firstIndex(), 1);
 });
 
 test("a large backlog is written at once, and applying waits for it", async () => {

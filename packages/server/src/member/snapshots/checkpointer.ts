@@ -26,8 +26,8 @@ export interface CheckpointerOptions {
   readonly logBytesMax?: number | undefined;
   /** Entries after this index are retained, unless the log exceeds its size limit. Default: none. */
   readonly retainedAfter?: () => number;
-  /** The lowest match index of the followers, or Infinity if this member is not the leader. Default 0. */
-  readonly replicatedIndex?: () => number;
+  /** Entries after this index may be needed by another member or by the backup. Default 0. */
+  readonly neededAfter?: () => number;
   /** The applied index as Raft knows it, which lags while a batch is partly applied. Default: no limit. */
   readonly raftApplied?: () => number;
   /** Called when applying can resume. */
@@ -56,10 +56,11 @@ const PENDING_BYTES_MAX = 32 * 1024 * 1024;
  */
 export const LOG_BYTES_MAX: number = 256 * 1024 * 1024;
 /**
- * The size limit for entries that no follower is known to lack. They are needed only if this member becomes the leader
- * while another one lags.
+ * The size limit for entries that nobody is known to need. It does not apply if the operator asks for more catch-up
+ * entries than the default.
  */
 const SPARE_BYTES_MAX = 8 * 1024 * 1024;
+const DEFAULT_CATCHUP_ENTRIES = 5000;
 const RETAINED_FRACTION = 3 / 4;
 
 export class Checkpointer {
@@ -180,9 +181,9 @@ export class Checkpointer {
   }
 
   #lastSpareIndex(): number {
-    const { stableLog, replicatedIndex } = this.#options;
+    const { stableLog, neededAfter } = this.#options;
     const bySize = stableLog.indexRetaining(SPARE_BYTES_MAX * RETAINED_FRACTION);
-    return Math.min(bySize, replicatedIndex?.() ?? 0);
+    return Math.min(bySize, neededAfter?.() ?? 0);
   }
 
   #compactLog(checkpoint: SnapshotMetadata): void {
@@ -192,7 +193,7 @@ export class Checkpointer {
     const isLarge = stableLog.bytes > logBytesMax;
     // An entry that is synced alone takes a whole page of the WAL.
     const isDue = index - this.#lastCompactionIndex >= snapshotCount || wal.bytes > LOG_BYTES_MAX;
-    const hasSpare = stableLog.bytes > SPARE_BYTES_MAX;
+    const hasSpare = stableLog.bytes > SPARE_BYTES_MAX && catchupEntries <= DEFAULT_CATCHUP_ENTRIES;
     if (!isDue && !isLarge && !hasSpare) return;
     if (isDue || isLarge) this.#lastCompactionIndex = index;
     const byCount = isDue || isLarge ? index - catchupEntries : 0;
