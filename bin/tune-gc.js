@@ -50,7 +50,7 @@ class HeapSizer {
   #hadBurst = false;
   /** The lowest RSS since the last shrinking. It starts at 0, because startup leaves garbage. */
   #settledBytes = 0;
-  #quiet = setInterval(() => this.#onQuiet(), BURST_END_MS).unref();
+  #quiet = setTimeout(() => this.#onQuiet(), BURST_END_MS).unref();
 
   constructor(memoryBytes) {
     this.#memoryBytes = memoryBytes;
@@ -93,6 +93,7 @@ class HeapSizer {
     const isHeapLarge = this.#headroom === BUSY_HEADROOM || youngBytes() > YOUNG_BYTES_SMALL;
     const isDue = (this.#hadBurst && isHeapLarge) || bytes > this.#settledBytes * RSS_GROWTH_MAX;
     this.#hadBurst = false;
+    this.#quiet.refresh();
     this.#settledBytes = isDue ? Infinity : Math.min(this.#settledBytes, bytes);
     if (isDue) this.#shrink();
   }
