@@ -17,6 +17,8 @@ export interface PkiDetails {
   readonly rotation?: RotationStatus;
   /** Why the member cannot use its CA key, or could not store its last renewal. */
   readonly error?: string;
+  /** Why the member still uses certificate files that have since been replaced. */
+  readonly reloadError?: string;
 }
 
 export interface ServedCertificate {

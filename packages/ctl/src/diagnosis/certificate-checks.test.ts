@@ -53,6 +53,13 @@ test("a signer's key error is reported", () => {
   );
 });
 
+test("certificate files that a member could not reload are reported", () => {
+  assert.match(
+    examine([managedMember(1, { reloadError: "m1.pem holds no certificate" })]),
+    /^warning m1: still uses its previous .*m1.pem holds no certificate -> correct the files/,
+  );
+});
+
 test("an expiring CA is reported once for the cluster", () => {
   const cas = [trustedCa("aa", { notAfterMs: NOW + 3 * DAY_MS })];
   assert.match(

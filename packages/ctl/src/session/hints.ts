@@ -8,6 +8,10 @@ const HINTS: ReadonlyMap<EtcdStatus, string> = new Map<EtcdStatus, string>([
   [EtcdErrors.rootUserNotExist, "create it: user add root"],
   [EtcdErrors.rootRoleNotExist, "grant it: user grant-role root root"],
   [
+    EtcdErrors.unhealthy,
+    "a voter is down, or has been connected for less than five seconds: see kvorumctl status",
+  ],
+  [
     EtcdErrors.tooManyRequests,
     "a rate limit, a block or an overload: see kvorumctl limit list, client list and top",
   ],

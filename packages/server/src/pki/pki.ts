@@ -180,7 +180,9 @@ export class Pki {
   }
 
   get details(): PkiDetails {
-    return describePki(this.#local, (id) => this.#isRemoved(id));
+    const [reloadError] = this.#listeners.flatMap((listener) => listener.reloadError ?? []);
+    const details = describePki(this.#local, (id) => this.#isRemoved(id));
+    return { ...details, ...(reloadError !== undefined && { reloadError }) };
   }
 
   metrics(): MetricFamily[] {

@@ -52,7 +52,7 @@ async function open(issued: IssuedCertificate, day = 0) {
   };
   const getDaysLeft = (): number[] =>
     certificates.dates.map((dates) => daysLeft(dates, clock.wallMs()));
-  return { put: writePair, served, pass: advanceDays, left: getDaysLeft, lines };
+  return { put: writePair, served, pass: advanceDays, left: getDaysLeft, lines, certificates };
 }
 
 test("a warning is logged once each at 30, 14, 7 and 1 days before expiry, and at expiry", async () => {
@@ -80,7 +80,7 @@ test("startup warns immediately about a certificate with less than 30 days left"
 
 test("an expired or not yet valid certificate does not replace a valid one", async () => {
   const good = issueValidFor(90);
-  const { put: writePair, served, pass: advanceDays } = await open(good, 10);
+  const { put: writePair, served, pass: advanceDays, certificates } = await open(good, 10);
   const [expired, notYetValid, next] = [
     issueValidFor(5),
     issueValidFor(90, 20),
@@ -97,6 +97,7 @@ test("an expired or not yet valid certificate does not replace a valid one", asy
     `${rejection}: the certificate in /cert expired on 2030-01-06T00:00:00.000000Z`,
   );
   assert.deepEqual([more, served()], [[], good.cert]);
+  assert.match(certificates.reloadError ?? "", /\/cert expired/);
 
   await writePair(notYetValid);
   assert.match((await advanceDays(0)).join(), /\/cert is not valid before 2030-01-21T00:00:00/);
@@ -106,7 +107,7 @@ test("an expired or not yet valid certificate does not replace a valid one", asy
 
   await writePair(next);
   await advanceDays(0);
-  assert.equal(served(), next.cert);
+  assert.deepEqual([served(), certificates.reloadError], [next.cert, undefined]);
 });
 
 test("if the current certificate is also invalid, the new one is loaded", async () => {

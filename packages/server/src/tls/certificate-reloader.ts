@@ -125,6 +125,11 @@ export class CertificateReloader {
     }
   }
 
+  /** Why the files on disk are not the ones in use. */
+  get reloadError(): string | undefined {
+    return [...this.#lastErrors.values()][0];
+  }
+
   /** Never rejects: while the files are invalid, their previous contents remain in use. */
   async #reload(group: readonly FileName[]): Promise<void> {
     const paths = group.map((name) => this.#files[name]);

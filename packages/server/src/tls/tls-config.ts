@@ -132,6 +132,10 @@ export class TlsConfig implements TlsListenerConfig {
     });
   }
 
+  get reloadError(): string | undefined {
+    return this.#certificates.reloadError;
+  }
+
   /** Runs `write`, which replaces certificate files, and resolves once new connections use them. */
   replaceFiles(write: () => Promise<void>): Promise<void> {
     return this.#certificates.replaceFiles(write);

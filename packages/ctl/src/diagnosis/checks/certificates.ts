@@ -46,6 +46,7 @@ function examine(state: ClusterState): readonly Finding[] {
     ...missingSigner(pki, state),
     ...views.flatMap((view) => overdueRenewal(view, pki)),
     ...views.flatMap(keyError),
+    ...views.flatMap(failedReload),
     ...differingCas(pki),
     ...rotationInProgress(pki),
     ...removedKeyHolders(pki),
@@ -169,6 +170,13 @@ function keyError({ name, error }: View): readonly Finding[] {
   if (error === undefined) return [];
   const problem = `cannot issue or renew certificates: ${error}`;
   const next = ["correct the file or its permissions; the member retries without a restart"];
+  return [{ where: name, severity: "warning", problem, next }];
+}
+
+function failedReload({ name, reloadError }: View): readonly Finding[] {
+  if (reloadError === undefined) return [];
+  const problem = `still uses its previous certificate files: ${reloadError}`;
+  const next = ["correct the files before the member restarts; it reloads them by itself"];
   return [{ where: name, severity: "warning", problem, next }];
 }
 
