@@ -32,6 +32,7 @@ export function memberSettings(config: Config, walDirectory: string): MemberSett
     snapshotCount: flags["snapshot-count"],
     catchupEntries: flags["snapshot-catchup-entries"],
     logBytesMax: budgets.raftLog,
+    cacheBytesMax: budgets.cache,
     walSegmentBytes: budgets.walSegment,
     quotaBytes: flags["quota-backend-bytes"],
     txnOpsMax: flags["max-txn-ops"],

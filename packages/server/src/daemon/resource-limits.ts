@@ -3,6 +3,7 @@ import type { ConnectionCount } from "@kvorum/proto";
 import type { Env } from "../env/env.ts";
 import { memoryBytesMax, openFilesMax } from "../env/process-usage.ts";
 import { LOG_BYTES_MAX } from "../member/snapshots/checkpointer.ts";
+import { CACHE_BYTES_MAX } from "../mvcc/store-state.ts";
 import { counter, type MetricFamily, gauge, labels } from "../metrics/metric-family.ts";
 import { CONNECTIONS_MAX as PEER_CONNECTIONS_MAX } from "../peer/protocol.ts";
 import { ConnectionLimit } from "../rpc/connection-limit.ts";
@@ -38,10 +39,11 @@ function connectionLimits(openFiles: number): Record<ListenerKind, number> {
 /** The budgets leave most of the memory to the index, the caches, and buffers awaiting garbage collection. */
 export function memoryBudgets(
   availableBytes: number,
-): Record<"reads" | "singleRead" | "connections" | "raftLog" | "walSegment", number> {
+): Record<"reads" | "singleRead" | "connections" | "raftLog" | "cache" | "walSegment", number> {
   return {
     singleRead: availableBytes / 2,
     raftLog: clamp(availableBytes / 8, 32 * MIB, LOG_BYTES_MAX),
+    cache: clamp(availableBytes / 32, 4 * MIB, CACHE_BYTES_MAX),
     // Startup reads whole segments into memory.
     walSegment: clamp(availableBytes / 16 / MIB, 16, 64) * MIB,
     reads: clamp(availableBytes / 8, 16 * MIB, 1024 * MIB),

@@ -1,8 +1,12 @@
+const RETAINED_FRACTION = 1 / 4;
+
 /** A pool of fixed-size buffers. Reusing them avoids allocation costs in the kernel and the garbage collector. */
 export class SlabPool {
   readonly slabBytes: number;
   readonly #slabsMax: number;
   readonly #free: Buffer[] = [];
+  /** The slabs beyond `RETAINED_FRACTION`. They serve a burst, and the next full garbage collection frees them. */
+  #surplus: WeakRef<Buffer[]> | undefined;
 
   constructor(slabBytes: number, slabsMax: number) {
     this.slabBytes = slabBytes;
@@ -12,7 +16,9 @@ export class SlabPool {
   /** Returns a slab, or a new buffer of exactly `bytes` bytes if a slab is too small. */
   acquire(bytes = 0): Buffer {
     if (bytes > this.slabBytes) return Buffer.allocUnsafeSlow(bytes);
-    return this.#free.pop() ?? Buffer.allocUnsafeSlow(this.slabBytes);
+    return (
+      this.#free.pop() ?? this.#surplus?.deref()?.pop() ?? Buffer.allocUnsafeSlow(this.slabBytes)
+    );
   }
 
   /** Returns all of `slabs` to the pool and empties the array. */
@@ -27,6 +33,10 @@ export class SlabPool {
    * Returns a slab to the pool. The slab and its views must not be used afterward. Buffers of other sizes are dropped.
    */
   release(slab: Buffer): void {
-    if (this.#free.length < this.#slabsMax && slab.length === this.slabBytes) this.#free.push(slab);
+    if (slab.length !== this.slabBytes) return;
+    if (this.#free.length < this.#slabsMax * RETAINED_FRACTION) return void this.#free.push(slab);
+    const surplus = this.#surplus?.deref();
+    if (surplus === undefined) this.#surplus = new WeakRef([slab]);
+    else if (this.#free.length + surplus.length < this.#slabsMax) surplus.push(slab);
   }
 }

@@ -29,6 +29,8 @@ export interface MemberSettings {
   readonly catchupEntries: number;
   /** Maximum size of the in-memory Raft log. Default 256 MiB. */
   readonly logBytesMax?: number;
+  /** Maximum size of the record cache. Default 24 MiB. */
+  readonly cacheBytesMax?: number;
   /** 0 disables the quota. */
   readonly quotaBytes: number;
   readonly txnOpsMax: number;

@@ -100,6 +100,7 @@ function loadState(
     tokenTtlMs: settings.tokenTtlMs,
     leaseCheckpoints: settings.leaseCheckpoints,
     longDeleteKeysMin: settings.longDeleteKeysMin,
+    cacheBytesMax: settings.cacheBytesMax,
     history: {
       fs: env.fs,
       directory: `${store.dataDirectory}/member/history`,

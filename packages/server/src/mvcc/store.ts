@@ -64,7 +64,7 @@ export interface StoreOptions {
   /** Configures index images, which persist the index across restarts. */
   readonly images?: IndexImageOptions;
   /** Size limit of the record cache. */
-  readonly cacheBytesMax?: number;
+  readonly cacheBytesMax?: number | undefined;
 }
 
 /** Receives the changes of each write transaction when it ends, in order. */

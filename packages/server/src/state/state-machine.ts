@@ -57,6 +57,7 @@ export interface StateMachineOptions {
   readonly longDeleteKeysMin?: number | undefined;
   /** Where the key index is persisted. Without a persisted index, startup reads the metadata of every key. */
   readonly images?: IndexImageOptions;
+  readonly cacheBytesMax?: number | undefined;
   /** Where and for how long compacted versions are retained. By default they are discarded. */
   readonly history?: HistorySettings;
   readonly log?: Log;
@@ -151,6 +152,7 @@ export class StateMachine {
       scheduler: state.scheduler,
       leases: lessor,
       history: state.history,
+      cacheBytesMax: options.cacheBytesMax,
       ...(options.images !== undefined && { images: options.images }),
       freeze: (of) => state.#freeze(of),
       log: options.log,
