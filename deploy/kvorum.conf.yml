@@ -57,7 +57,7 @@ auto-compaction-retention: "1h"
 #snapshot-count: 10000
 
 # Entries retained after a Raft log compaction so that lagging followers can catch up. Unless this is raised,
-# at most 8 MiB are retained while no member lags.
+# fewer are retained if they are large, or if no member lags.
 #snapshot-catchup-entries: 5000
 
 # Interval between leader heartbeats, in milliseconds.

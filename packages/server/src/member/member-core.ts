@@ -49,6 +49,7 @@ export interface MemberContext {
   readonly onRemoved: () => void;
   /** Applying pauses while this returns true. It must return false by the next checkpoint, which resumes applying. */
   readonly isApplyThrottled: () => boolean;
+  readonly storeBytes: () => number;
   readonly hooks: Readonly<MemberHooks>;
   readonly onFatal: (error: unknown) => void;
 }
@@ -203,6 +204,7 @@ export class MemberCore {
       },
       retainedAfter: () => this.#context.hooks.retainedAfter(),
       neededAfter: () => Math.min(this.#replicatedIndex(), this.#context.hooks.unarchivedAfter()),
+      storeBytes: this.#context.storeBytes,
       raftApplied: () => this.driver.basicStatus().applied,
       snapshotCount: settings.snapshotCount,
       catchupEntries: settings.catchupEntries,

@@ -416,6 +416,7 @@ export class Member<F extends Features = Features> {
       host: new PeerService(peer),
       onTick: (nowMs) => this.#ticker.tick(nowMs),
       isApplyThrottled: () => this.#space.isApplyThrottled,
+      storeBytes: () => this.#space.sizeInUseBytes,
       onSnapshotApplied: () => this.#publisher.onSnapshotApplied(),
       delegateSnapshots: () => !this.#hasFailed && this.leaderTransfer.delegateSnapshots(),
       onRemoved,

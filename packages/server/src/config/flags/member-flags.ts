@@ -36,7 +36,7 @@ export const MEMBER = {
     kind: "uint",
     default: "5000",
     scope: "shared",
-    help: "Entries retained after a Raft log compaction so that lagging followers can catch up. Unless this is raised, at most 8 MiB are retained while no member lags.",
+    help: "Entries retained after a Raft log compaction so that lagging followers can catch up. Unless this is raised, fewer are retained if they are large, or if no member lags.",
   },
   "heartbeat-interval": {
     kind: "uint",

@@ -17,7 +17,10 @@ interface Fixture {
   readonly time: SimTime;
   readonly checkpointer: Checkpointer;
   readonly stableLog: StableLog;
-  readonly state: Record<"pendingBytes" | "applied" | "raftApplied" | "replicated", number> & {
+  readonly state: Record<
+    "pendingBytes" | "applied" | "raftApplied" | "replicated" | "storeBytes",
+    number
+  > & {
     fails: boolean;
   };
   readonly events: string[];
@@ -27,7 +30,14 @@ interface Fixture {
 function setUp(entryBytes = 0, catchupEntries = 5, logBytesMax?: number): Fixture {
   const time = new SimTime();
   const clock = time.createClock();
-  const state = { pendingBytes: 0, applied: 0, raftApplied: Infinity, replicated: 0, fails: false };
+  const state = {
+    pendingBytes: 0,
+    applied: 0,
+    raftApplied: Infinity,
+    replicated: 0,
+    storeBytes: Infinity,
+    fails: false,
+  };
   const events: string[] = [];
   const data = Buffer.alloc(entryBytes);
   const entries = Array.from({ length: 100 }, (_, i) => {
@@ -53,6 +63,7 @@ function setUp(entryBytes = 0, catchupEntries = 5, logBytesMax?: number): Fixtur
     stableLog,
     wal,
     neededAfter: () => state.replicated,
+    storeBytes: () => state.storeBytes,
     raftApplied: () => state.raftApplied,
     checkpoint: async () => {
       const { applied } = state;
@@ -141,6 +152,19 @@ test("entries are retained for a lagging follower, and only a few once it has ca
   await time.run(2_000);
   assert.equal(stableLog.bytes, 6 * MIB);
   assert.equal(events.at(-1), "release 94");
+});
+
+test("a lagging member is left more log if the store is large", async () => {
+  for (const [storeBytes, retainedBytes] of [
+    [MIB, 96 * MIB],
+    [1024 * MIB, 200 * MIB],
+  ]) {
+    const { time, checkpointer, stableLog, state } = setUp(2 * MIB, 5000);
+    Object.assign(state, { applied: 100, storeBytes });
+    checkpointer.onApplied();
+    await time.run(1_000);
+    assert.equal(stableLog.bytes, retainedBytes);
+  }
 });
 
 test("more catch-up entries than the default are retained even if no follower lags", async () => {

@@ -28,6 +28,8 @@ export interface CheckpointerOptions {
   readonly retainedAfter?: () => number;
   /** Entries after this index may be needed by another member or by the backup. Default 0. */
   readonly neededAfter?: () => number;
+  /** The size of the live data. Default Infinity. */
+  readonly storeBytes?: () => number;
   /** The applied index as Raft knows it, which lags while a batch is partly applied. Default: no limit. */
   readonly raftApplied?: () => number;
   /** Called when applying can resume. */
@@ -55,11 +57,11 @@ const PENDING_BYTES_MAX = 32 * 1024 * 1024;
  * are kept, so that a follower that lags slightly or is receiving a snapshot does not need another snapshot.
  */
 export const LOG_BYTES_MAX: number = 256 * 1024 * 1024;
-/**
- * The size limit for entries that nobody is known to need. It does not apply if the operator asks for more catch-up
- * entries than the default.
- */
+/** The size limit for entries that nobody is known to need. */
 const SPARE_BYTES_MAX = 8 * 1024 * 1024;
+/** A lagging member is left this much log, or half of the store's size. A snapshot is hardly more expensive then. */
+const CATCHUP_BYTES_MIN = 128 * 1024 * 1024;
+/** Neither limit applies if the operator asks for more catch-up entries than this. */
 const DEFAULT_CATCHUP_ENTRIES = 5000;
 const RETAINED_FRACTION = 3 / 4;
 
@@ -180,10 +182,16 @@ export class Checkpointer {
     this.tick();
   }
 
+  /** Returns the index up to which entries are released although the log is within its size and count limits. */
   #lastSpareIndex(): number {
-    const { stableLog, neededAfter } = this.#options;
-    const bySize = stableLog.indexRetaining(SPARE_BYTES_MAX * RETAINED_FRACTION);
-    return Math.min(bySize, neededAfter?.() ?? 0);
+    const { stableLog, catchupEntries, neededAfter, storeBytes } = this.#options;
+    if (catchupEntries > DEFAULT_CATCHUP_ENTRIES) return 0;
+    const beyond = (bytes: number): number =>
+      stableLog.bytes > bytes ? stableLog.indexRetaining(bytes * RETAINED_FRACTION) : 0;
+    const spare = beyond(SPARE_BYTES_MAX);
+    if (spare === 0) return 0;
+    const catchupBytes = Math.max(CATCHUP_BYTES_MIN, (storeBytes?.() ?? Infinity) / 2);
+    return Math.max(Math.min(spare, neededAfter?.() ?? 0), beyond(catchupBytes));
   }
 
   #compactLog(checkpoint: SnapshotMetadata): void {
@@ -193,11 +201,10 @@ export class Checkpointer {
     const isLarge = stableLog.bytes > logBytesMax;
     // An entry that is synced alone takes a whole page of the WAL.
     const isDue = index - this.#lastCompactionIndex >= snapshotCount || wal.bytes > LOG_BYTES_MAX;
-    const hasSpare = stableLog.bytes > SPARE_BYTES_MAX && catchupEntries <= DEFAULT_CATCHUP_ENTRIES;
-    if (!isDue && !isLarge && !hasSpare) return;
+    const bySpare = Math.min(index, this.#lastSpareIndex());
+    if (!isDue && !isLarge && bySpare === 0) return;
     if (isDue || isLarge) this.#lastCompactionIndex = index;
     const byCount = isDue || isLarge ? index - catchupEntries : 0;
-    const bySpare = hasSpare ? Math.min(index, this.#lastSpareIndex()) : 0;
     const bySize = isLarge
       ? Math.min(index, stableLog.indexRetaining(logBytesMax * RETAINED_FRACTION))
       : 0;
