@@ -53,10 +53,8 @@ async function report(title: string, run: () => Promise<number>): Promise<void> 
   const operations = await run();
   const rate = (1000 * operations) / (performance.now() - startMs);
   const cpuMicros = (1e6 * (cpuSeconds(pids) - cpuBefore)) / operations;
-  const [p50, p99, max] = [0.5, 0.99, 1].map((fraction) =>
-    percentile(latenciesMs, fraction).toFixed(2),
-  );
-  const latency = latenciesMs.length > 0 ? `, p50 ${p50} ms, p99 ${p99} ms, max ${max} ms` : "";
+  const [p50, p99] = [0.5, 0.99].map((fraction) => percentile(latenciesMs, fraction).toFixed(2));
+  const latency = latenciesMs.length > 0 ? `, p50 ${p50} ms, p99 ${p99} ms` : "";
   console.log(
     `${title}: ${rate.toFixed(1)} op/s, ${cpuMicros.toFixed(0)} µs of server CPU each${latency}`,
   );
@@ -143,7 +141,6 @@ async function measureLists(recordBytes: number): Promise<void> {
 await measureIdle();
 await measureFixedRate(20, 100, ["puts", "reads"]);
 await measureFixedRate(300, 3000, ["puts"]);
-await measureFixedRate(200, 16, ["puts"]);
 await measurePuts(3072, 4, 32);
 await measurePuts(4096, 12, 120);
 await measurePuts(256, 30, 300);
