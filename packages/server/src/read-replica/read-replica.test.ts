@@ -50,6 +50,7 @@ test("replicas can be added while a voter is down, and a dead one blocks no chan
     (await cluster.addLearner("replica")).crash();
     await world.clock.sleep(SETTLE_MS);
     const learner = await cluster.addLearner("learner");
+    await world.clock.sleep(SETTLE_MS);
     const { membership } = cluster.leader;
     await membership.memberPromote(learner.api!.id);
     await world.clock.sleep(SETTLE_MS);

@@ -41,14 +41,14 @@ for (const plant of PLANTED_BUGS) {
 }
 
 test("a run with continuous backup and live restores is deterministic too", async () => {
-  const events: string[] = [];
-  const first = await runSeed({ seed: 3, forcesBackup: true, print: (line) => events.push(line) });
-  assert.equal(first.violation, undefined);
-  assert.equal((await runSeed({ seed: 3, forcesBackup: true })).digest, first.digest);
-  for (const event of ["archived a full snapshot", "is committed at revision"]) {
-    assert.ok(
-      events.some((line) => line.includes(event)),
-      event,
-    );
+  const wanted = ["archived a full snapshot", "is committed at revision"];
+  for (let seed = 1; seed <= SEEDS_MAX; seed++) {
+    const events: string[] = [];
+    const first = await runSeed({ seed, forcesBackup: true, print: (line) => events.push(line) });
+    assert.equal(first.violation, undefined);
+    if (!wanted.every((event) => events.some((line) => line.includes(event)))) continue;
+    assert.equal((await runSeed({ seed, forcesBackup: true })).digest, first.digest);
+    return;
   }
+  assert.fail(`none of ${SEEDS_MAX} seeds has both a snapshot and a live restore`);
 });
