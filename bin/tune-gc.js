@@ -37,6 +37,15 @@ function youngBytes() {
   return getHeapSpaceStatistics().find((space) => space.space_name === "new_space").space_size;
 }
 
+/** Returns undefined if /proc cannot be read, for example because no file descriptor is left. */
+function residentBytes() {
+  try {
+    return process.memoryUsage.rss();
+  } catch {
+    return undefined;
+  }
+}
+
 /**
  * Sizes the heap by how often it is collected. By default, V8 grows the young generation to its maximum under any
  * steady load, and does not shrink it while the process allocates at all.
@@ -89,7 +98,7 @@ class HeapSizer {
 
   /** Large buffers, such as those of a snapshot, can leave garbage without having caused frequent collections. */
   #onQuiet() {
-    const bytes = process.memoryUsage.rss();
+    const bytes = residentBytes() ?? this.#settledBytes;
     const isHeapLarge = this.#headroom === BUSY_HEADROOM || youngBytes() > YOUNG_BYTES_SMALL;
     const isDue = (this.#hadBurst && isHeapLarge) || bytes > this.#settledBytes * RSS_GROWTH_MAX;
     this.#hadBurst = false;

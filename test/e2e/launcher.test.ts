@@ -97,3 +97,18 @@ test("the young generation grows only under frequent collections, and shrinks af
   const { code, stdout, stderr } = await runCommand(process.execPath, ["-e", script], { cwd });
   assert.deepEqual([code, stdout, stderr], [0, "false\n", ""]);
 });
+
+test("heap sizing survives running out of file descriptors", async () => {
+  const script = `
+    const { setTimeout: setTimer } = globalThis;
+    let checks = 0;
+    globalThis.setTimeout = (callback) => setTimer(() => (callback(), checks++), 1);
+    const { stdout } = process;
+    require("./tune-gc.js")();
+    try { for (;;) fs.openSync("/dev/null"); } catch {}
+    const timer = setInterval(() => checks > 3 && (stdout.write("alive"), clearInterval(timer)), 5);`;
+  const cwd = dirname(launcher("kvorum").at(-1)!);
+  const args = ["-c", 'ulimit -n 64 && exec "$@"', "sh", process.execPath, "-e", script];
+  const { code, stdout, stderr } = await runCommand("sh", args, { cwd });
+  assert.deepEqual([code, stdout, stderr], [0, "alive", ""]);
+});
