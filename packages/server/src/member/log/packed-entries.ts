@@ -4,6 +4,7 @@
  */
 import { fail } from "../../lib/assert.ts";
 import { partitionPoint } from "../../lib/partition-point.ts";
+import { SlabPool } from "../../lib/slab-pool.ts";
 import type { Entry, EntryType } from "../../raft/messages.ts";
 
 const SLAB_BYTES = 256 * 1024;
@@ -20,7 +21,7 @@ interface Run {
 /** The payloads form one byte stream, in which a payload may span slabs. Offsets refer to that stream. */
 export class PackedEntries {
   readonly #slabs: Buffer[] = [];
-  readonly #free: Buffer[] = [];
+  readonly #pool = new SlabPool(SLAB_BYTES, FREE_SLABS_MAX);
   /** The offset of the first slab. */
   #base = 0;
   /** The start offset of each payload, followed by the end of the last. */
@@ -41,7 +42,7 @@ export class PackedEntries {
     const start = this.#offsetOf(index);
     for (let done = 0; done < data.length; ) {
       const position = start + done - this.#base;
-      const slab = (this.#slabs[Math.floor(position / SLAB_BYTES)] ??= this.#newSlab());
+      const slab = (this.#slabs[Math.floor(position / SLAB_BYTES)] ??= this.#pool.acquire());
       const count = Math.min(data.length - done, SLAB_BYTES - (position % SLAB_BYTES));
       const part = count === data.length ? data : data.subarray(done, done + count);
       slab.set(part, position % SLAB_BYTES);
@@ -80,7 +81,7 @@ export class PackedEntries {
     this.#offsets = this.#offsets.slice(index - this.#firstIndex);
     this.#firstIndex = index;
     this.#base += unused * SLAB_BYTES;
-    this.#release(this.#slabs.splice(0, unused));
+    this.#pool.releaseAll(this.#slabs.splice(0, unused));
   }
 
   /** Discards the entry at `index` and all later ones. */
@@ -95,7 +96,7 @@ export class PackedEntries {
     this.#base = 0;
     this.#offsets = [0];
     this.#runs = [];
-    this.#release(this.#slabs.splice(0));
+    this.#pool.releaseAll(this.#slabs.splice(0));
   }
 
   get #nextIndex(): number {
@@ -109,14 +110,5 @@ export class PackedEntries {
   #findRun(index: number): number {
     if (index < this.#firstIndex || index >= this.#nextIndex) fail(`entry ${index} is not packed`);
     return partitionPoint(this.#runs.length, (run) => this.#runs[run]!.first <= index) - 1;
-  }
-
-  #newSlab(): Buffer {
-    return this.#free.pop() ?? Buffer.allocUnsafeSlow(SLAB_BYTES);
-  }
-
-  #release(slabs: readonly Buffer[]): void {
-    this.#free.push(...slabs);
-    this.#free.splice(FREE_SLABS_MAX);
   }
 }
