@@ -47,7 +47,7 @@ export interface MemberContext {
    */
   readonly delegateSnapshots: () => boolean;
   readonly onRemoved: () => void;
-  /** Applying pauses while this returns true. It must return false by the next checkpoint, which resumes applying. */
+  /** Applying pauses while this returns true. Its owner must then call `applyQueue.resume`. */
   readonly isApplyThrottled: () => boolean;
   readonly storeBytes: () => number;
   readonly hooks: Readonly<MemberHooks>;
@@ -217,9 +217,12 @@ export class MemberCore {
   #replicatedIndex(): number {
     const { deps, opened } = this.#context;
     const nowMs = deps.env.clock.monotonicMs();
-    const connectedMs = opened.state.cluster
+    const { cluster } = opened.state;
+    const self = cluster.member(opened.identity.memberId);
+    const connectedMs = cluster
       .members()
-      .filter(({ id }) => id !== opened.identity.memberId)
+      // Read replicas need not reach each other.
+      .filter(({ id, isReadReplica }) => id !== self?.id && !(isReadReplica && self?.isReadReplica))
       .map(({ id }) => this.transport.activeSince(id))
       .map((sinceMs) => (sinceMs === undefined ? undefined : nowMs - sinceMs));
     return getReplicatedIndex({ matches: this.driver.matches(), connectedMs });
