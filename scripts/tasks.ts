@@ -99,6 +99,12 @@ const test: Tasks = {
     needs: "compile",
     programs: [["test/diff/main.ts"]],
   },
+  migration: {
+    usage: "[faults|requests|kubernetes|large] [--etcd 3.5|3.6|3.7] [--seed N] [--seeds N]",
+    summary: "clusters of etcd and Kvorum members; needs Go",
+    needs: "compile",
+    programs: [["test/migration/main.ts"]],
+  },
   golden: {
     usage: "[SCENARIO ...]",
     summary: "command lines run by etcdctl and kvorumctl against etcd and Kvorum; needs Go",

@@ -32,6 +32,8 @@ jobs:
             command: pnpm test long
           - name: upgrade
             command: pnpm test upgrade
+          - name: migration from etcd
+            command: pnpm test migration --seed "${GITHUB_RUN_NUMBER}0" --seeds 2
           - name: golden
             command: pnpm test golden
           - name: release

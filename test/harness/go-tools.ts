@@ -1,7 +1,7 @@
 /**
  * Builds the Go binaries that the tests use. etcd's own tools and our clients of its Go library come from the module in
- * `test/clients/go`. The HTTP/2 and gRPC conformance tools, and the last etcd release with the v2 API and its clients,
- * come from separate modules. Binaries are cached in their module's `bin` until a file in the module changes.
+ * `test/clients/go`. The HTTP/2 and gRPC conformance tools, the last etcd release with the v2 API and its clients, and
+ * recent patch releases of etcd 3.5 and 3.6 come from separate modules. Binaries are cached in their module's `bin` until a file in the module changes.
  */
 import { existsSync } from "node:fs";
 import { mkdir, readdir, rename, stat } from "node:fs/promises";
@@ -26,6 +26,10 @@ const PACKAGES = {
   load: "./cmd/load",
   noisy: "./cmd/noisy",
   metricshape: "./cmd/metricshape",
+  application: "./cmd/application",
+  linearizability: "./cmd/linearizability",
+  "etcd-3.5": "go.etcd.io/etcd/server/v3",
+  "etcd-3.6": "go.etcd.io/etcd/server/v3",
   h2spec: "github.com/summerwind/h2spec/cmd/h2spec",
   interop: "google.golang.org/grpc/interop/client",
   etcd35: "go.etcd.io/etcd/server/v3",
@@ -40,6 +44,8 @@ const MODULES: Readonly<Partial<Record<GoTool, string>>> = {
   etcd35: V2,
   etcdctl35: V2,
   v2session: V2,
+  "etcd-3.5": join(clients, "etcd-3.5"),
+  "etcd-3.6": join(clients, "etcd-3.6"),
 };
 
 function moduleDir(tool: GoTool): string {

@@ -170,6 +170,10 @@ export class KubeApiserver {
     return (await this.#call("GET", "/readyz")).status === 200;
   }
 
+  async metrics(): Promise<string> {
+    return (await this.#call("GET", "/metrics")).body;
+  }
+
   async list(query = ""): Promise<Payloads> {
     return toPayloads((await this.#list(query)).items);
   }

@@ -6,6 +6,7 @@
 import type { BackupStatus } from "./gen/backup.ts";
 import type { PkiDetails } from "./pki-details.ts";
 import type { RescueDetails } from "./rescue-details.ts";
+import type { MigrationDetails } from "./migration-details.ts";
 
 export const DETAILS_REQUEST = "kvorum-about";
 export const DETAILS_RESPONSE = "kvorum-about-bin";
@@ -53,6 +54,8 @@ export interface MemberDetails {
   readonly advertisedPeerURLs?: readonly string[];
   /** The address changes in its data directory that the member list does not reflect yet. Absent before 0.4.0. */
   readonly moves?: readonly MoveDetails[];
+  /** Present until a migration from etcd is finalized. */
+  readonly migration?: MigrationDetails;
 }
 
 export interface MoveDetails {

@@ -10,10 +10,17 @@ import { readReplicaFeature } from "./read-replica/feature.ts";
 import { type RescueDeps, rescueFeature, type RunningRescue } from "./rescue/feature.ts";
 import { settingsFeature, type RunningSettings } from "./settings/feature.ts";
 import { type TrafficDeps, trafficFeature, type RunningTraffic } from "./traffic/feature.ts";
+import { type MigrationDeps, migrationFeature } from "./migration/feature.ts";
 
-export type KvorumDeps = MemberDeps & BackupDeps & JoinDeps & RescueDeps & TrafficDeps;
+export type KvorumDeps = MemberDeps &
+  BackupDeps &
+  JoinDeps &
+  MigrationDeps &
+  RescueDeps &
+  TrafficDeps;
 
 export type KvorumMember = Member<{
+  migration: RunningFeature;
   traffic: RunningTraffic;
   settings: RunningSettings;
   join: RunningJoin;
@@ -26,6 +33,7 @@ export type KvorumMember = Member<{
 /** See `Member.start`. */
 export function startMember(settings: MemberSettings, deps: KvorumDeps): Promise<KvorumMember> {
   return Member.start(settings, deps, {
+    migration: migrationFeature(deps),
     traffic: trafficFeature(deps),
     settings: settingsFeature(deps),
     join: joinFeature(deps),

@@ -21,6 +21,7 @@ import * as traffic from "./traffic/specs.ts";
 import { ui } from "./ui/specs.ts";
 import * as utility from "./utility/specs.ts";
 import { watch } from "./watch/specs.ts";
+import { migrate } from "./migrate/specs.ts";
 
 /** All commands, in the order in which etcdctl suggests them for a typo. */
 export const ROOT: CommandSpec = {
@@ -80,6 +81,7 @@ export const ROOT: CommandSpec = {
     context,
     cert,
     backup,
+    migrate,
     traffic.top,
     traffic.client,
     traffic.limit,

@@ -204,7 +204,7 @@ function toMemberState(
   const peerIds = ids.filter((id) => id !== ID && id !== 0n);
   return {
     id: ID,
-    name: name || endpoint || ID.toString(16),
+    name: name || about?.migration?.name || endpoint || ID.toString(16),
     isLearner,
     isReadReplica,
     hasStarted: clientURLs.length > 0,

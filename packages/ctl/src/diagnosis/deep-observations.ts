@@ -106,7 +106,7 @@ interface Vars {
 }
 
 /** Parses the settings, keyed by flag name. etcd exposes only those on its command line. */
-function parseSettings(text: string): Observation<ReadonlyMap<string, string>> {
+export function parseSettings(text: string): Observation<ReadonlyMap<string, string>> {
   let vars: Vars;
   try {
     vars = JSON.parse(text) as Vars;

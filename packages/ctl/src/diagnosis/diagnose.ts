@@ -25,6 +25,7 @@ import { withoutUnsafeAdvice } from "./unsafe-advice.ts";
 import { leases, watchers } from "./checks/workload.ts";
 import { settings, versions } from "./checks/configuration.ts";
 import { overload, withOverloadAdvice } from "./checks/overload.ts";
+import { migration } from "./checks/migration.ts";
 
 /** All checks, in the order in which their findings are displayed. */
 export const CHECKS: readonly Check[] = [
@@ -35,6 +36,7 @@ export const CHECKS: readonly Check[] = [
   leader,
   membersDown,
   rejectedMembers,
+  migration,
   links,
   faults,
   reads,

@@ -179,6 +179,11 @@ export function formatRelease({ about, status }: MemberState): string | undefine
   return about === undefined ? `etcd ${status.value.version}` : `kvorum ${about.version}`;
 }
 
+/** True if a member that responds is migrating from etcd. */
+export function isMigrating({ members }: Pick<ClusterState, "members">): boolean {
+  return members.some(({ about }) => about?.migration !== undefined);
+}
+
 export interface QuotaUsage {
   /** The bytes that count toward the quota. */
   readonly size: number;

@@ -178,6 +178,8 @@ export interface InternalRaftRequest {
   /** Not in etcd, and unknown before release 0.3.0. */
   backup: BackupChange | undefined;
   liveRestore: RestoreRequest | undefined;
+  /** Stands for an entry of etcd that changes nothing, such as a read. */
+  noop: EmptyResponse | undefined;
   downgradeVersionTest: DowngradeVersionTestRequest | undefined;
 }
 
@@ -225,6 +227,7 @@ export const InternalRaftRequest: MessageType<InternalRaftRequest> = {
     { name: "settings_change", localName: "settingsChange", number: 2002, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: SettingsChangeRequest as MessageType<unknown>, enumType: undefined },
     { name: "backup", localName: "backup", number: 2003, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: BackupChange as MessageType<unknown>, enumType: undefined },
     { name: "live_restore", localName: "liveRestore", number: 2004, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: RestoreRequest as MessageType<unknown>, enumType: undefined },
+    { name: "noop", localName: "noop", number: 2006, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: EmptyResponse as MessageType<unknown>, enumType: undefined },
     { name: "downgrade_version_test", localName: "downgradeVersionTest", number: 9900, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: DowngradeVersionTestRequest as MessageType<unknown>, enumType: undefined },
   ],
 };
@@ -267,6 +270,7 @@ function emptyInternalRaftRequest(): InternalRaftRequest {
     settingsChange: undefined,
     backup: undefined,
     liveRestore: undefined,
+    noop: undefined,
     downgradeVersionTest: undefined,
   };
 }
@@ -312,6 +316,7 @@ function createInternalRaftRequest(init?: Partial<InternalRaftRequest>): Interna
     settingsChange: init.settingsChange,
     backup: init.backup,
     liveRestore: init.liveRestore,
+    noop: init.noop,
     downgradeVersionTest: init.downgradeVersionTest,
   };
 }
@@ -491,7 +496,7 @@ function writeInternalRaftRequest(m: InternalRaftRequest, w: BinaryWriter): void
   }
   if (m.clusterMemberAttrSet !== undefined) {
     w.uint32(10410);
-    const mark = w.fork(m.clusterMemberAttrSet.capabilities.length * 32 + 24);
+    const mark = w.fork(m.clusterMemberAttrSet.capabilities.length * 32 + m.clusterMemberAttrSet.finalizedMembers.length * 32 + 24);
     ClusterMemberAttrSetRequest.write(m.clusterMemberAttrSet, w);
     w.join(mark);
   }
@@ -529,6 +534,12 @@ function writeInternalRaftRequest(m: InternalRaftRequest, w: BinaryWriter): void
     w.uint32(16034);
     const mark = w.fork(0);
     RestoreRequest.write(m.liveRestore, w);
+    w.join(mark);
+  }
+  if (m.noop !== undefined) {
+    w.uint32(16050);
+    const mark = w.fork(0);
+    writeEmptyResponse(m.noop, w);
     w.join(mark);
   }
   if (m.downgradeVersionTest !== undefined) {
@@ -685,6 +696,10 @@ function readInternalRaftRequest(r: BinaryReader, end: number, target?: Internal
         break;
       case 16034:
         m.liveRestore = RestoreRequest.read(r, r.enter(), m.liveRestore);
+        r.leave();
+        break;
+      case 16050:
+        m.noop = readEmptyResponse(r, r.enter(), m.noop);
         r.leave();
         break;
       case 79202:

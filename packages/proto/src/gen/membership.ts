@@ -135,6 +135,11 @@ export interface ClusterMemberAttrSetRequest {
   capabilities: string[];
   /** Set by a member that does not know the hash of the log. All members restart the hash with this entry. */
   restartsLogHash: boolean;
+  /**
+   * Ends a migration from etcd, if these are the cluster's members. It is no request of its own, because an etcd member
+   * that was added just before must be able to apply the entry.
+   */
+  finalizedMembers: bigint[];
 }
 
 export const ClusterMemberAttrSetRequest: MessageType<ClusterMemberAttrSetRequest> = {
@@ -150,6 +155,7 @@ export const ClusterMemberAttrSetRequest: MessageType<ClusterMemberAttrSetReques
     { name: "release", localName: "release", number: 3, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "capabilities", localName: "capabilities", number: 4, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "restarts_log_hash", localName: "restartsLogHash", number: 5, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "finalized_members", localName: "finalizedMembers", number: 6, kind: "uint64", repeated: true, bigint: true, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -160,6 +166,7 @@ function emptyClusterMemberAttrSetRequest(): ClusterMemberAttrSetRequest {
     release: "",
     capabilities: [],
     restartsLogHash: false,
+    finalizedMembers: [],
   };
 }
 
@@ -173,6 +180,7 @@ function createClusterMemberAttrSetRequest(init?: Partial<ClusterMemberAttrSetRe
     release: init.release ?? "",
     capabilities: init.capabilities ?? [],
     restartsLogHash: init.restartsLogHash ?? false,
+    finalizedMembers: init.finalizedMembers ?? [],
   };
 }
 
@@ -200,6 +208,14 @@ function writeClusterMemberAttrSetRequest(m: ClusterMemberAttrSetRequest, w: Bin
     w.byte(40);
     w.bool(m.restartsLogHash);
   }
+  if (m.finalizedMembers.length !== 0) {
+    w.byte(50);
+    const mark = w.fork(m.finalizedMembers.length);
+    for (const value of m.finalizedMembers) {
+      w.bigint(value);
+    }
+    w.join(mark);
+  }
 }
 
 function readClusterMemberAttrSetRequest(r: BinaryReader, end: number, target?: ClusterMemberAttrSetRequest): ClusterMemberAttrSetRequest {
@@ -223,6 +239,17 @@ function readClusterMemberAttrSetRequest(r: BinaryReader, end: number, target?: 
       case 40:
         m.restartsLogHash = r.bool();
         break;
+      case 48:
+        m.finalizedMembers.push(r.uint64());
+        break;
+      case 50: {
+        const last = r.packedEnd();
+        while (r.pos < last) {
+          m.finalizedMembers.push(r.uint64());
+        }
+        r.expectEnd(last);
+        break;
+      }
       default:
         r.skip(tag);
     }

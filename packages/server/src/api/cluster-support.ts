@@ -10,5 +10,5 @@ export async function requireClusterSupport(
   feature: string,
   member: Pick<MemberInterface, "releases">,
 ): Promise<void> {
-  checkSupport(await member.releases(), capability, feature);
+  checkSupport(await member.releases(feature), capability, feature);
 }

@@ -155,7 +155,7 @@ export class AuthStore {
   /** `password` is a bcrypt hash, or empty for a user without a password. */
   addUser(name: string, password: Uint8Array, noPassword: boolean): void {
     if (name === "") throw EtcdError.from(EtcdErrors.userEmpty);
-    checkLength(name);
+    checkNameLength(name);
     if (this.#users.has(name)) throw EtcdError.from(EtcdErrors.userAlreadyExists);
     this.#putUser({ name: Buffer.from(name), password, roles: [], options: { noPassword } });
   }
@@ -194,7 +194,7 @@ export class AuthStore {
 
   addRole(name: string): void {
     if (name === "") throw EtcdError.from(EtcdErrors.roleEmpty);
-    checkLength(name);
+    checkNameLength(name);
     if (this.#roles.has(name)) throw EtcdError.from(EtcdErrors.roleAlreadyExists);
     this.#putRole({ name: Buffer.from(name), keyPermission: [] });
   }
@@ -212,12 +212,20 @@ export class AuthStore {
     this.#bumpRevision();
   }
 
-  /** Replaces any existing permission for the same range. */
-  grantPermission(name: string, permission: Permission | undefined): void {
+  /**
+   * Replaces any existing permission for the same range. With `asEtcd`, it replaces only the first permission with the
+   * same start key, as etcd does.
+   */
+  grantPermission(name: string, permission: Permission | undefined, asEtcd = false): void {
     if (permission === undefined) throw EtcdError.from(EtcdErrors.permissionNotGiven);
     if (!isValidRange(permission)) throw EtcdError.from(EtcdErrors.invalidAuthManagement);
     const role = orThrow(this.#roles.get(name), EtcdErrors.roleNotFound);
-    const others = role.keyPermission.filter((other) => !isSameRange(other, permission));
+    const current = role.keyPermission;
+    const first = current.findIndex(({ key }) => compareBytes(key, permission.key) === 0);
+    if (asEtcd && first >= 0 && isSameRange(current[first]!, permission)) {
+      return this.#putRole({ ...role, keyPermission: current.with(first, permission) });
+    }
+    const others = asEtcd ? current : current.filter((other) => !isSameRange(other, permission));
     const keyPermission = [...others, permission].sort((a, b) => compareBytes(a.key, b.key));
     this.#putRole({ ...role, keyPermission });
   }
@@ -242,18 +250,20 @@ export class AuthStore {
     return merged;
   }
 
-  #mergePermissions({ roles }: User): UserPermissions {
-    const permissions = roles.flatMap((role) => this.#roles.get(role)?.keyPermission ?? []);
-    const keys = (type: Permission_Type): GrantedKeys =>
-      new GrantedKeys(
-        permissions
-          .filter(({ permType }) => permType === type || permType === Permission_Type.READWRITE)
-          .map(({ key, rangeEnd }) => toKeyInterval(key, rangeEnd)),
-      );
+  /** Returns the ranges in the order of the user's roles and their permissions. */
+  grantedRanges({ roles }: User, access: KeyAccess): KeyInterval[] {
+    const type = access === "read" ? Permission_Type.READ : Permission_Type.WRITE;
+    return roles
+      .flatMap((role) => this.#roles.get(role)?.keyPermission ?? [])
+      .filter(({ permType }) => permType === type || permType === Permission_Type.READWRITE)
+      .map(({ key, rangeEnd }) => toKeyInterval(key, rangeEnd));
+  }
+
+  #mergePermissions(user: User): UserPermissions {
     return {
-      isRoot: roles.includes(ROOT),
-      read: keys(Permission_Type.READ),
-      write: keys(Permission_Type.WRITE),
+      isRoot: user.roles.includes(ROOT),
+      read: new GrantedKeys(this.grantedRanges(user, "read")),
+      write: new GrantedKeys(this.grantedRanges(user, "write")),
     };
   }
 
@@ -300,7 +310,7 @@ function orThrow<T>(value: T | undefined, status: EtcdStatus): T {
 }
 
 /** Rejects a name over `NAME_BYTES_MAX`, which would crash etcd. */
-function checkLength(name: string): void {
+export function checkNameLength(name: string): void {
   if (Buffer.byteLength(name) > NAME_BYTES_MAX) {
     throw EtcdError.from(EtcdErrors.invalidAuthManagement);
   }

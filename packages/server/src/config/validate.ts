@@ -214,4 +214,23 @@ export function validateConfig(config: Config, given: FlagSet): void {
   checkRanges(flags);
   checkTls(config);
   checkAutoJoin(config);
+  checkShadow(config);
+}
+
+function checkShadow({ flags }: Config): void {
+  if ((flags["shadow-cert-file"] === "") !== (flags["shadow-key-file"] === "")) {
+    throw new ValueError("--shadow-cert-file and --shadow-key-file must be set together");
+  }
+  if (flags.shadow === "") return;
+  const conflicts = [
+    "join",
+    "join-file",
+    "auto-join",
+    "read-replica",
+    "adopt-etcd-data",
+    "force-new-cluster",
+  ] as const;
+  const conflict = conflicts.find((name) => Boolean(flags[name]));
+  if (conflict !== undefined)
+    throw new ValueError(`--shadow and --${conflict} are mutually exclusive`);
 }

@@ -14,7 +14,6 @@ import { readEventLoopBusyMs } from "../env/event-loop.ts";
 import type { FilePoller } from "../env/file-poller.ts";
 import { createMonitoringHttp } from "../http/client-http.ts";
 import type { MemberUrl } from "../lib/member-url.ts";
-import type { BootstrapState } from "../member/bootstrap/bootstrap.ts";
 import { type Identity, type MemberDisks, requestTimeoutMs } from "../member/member-options.ts";
 import { type KvorumDeps, type KvorumMember, startMember } from "../features.ts";
 import { createJoinConfig } from "../join/join-config.ts";
@@ -46,6 +45,7 @@ import { loadTlsConfigs, type TlsConfigs } from "./tls-configs.ts";
 import { serveRootPasswordResets } from "./root-password-reset.ts";
 import type { Tracing } from "./tracing/tracing.ts";
 import { reportWaiting, type WaitReason } from "./waiting-report.ts";
+import { EtcdMigration } from "./etcd-migration.ts";
 
 const LOOPBACK_OR_UNSPECIFIED = /^(127\.|::1$|0\.0\.0\.0$|::$)/;
 
@@ -73,6 +73,7 @@ export class Daemon {
   readonly #limits: ResourceLimits;
   readonly #peers: PeerServer;
   readonly #dialer: Dialer;
+  readonly #migration: EtcdMigration;
   readonly #localAddress: string | undefined;
   readonly #clients: ClientServers;
   readonly #metricsPorts: MetricsPorts;
@@ -103,6 +104,7 @@ export class Daemon {
       ? localAddress(flags["initial-advertise-peer-urls"])
       : undefined;
     this.#dialer = new Dialer(() => this.#tls?.peers?.dialOptions() ?? {}, this.#localAddress);
+    this.#migration = new EtcdMigration({ ...options, dialer: this.#dialer, server: this.#peers });
   }
 
   /**
@@ -133,7 +135,12 @@ export class Daemon {
       peerTraffic: () => this.#transport?.traffic() ?? [],
       getDetails: () => ({
         ...getMemberDetails(member, tls, this.#transport?.rejectedMembers ?? []),
-        ...getHealthDetails(member, this.#transport?.links ?? [], config, limits),
+        ...getHealthDetails(
+          member,
+          [...(this.#transport?.links ?? []), ...this.#migration.links],
+          config,
+          limits,
+        ),
         advertisedPeerURLs: config.flags["initial-advertise-peer-urls"].map(({ text }) => text),
         moves: mover.details,
       }),
@@ -251,7 +258,7 @@ export class Daemon {
     else this.#clients.suspend();
   }
 
-  async #startMember(initialState?: () => BootstrapState): Promise<KvorumMember> {
+  async #startMember(initialState = this.#migration.initialState): Promise<KvorumMember> {
     const { config, env } = this.#options;
     const { clock, fs, log } = env;
     const dataDir = resolve(config.dataDir);
@@ -262,6 +269,7 @@ export class Daemon {
       { clock, fs, log, sharing: snapshotThreads },
       config.storageEngine,
     );
+    await this.#migration.adopt(engines, dataDir, walDirectory);
     const disks = memberDisks(env, dataDir, walDirectory);
     this.#disks = disks;
     const diskSpace = disks.data;
@@ -281,6 +289,7 @@ export class Daemon {
         initialState,
       },
       connect: (identity, host) => this.#connect(identity, host, requestTimeoutMs(settings)),
+      openMigration: (opened) => this.#migration.open(settings, opened),
       exchangeRescueReports: (...call) => exchangeRescueReports(rescueDialer, ...call),
       ...(await backupDeps(config.backup, env)),
       openSnapshotFile: (...snapshot) => snapshotThreads.open(...snapshot),
@@ -386,7 +395,7 @@ export class Daemon {
       rescues: () => this.#member?.features.rescue.monitor,
       streamIdleTimeoutMs: readTimeoutMs,
     });
-    return transport;
+    return this.#migration.connect(transport, host);
   }
 }
 

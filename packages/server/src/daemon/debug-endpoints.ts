@@ -64,6 +64,8 @@ function effectiveSettings(config: Config): Readonly<Record<string, string>> {
   const listenUrls = config.flags["listen-client-urls"].map(({ text }) => text).join(",");
   return {
     ...Object.fromEntries(Object.entries(compared).map(([name, value]) => [name, String(value)])),
+    // Compared only with etcd, during a migration.
+    "max-learners": String(config.flags["max-learners"]),
     // Not compared. Included because it shows who can reach the member.
     "listen-client-urls": redact(listenUrls),
   };

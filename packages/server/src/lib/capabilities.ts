@@ -15,6 +15,7 @@ export const CAPABILITY_SINCE = {
   "blob-files": "0.3.0",
   "live-restore": "0.3.0",
   "backup-settings": "0.4.0",
+  "etcd-migration": "0.4.0",
   "log-hash": "0.4.0",
   "read-replicas": "0.4.0",
   "traffic-rules": "0.4.0",

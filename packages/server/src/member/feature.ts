@@ -63,6 +63,6 @@ export interface FeatureHost extends MemberParts {
   readonly ready: Promise<void>;
   /** Leaves Raft but keeps running, so that the member can report why. Requests that need a quorum fail with `reason`. */
   readonly halt: (reason: EtcdStatus) => void;
-  /** Shuts the member down, as if it had been removed. */
-  readonly stop: () => void;
+  /** Shuts the member down. Without a `failure`, it exits as if it had been removed. */
+  readonly stop: (failure?: Error) => void;
 }

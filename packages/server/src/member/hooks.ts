@@ -2,6 +2,7 @@
 import { EtcdError, GrpcCode, type MemberFault } from "@kvorum/proto";
 import type { EntryApplierOptions } from "./log/entry-applier.ts";
 import type { PeerRequests } from "./interfaces.ts";
+import type { RaftRequest } from "../state/raft-request.ts";
 
 export interface MemberHooks
   extends Pick<EntryApplierOptions, "switchStore">,
@@ -22,6 +23,10 @@ export interface MemberHooks
   haltFault(): MemberFault | undefined;
   /** Runs a password check. */
   checkPassword(check: () => Promise<boolean>): Promise<boolean>;
+  /** True for a learner in an etcd cluster that serves reads and proposes nothing. */
+  isShadow(): boolean;
+  /** Throws an `EtcdError` if the request, or else a membership change, must not be proposed during a migration. */
+  checkForEtcd(request?: RaftRequest): void;
 }
 
 function unavailable(): Promise<never> {
@@ -37,6 +42,8 @@ export const DEFAULT_HOOKS: Readonly<MemberHooks> = {
   checkRemoval: (_reporterId, handle) => handle(true),
   haltFault: () => undefined,
   checkPassword: (check) => check(),
+  isShadow: () => false,
+  checkForEtcd: () => undefined,
   switchStore: unavailable,
   diagnose: unavailable,
   erase: unavailable,

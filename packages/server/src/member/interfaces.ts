@@ -59,6 +59,7 @@ import type { AuthChangeKind, AuthChanges } from "../state/raft-request.ts";
 import type { EmptyResponse } from "../state/apply.ts";
 import type { GetCaller } from "../auth/caller.ts";
 import type { Interceptor, MethodRegistration } from "../rpc/service.ts";
+import type { Backend } from "../storage/backend.ts";
 
 export type { OfferedSegment } from "../history/segments/backfill.ts";
 export type { HeaderFields } from "../mvcc/watch/watch-response.ts";
@@ -215,8 +216,11 @@ export interface MemberInterface
     MaintenanceInterface,
     WatchInterface {
   readonly isAuthEnabled: boolean;
-  /** Returns the other members' releases, after catching up with what they have published. */
-  releases(): Promise<readonly MemberRelease[]>;
+  /**
+   * Returns the other members' releases, after catching up with what they have published. If they are needed to check
+   * the support for a `feature`, rejects during a migration from etcd.
+   */
+  releases(feature?: string): Promise<readonly MemberRelease[]>;
   /** Returns the member scoped to these credentials. Requests are rejected if they are invalid or expired. */
   withCredentials(credentials: Credentials, client?: ClientConnection): MemberInterface;
   /** Returns the member scoped to a client that does not need to authenticate. */
@@ -355,6 +359,9 @@ export interface PeerHandler extends PeerRequests, TransportReceiver {
   reportClusterMismatch(id: bigint, clusterId: bigint): void;
 }
 
+/** A snapshot stream, or a function that writes a snapshot of another format to an empty store. */
+export type SnapshotSource = AsyncIterable<Uint8Array> | ((backend: Backend) => Promise<void>);
+
 export interface TransportReceiver {
   /** Receives one peer's Raft messages, in send order, with the origin ID that the peer reported. */
   receive(messages: Message[], originId?: bigint): void;
@@ -362,7 +369,7 @@ export interface TransportReceiver {
    * Receives a peer's snapshot. The chunks must not be modified afterward. Resolves once the snapshot is
    * durable and has been passed to Raft.
    */
-  receiveSnapshot(message: Message, chunks: AsyncIterable<Uint8Array>): Promise<void>;
+  receiveSnapshot(message: Message, source: SnapshotSource): Promise<void>;
   /** Called when messages to this peer were dropped. */
   reportUnreachable(id: NodeId): void;
   /** Called repeatedly while this peer has no stream to this member and dialing it fails, as when its process has died. */

@@ -128,8 +128,9 @@ export class MemberApi implements MemberInterface {
     return new MemberApi(this.#member, credentials, () => caller);
   }
 
-  async releases(): Promise<readonly MemberRelease[]> {
+  async releases(feature?: string): Promise<readonly MemberRelease[]> {
     await this.#member.core.reads.wait();
+    if (feature !== undefined) this.#member.core.state.cluster.checkFinalized(feature);
     return this.#member.releases.list();
   }
 
@@ -154,7 +155,7 @@ export class MemberApi implements MemberInterface {
   }
 
   get isLearner(): boolean {
-    return this.#member.isLearner && !this.#member.isReadReplica;
+    return this.#member.isLearner && !this.#member.isReadReplica && !this.#member.isShadow;
   }
 
   checkHealth(): Promise<readonly MemberFault[]> {

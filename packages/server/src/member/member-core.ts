@@ -141,6 +141,8 @@ export class MemberCore {
       requestBytesMax: settings.requestBytesMax,
       onQueued: () => this.driver.wake(),
       authorize: (request) => this.#authorize(request),
+      etcdMinor: () => opened.state.cluster.etcdMinor,
+      checkForEtcd: (request) => this.#context.hooks.checkForEtcd(request),
       reads: this.reads,
       timeoutError: (startMs) => this.#timeoutError(startMs),
     });

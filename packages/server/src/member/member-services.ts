@@ -44,7 +44,11 @@ export function createAuth(parts: MemberParts): AuthService {
   const options = { ...parts, lookahead: parts.core.lookahead };
   const tokens =
     tokenSigner === undefined
-      ? new SimpleTokenProvider({ ...options, random: env.random })
+      ? new SimpleTokenProvider({
+          ...options,
+          random: env.random,
+          isShadow: () => parts.hooks.isShadow(),
+        })
       : new SignedTokenProvider(tokenSigner, env.clock);
   return new AuthService({ ...options, passwords, tokens, usesCertificates });
 }
@@ -61,7 +65,8 @@ export function createMembership(
   const cluster = () => opened.state.cluster;
   const guard = new ReconfigurationGuard({ localId, clock, transport, cluster, strict });
   const parts = { clock, ids, cluster, driver, proposals, reads, transport, guard, releases };
-  return new MembershipService({ ...parts, learnersMax: flags["max-learners"] });
+  const checkForEtcd = (): void => components.hooks.checkForEtcd();
+  return new MembershipService({ ...parts, checkForEtcd, learnersMax: flags["max-learners"] });
 }
 
 export function createLeaderTransfer(
@@ -154,5 +159,6 @@ export function createPublisher(parts: MemberParts): Publisher {
     name: settings.name,
     clientURLs: settings.clientURLs,
     isLeader: () => core.driver.isLeader,
+    isShadow: () => parts.hooks.isShadow(),
   });
 }

@@ -201,7 +201,7 @@ export class Member<F extends Features = Features> {
       releases,
       ready,
       halt: (reason) => this.#halt(reason),
-      stop: () => this.#stopWith(undefined),
+      stop: (failure) => this.#stopWith(failure),
     };
     const entries = Object.entries<Feature>(features).map(([name, feature]) => {
       const running = feature.attach(host);
@@ -254,6 +254,11 @@ export class Member<F extends Features = Features> {
 
   get isReadReplica(): boolean {
     return this.#opened.state.cluster.member(this.identity.memberId)?.isReadReplica ?? false;
+  }
+
+  /** See `MemberHooks.isShadow`. */
+  get isShadow(): boolean {
+    return this.#hooks.isShadow();
   }
 
   /** True once the member knows that it was removed. It then stops. */

@@ -13,7 +13,7 @@ import type { WalContent } from "../wal/wal-reader.ts";
 import type { Wal } from "../wal/wal.ts";
 import { StateMachine } from "../state/state-machine.ts";
 import { continueLog, checkStoreNotStale } from "./continue-log.ts";
-import { bootstrap, StartError } from "./bootstrap/bootstrap.ts";
+import { bootstrap, type BootstrapState, StartError } from "./bootstrap/bootstrap.ts";
 import { isUnusedRestore, checkNoEarlierRestore } from "./bootstrap/repeated-restore.ts";
 import { checkRestoredMembership } from "./bootstrap/restored-membership.ts";
 import { checkNoUnfinishedRestore } from "./bootstrap/unfinished-restore.ts";
@@ -34,6 +34,8 @@ export interface OpenedMember extends LoadedMember {
   readonly stableLog: StableLog;
   /** Peers to connect to before they appear in the log. */
   readonly remotes: readonly Member[];
+  /** See `BootstrapState.joinsEtcd`. */
+  readonly joinsEtcd: boolean;
   /** True if the data directory had no WAL. */
   readonly isFirstStart: boolean;
   /** True if the log had no entries before this start. */
@@ -190,7 +192,7 @@ async function start(
     );
   }
   const initial = await bootstrap(deps.bootstrap);
-  const { memberId, clusterId, entries, hardState, remotes } = initial;
+  const { memberId, clusterId, entries, hardState, remotes, joinsEtcd = false } = initial;
   const metadata = { nodeId: memberId, clusterId };
   const options = walOptions(settings, loaded.measurements);
   const wal = await createWal(walEnv(deps), settings.walDirectory, metadata, options);
@@ -202,7 +204,16 @@ async function start(
     checkpoint: loaded.state.applied,
   });
   const identity = { memberId, clusterId };
-  return { identity, ...loaded, wal, stableLog, remotes, isFirstStart: true, wasLogEmpty: true };
+  return {
+    identity,
+    ...loaded,
+    wal,
+    stableLog,
+    remotes,
+    joinsEtcd,
+    isFirstStart: true,
+    wasLogEmpty: true,
+  };
 }
 
 async function restart(
@@ -220,8 +231,20 @@ async function restart(
     await checkRestoredMembership({ clusterId, members }, deps.bootstrap, deps.env.log);
   }
   const wasLogEmpty = stableLog.lastIndex() === 0;
-  const remotes = wasLogEmpty ? await retryBootstrap(deps, identity, { wal, stableLog }) : [];
-  return { identity, ...loaded, wal, stableLog, remotes, isFirstStart: false, wasLogEmpty };
+  const initial = wasLogEmpty
+    ? await retryBootstrap(deps, identity, { wal, stableLog })
+    : undefined;
+  const { remotes = [], joinsEtcd = false } = initial ?? {};
+  return {
+    identity,
+    ...loaded,
+    wal,
+    stableLog,
+    remotes,
+    joinsEtcd,
+    isFirstStart: false,
+    wasLogEmpty,
+  };
 }
 
 /**
@@ -232,7 +255,7 @@ async function retryBootstrap(
   deps: MemberDeps,
   identity: Identity,
   log: { wal: Wal; stableLog: StableLog },
-): Promise<readonly Member[]> {
+): Promise<BootstrapState> {
   const initial = await bootstrap(deps.bootstrap, true).catch(async (error: unknown) => {
     await log.wal.close();
     throw error;
@@ -244,11 +267,11 @@ async function retryBootstrap(
         formatId(initial.clusterId),
     );
   }
-  const { entries, hardState, remotes } = initial;
+  const { entries, hardState } = initial;
   if (entries.length > 0) {
     await log.wal.append({ entries, hardState }, { sync: true });
     log.stableLog.append(entries);
     log.stableLog.setHardState(hardState);
   }
-  return remotes;
+  return initial;
 }

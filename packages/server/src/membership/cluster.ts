@@ -5,23 +5,24 @@
  * Raft derives its voters solely from the same entries. The state is held in memory, and every change is also
  * written to the backend in etcd's format.
  */
-import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, getEtcdMinor } from "@kvorum/proto";
 import { assert } from "../lib/assert.ts";
 import { type Capability, CAPABILITY_SINCE, supports } from "../lib/capabilities.ts";
-import { FIRST_VERSION, isReleaseBefore } from "../lib/version.ts";
+import { CLUSTER_VERSION, FIRST_VERSION, isReleaseBefore } from "../lib/version.ts";
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import { entryBatches } from "../storage/entry-batches.ts";
 import { decodeMember, encodeMember } from "./member-codec.ts";
 import type { MemberChange } from "./member-change.ts";
 import { formatId, isPlainLearner, type Member, toVoter } from "./member.ts";
+import { failedPrecondition } from "../lib/status-errors.ts";
 
 export type MemberChangeKind = "add" | "remove" | "update";
 
 /** The attributes that a member publishes about itself. A peer publishes only the build. */
 export type Attributes = Partial<Pick<Member, "name" | "clientURLs" | "release" | "capabilities">>;
 
-const VERSION_KEY = Buffer.from("clusterVersion");
+export const CLUSTER_VERSION_KEY: Buffer = Buffer.from("clusterVersion");
 /**
  * etcd's record of a downgrade in progress. A restored backup may contain one, which would otherwise carry
  * over into the next backup.
@@ -30,6 +31,7 @@ const DOWNGRADE_KEY = Buffer.from("downgrade");
 const ORIGIN_KEY = Buffer.from("clusterOrigin");
 const NEEDED_RELEASE_KEY = Buffer.from("neededRelease");
 const NEEDED_CAPABILITIES_KEY = Buffer.from("neededCapabilities");
+const MIGRATING_KEY = Buffer.from("migrating");
 /** The records of the cluster in the `meta` bucket. */
 export const CLUSTER_META_KEYS: readonly Buffer[] = [
   ORIGIN_KEY,
@@ -46,6 +48,7 @@ export class Cluster {
   #originId: bigint | undefined;
   #neededRelease = FIRST_VERSION;
   #neededCapabilities: readonly string[] = [];
+  #isMigrating = false;
 
   private constructor(backend: Backend) {
     this.#backend = backend;
@@ -62,7 +65,7 @@ export class Cluster {
     await forEachRecord(backend, buckets.membersRemoved, (key) => {
       cluster.#removed.add(BigInt(`0x${key}`));
     });
-    const version = backend.get(buckets.cluster, VERSION_KEY);
+    const version = backend.get(buckets.cluster, CLUSTER_VERSION_KEY);
     if (version !== undefined) cluster.#version = Buffer.from(version).toString();
     const origin = backend.get(buckets.meta, ORIGIN_KEY);
     if (origin !== undefined) cluster.#originId = Buffer.from(origin).readBigUInt64BE();
@@ -70,6 +73,7 @@ export class Cluster {
     if (needed !== undefined) cluster.#neededRelease = Buffer.from(needed).toString();
     const names = backend.get(buckets.meta, NEEDED_CAPABILITIES_KEY);
     if (names !== undefined) cluster.#neededCapabilities = Buffer.from(names).toString().split(",");
+    cluster.#isMigrating = isMigratingStore(backend);
     return cluster;
   }
 
@@ -148,9 +152,45 @@ export class Cluster {
     this.#backend.put(buckets.meta, NEEDED_RELEASE_KEY, Buffer.from(release));
   }
 
+  /** True from the first contact with etcd until the migration is finalized. etcd members can join in that time. */
+  get isMigrating(): boolean {
+    return this.#isMigrating;
+  }
+
+  /** The minor version of etcd whose rules new entries follow. Undefined unless the cluster is migrating. */
+  get etcdMinor(): number | undefined {
+    if (!this.#isMigrating) return undefined;
+    return getEtcdMinor(this.#version) ?? getEtcdMinor(CLUSTER_VERSION);
+  }
+
+  /** etcd's log cannot record this, so each member does when it first meets etcd or its data. */
+  beginMigration(): void {
+    this.#isMigrating = true;
+    this.#backend.put(buckets.meta, MIGRATING_KEY, Buffer.from("etcd"));
+    this.requireCapability("etcd-migration");
+  }
+
+  /** Returns false, and changes nothing, unless the cluster is migrating and has exactly these members. */
+  finalizeMigration(ids: readonly bigint[]): boolean {
+    const isSame = ids.length === this.size && ids.every((id) => this.#members.has(id));
+    if (!isSame || !this.#isMigrating) return false;
+    this.#isMigrating = false;
+    this.#backend.delete(buckets.meta, MIGRATING_KEY);
+    return true;
+  }
+
+  /** Throws an `EtcdError` during a migration. `feature` names what was requested. */
+  checkFinalized(feature: string): void {
+    if (!this.#isMigrating) return;
+    throw failedPrecondition(
+      `etcd does not support ${feature}, and this cluster is migrating from etcd: ` +
+        'run "kvorumctl migrate finalize" once all members run Kvorum',
+    );
+  }
+
   setVersion(version: string): void {
     this.#version = version;
-    this.#backend.put(buckets.cluster, VERSION_KEY, Buffer.from(version));
+    this.#backend.put(buckets.cluster, CLUSTER_VERSION_KEY, Buffer.from(version));
     this.#backend.delete(buckets.cluster, DOWNGRADE_KEY);
   }
 
@@ -219,6 +259,10 @@ export class Cluster {
     this.#backend.delete(buckets.members, key);
     this.#backend.put(buckets.membersRemoved, key, REMOVED);
   }
+}
+
+export function isMigratingStore(store: Pick<Backend, "get">): boolean {
+  return store.get(buckets.meta, MIGRATING_KEY) !== undefined;
 }
 
 function validatePromote(existing: Member | undefined): void {

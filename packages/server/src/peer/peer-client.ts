@@ -26,6 +26,7 @@ export interface PeerCall {
   readonly to?: bigint;
   /** Called when a new TLS connection has verified the peer's certificate. */
   readonly onVerified?: (socket: TLSSocket) => void;
+  readonly headers?: Readonly<Record<string, string>>;
   /** Aborts the call. */
   readonly signal?: AbortSignal;
   /** Omitted if this member does not belong to a cluster yet. */
@@ -39,7 +40,7 @@ export class StaleConnectionError extends Error {
 
 /** Opens a request. Without an agent, the request uses a dedicated connection. */
 function openRequest(baseUrl: string, call: PeerCall, agent?: Agent): ClientRequest {
-  const headers: Record<string, string> = {};
+  const headers: Record<string, string> = { ...call.headers };
   if (call.identity !== undefined) {
     Object.assign(headers, clusterHeaders(call.identity));
     headers[HEADERS.from] = formatId(call.identity.memberId);
@@ -98,6 +99,8 @@ async function collectBody(response: IncomingMessage): Promise<Buffer> {
  */
 export function callPeer(baseUrl: string, call: PeerCall, agent?: Agent): Promise<PeerReply> {
   const request = openRequest(baseUrl, call, agent);
+  // Node.js sends the body of a GET without announcing its length.
+  if (call.body !== undefined) request.setHeader("content-length", call.body.length);
   const pending = readReply(request);
   request.end(call.body);
   return pending;

@@ -33,6 +33,8 @@ export const HEADERS = {
   from: "x-server-from",
   /** The intended recipient's member id, in hexadecimal. */
   to: "x-raft-to",
+  /** Sent only over etcd's protocol: the sender's etcd version. */
+  etcdVersion: "x-server-version",
   /** The sender's Kvorum release. Not sent by 0.1.0. */
   version: "x-kvorum-version",
   /** The sender's capabilities, comma-separated. Not sent before 0.4.0. */

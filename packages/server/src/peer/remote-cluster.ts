@@ -12,6 +12,7 @@ import { HEADERS, PATHS } from "./protocol.ts";
 export interface RemoteCluster {
   readonly clusterId: bigint;
   readonly members: readonly Member[];
+  readonly speaksEtcd?: boolean;
 }
 
 /** Queries the member at `peerURL`. Returns undefined if there is no valid response. */
@@ -38,5 +39,8 @@ export async function queryRemoteCluster(
   const reply = await callPeer(peerURL, call);
   const clusterId = parseHex(reply.headers[HEADERS.clusterId]);
   if (reply.status !== 200 || clusterId === undefined) return undefined;
-  return { clusterId, members: decodeMembers(reply.body.toString()) };
+  // Only etcd, and a member that is migrating from it, send a content type.
+  const speaksEtcd = reply.headers["content-type"] !== undefined;
+  const members = decodeMembers(reply.body.toString());
+  return { clusterId, members, ...(speaksEtcd && { speaksEtcd }) };
 }

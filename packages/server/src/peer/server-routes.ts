@@ -19,7 +19,6 @@ import type {
 } from "../member/interfaces.ts";
 import { encodeMember } from "../membership/member-codec.ts";
 import { decodeMessage } from "../raft/codec.ts";
-import type { Message } from "../raft/messages.ts";
 import { parseHex } from "./identity.ts";
 import { encodePeerError } from "./peer-error.ts";
 import { HEADERS, PATHS, REQUEST_BYTES_MAX, SNAPSHOT_MESSAGE_BYTES_MAX } from "./protocol.ts";
@@ -30,12 +29,15 @@ type Handler = (host: PeerHandler, request: IncomingMessage) => Promise<string |
 /** Serves an operation of the certificate service. The request and the result are JSON values. */
 export type CertificateHandler = (operation: string, request: unknown) => Promise<unknown>;
 
-export async function readBody(request: IncomingMessage): Promise<Buffer> {
+export async function readBody(
+  request: IncomingMessage,
+  bytesMax: number = REQUEST_BYTES_MAX,
+): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
     bytes += chunk.length;
-    if (bytes > REQUEST_BYTES_MAX) throw new RangeError("request body too large");
+    if (bytes > bytesMax) throw new RangeError("request body too large");
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
@@ -101,8 +103,8 @@ const handlers: Record<string, Handler> = {
     return JSON.stringify(await host.compareLog(report));
   },
   [`POST ${PATHS.snapshot}`]: async (host, request) => {
-    const { message, chunks } = await readSnapshotUpload(request);
-    await host.receiveSnapshot(message, chunks);
+    const { frame, chunks } = await readSnapshotUpload(request, FRAME_HEADER);
+    await host.receiveSnapshot(decodeMessage(frame), chunks);
     return "";
   },
 };
@@ -164,10 +166,17 @@ export async function handlePeerRequest(
   }
 }
 
-const HEADER_BYTES = 4;
+/** The length prefix of a Raft message. */
+export interface FrameHeader {
+  readonly bytes: number;
+  readLength(bytes: Buffer): number;
+}
+
+const FRAME_HEADER: FrameHeader = { bytes: 4, readLength: (bytes) => bytes.readUInt32LE(0) };
 
 interface SnapshotUpload {
-  readonly message: Message;
+  /** The encoded Raft message. */
+  readonly frame: Buffer;
   /** The snapshot data. Iteration fails if the sender aborts. */
   readonly chunks: AsyncIterable<Uint8Array>;
 }
@@ -177,7 +186,10 @@ interface SnapshotUpload {
  *
  * Reads the message; the caller reads the chunks.
  */
-async function readSnapshotUpload(body: AsyncIterable<Buffer>): Promise<SnapshotUpload> {
+export async function readSnapshotUpload(
+  body: AsyncIterable<Buffer>,
+  header: FrameHeader,
+): Promise<SnapshotUpload> {
   const source = body[Symbol.asyncIterator]();
   let buffered = Buffer.alloc(0);
   const readUntil = async (bytes: number): Promise<void> => {
@@ -189,14 +201,15 @@ async function readSnapshotUpload(body: AsyncIterable<Buffer>): Promise<Snapshot
       buffered = Buffer.concat([buffered, value]);
     }
   };
-  await readUntil(HEADER_BYTES);
-  const length = buffered.readUInt32LE(0);
+  await readUntil(header.bytes);
+  const length = header.readLength(buffered);
   if (length > SNAPSHOT_MESSAGE_BYTES_MAX) {
     throw new RangeError(`snapshot message of ${length} bytes exceeds the limit`);
   }
-  await readUntil(HEADER_BYTES + length);
-  const message = decodeMessage(buffered.subarray(HEADER_BYTES, HEADER_BYTES + length));
-  return { message, chunks: remainingChunks(buffered.subarray(HEADER_BYTES + length), source) };
+  const end = header.bytes + length;
+  await readUntil(end);
+  const frame = buffered.subarray(header.bytes, end);
+  return { frame, chunks: remainingChunks(buffered.subarray(end), source) };
 }
 
 async function* remainingChunks(

@@ -57,6 +57,8 @@ function rejectionStatus(request: IncomingMessage, options: PeerServerOptions): 
   const from = parseHex(request.headers[HEADERS.from]);
   if (isOtherCluster(request.headers, identity)) return STATUS_MISMATCH;
   if (to !== undefined && to !== identity.memberId) return STATUS_MISMATCH;
+  // etcd shuts down on `STATUS_REMOVED`, and this member may be a rescued copy that has removed a healthy cluster.
+  if (HEADERS.etcdVersion in request.headers) return STATUS_MISMATCH;
   if (from !== undefined && host.isRemoved(from)) return STATUS_REMOVED;
   // Headers are only claims. The certificate identifies a removed member whatever it sends.
   const purpose = getClientPurpose(request.socket);
@@ -157,7 +159,9 @@ export interface PeerExtension {
   handles(request: IncomingMessage): boolean;
   serve(request: IncomingMessage, response: ServerResponse): void;
   /** Called for a Raft stream that is rejected because there is no member yet. */
-  onEarlyStream(request: IncomingMessage): void;
+  onEarlyStream?(request: IncomingMessage): void;
+  /** True if the response has no deadline. */
+  isStream?(request: IncomingMessage): boolean;
 }
 
 export interface PeerServerEnv {
@@ -224,7 +228,7 @@ export class PeerServer {
       this.#cancelHeaderTimer(socket);
       socket.on("error", () => socket.destroy());
       if (this.#options !== undefined) return acceptStream(request, socket, head, this.#options);
-      this.#extension?.onEarlyStream(request);
+      this.#extension?.onEarlyStream?.(request);
       rejectUpgrade(socket, 503);
     });
     return server;
@@ -241,7 +245,7 @@ export class PeerServer {
     response.once("close", () => {
       if (!socket.destroyed) this.#sockets.set(socket, this.#startHeaderTimer(socket));
     });
-    if (request.url !== PATHS.snapshot) {
+    if (request.url !== PATHS.snapshot && this.#extension?.isStream?.(request) !== true) {
       const timer = this.#env.clock.setTimer(REQUEST_TIMEOUT_MS, () => response.destroy());
       response.once("close", () => timer.cancel());
     }

@@ -41,7 +41,7 @@ export async function etcdBuckets(
     passthroughBucket(view, BUCKET_NAME.lease, buckets.lease),
     memoryBucket(BUCKET_NAME.members, await memberEntries(view)),
     passthroughBucket(view, BUCKET_NAME.membersRemoved, buckets.membersRemoved),
-    memoryBucket(BUCKET_NAME.meta, metaEntries(view)),
+    memoryBucket(BUCKET_NAME.meta, metaEntries(view, STORAGE_VERSION)),
   ];
 }
 
@@ -85,14 +85,15 @@ function intactRevisions(view: FrozenView, omitted: VersionId[]): BucketSource {
   };
 }
 
-function metaEntries(view: FrozenView): BucketEntry[] {
+/** `storageVersion` is undefined for etcd 3.5. */
+export function metaEntries(view: FrozenView, storageVersion: string | undefined): BucketEntry[] {
   const applied = decodeApplied(view.applied);
   const reader = { get: (bucket: Bucket, key: Uint8Array) => view.get(bucket, key) };
   return encodeMeta({
     consistentIndex: applied.index,
     term: applied.term,
     confState: applied.confState,
-    storageVersion: STORAGE_VERSION,
+    storageVersion,
     scheduledCompactRev: readCompactRevision(reader, scheduledCompactKey),
     finishedCompactRev: readCompactRevision(reader, finishedCompactKey),
   });

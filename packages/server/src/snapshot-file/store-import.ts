@@ -21,6 +21,7 @@ import { type Bucket, buckets } from "../storage/buckets.ts";
 import { backupOriginKey } from "../state/backup-store.ts";
 import { restoredPointKey } from "../state/restored-point.ts";
 import { clusterSettingsKey } from "../state/cluster-settings.ts";
+import type { Backend } from "../storage/backend.ts";
 
 /** The bytes buffered before each write to the engine, sized to fit in the CPU cache. */
 const BATCH_BYTES = 1024 * 1024;
@@ -48,6 +49,19 @@ export interface ImportTarget extends HistoryTarget {
   /** Resolves when everything that was flushed is durable. */
   finish(): Promise<void>;
   close(): Promise<void>;
+}
+
+/** Imports into an open backend. `flush` must take a checkpoint. */
+export function toImportTarget(backend: Backend, flush: () => Promise<void>): ImportTarget {
+  return {
+    put: (bucket, key, value) => backend.put(bucket, Buffer.from(key), Buffer.from(value)),
+    append: ({ key, value }) => backend.append(key, value),
+    tryExtendMeta: () => false,
+    packMeta: (key, entry) => backend.pack(buckets.keyMeta, key, entry),
+    flush,
+    finish: () => Promise.resolve(),
+    close: () => Promise.resolve(),
+  };
 }
 
 export interface ImportResult {

@@ -75,6 +75,11 @@ export function setAttributes(
   };
   state.cluster.setAttributes(memberID, { ...attributes, ...build });
   if (restartsLogHash) state.logHash.restart(state.applied.index + 1);
+  const { finalizedMembers } = request;
+  // Only a shadow member has kept a backup record until now, and the members must agree on it.
+  if (finalizedMembers.length > 0 && state.cluster.finalizeMigration(finalizedMembers)) {
+    state.backup.reset();
+  }
 }
 
 export function checkpointLeases(

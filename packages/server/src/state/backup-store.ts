@@ -109,10 +109,23 @@ export class BackupStore {
   /** Applies the entry at `index`. */
   change(change: BackupChange, index: number, timeMs: number): BackupChangeResult {
     this.#run = { first: index === this.#run.last + 1 ? this.#run.first : index, last: index };
+    return this.changeLocally(change, index, timeMs);
+  }
+
+  /** Applies a change that has no entry of its own, because etcd's log cannot hold it. `index` is the applied index. */
+  changeLocally(change: BackupChange, index: number, timeMs: number): BackupChangeResult {
     const isAccepted = change.requestSnapshot || change.sequence === this.#record.sequence;
     if (change.requestSnapshot) this.#save({ requestedSnapshotIndex: index });
     else if (isAccepted) this.#applyReport(change, index, timeMs);
     return { header: ResponseHeader.create(), index, isAccepted };
+  }
+
+  /** Forgets the archiver, its timelines and their lineage. */
+  reset(): void {
+    this.#record = BackupRecord.create();
+    this.#origin = undefined;
+    this.#backend.delete(buckets.meta, backupRecordKey);
+    this.#backend.delete(buckets.cluster, backupOriginKey);
   }
 
   /** Applies the part of a settings change that concerns continuous backup. */

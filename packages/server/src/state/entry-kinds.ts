@@ -63,6 +63,15 @@ import {
 } from "./apply.ts";
 import type { AcceptedCommit } from "./restore-store.ts";
 import type { StateMachine } from "./state-machine.ts";
+import {
+  asEtcdClient,
+  assignEtcdToken,
+  authorizeEtcdRevoke,
+  authorizeEtcdTxn,
+  findIgnoredRangeError,
+  requireEtcdAdmin,
+  withoutRanges,
+} from "./etcd-rules.ts";
 
 /** Requests that change users and roles, or enable or disable authentication. */
 export interface AuthChanges {
@@ -93,12 +102,18 @@ export interface RaftRequestKinds extends AuthChanges {
   alarm: { message: AlarmRequest; response: AlarmResponse };
   clusterVersionSet: { message: ClusterVersionSetRequest; response: undefined };
   clusterMemberAttrSet: { message: ClusterMemberAttrSetRequest; response: undefined };
-  authenticate: { message: InternalAuthenticateRequest; response: EmptyResponse };
+  authenticate: { message: InternalAuthenticateRequest; response: LoginResult };
   historyPurge: { message: PurgeRequest; response: PurgeResult };
   invitation: { message: InvitationChange; response: EmptyResponse };
   settingsChange: { message: SettingsChangeRequest; response: EmptyResponse };
   backup: { message: BackupChange; response: BackupChangeResult };
   liveRestore: { message: RestoreRequest; response: RestoreResponse };
+  noop: { message: object; response: undefined };
+}
+
+export interface LoginResult extends EmptyResponse {
+  /** Present for an entry with an etcd mark, whose token depends on its index. */
+  readonly token?: string;
 }
 
 export type RaftRequestKind = keyof RaftRequestKinds;
@@ -113,6 +128,7 @@ interface Request<K extends RaftRequestKind> {
   readonly message: Messages[K];
   readonly caller: Caller;
   readonly timeMs?: number;
+  readonly etcdMinor?: number;
 }
 
 interface EntryKind<K extends RaftRequestKind> {
@@ -137,10 +153,10 @@ const requireRoot = ({ auth }: Authorities, caller: Caller): void => auth.checkR
 const requireUser = ({ auth }: Authorities, caller: Caller): void => auth.checkUser(caller);
 
 function authChange<K extends AuthChangeKind>(
-  change: (state: StateMachine, message: Messages[K]) => void,
+  change: (state: StateMachine, message: Messages[K], asEtcd: boolean) => void,
 ) {
-  const apply = (state: StateMachine, { message }: Request<K>): EmptyResponse => {
-    change(state, message);
+  const apply = (state: StateMachine, { message, etcdMinor }: Request<K>): EmptyResponse => {
+    change(state, message, etcdMinor !== undefined);
     return emptyResponse(state);
   };
   return { capability: undefined, authorize: requireRoot, isArchived: true, apply };
@@ -204,8 +220,8 @@ export const ENTRY_KINDS: { readonly [K in RaftRequestKind]: EntryKind<K> } = {
   authUserRevokeRole: authChange(({ auth }, { name, role }) => auth.revokeRole(name, role)),
   authRoleAdd: authChange(({ auth }, { name }) => auth.addRole(name)),
   authRoleDelete: authChange(({ auth }, { role }) => auth.deleteRole(role)),
-  authRoleGrantPermission: authChange(({ auth }, { name, perm }) =>
-    auth.grantPermission(name, perm),
+  authRoleGrantPermission: authChange(({ auth }, { name, perm }, asEtcd) =>
+    auth.grantPermission(name, perm, asEtcd),
   ),
   authRoleRevokePermission: authChange(({ auth }, message) =>
     auth.revokePermission(message.role, message),
@@ -226,8 +242,11 @@ export const ENTRY_KINDS: { readonly [K in RaftRequestKind]: EntryKind<K> } = {
     capability: undefined,
     authorize: requireUser,
     isArchived: false,
-    apply: (state, { message }) => {
+    apply: (state, { message, etcdMinor }) => {
       if (!state.auth.isEnabled) throw EtcdError.from(EtcdErrors.authNotEnabled);
+      if (etcdMinor !== undefined) {
+        return { ...emptyResponse(state), token: assignEtcdToken(state, message) };
+      }
       state.tokens.assign(message.simpleToken, message.name);
       return emptyResponse(state);
     },
@@ -288,6 +307,12 @@ export const ENTRY_KINDS: { readonly [K in RaftRequestKind]: EntryKind<K> } = {
     isArchived: false,
     apply: ({ restores }, { message }) => restores.step(message),
   },
+  noop: {
+    capability: undefined,
+    authorize: requireRoot,
+    isArchived: false,
+    apply: () => undefined,
+  },
 };
 
 /**
@@ -300,8 +325,40 @@ export function applyRequest<K extends RaftRequestKind>(
   request: Request<K>,
   isLocal: boolean,
 ): ApplyResponse | LongWrite<ApplyResponse> | AcceptedCommit {
-  if (state.auth.isEnabled) authorize(state, request);
+  if (state.auth.isEnabled) {
+    if (request.etcdMinor === undefined) authorize(state, request);
+    else authorizeAsEtcd(state, request);
+  }
   return ENTRY_KINDS[request.kind].apply(state, request, isLocal);
+}
+
+/** etcd authorizes the kinds that are not named here only when it receives them. Several carry no user. */
+function authorizeAsEtcd<K extends RaftRequestKind>(
+  state: StateMachine,
+  request: Request<K>,
+): void {
+  const { kind, message, caller, etcdMinor } = request;
+  if (kind === "txn") {
+    authorizeEtcdTxn(state, asEtcdClient(caller), message as TxnRequest, etcdMinor!);
+  } else if (kind === "put" || kind === "deleteRange") {
+    authorize(state, { ...request, caller: asEtcdClient(caller) });
+  } else if (kind === "leaseRevoke") {
+    authorizeEtcdRevoke(state, caller, (message as LeaseRevokeRequest).ID);
+  } else if (kind.startsWith("auth") && kind !== "authenticate") {
+    requireEtcdAdmin(state, caller);
+  }
+}
+
+/** Returns the request that most etcd members apply in place of this one, or undefined if they apply it unchanged. */
+export function findEtcdSubstitute<R extends Request<RaftRequestKind>>(
+  state: StateMachine,
+  request: R,
+): R | undefined {
+  const { kind, caller, etcdMinor } = request;
+  if (etcdMinor === undefined || kind !== "txn") return undefined;
+  const message = request.message as TxnRequest;
+  const error = findIgnoredRangeError(state, message, caller, etcdMinor);
+  return error && { ...request, message: withoutRanges(message) };
 }
 
 export function authorize<K extends RaftRequestKind>(

@@ -13,6 +13,7 @@ import { crc32c } from "../lib/crc32c.ts";
 import type { Entry } from "../raft/messages.ts";
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
+import { withoutEtcdMark } from "./etcd-mark.ts";
 
 /** `ahead`: the stamp is beyond the applied index, and nothing contradicts it so far. */
 export type StampComparison = "same" | "diverged" | "ahead" | "unknown";
@@ -34,7 +35,7 @@ const STAMP = /^(\d{1,16})-([0-9a-f]{1,8})-(\d{1,16})-([0-9a-f]{1,8})$/;
 /** Each member writes its own copy of the bootstrap entries, so their bytes may differ. */
 export function digestEntry({ term, type, data }: Entry, seed: number): number {
   const mixed = (Math.imul(seed, 0x9e3779b1) + term) >>> 0;
-  return term === 1 && type !== "EntryNormal" ? mixed : crc32c(data, mixed);
+  return term === 1 && type !== "EntryNormal" ? mixed : crc32c(withoutEtcdMark(data), mixed);
 }
 
 export class LogHash {

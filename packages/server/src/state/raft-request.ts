@@ -12,6 +12,7 @@ import {
 import { ANONYMOUS, type Caller } from "../auth/caller.ts";
 import { assert } from "../lib/assert.ts";
 import { ENTRY_KINDS, type RaftRequestKind, type RaftRequestKinds } from "./entry-kinds.ts";
+import { readEtcdMark, withEtcdMark } from "./etcd-mark.ts";
 
 export type * from "./entry-kinds.ts";
 
@@ -23,6 +24,8 @@ export type RaftRequest = {
     readonly caller: Caller;
     /** When the proposing member received the request, in ms since the Unix epoch. Undefined or 0 if not recorded. */
     readonly timeMs?: number;
+    /** Present if etcd members also apply the entry: see `etcd-mark.ts`. */
+    readonly etcdMinor?: number;
   };
 }[RaftRequestKind];
 
@@ -79,7 +82,10 @@ export function encodeRaftRequest(id: bigint, request: RaftRequest): Buffer {
   field.type.write(message, writer);
   writer.join(mark);
   if (field.tag < HEADER_TAG) writeHeader(id, request);
-  return writer.finish();
+  const { etcdMinor } = request;
+  return etcdMinor === undefined
+    ? writer.finish()
+    : withEtcdMark({ timeMs: 0, etcdMinor }, writer.finish());
 }
 
 function writeHeader(id: bigint, { caller, timeMs: time = 0 }: RaftRequest): void {
@@ -117,7 +123,10 @@ export function decodeRaftRequest(data: Uint8Array): LoggedRequest {
   if (header !== undefined) id = header.ID;
   if (kind === undefined) return { id, request: undefined };
   const request = { kind, message, caller: toCaller(header), timeMs: header?.time ?? 0 };
-  return { id, request: request as RaftRequest };
+  const mark = readEtcdMark(data);
+  if (mark === undefined) return { id, request: request as RaftRequest };
+  const marked = { ...request, ...mark, timeMs: request.timeMs || mark.timeMs };
+  return { id, request: marked as RaftRequest };
 }
 
 /** Returns the kind without decoding the request, or undefined if this release does not support it. */

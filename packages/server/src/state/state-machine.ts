@@ -281,7 +281,7 @@ export class StateMachine {
     this.logHash.save(backend);
     if (this.#backup.timeline !== undefined) writeCheckpointPosition(backend, this.position);
     // A member can be rolled back for as long as another one runs an older release.
-    backend.mayUseBlobFiles = this.#cluster.allSupport("blob-files");
+    backend.mayUseBlobFiles = this.#cluster.isMigrating || this.#cluster.allSupport("blob-files");
     return encodeApplied(applied);
   }
 

@@ -16,6 +16,7 @@ import type { TimeSpec } from "../../history/time-spec.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { keyRangeArgument } from "./key-range-argument.ts";
 import { optionalTimeFlag } from "../shared/time-flag.ts";
+import { redirectFromShadow } from "../../history/shadow-history.ts";
 
 const LEASE_WARNING =
   "Warning: the key has a live lease; if it is a lock, this change bypasses the lease's holder";
@@ -92,7 +93,7 @@ export const undo: Command = async (context) => {
   if (!isOneKey && to === undefined) throw badArguments("undo --prefix requires --to");
   checkPreviewFlags(context);
   const openSession = await session();
-  const history = await openHistory(openSession, range);
+  const history = await openHistory(await redirectFromShadow(openSession), range);
   const target = await resolveTarget(openSession, { history, range }, to);
   const request = {
     history,

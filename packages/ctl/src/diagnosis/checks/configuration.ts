@@ -3,6 +3,7 @@ import { CLUSTER_SETTINGS, COMPARED_SETTINGS } from "@kvorum/proto";
 import {
   type ClusterState,
   type MemberState,
+  isMigrating,
   valueOf,
   responsiveMembers,
   formatRelease,
@@ -64,7 +65,9 @@ function findDifferences({ members }: ClusterState, name: string): readonly Find
 /** True if the setting can be changed cluster-wide. etcd and Kvorum 0.1.0 members only support flags. */
 export function canSetClusterWide(members: readonly MemberState[], name: string): boolean {
   const isSetting = (CLUSTER_SETTINGS as readonly string[]).includes(name) && name !== MODE;
-  return isSetting && members.every(({ about }) => about !== undefined);
+  return (
+    isSetting && !isMigrating({ members }) && members.every(({ about }) => about !== undefined)
+  );
 }
 
 /**
@@ -79,6 +82,7 @@ export function hasAutoCompaction({ deep }: MemberState): boolean | undefined {
 export const versions: Check = {
   name: "versions",
   examine: (state) => {
+    if (isMigrating(state)) return unfinishedMigration(state);
     const members = responsiveMembers(state).map(([member]) => member);
     const isKvorum = members.some(({ about }) => about !== undefined);
     const byRelease = groupBy(members, (member) => releaseName(member, isKvorum));
@@ -91,6 +95,13 @@ export const versions: Check = {
     return [{ where: CLUSTER, severity: "warning", problem, next }];
   },
 };
+
+/** A shadow member may run for months, but a mixed cluster lacks most of Kvorum's features. */
+function unfinishedMigration({ members }: ClusterState): readonly Finding[] {
+  if (members.every(({ about }) => about?.migration?.isShadow !== false)) return [];
+  const problem = "the migration from etcd has not been finalized";
+  return [{ where: CLUSTER, severity: "warning", problem, next: ["kvorumctl migrate status"] }];
+}
 
 /** Kvorum 0.1.0 does not report its own version. */
 function releaseName(member: MemberState, isKvorum: boolean): string {

@@ -5,6 +5,7 @@ import {
   type ClusterState,
   type MemberState,
   type Missing,
+  isMigrating,
   type RelayedReport,
   valueOf,
 } from "../observations.ts";
@@ -118,7 +119,7 @@ function describeAbsence(member: MemberState, status: Missing, state: ClusterSta
     const next = ["it joins by itself once that is resolved: kvorumctl status --watch"];
     return { problem: `serves no clients yet: ${missing}`, next };
   }
-  if (!member.hasStarted) return describeUnstarted(member, isHeard);
+  if (!member.hasStarted) return describeUnstarted(member, isHeard, state);
   if (advice !== undefined) return { problem: `cannot be queried: ${missing}`, next: [advice] };
   if (isHeard) {
     const problem = `is running and its peers hear it, but it is unreachable from this host: ${missing}`;
@@ -130,9 +131,16 @@ function describeAbsence(member: MemberState, status: Missing, state: ClusterSta
   return describeDown(member, status, state);
 }
 
-function describeUnstarted({ id, isLearner }: MemberState, isHeard: boolean): Failure {
+function describeUnstarted(
+  { id, isLearner }: MemberState,
+  isHeard: boolean,
+  state: ClusterState,
+): Failure {
   if (isHeard) {
     const next = ["wait until it has caught up: kvorumctl status --watch"];
+    if (isLearner && (isMigrating(state) || serviceName(state) === "etcd")) {
+      next.push("if it is a shadow member, add its client URL to --endpoints");
+    }
     return { severity: "warning", problem: "is joining, and serves no clients yet", next };
   }
   const problem = "was added and has not started yet";
@@ -170,8 +178,11 @@ function describeDown(
   const tolerance = hasLeader ? failureTolerance(state) : -1;
   const risk = tolerance === 0 ? "; if one more fails, writes stop" : "";
   const problem = `down: ${missing}${member.isReadReplica ? "; it is a read replica, so the quorum is unaffected" : risk}`;
-  const restart = `on its host: systemctl restart ${serviceName(state)}`;
-  const replace = `if its data is lost: kvorumctl member replace ${shellQuote(member.name)}`;
+  const isMixed = isMigrating(state);
+  const restart = `on its host: ${isMixed ? "start the member again" : `systemctl restart ${serviceName(state)}`}`;
+  const replace = isMixed
+    ? `if its data is lost, add a new member after: kvorumctl member remove ${hexId(member.id)}`
+    : `if its data is lost: kvorumctl member replace ${shellQuote(member.name)}`;
   // A member cannot be replaced without quorum. The `leader` check gives the advice for that case.
   const next = [...inspect, restart, ...(tolerance < 0 ? [] : [replace])];
   return { problem, next, ...(member.isReadReplica && { severity: "warning" }) };
@@ -269,7 +280,7 @@ export const voters: Check = {
     const survives = tolerance === 0 ? "no loss" : `the loss of ${tolerance}`;
     const problem = `${count} voters survive ${survives}; ${count + 1} survive the loss of ${tolerance + 1}`;
     const next = [
-      serviceName(state) === "etcd"
+      serviceName(state) === "etcd" || isMigrating(state)
         ? "add a member: kvorumctl member add NAME --learner --peer-urls=URL"
         : "add a member by running the command that this prints: kvorumctl member invite",
     ];
@@ -284,15 +295,18 @@ export const learners: Check = {
   name: "learners",
   examine: (state) => {
     const lag = applyLagByMember(state);
-    return state.members.flatMap(({ id, name, isLearner, isReadReplica, metrics }): Finding[] => {
-      if (!isLearner || isReadReplica || (lag.get(id) ?? Infinity) > CAUGHT_UP_ENTRIES_MAX) {
-        return [];
-      }
-      const problem = "is still a learner: it has caught up but has not been promoted";
-      const since = processStartTime(valueOf(metrics));
-      const next = [`kvorumctl member promote ${hexId(id)}`];
-      return [{ where: name, severity: "warning", problem, since, next }];
-    });
+    return state.members.flatMap(
+      ({ id, name, isLearner, isReadReplica, metrics, about }): Finding[] => {
+        if (about?.migration?.isShadow === true) return [];
+        if (!isLearner || isReadReplica || (lag.get(id) ?? Infinity) > CAUGHT_UP_ENTRIES_MAX) {
+          return [];
+        }
+        const problem = "is still a learner: it has caught up but has not been promoted";
+        const since = processStartTime(valueOf(metrics));
+        const next = [`kvorumctl member promote ${hexId(id)}`];
+        return [{ where: name, severity: "warning", problem, since, next }];
+      },
+    );
   },
 };
 

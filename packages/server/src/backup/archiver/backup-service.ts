@@ -15,13 +15,13 @@ import {
   EtcdError,
   GrpcCode,
 } from "@kvorum/proto";
-import { type GetCaller, MEMBER } from "../../auth/caller.ts";
+import { type Caller, type GetCaller, MEMBER } from "../../auth/caller.ts";
 import { deriveTimelineId } from "../format/layout.ts";
 import { sleep } from "../../env/sleep.ts";
 import { CAPABILITY_SINCE } from "../../lib/capabilities.ts";
 import { formatId } from "../../membership/member.ts";
 import { NONE } from "../../raft/messages.ts";
-import type { BackupStore } from "../../state/backup-store.ts";
+import type { BackupChangeResult, BackupStore } from "../../state/backup-store.ts";
 import type { SnapshotFileStream } from "../../member/interfaces.ts";
 import type { BackupTarget } from "./backup-target.ts";
 import { NONE_VALUE } from "../format/backup-values.ts";
@@ -49,6 +49,8 @@ const FAILING_TAKEOVER_MS_MAX = 600_000;
 /** Limits the wait for the archive during shutdown, and in a status request. */
 const ARCHIVE_WAIT_MS = 2_000;
 const POLL_MS = 10;
+const ONLY_SHADOWS =
+  'only a shadow member archives during a migration from etcd; run "kvorumctl migrate finalize"';
 
 export class BackupService {
   readonly #options: BackupHost;
@@ -212,7 +214,7 @@ export class BackupService {
       );
     }
     const change = BackupChange.create({ requestSnapshot: true });
-    const { index } = await this.#options.core.proposals.submit("backup", change, getCaller());
+    const { index } = await this.#submit(change, getCaller());
     return BackupSnapshotResponse.create({ index });
   }
 
@@ -249,11 +251,14 @@ export class BackupService {
   }
 
   get #isAlone(): boolean {
-    return this.#options.opened.state.cluster.size === 1;
+    const { cluster } = this.#options.opened.state;
+    return cluster.size === 1 || cluster.isMigrating;
   }
 
   get #isSupported(): boolean {
-    return this.#options.releases.lacking("backup").length === 0;
+    const { opened, releases, hooks } = this.#options;
+    if (opened.state.cluster.isMigrating) return hooks.isShadow() || this.isArchiver;
+    return releases.lacking("backup").length === 0;
   }
 
   get #hasOldMember(): boolean {
@@ -268,6 +273,7 @@ export class BackupService {
   get #objection(): string | undefined {
     if (!this.#standby.targets.isEnabled) return undefined;
     if (this.#isSupported) return this.#standby.objection;
+    if (this.#options.opened.state.cluster.isMigrating) return ONLY_SHADOWS;
     return `a member runs a release older than ${CAPABILITY_SINCE.backup}; upgrade it`;
   }
 
@@ -393,7 +399,8 @@ export class BackupService {
     const { record, timeline, progress: reported } = this.#backup;
     const isVoter = opened.state.cluster.member(opened.identity.memberId)?.isLearner === false;
     const isReady = this.#standby.unarchived?.isReady === true;
-    if (!isVoter || !isReady || this.#objection !== undefined) return;
+    if (!(isVoter || this.#options.hooks.isShadow()) || !isReady || this.#objection !== undefined)
+      return;
     const delayMs = core.driver.isLeader && !this.#isAlone ? LEADER_DELAY_MS : 0;
     const unfitMs = this.#standby.checks?.hasFailed === true && !this.#isAlone ? UNFIT_DELAY_MS : 0;
     const sinceMs = nowMs - delayMs - unfitMs - (isLacking ? GIVE_UP_MS : 0);
@@ -455,6 +462,13 @@ export class BackupService {
     });
   }
 
+  /** During a migration from etcd, the archiver keeps its record to itself. */
+  #submit(change: BackupChange, caller: Caller): PromiseLike<BackupChangeResult> {
+    const { cluster, backup, position } = this.#options.opened.state;
+    if (!cluster.isMigrating) return this.#options.core.proposals.submit("backup", change, caller);
+    return Promise.resolve(backup.changeLocally(change, position.index, position.timeMs));
+  }
+
   #createTimelineId(): string {
     const { deps, opened } = this.#options;
     return deriveTimelineId(formatId(deps.env.random.nextUint64()), opened.state.applied.index);
@@ -462,14 +476,14 @@ export class BackupService {
 
   /** Resolves to the entry's index, or to undefined if the change had no effect or may have been lost. */
   async #propose(fields: Partial<BackupChange>): Promise<number | undefined> {
-    const { opened, core, deps } = this.#options;
+    const { opened, deps } = this.#options;
     const { sequence } = this.#backup.record;
     const change = BackupChange.create({
       sequence,
       archiverId: opened.identity.memberId,
       ...fields,
     });
-    const submitted = core.proposals.submit("backup", change, MEMBER).then(
+    const submitted = this.#submit(change, MEMBER).then(
       ({ index, isAccepted }) => (isAccepted ? index : undefined),
       () => undefined,
     );

@@ -22,7 +22,7 @@ import { entryBatches } from "../../storage/entry-batches.ts";
 import { backupRecordKey, BackupStore, readBackupOrigin } from "../../state/backup-store.ts";
 import { RestoreStore } from "../../state/restore-store.ts";
 import {
-  type ImportTarget,
+  toImportTarget,
   importVerifiedSnapshot,
   StoreImport,
 } from "../../snapshot-file/store-import.ts";
@@ -54,19 +54,10 @@ export async function importContents(
   applied: AppliedState,
   beforeWrite?: (bytes: number) => Promise<void>,
 ): Promise<number> {
-  const checkpoint = async (): Promise<void> => {
+  const target = toImportTarget(backend, async () => {
     await beforeWrite?.(backend.pendingBytes);
     await backend.checkpoint(() => applied);
-  };
-  const target: ImportTarget = {
-    put: (bucket, key, value) => backend.put(bucket, Buffer.from(key), Buffer.from(value)),
-    append: ({ key, value }) => backend.append(key, value),
-    tryExtendMeta: () => false,
-    packMeta: (key, entry) => backend.pack(buckets.keyMeta, key, entry),
-    flush: checkpoint,
-    finish: () => Promise.resolve(),
-    close: () => Promise.resolve(),
-  };
+  });
   const { revision } = await importVerifiedSnapshot(source, new StoreImport(target));
   return Math.max(revision, readCompactRevision(backend, scheduledCompactKey) ?? 0);
 }

@@ -17,7 +17,7 @@ import { stayAlive } from "../../env/stay-alive.ts";
 import { createDeferred } from "../../lib/deferred.ts";
 import { toError } from "../../lib/error-code.ts";
 import { encodeApplied } from "../../state/applied.ts";
-import { applyRequest } from "../../state/entry-kinds.ts";
+import { findEtcdSubstitute, applyRequest } from "../../state/entry-kinds.ts";
 import { saveRecordCounts, StateMachine } from "../../state/state-machine.ts";
 import { writeRestoredPoint } from "../../state/restored-point.ts";
 import type { RaftRequest } from "../../state/raft-request.ts";
@@ -83,7 +83,8 @@ export class ReplayedStore {
   /** If it returns a promise, that must settle before the next call. */
   apply(request: RaftRequest): Promise<void> | undefined {
     try {
-      const result = applyRequest(this.#state, request, false);
+      const applied = findEtcdSubstitute(this.#state, request) ?? request;
+      const result = applyRequest(this.#state, applied, false);
       if (result instanceof LongWrite) return result.run().then(() => this.#finish(result));
     } catch (error) {
       ignoreRejection(error);

@@ -103,6 +103,39 @@ export const JOINING = {
   },
 } as const;
 
+export const MIGRATION = {
+  "adopt-etcd-data": {
+    kind: "bool",
+    scope: "run",
+    extension: true,
+    help: "Convert a data directory that etcd wrote, and continue as that member. Ignored for any other directory.",
+  },
+  shadow: {
+    kind: "string",
+    scope: "run",
+    extension: true,
+    help: "Follow the etcd cluster at these client URLs as a learner that proposes nothing and verifies its data.",
+  },
+  "shadow-cert-file": {
+    kind: "string",
+    scope: "run",
+    extension: true,
+    help: "The client certificate with which --shadow adds the learner. Default: --cert-file.",
+  },
+  "shadow-key-file": {
+    kind: "string",
+    scope: "run",
+    extension: true,
+    help: "The key of --shadow-cert-file.",
+  },
+  "shadow-password": {
+    kind: "string",
+    scope: "run",
+    extension: true,
+    help: "The password of etcd's root user, if the certificate does not identify a user with the root role.",
+  },
+} as const;
+
 export const AUTO_JOIN = {
   "auto-join": {
     kind: "bool",

@@ -4,7 +4,14 @@ import type { FlagValueByKind } from "./flag-kinds.ts";
 import type { FlagSet } from "./flag-set.ts";
 import { GATE_FLAGS, REMOVED, RENAMED_FLAGS } from "./legacy-flags.ts";
 import { LISTENERS, MEMBER } from "./member-flags.ts";
-import { AUTO_JOIN, CLUSTERING, DISCOVERY, JOINING, LEADERSHIP } from "./clustering-flags.ts";
+import {
+  AUTO_JOIN,
+  CLUSTERING,
+  DISCOVERY,
+  JOINING,
+  LEADERSHIP,
+  MIGRATION,
+} from "./clustering-flags.ts";
 import { CLIENT_TLS, PEER_TLS, TLS_AND_AUTH } from "./security-flags.ts";
 import {
   BACKUP,
@@ -23,6 +30,7 @@ export const FLAG_SECTIONS: readonly FlagSection[] = [
   defineSection("Clustering", CLUSTERING),
   defineSection("Joining a running cluster (not in etcd)", JOINING),
   defineSection("Members that replace themselves (not in etcd)", AUTO_JOIN),
+  defineSection("Migration from etcd (not in etcd)", MIGRATION),
   defineSection("Leadership (not in etcd)", LEADERSHIP),
   defineSection("Discovery", DISCOVERY),
   defineSection("Client TLS and access control", CLIENT_TLS),
@@ -42,6 +50,7 @@ type Declarations = typeof MEMBER &
   typeof CLUSTERING &
   typeof JOINING &
   typeof AUTO_JOIN &
+  typeof MIGRATION &
   typeof LEADERSHIP &
   typeof DISCOVERY &
   typeof CLIENT_TLS &

@@ -25,6 +25,8 @@ export class StartError extends Error {
 export interface RemoteMembership {
   readonly clusterId: bigint;
   readonly members: readonly Member[];
+  /** True if the peer runs etcd, or is migrating from it. */
+  readonly speaksEtcd?: boolean;
 }
 
 /** The initial cluster members, and this member's entry among them. */
@@ -43,8 +45,10 @@ export interface BootstrapOptions {
   readonly memberId?: bigint | undefined;
   /** Used in messages, and checked for an unfinished restore. */
   readonly dataDirectory?: string;
-  /** Replaces the bootstrap, for `--auto-join`. An error that it throws fails the start. */
-  readonly initialState?: (() => BootstrapState) | undefined;
+  /** Replaces the bootstrap, for `--auto-join` and `--shadow`. An error that it throws fails the start. */
+  readonly initialState?:
+    | ((hasLog: boolean) => BootstrapState | Promise<BootstrapState>)
+    | undefined;
   /** Discovers the members if `initialCluster` does not list them. Rejects with StartError. */
   readonly discover?: (() => Promise<InitialCluster>) | undefined;
   /** Resolves the host of a peer URL. If unset, URLs are compared as strings. */
@@ -65,6 +69,8 @@ export interface BootstrapState {
   readonly hardState: HardState;
   /** Peers to connect to before they appear in the log. */
   readonly remotes: readonly Member[];
+  /** True if the member joins a cluster that may have etcd members. */
+  readonly joinsEtcd?: boolean;
 }
 
 export const PROBE_TIMEOUT_MS = 1_000;
@@ -79,7 +85,7 @@ export async function bootstrap(
   options: BootstrapOptions,
   hasLog = false,
 ): Promise<BootstrapState> {
-  if (options.initialState !== undefined) return options.initialState();
+  if (options.initialState !== undefined) return options.initialState(hasLog);
   const initial = await (options.discover?.() ?? configuredMembers(options));
   checkNoDuplicateUrls(initial.members);
   return options.initialClusterState === "new"
@@ -208,6 +214,7 @@ async function joinCluster(
     entries: [],
     hardState: { term: 0, vote: 0n, commit: 0 },
     remotes: remote.members.filter((member) => member.id !== self.id),
+    ...(remote.speaksEtcd && { joinsEtcd: true }),
   };
 }
 

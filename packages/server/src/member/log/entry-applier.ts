@@ -1,5 +1,5 @@
 /** Applies committed entries one at a time and responds to the clients waiting for them. */
-import { EtcdError } from "@kvorum/proto";
+import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { isMember } from "../../auth/caller.ts";
 import type { Log } from "../../env/env.ts";
 import { fail } from "../../lib/assert.ts";
@@ -10,7 +10,11 @@ import { LongWrite } from "../../mvcc/txn/long-write.ts";
 import { decodeConfChangeV1 } from "../../raft/codec.ts";
 import type { ConfChange, ConfState, Entry, SnapshotMetadata } from "../../raft/messages.ts";
 import type { PendingProposal, Proposals } from "./proposals.ts";
-import { getRequiredCapability, applyRequest } from "../../state/entry-kinds.ts";
+import {
+  applyRequest,
+  findEtcdSubstitute,
+  getRequiredCapability,
+} from "../../state/entry-kinds.ts";
 import type { Transport } from "../interfaces.ts";
 import {
   type ApplyResponse,
@@ -84,7 +88,14 @@ export class EntryApplier {
     pending: PendingProposal | undefined,
     term: number,
   ): LongApply | undefined {
-    const { state } = this.#options;
+    const { state, proposals } = this.#options;
+    const substitute = findEtcdSubstitute(state, request);
+    if (substitute !== undefined) {
+      // The writes may take effect, but there is no response to the reads.
+      if (pending !== undefined)
+        proposals.settle(pending, undefined, EtcdError.from(EtcdErrors.timeout));
+      return this.#applyRequest(id, substitute, undefined, term);
+    }
     if (request.kind === "clusterVersionSet") state.cluster.initOriginId(id);
     const capability = getRequiredCapability(request);
     if (capability !== undefined) state.cluster.requireCapability(capability);

@@ -238,7 +238,7 @@ export class LogLookahead {
     return 1;
   }
 
-  #record(index: number, { kind, message, caller }: RaftRequest): number {
+  #record(index: number, { kind, message, caller, etcdMinor }: RaftRequest): number {
     if (kind === "leaseCheckpoint") {
       for (const { ID, remainingTTL } of message.checkpoints) {
         this.#touch(ID, index).checkpoint = { index, remainingTtlSeconds: remainingTTL };
@@ -251,7 +251,10 @@ export class LogLookahead {
       lease.grant = { index, caller, ttlSeconds: message.TTL, previousIndex };
     }
     if (kind === "leaseRevoke") this.#touch(message.ID, index).revocation = { index, caller };
-    if (kind === "authenticate") this.#logIn(index, caller, message.simpleToken);
+    if (kind === "authenticate") {
+      if (etcdMinor === undefined) this.#logIn(index, caller, message.simpleToken);
+      else this.#authIndex = index;
+    }
     if (kind === "liveRestore" && message.commit !== undefined) this.#restoreIndex = index;
     return 1;
   }

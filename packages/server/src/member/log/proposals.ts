@@ -22,6 +22,7 @@ import {
 import type { LinearizableReads } from "./linearizable-reads.ts";
 import { isUrgent, ProposalGate, Ticket } from "./proposal-gate.ts";
 import type { RequestIds } from "./request-ids.ts";
+import { withoutEtcdMark } from "../../state/etcd-mark.ts";
 
 export interface PendingProposal {
   readonly id: bigint;
@@ -53,6 +54,10 @@ export interface ProposalsOptions {
    * of keys that apply visits besides those in `SubmitOptions.cost`.
    */
   readonly authorize: (request: RaftRequest) => number;
+  /** Returns the version of etcd that must also be able to apply new entries. Default: none. */
+  readonly etcdMinor?: () => number | undefined;
+  /** Throws an `EtcdError` if such an entry must not be proposed. */
+  readonly checkForEtcd?: (request: RaftRequest) => void;
   readonly reads: Pick<LinearizableReads, "runLinearizable">;
   /** Creates the error for a request that was made at `startMs` (monotonic) and has timed out. */
   readonly timeoutError: (startMs: number) => EtcdError;
@@ -117,7 +122,9 @@ export class Proposals {
   ): Reply<RaftRequestKinds[K]["response"]> {
     const { ids, clock, requestBytesMax, reads } = this.#options;
     const id = ids.next();
-    const request = { kind, message, caller, timeMs: Math.floor(clock.wallMs()) } as RaftRequest;
+    let request = { kind, message, caller, timeMs: Math.floor(clock.wallMs()) } as RaftRequest;
+    const etcdMinor = this.#options.etcdMinor?.();
+    if (etcdMinor !== undefined) request = { ...request, etcdMinor };
     const data = encodeRaftRequest(id, request);
     const rejection = data.length > requestBytesMax ? EtcdErrors.requestTooLarge : this.#stopReason;
     if (rejection !== undefined) return Reply.rejected(EtcdError.from(rejection));
@@ -144,6 +151,7 @@ export class Proposals {
   ): Reply<ApplyResponse | undefined> {
     const { authorize, clock, scheduler, onQueued, timeoutMs } = this.#options;
     const { kind, caller } = request;
+    if (request.etcdMinor !== undefined) this.#options.checkForEtcd?.(request);
     const ticket = isUrgent(kind, caller)
       ? undefined
       : new Ticket(kind, caller, data.length, cost + authorize(request));
@@ -284,7 +292,9 @@ export class Proposals {
       return undefined;
     }
     const pending = this.#outOfOrder.get(id) ?? this.#advanceTo(this.#findPosition(id));
-    return pending !== undefined && Buffer.compare(pending.data, data) === 0 ? pending : undefined;
+    if (pending === undefined) return undefined;
+    const isSame = Buffer.compare(withoutEtcdMark(pending.data), withoutEtcdMark(data)) === 0;
+    return isSame ? pending : undefined;
   }
 
   /** Finds the request that `register` added under this ID. */

@@ -9,6 +9,7 @@ import { createDeferred } from "../../lib/deferred.ts";
 import { CLUSTER_VERSION, isOlderVersion } from "../../lib/version.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
+import type { LinearizableReads } from "../log/linearizable-reads.ts";
 
 export interface PublisherOptions {
   readonly memberId: bigint;
@@ -17,6 +18,9 @@ export interface PublisherOptions {
   readonly state: StateMachine;
   readonly proposals: Pick<Proposals, "submit">;
   readonly isLeader: () => boolean;
+  /** A shadow member publishes nothing until it is promoted, so that clients do not discover it. */
+  readonly isShadow: () => boolean;
+  readonly reads: Pick<LinearizableReads, "wait">;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -29,6 +33,7 @@ export class Publisher {
   /** The number of the latest attempt. Only that attempt is retried. */
   #attempt = 0;
   #isPublished = false;
+  #isPostponed = false;
   #isSettingVersion = false;
   #isStopped = false;
 
@@ -45,11 +50,13 @@ export class Publisher {
     const { memberId: memberID, name, clientURLs, state, proposals, log, clock } = this.#options;
     if (this.#isStopped) return;
     const attempt = ++this.#attempt;
+    this.#isPostponed = this.#options.isShadow();
+    if (this.#isPostponed) return this.#catchUp(attempt);
     const memberAttributes = { name, clientUrls: [...clientURLs] };
     const { release, capabilities } = LOCAL_BUILD;
     const restartsLogHash = !state.logHash.covers(state.applied.index);
     const build = { release, capabilities: [...capabilities] };
-    const request = { memberID, memberAttributes, ...build, restartsLogHash };
+    const request = { memberID, memberAttributes, ...build, restartsLogHash, finalizedMembers: [] };
     proposals.submit("clusterMemberAttrSet", request, MEMBER).then(
       () => {
         this.#isPublished = true;
@@ -65,6 +72,17 @@ export class Publisher {
           if (attempt === this.#attempt) this.start();
         });
       },
+    );
+  }
+
+  #catchUp(attempt: number): void {
+    const { reads, clock } = this.#options;
+    Promise.resolve(reads.wait()).then(
+      () => this.#published.resolve(),
+      () =>
+        clock.setTimer(RETRY_MS, () => {
+          if (attempt === this.#attempt) this.start();
+        }),
     );
   }
 
@@ -86,7 +104,10 @@ export class Publisher {
   tick(): void {
     const { state, proposals, isLeader, log } = this.#options;
     const { version } = state.cluster;
-    const isDecided = version !== undefined && !isOlderVersion(version);
+    if (this.#isPostponed && !this.#options.isShadow()) this.start();
+    // etcd exits if the cluster version exceeds its own.
+    const isDecided =
+      state.cluster.isMigrating || (version !== undefined && !isOlderVersion(version));
     if (isDecided || this.#isSettingVersion || !isLeader()) return;
     this.#isSettingVersion = true;
     proposals

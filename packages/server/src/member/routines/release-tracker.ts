@@ -77,6 +77,8 @@ export class ReleaseTracker {
   tick(nowMs: number): void {
     const { state, transport, hasLeader } = this.#options;
     if (nowMs < this.#backoffUntilMs || !hasLeader()) return;
+    // etcd crashes on a request without attributes.
+    if (state.cluster.isMigrating) return;
     for (const member of state.cluster.members()) {
       const { id, clientURLs } = member;
       const reported = transport.build(id);

@@ -32,6 +32,8 @@ export interface MembershipServiceOptions {
   readonly guard: ReconfigurationGuard;
   readonly releases: Pick<ReleaseTracker, "list">;
   readonly learnersMax: number;
+  /** See `MemberHooks.checkForEtcd`. */
+  readonly checkForEtcd: () => void;
 }
 
 export class MembershipService implements ClusterInterface {
@@ -54,6 +56,7 @@ export class MembershipService implements ClusterInterface {
   /** Throws an `EtcdError` if this learner or read replica cannot be added now. */
   checkLearner(id: bigint, peerURLs: readonly string[], isReadReplica = false): void {
     const { cluster, guard, releases, learnersMax } = this.#options;
+    if (isReadReplica) cluster().checkFinalized("read replicas");
     // A read replica never changes the quorum, so it can be added while a voter is down.
     if (isReadReplica) checkSupport(releases.list(), "read-replicas", "read replicas");
     else guard.checkAdd(true);
@@ -106,6 +109,7 @@ export class MembershipService implements ClusterInterface {
   /** Only the leader knows a learner's progress, so other members forward the request to it. */
   async memberPromote(id: bigint): Promise<MemberMessage[]> {
     const { driver, cluster, transport, reads } = this.#options;
+    this.#options.checkForEtcd();
     if (driver.isLeader) return this.promoteAsLeader(id);
     const leader = transport.peer(driver.leader);
     if (leader === undefined) throw EtcdError.from(EtcdErrors.noLeader);
@@ -146,6 +150,7 @@ export class MembershipService implements ClusterInterface {
     isPromote: boolean,
   ): Promise<MemberMessage[]> {
     const { ids, cluster, driver, proposals, learnersMax } = this.#options;
+    this.#options.checkForEtcd();
     const change: MemberChange = { requestId: ids.next(), isPromote, member };
     cluster().validate(toChangeKind(type), change, learnersMax);
     const applied = proposals.register(change.requestId);

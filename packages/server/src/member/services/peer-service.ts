@@ -30,6 +30,7 @@ import type {
   OfferedSegment,
   PeerHandler,
   SegmentChunkRequest,
+  SnapshotSource,
 } from "../interfaces.ts";
 import type { LowDiskMonitor } from "../space/low-disk-monitor.ts";
 import type { LeaseService } from "./lease-service.ts";
@@ -210,14 +211,14 @@ export class PeerService implements PeerHandler {
   }
 
   /** Rejects a snapshot that Raft would reject anyway, and any snapshot while another is being installed. */
-  async receiveSnapshot(message: Message, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  async receiveSnapshot(message: Message, source: SnapshotSource): Promise<void> {
     const { core, divergence } = this.#options.member();
     await divergence.requireSameHistory(message.from);
     const index = message.snapshot?.metadata.index ?? 0;
     if (index <= this.#options.state.applied.index) throw snapshotRejected(`${index} is not newer`);
     if (core.driver.isInstalling) throw snapshotRejected("another one is being installed");
     const { clock, measurements } = this.#options;
-    await timed(clock, measurements.receiveSnapshot, () => core.snapshots.receive(message, chunks));
+    await timed(clock, measurements.receiveSnapshot, () => core.snapshots.receive(message, source));
     core.driver.receiveSnapshot(message);
   }
 

@@ -16,6 +16,8 @@ import type { StateMachine } from "../../state/state-machine.ts";
 import type { StableLog } from "../log/stable-log.ts";
 import type { Transport } from "../interfaces.ts";
 import { encodeSnapshot, SnapshotReader } from "./snapshot-stream.ts";
+import type { Backend } from "../../storage/backend.ts";
+import type { SnapshotSource } from "../interfaces.ts";
 
 export interface SnapshotTransferOptions {
   readonly state: StateMachine;
@@ -74,7 +76,7 @@ export class SnapshotTransfer {
   }
 
   /** Resolves once the snapshot is durable locally. Rejects if another snapshot is being received. */
-  async receive(message: Message, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  async receive(message: Message, source: SnapshotSource): Promise<void> {
     const metadata = message.snapshot?.metadata;
     if (metadata === undefined) throw new Error("message carries no snapshot");
     if (this.#isReceiving) throw new Error("another snapshot is being received");
@@ -84,7 +86,7 @@ export class SnapshotTransfer {
       // can be discarded.
       await new Promise<void>((resolve) => this.#options.clock.defer(resolve));
       await this.#discardReceived();
-      const staged = await writeStagedStore(await this.#options.stageStore(), metadata, chunks);
+      const staged = await writeStagedStore(await this.#options.stageStore(), metadata, source);
       this.#received = { metadata, staged };
       if (this.#isClosed) await this.#discardReceived();
     } finally {
@@ -124,27 +126,35 @@ export class SnapshotTransfer {
 async function writeStagedStore(
   staged: StagedStore,
   metadata: SnapshotMetadata,
-  chunks: AsyncIterable<Uint8Array>,
+  source: SnapshotSource,
 ): Promise<StagedStore> {
   const { backend } = staged;
-  const reader = new SnapshotReader((bucket, key, value) => {
-    if (bucket === buckets.keyValue) backend.append(key, value);
-    else backend.put(bucket, key, value);
-  });
   try {
-    for await (const chunk of chunks) {
-      reader.push(chunk);
-      if (backend.pendingBytes >= FLUSH_BYTES) {
-        await backend.checkpoint(() => encodeApplied(metadata));
-      }
-    }
-    reader.finish();
+    await (typeof source === "function" ? source(backend) : readStream(backend, metadata, source));
     await backend.checkpoint(() => encodeApplied(metadata));
     return staged;
   } catch (error) {
     await staged.discard();
     throw error;
   }
+}
+
+async function readStream(
+  backend: Backend,
+  metadata: SnapshotMetadata,
+  chunks: AsyncIterable<Uint8Array>,
+): Promise<void> {
+  const reader = new SnapshotReader((bucket, key, value) => {
+    if (bucket === buckets.keyValue) backend.append(key, value);
+    else backend.put(bucket, key, value);
+  });
+  for await (const chunk of chunks) {
+    reader.push(chunk);
+    if (backend.pendingBytes >= FLUSH_BYTES) {
+      await backend.checkpoint(() => encodeApplied(metadata));
+    }
+  }
+  reader.finish();
 }
 
 export interface InstallTarget {

@@ -1,0 +1,100 @@
+/** `migrate finalize`: ends a migration from etcd. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { EtcdError, EtcdErrors, Migration } from "@kvorum/proto";
+import type { Command } from "../../command.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { isMigrating, responsiveMembers } from "../../diagnosis/observations.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { promptYesNo, requireInteractive } from "../../io/confirm.ts";
+import { resultReport } from "../shared/result.ts";
+import { observeCluster, type ObservedCluster } from "./observe.ts";
+
+const HASH_ATTEMPTS = 9;
+const RETRY_MS = 200;
+/** Hashing reads the whole store, which can take longer than `--command-timeout`. */
+const HASH_TIMEOUT_MS = 600_000;
+
+const refuse = (reason: string): CtlError =>
+  new CtlError(ExitCode.error, `${reason}; nothing was changed`);
+
+function checkMembers({ state }: ObservedCluster): void {
+  for (const { name, status, about } of state.members) {
+    if ("missing" in status)
+      throw refuse(`${name} does not respond (${status.missing}): start or remove it`);
+    if (about === undefined)
+      throw refuse(`${name} still runs etcd: restart it as kvorum --adopt-etcd-data, or remove it`);
+    if (about.migration?.isShadow === true)
+      throw refuse(
+        `${name} is a shadow member: run kvorumctl migrate promote or migrate remove-shadow`,
+      );
+  }
+}
+
+/** Resolves to undefined if a lag or a compaction keeps the members from being compared. */
+async function readHashes(
+  { session: { client, call }, state }: ObservedCluster,
+  isLatest: boolean,
+): Promise<number[] | undefined> {
+  const endpoints = responsiveMembers(state).map(([{ endpoint }]) => endpoint);
+  const { header } = await call((options) => client.maintenance.status(endpoints[0]!, options));
+  const revision = isLatest ? 0 : header!.revision;
+  try {
+    const responses = await Promise.all(
+      endpoints.map((endpoint) =>
+        client.maintenance.hashKV(endpoint, revision, { timeoutMs: HASH_TIMEOUT_MS }),
+      ),
+    );
+    const scopes = responses.map(
+      ({ compactRevision, hashRevision }) => `${compactRevision}-${hashRevision}`,
+    );
+    return new Set(scopes).size === 1 ? responses.map(({ hash }) => hash) : undefined;
+  } catch (error) {
+    if (
+      error instanceof EtcdError &&
+      (error.is(EtcdErrors.futureRevision) || error.is(EtcdErrors.compacted))
+    )
+      return undefined;
+    throw error;
+  }
+}
+
+async function checkHashes(cluster: ObservedCluster): Promise<void> {
+  for (let attempt = 0; attempt < HASH_ATTEMPTS; attempt++) {
+    // For the revision of a compaction, a member that has not restarted since returns the hash from before it.
+    const hashes = await readHashes(cluster, attempt % 2 === 1);
+    if (hashes === undefined) await sleep(RETRY_MS);
+    else if (new Set(hashes).size === 1) return;
+    else throw refuse("the members hold different data: run kvorumctl doctor");
+  }
+  throw refuse(
+    "the members' hashes cannot be compared, because one lags or is compacting: try again",
+  );
+}
+
+export const migrateFinalize: Command = async (context) => {
+  const cluster = await observeCluster(context);
+  const { session, state } = cluster;
+  const unchanged = resultReport(["No migration is in progress: nothing was changed"], {
+    changed: false,
+  });
+  checkMembers(cluster);
+  if (!isMigrating(state)) return unchanged;
+  await session.checkWritable();
+  const isConfirmed = context.flags.bool("yes");
+  if (!isConfirmed) requireInteractive(context.io);
+  await checkHashes(cluster);
+  if (
+    !isConfirmed &&
+    !(await promptYesNo(context.io, "After this, no etcd member can join the cluster. Continue?"))
+  ) {
+    throw new CtlError(ExitCode.interrupted, "nothing was changed");
+  }
+  const { changed } = await session.call((options) =>
+    session.client.call(Migration.finalize, {}, options),
+  );
+  return changed
+    ? resultReport(["The migration is finalized: all of Kvorum's features are available"], {
+        changed,
+      })
+    : unchanged;
+};

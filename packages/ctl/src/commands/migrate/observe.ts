@@ -1,0 +1,65 @@
+/** Reads a cluster for the `migrate` commands. */
+import { Auth } from "@kvorum/proto";
+import type { CommandContext } from "../../command.ts";
+import { tlsOptions } from "../../connection/client-options.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { openCollector } from "../../diagnosis/collect.ts";
+import { parseSettings } from "../../diagnosis/deep-observations.ts";
+import { readPage } from "../../diagnosis/member-http.ts";
+import {
+  type ClusterState,
+  type MemberState,
+  type Observation,
+  responsiveMembers,
+} from "../../diagnosis/observations.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import type { Session } from "../../session/session.ts";
+import { badArguments } from "../shared/arguments.ts";
+import { checkOutputFormat } from "../shared/result.ts";
+
+export interface ObservedCluster {
+  readonly session: Session;
+  /** Includes the members' settings. */
+  readonly state: ClusterState;
+  readonly read: (
+    member: MemberState,
+    path: string,
+  ) => Promise<Observation<{ readonly text: string }>>;
+}
+
+const PAGE_TIMEOUT_MS = 5_000;
+
+/** Rejects unless the member list can be read. */
+export async function observeCluster(context: CommandContext): Promise<ObservedCluster> {
+  if (context.args.length > 0)
+    throw badArguments(`migrate ${context.path.at(-1)!.name} takes no arguments`);
+  await checkOutputFormat(context);
+  const session = await context.session();
+  const state = await (await openCollector(session)).collect();
+  if (state.memberListError !== undefined) {
+    const [failure] = state.members.flatMap(({ name, status }) =>
+      "missing" in status ? [{ name, ...status }] : [],
+    );
+    const reason =
+      failure && responsiveMembers(state).length === 0
+        ? `${failure.name}: ${failure.missing}`
+        : state.memberListError;
+    throw new CtlError(
+      ExitCode.error,
+      `cannot list the members: ${reason}; ${failure?.advice ?? "check --endpoints and the credentials"}`,
+    );
+  }
+  const options = { tls: await tlsOptions(session.flags), timeoutMs: PAGE_TIMEOUT_MS };
+  const read: ObservedCluster["read"] = ({ endpoint }, path) => readPage(endpoint, path, options);
+  const members = state.members.map(async (member): Promise<MemberState> => {
+    if ("missing" in member.status) return member;
+    const vars = await read(member, "/debug/vars");
+    const settings = "value" in vars ? parseSettings(vars.value.text) : vars;
+    return { ...member, deep: { ...member.deep, settings } };
+  });
+  return { session, state: { ...state, members: await Promise.all(members) }, read };
+}
+
+export async function isAuthEnabled({ client, call }: Session): Promise<boolean> {
+  return (await call((options) => client.call(Auth.authStatus, {}, options))).enabled;
+}

@@ -1,0 +1,64 @@
+/** `migrate promote` and `migrate remove-shadow`: end a member's time as a shadow. */
+import type { Command } from "../../command.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { findMissingFlags } from "../../diagnosis/checks/migration.ts";
+import { type MemberState, responsiveMembers } from "../../diagnosis/observations.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { hexId } from "../../printers/table-data.ts";
+import { resultReport } from "../shared/result.ts";
+import { observeCluster, type ObservedCluster } from "./observe.ts";
+
+const fail = (text: string): CtlError => new CtlError(ExitCode.error, text);
+
+function findShadow({ state }: ObservedCluster, advise: (id: string) => string): MemberState {
+  const [shadow, other] = state.members.filter(({ about }) => about?.migration?.isShadow === true);
+  if (other !== undefined)
+    throw fail("several shadow members respond: name only one in --endpoints");
+  if (shadow !== undefined) return shadow;
+  const unnamed = state.members.find(({ isLearner, hasStarted }) => isLearner && !hasStarted);
+  if (unnamed === undefined) throw fail("the cluster has no shadow member");
+  throw fail(
+    `no shadow member responds: add its client URL to --endpoints${advise(hexId(unnamed.id))}`,
+  );
+}
+
+/** A shadow member accepts no changes, and only the leader can judge a promotion. */
+async function sendToLeader({ session, state }: ObservedCluster): Promise<void> {
+  const leader = responsiveMembers(state).find(([{ id }, status]) => status.leader === id);
+  if (leader === undefined) throw fail("no leader responds: run kvorumctl status");
+  session.client.setEndpoints([leader[0].endpoint]);
+  await session.checkWritable();
+}
+
+export const migratePromote: Command = async (context) => {
+  const cluster = await observeCluster(context);
+  const shadow = findShadow(cluster, () => "");
+  const { id, name, about, deep } = shadow;
+  if (about!.migration!.verifiedRevision === 0)
+    throw fail(`${name} has not compared its hash with etcd's yet: try again later`);
+  if ("missing" in deep.settings)
+    throw fail(`the flags of ${name} cannot be compared with etcd's: ${deep.settings.missing}`);
+  const flags = findMissingFlags(shadow, cluster.state);
+  if (flags.length > 0)
+    throw fail(`the flags of ${name} differ from etcd's: restart it with ${flags.join(" ")}`);
+  await sendToLeader(cluster);
+  const { client, call } = cluster.session;
+  await call((options) => client.cluster.memberPromote(id, options));
+  return resultReport([`${name} (${hexId(id)}) is now a voter`], { id: hexId(id), name });
+};
+
+export const migrateRemoveShadow: Command = async (context) => {
+  const cluster = await observeCluster(context);
+  const { id, name } = findShadow(
+    cluster,
+    (unnamed) =>
+      `; if it is down, and is the learner without a name, run kvorumctl member remove ${unnamed}`,
+  );
+  await sendToLeader(cluster);
+  const { client, call } = cluster.session;
+  await call((options) => client.cluster.memberRemove(id, options));
+  return resultReport(
+    [`Removed ${name} (${hexId(id)}). It exits, and its data directory can be deleted.`],
+    { id: hexId(id), name },
+  );
+};

@@ -1,0 +1,123 @@
+/** `migrate status`: shows how far a migration from etcd has come. */
+import type { Command } from "../../command.ts";
+import { SilentExit } from "../../ctl-error.ts";
+import {
+  applyLag,
+  applyLagByMember,
+  leader,
+  membersDown,
+} from "../../diagnosis/checks/membership.ts";
+import { findMissingFlags, listEtcdMembers, migration } from "../../diagnosis/checks/migration.ts";
+import { links, reads } from "../../diagnosis/checks/network.ts";
+import { diagnose, isHealthy } from "../../diagnosis/diagnose.ts";
+import type { Check, Finding } from "../../diagnosis/finding.ts";
+import { diagnosisJson, diagnosisLines, sanitize } from "../../diagnosis/format-findings.ts";
+import { type MemberRow, memberRows } from "../../diagnosis/member-rows.ts";
+import { type ClusterState, isMigrating, valueOf } from "../../diagnosis/observations.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { alignCells, COLUMN_GAP } from "../../printers/columns.ts";
+import { hexId } from "../../printers/table-data.ts";
+import { observeCluster } from "./observe.ts";
+
+const HEADER = ["member", "role", "version", "behind", "revision", "verified"];
+
+/** A Kvorum member counts as ready once it has verified its data, and has etcd's flags. */
+const readiness: Check = {
+  name: "migration",
+  examine: (state) =>
+    state.members.flatMap((member): Finding[] => {
+      const { name: where, about } = member;
+      if (about?.migration === undefined || listEtcdMembers(state).length === 0) return [];
+      const flags = findMissingFlags(member, state);
+      const { verifiedRevision, mismatchRevision } = about.migration;
+      const findings = [
+        flags.length > 0 && {
+          problem: "its flags differ from etcd's",
+          next: [`restart it with ${flags.join(" ")}`],
+        },
+        verifiedRevision === 0 &&
+          mismatchRevision === undefined && {
+            problem: "has not compared its hash with etcd's yet",
+            next: ["wait, and run kvorumctl migrate status again"],
+          },
+      ];
+      return findings.flatMap((finding) =>
+        finding ? [{ where, severity: "warning", ...finding }] : [],
+      );
+    }),
+};
+
+function getPhase(state: ClusterState): { readonly phase: string; readonly text: string } {
+  const etcd = listEtcdMembers(state).map(({ name }) => sanitize(name));
+  const isAnyDown = state.members.some(({ status }) => "missing" in status);
+  if (!isMigrating(state)) {
+    if (etcd.length > 0)
+      return {
+        phase: "etcd",
+        text: "No member that responds runs Kvorum. To begin: kvorumctl migrate check",
+      };
+    return { phase: "none", text: "The cluster runs Kvorum, and no migration is in progress." };
+  }
+  if (etcd.length === 0 && !isAnyDown) {
+    return {
+      phase: "converted",
+      text: "All members run Kvorum, and etcd members can still join. To end that: kvorumctl migrate finalize",
+    };
+  }
+  const isShadowOnly = state.members.every(({ about }) => about?.migration?.isShadow !== false);
+  if (isShadowOnly)
+    return { phase: "shadow", text: "Kvorum follows etcd as a shadow member, and has no vote." };
+  return {
+    phase: "mixed",
+    text:
+      etcd.length > 0
+        ? `Still on etcd: ${etcd.join(", ")}.`
+        : "All members that respond run Kvorum.",
+  };
+}
+
+export const migrateStatus: Command = async (context) => {
+  const { state } = await observeCluster(context);
+  const diagnosis = diagnose(state, [
+    leader,
+    membersDown,
+    links,
+    reads,
+    applyLag,
+    migration,
+    readiness,
+  ]);
+  const lag = applyLagByMember(state);
+  const { phase, text } = getPhase(state);
+  const toJson = ({ member, role, release }: MemberRow) => ({
+    name: member.name,
+    id: hexId(member.id),
+    role: member.about?.migration?.isShadow === true ? "shadow" : role,
+    version: release,
+    behind: lag.get(member.id),
+    revision: valueOf(member.status)?.header?.revision,
+    verifiedRevision: member.about?.migration?.verifiedRevision || undefined,
+  });
+  const members = memberRows(state, diagnosis).map(toJson);
+  const rows = members.map(({ name, role, version, behind, revision, verifiedRevision }) =>
+    [name, role, version, behind, revision, verifiedRevision].map((cell) =>
+      sanitize(String(cell ?? "-")),
+    ),
+  );
+  const cells = [HEADER.map((name) => name.toUpperCase()), ...rows];
+  await context.print({
+    kind: "listing",
+    lines: (style) => [
+      ...alignCells(cells, (column) => column >= HEADER.indexOf("behind")).map((row) =>
+        row.join(COLUMN_GAP),
+      ),
+      "",
+      text,
+      ...(isHealthy(diagnosis) ? [] : diagnosisLines(diagnosis, style)),
+    ],
+    table: () => ({ header: HEADER, rows }),
+    json: () => ({ phase, ...diagnosisJson(diagnosis), members }),
+  });
+  if (!isHealthy(diagnosis)) throw new SilentExit(ExitCode.attention);
+  return undefined;
+};

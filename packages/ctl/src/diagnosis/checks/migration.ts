@@ -1,0 +1,87 @@
+/** Checks of a cluster that is migrating from etcd. */
+import { hexId } from "../../printers/table-data.ts";
+import type { Check, Finding } from "../finding.ts";
+import {
+  type ClusterState,
+  isMigrating,
+  type MemberState,
+  quotaUsage,
+  responsiveMembers,
+  valueOf,
+} from "../observations.ts";
+
+/** The flags that decide how a member applies the log, or what it does as the leader. */
+const MATCHED_FLAGS = [
+  "auto-compaction-mode",
+  "auto-compaction-retention",
+  "quota-backend-bytes",
+  "max-learners",
+  "max-request-bytes",
+  "max-txn-ops",
+  "heartbeat-interval",
+  "election-timeout",
+  "auth-token",
+] as const;
+
+/** etcd shows its quota, and otherwise only the flags on its command line. */
+export function readMatchedFlags(member: MemberState): ReadonlyMap<string, string> {
+  const quota = valueOf(quotaUsage(member))?.quota;
+  return new Map(
+    MATCHED_FLAGS.flatMap((name) => {
+      const isQuota = name === "quota-backend-bytes" && quota !== undefined && quota > 0;
+      const value = isQuota ? String(quota) : valueOf(member.deep.settings)?.get(name);
+      return value === undefined ? [] : [[name, value] as const];
+    }),
+  );
+}
+
+export function listEtcdMembers(state: ClusterState): MemberState[] {
+  return responsiveMembers(state).flatMap(([member]) =>
+    member.about === undefined ? [member] : [],
+  );
+}
+
+/** Returns the flags, in command-line syntax, that every etcd member sets and this member lacks. */
+export function findMissingFlags(member: MemberState, state: ClusterState): string[] {
+  const [first, ...others] = listEtcdMembers(state).map(readMatchedFlags);
+  const own = readMatchedFlags(member);
+  // Kvorum reports only the type of its tokens.
+  const isEqual = (name: string, value: string): boolean =>
+    (own.get(name) ?? value) === value.split(",")[0];
+  return [...(first ?? [])]
+    .filter(
+      ([name, value]) =>
+        others.every((flags) => flags.get(name) === value) && !isEqual(name, value),
+    )
+    .map(([name, value]) => `--${name}=${value}`);
+}
+
+/** Detects a Kvorum member whose data differs from etcd's, or that cannot replicate to etcd. */
+export const migration: Check = {
+  name: "migration",
+  isQuick: true,
+  examine: (state) => (isMigrating(state) ? state.members.flatMap(examineMember) : []),
+};
+
+function examineMember({ id, name: where, about }: MemberState): Finding[] {
+  const { mismatchRevision, withheld } = about?.migration ?? {};
+  const findings: Finding[] = [];
+  if (mismatchRevision !== undefined) {
+    const problem = `its data differs from etcd's at revision ${mismatchRevision}`;
+    const next = [
+      "keep all data directories, and compare the members: kvorumctl endpoint hashkv --cluster",
+      `remove the members that differ from the majority; for this one: kvorumctl member remove ${hexId(id)}`,
+    ];
+    findings.push({ where, severity: "critical", problem, next });
+  }
+  if (withheld !== undefined) {
+    const next = ["convert that etcd member with --adopt-etcd-data, or remove it"];
+    findings.push({
+      where,
+      severity: "critical",
+      problem: `withholds its log from an etcd member: ${withheld}`,
+      next,
+    });
+  }
+  return findings;
+}

@@ -1,0 +1,60 @@
+/**
+ * The long runs of a migration, against every supported version of etcd unless --etcd names one.
+ *
+ *   pnpm test migration faults [--seed N] [--seeds N] [--rounds N]    linearizability under faults
+ *   pnpm test migration requests [--seed N] [--seeds N] [--calls N]   random requests leave equal states
+ *   pnpm test migration kubernetes                                    the round trip under kube-apiserver
+ *   pnpm test migration large [--megabytes N]                         the round trip with a large database
+ *
+ * The last line is `N passed, N failed`.
+ */
+import { parseArgs } from "node:util";
+import { runFaults } from "./faults.ts";
+import { ETCD_VERSIONS } from "./mixed-cluster.ts";
+import { runRequests } from "./requests.ts";
+import { runLargeRoundTrip, runRoundTripUnderKubernetes } from "./round-trip.ts";
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: {
+    etcd: { type: "string" },
+    seed: { type: "string", default: "1" },
+    seeds: { type: "string", default: "1" },
+    rounds: { type: "string", default: "2" },
+    calls: { type: "string", default: "1000" },
+    megabytes: { type: "string", default: "1000" },
+  },
+});
+
+const log = (line: string): void => console.log(`  ${line}`);
+const runs: Record<
+  string,
+  (version: (typeof ETCD_VERSIONS)[number], seed: number) => Promise<void>
+> = {
+  faults: (version, seed) => runFaults(version, seed, Number(values.rounds), log),
+  requests: (version, seed) => runRequests(version, seed, Number(values.calls), log),
+  kubernetes: (version) => runRoundTripUnderKubernetes(version, log),
+  large: (version) => runLargeRoundTrip(version, Number(values.megabytes), log),
+};
+
+const names = positionals.length > 0 ? positionals : Object.keys(runs);
+const versions = ETCD_VERSIONS.filter((version) => version === (values.etcd ?? version));
+if (versions.length === 0 || names.some((name) => !(name in runs))) {
+  throw new Error(
+    `expected ${Object.keys(runs).join(", ")}, and --etcd ${ETCD_VERSIONS.join(", ")}`,
+  );
+}
+const counts = { passed: 0, failed: 0 };
+for (const name of names) {
+  for (let seed = Number(values.seed); seed < Number(values.seed) + Number(values.seeds); seed++) {
+    for (const version of versions) {
+      console.log(`${name} --etcd ${version} --seed ${seed}`);
+      await runs[name]!(version, seed).then(
+        () => counts.passed++,
+        (error: unknown) => (counts.failed++, console.log(error)),
+      );
+    }
+  }
+}
+console.log(`${counts.passed} passed, ${counts.failed} failed`);
+process.exit(counts.failed > 0 ? 1 : 0);
