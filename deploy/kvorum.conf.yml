@@ -197,6 +197,23 @@ auto-compaction-retention: "1h"
 # File with the age identity that decrypts the archive.
 #initial-restore-identity-file: ""
 
+# --- Migration from etcd (not in etcd) ---
+
+# Convert a data directory that etcd wrote, and continue as that member. Ignored for any other directory.
+#adopt-etcd-data: false
+
+# Follow the etcd cluster at these client URLs as a learner that proposes nothing and verifies its data.
+#shadow: ""
+
+# The client certificate with which --shadow adds the learner. Default: --cert-file.
+#shadow-cert-file: ""
+
+# The key of --shadow-cert-file.
+#shadow-key-file: ""
+
+# The password of etcd's root user, if the certificate does not identify a user with the root role.
+#shadow-password: ""
+
 # --- Leadership (not in etcd) ---
 
 # The healthy member with the highest priority becomes the leader. May be negative.

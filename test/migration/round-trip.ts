@@ -89,8 +89,14 @@ export async function runRoundTripUnderKubernetes(
   const program = await findKubeApiserver();
   assert.ok(program !== undefined, "needs micromamba, or KUBE_APISERVER");
   // As kubeadm configures etcd. Without progress notifications, a quiet watch resumes from a compacted revision.
-  const flag = `${version === "3.5" ? "experimental-" : ""}watch-progress-notify-interval`;
-  await withCluster({ version, isSecure: true, flags: { [flag]: "5s" } }, async (mixed) => {
+  const flags: Record<string, string> =
+    version === "3.5"
+      ? {
+          "experimental-watch-progress-notify-interval": "5s",
+          "experimental-initial-corrupt-check": "true",
+        }
+      : { "watch-progress-notify-interval": "5s", "feature-gates": "InitialCorruptCheck=true" };
+  await withCluster({ version, isSecure: true, flags }, async (mixed) => {
     const apiserver = new KubeApiserver(mixed.deployment!);
     try {
       await apiserver.start(program, 30_000);

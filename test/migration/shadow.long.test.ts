@@ -26,7 +26,7 @@ describe("a shadow member", { skip: await findSkipReason("3.7") }, () => {
       await waitUntilArchived(mixed.client(shadow), second);
       const { raftIndex } = await mixed.status(etcd);
 
-      assert.match(await ctl.out("history", "/app/a"), /root.*two[^]*root.*one/);
+      assert.match(await ctl.out("history", "/app/a"), /one → two +\(root\)[^]*zero → one/);
       assert.match(await ctl.out("diff", "/app/", `--from=${first}`), /-one[^]*\+two/);
       const refused = await ctl.run(["put", "/app/a", "three"]);
       assert.match(refused.stderr, /this is a shadow member, which only reads/);

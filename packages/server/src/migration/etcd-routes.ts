@@ -5,7 +5,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import {
   EtcdError,
-  type HashKVResponse,
   LeaseKeepAliveRequest,
   LeaseKeepAliveResponse,
   LeaseTimeToLiveRequest,
@@ -45,8 +44,7 @@ export interface EtcdRoutesOptions {
   readonly isMigrating: () => boolean;
   readonly isShadow: () => boolean;
   readonly localVersion: () => string;
-  /** As clients get it. Kvorum members compare another hash with each other. */
-  readonly hashKV: (revision: number) => Promise<HashKVResponse>;
+
   readonly receiveSnapshot: (message: Message, chunks: AsyncIterable<Uint8Array>) => Promise<void>;
 }
 
@@ -166,13 +164,13 @@ export class EtcdRoutes implements PeerExtension {
   }
 
   async #hash(request: IncomingMessage): Promise<string> {
-    const { hashKV, isShadow } = this.#options;
+    const { host, isShadow } = this.#options;
     // etcd would raise a CORRUPT alarm for a mismatch. It skips a member that does not respond.
     if (isShadow()) throw new Refusal(503, "a shadow member compares hashes itself");
     const { revision = 0 } = JSON.parse((await readBody(request)).toString()) as {
       revision?: number;
     };
-    const { header, hash, compactRevision, hashRevision } = await hashKV(revision);
+    const { header, hash, compactRevision, hashRevision } = await host.hashKV({ revision });
     return JSON.stringify({
       header: { revision: header?.revision },
       hash,

@@ -34,6 +34,7 @@ export class HashVerifier {
   readonly #options: HashVerifierOptions;
   #nextMs = 0;
   #mismatches = 0;
+  #wasIncomparable = false;
   #isRunning = false;
   /** The revision to compare on the next tick, by which time etcd has probably applied it too. */
   #chosenRevision: number | undefined;

@@ -107,7 +107,7 @@ export class MixedMember {
       new EtcdRoutes({
         ...common,
         clock: env.clock,
-        hashKV: (revision) => this.#host!.maintenance.hashKV({ revision }),
+
         transport: this.#transport,
         isMigrating: () => state.cluster.isMigrating,
         receiveSnapshot: (message, chunks) =>

@@ -120,7 +120,8 @@ export class MaintenanceService {
   async hashKV(request: HashKVRequest, forComparison = false): Promise<HashKVResponse> {
     const { clock, measurements, state } = this.#options;
     const result = await timed(clock, measurements.hashKv, () =>
-      state.store.hashByRevision(request.revision, forComparison),
+      // etcd members compare the hash that clients get.
+      state.store.hashByRevision(request.revision, forComparison && !state.cluster.isMigrating),
     );
     return HashKVResponse.create({
       header: ResponseHeader.create({ revision: result.currentRevision }),
