@@ -2,6 +2,7 @@ import { backupBenchmarks } from "./rows/backup.ts";
 import { bulkCommandsBenchmark } from "./rows/bulk-commands.ts";
 import { disturbancesBenchmark } from "./rows/disturbances.ts";
 import { failoverBenchmark } from "./rows/failover.ts";
+import { migrationBenchmark } from "./rows/migration.ts";
 import { storeSizeBenchmark } from "./rows/growth.ts";
 import { historyDayBenchmark } from "./rows/history-day.ts";
 import { kubeApiserverBenchmark } from "./rows/kube-apiserver.ts";
@@ -21,6 +22,7 @@ import type { Benchmark } from "./benchmark.ts";
 export const benchmarks: readonly Benchmark[] = [
   ...lightLoadBenchmarks,
   failoverBenchmark,
+  migrationBenchmark,
   ...secureRequestBenchmarks,
   ...steadyStateBenchmarks,
   kubeApiserverBenchmark,

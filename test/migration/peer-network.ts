@@ -58,9 +58,9 @@ export class PeerNetwork {
       this.#sockets.add(from.setNoDelay());
       from.on("data", (bytes: Buffer) => {
         const isolated = this.#isolated;
-        if (isolated && (isolated.member === target || isolated.id === sender))
+        if (isolated && (isolated.member === target || isolated.id === sender)) {
           this.#broken.add(client);
-        else to.write(bytes);
+        } else to.write(bytes);
       });
       from.on("error", () => undefined);
       from.once("close", () => {

@@ -10,7 +10,7 @@ import { Random } from "../diff/random.ts";
 import { type CallStatus, RawChannel } from "../diff/raw-grpc.ts";
 import { type CallStep, fieldsOf, formatStep, type Step } from "../diff/sequence.ts";
 import type { Fields } from "../diff/value.ts";
-import { decodeTree, encodeTree } from "../diff/wire-tree.ts";
+import { decodeTree, encodeTree, type Tree } from "../diff/wire-tree.ts";
 import type { Member } from "../harness/member.ts";
 import { type EtcdVersion, type MixedCluster, withCluster } from "./mixed-cluster.ts";
 
@@ -22,7 +22,11 @@ const COMPARE_EVERY = 100;
 
 interface Result extends CallStatus {
   readonly body: Buffer;
-  readonly response: Record<string, any>;
+  readonly response: {
+    readonly header?: { revision: number };
+    readonly perm?: Tree[];
+    readonly hash?: number;
+  };
 }
 
 function toCalls(step: Step): readonly CallStep[] {
@@ -47,6 +51,10 @@ function authStep(random: Random): CallStep {
     [1, () => call("UserRevokeRole", { name, role })],
     [2, () => call("UserAdd", { name, password: name })],
     [1, () => call("UserChangePassword", { name, password: name })],
+    [
+      0.5,
+      () => call("UserChangePassword", { name, hashedPassword: random.pick(["YQ", "YQ=", "*"]) }),
+    ],
     [2, () => call("RoleAdd", { name: role })],
     [0.3, () => call("UserDelete", { name })],
     [0.3, () => call("RoleDelete", { role })],
@@ -107,7 +115,7 @@ class Requests {
         call("RoleGet", { role: role! }),
         "root",
       );
-      if (response["perm"]?.length >= STABLE_SORT_MAX) return;
+      if ((response.perm?.length ?? 0) >= STABLE_SORT_MAX) return;
     }
     await this.sendToBoth(step, user);
   }
@@ -133,12 +141,14 @@ class Requests {
     );
     this.#bindings.revision = Math.max(
       this.#bindings.revision,
-      Number(response["header"]?.revision ?? 0),
+      Number(response.header?.revision ?? 0),
     );
-    if (code === 0 && step.path === methodPath("LeaseGrant"))
+    if (code === 0 && step.path === methodPath("LeaseGrant")) {
       this.#bindings.leases.push(LeaseGrantResponse.decode(result.body).ID);
-    if (code === 0 && step.path === methodPath("Compact"))
+    }
+    if (code === 0 && step.path === methodPath("Compact")) {
       this.#bindings.compacted = this.#bindings.revision - 3;
+    }
     return result;
   }
 
@@ -148,8 +158,9 @@ class Requests {
     const pick = (kind: string): Member =>
       this.#random.pick(mixed.members.filter((member) => mixed.kindOf(member) === kind));
     const isRisky = ["Range", "RangeStream", "Txn", "Alarm"].map(methodPath).includes(step.path);
-    if (!isRisky && this.#random.chance(0.5))
+    if (!isRisky && this.#random.chance(0.5)) {
       return void (await this.send(pick("etcd"), step, user));
+    }
     const { code, text } = await this.send(pick("kvorum"), step, user);
     const hasRange = /request_range|\$bytes/.test(JSON.stringify(step.request));
     const isUnsafe =
@@ -168,7 +179,7 @@ class Requests {
       const { code, response } = await this.send(member, call("Range", { key: "a" }), "root");
       if (code !== 0) continue;
       const { hash } = (await this.send(member, call("HashKV", {}), "root")).response;
-      revisions.add(`${hash} at revision ${response["header"].revision}`);
+      revisions.add(`${hash} at revision ${response.header!.revision}`);
     }
     this.sent.length = count;
     assert.equal(this.#mixed.running.length, this.#mixed.members.length, "a member has exited");
@@ -192,7 +203,7 @@ class Requests {
       for (const name of ["AuthStatus", "HashKV", "Alarm"]) state[name] = await read(name);
       for (const name of USERS) state[name] = await read("UserGet", { name });
       for (const role of ROLES) state[role] = await read("RoleGet", { role });
-      const { leases = [] } = (await read("LeaseLeases")) as { leases?: Fields[] };
+      const { leases = [] } = (await read("LeaseLeases")) as { leases?: { ID: string }[] };
       delete (state["HashKV"] as Record<string, unknown>)["hash_revision"];
       states.push({ ...state, leases: leases.map(({ ID }) => String(ID)).sort() });
     }
@@ -243,8 +254,9 @@ export function runRequests(
           : undefined;
         await requests.sendToBoth(step, user);
         await requests.compareHashes();
-        if (hasAuth && random.chance(0.1))
+        if (hasAuth && random.chance(0.1)) {
           await requests.changeAuth(random.chance(0.9) ? "root" : "ann");
+        }
         if (i % COMPARE_EVERY !== 0) continue;
         await requests.compare();
         // Only the leader accepts this.

@@ -15,16 +15,18 @@ export interface MigrationDetails {
   readonly withheld?: string;
 }
 
+/** A voter must apply every request as etcd does. A shadow member only stops itself if it does not. */
+export type MigrationRole = "shadow" | "voter";
+
 /**
- * The earliest patch release of each minor version of etcd 3. Earlier ones differ in compaction or learner promotion,
- * and with authentication in the permissions that they check when they apply a transaction.
+ * The earliest patch release of each minor version of etcd 3. Those before the shadow's differ in compaction or learner
+ * promotion. Those before the voter's differ in the permissions of transactions, or in what a NOSPACE alarm rejects.
  */
-const FIRST_PATCHES: ReadonlyMap<number, { readonly plain: number; readonly auth: number }> =
-  new Map([
-    [5, { plain: 21, auth: 30 }],
-    [6, { plain: 0, auth: 12 }],
-    [7, { plain: 0, auth: 0 }],
-  ]);
+const FIRST_PATCHES: ReadonlyMap<number, Readonly<Record<MigrationRole, number>>> = new Map([
+  [5, { shadow: 21, voter: 36 }],
+  [6, { shadow: 0, voter: 14 }],
+  [7, { shadow: 0, voter: 1 }],
+]);
 
 const SNAPSHOT_ROUTE =
   'save a snapshot, and restore it on every member with "kvorumctl snapshot restore"';
@@ -42,14 +44,14 @@ export function findEtcdMinorProblem(version: string): string | undefined {
 }
 
 /** Like `findEtcdMinorProblem`, but also checks the patch release. */
-export function findEtcdVersionProblem(version: string, hasAuth: boolean): string | undefined {
+export function findEtcdVersionProblem(version: string, role: MigrationRole): string | undefined {
   const minor = getEtcdMinor(version);
   if (minor === undefined) return findEtcdMinorProblem(version);
-  const first = FIRST_PATCHES.get(minor)![hasAuth ? "auth" : "plain"];
+  const first = FIRST_PATCHES.get(minor)!;
   const patch = /^3\.\d+\.(\d+)$/.exec(version)?.[1];
-  if (Number(patch) >= first) return undefined;
+  if (Number(patch) >= first[role]) return undefined;
   return (
-    `etcd ${version} applies some requests differently from Kvorum${hasAuth ? " when auth is enabled" : ""}: ` +
-    `upgrade etcd to 3.${minor}.${first} or later; or ${SNAPSHOT_ROUTE}`
+    `etcd ${version} applies some requests differently, so Kvorum cannot ${role === "voter" ? "vote beside" : "follow"} it: ` +
+    `upgrade etcd to 3.${minor}.${first.voter} or later; or ${SNAPSHOT_ROUTE}`
   );
 }

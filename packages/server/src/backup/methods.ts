@@ -23,7 +23,7 @@ export function backupMethods(
       return service.refreshedStatus();
     }),
     handle(Backup.snapshot, async (scoped) => {
-      await requireClusterSupport("backup", "continuous backup", scoped);
+      if (!service.isShadow) await requireClusterSupport("backup", "continuous backup", scoped);
       scoped.checkRoot();
       return service.requestSnapshot(scoped.getCaller);
     }),

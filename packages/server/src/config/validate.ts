@@ -231,6 +231,7 @@ function checkShadow({ flags }: Config): void {
     "force-new-cluster",
   ] as const;
   const conflict = conflicts.find((name) => Boolean(flags[name]));
-  if (conflict !== undefined)
+  if (conflict !== undefined) {
     throw new ValueError(`--shadow and --${conflict} are mutually exclusive`);
+  }
 }

@@ -2,6 +2,7 @@
 import type { PeerLink } from "@kvorum/proto";
 import type { Config } from "../config/config.ts";
 import type { Env } from "../env/env.ts";
+import { lockFile } from "../env/file-lock.ts";
 import type { BootstrapOptions } from "../member/bootstrap/bootstrap.ts";
 import type { PeerHandler, Transport } from "../member/interfaces.ts";
 import type { MemberSettings } from "../member/member-options.ts";
@@ -53,6 +54,7 @@ export class EtcdMigration {
       engines,
       dataDir,
       walDir,
+      lock: lockFile,
       check: (member) => checkAdoption(member, config.flags, dialer),
     });
   }

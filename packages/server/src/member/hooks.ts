@@ -25,8 +25,8 @@ export interface MemberHooks
   checkPassword(check: () => Promise<boolean>): Promise<boolean>;
   /** True for a learner in an etcd cluster that serves reads and proposes nothing. */
   isShadow(): boolean;
-  /** Throws an `EtcdError` if the request, or else a membership change, must not be proposed during a migration. */
-  checkForEtcd(request?: RaftRequest): void;
+  /** Throws an `EtcdError` if the request, or a membership change with these new URLs, must not reach etcd. */
+  checkForEtcd(proposal: RaftRequest | { readonly peerURLs: readonly string[] }): void;
 }
 
 function unavailable(): Promise<never> {

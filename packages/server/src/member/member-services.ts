@@ -65,7 +65,8 @@ export function createMembership(
   const cluster = () => opened.state.cluster;
   const guard = new ReconfigurationGuard({ localId, clock, transport, cluster, strict });
   const parts = { clock, ids, cluster, driver, proposals, reads, transport, guard, releases };
-  const checkForEtcd = (): void => components.hooks.checkForEtcd();
+  const checkForEtcd = (peerURLs: readonly string[]): void =>
+    components.hooks.checkForEtcd({ peerURLs });
   return new MembershipService({ ...parts, checkForEtcd, learnersMax: flags["max-learners"] });
 }
 

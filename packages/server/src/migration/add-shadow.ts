@@ -1,13 +1,6 @@
 /** `--shadow`: adds this member to an etcd cluster as a learner, unless an earlier attempt has. */
-import { type Client, createClient, passwordToken, type TlsOptions } from "@kvorum/client";
-import {
-  areSameUrls,
-  Auth,
-  EtcdError,
-  EtcdErrors,
-  findEtcdVersionProblem,
-  type Member,
-} from "@kvorum/proto";
+import type { Client, TlsOptions } from "@kvorum/client";
+import { areSameUrls, EtcdError, EtcdErrors, type Member } from "@kvorum/proto";
 import type { Config } from "../config/config.ts";
 import type { Env } from "../env/env.ts";
 import { sleep } from "../env/sleep.ts";
@@ -66,6 +59,7 @@ async function readTls(
 export async function addShadow(options: ShadowOptions): Promise<BootstrapState> {
   const { config, env } = options;
   const { shadow, "shadow-password": password } = config.flags;
+  const { createClient, passwordToken } = await import("@kvorum/client");
   const client = createClient({
     endpoints: shadow.split(","),
     tls: await readTls(config, env),
@@ -96,7 +90,7 @@ async function addLearner(
 ): Promise<BootstrapState> {
   const { clock, log } = env;
   const urls = config.flags["initial-advertise-peer-urls"].map(({ text }) => text);
-  const { enabled: hasAuth } = await client.call(Auth.authStatus, {}).catch(rejectOldEtcd(client));
+
   const { header, members } = await client.cluster.memberList();
   const isLocal = ({ peerURLs, isLearner, name }: Member): boolean =>
     isLearner && name === "" && areSameUrls(peerURLs, urls);
@@ -107,7 +101,7 @@ async function addLearner(
     dialer,
     remotes.flatMap(({ peerURLs }) => peerURLs),
   );
-  await checkPeers(dialer, remotes, hasAuth);
+  await checkPeers(dialer, remotes, "shadow");
   let local = members.find(isLocal);
   if (hasLog && local === undefined) {
     throw new StartError(
@@ -143,15 +137,6 @@ async function addLearner(
   };
 }
 
-/** etcd before 3.5 lacks AuthStatus. */
-function rejectOldEtcd(client: Client): (error: unknown) => Promise<never> {
-  return async (error) => {
-    const status = await client.maintenance.status(client.endpoints[0]!).catch(() => undefined);
-    const problem = status && findEtcdVersionProblem(status.version, false);
-    throw problem ? new StartError(problem) : error;
-  };
-}
-
 /** A learner that cannot reach its peers would only occupy etcd's learner slot. */
 async function checkPeerPort(dialer: Dialer, urls: readonly string[]): Promise<void> {
   const failures: string[] = [];
@@ -160,10 +145,11 @@ async function checkPeerPort(dialer: Dialer, urls: readonly string[]): Promise<v
       (error: unknown) => void failures.push(`${url}: ${toError(error).message}`),
     );
     if (remote?.speaksEtcd === true) return;
-    if (remote !== undefined)
+    if (remote !== undefined) {
       throw new StartError(
         "the cluster runs Kvorum, not etcd: use --join, with --read-replica for a member that never votes",
       );
+    }
   }
   throw new StartError(
     `no peer port of the cluster can be reached (${failures.join("; ")}): check the network and the --peer-* TLS flags`,

@@ -31,7 +31,6 @@ export interface DatabaseHeader {
   readonly removed: readonly string[];
   /** Undefined until the cluster has decided it. */
   readonly version: string | undefined;
-  readonly hasAuth: boolean;
 }
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
@@ -63,7 +62,6 @@ export async function readDatabaseHeader(source: RandomAccessSource): Promise<Da
     ),
     removed: [...(await read(BUCKET_NAME.membersRemoved)).keys()],
     version: (await read(BUCKET_NAME.cluster)).get(text(CLUSTER_VERSION_KEY))?.toString(),
-    hasAuth: (await read(BUCKET_NAME.auth)).get("authEnabled")?.[0] === 1,
   };
 }
 
@@ -87,11 +85,11 @@ export async function importDatabase(
     const record = encodeMember({ ...member, isLearner: learners.includes(id) });
     backend.put(buckets.members, Buffer.from(formatId(id)), Buffer.from(record));
   }
-  for (const id of header.removed)
+  for (const id of header.removed) {
     backend.put(buckets.membersRemoved, Buffer.from(id), Buffer.from("removed"));
+  }
   backend.mayUseBlobFiles = true;
-  const flush = async (): Promise<void> =>
-    void (await backend.checkpoint(() => encodeApplied(position)));
+  const flush = (): Promise<void> => backend.checkpoint(() => encodeApplied(position));
   const target = new StoreImport(toImportTarget(backend, flush));
   for await (const [bucket, entries] of readImage(source)) {
     // If etcd was restored from a snapshot of Kvorum, this bucket has settings that etcd does not enforce.

@@ -145,16 +145,18 @@ export class EtcdPeer {
   }
 
   async sendSnapshot(message: Message, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    if (getEtcdMinor(this.version) === undefined)
+    if (getEtcdMinor(this.version) === undefined) {
       throw new Error("the peer's etcd version is not supported");
+    }
     const upload = (async function* () {
       yield* toFrame(encodeEtcdMessage(message));
       yield* chunks;
     })();
     const call = this.#call({ method: "POST", path: PATHS.snapshot, timeoutMs: 60_000 });
     const { status, body } = await uploadToPeer(this.#url, call, upload);
-    if (status !== STATUS_ACCEPTED)
+    if (status !== STATUS_ACCEPTED) {
       throw new Error(`etcd responded with status ${status}: ${body.toString().trim()}`);
+    }
   }
 
   /** Throws if an entry is malformed. */
@@ -274,8 +276,9 @@ export class EtcdPeer {
   }
 
   #forgetIfGone(): void {
-    if (this.activeSince === undefined && !this.#outgoing.has("messages"))
+    if (this.activeSince === undefined && !this.#outgoing.has("messages")) {
       this.setVersion(undefined);
+    }
   }
 
   #openStream(kind: StreamKind): Promise<IncomingMessage> {
@@ -305,8 +308,9 @@ export class EtcdPeer {
     this.activeSince = this.#options.env.clock.monotonicMs();
     this.#liveAfter = undefined;
     const read = async (kind: StreamKind, response: IncomingMessage): Promise<void> => {
-      if (response.statusCode !== 200)
+      if (response.statusCode !== 200) {
         throw new Error(`the peer responded with status ${response.statusCode}`);
+      }
       for await (const batch of readEtcdStream(kind, response)) this.receive(batch);
     };
     const readAppends = async (): Promise<void> =>

@@ -12,6 +12,7 @@ import {
   ResponseHeader,
 } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
+import { formatTimestamp } from "../env/timestamp.ts";
 import { toError } from "../lib/error-code.ts";
 import { KVORUM_VERSION } from "../lib/version.ts";
 import type { PeerHandler } from "../member/interfaces.ts";
@@ -42,7 +43,7 @@ export interface EtcdRoutesOptions {
   readonly transport: MixedTransport;
   readonly clock: Clock;
   readonly isMigrating: () => boolean;
-  readonly isShadow: () => boolean;
+
   readonly localVersion: () => string;
 
   readonly receiveSnapshot: (message: Message, chunks: AsyncIterable<Uint8Array>) => Promise<void>;
@@ -77,16 +78,10 @@ export class EtcdRoutes implements PeerExtension {
       [`GET ${ETCD_PATHS.downgrade}`, json(() => "false")],
       [
         `GET ${ETCD_PATHS.probing}`,
-        json(() => JSON.stringify({ OK: true, Now: new Date(clock.wallMs()) })),
+        json(() => JSON.stringify({ OK: true, Now: formatTimestamp(clock.wallMs()) })),
       ],
-      [`GET ${PATHS.hashKV}`, (request) => this.#hash(request)],
-      [
-        `POST ${ETCD_PATHS.pipeline}`,
-        async (request) =>
-          void this.#admit(request).receive([
-            decodeEtcdMessage(await readBody(request, MESSAGE_BYTES_MAX)),
-          ]),
-      ],
+      [`GET ${PATHS.hashKV}`, refuseHash],
+      [`POST ${ETCD_PATHS.pipeline}`, (request) => this.#receiveMessage(request)],
       [`POST ${PATHS.snapshot}`, (request) => this.#receiveSnapshot(request)],
       [`POST ${PATHS.promote}`, (request) => this.#promote(request)],
       [`POST ${PATHS.leases}`, (request) => renewLease(host, request)],
@@ -163,27 +158,16 @@ export class EtcdRoutes implements PeerExtension {
     return JSON.stringify({ etcdserver: version, etcdcluster: version, kvorum: KVORUM_VERSION });
   }
 
-  async #hash(request: IncomingMessage): Promise<string> {
-    const { host, isShadow } = this.#options;
-    // etcd would raise a CORRUPT alarm for a mismatch. It skips a member that does not respond.
-    if (isShadow()) throw new Refusal(503, "a shadow member compares hashes itself");
-    const { revision = 0 } = JSON.parse((await readBody(request)).toString()) as {
-      revision?: number;
-    };
-    const { header, hash, compactRevision, hashRevision } = await host.hashKV({ revision });
-    return JSON.stringify({
-      header: { revision: header?.revision },
-      hash,
-      compact_revision: compactRevision,
-      hash_revision: hashRevision,
-    });
-  }
-
   async #promote({ url = "" }: IncomingMessage): Promise<string> {
     const id = url.slice(PATHS.promote.length);
     if (!/^\d{1,20}$/.test(id)) throw new Refusal(404, "member not found");
     await this.#options.host.promoteMember(BigInt(id));
     return this.#members();
+  }
+
+  async #receiveMessage(request: IncomingMessage): Promise<undefined> {
+    const peer = this.#admit(request);
+    peer.receive([decodeEtcdMessage(await readBody(request, MESSAGE_BYTES_MAX))]);
   }
 
   async #receiveSnapshot(request: IncomingMessage): Promise<undefined> {
@@ -197,6 +181,14 @@ export class EtcdRoutes implements PeerExtension {
     request.once("end", () => request.socket.setTimeout(0));
     await this.#options.receiveSnapshot(message, chunks);
   }
+}
+
+/**
+ * etcd answers a different hash with a CORRUPT alarm, or by refusing to start, although this member may be the one that is
+ * wrong. It skips a member that gives none.
+ */
+function refuseHash(): never {
+  throw new Refusal(503, "a Kvorum member compares hashes itself");
 }
 
 async function renewLease(host: PeerHandler, request: IncomingMessage): Promise<Uint8Array> {

@@ -20,8 +20,9 @@ export function migrationFeature({ openMigration }: MigrationDeps): Feature {
   let migration: Feature | undefined;
   return {
     async open(opened) {
-      if (opened.joinsEtcd || opened.state.cluster.isMigrating)
+      if (opened.joinsEtcd || opened.state.cluster.isMigrating) {
         migration = await openMigration?.(opened);
+      }
     },
     attach: (host) => ({
       ...migration?.attach(host),
@@ -65,8 +66,9 @@ async function finalizeMigration({
     finalizedMembers: members.map(({ id }) => id),
   });
   await core.proposals.submit("clusterMemberAttrSet", request, MEMBER);
-  if (state.cluster.isMigrating)
+  if (state.cluster.isMigrating) {
     throw failedPrecondition("the members have changed in the meantime: try again");
+  }
   deps.env.log.info("finalized the migration from etcd");
   return true;
 }

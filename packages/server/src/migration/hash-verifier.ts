@@ -45,8 +45,9 @@ export class HashVerifier {
 
   tick(nowMs: number): void {
     const { env, currentRevision, peers } = this.#options;
-    if (this.#isRunning || nowMs < this.#nextMs || currentRevision() === this.verifiedRevision)
+    if (this.#isRunning || nowMs < this.#nextMs || currentRevision() === this.verifiedRevision) {
       return;
+    }
     if (peers().length === 0) return;
     const revision = this.#chosenRevision;
     this.#chosenRevision = revision === undefined ? currentRevision() : undefined;

@@ -25,7 +25,7 @@ import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import { checkFlags, checkPeers } from "./start-checks.ts";
 import { importDatabase, readDatabaseHeader } from "./database.ts";
-import { checkProposal } from "./etcd-protocol/allowlist.ts";
+import { checkPeerUrls, checkProposal } from "./etcd-protocol/allowlist.ts";
 import { hasV2Keys, V2_KEYS_PROBLEM } from "./etcd-protocol/v2-store.ts";
 import { EtcdRoutes } from "./etcd-routes.ts";
 import { HashVerifier } from "./hash-verifier.ts";
@@ -72,7 +72,7 @@ export class MixedMember {
     checkFlags(settings.flags, state.cluster.version);
     await env.fs.remove(`${memberDir}/${SNAPSHOT_FILE}`);
     if (!state.cluster.isMigrating) {
-      await checkPeers(dialer, remotes, false);
+      await checkPeers(dialer, remotes, settings.flags.shadow === "" ? "voter" : "shadow");
       state.cluster.beginMigration();
       await state.checkpoint();
     }
@@ -90,7 +90,6 @@ export class MixedMember {
     const common = {
       identity,
       host,
-      isShadow: () => this.#isShadow,
       localVersion: () => state.cluster.version ?? FALLBACK_VERSION,
     };
     this.#transport = new MixedTransport({
@@ -99,6 +98,7 @@ export class MixedMember {
       dialer,
       native,
       state,
+      isShadow: () => this.#isShadow,
       localUrls: settings.flags["initial-advertise-peer-urls"].map(({ text }) => text),
       requestTimeoutMs: requestTimeoutMs(settings),
       onV2Write: () => this.#onV2Write(),
@@ -141,12 +141,15 @@ export class MixedMember {
       details: () => (state.cluster.isMigrating ? { migration: this.#describe(verifier) } : {}),
       hooks: {
         isShadow: () => this.#isShadow,
-        checkForEtcd: (request) => {
-          if (this.#isShadow)
+        checkForEtcd: (proposal) => {
+          if (!state.cluster.isMigrating) return;
+          if (this.#isShadow) {
             throw failedPrecondition(
               "this is a shadow member, which only reads: send the request to an etcd member",
             );
-          if (request !== undefined) checkProposal(request, state);
+          }
+          if ("kind" in proposal) checkProposal(proposal, state);
+          else checkPeerUrls(proposal.peerURLs);
         },
       },
     };
@@ -188,8 +191,9 @@ export class MixedMember {
       source = await FileSource.open(fs, path);
       const header = await readDatabaseHeader(source);
       // The entries in between would be applied twice.
-      if (header.index > metadata.index)
+      if (header.index > metadata.index) {
         throw new Error("etcd's database is newer than its snapshot");
+      }
       await importDatabase(source, header, metadata, backend);
     } catch (error) {
       this.#options.env.log.warn("failed to receive a snapshot from etcd", { error });

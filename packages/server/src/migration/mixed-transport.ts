@@ -72,10 +72,12 @@ export class MixedTransport implements Transport {
     const view = await this.#options.state.freeze();
     try {
       const { snapshot, chunks: pages } = await exportDatabase(view);
-      // Finish any interrupted read, so that the view is not in use when it is closed.
-      await peer
-        .sendSnapshot({ ...message, snapshot }, pages)
-        .finally(() => pages.return(undefined));
+      try {
+        await peer.sendSnapshot({ ...message, snapshot }, pages);
+      } finally {
+        // Finish any interrupted read, so that the view is not in use when it is closed.
+        await pages.return(undefined);
+      }
     } finally {
       await view.close();
     }

@@ -1,5 +1,10 @@
 /** Checks etcd's versions and this member's flags before it takes part in a migrating cluster. */
-import { findEtcdMinorProblem, findEtcdVersionProblem, getEtcdMinor } from "@kvorum/proto";
+import {
+  findEtcdMinorProblem,
+  findEtcdVersionProblem,
+  getEtcdMinor,
+  type MigrationRole,
+} from "@kvorum/proto";
 import { StartError } from "../member/bootstrap/bootstrap.ts";
 import { formatId, type Member } from "../membership/member.ts";
 import type { Dialer } from "../peer/dialer.ts";
@@ -36,12 +41,12 @@ async function fetchEtcdVersion(dialer: Dialer, { peerURLs }: Member): Promise<s
 export async function checkPeers(
   dialer: Dialer,
   peers: readonly Member[],
-  hasAuth: boolean,
+  role: MigrationRole,
 ): Promise<void> {
   const versions = await Promise.all(peers.map((peer) => fetchEtcdVersion(dialer, peer)));
   for (const [position, { id, name }] of peers.entries()) {
     const version = versions[position];
-    const problem = version && findEtcdVersionProblem(version, hasAuth);
+    const problem = version && findEtcdVersionProblem(version, role);
     if (problem) throw new StartError(`member ${name || formatId(id)}: ${problem}`);
   }
 }
@@ -51,10 +56,11 @@ export function checkFlags(flags: MemberSettings["flags"], version: string | und
   const problem = version && findEtcdMinorProblem(version);
   if (problem) throw new StartError(problem);
   for (const flag of ["auto-join", "read-replica"] as const) {
-    if (flags[flag])
+    if (flags[flag]) {
       throw new StartError(
         `--${flag} cannot be used until the migration from etcd is finalized: remove it`,
       );
+    }
   }
   // Members check the limit when they apply a membership change, so they would disagree.
   if (getEtcdMinor(version) === 5 && flags["max-learners"] !== 1) {
@@ -74,6 +80,6 @@ export async function checkAdoption(
   await checkPeers(
     dialer,
     header.members.filter(({ id }) => id !== identity.memberId),
-    header.hasAuth,
+    "voter",
   );
 }

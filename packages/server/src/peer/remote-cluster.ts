@@ -39,8 +39,8 @@ export async function queryRemoteCluster(
   const reply = await callPeer(peerURL, call);
   const clusterId = parseHex(reply.headers[HEADERS.clusterId]);
   if (reply.status !== 200 || clusterId === undefined) return undefined;
-  // Only etcd, and a member that is migrating from it, send a content type.
-  const speaksEtcd = reply.headers["content-type"] !== undefined;
+  // Only etcd, and a member that is migrating from it, send this content type.
+  const speaksEtcd = reply.headers["content-type"] === "application/json";
   const members = decodeMembers(reply.body.toString());
   return { clusterId, members, ...(speaksEtcd && { speaksEtcd }) };
 }

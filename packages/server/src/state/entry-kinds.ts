@@ -68,6 +68,7 @@ import {
   assignEtcdToken,
   authorizeEtcdRevoke,
   authorizeEtcdTxn,
+  checkEtcdPassword,
   findIgnoredRangeError,
   requireEtcdAdmin,
   withoutRanges,
@@ -205,14 +206,17 @@ export const ENTRY_KINDS: { readonly [K in RaftRequestKind]: EntryKind<K> } = {
     auth.disable();
     tokens.invalidateAll();
   }),
-  authUserAdd: authChange(({ auth }, { name, hashedPassword, options }) =>
-    auth.addUser(name, Buffer.from(hashedPassword, "base64"), options?.noPassword === true),
-  ),
+  authUserAdd: authChange(({ auth }, { name, hashedPassword, options }, asEtcd) => {
+    const noPassword = options?.noPassword === true;
+    if (asEtcd && !noPassword) checkEtcdPassword(hashedPassword);
+    auth.addUser(name, Buffer.from(hashedPassword, "base64"), noPassword);
+  }),
   authUserDelete: authChange(({ auth, tokens }, { name }) => {
     auth.deleteUser(name);
     tokens.invalidateUser(name);
   }),
-  authUserChangePassword: authChange(({ auth, tokens }, { name, hashedPassword }) => {
+  authUserChangePassword: authChange(({ auth, tokens }, { name, hashedPassword }, asEtcd) => {
+    if (asEtcd && auth.user(name).options?.noPassword !== true) checkEtcdPassword(hashedPassword);
     auth.changePassword(name, Buffer.from(hashedPassword, "base64"));
     tokens.invalidateUser(name);
   }),

@@ -41,8 +41,9 @@ function insert(node: TreeNode | undefined, range: KeyInterval, byEnd: boolean):
     child.isRed = sibling.isRed = false;
     return node;
   }
-  if (child.children[opposite(side)]?.isRed === true)
+  if (child.children[opposite(side)]?.isRed === true) {
     node.children[side] = raise(child, opposite(side));
+  }
   const top = raise(node, side);
   top.isRed = false;
   return top;

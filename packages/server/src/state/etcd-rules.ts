@@ -76,6 +76,14 @@ export function authorizeEtcdRevoke(state: StateMachine, caller: Caller, id: big
   state.permissions.lease(caller, "write", id);
 }
 
+/** etcd rejects a password hash that is not padded base64. */
+export function checkEtcdPassword(hashedPassword: string): void {
+  const text = hashedPassword.replaceAll(/[\r\n]/g, "");
+  if (text.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(text)) {
+    throw EtcdError.from(EtcdErrors.authFailed);
+  }
+}
+
 /** Returns the token: the logged prefix, and the index before this entry. A signed token has no prefix. */
 export function assignEtcdToken(
   { auth, tokens, applied }: StateMachine,
@@ -105,8 +113,9 @@ export function findIgnoredRangeError(
   const ranges = [...success, ...failure].filter(({ requestRange }) => requestRange !== undefined);
   if (ranges.length === 0) return undefined;
   try {
-    if (auth.isEnabled)
+    if (auth.isEnabled) {
       authorizeEtcdTxn(state, caller, { compare: [], success: ranges, failure: [] }, etcdMinor);
+    }
     for (const { requestRange } of ranges) {
       const range = requestRange!;
       if (range.revision > store.currentRevision) throw EtcdError.from(EtcdErrors.futureRevision);

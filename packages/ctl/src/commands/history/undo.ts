@@ -16,7 +16,7 @@ import type { TimeSpec } from "../../history/time-spec.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { keyRangeArgument } from "./key-range-argument.ts";
 import { optionalTimeFlag } from "../shared/time-flag.ts";
-import { redirectFromShadow } from "../../history/shadow-history.ts";
+import { redirectFromShadow } from "./shadow-history.ts";
 
 const LEASE_WARNING =
   "Warning: the key has a live lease; if it is a lock, this change bypasses the lease's holder";

@@ -1,13 +1,12 @@
 /** `migrate check`: reports whether Kvorum can take over a running etcd cluster. */
-import {
-  AlarmRequest_AlarmAction,
-  AlarmType,
-  findEtcdMinorProblem,
-  findEtcdVersionProblem,
-} from "@kvorum/proto";
+import { AlarmRequest_AlarmAction, AlarmType, findEtcdMinorProblem } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { CtlError, SilentExit } from "../../ctl-error.ts";
-import { listEtcdMembers, readMatchedFlags } from "../../diagnosis/checks/migration.ts";
+import {
+  findVersionProblems,
+  listEtcdMembers,
+  readMatchedFlags,
+} from "../../diagnosis/checks/migration.ts";
 import {
   type ClusterState,
   formatRelease,
@@ -24,7 +23,7 @@ import { isAuthEnabled, observeCluster, type ObservedCluster } from "./observe.t
 
 const versionOf = ({ status }: MemberState): string => valueOf(status)?.version ?? "";
 
-function findMemberProblems(state: ClusterState, hasAuth: boolean): string[] {
+function findMemberProblems(state: ClusterState): string[] {
   const down = state.members.flatMap(({ name, status, hasStarted, isLearner }) =>
     "missing" in status && (hasStarted || !isLearner)
       ? [`${name} cannot be checked: ${status.missing}; start or remove it`]
@@ -41,7 +40,7 @@ function findMemberProblems(state: ClusterState, hasAuth: boolean): string[] {
   return [
     ...down,
     ...leaderless,
-    ...versions.flatMap((version) => findEtcdVersionProblem(version, hasAuth) ?? []),
+    ...findVersionProblems(state, "shadow"),
     ...(isUpgrading ? ["an upgrade or downgrade of etcd is in progress: complete it"] : []),
   ];
 }
@@ -116,16 +115,11 @@ function shadowCommand(
   );
 }
 
-function nextSteps(state: ClusterState, hasAuth: boolean, flags: readonly string[]): string[] {
-  const etcd = listEtcdMembers(state);
-  const order = etcd.toSorted(
-    (a, b) =>
-      Number(valueOf(a.status)?.leader === a.id) - Number(valueOf(b.status)?.leader === b.id),
-  );
+function switchSteps(etcd: readonly MemberState[]): string[] {
+  const isLeader = ({ id, status }: MemberState): number => Number(valueOf(status)?.leader === id);
+  const order = etcd.toSorted((a, b) => isLeader(a) - isLeader(b)).map(({ name }) => name);
   return [
-    "To try Kvorum, start a shadow member on another host. Replace the words in capitals:",
-    ...shadowCommand(etcd, hasAuth, flags).map((line) => `  ${line}`),
-    `To switch, save a snapshot, and then convert one member at a time: ${order.map(({ name }) => name).join(", ")}.`,
+    `To switch, save a snapshot, and then convert one member at a time: ${order.join(", ")}.`,
     "  Stop etcd, and run kvorum with the same flags and ETCD_ADOPT_ETCD_DATA=true.",
     "  Continue when this succeeds: kvorumctl migrate status",
     "Once you are sure to stay: kvorumctl migrate finalize",
@@ -145,7 +139,7 @@ export const migrateCheck: Command = async (context) => {
   const isSupported = etcd.every((member) => findEtcdMinorProblem(versionOf(member)) === undefined);
   const hasAuth = isSupported && (await isAuthEnabled(session));
   const problems = [
-    ...findMemberProblems(state, hasAuth),
+    ...findMemberProblems(state),
     ...(await findAlarms(cluster)),
     ...(await findV2Api(cluster)),
   ];
@@ -155,7 +149,19 @@ export const migrateCheck: Command = async (context) => {
       `${name} is a learner, and etcd allows one by default: a shadow member may have to wait for its slot`,
     );
   }
-  const next = problems.length > 0 ? [] : nextSteps(state, hasAuth, flags);
+  const canShadow = problems.length === 0;
+  if (canShadow) problems.push(...findVersionProblems(state, "voter"));
+  const isReady = problems.length === 0;
+  const next = canShadow
+    ? [
+        "To try Kvorum, start a shadow member on another host. Replace the words in capitals:",
+        ...shadowCommand(etcd, hasAuth, flags).map((line) => `  ${line}`),
+        ...(isReady ? switchSteps(etcd) : []),
+      ]
+    : [];
+  const verdict = isReady
+    ? "Kvorum can take over this cluster."
+    : "Until that is fixed, Kvorum can only follow this cluster.";
   const members = responsiveMembers(state).map(
     ([member]) => `${member.name} (${formatRelease(member)})`,
   );
@@ -163,18 +169,11 @@ export const migrateCheck: Command = async (context) => {
     `Members: ${members.join(", ")}`,
     ...(isSupported ? [`Auth: ${hasAuth ? "enabled" : "disabled"}`] : []),
     ...problems.map((problem) => `Problem: ${problem}`),
-    ...(problems.length > 0
-      ? []
-      : [
-          ...notes.map((note) => `Note: ${note}`),
-          "",
-          "Kvorum can take over this cluster.",
-          ...next,
-        ]),
+    ...(canShadow ? [...notes.map((note) => `Note: ${note}`), "", verdict, ...next] : []),
   ];
   await context.print(
     resultReport(lines, {
-      ready: problems.length === 0,
+      ready: isReady,
       members,
       auth: hasAuth,
       flags,
@@ -183,6 +182,6 @@ export const migrateCheck: Command = async (context) => {
       next,
     }),
   );
-  if (problems.length > 0) throw new SilentExit(ExitCode.attention);
+  if (!isReady) throw new SilentExit(ExitCode.attention);
   return undefined;
 };

@@ -19,14 +19,17 @@ const refuse = (reason: string): CtlError =>
 
 function checkMembers({ state }: ObservedCluster): void {
   for (const { name, status, about } of state.members) {
-    if ("missing" in status)
+    if ("missing" in status) {
       throw refuse(`${name} does not respond (${status.missing}): start or remove it`);
-    if (about === undefined)
+    }
+    if (about === undefined) {
       throw refuse(`${name} still runs etcd: restart it as kvorum --adopt-etcd-data, or remove it`);
-    if (about.migration?.isShadow === true)
+    }
+    if (about.migration?.isShadow === true) {
       throw refuse(
         `${name} is a shadow member: run kvorumctl migrate promote or migrate remove-shadow`,
       );
+    }
   }
 }
 

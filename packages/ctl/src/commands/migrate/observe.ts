@@ -31,8 +31,9 @@ const PAGE_TIMEOUT_MS = 5_000;
 
 /** Rejects unless the member list can be read. */
 export async function observeCluster(context: CommandContext): Promise<ObservedCluster> {
-  if (context.args.length > 0)
+  if (context.args.length > 0) {
     throw badArguments(`migrate ${context.path.at(-1)!.name} takes no arguments`);
+  }
   await checkOutputFormat(context);
   const session = await context.session();
   const state = await (await openCollector(session)).collect();

@@ -1,7 +1,7 @@
 /** `migrate promote` and `migrate remove-shadow`: end a member's time as a shadow. */
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
-import { findMissingFlags } from "../../diagnosis/checks/migration.ts";
+import { findMissingFlags, findVersionProblems } from "../../diagnosis/checks/migration.ts";
 import { type MemberState, responsiveMembers } from "../../diagnosis/observations.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { hexId } from "../../printers/table-data.ts";
@@ -12,8 +12,9 @@ const fail = (text: string): CtlError => new CtlError(ExitCode.error, text);
 
 function findShadow({ state }: ObservedCluster, advise: (id: string) => string): MemberState {
   const [shadow, other] = state.members.filter(({ about }) => about?.migration?.isShadow === true);
-  if (other !== undefined)
+  if (other !== undefined) {
     throw fail("several shadow members respond: name only one in --endpoints");
+  }
   if (shadow !== undefined) return shadow;
   const unnamed = state.members.find(({ isLearner, hasStarted }) => isLearner && !hasStarted);
   if (unnamed === undefined) throw fail("the cluster has no shadow member");
@@ -34,13 +35,18 @@ export const migratePromote: Command = async (context) => {
   const cluster = await observeCluster(context);
   const shadow = findShadow(cluster, () => "");
   const { id, name, about, deep } = shadow;
-  if (about!.migration!.verifiedRevision === 0)
+  const [problem] = findVersionProblems(cluster.state, "voter");
+  if (problem !== undefined) throw fail(problem);
+  if (about!.migration!.verifiedRevision === 0) {
     throw fail(`${name} has not compared its hash with etcd's yet: try again later`);
-  if ("missing" in deep.settings)
+  }
+  if ("missing" in deep.settings) {
     throw fail(`the flags of ${name} cannot be compared with etcd's: ${deep.settings.missing}`);
+  }
   const flags = findMissingFlags(shadow, cluster.state);
-  if (flags.length > 0)
+  if (flags.length > 0) {
     throw fail(`the flags of ${name} differ from etcd's: restart it with ${flags.join(" ")}`);
+  }
   await sendToLeader(cluster);
   const { client, call } = cluster.session;
   await call((options) => client.cluster.memberPromote(id, options));

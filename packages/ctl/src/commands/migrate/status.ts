@@ -51,11 +51,12 @@ function getPhase(state: ClusterState): { readonly phase: string; readonly text:
   const etcd = listEtcdMembers(state).map(({ name }) => sanitize(name));
   const isAnyDown = state.members.some(({ status }) => "missing" in status);
   if (!isMigrating(state)) {
-    if (etcd.length > 0)
+    if (etcd.length > 0) {
       return {
         phase: "etcd",
         text: "No member that responds runs Kvorum. To begin: kvorumctl migrate check",
       };
+    }
     return { phase: "none", text: "The cluster runs Kvorum, and no migration is in progress." };
   }
   if (etcd.length === 0 && !isAnyDown) {
@@ -65,8 +66,9 @@ function getPhase(state: ClusterState): { readonly phase: string; readonly text:
     };
   }
   const isShadowOnly = state.members.every(({ about }) => about?.migration?.isShadow !== false);
-  if (isShadowOnly)
+  if (isShadowOnly) {
     return { phase: "shadow", text: "Kvorum follows etcd as a shadow member, and has no vote." };
+  }
   return {
     phase: "mixed",
     text:

@@ -1,9 +1,9 @@
 /** Checks of a cluster that is migrating from etcd. */
+import { findEtcdVersionProblem, type MigrationRole } from "@kvorum/proto";
 import { hexId } from "../../printers/table-data.ts";
-import type { Check, Finding } from "../finding.ts";
+import { type Check, CLUSTER, type Finding } from "../finding.ts";
 import {
   type ClusterState,
-  isMigrating,
   type MemberState,
   quotaUsage,
   responsiveMembers,
@@ -41,6 +41,11 @@ export function listEtcdMembers(state: ClusterState): MemberState[] {
   );
 }
 
+export function findVersionProblems(state: ClusterState, role: MigrationRole): string[] {
+  const versions = new Set(listEtcdMembers(state).map(({ status }) => valueOf(status)!.version));
+  return [...versions].flatMap((version) => findEtcdVersionProblem(version, role) ?? []);
+}
+
 /** Returns the flags, in command-line syntax, that every etcd member sets and this member lacks. */
 export function findMissingFlags(member: MemberState, state: ClusterState): string[] {
   const [first, ...others] = listEtcdMembers(state).map(readMatchedFlags);
@@ -60,8 +65,20 @@ export function findMissingFlags(member: MemberState, state: ClusterState): stri
 export const migration: Check = {
   name: "migration",
   isQuick: true,
-  examine: (state) => (isMigrating(state) ? state.members.flatMap(examineMember) : []),
+  examine: (state) => [...state.members.flatMap(examineMember), ...examineVersions(state)],
 };
+
+/** A member that has replaced a Kvorum member may run an older etcd than the cluster began with. */
+function examineVersions(state: ClusterState): Finding[] {
+  if (!state.members.some(({ about }) => about?.migration?.isShadow === false)) return [];
+  const next = ["upgrade or convert the members that run it"];
+  return findVersionProblems(state, "voter").map((problem) => ({
+    where: CLUSTER,
+    severity: "critical",
+    problem,
+    next,
+  }));
+}
 
 function examineMember({ id, name: where, about }: MemberState): Finding[] {
   const { mismatchRevision, withheld } = about?.migration ?? {};

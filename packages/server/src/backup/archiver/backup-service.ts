@@ -250,14 +250,19 @@ export class BackupService {
     return this.#backup.lastWriteIndex(this.#options.opened.state.applied.index);
   }
 
+  /** A shadow member archives without its peers' support. */
+  get isShadow(): boolean {
+    return this.#options.hooks.isShadow();
+  }
+
   get #isAlone(): boolean {
     const { cluster } = this.#options.opened.state;
     return cluster.size === 1 || cluster.isMigrating;
   }
 
   get #isSupported(): boolean {
-    const { opened, releases, hooks } = this.#options;
-    if (opened.state.cluster.isMigrating) return hooks.isShadow() || this.isArchiver;
+    const { opened, releases } = this.#options;
+    if (opened.state.cluster.isMigrating) return this.isShadow || this.isArchiver;
     return releases.lacking("backup").length === 0;
   }
 
@@ -399,8 +404,7 @@ export class BackupService {
     const { record, timeline, progress: reported } = this.#backup;
     const isVoter = opened.state.cluster.member(opened.identity.memberId)?.isLearner === false;
     const isReady = this.#standby.unarchived?.isReady === true;
-    if (!(isVoter || this.#options.hooks.isShadow()) || !isReady || this.#objection !== undefined)
-      return;
+    if (!(isVoter || this.isShadow) || !isReady || this.#objection !== undefined) return;
     const delayMs = core.driver.isLeader && !this.#isAlone ? LEADER_DELAY_MS : 0;
     const unfitMs = this.#standby.checks?.hasFailed === true && !this.#isAlone ? UNFIT_DELAY_MS : 0;
     const sinceMs = nowMs - delayMs - unfitMs - (isLacking ? GIVE_UP_MS : 0);

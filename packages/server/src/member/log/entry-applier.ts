@@ -92,8 +92,9 @@ export class EntryApplier {
     const substitute = findEtcdSubstitute(state, request);
     if (substitute !== undefined) {
       // The writes may take effect, but there is no response to the reads.
-      if (pending !== undefined)
+      if (pending !== undefined) {
         proposals.settle(pending, undefined, EtcdError.from(EtcdErrors.timeout));
+      }
       return this.#applyRequest(id, substitute, undefined, term);
     }
     if (request.kind === "clusterVersionSet") state.cluster.initOriginId(id);

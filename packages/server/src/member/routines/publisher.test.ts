@@ -6,14 +6,14 @@ import type { StateMachine } from "../../state/state-machine.ts";
 import { Publisher } from "./publisher.ts";
 
 /** Returns the requests that a leader proposes on one tick, given the cluster version. */
-function getProposals(version: string | undefined): unknown[] {
+function getProposals(version: string | undefined, isMigrating = false): unknown[] {
   const proposed: unknown[] = [];
   const publisher = new Publisher({
     ...createNodeEnv({ logLevel: "error" }),
     memberId: 1n,
     name: "m",
     clientURLs: [],
-    state: { cluster: { version } } as StateMachine,
+    state: { cluster: { version, isMigrating } } as StateMachine,
     proposals: {
       submit: (_kind, message) => {
         proposed.push(message);
@@ -21,6 +21,8 @@ function getProposals(version: string | undefined): unknown[] {
       },
     },
     isLeader: () => true,
+    isShadow: () => false,
+    reads: { wait: () => new Reply() },
   });
   publisher.tick();
   return proposed;
@@ -31,4 +33,8 @@ test("the leader sets the cluster version if it is unset or older", () => {
     assert.deepEqual(getProposals(version), [{ ver: "3.7.0" }], version);
   }
   for (const version of ["3.7.0", "3.10.0", "4.0.0"]) assert.deepEqual(getProposals(version), []);
+});
+
+test("the cluster version stays at etcd's until a migration is finalized", () => {
+  assert.deepEqual(getProposals("3.5.0", true), []);
 });

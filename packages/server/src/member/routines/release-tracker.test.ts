@@ -17,11 +17,14 @@ function createTracker(
   members: readonly Member[],
   reported: ReadonlyMap<bigint, string>,
   reply: () => Reply<undefined> = () => new Reply(),
+  isMigrating = false,
 ) {
   const published: ClusterMemberAttrSetRequest[] = [];
   const releases = new ReleaseTracker({
     memberId: 1n,
-    state: { cluster: { members: () => members } } as unknown as ReleaseTrackerOptions["state"],
+    state: {
+      cluster: { members: () => members, isMigrating },
+    } as unknown as ReleaseTrackerOptions["state"],
     transport: { build: (id) => (reported.has(id) ? { release: reported.get(id) } : undefined) },
     proposals: {
       submit: (_kind, message) => {
@@ -100,4 +103,16 @@ test("advertised capabilities decide, and a version string counts only for relea
   assert.equal(names(releases.lacking("live-restore")), "m2,m5");
   assert.equal(names(releases.unproven("live-restore")), "m3");
   assert.equal(names(releases.lacking("backup-settings")), "m2,m3,m4,m5");
+});
+
+test("no peer's release is published during a migration, because etcd crashes on that entry", () => {
+  const members = [createMember(1n, ["http://m1"]), createMember(2n, ["http://m2"])];
+  const { releases, published } = createTracker(
+    members,
+    new Map([[2n, KVORUM_VERSION]]),
+    undefined,
+    true,
+  );
+  releases.tick(0);
+  assert.deepEqual(published, []);
 });

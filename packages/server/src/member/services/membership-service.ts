@@ -33,7 +33,7 @@ export interface MembershipServiceOptions {
   readonly releases: Pick<ReleaseTracker, "list">;
   readonly learnersMax: number;
   /** See `MemberHooks.checkForEtcd`. */
-  readonly checkForEtcd: () => void;
+  readonly checkForEtcd: (peerURLs: readonly string[]) => void;
 }
 
 export class MembershipService implements ClusterInterface {
@@ -109,7 +109,7 @@ export class MembershipService implements ClusterInterface {
   /** Only the leader knows a learner's progress, so other members forward the request to it. */
   async memberPromote(id: bigint): Promise<MemberMessage[]> {
     const { driver, cluster, transport, reads } = this.#options;
-    this.#options.checkForEtcd();
+    this.#options.checkForEtcd([]);
     if (driver.isLeader) return this.promoteAsLeader(id);
     const leader = transport.peer(driver.leader);
     if (leader === undefined) throw EtcdError.from(EtcdErrors.noLeader);
@@ -150,7 +150,7 @@ export class MembershipService implements ClusterInterface {
     isPromote: boolean,
   ): Promise<MemberMessage[]> {
     const { ids, cluster, driver, proposals, learnersMax } = this.#options;
-    this.#options.checkForEtcd();
+    this.#options.checkForEtcd(isPromote || type === "ConfChangeRemoveNode" ? [] : member.peerURLs);
     const change: MemberChange = { requestId: ids.next(), isPromote, member };
     cluster().validate(toChangeKind(type), change, learnersMax);
     const applied = proposals.register(change.requestId);

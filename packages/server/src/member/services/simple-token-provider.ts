@@ -38,8 +38,9 @@ export class SimpleTokenProvider implements TokenProvider {
     const { proposals, state, isShadow } = this.#options;
     const request = { name: caller.user, password: "", simpleToken: draft.split(".")[0]! };
     const logged = isShadow() ? undefined : await proposals.submit("authenticate", request, caller);
-    if (state.auth.revision !== caller.authRevision)
+    if (state.auth.revision !== caller.authRevision) {
       throw EtcdError.from(EtcdErrors.authOldRevision);
+    }
     if (logged !== undefined) return logged.token!;
     state.tokens.assign(hashToken(draft), caller.user);
     return draft;

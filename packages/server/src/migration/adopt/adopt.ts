@@ -10,7 +10,7 @@
 
 import type { Env } from "../../env/env.ts";
 import { replaceFile, tryStat } from "../../env/file-io.ts";
-import { lockFile } from "../../env/file-lock.ts";
+import type { lockFile } from "../../env/file-lock.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { createPrivateDirectory } from "../../env/private-directory.ts";
 import { FileSource } from "../../env/random-access-source.ts";
@@ -31,6 +31,7 @@ export interface AdoptOptions {
   readonly engines: Engines;
   readonly dataDir: string;
   readonly walDir: string;
+  readonly lock: typeof lockFile;
   /** Rejects if the member must not be converted. */
   readonly check: (member: EtcdMember) => Promise<void>;
 }
@@ -63,12 +64,14 @@ export async function adoptEtcdData(options: AdoptOptions): Promise<void> {
     );
   }
   if (!(await exists(fs, `${memberDir}/snap/db`))) return;
-  const unlock = lockFile(`${memberDir}/snap/db`);
-  if (unlock === "busy")
+  const unlock = options.lock(`${memberDir}/snap/db`);
+  if (unlock === "busy") {
     throw new StartError(`data directory ${dataDir} is in use: stop etcd first`);
+  }
   try {
-    if (!(await exists(fs, walDir)))
+    if (!(await exists(fs, walDir))) {
       throw new StartError(`etcd's write-ahead log (${walDir}) is missing: correct --wal-dir`);
+    }
     const member = await readEtcdMember(fs, `${memberDir}/snap`, walDir);
     await options.check(member);
     const fields = { "data-dir": dataDir, "local-member-id": formatId(member.identity.memberId) };
@@ -185,8 +188,9 @@ async function install(fs: FileSystem, memberDir: string, walDir: string): Promi
     await createPrivateDirectory(fs, `${memberDir}/${KEPT}`);
     await move(fs, ["snap"], memberDir, `${memberDir}/${KEPT}`);
   }
-  if (await exists(fs, stagedLog))
+  if (await exists(fs, stagedLog)) {
     await move(fs, await listEtcdSegments(fs, stagedLog), stagedLog, walDir);
+  }
   await fs.remove(stagedLog);
   await move(fs, await fs.readdir(stagedStore), stagedStore, memberDir);
   await writePointer(fs, memberDir, 1);

@@ -56,8 +56,9 @@ function append(log: EtcdLog, entry: Entry, appliedIndex: number): void {
   const kept = entry.index - (log.entries[0]?.index ?? 0);
   // A gap follows a snapshot from the leader.
   log.entries.length = kept < 0 || kept > log.entries.length ? 0 : kept;
-  if ((log.notable.at(-1)?.index ?? 0) >= entry.index)
+  if ((log.notable.at(-1)?.index ?? 0) >= entry.index) {
     log.notable = log.notable.filter(({ index }) => index < entry.index);
+  }
   const isKept = entry.index >= appliedIndex - KEPT_ENTRIES_MAX;
   const isNotable = entry.type !== "EntryNormal" || isV2Write(entry);
   if (!isKept && !isNotable) return;
@@ -96,7 +97,11 @@ async function readLog(fs: FileSystem, walDir: string, appliedIndex: number): Pr
 
 async function readHeader(fs: FileSystem, path: string): Promise<DatabaseHeader> {
   const source = await FileSource.open(fs, path);
-  return readDatabaseHeader(source).finally(() => source.close());
+  try {
+    return await readDatabaseHeader(source);
+  } finally {
+    await source.close();
+  }
 }
 
 /** etcd 3.5 takes its members from the snapshot and the log, and may have left outdated ones in its database. */
@@ -137,6 +142,12 @@ async function rejectV2Keys(
   if (isInSnapshot || isInLog) throw new StartError(V2_KEYS_PROBLEM);
 }
 
+/** A snapshot from the leader replaces the log, but etcd's files keep the old entries, which can reach beyond it. */
+function dropReplaced(log: EtcdLog, { index, term }: LogPosition): void {
+  if (!log.entries.some((entry) => entry.index === index && entry.term !== term)) return;
+  log.entries = log.entries.filter((entry) => entry.index > index && entry.term >= term);
+}
+
 /** Returns the entries around the applied one, or none if the log belongs to the time before a snapshot. */
 function continueFrom(
   { entries, hardState }: EtcdLog,
@@ -158,8 +169,9 @@ function continueFrom(
     );
   }
   const [oldest] = all;
-  if (oldest === undefined || oldest.index > applied.index)
+  if (oldest === undefined || oldest.index > applied.index) {
     return { previous: applied, entries: all };
+  }
   return { previous: { index: oldest.index, term: oldest.term }, entries: all.slice(1) };
 }
 
@@ -173,8 +185,9 @@ export async function readEtcdMember(
   let header = await readHeader(fs, databasePath);
   const log = await readLog(fs, walDir, header.index);
   const { identity, hardState } = log;
-  if (identity === undefined)
+  if (identity === undefined) {
     throw new StartError(`etcd's write-ahead log (${walDir}) is missing: correct --wal-dir`);
+  }
   // etcd records a snapshot before the hard state that makes it valid.
   const snapshot = log.snapshots.findLast(({ index }) => index > 0 && index <= hardState.commit);
   if (snapshot !== undefined && snapshot.index > header.index) {
@@ -194,6 +207,7 @@ export async function readEtcdMember(
     );
   }
   await rejectV2Keys(fs, snapDir, snapshot, log);
+  if (snapshot !== undefined) dropReplaced(log, snapshot);
   const isAtSnapshot = snapshot !== undefined && snapshot.index >= header.index;
   const { index, term } = isAtSnapshot ? snapshot : header;
   const confState = findConfState(

@@ -42,8 +42,9 @@ function toRecord(type: number, data: Uint8Array): EtcdRecord {
   if (type === TYPE.state) return { hardState: decodeEtcdHardState(data) };
   if (type === TYPE.crc) return {};
   const fields = new Fields(data);
-  if (type === TYPE.metadata)
+  if (type === TYPE.metadata) {
     return { identity: { memberId: fields.id(1), clusterId: fields.id(2) } };
+  }
   if (type !== TYPE.snapshot) throw new DecodeError(`unknown record type ${type}`);
   const confState = decodeEtcdConfState(fields.bytes(3));
   return { snapshot: { index: fields.number(1), term: fields.number(2), confState } };

@@ -6,9 +6,12 @@ import {
   AlarmRequest_AlarmAction,
   AlarmType,
   type DeleteRangeRequest,
+  EtcdError,
+  EtcdErrors,
   type PutRequest,
   type TxnRequest,
 } from "@kvorum/proto";
+import { quote } from "@kvorum/proto/go";
 import { checkNameLength } from "../../auth/auth-store.ts";
 import { isMember } from "../../auth/caller.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
@@ -66,6 +69,8 @@ const KINDS: ReadonlySet<RaftRequestKind> = new Set<RaftRequestKind>([
   "clusterVersionSet",
 ]);
 
+const PLAIN_URL = /^https?:\/\/(?:[\w.-]+|\[[0-9a-fA-F:.]+\]):\d{1,5}$/;
+
 interface Allowlist {
   readonly kinds: ReadonlySet<RaftRequestKind>;
   /** The v2 requests that the version applies, by the kind that stands for them. */
@@ -86,8 +91,9 @@ function isAllowed({ type, data }: Entry, { kinds, v2Kinds }: Allowlist): boolea
   const kind = peekRequestKind(data);
   if (kind === undefined || !hasEtcdMark(data)) return false;
   const original = findOriginal(data);
-  if (original !== undefined)
+  if (original !== undefined) {
     return decodeV2Request(original) === undefined || v2Kinds.includes(kind);
+  }
   if (kind !== "clusterMemberAttrSet") return kinds.has(kind);
   const { request } = decodeRaftRequest(data);
   return request?.kind === kind && request.message.memberAttributes !== undefined;
@@ -96,8 +102,9 @@ function isAllowed({ type, data }: Entry, { kinds, v2Kinds }: Allowlist): boolea
 /** Returns why the message must not be sent to an etcd member, or undefined if it may. */
 export function findViolation({ type, entries }: Message, etcdMinor: number): string | undefined {
   const allowlist = ALLOWLISTS.get(etcdMinor);
-  if (allowlist === undefined || !MESSAGES.has(type))
+  if (allowlist === undefined || !MESSAGES.has(type)) {
     return `etcd 3.${etcdMinor} does not accept ${type}`;
+  }
   const entry = entries.find((candidate) => !isAllowed(candidate, allowlist));
   return (
     entry &&
@@ -108,8 +115,9 @@ export function findViolation({ type, entries }: Message, etcdMinor: number): st
 /** Throws an `EtcdError` if etcd would crash on the request, or its members would disagree about it. */
 export function checkProposal(request: RaftRequest, state: StateMachine): void {
   const { kind, message, caller, etcdMinor = 0 } = request;
-  if (ALLOWLISTS.get(etcdMinor)?.kinds.has(kind) !== true)
+  if (ALLOWLISTS.get(etcdMinor)?.kinds.has(kind) !== true) {
     state.cluster.checkFinalized("this request");
+  }
   if (kind === "authUserAdd" || kind === "authRoleAdd") checkNameLength(message.name);
   if (kind === "txn") {
     checkNoDeletedReuse(message);
@@ -121,10 +129,23 @@ export function checkProposal(request: RaftRequest, state: StateMachine): void {
     Object.values<number>(AlarmType).includes(message.alarm) &&
     Object.values<number>(AlarmRequest_AlarmAction).includes(message.action);
   if (!isKnown) throw invalidArgument("unknown alarm or action");
+  // On etcd 3.5, a change of either alarm lifts the restrictions of the other.
+  if (isMember(caller) && state.alarms.isActive(AlarmType.CORRUPT)) {
+    throw EtcdError.from(EtcdErrors.corrupt);
+  }
   // This member may be the one that is wrong, and the alarm would stop all writes.
   if (message.alarm === AlarmType.CORRUPT && isMember(caller)) {
     throw failedPrecondition("Kvorum raises no CORRUPT alarm during a migration from etcd");
   }
+}
+
+/** etcd crashes when it applies a URL that Go cannot parse. Go and Kvorum agree on this form. */
+export function checkPeerUrls(urls: readonly string[]): void {
+  const odd = urls.find((url) => !PLAIN_URL.test(url) || !URL.canParse(url));
+  if (odd === undefined) return;
+  throw invalidArgument(
+    `etcd may not accept the peer URL ${quote(odd)}: use the form https://HOST:PORT`,
+  );
 }
 
 function collectWrites(

@@ -23,8 +23,9 @@ function* parseNumber(): Parser<number> {
 
 function* parseFrame(): Parser<Buffer> {
   const length = yield* parseNumber();
-  if (length > MESSAGE_BYTES_MAX)
+  if (length > MESSAGE_BYTES_MAX) {
     throw new RangeError(`a message of ${length} bytes exceeds the limit`);
+  }
   return yield length;
 }
 
@@ -41,8 +42,9 @@ function* parseAppends(output: Message[]): Parser<never> {
       previous = decodeEtcdMessage(yield* parseFrame());
     } else if (type === APPEND.entries && previous !== undefined) {
       const entries: Entry[] = [];
-      for (let count = yield* parseNumber(); count > 0; count--)
+      for (let count = yield* parseNumber(); count > 0; count--) {
         entries.push(decodeEtcdEntry(yield* parseFrame()));
+      }
       const index: number = previous.index + previous.entries.length;
       previous = {
         ...previous,

@@ -1,6 +1,6 @@
 import type { MemberDetails } from "@kvorum/proto";
-import type { Store } from "../keyspace/pages.ts";
-import type { Session } from "../session/session.ts";
+import type { Store } from "../../keyspace/pages.ts";
+import type { Session } from "../../session/session.ts";
 
 /**
  * Returns the store from which to read the history. A shadow member has it, but accepts no writes. If the session's only
