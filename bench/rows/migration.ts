@@ -10,13 +10,13 @@ async function measureStall(
   application: Application,
   change: (member: Member) => Promise<void>,
 ) {
-  await application.report();
+  await application.takeStallMs();
   let value = 0;
   for (const member of mixed.members) {
     await mixed.moveLeader(member);
     await change(member);
     await mixed.waitUntilHealthy();
-    value = Math.max(value, (await application.report()).stallMs);
+    value = Math.max(value, await application.takeStallMs());
   }
   return { value };
 }

@@ -14,6 +14,7 @@ export class Application {
   readonly #lines: AsyncIterator<string>;
   readonly #errors: Promise<string>;
   readonly #closed: Promise<unknown[]>;
+  #stallMs = 0;
 
   private constructor(child: ChildProcess) {
     this.#child = child;
@@ -36,15 +37,17 @@ export class Application {
     return application;
   }
 
-  /** Resolves to all acknowledged writes, and the longest time without one since the last call. */
-  async report(): Promise<{ writes: number; stallMs: number }> {
-    this.#child.stdin!.write("\n");
-    return JSON.parse(await this.#readLine());
+  /** Resolves to the longest time without an acknowledged write since the last call. */
+  async takeStallMs(): Promise<number> {
+    await this.#countWrites();
+    const stallMs = this.#stallMs;
+    this.#stallMs = 0;
+    return stallMs;
   }
 
   async waitForWrites(count = 10): Promise<void> {
-    const target = (await this.report()).writes + count;
-    await waitFor(async () => (await this.report()).writes >= target, "the application's writes");
+    const target = (await this.#countWrites()) + count;
+    await waitFor(async () => (await this.#countWrites()) >= target, "the application's writes");
   }
 
   /** Fails if a write was lost, the watch had a gap, or the lock was lost. */
@@ -55,6 +58,13 @@ export class Application {
 
   kill(): void {
     this.#child.kill("SIGKILL");
+  }
+
+  async #countWrites(): Promise<number> {
+    this.#child.stdin!.write("\n");
+    const { writes, stallMs } = JSON.parse(await this.#readLine());
+    this.#stallMs = Math.max(this.#stallMs, stallMs);
+    return writes;
   }
 
   async #readLine(): Promise<string> {

@@ -19,11 +19,14 @@ export async function runRoundTrip(
     await application.waitForWrites();
     assert.equal(await mixed.waitUntilHealthy(), phase, stage);
     await mixed.checkHashes();
-    log(stage);
+    log(`${stage}; writes stalled for up to ${await application.takeStallMs()} ms`);
   };
   const convertAll = async (): Promise<void> => {
     for (const member of members) {
       const id = await mixed.idOf(member);
+      if ((await mixed.leader()) === member) {
+        await mixed.moveLeader(members.find((other) => other !== member)!);
+      }
       await mixed.adopt(member);
       assert.equal(await mixed.idOf(member), id);
       await check(`${member.name} adopted`, member === members.at(-1) ? "converted" : "mixed");

@@ -38,7 +38,7 @@ describe("a shadow member", { skip: await findSkipReason("3.7") }, () => {
       await ctl.out("undo", "/app/a");
       assert.equal(await mixed.ctl(etcd).out("get", "/app/a"), "/app/a\none\n");
       const isListed = async () =>
-        (await put("busy")) && /\/app\/a/.test(await ctl.out("top", "--once"));
+        (await put("busy")) && /^root +0[^]*^\/app\/a /m.test(await ctl.out("top", "--once"));
       await waitFor(isListed, "the write in top");
 
       const file = join(mixed.cluster.dir, "restored.db");
@@ -55,6 +55,21 @@ describe("a shadow member", { skip: await findSkipReason("3.7") }, () => {
       assert.ok(readFileSync(file).includes("two"));
       await mixed.ctl().out("status");
       await mixed.removeShadow(shadow);
+    }));
+
+  test("joins with root's password, and leads a password user to the etcd members", () =>
+    withCluster({ size: 1 }, async (mixed) => {
+      for (const line of ["user add root:secret", "user grant-role root root", "auth enable"]) {
+        await mixed.ctl().out(...line.split(" "));
+      }
+      const shadow = await mixed.startShadow({ "shadow-password": "secret" });
+      const asRoot = (...args: string[]) => mixed.ctl(shadow).out("--user=root:secret", ...args);
+      await waitFor(() => asRoot("migrate", "status"), "migrate status");
+      await mixed.ctl(mixed.members[0]!).out("--user=root:secret", "put", "key", "value");
+      await asRoot("undo", "key");
+      assert.equal(await asRoot("get", "key"), "");
+      await asRoot("migrate", "remove-shadow");
+      assert.ok(!shadow.log.some((line) => line.includes("secret")));
     }));
 
   test("stops itself when its data differs, and raises no alarm", () =>

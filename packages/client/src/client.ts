@@ -18,9 +18,12 @@ export interface ClientOptions extends TransportOptions {
   readonly autoSyncIntervalMs?: number | undefined;
   /**
    * Provides the auth token that is sent with every call. Called before the first call, and again when a server rejects
-   * the token. It may make calls through the client if it sets `withoutToken`.
+   * the token. It may make calls through the client if it sets `withoutToken`. `endpoint` is a member that has
+   * rejected the token in a call addressed to it. It should issue the next, because etcd rejects a shadow member's.
    */
-  readonly authToken?: ((client: Client) => Promise<string | undefined>) | undefined;
+  readonly authToken?:
+    | ((client: Client, endpoint?: string) => Promise<string | undefined>)
+    | undefined;
 }
 
 /**
@@ -49,7 +52,7 @@ export class Client extends Namespace {
     if (autoSyncIntervalMs > 0) {
       this.#syncTimer = setInterval(() => void this.#autoSync(log), autoSyncIntervalMs).unref();
     }
-    if (authToken !== undefined) invoker.useTokens(() => authToken(this));
+    if (authToken !== undefined) invoker.useTokens((endpoint) => authToken(this, endpoint));
   }
 
   /** The current endpoints: the configured ones, or the result of the last sync or `setEndpoints`. */
@@ -138,9 +141,10 @@ export async function passwordToken(
   client: Client,
   credentials: Credentials,
   timeoutMs: number,
+  endpoint?: string,
 ): Promise<string | undefined> {
   try {
-    const options = { withoutToken: true, timeoutMs };
+    const options = { withoutToken: true, timeoutMs, endpoint };
     const { token } = await client.call(Auth.authenticate, { ...credentials }, options);
     return token;
   } catch (error) {

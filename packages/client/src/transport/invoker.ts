@@ -24,7 +24,7 @@ import { toEtcdError } from "./to-etcd-error.ts";
 
 const API_VERSION = "3.7";
 
-export type TokenSource = () => Promise<string | undefined>;
+export type TokenSource = (endpoint: string | undefined) => Promise<string | undefined>;
 
 export class Invoker {
   readonly #options: TransportOptions;
@@ -33,6 +33,8 @@ export class Invoker {
   readonly #leaderCheck: LeaderCheck | undefined;
   #fetchToken: TokenSource | undefined;
   #token: Promise<string | undefined> | undefined;
+  /** The endpoint that has rejected the last token in a call that no other endpoint could take. */
+  #rejectedBy: string | undefined;
 
   constructor(options: TransportOptions) {
     this.#options = options;
@@ -212,6 +214,7 @@ export class Invoker {
   #shouldRetry(error: EtcdError, policy: RetryPolicy, options: CallOptions): boolean {
     if (isStaleToken(error) && this.hasTokenSource && options.withoutToken !== true) {
       this.discardToken();
+      this.#rejectedBy = options.endpoint;
       return true;
     }
     // A certificate needs no renewal: users or roles changed while the request was in the log, and it had no effect.
@@ -253,7 +256,8 @@ export class Invoker {
 
   async #currentToken(): Promise<string | undefined> {
     if (this.#fetchToken === undefined) return undefined;
-    this.#token ??= this.#fetchToken();
+    this.#token ??= this.#fetchToken(this.#rejectedBy);
+    this.#rejectedBy = undefined;
     try {
       return await this.#token;
     } catch (error) {

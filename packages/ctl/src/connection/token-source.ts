@@ -55,5 +55,5 @@ export async function readLogin(
 export function createTokenSource(login: Login, flags: FlagValues): ClientOptions["authToken"] {
   if ("token" in login) return () => Promise.resolve(login.token);
   const timeoutMs = flags.number("dial-timeout") / MILLISECOND;
-  return (client) => passwordToken(client, login, timeoutMs);
+  return (client, endpoint) => passwordToken(client, login, timeoutMs, endpoint);
 }

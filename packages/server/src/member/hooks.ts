@@ -5,7 +5,7 @@ import type { PeerRequests } from "./interfaces.ts";
 import type { RaftRequest } from "../state/raft-request.ts";
 
 export interface MemberHooks
-  extends Pick<EntryApplierOptions, "switchStore">,
+  extends Required<Pick<EntryApplierOptions, "onEtcdEntry" | "switchStore">>,
     Pick<PeerRequests, "diagnose" | "erase" | "historyChunk" | "historySegments" | "restoreSpace"> {
   /** The log after this index must not be released. */
   retainedAfter(): number;
@@ -44,6 +44,7 @@ export const DEFAULT_HOOKS: Readonly<MemberHooks> = {
   checkPassword: (check) => check(),
   isShadow: () => false,
   checkForEtcd: () => undefined,
+  onEtcdEntry: () => undefined,
   switchStore: unavailable,
   diagnose: unavailable,
   erase: unavailable,

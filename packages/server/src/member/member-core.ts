@@ -112,6 +112,7 @@ export class MemberCore {
       learnersMax: settings.flags["max-learners"],
       log,
       applyConfChange: (change) => this.node.applyConfChange(change),
+      onEtcdEntry: (request, bytes) => context.hooks.onEtcdEntry(request, bytes),
       onRemoved: context.onRemoved,
       switchStore: (...commit) => context.hooks.switchStore(...commit),
     });

@@ -32,7 +32,7 @@ const REMEDIES = [
     EtcdErrors.peerUrlExists,
     "choose another --initial-advertise-peer-urls, or remove the member that has it",
   ],
-  [EtcdErrors.authFailed, "correct --shadow-password"],
+  [EtcdErrors.authFailed, "correct ETCD_SHADOW_PASSWORD or --shadow-password"],
   ...[EtcdErrors.permissionDenied, EtcdErrors.userEmpty, EtcdErrors.userNotFound].map(
     (error) =>
       [
@@ -70,6 +70,7 @@ export async function addShadow(options: ShadowOptions): Promise<BootstrapState>
         ? undefined
         : (own) => passwordToken(own, { name: "root", password }, TIMEOUT_MS),
   });
+  env.log.info("asking etcd to add this member as a learner", { endpoints: shadow });
   try {
     return await addLearner(client, options);
   } catch (error) {
@@ -122,6 +123,7 @@ async function addLearner(
         !(error instanceof EtcdError && error.is(EtcdErrors.unhealthy))
       )
         throw error;
+      log.info("waiting for all etcd members to be connected");
       await sleep(clock, RETRY_MS);
     }
   }

@@ -24,6 +24,7 @@ const LATEST = 0;
 const INTERVAL_MS_MIN = 1_000;
 /** Hashing reads the whole database on both members, so it takes at most this fraction of the time. */
 const TIME_FRACTION = 1 / 50;
+const AWAITED_TIME_FRACTION = 1 / 2;
 
 /** A compaction that only one member has finished can change the hash of its revision, so one difference proves nothing. */
 const MISMATCHES_MIN = 3;
@@ -57,9 +58,12 @@ export class HashVerifier {
       .catch((error: unknown) => env.log.debug("failed to compare hashes with etcd", { error }))
       .finally(() => {
         const endMs = env.clock.monotonicMs();
-        const isConfirming = this.#mismatches > 0 && this.mismatchRevision === undefined;
-        this.#nextMs =
-          endMs + Math.max(INTERVAL_MS_MIN, isConfirming ? 0 : (endMs - nowMs) / TIME_FRACTION);
+        // An operator waits for the first verdict, and for that on a difference.
+        const isAwaited =
+          this.mismatchRevision === undefined &&
+          (this.#mismatches > 0 || this.verifiedRevision === 0);
+        const fraction = isAwaited ? AWAITED_TIME_FRACTION : TIME_FRACTION;
+        this.#nextMs = endMs + Math.max(INTERVAL_MS_MIN, (endMs - nowMs) / fraction);
         this.#isRunning = false;
       });
   }

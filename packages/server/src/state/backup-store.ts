@@ -11,6 +11,7 @@ import {
 } from "@kvorum/proto";
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
+import { isMigratingStore } from "../membership/cluster.ts";
 
 /** Snapshot files omit this record, so a restored cluster cannot continue the original's timeline or inherit its location. */
 export const backupRecordKey: Buffer = Buffer.from("backup");
@@ -110,6 +111,11 @@ export class BackupStore {
   change(change: BackupChange, index: number, timeMs: number): BackupChangeResult {
     this.#run = { first: index === this.#run.last + 1 ? this.#run.first : index, last: index };
     return this.changeLocally(change, index, timeMs);
+  }
+
+  /** True while a migration from etcd keeps the record out of the log, so that it is lost with the data directory. */
+  get isLocal(): boolean {
+    return isMigratingStore(this.#backend);
   }
 
   /** Applies a change that has no entry of its own, because etcd's log cannot hold it. `index` is the applied index. */

@@ -53,7 +53,8 @@ const OLDER_BUILD_MESSAGE =
   "was written by an older build in a format that is no longer supported: " +
   "save a snapshot with that build and restore it, or let the member rejoin the cluster";
 const ETCD_MESSAGE =
-  "was written by etcd: start kvorum with --adopt-etcd-data to convert it, or " +
+  "was written by etcd: start kvorum with --adopt-etcd-data to convert it (with --config-file, add " +
+  "adopt-etcd-data: true to the file), or " +
   "start etcd on it, save a snapshot, and restore that with kvorumctl snapshot restore";
 /** The directory of etcd's database. */
 const ETCD_DIRECTORY = "snap";

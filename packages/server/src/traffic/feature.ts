@@ -1,6 +1,7 @@
 /** Traffic control: counts each client's load, and enforces limits and blocks before a request reaches the member. */
 import type { Feature, RunningFeature } from "../member/feature.ts";
 import { NONE } from "../raft/messages.ts";
+import { countEtcdWrite } from "./etcd-writes.ts";
 import { Metering } from "./metering.ts";
 import { trafficMethods } from "./methods.ts";
 import type { TrafficControl } from "./traffic-control.ts";
@@ -38,7 +39,13 @@ export function trafficFeature({ readBusyMs }: TrafficDeps): Feature<RunningTraf
           };
         },
         metrics: () => control.throttle.metrics(),
-        hooks: { checkPassword: (check) => control.timePassword(check) },
+        hooks: {
+          checkPassword: (check) => control.timePassword(check),
+          // Several voters would each count the same writes.
+          onEtcdEntry: (request, bytes) => {
+            if (host.hooks.isShadow()) countEtcdWrite(control.usage, request, bytes);
+          },
+        },
       };
     },
   };

@@ -120,7 +120,9 @@ function switchSteps(etcd: readonly MemberState[]): string[] {
   const order = etcd.toSorted((a, b) => isLeader(a) - isLeader(b)).map(({ name }) => name);
   return [
     `To switch, save a snapshot, and then convert one member at a time: ${order.join(", ")}.`,
+    "  If it is the leader, first run kvorumctl move-leader ID.",
     "  Stop etcd, and run kvorum with the same flags and ETCD_ADOPT_ETCD_DATA=true.",
+    "  With --config-file, add adopt-etcd-data: true to the file instead.",
     "  Continue when this succeeds: kvorumctl migrate status",
     "Once you are sure to stay: kvorumctl migrate finalize",
   ];
@@ -152,13 +154,18 @@ export const migrateCheck: Command = async (context) => {
   const canShadow = problems.length === 0;
   if (canShadow) problems.push(...findVersionProblems(state, "voter"));
   const isReady = problems.length === 0;
-  const next = canShadow
-    ? [
-        "To try Kvorum, start a shadow member on another host. Replace the words in capitals:",
-        ...shadowCommand(etcd, hasAuth, flags).map((line) => `  ${line}`),
-        ...(isReady ? switchSteps(etcd) : []),
-      ]
-    : [];
+  const hasShadow = state.members.some(({ isLearner, hasStarted }) => isLearner && !hasStarted);
+  if (hasShadow) {
+    notes.push("before you switch, remove a shadow member: kvorumctl migrate remove-shadow");
+  }
+  const trial =
+    hasShadow || isMigrating(state)
+      ? []
+      : [
+          "To try Kvorum, start a shadow member on another host. Replace the words in capitals:",
+          ...shadowCommand(etcd, hasAuth, flags).map((line) => `  ${line}`),
+        ];
+  const next = canShadow ? [...trial, ...(isReady ? switchSteps(etcd) : [])] : [];
   const verdict = isReady
     ? "Kvorum can take over this cluster."
     : "Until that is fixed, Kvorum can only follow this cluster.";

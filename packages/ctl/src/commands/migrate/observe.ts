@@ -1,5 +1,5 @@
 /** Reads a cluster for the `migrate` commands. */
-import { Auth } from "@kvorum/proto";
+import { Auth, EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { CommandContext } from "../../command.ts";
 import { tlsOptions } from "../../connection/client-options.ts";
 import { CtlError } from "../../ctl-error.ts";
@@ -62,5 +62,13 @@ export async function observeCluster(context: CommandContext): Promise<ObservedC
 }
 
 export async function isAuthEnabled({ client, call }: Session): Promise<boolean> {
-  return (await call((options) => client.call(Auth.authStatus, {}, options))).enabled;
+  try {
+    return (await call((options) => client.call(Auth.authStatus, {}, options))).enabled;
+  } catch (error) {
+    if (!(error instanceof EtcdError && error.is(EtcdErrors.permissionDenied))) throw error;
+    throw new CtlError(
+      ExitCode.error,
+      "permission denied: authenticate as a user with the root role",
+    );
+  }
 }

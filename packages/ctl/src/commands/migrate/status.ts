@@ -8,6 +8,7 @@ import {
   membersDown,
 } from "../../diagnosis/checks/membership.ts";
 import { findMissingFlags, listEtcdMembers, migration } from "../../diagnosis/checks/migration.ts";
+import { archive } from "../../diagnosis/checks/backups.ts";
 import { links, reads } from "../../diagnosis/checks/network.ts";
 import { diagnose, isHealthy } from "../../diagnosis/diagnose.ts";
 import type { Check, Finding } from "../../diagnosis/finding.ts";
@@ -47,6 +48,22 @@ const readiness: Check = {
     }),
 };
 
+/** The next member must not be stopped while one has no vote. */
+const unpromoted: Check = {
+  name: "learners",
+  examine: ({ members }) =>
+    members
+      .filter(
+        ({ isLearner, isReadReplica, hasStarted }) => isLearner && !isReadReplica && hasStarted,
+      )
+      .map(({ id, name }) => ({
+        where: name,
+        severity: "warning",
+        problem: "is still a learner",
+        next: [`send this to the leader: kvorumctl member promote ${hexId(id)}`],
+      })),
+};
+
 function getPhase(state: ClusterState): { readonly phase: string; readonly text: string } {
   const etcd = listEtcdMembers(state).map(({ name }) => sanitize(name));
   const isAnyDown = state.members.some(({ status }) => "missing" in status);
@@ -54,7 +71,9 @@ function getPhase(state: ClusterState): { readonly phase: string; readonly text:
     if (etcd.length > 0) {
       return {
         phase: "etcd",
-        text: "No member that responds runs Kvorum. To begin: kvorumctl migrate check",
+        text: isAnyDown
+          ? "All members that respond run etcd."
+          : "All members run etcd. To begin: kvorumctl migrate check",
       };
     }
     return { phase: "none", text: "The cluster runs Kvorum, and no migration is in progress." };
@@ -88,6 +107,8 @@ export const migrateStatus: Command = async (context) => {
     applyLag,
     migration,
     readiness,
+    unpromoted,
+    archive,
   ]);
   const lag = applyLagByMember(state);
   const { phase, text } = getPhase(state);

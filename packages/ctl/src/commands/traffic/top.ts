@@ -15,6 +15,7 @@ import {
   requestTop,
   SECTIONS,
   type TopSample,
+  withoutShadowed,
 } from "../../diagnosis/traffic/top-sample.ts";
 import { alignLines } from "../../printers/columns.ts";
 import type { Listing } from "../../report.ts";
@@ -105,5 +106,8 @@ export const top: Command = async (context) => {
   requireAnyAnswer(answers);
   const sample = mergeTop(answers, order);
   if (sample.isPartial) io.err(`${PARTIAL_NOTE}\n`);
-  return printAnswers(context, answers, topReport(sample, limit));
+  if (answers.some(({ isShadow }) => isShadow)) {
+    io.err("Of etcd's clients, only writes are shown.\n");
+  }
+  return printAnswers(context, withoutShadowed(answers), topReport(sample, limit));
 };

@@ -136,11 +136,10 @@ function describeUnstarted(
   isHeard: boolean,
   state: ClusterState,
 ): Failure {
+  const mayBeShadow = isLearner && (isMigrating(state) || serviceName(state) === "etcd");
+  const shadow = mayBeShadow ? ["if it is a shadow member, add its client URL to --endpoints"] : [];
   if (isHeard) {
-    const next = ["wait until it has caught up: kvorumctl status --watch"];
-    if (isLearner && (isMigrating(state) || serviceName(state) === "etcd")) {
-      next.push("if it is a shadow member, add its client URL to --endpoints");
-    }
+    const next = [...shadow, "wait until it has caught up: kvorumctl status --watch"];
     return { severity: "warning", problem: "is joining, and serves no clients yet", next };
   }
   const problem = "was added and has not started yet";
@@ -149,7 +148,7 @@ function describeUnstarted(
   // A learner does not count toward the quorum, and `member replace` may be waiting for it.
   if (isLearner) {
     const start = "otherwise start it with the settings that were printed when it was added";
-    return { severity: "warning", problem, next: [checkLog, start] };
+    return { severity: "warning", problem, next: [...shadow, checkLog, start] };
   }
   const start = "otherwise start it with the settings that member add printed, or remove it:";
   return { problem, next: [checkLog, start, `kvorumctl member remove ${hexId(id)}`] };

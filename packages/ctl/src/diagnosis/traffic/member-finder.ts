@@ -26,6 +26,7 @@ export interface Answer<T> {
   readonly result: Observation<T>;
   /** The member's applied index when it was found; 0 if it was not. */
   readonly appliedIndex: number;
+  readonly isShadow?: true;
 }
 
 export interface FoundMember {
@@ -126,7 +127,10 @@ export class MemberFinder {
     }
     const { raftAppliedIndex: appliedIndex, version } = status.value;
     const result = await this.#prober.probe(endpoint, send);
-    if ("value" in result) return { member, result, appliedIndex };
+    if ("value" in result) {
+      const { isShadow = false, name = member } = about?.migration ?? {};
+      return { member: name, result, appliedIndex, ...(isShadow && { isShadow }) };
+    }
     const release = about === undefined ? `etcd ${version}` : `Kvorum ${about.version}`;
     const failure: Missing =
       result.missing === UNSUPPORTED

@@ -83,6 +83,12 @@ function rank(rows: readonly TopRow[], { field }: Order): readonly TopRow[] {
   );
 }
 
+/** Omits the etcd members if a shadow member reports their writes. */
+export function withoutShadowed<T>(answers: readonly Answer<T>[]): readonly Answer<T>[] {
+  if (!answers.some(({ isShadow }) => isShadow)) return answers;
+  return answers.filter(({ result }) => "value" in result || result.kind !== "unsupported");
+}
+
 export function mergeTop(answers: readonly Answer<TopResponse>[], order: Order): TopSample {
   const responses = responsesOf(answers);
   const merge = (section: SectionName): readonly TopRow[] =>
@@ -100,7 +106,7 @@ export function mergeTop(answers: readonly Answer<TopResponse>[], order: Order):
     clients: merge("clients"),
     prefixes: merge("prefixes"),
     keys: merge("keys"),
-    failures: failuresOf(answers),
+    failures: failuresOf(withoutShadowed(answers)),
     isPartial: responses.some(({ response }) => response.partial),
   };
 }

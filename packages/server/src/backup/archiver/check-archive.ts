@@ -26,6 +26,11 @@ export async function checkArchive(target: BackupTarget, backup: BackupStore): P
     const snapshots = await store.list(snapshotDirectory(id));
     isEncrypted = snapshots.some(({ name }) => name.endsWith(".age"));
   }
+  if (!isRelated && owners.length > 0 && backup.isLocal) {
+    throw new ArchiveError(
+      `${store.url} holds the backups of an earlier shadow member or of another cluster; set --backup-to to an empty location`,
+    );
+  }
   if (!isRelated && owners.length > 0) {
     throw new ArchiveError(
       `${store.url} holds the backups of another cluster (${owners[0]}); ` +

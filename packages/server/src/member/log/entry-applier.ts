@@ -36,6 +36,8 @@ export interface EntryApplierOptions {
   /** Applies a membership change to Raft and returns the resulting configuration. */
   readonly applyConfChange: (change: ConfChange) => ConfState;
   readonly onRemoved: () => void;
+  /** Called before an entry with an etcd mark is applied, unless this member has proposed it. */
+  readonly onEtcdEntry?: (request: RaftRequest, bytes: number) => void;
   /** Replaces the store with that of a live restore, which is at the position `applied`. */
   readonly switchStore: (
     accepted: AcceptedCommit,
@@ -78,6 +80,7 @@ export class EntryApplier {
     }
     const { id, request } = decodeRaftRequest(data);
     if (request === undefined) throw CannotApplyError.unknownKind(index);
+    if (request.etcdMinor !== undefined) this.#options.onEtcdEntry?.(request, data.length);
     return this.#applyRequest(id, request, proposals.findById(id, data, request.caller), term);
   }
 
