@@ -145,7 +145,6 @@ describe("adoption", { skip: await findSkipReason("3.7") }, () => {
       assert.equal(listFiles(member.dataDir), corrupt);
       rmSync(walDir, { recursive: true });
       assert.match(await failToStart(second), /write-ahead log .* is missing/);
-      mixed.cluster.members.pop();
     }));
 
   test("three directories that etcdutl has restored form a cluster of both products", () =>
@@ -190,6 +189,5 @@ test("v2 keys are refused", { skip: await findSkipReason("3.5") }, () =>
     delete member.flags["enable-v2"];
     mixed.setKind(member, "kvorum");
     assert.match(await failToStart(member), /has v2 keys/);
-    mixed.cluster.members.pop();
   }),
 );

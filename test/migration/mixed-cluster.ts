@@ -10,12 +10,14 @@ import { launcher, type ServerKind } from "../harness/server-kind.ts";
 import { PermanentError, waitFor } from "../harness/wait-for.ts";
 import { deploy, type Deployment, readTls } from "../soak/deployment.ts";
 
-const TOOLS = { "3.5": "etcd-3.5", "3.6": "etcd-3.6", "3.7": "etcd" } as const;
+const TOOLS = { "3.5.21": "etcd35", "3.5": "etcd-3.5", "3.6": "etcd-3.6", "3.7": "etcd" } as const;
 export type EtcdVersion = keyof typeof TOOLS;
-export const ETCD_VERSIONS = Object.keys(TOOLS) as EtcdVersion[];
+/** The releases that Kvorum can vote beside. */
+export const ETCD_VERSIONS = ["3.5", "3.6", "3.7"] as const;
 
 export const LONG_WAIT = { timeoutMs: 60_000, intervalMs: 200 };
-const CRASH = /^panic: |"level":"(panic|fatal)"/;
+/** Kvorum's refusal to start is fatal too, so that level counts only with a Go file as the caller. */
+const CRASH = /^panic: |^\{"level":"(panic|fatal)","ts":"[^"]*","caller":"[^"]*\.go:/;
 
 /** Builds the release. Returns why it is unavailable, or false. */
 export async function findSkipReason(version: EtcdVersion): Promise<string | false> {

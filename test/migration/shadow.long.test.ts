@@ -97,7 +97,6 @@ describe("a shadow member", { skip: await findSkipReason("3.7") }, () => {
       }
       assert.equal(await mixed.ctl(etcd).out("alarm", "list"), "");
       await mixed.ctl(etcd).out("put", "still", "writable");
-      mixed.cluster.members.pop();
     }));
 
   test("is promoted only with etcd's flags, and then compacts as the leader", () =>

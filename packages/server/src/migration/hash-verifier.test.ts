@@ -5,7 +5,7 @@ import { ManualClock, runEventLoop } from "../env/testing/manual-clock.ts";
 import { silentLog } from "../env/testing/silent-log.ts";
 import { HashVerifier } from "./hash-verifier.ts";
 
-type Respond = (revision: number) => Partial<HashKVResponse>;
+type Respond = (revision: number, clock: ManualClock) => Partial<HashKVResponse>;
 
 /** The local member is at revision 9, with hash 1. Each round is one comparison. */
 function createVerifier(...peers: Respond[]) {
@@ -20,7 +20,7 @@ function createVerifier(...peers: Respond[]) {
     peers: () =>
       peers.map((respond, i) => ({
         id: BigInt(i),
-        requests: { hashKV: async ({ revision }) => toResponse(respond(revision)) },
+        requests: { hashKV: async ({ revision }) => toResponse(respond(revision, clock)) },
       })),
     onMismatch: (_revision, ids) => mismatches.push(ids),
   });
@@ -71,4 +71,17 @@ test("an idle cluster that is compacted to its latest revision is verified", asy
   );
   await run(2);
   assert.equal(verifier.verifiedRevision, 9);
+});
+
+test("an etcd member that hashes slowly is asked rarely", async () => {
+  let asked = 0;
+  const { run } = createVerifier((_revision, clock) => {
+    asked++;
+    clock.advance(100);
+    return { compactRevision: 5 };
+  });
+  await run(20);
+  assert.equal(asked, 5);
+  await run(20);
+  assert.equal(asked, 6);
 });

@@ -22,10 +22,12 @@ export interface HashVerifierOptions {
 
 const LATEST = 0;
 const INTERVAL_MS_MIN = 1_000;
-/** Hashing reads the whole database on both members, so it takes at most this fraction of the time. */
-const TIME_FRACTION = 1 / 50;
-const AWAITED_TIME_FRACTION = 1 / 2;
-
+/** Hashing reads the whole database. It takes at most this fraction of this member's time. */
+const LOCAL_TIME_FRACTION = 1 / 50;
+/** An etcd member applies no writes while it hashes. */
+const ETCD_TIME_FRACTION = 1 / 500;
+/** An operator waits for the first verdict, so this many attempts ignore the fractions. */
+const EAGER_ATTEMPTS = 5;
 /** A compaction that only one member has finished can change the hash of its revision, so one difference proves nothing. */
 const MISMATCHES_MIN = 3;
 
@@ -34,9 +36,12 @@ export class HashVerifier {
   mismatchRevision: number | undefined;
   readonly #options: HashVerifierOptions;
   #nextMs = 0;
+  #isRunning = false;
+  #eagerAttempts = EAGER_ATTEMPTS;
   #mismatches = 0;
   #wasIncomparable = false;
-  #isRunning = false;
+  /** The longest that an etcd member took in the latest comparison. */
+  #etcdMs = 0;
   /** The revision to compare on the next tick, by which time etcd has probably applied it too. */
   #chosenRevision: number | undefined;
 
@@ -54,49 +59,64 @@ export class HashVerifier {
     this.#chosenRevision = revision === undefined ? currentRevision() : undefined;
     if (revision === undefined) return;
     this.#isRunning = true;
+    this.#etcdMs = 0;
     void this.#compare(revision)
       .catch((error: unknown) => env.log.debug("failed to compare hashes with etcd", { error }))
       .finally(() => {
         const endMs = env.clock.monotonicMs();
-        // An operator waits for the first verdict, and for that on a difference.
-        const isAwaited =
-          this.mismatchRevision === undefined &&
-          (this.#mismatches > 0 || this.verifiedRevision === 0);
-        const fraction = isAwaited ? AWAITED_TIME_FRACTION : TIME_FRACTION;
-        this.#nextMs = endMs + Math.max(INTERVAL_MS_MIN, (endMs - nowMs) / fraction);
+        const pauseMs = Math.max(
+          (endMs - nowMs) / LOCAL_TIME_FRACTION,
+          this.#etcdMs / ETCD_TIME_FRACTION,
+        );
+        this.#nextMs = endMs + Math.max(INTERVAL_MS_MIN, --this.#eagerAttempts > 0 ? 0 : pauseMs);
         this.#isRunning = false;
       });
   }
 
   async #compare(chosen: number): Promise<void> {
-    const { hashLocally, currentRevision, peers, onMismatch, env } = this.#options;
+    const { hashLocally, currentRevision, peers, onMismatch } = this.#options;
     // For the revision of a compaction, a member that has not restarted since returns the hash from before it.
     const revision = this.#wasIncomparable && chosen === currentRevision() ? LATEST : chosen;
     const differing: bigint[] = [];
     let local: Promise<Hash> | undefined;
-    this.#wasIncomparable = true;
-    for (const { id, requests } of peers()) {
+    for (const peer of peers()) {
       // Both start at once, because a compaction in between would make them incomparable.
       const [own, remote] = await Promise.all([
         (local ??= hashLocally(revision)),
-        requests
-          .hashKV({ revision })
-          .catch((error: unknown) => env.log.debug("failed to read etcd's hash", { error })),
+        this.#ask(peer, revision),
       ]);
-      if (remote?.compactRevision !== own.compactRevision) continue;
-      if (remote.hashRevision !== chosen || own.hashRevision !== chosen) continue;
-      this.#wasIncomparable = false;
+      if (remote === undefined) continue;
+      this.#wasIncomparable =
+        remote.compactRevision !== own.compactRevision ||
+        remote.hashRevision !== chosen ||
+        own.hashRevision !== chosen;
+      if (this.#wasIncomparable) continue;
       if (remote.hash !== own.hash) {
-        differing.push(id);
+        differing.push(peer.id);
         continue;
       }
       this.verifiedRevision = chosen;
-      this.#mismatches = 0;
+      this.#mismatches = this.#eagerAttempts = 0;
       this.mismatchRevision = undefined;
       return;
     }
-    if (differing.length === 0 || ++this.#mismatches < MISMATCHES_MIN) return;
+    if (differing.length === 0) return;
+    if (++this.#mismatches === 1) this.#eagerAttempts = MISMATCHES_MIN;
+    if (this.#mismatches < MISMATCHES_MIN) return;
     this.mismatchRevision = chosen;
     onMismatch(chosen, differing);
+  }
+
+  async #ask({ requests }: HashPeer, revision: number): Promise<Hash | undefined> {
+    const { clock, log } = this.#options.env;
+    const startMs = clock.monotonicMs();
+    try {
+      const hash = await requests.hashKV({ revision });
+      this.#etcdMs = Math.max(this.#etcdMs, clock.monotonicMs() - startMs);
+      return hash;
+    } catch (error) {
+      log.debug("failed to read etcd's hash", { error });
+      return undefined;
+    }
   }
 }
