@@ -12,6 +12,8 @@ const clients = join(import.meta.dirname, "../clients");
 const GO = join(clients, "go");
 const CONFORMANCE = join(clients, "conformance");
 const V2 = join(clients, "v2");
+const ETCD_3_5 = join(clients, "etcd-3.5");
+const ETCD_3_6 = join(clients, "etcd-3.6");
 
 const PACKAGES = {
   etcd: "go.etcd.io/etcd/server/v3",
@@ -30,6 +32,8 @@ const PACKAGES = {
   linearizability: "./cmd/linearizability",
   "etcd-3.5": "go.etcd.io/etcd/server/v3",
   "etcd-3.6": "go.etcd.io/etcd/server/v3",
+  "etcdutl-3.5": "go.etcd.io/etcd/etcdutl/v3",
+  "etcdutl-3.6": "go.etcd.io/etcd/etcdutl/v3",
   h2spec: "github.com/summerwind/h2spec/cmd/h2spec",
   interop: "google.golang.org/grpc/interop/client",
   etcd35: "go.etcd.io/etcd/server/v3",
@@ -44,8 +48,10 @@ const MODULES: Readonly<Partial<Record<GoTool, string>>> = {
   etcd35: V2,
   etcdctl35: V2,
   v2session: V2,
-  "etcd-3.5": join(clients, "etcd-3.5"),
-  "etcd-3.6": join(clients, "etcd-3.6"),
+  "etcd-3.5": ETCD_3_5,
+  "etcdutl-3.5": ETCD_3_5,
+  "etcd-3.6": ETCD_3_6,
+  "etcdutl-3.6": ETCD_3_6,
 };
 
 function moduleDir(tool: GoTool): string {

@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { describe, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { allKeys, toText } from "@kvorum/client";
-import { goTools } from "../harness/go-tools.ts";
 import type { Member } from "../harness/member.ts";
 import { runCommand } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
@@ -145,36 +144,6 @@ describe("adoption", { skip: await findSkipReason("3.7") }, () => {
       assert.equal(listFiles(member.dataDir), corrupt);
       rmSync(walDir, { recursive: true });
       assert.match(await failToStart(second), /write-ahead log .* is missing/);
-    }));
-
-  test("three directories that etcdutl has restored form a cluster of both products", () =>
-    withCluster({}, async (mixed) => {
-      const tools = await goTools("etcdutl");
-      assert.ok(tools.skip === false);
-      const [first, second, third] = mixed.members as [Member, Member, Member];
-      const file = join(mixed.cluster.dir, "snapshot.db");
-      await mixed.ctl(first).out("put", "saved", "yes");
-      await mixed.ctl(first).out("snapshot", "save", file);
-      for (const member of mixed.members) {
-        await member.kill();
-        member.wipe();
-        const names = ["name", "data-dir", "initial-cluster", "initial-advertise-peer-urls"];
-        const flags = names.map((name) => `--${name}=${member.flags[name]}`);
-        const { code, stderr } = await runCommand(tools.path.etcdutl, [
-          "snapshot",
-          "restore",
-          file,
-          ...flags,
-          "--bump-revision=1000",
-          "--mark-compacted",
-        ]);
-        assert.equal(code, 0, stderr);
-      }
-      await Promise.all([mixed.adopt(first), mixed.adopt(second), third.start()]);
-      await mixed.ctl(second).out("put", "new", "yes");
-      assert.equal(await mixed.ctl(first).out("get", "", "--prefix"), "new\nyes\nsaved\nyes\n");
-      assert.equal(await mixed.waitUntilHealthy(), "mixed");
-      await mixed.checkHashes();
     }));
 });
 

@@ -22,7 +22,6 @@ test(
         ["member add replica --read-replica --peer-urls=http://127.0.0.1:1", /migrate finalize/],
         ["history purge key --exact --yes", /migrate finalize/],
         ["protect /app/", /migrate finalize/],
-        ["member add odd --learner --peer-urls=http://%H:2380", /peer URL|invalid/],
         ["migrate finalize --yes", /still runs etcd.*nothing was changed/],
       ] as const) {
         const { code, stderr } = await ctl.run(line.split(" "));

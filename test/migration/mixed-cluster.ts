@@ -147,17 +147,20 @@ export class MixedCluster {
   async replace(member: Member, kind: ServerKind): Promise<void> {
     this.checkNoCrash();
     const id = await this.idOf(member);
-    const other = this.running.find((candidate) => candidate !== member)!;
-    const { cluster } = this.client(other);
+    await member.stop();
+    const { cluster } = this.client(this.running[0]!);
+    const isRemoved = async () =>
+      (await cluster.memberList()).members.every(({ ID }) => ID !== id) ||
+      void (await cluster.memberRemove(id));
+    await waitFor(isRemoved, `the removal of ${member.name}`, this.wait);
+    await this.join(member, kind);
+  }
+
+  /** Empties a stopped member, adds it as a learner, and promotes it. */
+  async join(member: Member, kind: ServerKind): Promise<void> {
+    const { cluster } = this.client(this.running[0]!);
     const peerURLs = [member.flags["initial-advertise-peer-urls"]!];
     const list = async () => (await cluster.memberList()).members;
-    await member.stop();
-    await waitFor(
-      async () =>
-        (await list()).every(({ ID }) => ID !== id) || void (await cluster.memberRemove(id)),
-      `the removal of ${member.name}`,
-      this.wait,
-    );
     member.wipe();
     const findLearner = async () =>
       (await list()).find(({ peerURLs: [url] }) => url === peerURLs[0]) ??

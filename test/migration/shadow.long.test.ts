@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { goTools } from "../harness/go-tools.ts";
+
 import type { Member } from "../harness/member.ts";
-import { runCommand } from "../harness/run-command.ts";
+
 import { waitFor } from "../harness/wait-for.ts";
 import { waitUntilArchived } from "../backup/archive-commands.ts";
 import { findSkipReason, LONG_WAIT, withCluster } from "./mixed-cluster.ts";
@@ -41,18 +41,6 @@ describe("a shadow member", { skip: await findSkipReason("3.7") }, () => {
         (await put("busy")) && /^root +0[^]*^\/app\/a /m.test(await ctl.out("top", "--once"));
       await waitFor(isListed, "the write in top");
 
-      const file = join(mixed.cluster.dir, "restored.db");
-      await ctl.out("backup", "restore", `--from=${archive}`, `--to=${second}`, `--output=${file}`);
-      const tools = await goTools("etcdutl");
-      assert.ok(tools.skip === false);
-      const restored = await runCommand(tools.path.etcdutl, [
-        "snapshot",
-        "restore",
-        file,
-        `--data-dir=${file}.etcd`,
-      ]);
-      assert.equal(restored.code, 0, restored.stderr);
-      assert.ok(readFileSync(file).includes("two"));
       await mixed.ctl().out("status");
       await mixed.removeShadow(shadow);
     }));

@@ -1,5 +1,5 @@
 /** Converts between a store and the database of an etcd member. Unlike a snapshot file, both belong to the same cluster. */
-import { getEtcdMinor } from "@kvorum/proto";
+
 import type { RandomAccessSource } from "../env/random-access-source.ts";
 import { Cluster, CLUSTER_VERSION_KEY, isMigratingStore } from "../membership/cluster.ts";
 import { decodeMember, encodeMember } from "../membership/member-codec.ts";
@@ -15,7 +15,7 @@ import { planImage, writeImage } from "../snapshot-file/bolt/image-writer.ts";
 import { PageSlabs } from "../snapshot-file/bolt/page-slabs.ts";
 import { META_KEY } from "../snapshot-file/buckets/meta-bucket.ts";
 import { BUCKET_NAME } from "../snapshot-file/buckets/names.ts";
-import { etcdBuckets, metaEntries } from "../snapshot-file/etcd-buckets.ts";
+import { etcdBuckets } from "../snapshot-file/etcd-buckets.ts";
 import { StoreImport, toImportTarget } from "../snapshot-file/store-import.ts";
 import { decodeApplied, encodeApplied } from "../state/applied.ts";
 import type { Backend, FrozenView } from "../storage/backend.ts";
@@ -109,17 +109,13 @@ export async function exportDatabase(view: FrozenView): Promise<ExportedDatabase
   if (!isMigratingStore(view)) throw new Error("the migration from etcd has been finalized");
   const value = view.get(buckets.cluster, CLUSTER_VERSION_KEY);
   const version = value && text(value);
-  // etcd 3.5 has no storage version. Later versions add it when it is missing.
-  const storageVersion = (getEtcdMinor(version) ?? 5) > 5 ? version : undefined;
-  const replaced = [
-    memoryBucket(
-      BUCKET_NAME.cluster,
-      value === undefined ? [] : [{ key: CLUSTER_VERSION_KEY, value }],
-    ),
-    memoryBucket(BUCKET_NAME.meta, metaEntries(view, storageVersion)),
-  ];
-  const sources = (await etcdBuckets(view)).map(
-    (source) => replaced.find(({ name }) => name === source.name) ?? source,
+  // The other records of this bucket are Kvorum's.
+  const cluster = memoryBucket(
+    BUCKET_NAME.cluster,
+    value === undefined ? [] : [{ key: CLUSTER_VERSION_KEY, value }],
+  );
+  const sources = (await etcdBuckets(view)).map((source) =>
+    source.name === cluster.name ? cluster : source,
   );
   const read = (name: string): Promise<Map<string, Buffer>> =>
     toMap(sources.find((source) => source.name === name)?.entries());

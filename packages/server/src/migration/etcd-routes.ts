@@ -45,6 +45,7 @@ export interface EtcdRoutesOptions {
   readonly isMigrating: () => boolean;
 
   readonly localVersion: () => string;
+  readonly clusterVersion: () => string;
 
   readonly receiveSnapshot: (message: Message, chunks: AsyncIterable<Uint8Array>) => Promise<void>;
 }
@@ -153,8 +154,7 @@ export class EtcdRoutes implements PeerExtension {
 
   /** An etcd leader raises the cluster version to the lowest one that the members report. */
   #version(): string {
-    const version = this.#options.host.clusterVersion;
-    if (version === undefined) throw new Refusal(503, "the cluster version is not known yet");
+    const version = this.#options.clusterVersion();
     return JSON.stringify({ etcdserver: version, etcdcluster: version, kvorum: KVORUM_VERSION });
   }
 

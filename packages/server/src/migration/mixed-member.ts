@@ -1,5 +1,6 @@
 /** A member's part in a cluster that is migrating from etcd. This module is loaded only then. */
-import { type MigrationDetails, type PeerLink, quorumSize } from "@kvorum/proto";
+import { getEtcdMinor, type MigrationDetails, type PeerLink, quorumSize } from "@kvorum/proto";
+import { MEMBER } from "../auth/caller.ts";
 import type { Env } from "../env/env.ts";
 import {
   OVERWRITE,
@@ -23,7 +24,7 @@ import type { Message } from "../raft/messages.ts";
 import { backupOriginKey, backupRecordKey } from "../state/backup-store.ts";
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
-import { checkFlags, checkPeers } from "./start-checks.ts";
+import { checkFlags, checkPeers, UNDECIDED_VERSION } from "./start-checks.ts";
 import { importDatabase, readDatabaseHeader } from "./database.ts";
 import { checkPeerUrls, checkProposal } from "./etcd-protocol/allowlist.ts";
 import { hasV2Keys, V2_KEYS_PROBLEM } from "./etcd-protocol/v2-store.ts";
@@ -50,6 +51,7 @@ export class MixedMember {
   #transport!: MixedTransport;
   #host: FeatureHost | undefined;
   #isStopping = false;
+  #isDeciding = false;
   #hasSeenV2Write = false;
 
   private constructor(options: MigrationOptions, opened: OpenedMember) {
@@ -90,7 +92,7 @@ export class MixedMember {
     const common = {
       identity,
       host,
-      localVersion: () => state.cluster.version ?? FALLBACK_VERSION,
+      localVersion: () => this.#version ?? FALLBACK_VERSION,
     };
     this.#transport = new MixedTransport({
       ...common,
@@ -110,6 +112,7 @@ export class MixedMember {
 
         transport: this.#transport,
         isMigrating: () => state.cluster.isMigrating,
+        clusterVersion: () => this.#version ?? UNDECIDED_VERSION,
         receiveSnapshot: (message, chunks) =>
           host.receiveSnapshot(message, (backend) =>
             this.#importSnapshot(message, chunks, backend),
@@ -135,7 +138,10 @@ export class MixedMember {
     return {
       tick: (nowMs) => {
         if (!state.cluster.isMigrating) this.#transport.closeEtcd();
-        else if (isReady) verifier.tick(nowMs);
+        else if (isReady) {
+          verifier.tick(nowMs);
+          this.#decideVersion(host);
+        }
       },
       stop: () => void (this.#isStopping = true),
       details: () => (state.cluster.isMigrating ? { migration: this.#describe(verifier) } : {}),
@@ -153,6 +159,27 @@ export class MixedMember {
         },
       },
     };
+  }
+
+  /** A restored cluster has no version until its leader decides one. Until then, the etcd members' counts. */
+  get #version(): string | undefined {
+    const minors = this.#transport.etcdPeers.flatMap(({ version }) => getEtcdMinor(version) ?? []);
+    const minor = getEtcdMinor(this.#opened.state.cluster.version) ?? Math.min(...minors);
+    return Number.isFinite(minor) ? `3.${minor}.0` : undefined;
+  }
+
+  #decideVersion({ state, core }: FeatureHost): void {
+    const ver = this.#version;
+    if (
+      ver === undefined ||
+      ver === state.cluster.version ||
+      !core.driver.isLeader ||
+      this.#isDeciding
+    )
+      return;
+    this.#isDeciding = true;
+    const done = (): void => void (this.#isDeciding = false);
+    core.proposals.submit("clusterVersionSet", { ver }, MEMBER).then(done, done);
   }
 
   /** A promotion ends the role, because a voter may have to lead. */

@@ -14,6 +14,8 @@ import type { MemberSettings } from "../member/member-options.ts";
 import type { EtcdMember } from "./adopt/etcd-directory.ts";
 
 const TIMEOUT_MS = 1_000;
+/** etcd's cluster version while its leader does not know the versions of all members. */
+export const UNDECIDED_VERSION = "3.0.0";
 
 /** Resolves to undefined if the member runs Kvorum or does not respond. */
 async function fetchEtcdVersion(dialer: Dialer, { peerURLs }: Member): Promise<string | undefined> {
@@ -53,7 +55,7 @@ export async function checkPeers(
 
 /** Throws StartError. */
 export function checkFlags(flags: MemberSettings["flags"], version: string | undefined): void {
-  const problem = version && findEtcdMinorProblem(version);
+  const problem = version && version !== UNDECIDED_VERSION && findEtcdMinorProblem(version);
   if (problem) throw new StartError(problem);
   for (const flag of ["auto-join", "read-replica"] as const) {
     if (flags[flag]) {

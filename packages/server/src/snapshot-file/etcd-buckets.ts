@@ -20,6 +20,7 @@ import type { FrozenView } from "../storage/backend.ts";
 import { type Bucket, buckets } from "../storage/buckets.ts";
 import { entryBatches } from "../storage/entry-batches.ts";
 import { decodeApplied } from "../state/applied.ts";
+import { CLUSTER_VERSION_KEY, isMigratingStore } from "../membership/cluster.ts";
 
 /**
  * Returns all top-level buckets, sorted by name. The view must outlive the sources. Reading a corrupt record throws a
@@ -29,6 +30,7 @@ import { decodeApplied } from "../state/applied.ts";
 export async function etcdBuckets(
   view: FrozenView,
   omitted?: VersionId[],
+  storageVersion: string = getStorageVersion(view),
 ): Promise<BucketSource[]> {
   const auth = await readAll(view, buckets.auth);
   return [
@@ -41,7 +43,7 @@ export async function etcdBuckets(
     passthroughBucket(view, BUCKET_NAME.lease, buckets.lease),
     memoryBucket(BUCKET_NAME.members, await memberEntries(view)),
     passthroughBucket(view, BUCKET_NAME.membersRemoved, buckets.membersRemoved),
-    memoryBucket(BUCKET_NAME.meta, metaEntries(view, STORAGE_VERSION)),
+    memoryBucket(BUCKET_NAME.meta, metaEntries(view, storageVersion)),
   ];
 }
 
@@ -85,15 +87,21 @@ function intactRevisions(view: FrozenView, omitted: VersionId[]): BucketSource {
   };
 }
 
-/** `storageVersion` is undefined for etcd 3.5. */
-export function metaEntries(view: FrozenView, storageVersion: string | undefined): BucketEntry[] {
+/** During a migration, the cluster's own version of etcd must be able to open the file. etcd 3.5 has no storage version. */
+function getStorageVersion(view: FrozenView): string {
+  if (!isMigratingStore(view)) return STORAGE_VERSION;
+  const version = Buffer.from(view.get(buckets.cluster, CLUSTER_VERSION_KEY) ?? []).toString();
+  return version.startsWith("3.5.") ? "" : version;
+}
+
+function metaEntries(view: FrozenView, storageVersion: string): BucketEntry[] {
   const applied = decodeApplied(view.applied);
   const reader = { get: (bucket: Bucket, key: Uint8Array) => view.get(bucket, key) };
   return encodeMeta({
     consistentIndex: applied.index,
     term: applied.term,
     confState: applied.confState,
-    storageVersion,
+    storageVersion: storageVersion || undefined,
     scheduledCompactRev: readCompactRevision(reader, scheduledCompactKey),
     finishedCompactRev: readCompactRevision(reader, finishedCompactKey),
   });

@@ -22,6 +22,7 @@ import { backupOriginKey } from "../state/backup-store.ts";
 import { restoredPointKey } from "../state/restored-point.ts";
 import { clusterSettingsKey } from "../state/cluster-settings.ts";
 import type { Backend } from "../storage/backend.ts";
+import { META_KEY } from "./buckets/meta-bucket.ts";
 
 /** The bytes buffered before each write to the engine, sized to fit in the CPU cache. */
 const BATCH_BYTES = 1024 * 1024;
@@ -69,6 +70,8 @@ export interface ImportResult {
   readonly revision: number;
   /** The digest of the imported entries. Omitted entries are not included. */
   readonly digest: Uint8Array;
+  /** Empty if the file has none. */
+  readonly storageVersion: string;
 }
 
 export interface BucketImport {
@@ -89,6 +92,7 @@ export class StoreImport implements BucketImport {
   /** The size of the buffered entries that have not been written to the engine. */
   #bufferedBytes = 0;
   #revision = 0;
+  #storageVersion = "";
   #bumpedRevision: Uint8Array | undefined;
 
   constructor(store: ImportTarget) {
@@ -111,7 +115,11 @@ export class StoreImport implements BucketImport {
     }
     await this.#flush();
     await this.#store.finish();
-    return { revision: this.#revision, digest: this.#digest.finish() };
+    return {
+      revision: this.#revision,
+      digest: this.#digest.finish(),
+      storageVersion: this.#storageVersion,
+    };
   }
 
   close(): Promise<void> {
@@ -143,6 +151,9 @@ export class StoreImport implements BucketImport {
   #importBucket(name: string, entries: readonly EntrySlice[]): void {
     for (const entry of entries) {
       const { key, value } = entry;
+      if (name === BUCKET_NAME.meta && Buffer.from(key).toString() === META_KEY.storageVersion) {
+        this.#storageVersion = Buffer.from(value).toString();
+      }
       const bucket = findTargetBucket(name, key);
       if (bucket === undefined) continue;
       if (bucket === buckets.meta) checkRevisionKey(value);

@@ -47,9 +47,10 @@ export async function openArchivedSnapshot(
   checkIdentity(snapshot, decryptor);
   const local = recipients.length === 0 ? store.localPath?.(name) : undefined;
   const download = `${workDirectory}/snapshot.db`;
+  let storageVersion: string;
   try {
     if (local === undefined) await downloadSnapshot(source, snapshot, download, onRead);
-    await importFile(deps, local ?? download, directory);
+    ({ storageVersion } = await importFile(deps, local ?? download, directory));
     if (local !== undefined) onRead(bytes);
   } catch (error) {
     if (errorCode(error) === "ENOENT" && local !== undefined) {
@@ -62,6 +63,7 @@ export async function openArchivedSnapshot(
     await deps.env.fs.remove(download);
   }
   const replayed = await ReplayedStore.open(deps, directory);
+  replayed.storageVersion = storageVersion;
   if (replayed.revision === revision) return replayed;
   await replayed.close();
   throw new BadObjectError(name, `holds revision ${replayed.revision}, not ${revision}`);

@@ -44,6 +44,8 @@ const PAGE_BYTES = 1024 * 1024;
 const ALL_KEYS = Uint8Array.of(0);
 
 export class ReplayedStore {
+  /** That of the snapshot file. By default it is Kvorum's, which an older etcd cannot open. */
+  storageVersion: string | undefined;
   readonly #state: StateMachine;
   readonly #failure: { error?: unknown };
   readonly #closed = createDeferred<void>();
@@ -170,7 +172,7 @@ export class ReplayedStore {
   async openSnapshot(): Promise<SnapshotStream> {
     const { backend, applied } = this.#state;
     this.#view = await backend.frozenView(() => encodeApplied(applied));
-    return openSnapshotStream(await etcdBuckets(this.#view));
+    return openSnapshotStream(await etcdBuckets(this.#view, undefined, this.storageVersion));
   }
 
   async close(): Promise<void> {
