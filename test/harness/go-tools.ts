@@ -1,7 +1,8 @@
 /**
  * Builds the Go binaries that the tests use. etcd's own tools and our clients of its Go library come from the module in
  * `test/clients/go`. The HTTP/2 and gRPC conformance tools, the last etcd release with the v2 API and its clients, and
- * recent patch releases of etcd 3.5 and 3.6 come from separate modules. Binaries are cached in their module's `bin` until a file in the module changes.
+ * recent patch releases of etcd 3.5 and 3.6 come from separate modules. Binaries are cached in their module's `bin` until
+ * a file in the module changes.
  */
 import { existsSync } from "node:fs";
 import { mkdir, readdir, rename, stat } from "node:fs/promises";

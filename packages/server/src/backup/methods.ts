@@ -23,6 +23,7 @@ export function backupMethods(
       return service.refreshedStatus();
     }),
     handle(Backup.snapshot, async (scoped) => {
+      // A shadow member archives without its peers' support.
       if (!service.isShadow) await requireClusterSupport("backup", "continuous backup", scoped);
       scoped.checkRoot();
       return service.requestSnapshot(scoped.getCaller);

@@ -1,4 +1,4 @@
-/** Migration from etcd. This file is always loaded: it finalizes a migration, and loads the rest for a member that needs it. */
+/** Migration from etcd. Only this file is always loaded. It finalizes a migration, and loads the rest on demand. */
 import { ClusterMemberAttrSetRequest, FinalizeResponse, Migration } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
 import { ResponseHeaders } from "../api/response-headers.ts";

@@ -65,11 +65,8 @@ export class MixedMember {
     const { state, store, remotes } = opened;
     const memberDir = `${store.dataDirectory}/member`;
     if ((await tryStat(env.fs, `${memberDir}/${STOPPED_FILE}`)) !== undefined) {
-      throw new StartError(
-        Buffer.from(await readFile(env.fs, `${memberDir}/${STOPPED_FILE}`))
-          .toString()
-          .trim(),
-      );
+      const reason = await readFile(env.fs, `${memberDir}/${STOPPED_FILE}`);
+      throw new StartError(Buffer.from(reason).toString().trim());
     }
     checkFlags(settings.flags, state.cluster.version);
     await env.fs.remove(`${memberDir}/${SNAPSHOT_FILE}`);
@@ -109,7 +106,6 @@ export class MixedMember {
       new EtcdRoutes({
         ...common,
         clock: env.clock,
-
         transport: this.#transport,
         isMigrating: () => state.cluster.isMigrating,
         clusterVersion: () => this.#version ?? UNDECIDED_VERSION,
@@ -137,11 +133,10 @@ export class MixedMember {
     void host.ready.then(() => (isReady = true));
     return {
       tick: (nowMs) => {
-        if (!state.cluster.isMigrating) this.#transport.closeEtcd();
-        else if (isReady) {
-          verifier.tick(nowMs);
-          this.#decideVersion(host);
-        }
+        if (!state.cluster.isMigrating) return this.#transport.closeEtcd();
+        if (!isReady) return;
+        verifier.tick(nowMs);
+        this.#decideVersion(host);
       },
       stop: () => void (this.#isStopping = true),
       details: () => (state.cluster.isMigrating ? { migration: this.#describe(verifier) } : {}),
@@ -161,7 +156,7 @@ export class MixedMember {
     };
   }
 
-  /** A restored cluster has no version until its leader decides one. Until then, the etcd members' counts. */
+  /** A restored cluster has no version until its leader decides one. Until then, that of the etcd members applies. */
   get #version(): string | undefined {
     const minors = this.#transport.etcdPeers.flatMap(({ version }) => getEtcdMinor(version) ?? []);
     const minor = getEtcdMinor(this.#opened.state.cluster.version) ?? Math.min(...minors);
@@ -169,17 +164,12 @@ export class MixedMember {
   }
 
   #decideVersion({ state, core }: FeatureHost): void {
+    if (!core.driver.isLeader || this.#isDeciding) return;
     const ver = this.#version;
-    if (
-      ver === undefined ||
-      ver === state.cluster.version ||
-      !core.driver.isLeader ||
-      this.#isDeciding
-    )
-      return;
+    if (ver === undefined || ver === state.cluster.version) return;
     this.#isDeciding = true;
-    const done = (): void => void (this.#isDeciding = false);
-    core.proposals.submit("clusterVersionSet", { ver }, MEMBER).then(done, done);
+    const allowRetry = (): void => void (this.#isDeciding = false);
+    core.proposals.submit("clusterVersionSet", { ver }, MEMBER).then(allowRetry, allowRetry);
   }
 
   /** A promotion ends the role, because a voter may have to lead. */

@@ -96,10 +96,11 @@ function shadowCommand(
     urls[0]?.startsWith("https:") ? "https" : "http",
   );
   const [clientUrl, peerUrl] = [`${clientScheme}://HOST:2379`, `${peerScheme}://HOST:2380`];
+  const endpoints = etcd.map(({ endpoint, clientUrls: urls }) => urls[0] ?? endpoint);
   const tls = (prefix: string): string =>
     `--${prefix}trusted-ca-file=CA --${prefix}cert-file=CERT --${prefix}key-file=KEY`;
   const lines = [
-    `kvorum --name=shadow --data-dir=DIR ${shellQuote(`--shadow=${etcd.map(({ endpoint, clientUrls: urls }) => urls[0] ?? endpoint).join(",")}`)}`,
+    `kvorum --name=shadow --data-dir=DIR ${shellQuote(`--shadow=${endpoints.join()}`)}`,
     `--listen-client-urls=${clientUrl} --advertise-client-urls=${clientUrl}`,
     `--listen-peer-urls=${peerUrl} --initial-advertise-peer-urls=${peerUrl}`,
     ...(clientScheme === "https" ? [`${tls("")} --client-cert-auth`] : []),

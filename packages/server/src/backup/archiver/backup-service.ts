@@ -250,7 +250,6 @@ export class BackupService {
     return this.#backup.lastWriteIndex(this.#options.opened.state.applied.index);
   }
 
-  /** A shadow member archives without its peers' support. */
   get isShadow(): boolean {
     return this.#options.hooks.isShadow();
   }

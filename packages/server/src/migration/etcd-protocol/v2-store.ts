@@ -1,4 +1,4 @@
-/** etcd's v2 store, a JSON tree in the data of a Raft snapshot. Before 3.7 etcd requires it, and 3.5 reads its members there. */
+/** etcd's v2 store, a JSON tree in a Raft snapshot. Before 3.7 etcd requires it, and 3.5 reads its members there. */
 import { formatId, type Member } from "../../membership/member.ts";
 
 interface V2Node {
