@@ -1,5 +1,8 @@
 /** A cluster that begins as real etcd, and the steps with which an operator moves it to Kvorum and back. */
 import assert from "node:assert/strict";
+import { createReadStream } from "node:fs";
+import { join } from "node:path";
+import { finished } from "node:stream/promises";
 import { type Client, createClient } from "@kvorum/client";
 
 import { Cluster } from "../harness/cluster.ts";
@@ -219,6 +222,12 @@ export class MixedCluster {
 
   /** Compares the running members' HashKV. */
   async checkHashes(): Promise<void> {
+    // etcd applies no writes while it hashes. With a large database out of the page cache, that would outlast a lease.
+    for (const { dataDir } of this.running.filter((member) => this.kindOf(member) === "etcd")) {
+      await finished(
+        createReadStream(join(dataDir, "member/snap/db"), { highWaterMark: 1 << 20 }).resume(),
+      );
+    }
     const compare = async (): Promise<boolean> => {
       const members = this.running;
       const statuses = await Promise.all(members.map((member) => this.status(member)));
