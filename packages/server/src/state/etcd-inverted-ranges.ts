@@ -10,6 +10,8 @@ interface TreeNode {
   /** Left and right. */
   readonly children: [TreeNode | undefined, TreeNode | undefined];
   isRed: boolean;
+  /** The highest end in the subtree, once the tree is complete. Undefined for no bound. */
+  maxEnd?: string | undefined;
 }
 
 type Side = 0 | 1;
@@ -49,8 +51,19 @@ function insert(node: TreeNode | undefined, range: KeyInterval, byEnd: boolean):
   return top;
 }
 
+function setMaxEnds(node: TreeNode): void {
+  node.maxEnd = node.range.end;
+  for (const child of node.children) {
+    if (child === undefined) continue;
+    setMaxEnds(child);
+    const isHigher = child.maxEnd === undefined || child.maxEnd > (node.maxEnd ?? child.maxEnd);
+    if (isHigher) node.maxEnd = child.maxEnd;
+  }
+}
+
 function finds(node: TreeNode | undefined, start: string, end: string): boolean {
-  if (node === undefined) return false;
+  // Without this bound, each of a transaction's ranges could visit the whole tree.
+  if (node === undefined || (node.maxEnd !== undefined && node.maxEnd <= start)) return false;
   const { range, children } = node;
   if (start < range.start) return finds(children[0], start, end);
   if (range.end === undefined || start < range.end) return true;
@@ -68,5 +81,6 @@ export function etcdPermitsInverted(
     root = insert(root, range, etcdMinor >= ORDERS_BY_END_SINCE);
     root.isRed = false;
   }
+  if (root !== undefined) setMaxEnds(root);
   return ranges.every(({ start, end }) => finds(root, start, end!));
 }

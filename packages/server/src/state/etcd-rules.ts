@@ -58,14 +58,8 @@ export function authorizeEtcdTxn(
   collect(request);
   for (const access of ["read", "write"] as const) {
     if (inverted[access].length === 0) continue;
-    if (
-      etcdPermitsInverted(
-        auth.grantedRanges(auth.user(caller.user), access),
-        inverted[access],
-        etcdMinor,
-      )
-    )
-      continue;
+    const granted = auth.grantedRanges(auth.user(caller.user), access);
+    if (etcdPermitsInverted(granted, inverted[access], etcdMinor)) continue;
     throw EtcdError.from(EtcdErrors.permissionDenied);
   }
 }

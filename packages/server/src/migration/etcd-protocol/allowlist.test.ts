@@ -93,6 +93,7 @@ test("requests that etcd lacks, or would crash on, are not proposed", async (t) 
   const txn = (...success: RequestOp[]) => TxnRequest.create({ success });
   const reuse = txn(deleteOp("a"), txnOp(txn(putOp("a", "", { ignoreValue: true }))));
   assert.throws(propose("txn", reuse), /its transaction deletes/);
+  propose("txn", txn(deleteOp("b"), putOp("a", "", { ignoreValue: true })))();
   assert.throws(
     propose("txn", txn(putOp("a", ""), getOp("a", { revision: 99 }))),
     /future revision/,

@@ -14,6 +14,7 @@ import {
 import { quote } from "@kvorum/proto/go";
 import { checkNameLength } from "../../auth/auth-store.ts";
 import { isMember } from "../../auth/caller.ts";
+import { GrantedKeys } from "../../auth/granted-keys.ts";
 import { bytesToKey } from "../../lib/bytes.ts";
 import { failedPrecondition, invalidArgument } from "../../lib/status-errors.ts";
 import { toKeyInterval } from "../../mvcc/key-interval.ts";
@@ -166,14 +167,13 @@ function checkNoDeletedReuse(request: TxnRequest): void {
     const [puts, deletions]: [PutRequest[], DeleteRangeRequest[]] = [[], []];
     collectWrites({ compare: [], success: branch, failure: [] }, puts, deletions);
     if (puts.length === 0) continue;
-    const keys = puts.map(({ key }) => bytesToKey(key));
-    for (const { start, end } of deletions.map(({ key, rangeEnd }) =>
-      toKeyInterval(key, rangeEnd),
-    )) {
-      if (!keys.some((key) => key >= start && (end === undefined || key < end))) continue;
-      throw invalidArgument(
-        "etcd cannot apply a put with ignore_value or ignore_lease to a key that its transaction deletes",
-      );
-    }
+    // Nested transactions can hold tens of thousands of each, so the pairs are not compared one by one.
+    const deleted = new GrantedKeys(
+      deletions.map(({ key, rangeEnd }) => toKeyInterval(key, rangeEnd)),
+    );
+    if (!puts.some(({ key }) => deleted.has(bytesToKey(key)))) continue;
+    throw invalidArgument(
+      "etcd cannot apply a put with ignore_value or ignore_lease to a key that its transaction deletes",
+    );
   }
 }
