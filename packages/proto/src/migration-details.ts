@@ -1,12 +1,10 @@
 /** The etcd releases that Kvorum can share a cluster with, and what a member reports during a migration. */
 
-/** Part of `MemberDetails` until the migration is finalized. IDs are hexadecimal. */
+/** Part of `MemberDetails` until the migration is finalized. */
 export interface MigrationDetails {
   /** The member's own name, because a shadow member does not publish it. */
   readonly name: string;
   readonly isShadow: boolean;
-  /** The peers that are connected over etcd's protocol. */
-  readonly etcdPeers: readonly { readonly id: string; readonly version: string }[];
   /** The latest revision at which the member's hash equaled an etcd member's since it started, or 0. */
   readonly verifiedRevision: number;
   /** Present while the member's hash differs from that of every etcd member that responds. */

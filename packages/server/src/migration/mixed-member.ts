@@ -180,12 +180,12 @@ export class MixedMember {
   }
 
   #describe({ verifiedRevision, mismatchRevision }: HashVerifier): MigrationDetails {
-    const peers = this.#transport.etcdPeers;
-    const withheld = peers.find((peer) => peer.withheld !== undefined)?.withheld;
+    const withheld = this.#transport.etcdPeers.find(
+      (peer) => peer.withheld !== undefined,
+    )?.withheld;
     return {
       name: this.#options.settings.name,
       isShadow: this.#isShadow,
-      etcdPeers: peers.map(({ id, version }) => ({ id: formatId(id), version: version! })),
       verifiedRevision,
       ...(mismatchRevision !== undefined && { mismatchRevision }),
       ...(withheld !== undefined && { withheld }),
