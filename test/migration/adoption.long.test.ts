@@ -1,4 +1,4 @@
-/** `--adopt-etcd-data` on single members: what it converts, and what it refuses. */
+/** Checks which directories of single members `--adopt-etcd-data` converts, and which it refuses. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-/** What Kvorum voters refuse, so that the etcd members come to no harm. */
+/** Checks that Kvorum voters refuse the requests and releases that would harm etcd members. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openCtl } from "../harness/ctl.ts";

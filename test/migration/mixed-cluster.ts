@@ -222,7 +222,7 @@ export class MixedCluster {
 
   /** Compares the running members' HashKV. */
   async checkHashes(): Promise<void> {
-    // etcd applies no writes while it hashes. With a large database out of the page cache, that would outlast a lease.
+    // etcd applies no writes while it hashes. With a large database out of the page cache, a lease would expire.
     for (const { dataDir } of this.running.filter((member) => this.kindOf(member) === "etcd")) {
       await finished(
         createReadStream(join(dataDir, "member/snap/db"), { highWaterMark: 1 << 20 }).resume(),

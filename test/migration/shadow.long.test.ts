@@ -1,4 +1,4 @@
-/** What a shadow member gives the operator of an etcd cluster, and how it ends. */
+/** Checks a shadow member's features, its removal and promotion, and its response to a hash mismatch. */
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -22,7 +22,7 @@ import type { Backend, FrozenView } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import { encodeV2Store } from "./etcd-protocol/v2-store.ts";
 
-/** What a database says about its place in the cluster. */
+/** Holds an etcd database's log position, members and cluster version. */
 export interface DatabaseHeader {
   readonly index: number;
   readonly term: number;

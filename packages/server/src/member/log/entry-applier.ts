@@ -36,7 +36,7 @@ export interface EntryApplierOptions {
   /** Applies a membership change to Raft and returns the resulting configuration. */
   readonly applyConfChange: (change: ConfChange) => ConfState;
   readonly onRemoved: () => void;
-  /** Called before an entry with an etcd mark is applied, unless this member has proposed it. */
+  /** Called before an entry with an etcd mark is applied. It may be skipped for a local proposal. */
   readonly onEtcdEntry?: (request: RaftRequest, bytes: number) => void;
   /** Replaces the store with that of a live restore, which is at the position `applied`. */
   readonly switchStore: (

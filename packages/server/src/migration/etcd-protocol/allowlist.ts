@@ -1,6 +1,6 @@
 /**
- * What may be sent to each version of etcd. An entry that etcd does not expect crashes every member, and again at each
- * restart. Requests are checked before they are proposed, and every message once more when it leaves.
+ * Lists the messages and entries that each version of etcd accepts. Any other entry crashes every etcd member, and again
+ * at each restart. Requests are checked before they are proposed, and every message once more when it leaves.
  */
 import {
   AlarmRequest_AlarmAction,
