@@ -217,7 +217,7 @@ const BANS: readonly Ban[] = [
   },
   {
     pattern:
-      /^(?!import type\b).*\bfrom "(?:@kvorum\/client|(?:\.\.?\/)+(?:discovery|joiner|join\/joiner)\/)/,
+      /^(?!import type\b).*\bfrom "(?:@kvorum\/client|(?:\.\.?\/)+(?:lifecycle\/)?(?:discovery|joiner|join\/joiner)\/)/,
     message: "the gRPC client dominates startup time: load it lazily with import()",
     appliesTo: (file) => inServer(file) && !/\/(?:discovery|joiner)\//.test(relativePath(file)),
   },

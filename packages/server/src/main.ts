@@ -9,7 +9,7 @@ import { type ConfigInput, parseConfig } from "./config/parse-config.ts";
 import type { Daemon } from "./daemon/daemon.ts";
 import { openLogOutput } from "./daemon/log/log-output.ts";
 import type { ServiceNotifier } from "./daemon/service-notifier.ts";
-import type { Admission } from "./join/joiner/join-cluster.ts";
+import type { Admission } from "./lifecycle/join/joiner/join-cluster.ts";
 import { loadConfigInput } from "./embed/config-input.ts";
 import type { Env, LogFormat, LogLevel } from "./env/env.ts";
 import { notifyLauncher } from "./env/launcher.ts";
@@ -17,7 +17,7 @@ import { createNodeEnv } from "./env/node-env.ts";
 import { hideSecretArguments } from "./env/process-title.ts";
 import { findServiceManager } from "./env/service-manager.ts";
 import { stayAlive } from "./env/stay-alive.ts";
-import { checkNoUnfinishedInit } from "./init/init-journal.ts";
+import { checkNoUnfinishedInit } from "./lifecycle/init/init-journal.ts";
 import { toError } from "./lib/error-code.ts";
 import { redact } from "./lib/redact.ts";
 import { CannotApplyError } from "./state/cannot-apply-error.ts";
@@ -117,7 +117,7 @@ async function joinIfNeeded(
   }
   const { checkEngine } = await import("./storage/engines.ts");
   await checkEngine(env, config.dataDir, config.storageEngine);
-  const { joinCluster } = await import("./join/joiner/join-cluster.ts");
+  const { joinCluster } = await import("./lifecycle/join/joiner/join-cluster.ts");
   return joinCluster(config, config.join, { input, env });
 }
 
@@ -260,7 +260,7 @@ async function runSubcommand(
 }
 
 async function runInit(args: readonly string[]): Promise<void> {
-  const { initCommand } = await import("./init/init-command.ts");
+  const { initCommand } = await import("./lifecycle/init/init-command.ts");
   const result = await initCommand(args, process.env).catch(reportSubcommandError);
   if (result === undefined) return;
   process.stdout.write(result.output);

@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { DIAGNOSIS_PATH, GrpcCode, type MemberDetails } from "@kvorum/proto";
 import { type Api, createApi } from "../../../packages/server/src/api/api.ts";
-import type { JoinConfig } from "../../../packages/server/src/join/methods.ts";
+import type { JoinConfig } from "../../../packages/server/src/lifecycle/join/methods.ts";
 import { createDiagnosisHandler } from "../../../packages/server/src/daemon/diagnosis.ts";
 import { getMemberDetails } from "../../../packages/server/src/daemon/member-details.ts";
 import type { Env } from "../../../packages/server/src/env/env.ts";

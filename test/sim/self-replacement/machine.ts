@@ -1,9 +1,9 @@
 /** A simulated machine whose member runs with `--auto-join`. */
-import { AutoJoin } from "../../../packages/server/src/auto-join/auto-join.ts";
+import { AutoJoin } from "../../../packages/server/src/lifecycle/auto-join/auto-join.ts";
 import type {
   AutoJoinPeers,
   ProbeResponse,
-} from "../../../packages/server/src/auto-join/protocol.ts";
+} from "../../../packages/server/src/lifecycle/auto-join/protocol.ts";
 import { MemoryFileSystem } from "../../../packages/server/src/env/testing/memory-file-system.ts";
 import {
   type KvorumDeps,

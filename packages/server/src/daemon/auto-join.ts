@@ -1,8 +1,8 @@
 /** Connects `--auto-join` to the configuration, the peer port and the backup archive. */
 import { resolve } from "node:path";
 import { defaultRestoreRevision, RESTORE_BUMP_DEFAULT } from "@kvorum/proto";
-import { AutoJoin, type InitialData } from "../auto-join/auto-join.ts";
-import { connectToPeers } from "../auto-join/peer-exchange.ts";
+import { AutoJoin, type InitialData } from "../lifecycle/auto-join/auto-join.ts";
+import { connectToPeers } from "../lifecycle/auto-join/peer-exchange.ts";
 import type { StoreUrl } from "../backup/store/store-url.ts";
 import type { Config } from "../config/config.ts";
 import { decodeFile } from "../config/text-file.ts";
@@ -15,7 +15,7 @@ import { parseInitialCluster } from "../lib/initial-cluster.ts";
 import type { Dialer } from "../peer/dialer.ts";
 import { getWalDirectory } from "./member-settings.ts";
 
-export { servePeers } from "../auto-join/peer-exchange.ts";
+export { servePeers } from "../lifecycle/auto-join/peer-exchange.ts";
 
 export function createAutoJoin(
   config: Config,

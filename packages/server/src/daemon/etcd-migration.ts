@@ -7,7 +7,7 @@ import type { BootstrapOptions } from "../member/bootstrap/bootstrap.ts";
 import type { PeerHandler, Transport } from "../member/interfaces.ts";
 import type { MemberSettings } from "../member/member-options.ts";
 import type { OpenedMember } from "../member/open-member.ts";
-import type { MixedMember } from "../migration/mixed-member.ts";
+import type { MixedMember } from "../lifecycle/migration/mixed-member.ts";
 import type { Dialer } from "../peer/dialer.ts";
 import type { PeerServer } from "../peer/server.ts";
 import type { Engines } from "../storage/engine.ts";
@@ -32,7 +32,7 @@ export class EtcdMigration {
     const { config, env, dialer } = this.#options;
     if (config.flags.shadow === "") return undefined;
     return async (hasLog) => {
-      const { addShadow } = await import("../migration/add-shadow.ts");
+      const { addShadow } = await import("../lifecycle/migration/add-shadow.ts");
       return addShadow({ config, env, dialer, hasLog });
     };
   }
@@ -46,8 +46,8 @@ export class EtcdMigration {
     const { config, env, dialer } = this.#options;
     if (!config.flags["adopt-etcd-data"]) return;
     const [{ adoptEtcdData }, { checkAdoption }] = await Promise.all([
-      import("../migration/adopt/adopt.ts"),
-      import("../migration/start-checks.ts"),
+      import("../lifecycle/migration/adopt/adopt.ts"),
+      import("../lifecycle/migration/start-checks.ts"),
     ]);
     await adoptEtcdData({
       env,
@@ -60,7 +60,7 @@ export class EtcdMigration {
   }
 
   async open(settings: MemberSettings, opened: OpenedMember): Promise<MixedMember> {
-    const { MixedMember } = await import("../migration/mixed-member.ts");
+    const { MixedMember } = await import("../lifecycle/migration/mixed-member.ts");
     this.#member = await MixedMember.open({ ...this.#options, settings }, opened);
     return this.#member;
   }

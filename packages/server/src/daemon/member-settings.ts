@@ -77,7 +77,9 @@ export function bootstrapOptions(
     discover:
       discovery &&
       (async () => {
-        const { discoverInitialMembers } = await import("../discovery/discover-initial-members.ts");
+        const { discoverInitialMembers } = await import(
+          "../lifecycle/discovery/discover-initial-members.ts"
+        );
         return discoverInitialMembers(discovery, config, env);
       }),
     resolveUrl: (url) => resolver.resolve(url),

@@ -3,8 +3,8 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import type { Yaml } from "../config/yaml-file.ts";
 import type { Environment } from "../config/environment.ts";
-import { resolveJoin } from "../join/config/join-settings.ts";
-import { STDIN } from "../join/config/join-source.ts";
+import { resolveJoin } from "../lifecycle/join/config/join-settings.ts";
+import { STDIN } from "../lifecycle/join/config/join-source.ts";
 import type { ConfigInput } from "../config/parse-config.ts";
 import { ETCD_VERSION, KVORUM_VERSION } from "../lib/version.ts";
 

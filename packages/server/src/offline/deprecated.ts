@@ -1,7 +1,7 @@
 /** Names that the offline API had before 0.3.0. */
-import type { RecoverableData as Found } from "../rescue/offline/find-survivors.ts";
-import type { DataLocation } from "../rescue/offline/opened-directory.ts";
-import type { Survivor as FoundSurvivor } from "../rescue/offline/survivor.ts";
+import type { RecoverableData as Found } from "../lifecycle/rescue/offline/find-survivors.ts";
+import type { DataLocation } from "../lifecycle/rescue/offline/opened-directory.ts";
+import type { Survivor as FoundSurvivor } from "../lifecycle/rescue/offline/survivor.ts";
 import type { DefragmentResult } from "./defragment.ts";
 
 /** @deprecated Use `DefragmentResult`. */

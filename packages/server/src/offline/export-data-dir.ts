@@ -13,7 +13,7 @@ import { readWal } from "../wal/wal-reader.ts";
 import type { RestoredState } from "../backup/restore/api.ts";
 import { ReplayedStore } from "../backup/restore/replayed-store.ts";
 import { createStoreDirectory, toRestoredState } from "../backup/restore/restored-state.ts";
-import { type DataLocation, withDirectory } from "../rescue/offline/opened-directory.ts";
+import { type DataLocation, withDirectory } from "../lifecycle/rescue/offline/opened-directory.ts";
 import { importFile, type RestoreDeps } from "../snapshot-file/offline/restore.ts";
 
 /** Includes the whole log, because the last entries may have been acknowledged without this member's knowledge. */

@@ -6,16 +6,19 @@ import type { RestorePurge, StorageEngine } from "@kvorum/proto";
 import type { LogLevel } from "../env/env.ts";
 import { createNodeEnv } from "../env/node-env.ts";
 import { RootFileSystem } from "../env/root-file-system.ts";
-import type { MoveOptions, MoveResult } from "../move/record-moves.ts";
+import type { MoveOptions, MoveResult } from "../lifecycle/move/record-moves.ts";
 import type { IssuedClientCertificate } from "../pki/issuer.ts";
 import type { ArchiveOptions, BackupArchive, RestoredState } from "../backup/restore/api.ts";
 import type { FileDifference } from "../snapshot-file/offline/compare-files.ts";
 import type { DefragmentResult } from "./defragment.ts";
 import type { FileHash } from "../snapshot-file/offline/hash-kv.ts";
 import type { IssueHostOptions, IssueOptions } from "./issue-certificate.ts";
-import type { ArchiveComparison, ArchivedWrites } from "../rescue/offline/compare-archive.ts";
+import type {
+  ArchiveComparison,
+  ArchivedWrites,
+} from "../lifecycle/rescue/offline/compare-archive.ts";
 import { addDeprecatedFields, type RecoverableData } from "./deprecated.ts";
-import type { DataLocation } from "../rescue/offline/opened-directory.ts";
+import type { DataLocation } from "../lifecycle/rescue/offline/opened-directory.ts";
 import type { RestoreDeps, RestoreOptions } from "../snapshot-file/offline/restore.ts";
 import type { SnapshotContents } from "../snapshot-file/offline/snapshot-contents.ts";
 import type { SnapshotStatus } from "../snapshot-file/offline/status.ts";
@@ -23,7 +26,7 @@ import type { SnapshotStatus } from "../snapshot-file/offline/status.ts";
 export { dumpWal, type WalDumpItem } from "../wal/dump-wal.ts";
 export { openObject, type OpenedObject } from "./objects.ts";
 export { findGoRejection, type GoRejection } from "../tls/go-compatibility.ts";
-export type { MoveOptions, MoveResult } from "../move/record-moves.ts";
+export type { MoveOptions, MoveResult } from "../lifecycle/move/record-moves.ts";
 export type { RestoreTarget } from "../backup/format/restore-plan.ts";
 export type { RetentionPolicy } from "../backup/format/retention.ts";
 export type { TimelineSummary } from "../backup/format/summary.ts";
@@ -31,9 +34,9 @@ export type * from "../backup/restore/api.ts";
 export type { FileDifference } from "../snapshot-file/offline/compare-files.ts";
 export type { DefragmentResult } from "./defragment.ts";
 export type { FileHash } from "../snapshot-file/offline/hash-kv.ts";
-export type { ArchiveComparison } from "../rescue/offline/compare-archive.ts";
+export type { ArchiveComparison } from "../lifecycle/rescue/offline/compare-archive.ts";
 export type { DataPlace, Defragmented, RecoverableData, Remains, Survivor } from "./deprecated.ts";
-export type { DataLocation } from "../rescue/offline/opened-directory.ts";
+export type { DataLocation } from "../lifecycle/rescue/offline/opened-directory.ts";
 export type { RestoreOptions } from "../snapshot-file/offline/restore.ts";
 export type {
   PurgedVersions,
@@ -155,7 +158,7 @@ export async function issueMemberCertificate(
 
 /** Records new addresses of members in a data directory. Its member may be running. */
 export async function moveMembers(options: MoveOptions): Promise<MoveResult> {
-  const { recordMoves } = await import("../move/record-moves.ts");
+  const { recordMoves } = await import("../lifecycle/move/record-moves.ts");
   return recordMoves(await createDeps("error"), options);
 }
 
@@ -192,16 +195,18 @@ export async function openRescue(
   locations: readonly DataLocation[],
   certificate: { readonly cert?: Buffer | undefined; readonly key?: Buffer | undefined } = {},
 ): Promise<Rescue> {
-  const { createPeerProbe } = await import("../rescue/offline/require-members-stopped.ts");
-  const { findSurvivors } = await import("../rescue/offline/find-survivors.ts");
-  const { rescueNewest } = await import("../rescue/offline/rescue.ts");
+  const { createPeerProbe } = await import(
+    "../lifecycle/rescue/offline/require-members-stopped.ts"
+  );
+  const { findSurvivors } = await import("../lifecycle/rescue/offline/find-survivors.ts");
+  const { rescueNewest } = await import("../lifecycle/rescue/offline/rescue.ts");
   const deps = await createDeps("error");
   const { cert, key } = certificate;
   const probe = createPeerProbe(() => ({ cert, key }));
   const recoverable = addDeprecatedFields(await findSurvivors(deps, locations, probe));
   let archived: ArchivedWrites | undefined;
   const compareArchive: Rescue["compareArchive"] = async (url, options) => {
-    const { compareWithArchiveAt } = await import("../rescue/offline/open-archive.ts");
+    const { compareWithArchiveAt } = await import("../lifecycle/rescue/offline/open-archive.ts");
     archived = await compareWithArchiveAt(deps, url, options, recoverable.survivors[0]);
     return archived.comparison;
   };

@@ -5,7 +5,7 @@ import { MemoryFileSystem } from "../env/testing/memory-file-system.ts";
 import { nodeClock } from "../env/node-env.ts";
 import { MemoryEngines } from "../storage/testing/memory-engine.ts";
 import { openBackend } from "../storage/open-backend.ts";
-import { listStatuses, markerId } from "../join/invitation-status.ts";
+import { listStatuses, markerId } from "../lifecycle/join/invitation-status.ts";
 import { hashSecret, Invitations, matchesSecret } from "./invitations.ts";
 
 const DAY_MS = 24 * 3_600_000;

@@ -21,7 +21,7 @@ import { NoWalSyncFileSystem, SimDisk } from "./sim-disk.ts";
 import { withReadDelay } from "./sim-engines.ts";
 import type { SimNetwork } from "./sim-network.ts";
 import { type KvorumMember, type KvorumDeps, startMember } from "../../features.ts";
-import { createOpenJoinConfig } from "../../join/testing/open-join-config.ts";
+import { createOpenJoinConfig } from "../../lifecycle/join/testing/open-join-config.ts";
 
 export interface SimMemberOptions {
   readonly name: string;

@@ -1,0 +1,51 @@
+/** Asks a member what it holds, and accepts only a response from that member. */
+import { toError } from "../../lib/error-code.ts";
+import { quoteInput } from "../../lib/value-error.ts";
+import type { AutoJoinPeers, AutoJoinSettings, ProbeResponse } from "./protocol.ts";
+
+export interface ProbeOptions {
+  readonly settings: AutoJoinSettings;
+  readonly peers: AutoJoinPeers;
+}
+
+export interface Probed {
+  readonly name: string;
+  /** The URL that sent `response`. */
+  readonly url?: string;
+  readonly response?: ProbeResponse;
+  readonly problem?: string;
+}
+
+/** An empty `name` accepts a response from any member. Never rejects. */
+export async function probeMember(
+  { settings, peers }: ProbeOptions,
+  name: string,
+  urls: readonly string[],
+): Promise<Probed> {
+  let problem = "";
+  for (const url of urls) {
+    try {
+      const response = await peers.probe(url);
+      if (response.token !== settings.token) problem = "it has another --initial-cluster-token";
+      // After a restart of all pods, a stale DNS record can point to another member.
+      else if (name !== "" && response.name !== name) {
+        problem = `${quoteInput(response.name)} responds at ${url}`;
+      } else return { name, url, response };
+    } catch (error) {
+      problem = toError(error).message;
+    }
+  }
+  return { name, problem };
+}
+
+export function listNames(members: readonly Probed[]): string {
+  return members.map(({ name }) => name).join(", ");
+}
+
+export function describeProblems(members: readonly Probed[]): string {
+  const problems = members.flatMap(({ name, problem }) => (problem ? [`${name}: ${problem}`] : []));
+  return problems.length === 0 ? "" : ` (${problems.join("; ")})`;
+}
+
+export const QUORUM_LOSS_HINT =
+  'if a majority has lost its data, see "Recover from quorum loss" in docs/recovery.md';

@@ -1,0 +1,313 @@
+/**
+ * Sets up the first member of a secure cluster. The journal is written first and removed last. In between, the member
+ * refuses to start, so a failed or interrupted run can be undone without losing any client's data.
+ */
+import { hostname, networkInterfaces } from "node:os";
+import { dirname, join, resolve } from "node:path";
+import { quote } from "@kvorum/proto/go";
+import { getStorageEngine } from "../../config/data-dir.ts";
+import {
+  JOINED_DIR,
+  JOINED_FILE,
+  type JoinedSettings,
+  savedFileName,
+} from "../join/config/joined-settings.ts";
+import { checkAuditPath } from "../../audit/audit-file.ts";
+import { withAbsolutePaths } from "../../env/absolute-paths.ts";
+import type { Env } from "../../env/env.ts";
+import { toError } from "../../lib/error-code.ts";
+import { NEWER_FLAGS } from "../../config/flags/flag-scopes.ts";
+import { joinUrls } from "../../lib/member-url.ts";
+import { ValueError } from "../../lib/value-error.ts";
+import { computeClusterId, computeMemberId, formatId } from "../../membership/member.ts";
+import type { Survivor } from "../rescue/offline/survivor.ts";
+import { createClusterPki } from "../../pki/bootstrap.ts";
+import { checkEngine, tryLock } from "../../storage/engines.ts";
+import { ADMIN_USER, AdminContext, type AdminCredentials } from "./admin-context.ts";
+import { enableAuth, loadMemberConfig } from "./enable-auth.ts";
+import {
+  checkNewlyRestored,
+  checkSameRequest,
+  hasRun,
+  INIT_INVITATION,
+  readInitialized,
+  readMember,
+} from "./existing-data.ts";
+import {
+  checkCompatible,
+  formatConfigFile,
+  type InitConfig,
+  readInitConfig,
+} from "./init-config-file.ts";
+import {
+  checkFreeSpace,
+  listDirectory,
+  matchTreeOwner,
+  NewDirectories,
+  readText,
+  writeText,
+} from "./init-files.ts";
+import { type InitJournal, readJournal, removeJournal, writeJournal } from "./init-journal.ts";
+import type { InitOptions } from "./init-options.ts";
+import { certificateHosts, checkCanListen, chooseMemberUrls } from "./member-urls.ts";
+
+const LOCK = "init.lock";
+const TOKEN_BYTES = 16;
+/** A shorter-lived certificate could expire before init has used it. */
+const CERT_TTL_SECONDS_MIN = 5;
+/** These characters would break `--initial-cluster`, which has the syntax of a URL query. */
+const INVALID_NAME = /^$|[\s,=&;%+\p{Cc}]/u;
+
+export interface InitResult {
+  /** `repaired` means that only the configuration file was missing. */
+  readonly outcome: "created" | "restored" | "repaired" | "unchanged";
+  readonly dataDir: string;
+  readonly settings: JoinedSettings;
+}
+
+interface Plan {
+  readonly settings: JoinedSettings;
+  /** PEM files by flag. */
+  readonly files: ReadonlyMap<string, string>;
+  readonly admin: AdminCredentials;
+  readonly journal: InitJournal;
+}
+
+/** Rejects with an error whose message is for the operator. */
+export async function initCluster(options: InitOptions, env: Env): Promise<InitResult> {
+  return new Initializer(options, await readInitConfig(env.fs, options), env).run();
+}
+
+class Initializer {
+  readonly #options: InitOptions;
+  readonly #config: InitConfig;
+  readonly #env: Env;
+  readonly #dataDir: string;
+  readonly #walDir: string;
+  readonly #directories: NewDirectories;
+
+  constructor(options: InitOptions, config: InitConfig, env: Env) {
+    this.#options = options;
+    this.#config = config;
+    this.#env = env;
+    this.#dataDir = config.dataDir;
+    this.#walDir = resolve(
+      config.flags.get("wal-dir", "string") || join(config.dataDir, "member", "wal"),
+    );
+    this.#directories = new NewDirectories(env.fs);
+  }
+
+  async run(): Promise<InitResult> {
+    await checkEngine(this.#env, this.#dataDir, getStorageEngine(this.#config.flags));
+    try {
+      return (await this.#checkFinished()) ?? (await this.#runLocked());
+    } catch (error) {
+      await this.#directories.remove();
+      throw error;
+    }
+  }
+
+  /** Returns undefined unless an earlier run has finished. */
+  async #checkFinished(): Promise<InitResult | undefined> {
+    const { fs } = this.#env;
+    const dataDir = this.#dataDir;
+    if ((await readJournal(fs, dataDir)) !== undefined) return undefined;
+    const settings = await readInitialized(fs, dataDir);
+    if (settings === undefined) return undefined;
+    await checkSameRequest(fs, this.#options, this.#config, settings);
+    await this.#writeConfigFile();
+    return { outcome: this.#config.exists ? "unchanged" : "repaired", dataDir, settings };
+  }
+
+  async #runLocked(): Promise<InitResult> {
+    const dataDir = this.#dataDir;
+    checkCompatible(this.#config, this.#options);
+    // The parents may also hold the configuration file, which a service user must be able to read.
+    await this.#directories.create(dirname(dataDir), 0o755);
+    await this.#directories.create(dataDir);
+    const unlock = await tryLock(join(dataDir, LOCK));
+    if (unlock === undefined) {
+      throw new ValueError(`another kvorum init is running in ${dataDir}: wait for it`);
+    }
+    try {
+      return (await this.#checkFinished()) ?? (await this.#initialize());
+    } finally {
+      await unlock();
+    }
+  }
+
+  async #initialize(): Promise<InitResult> {
+    const { fs } = this.#env;
+    const dataDir = this.#dataDir;
+    const interrupted = await readJournal(fs, dataDir);
+    if (interrupted !== undefined) await this.#undo(interrupted);
+    if ((await listDirectory(fs, join(dataDir, JOINED_DIR))).length > 0) {
+      throw new ValueError(
+        `${dataDir}/${JOINED_DIR} holds another member's files: choose another data directory`,
+      );
+    }
+    const restored = await readMember(this.#env, { dataDir, walDir: this.#walDir });
+    if (restored !== undefined && interrupted?.isRestored !== true) checkNewlyRestored(restored);
+    for (const path of [dataDir, this.#walDir]) await checkFreeSpace(fs, path);
+    const plan = await this.#plan(restored);
+    try {
+      await this.#apply(plan);
+    } catch (error) {
+      if (await this.#undo(plan.journal).catch(() => false)) {
+        if (!this.#config.exists) await fs.remove(this.#options.configFile);
+        throw error;
+      }
+      const remedy = "the member cannot start until kvorum init is run again";
+      throw new Error(`${toError(error).message}; ${remedy}`, { cause: error });
+    }
+    await removeJournal(fs, dataDir);
+    return {
+      outcome: restored === undefined ? "created" : "restored",
+      dataDir,
+      settings: plan.settings,
+    };
+  }
+
+  /** Validates the request and creates the keys, without writing anything. */
+  async #plan(restored: Survivor | undefined): Promise<Plan> {
+    const options = this.#options;
+    const { flags } = this.#config;
+    const restoredName = restored?.self.name === "default" ? undefined : restored?.self.name;
+    const name = flags.getRaw("name") ?? restoredName ?? hostname();
+    if (INVALID_NAME.test(name)) {
+      throw new ValueError(
+        `invalid member name ${quote(name)}: choose a --name without spaces or any of , = & ; % +`,
+      );
+    }
+    const memberCertTtlMs = flags.get("member-cert-ttl", "duration");
+    if (memberCertTtlMs !== 0 && memberCertTtlMs < CERT_TTL_SECONDS_MIN * 1000) {
+      throw new ValueError(`--member-cert-ttl must be 0 or at least ${CERT_TTL_SECONDS_MIN}s`);
+    }
+    const auditLog = flags.get("audit-log", "string");
+    if (auditLog !== "") checkAuditPath(auditLog);
+    await new AdminContext(this.#env.fs, options).checkUnused();
+    const restoredUrls = restored?.self.peerURLs ?? [];
+    const urls = await chooseMemberUrls({
+      ...options,
+      flags,
+      interfaces: networkInterfaces(),
+      restoredUrls,
+    });
+    await checkCanListen(urls);
+    const peerUrls = urls["initial-advertise-peer-urls"].map(({ text }) => text);
+    const token = Buffer.from(this.#env.random.bytes(TOKEN_BYTES)).toString("hex");
+    const memberId = restored?.self.id ?? computeMemberId(peerUrls, token);
+    const hosts = await certificateHosts(urls, options.sans);
+    const { files, admin } = await createClusterPki(
+      { name, memberId, hosts, memberCertTtlMs, adminUser: ADMIN_USER, ...(await this.#readCa()) },
+      this.#env,
+    );
+    const settings: JoinedSettings = {
+      invitation: INIT_INVITATION,
+      memberId: formatId(memberId),
+      clusterId: formatId(restored?.clusterId ?? computeClusterId([memberId])),
+      flags: {
+        name,
+        ...Object.fromEntries(Object.entries(urls).map(([flag, list]) => [flag, joinUrls(list)])),
+        "initial-cluster": peerUrls.map((url) => `${name}=${url}`).join(","),
+        "initial-cluster-token": token,
+        // With "new", a member that lost its data would bootstrap an empty cluster without auth.
+        "initial-cluster-state": "existing",
+        "client-cert-auth": "true",
+        "peer-client-cert-auth": "true",
+      },
+      newerFlags: Object.fromEntries(
+        [...flags.rawValues]
+          .filter(([flag]) => NEWER_FLAGS.includes(flag))
+          .map(([flag, value]) => [flag, withAbsolutePaths(flag, value)]),
+      ),
+      sampleValues: this.#config.sampleValues,
+      files: [...files.keys()],
+    };
+    const { context, contextsFile } = options;
+    const isRestored = restored !== undefined;
+    const journal = {
+      isRestored,
+      walDir: this.#walDir,
+      context,
+      contextsFile,
+      adminCertificate: admin.certificate,
+    };
+    return { settings, files, admin, journal };
+  }
+
+  async #readCa(): Promise<{ ca?: { certificate: string; key: string } }> {
+    const { ca } = this.#options;
+    if (ca === undefined) return {};
+    const read = (flag: string, path: string): Promise<string> =>
+      readText(this.#env.fs, path).then((text) => {
+        if (text === undefined) throw new ValueError(`--${flag} ${path} does not exist`);
+        return text;
+      });
+    return {
+      ca: {
+        certificate: await read("ca-file", ca.certFile),
+        key: await read("ca-key-file", ca.keyFile),
+      },
+    };
+  }
+
+  /** Auth comes last, because it is the only change to restored data that cannot be undone. */
+  async #apply({ settings, files, admin, journal }: Plan): Promise<void> {
+    const { fs } = this.#env;
+    const dataDir = this.#dataDir;
+    await writeJournal(fs, dataDir, journal);
+    const directory = join(dataDir, JOINED_DIR);
+    await this.#directories.create(directory);
+    for (const [flag, pem] of files) await writeText(fs, join(directory, savedFileName(flag)), pem);
+    await writeText(
+      fs,
+      join(directory, JOINED_FILE),
+      `${JSON.stringify(settings, undefined, 2)}\n`,
+    );
+    await this.#writeConfigFile();
+    const config = await loadMemberConfig(this.#options.configFile);
+    const endpoints = config.flags["advertise-client-urls"].map(({ text }) => text);
+    await new AdminContext(fs, journal).create(admin, endpoints, this.#directories);
+    try {
+      const storageEngine = getStorageEngine(this.#config.flags);
+      await enableAuth({ ...config, storageEngine }, admin, this.#env);
+    } finally {
+      for (const path of [join(dataDir, "member"), directory, this.#walDir]) {
+        await matchTreeOwner(fs, path, dataDir);
+      }
+    }
+  }
+
+  /** The file holds no secrets, and a service user must be able to read it. */
+  async #writeConfigFile(): Promise<void> {
+    if (this.#config.exists) return;
+    const { fs } = this.#env;
+    const path = this.#options.configFile;
+    const auditLog = this.#options.memberFlags.get("audit-log");
+    await this.#directories.create(dirname(path), 0o755);
+    await writeText(fs, path, formatConfigFile(this.#dataDir, auditLog), 0o644);
+  }
+
+  /**
+   * Removes what a run has written. Resolves to false if it has started a restored member: the journal then stays, as
+   * proof that no client has used the member.
+   */
+  async #undo(journal: InitJournal): Promise<boolean> {
+    const { fs } = this.#env;
+    const dataDir = this.#dataDir;
+    const { walDir, isRestored } = journal;
+    await new AdminContext(fs, journal).remove(journal.adminCertificate);
+    await fs.remove(join(dataDir, JOINED_DIR));
+    if (isRestored) {
+      const member = await readMember(this.#env, { dataDir, walDir });
+      if (member !== undefined && hasRun(member)) return false;
+    } else {
+      await fs.remove(join(dataDir, "member"));
+      const logFiles = (await listDirectory(fs, walDir)).filter((name) => name !== "lost+found");
+      for (const name of logFiles) await fs.remove(join(walDir, name));
+    }
+    await removeJournal(fs, dataDir);
+    return true;
+  }
+}

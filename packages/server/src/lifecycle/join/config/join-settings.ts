@@ -1,0 +1,159 @@
+/**
+ * Settings for `--join`. Flags saved by an earlier join apply unless the command line, environment or
+ * configuration file overrides them.
+ */
+import { captureCallSite } from "../../../lib/call-site.ts";
+import { ValueError } from "../../../lib/value-error.ts";
+import { getDataDir } from "../../../config/data-dir.ts";
+import type { FlagSet } from "../../../config/flags/flag-set.ts";
+import type { JoinInput, JoinSource, ResolvedJoin } from "../../../config/join-step.ts";
+import { type JoinLine, readJoinLine, STDIN } from "./join-source.ts";
+import { applySavedFlags, type JoinedSettings, readJoined } from "./joined-settings.ts";
+import type { ConfigNotice } from "../../../config/notice.ts";
+
+/** Flags that conflict with `--join`, because they also determine the member's cluster. */
+const CONFLICTING_FLAGS = [
+  "initial-cluster",
+  "discovery-srv",
+  "discovery-endpoints",
+  "force-new-cluster",
+];
+
+/** The shipped configuration file's values for a new cluster. A joining member follows its cluster instead. */
+const SAMPLE_DEFAULTS = {
+  "initial-cluster-state": "new",
+  "auto-compaction-retention": "1h",
+  "quota-backend-bytes": "2147483648",
+};
+
+/** The single local member that the file shipped with 0.2.0 describes. Its `initial-cluster` identifies that file. */
+const SAMPLE_MEMBER = {
+  name: "m1",
+  "listen-client-urls": "http://127.0.0.1:2379",
+  "advertise-client-urls": "http://127.0.0.1:2379",
+  "listen-peer-urls": "http://127.0.0.1:2380",
+  "initial-advertise-peer-urls": "http://127.0.0.1:2380",
+  "initial-cluster": "m1=http://127.0.0.1:2380",
+};
+
+/** Implements `JoinStep`. */
+export function resolveJoin(flags: FlagSet, input: JoinInput): ResolvedJoin {
+  const { source, hasConfigFile, readSaved } = input;
+  const sampleValues = hasConfigFile && source !== undefined ? findSampleValues(flags) : {};
+  const isNamed = flags.isSet("name") && !("name" in sampleValues);
+  const isLocated = isNamed || flags.get("data-dir", "string") !== "";
+  const found = isLocated ? readJoined(getDataDir(flags), readSaved) : undefined;
+  // A member that has joined must not wait for input.
+  const line = found !== undefined && source?.file === STDIN ? undefined : tryRead(input);
+  const name = isLocated ? undefined : findName(line, input);
+  if (name !== undefined) flags.set("name", name);
+  const joined = found ?? readJoined(getDataDir(flags), readSaved);
+  if (joined !== undefined) {
+    const dataDir = getDataDir(flags);
+    const notices = checkLeftoverSource(joined, line, { dataDir, source });
+    if (hasConfigFile) unsetValues(flags, joined.sampleValues ?? {});
+    applySavedFlags(flags, joined, dataDir);
+    return { join: undefined, joined, notices };
+  }
+  if (line instanceof ValueError) throw line;
+  if (line === undefined || source === undefined) return { join: undefined, joined, notices: [] };
+  unsetValues(flags, sampleValues);
+  applyLine(flags, line);
+  const { target } = line;
+  const explicitFlags = flags.rawValues;
+  const join = { source: target, file: source.file, explicitFlags, hasConfigFile, sampleValues };
+  return { join, joined, notices: sampleNotices(sampleValues) };
+}
+
+/** Returns the error instead of throwing it, because a member that has joined does not need its token. */
+function tryRead({ source, readFile }: JoinInput): JoinLine | ValueError | undefined {
+  try {
+    return source && readJoinLine(source, readFile);
+  } catch (error) {
+    if (error instanceof ValueError) return error;
+    throw error;
+  }
+}
+
+/** Returns the name that determines the default data directory, even if the token file is gone. */
+function findName(line: JoinLine | ValueError | undefined, input: JoinInput): string | undefined {
+  if (!(line instanceof ValueError)) return line?.flags.get("name") ?? line?.token?.name;
+  const file = input.source?.file ?? "";
+  if (file === "") return undefined;
+  const directories = input
+    .listWorkingDirectory()
+    .filter((entry) => entry.endsWith(".etcd"))
+    .filter((entry) => readJoined(entry, input.readSaved)?.joinFile === file);
+  return directories.length === 1 ? directories[0]?.replace(/\.etcd$/, "") : undefined;
+}
+
+/** Another invitation is only a warning if it is for the same cluster and was not typed for this run. */
+function checkLeftoverSource(
+  joined: JoinedSettings,
+  line: JoinLine | ValueError | undefined,
+  { dataDir, source }: { readonly dataDir: string; readonly source: JoinSource | undefined },
+): ConfigNotice[] {
+  const isArgument = source?.isArgument === true;
+  if (line instanceof ValueError && isArgument) throw line;
+  if (line === undefined || line instanceof ValueError) return [];
+  if (joined.invitation === (line.token?.invitation ?? "")) return [];
+  if (isArgument) {
+    throw new ValueError(
+      `data directory ${dataDir} already has a member: start it without --join, ` +
+        "or choose another directory with --data-dir",
+    );
+  }
+  if (line.token?.clusterId !== BigInt(`0x${joined.clusterId}`)) {
+    throw new ValueError(
+      `data directory ${dataDir} has a member that may belong to another cluster than the one to join: ` +
+        "move the directory away to join, or remove the join setting to start that member",
+    );
+  }
+  const msg = "ignoring the invitation, because the data directory already has a member";
+  const remedy = "to join as a new member, delete the data directory";
+  return [{ level: "warn", msg, fields: { "data-dir": dataDir, remedy }, site: captureCallSite() }];
+}
+
+export function findSampleValues(flags: FlagSet): Record<string, string> {
+  const hasMember = flags.getRaw("initial-cluster") === SAMPLE_MEMBER["initial-cluster"];
+  const sample = Object.entries({ ...SAMPLE_DEFAULTS, ...(hasMember && SAMPLE_MEMBER) });
+  return Object.fromEntries(sample.filter(([name, value]) => flags.getRaw(name) === value));
+}
+
+function sampleNotices(sampleValues: Readonly<Record<string, string>>): ConfigNotice[] {
+  const keys = Object.keys(sampleValues);
+  if (keys.length === 0) return [];
+  const msg = "using the cluster's settings in place of the configuration file's sample values";
+  return [{ level: "info", msg, fields: { keys }, site: captureCallSite() }];
+}
+
+function unsetValues(flags: FlagSet, values: Readonly<Record<string, string>>): void {
+  for (const [name, value] of Object.entries(values)) {
+    if (flags.getRaw(name) === value) flags.unset(name);
+  }
+}
+
+function applyLine(flags: FlagSet, { token, flags: lineFlags }: JoinLine): void {
+  for (const [name, value] of lineFlags) {
+    if (flags.isSet(name)) continue;
+    if (name === "data-dir" || name === "config-file") {
+      throw new ValueError(`pass --${name} to kvorum itself, because a restart needs it too`);
+    }
+    flags.set(name, value);
+  }
+  if (token !== undefined && !flags.isSet("name")) flags.set("name", token.name);
+  if (token?.peerUrls !== undefined && !flags.isSet("initial-advertise-peer-urls")) {
+    flags.set("initial-advertise-peer-urls", token.peerUrls.join(","));
+  }
+  if (token?.isReadReplica === true && !flags.isSet("read-replica")) {
+    flags.set("read-replica", "true");
+  }
+  const conflicting = CONFLICTING_FLAGS.find((name) => flags.isSet(name) && !flags.isDefault(name));
+  if (conflicting !== undefined) {
+    throw new ValueError(`--join and --${conflicting} are mutually exclusive`);
+  }
+  // Its value would override the saved one, and the member would try to bootstrap a cluster.
+  if (flags.getRaw("initial-cluster-state") === "new") {
+    throw new ValueError("--join and --initial-cluster-state=new are mutually exclusive");
+  }
+}

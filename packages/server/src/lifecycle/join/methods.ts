@@ -1,0 +1,133 @@
+import {
+  GreetResponse,
+  InvitationListResponse,
+  InvitationRevokeResponse,
+  Invitations,
+  type JoinRequest,
+  PreflightResponse,
+  type Setting,
+  WithdrawResponse,
+} from "@kvorum/proto";
+import type { Clock } from "../../env/env.ts";
+import { FLAGS_OF_0_2 } from "../../config/flags/flag-scopes.ts";
+import type { MemberInterface, ApiExtension } from "../../member/interfaces.ts";
+import type { IssueCredentials, InvitationService } from "./invitation-service.ts";
+import type { AdmissionConfig } from "./admission-service.ts";
+import { type MethodRegistration, unary } from "../../rpc/service.ts";
+import { ResponseHeaders } from "../../api/response-headers.ts";
+import { unaryWithHeader } from "../../api/caller-scope.ts";
+import { requireClusterSupport } from "../../api/cluster-support.ts";
+
+/** The settings and certificates that the daemon provides to joining members. */
+export interface JoinConfig extends AdmissionConfig {
+  /** Returns the PEM certificate of the CA that this member's tokens pin, or an empty string without TLS. */
+  caCert(): Promise<string>;
+  readonly issue: IssueCredentials;
+  /** Returns the flags that the operator must set on a joining member. */
+  neededFlags(): Promise<readonly string[]>;
+  /** Flags that should be identical on all members. */
+  readonly settings: readonly Setting[];
+}
+
+export interface InvitationMethodsOptions {
+  readonly service: InvitationService;
+  readonly joinConfig: JoinConfig;
+  readonly clock: Clock;
+}
+
+/** The `kvorumpb.Invitations` service. */
+export function invitationMethods(
+  member: MemberInterface,
+  options: InvitationMethodsOptions,
+): ApiExtension {
+  const { service, joinConfig } = options;
+  const handle = unaryWithHeader(member);
+  const joinerMethods = createJoinerMethods(member, options);
+  const methods = [
+    handle(Invitations.create, async (scoped, request) => {
+      await requireSupport(member, request);
+      const neededFlags = [...(await joinConfig.neededFlags())];
+      scoped.checkRoot();
+      return {
+        ...(await service.create(request, joinConfig.issue, scoped.getCaller)),
+        neededFlags,
+      };
+    }),
+    handle(Invitations.list, async (scoped) => {
+      scoped.checkRoot();
+      return InvitationListResponse.create({ invitations: await service.list() });
+    }),
+    handle(Invitations.revoke, async (scoped, { ids }) => {
+      scoped.checkRoot();
+      const revoked = await service.revoke(ids, scoped.getCaller);
+      return InvitationRevokeResponse.create({ revoked });
+    }),
+    ...joinerMethods,
+  ];
+  return { methods, joinerMethods };
+}
+
+/** The methods that a joining member calls. It has no user yet; the invitation is its credential. */
+function createJoinerMethods(
+  member: MemberInterface,
+  { service: { admissions }, joinConfig, clock }: InvitationMethodsOptions,
+): MethodRegistration[] {
+  const { complete } = new ResponseHeaders(member);
+  return [
+    unary(
+      Invitations.greet,
+      async () => {
+        const authority = await joinConfig.caCert();
+        return GreetResponse.create({ authority, time: Math.floor(clock.wallMs()) });
+      },
+      complete,
+    ),
+    unary(
+      Invitations.preflight,
+      async (request) => {
+        await requireSupport(member, request);
+        const peerUrls = await admissions.preflight(request, joinConfig);
+        const neededFlags = [...(await joinConfig.neededFlags())];
+        return PreflightResponse.create({
+          settings: settingsFor(request, joinConfig),
+          neededFlags,
+          peerUrls,
+          readReplica: request.readReplica,
+        });
+      },
+      complete,
+    ),
+    unary(
+      Invitations.join,
+      async (request) => {
+        await requireSupport(member, request);
+        const response = await admissions.join(request, joinConfig);
+        return { ...response, settings: settingsFor(request, joinConfig) };
+      },
+      complete,
+    ),
+    unary(
+      Invitations.withdraw,
+      async (request) => {
+        await admissions.withdraw(request, joinConfig);
+        return WithdrawResponse.create();
+      },
+      complete,
+    ),
+  ];
+}
+
+function requireSupport(
+  member: MemberInterface,
+  request: { readonly readReplica: boolean },
+): Promise<void> {
+  return request.readReplica
+    ? requireClusterSupport("read-replicas", "read replicas", member)
+    : requireClusterSupport("invitations", "invitations", member);
+}
+
+/** A member refuses to start with a saved flag that its release does not know. */
+function settingsFor({ knownFlags }: JoinRequest, { settings }: JoinConfig): Setting[] {
+  const known = knownFlags.length > 0 ? knownFlags : FLAGS_OF_0_2;
+  return settings.filter(({ flag }) => known.includes(flag));
+}

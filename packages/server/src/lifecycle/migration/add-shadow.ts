@@ -1,0 +1,159 @@
+/** `--shadow`: adds this member to an etcd cluster as a learner, unless an earlier attempt has. */
+import type { Client, TlsOptions } from "@kvorum/client";
+import { areSameUrls, EtcdError, EtcdErrors, type Member } from "@kvorum/proto";
+import type { Config } from "../../config/config.ts";
+import type { Env } from "../../env/env.ts";
+import { sleep } from "../../env/sleep.ts";
+import { toError } from "../../lib/error-code.ts";
+import { type BootstrapState, StartError } from "../../member/bootstrap/bootstrap.ts";
+import { formatId } from "../../membership/member.ts";
+import type { Dialer } from "../../peer/dialer.ts";
+import { queryRemoteCluster } from "../../peer/remote-cluster.ts";
+import { readContents, toCertificates } from "../../tls/certificate-files.ts";
+import { checkPeers } from "./start-checks.ts";
+
+export interface ShadowOptions {
+  readonly config: Config;
+  readonly env: Env;
+  readonly dialer: Dialer;
+  /** True if an earlier start has created a log, which is still empty. */
+  readonly hasLog: boolean;
+}
+
+const TIMEOUT_MS = 10_000;
+/** etcd adds no member until all have been connected for five seconds. */
+const ADD_ATTEMPTS = 10;
+const RETRY_MS = 1_000;
+
+const REMEDIES = [
+  [EtcdErrors.tooManyLearners, "promote or remove the other learner"],
+  [EtcdErrors.unhealthy, "start the members that are down"],
+  [
+    EtcdErrors.peerUrlExists,
+    "choose another --initial-advertise-peer-urls, or remove the member that has it",
+  ],
+  [EtcdErrors.authFailed, "correct ETCD_SHADOW_PASSWORD or --shadow-password"],
+  ...[EtcdErrors.permissionDenied, EtcdErrors.userEmpty, EtcdErrors.userNotFound].map(
+    (error) =>
+      [
+        error,
+        "give root's credentials in --shadow-cert-file and --shadow-key-file, or in ETCD_SHADOW_PASSWORD",
+      ] as const,
+  ),
+] as const;
+
+async function readTls(
+  { flags, clientTls, peerTls }: Config,
+  { fs }: Env,
+): Promise<TlsOptions | undefined> {
+  if (!flags.shadow.includes("https:")) return undefined;
+  const { "shadow-cert-file": certFile, "shadow-key-file": keyFile } = flags;
+  const trustedCaFile = clientTls.trustedCaFile || peerTls.trustedCaFile;
+  const own = { ...clientTls, dialCertFile: "", dialKeyFile: "", crlFile: "", trustedCaFile };
+  const files = certFile === "" ? own : { ...own, certFile, keyFile };
+  const { serverPair, ca } = toCertificates(await readContents(fs, files), files);
+  return { ...serverPair, ca };
+}
+
+/** Changes nothing on this host. Rejects with StartError. */
+export async function addShadow(options: ShadowOptions): Promise<BootstrapState> {
+  const { config, env } = options;
+  const { shadow, "shadow-password": password } = config.flags;
+  const { createClient, passwordToken } = await import("@kvorum/client");
+  const client = createClient({
+    endpoints: shadow.split(","),
+    tls: await readTls(config, env),
+    failFast: true,
+    commandTimeoutMs: TIMEOUT_MS,
+    authToken:
+      password === ""
+        ? undefined
+        : (own) => passwordToken(own, { name: "root", password }, TIMEOUT_MS),
+  });
+  env.log.info("asking etcd to add this member as a learner", { endpoints: shadow });
+  try {
+    return await addLearner(client, options);
+  } catch (error) {
+    if (error instanceof StartError) throw error;
+    const remedy = REMEDIES.find(([known]) => error instanceof EtcdError && error.is(known))?.[1];
+    const reason = toError(toError(error).cause ?? error).message;
+    throw new StartError(
+      `cannot add a shadow member through ${shadow}: ${reason}${remedy ? `: ${remedy}` : ""}`,
+    );
+  } finally {
+    client.close();
+  }
+}
+
+async function addLearner(
+  client: Client,
+  { config, env, dialer, hasLog }: ShadowOptions,
+): Promise<BootstrapState> {
+  const { clock, log } = env;
+  const urls = config.flags["initial-advertise-peer-urls"].map(({ text }) => text);
+
+  const { header, members } = await client.cluster.memberList();
+  const isLocal = ({ peerURLs, isLearner, name }: Member): boolean =>
+    isLearner && name === "" && areSameUrls(peerURLs, urls);
+  const remotes = members
+    .filter((member) => !isLocal(member))
+    .map(({ ID: id, isReadReplica: _isReadReplica, ...member }) => ({ id, ...member }));
+  await checkPeerPort(
+    dialer,
+    remotes.flatMap(({ peerURLs }) => peerURLs),
+  );
+  await checkPeers(dialer, remotes, "shadow");
+  let local = members.find(isLocal);
+  if (hasLog && local === undefined) {
+    throw new StartError(
+      `this shadow member was removed from the cluster: delete ${config.dataDir}`,
+    );
+  }
+  // A shadow member publishes nothing, so this one may have run before and lost the entries that it acknowledged.
+  if (!hasLog && local !== undefined) {
+    await client.cluster.memberRemove(local.ID);
+    local = undefined;
+  }
+  for (let attempt = 1; local === undefined; attempt++) {
+    try {
+      local = (await client.cluster.memberAdd({ peerURLs: urls, isLearner: true })).member;
+    } catch (error) {
+      if (
+        attempt === ADD_ATTEMPTS ||
+        !(error instanceof EtcdError && error.is(EtcdErrors.unhealthy))
+      )
+        throw error;
+      log.info("waiting for all etcd members to be connected");
+      await sleep(clock, RETRY_MS);
+    }
+  }
+  log.info("etcd has added this member as a learner", { "local-member-id": formatId(local.ID) });
+  const hardState = { term: 0, vote: 0n, commit: 0 };
+  return {
+    memberId: local.ID,
+    clusterId: header!.clusterId,
+    entries: [],
+    hardState,
+    remotes,
+    joinsEtcd: true,
+  };
+}
+
+/** A learner that cannot reach its peers would only occupy etcd's learner slot. */
+async function checkPeerPort(dialer: Dialer, urls: readonly string[]): Promise<void> {
+  const failures: string[] = [];
+  for (const url of urls) {
+    const remote = await queryRemoteCluster(dialer, url, TIMEOUT_MS).catch(
+      (error: unknown) => void failures.push(`${url}: ${toError(error).message}`),
+    );
+    if (remote?.speaksEtcd === true) return;
+    if (remote !== undefined) {
+      throw new StartError(
+        "the cluster runs Kvorum, not etcd: use --join, with --read-replica for a member that never votes",
+      );
+    }
+  }
+  throw new StartError(
+    `no peer port of the cluster can be reached (${failures.join("; ")}): check the network and the --peer-* TLS flags`,
+  );
+}

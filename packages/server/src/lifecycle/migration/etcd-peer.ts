@@ -1,0 +1,320 @@
+/**
+ * One member of a migrating cluster, which may run etcd or Kvorum, and may change from one to the other when it restarts.
+ * While it is not connected as a Kvorum member, it is dialed over etcd's protocol. In that protocol, the side that dials
+ * a stream receives on it.
+ */
+import type { ClientRequest, IncomingMessage, ServerResponse } from "node:http";
+import { findEtcdMinorProblem, getEtcdMinor, type PeerLink } from "@kvorum/proto";
+import type { Env, Timer } from "../../env/env.ts";
+import { toError } from "../../lib/error-code.ts";
+import type { PeerRequests } from "../../member/interfaces.ts";
+import type { Identity } from "../../member/member-options.ts";
+import { formatId } from "../../membership/member.ts";
+import type { Dialer } from "../../peer/dialer.ts";
+import { parseHex } from "../../peer/identity.ts";
+import { type PeerCall, uploadToPeer } from "../../peer/peer-client.ts";
+import { PeerConnections } from "../../peer/peer-connections.ts";
+import {
+  HEADERS,
+  LINK_HEARTBEAT_INTERVAL_MS,
+  PATHS,
+  STATUS_REMOVED,
+  STREAM_BUFFERED_BYTES_MAX,
+} from "../../peer/protocol.ts";
+import { createMessage, type Message } from "../../raft/messages.ts";
+import { findViolation } from "./etcd-protocol/allowlist.ts";
+import { entryFromEtcd, entryToEtcd, isV2Write } from "./etcd-protocol/entries.ts";
+import { ETCD_PATHS, etcdHeaders, parseEtcdVersion, toFrame } from "./etcd-protocol/http.ts";
+import { createEtcdRequests, type SendRequest } from "./etcd-protocol/peer-requests.ts";
+import { encodeEtcdMessage } from "./etcd-protocol/raftpb.ts";
+import { readEtcdStream, type StreamKind } from "./etcd-protocol/streams.ts";
+
+export interface EtcdPeerOptions {
+  readonly env: Pick<Env, "clock" | "log">;
+  readonly dialer: Dialer;
+  readonly identity: Identity;
+  readonly localUrls: readonly string[];
+  /** The version that this member claims to be. */
+  readonly localVersion: () => string;
+  readonly hasAuth: () => boolean;
+  readonly requestTimeoutMs: number;
+  readonly isKvorum: () => boolean;
+  /** Called when `version` becomes defined or undefined. */
+  readonly onKindChange: () => void;
+  readonly onMessages: (messages: Message[]) => void;
+  readonly onV2Write: () => void;
+  readonly onRemoved: () => void;
+}
+
+/** etcd sends a heartbeat three times as often. */
+const READ_TIMEOUT_MS = 5_000;
+const REDIAL_MS = 100;
+const IDLE_CHECK_MS = 500;
+const POSTS_MAX = 4;
+const STATUS_ACCEPTED = 204;
+const HEARTBEAT = Buffer.concat(toFrame(encodeEtcdMessage(createMessage("MsgHeartbeat"))));
+const APPEND_HEARTBEAT = Buffer.of(0);
+
+export class EtcdPeer {
+  readonly id: bigint;
+  urls: readonly string[];
+  /** The peer's etcd version. Undefined if it runs Kvorum, or cannot be reached. */
+  version: string | undefined;
+  /** When the stream from the peer was opened, in monotonic ms. */
+  activeSince: number | undefined;
+  /** Why entries are not sent to the peer, if the allowlist has stopped the latest ones. */
+  withheld: string | undefined;
+  readonly requests: PeerRequests;
+  readonly #options: EtcdPeerOptions;
+  readonly #connections: PeerConnections;
+  /** The peer's streams. Appends go on the first too, but the peer counts as inactive unless it can open both. */
+  readonly #outgoing = new Map<StreamKind, ServerResponse>();
+  readonly #closed = new AbortController();
+  readonly #dialRequests: ClientRequest[] = [];
+  #timer: Timer | undefined;
+  #dials = 0;
+  #posts = 0;
+  #error = "not connected yet";
+  /** The leader's commit index in the stream's first append. Later entries arrive about when they are proposed. */
+  #liveAfter: number | undefined;
+
+  constructor(id: bigint, urls: readonly string[], options: EtcdPeerOptions) {
+    this.id = id;
+    this.urls = urls;
+    this.#options = options;
+    this.#connections = new PeerConnections(options.env.clock);
+    this.requests = createEtcdRequests(this.#request, options.hasAuth);
+    this.#schedule(0);
+  }
+
+  get link(): PeerLink {
+    const canSend = this.#outgoing.has("messages");
+    const failure = {
+      error: `etcd has not dialed this member (${this.#error})`,
+      errorKind: "network",
+    } as const;
+    return {
+      id: formatId(this.id),
+      canSend,
+      canReceive: this.activeSince !== undefined,
+      ...(!canSend && failure),
+    };
+  }
+
+  /** Takes over the response to the peer's dial. */
+  attach(kind: StreamKind, response: ServerResponse): void {
+    const { clock } = this.#options.env;
+    this.#outgoing.get(kind)?.destroy();
+    this.#outgoing.set(kind, response);
+    let timer: Timer | undefined;
+    const beat = (): void => {
+      response.write(kind === "messages" ? HEARTBEAT : APPEND_HEARTBEAT);
+      timer = clock.setTimer(LINK_HEARTBEAT_INTERVAL_MS, beat);
+    };
+    response.once("close", () => {
+      timer?.cancel();
+      if (this.#outgoing.get(kind) === response) this.#outgoing.delete(kind);
+      this.#forgetIfGone();
+    });
+    response.socket?.setNoDelay(true);
+    beat();
+  }
+
+  /** Returns false if the message was certainly not sent. All messages but snapshots reach etcd through here. */
+  send(message: Message): boolean {
+    const violation = findViolation(message, getEtcdMinor(this.version) ?? 0);
+    if (violation !== undefined || message.entries.length > 0) this.#setWithheld(violation);
+    if (violation !== undefined) return false;
+    const stream = this.#outgoing.get("messages");
+    const isFull = stream
+      ? stream.writableLength > STREAM_BUFFERED_BYTES_MAX
+      : this.#posts >= POSTS_MAX;
+    // Proposals wait for a stream, because they time out if a request loses them.
+    if (isFull || (stream === undefined && message.type === "MsgProp")) return false;
+    const body = encodeEtcdMessage({ ...message, entries: message.entries.map(entryToEtcd) });
+    if (stream !== undefined) {
+      stream.write(Buffer.concat(toFrame(body)));
+      return true;
+    }
+    // etcd does not dial a member that its log has not reached yet.
+    this.#posts += 1;
+    void this.#request({ method: "POST", path: ETCD_PATHS.pipeline, body })
+      .catch((error: unknown) => (this.#error = toError(error).message))
+      .finally(() => (this.#posts -= 1));
+    return true;
+  }
+
+  async sendSnapshot(message: Message, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    if (getEtcdMinor(this.version) === undefined) {
+      throw new Error("the peer's etcd version is not supported");
+    }
+    const upload = (async function* () {
+      yield* toFrame(encodeEtcdMessage(message));
+      yield* chunks;
+    })();
+    const call = this.#call({ method: "POST", path: PATHS.snapshot, timeoutMs: 60_000 });
+    const { status, body } = await uploadToPeer(this.#url, call, upload);
+    if (status !== STATUS_ACCEPTED) {
+      throw new Error(`etcd responded with status ${status}: ${body.toString().trim()}`);
+    }
+  }
+
+  /** Throws if an entry is malformed. */
+  receive(received: readonly Message[]): void {
+    const { env, identity, onMessages, onV2Write } = this.#options;
+    const etcdMinor = getEtcdMinor(this.version);
+    if (etcdMinor === undefined) return;
+    const nowMs = Math.floor(env.clock.wallMs());
+    // This also drops the link's heartbeats, which have no sender.
+    const messages = received.filter(
+      ({ from, to }) => from === this.id && to === identity.memberId,
+    );
+    for (const message of messages) {
+      const { type, entries, commit } = message;
+      if (type === "MsgApp") this.#liveAfter ??= commit;
+      if (entries.some(isV2Write)) onV2Write();
+      message.entries = entries.map((entry) => {
+        const isLive = type === "MsgProp" || entry.index > (this.#liveAfter ?? Infinity);
+        return entryFromEtcd(entry, { timeMs: isLive ? nowMs : 0, etcdMinor });
+      });
+    }
+    if (messages.length > 0) onMessages(messages);
+  }
+
+  setVersion(version: string | undefined): void {
+    const { env, onKindChange } = this.#options;
+    if (version === this.version || this.#closed.signal.aborted) return;
+    const previous = this.version;
+    this.version = version;
+    if ((previous === undefined) !== (version === undefined)) onKindChange();
+    if (version === undefined) return;
+    const fields = { "remote-peer-id": formatId(this.id), version };
+    const problem = findEtcdMinorProblem(version);
+    if (problem === undefined) env.log.info("the peer runs etcd", fields);
+    else env.log.error("ignoring a peer", { ...fields, error: problem });
+  }
+
+  close(): void {
+    this.#closed.abort(new Error("the peer was closed"));
+    this.#timer?.cancel();
+    this.#closeStreams();
+    this.#connections.close();
+    for (const stream of this.#outgoing.values()) stream.destroy();
+  }
+
+  get #url(): string {
+    return this.urls[this.#dials % this.urls.length] ?? "";
+  }
+
+  #call(request: Parameters<SendRequest>[0]): PeerCall {
+    const {
+      dialer,
+      identity,
+      localUrls,
+      localVersion,
+      requestTimeoutMs: timeoutMs,
+    } = this.#options;
+    const headers = etcdHeaders(identity, localVersion(), localUrls);
+    return {
+      dialer,
+      headers,
+      timeoutMs,
+      to: this.id,
+      ...request,
+      ...(request.path === PATHS.snapshot && { signal: this.#closed.signal }),
+    };
+  }
+
+  readonly #request: SendRequest = (request) =>
+    this.#connections.call(this.#url, this.#call(request));
+
+  #setWithheld(violation: string | undefined): void {
+    if (violation !== undefined && this.withheld === undefined) {
+      this.#options.env.log.error("withholding messages from etcd", {
+        "remote-peer-id": formatId(this.id),
+        reason: violation,
+      });
+    }
+    this.withheld = violation;
+  }
+
+  #schedule(delayMs: number): void {
+    if (this.#closed.signal.aborted) return;
+    this.#timer = this.#options.env.clock.setTimer(delayMs, () => {
+      if (this.#options.isKvorum()) return this.#schedule(IDLE_CHECK_MS);
+      void this.#dial().then(() => this.#schedule(REDIAL_MS));
+    });
+  }
+
+  /** Resolves when the stream has ended. Never rejects. */
+  async #dial(): Promise<void> {
+    try {
+      const response = await this.#openStream("messages");
+      const { headers, statusCode } = response;
+      const isOwnCluster =
+        parseHex(headers[HEADERS.clusterId]) === this.#options.identity.clusterId;
+      const version = isOwnCluster ? parseEtcdVersion(headers) : undefined;
+      this.setVersion(version);
+      if (version !== undefined && statusCode === STATUS_REMOVED) this.#options.onRemoved();
+      if (version !== undefined && statusCode === 200) return await this.#read(response);
+      this.#error = `the peer responded with status ${statusCode}`;
+      // The URL may lead to another member.
+      this.#dials += 1;
+    } catch (error) {
+      this.#error = toError(error).message;
+      if (this.activeSince === undefined) this.#dials += 1;
+      this.activeSince = undefined;
+      this.#forgetIfGone();
+    } finally {
+      this.activeSince = undefined;
+      this.#closeStreams();
+    }
+  }
+
+  #closeStreams(): void {
+    for (const request of this.#dialRequests.splice(0)) request.destroy();
+  }
+
+  #forgetIfGone(): void {
+    if (this.activeSince === undefined && !this.#outgoing.has("messages")) {
+      this.setVersion(undefined);
+    }
+  }
+
+  #openStream(kind: StreamKind): Promise<IncomingMessage> {
+    const { dialer, identity, localUrls, localVersion } = this.#options;
+    const headers = {
+      ...etcdHeaders(identity, localVersion(), localUrls),
+      [HEADERS.to]: formatId(this.id),
+    };
+    const path = ETCD_PATHS[kind] + formatId(identity.memberId);
+    const request = dialer.request(this.#url, path, {
+      agent: false,
+      timeout: READ_TIMEOUT_MS,
+      headers,
+    });
+    this.#dialRequests.push(request);
+    return new Promise((resolve, reject) => {
+      request.once("timeout", () => request.destroy(new Error("no response")));
+      request.on("error", reject).once("response", resolve).end();
+    });
+  }
+
+  /**
+   * etcd would send appends on the first stream too. But it keeps the second one of the process that this member has
+   * replaced, and counts the member as down once a write to that fails.
+   */
+  async #read(messages: IncomingMessage): Promise<void> {
+    this.activeSince = this.#options.env.clock.monotonicMs();
+    this.#liveAfter = undefined;
+    const read = async (kind: StreamKind, response: IncomingMessage): Promise<void> => {
+      if (response.statusCode !== 200) {
+        throw new Error(`the peer responded with status ${response.statusCode}`);
+      }
+      for await (const batch of readEtcdStream(kind, response)) this.receive(batch);
+    };
+    const readAppends = async (): Promise<void> =>
+      read("appends", await this.#openStream("appends"));
+    await Promise.race([read("messages", messages), readAppends()]);
+  }
+}

@@ -1,0 +1,263 @@
+/** A member's part in a cluster that is migrating from etcd. This module is loaded only then. */
+import { getEtcdMinor, type MigrationDetails, type PeerLink, quorumSize } from "@kvorum/proto";
+import { MEMBER } from "../../auth/caller.ts";
+import type { Env } from "../../env/env.ts";
+import {
+  OVERWRITE,
+  readFile,
+  replaceFile,
+  tryStat,
+  withFile,
+  writeChunks,
+} from "../../env/file-io.ts";
+import { FileSource } from "../../env/random-access-source.ts";
+import { failedPrecondition } from "../../lib/status-errors.ts";
+import { StartError } from "../../member/bootstrap/bootstrap.ts";
+import type { FeatureHost, RunningFeature } from "../../member/feature.ts";
+import type { PeerHandler, Transport } from "../../member/interfaces.ts";
+import { type MemberSettings, requestTimeoutMs } from "../../member/member-options.ts";
+import type { OpenedMember } from "../../member/open-member.ts";
+import { formatId } from "../../membership/member.ts";
+import type { Dialer } from "../../peer/dialer.ts";
+import type { PeerServer } from "../../peer/server.ts";
+import type { Message } from "../../raft/messages.ts";
+import { backupOriginKey, backupRecordKey } from "../../state/backup-store.ts";
+import type { Backend } from "../../storage/backend.ts";
+import { buckets } from "../../storage/buckets.ts";
+import { checkFlags, checkPeers, UNDECIDED_VERSION } from "./start-checks.ts";
+import { importDatabase, readDatabaseHeader } from "./database.ts";
+import { checkPeerUrls, checkProposal } from "./etcd-protocol/allowlist.ts";
+import { hasV2Keys, V2_KEYS_PROBLEM } from "./etcd-protocol/v2-store.ts";
+import { EtcdRoutes } from "./etcd-routes.ts";
+import { HashVerifier } from "./hash-verifier.ts";
+import { MixedTransport } from "./mixed-transport.ts";
+
+export interface MigrationOptions {
+  readonly env: Env;
+  readonly settings: MemberSettings;
+  readonly dialer: Dialer;
+  readonly server: Pick<PeerServer, "extend">;
+}
+
+/** Holds the reason why the member has stopped itself, so that a restart does not hide it. */
+const STOPPED_FILE = "etcd-mismatch";
+const SNAPSHOT_FILE = "etcd-snapshot.tmp";
+/** Every supported version accepts a peer that claims this one. */
+const FALLBACK_VERSION = "3.5.0";
+
+export class MixedMember {
+  readonly #options: MigrationOptions;
+  readonly #opened: OpenedMember;
+  #transport!: MixedTransport;
+  #host: FeatureHost | undefined;
+  #isStopping = false;
+  #isDeciding = false;
+  #hasSeenV2Write = false;
+
+  private constructor(options: MigrationOptions, opened: OpenedMember) {
+    this.#options = options;
+    this.#opened = opened;
+  }
+
+  /** Rejects with StartError if the member must not take part. */
+  static async open(options: MigrationOptions, opened: OpenedMember): Promise<MixedMember> {
+    const { env, settings, dialer } = options;
+    const { state, store, remotes } = opened;
+    const memberDir = `${store.dataDirectory}/member`;
+    if ((await tryStat(env.fs, `${memberDir}/${STOPPED_FILE}`)) !== undefined) {
+      const reason = await readFile(env.fs, `${memberDir}/${STOPPED_FILE}`);
+      throw new StartError(Buffer.from(reason).toString().trim());
+    }
+    checkFlags(settings.flags, state.cluster.version);
+    await env.fs.remove(`${memberDir}/${SNAPSHOT_FILE}`);
+    if (!state.cluster.isMigrating) {
+      await checkPeers(dialer, remotes, settings.flags.shadow === "" ? "voter" : "shadow");
+      state.cluster.beginMigration();
+      await state.checkpoint();
+    }
+    return new MixedMember(options, opened);
+  }
+
+  /** The links to etcd members. */
+  get links(): PeerLink[] {
+    return this.#transport.links;
+  }
+
+  connect(native: Transport, host: PeerHandler): Transport {
+    const { env, settings, dialer, server } = this.#options;
+    const { state, identity } = this.#opened;
+    const common = {
+      identity,
+      host,
+      localVersion: () => this.#version ?? FALLBACK_VERSION,
+    };
+    this.#transport = new MixedTransport({
+      ...common,
+      env,
+      dialer,
+      native,
+      state,
+      isShadow: () => this.#isShadow,
+      localUrls: settings.flags["initial-advertise-peer-urls"].map(({ text }) => text),
+      requestTimeoutMs: requestTimeoutMs(settings),
+      onV2Write: () => this.#onV2Write(),
+    });
+    server.extend(
+      new EtcdRoutes({
+        ...common,
+        clock: env.clock,
+        transport: this.#transport,
+        isMigrating: () => state.cluster.isMigrating,
+        clusterVersion: () => this.#version ?? UNDECIDED_VERSION,
+        receiveSnapshot: (message, chunks) =>
+          host.receiveSnapshot(message, (backend) =>
+            this.#importSnapshot(message, chunks, backend),
+          ),
+      }),
+    );
+    return this.#transport;
+  }
+
+  attach(host: FeatureHost): RunningFeature {
+    const { state, maintenance, core } = host;
+    this.#host = host;
+    const isLeader = ({ id }: { id: bigint }): number => Number(id === core.driver.leader);
+    const verifier = new HashVerifier({
+      env: this.#options.env,
+      currentRevision: () => state.store.currentRevision,
+      hashLocally: (revision) => maintenance.hashKV({ revision }),
+      peers: () => this.#transport.etcdPeers.sort((a, b) => isLeader(a) - isLeader(b)),
+      onMismatch: (revision, ids) => this.#onMismatch(revision, ids),
+    });
+    let isReady = false;
+    void host.ready.then(() => (isReady = true));
+    return {
+      tick: (nowMs) => {
+        if (!state.cluster.isMigrating) return this.#transport.closeEtcd();
+        if (!isReady) return;
+        verifier.tick(nowMs);
+        this.#decideVersion(host);
+      },
+      stop: () => void (this.#isStopping = true),
+      details: () => (state.cluster.isMigrating ? { migration: this.#describe(verifier) } : {}),
+      hooks: {
+        isShadow: () => this.#isShadow,
+        checkForEtcd: (proposal) => {
+          if (!state.cluster.isMigrating) return;
+          if (this.#isShadow) {
+            throw failedPrecondition(
+              "this is a shadow member, which only reads: send the request to an etcd member",
+            );
+          }
+          if ("kind" in proposal) checkProposal(proposal, state);
+          else checkPeerUrls(proposal.peerURLs);
+        },
+      },
+    };
+  }
+
+  /** A restored cluster has no version until its leader decides one. Until then, that of the etcd members applies. */
+  get #version(): string | undefined {
+    const minors = this.#transport.etcdPeers.flatMap(({ version }) => getEtcdMinor(version) ?? []);
+    const minor = getEtcdMinor(this.#opened.state.cluster.version) ?? Math.min(...minors);
+    return Number.isFinite(minor) ? `3.${minor}.0` : undefined;
+  }
+
+  #decideVersion({ state, core }: FeatureHost): void {
+    if (!core.driver.isLeader || this.#isDeciding) return;
+    const ver = this.#version;
+    if (ver === undefined || ver === state.cluster.version) return;
+    this.#isDeciding = true;
+    const allowRetry = (): void => void (this.#isDeciding = false);
+    core.proposals.submit("clusterVersionSet", { ver }, MEMBER).then(allowRetry, allowRetry);
+  }
+
+  /** A promotion ends the role, because a voter may have to lead. */
+  get #isShadow(): boolean {
+    const { state, identity } = this.#opened;
+    const isVoter = state.cluster.member(identity.memberId)?.isLearner === false;
+    return this.#options.settings.flags.shadow !== "" && state.cluster.isMigrating && !isVoter;
+  }
+
+  #describe({ verifiedRevision, mismatchRevision }: HashVerifier): MigrationDetails {
+    const withheld = this.#transport.etcdPeers.find(
+      (peer) => peer.withheld !== undefined,
+    )?.withheld;
+    return {
+      name: this.#options.settings.name,
+      isShadow: this.#isShadow,
+      verifiedRevision,
+      ...(mismatchRevision !== undefined && { mismatchRevision }),
+      ...(withheld !== undefined && { withheld }),
+    };
+  }
+
+  async #importSnapshot(
+    { snapshot }: Message,
+    chunks: AsyncIterable<Uint8Array>,
+    backend: Backend,
+  ): Promise<void> {
+    const { fs } = this.#options.env;
+    const { state, store } = this.#opened;
+    const { metadata, data } = snapshot!;
+    if (hasV2Keys(data)) this.#onV2Write();
+    const path = `${store.dataDirectory}/member/${SNAPSHOT_FILE}`;
+    let source: FileSource | undefined;
+    try {
+      await withFile(fs, path, OVERWRITE, (file) => writeChunks(file, chunks));
+      source = await FileSource.open(fs, path);
+      const header = await readDatabaseHeader(source);
+      // The entries in between would be applied twice.
+      if (header.index > metadata.index) {
+        throw new Error("etcd's database is newer than its snapshot");
+      }
+      await importDatabase(source, header, metadata, backend);
+    } catch (error) {
+      this.#options.env.log.warn("failed to receive a snapshot from etcd", { error });
+      throw error;
+    } finally {
+      await source?.close();
+      await fs.remove(path);
+    }
+    // A shadow member's backup continues, after a gap.
+    for (const [bucket, key] of [
+      [buckets.meta, backupRecordKey],
+      [buckets.cluster, backupOriginKey],
+    ] as const) {
+      const value = state.backend.get(bucket, key);
+      if (value !== undefined) backend.put(bucket, key, value);
+    }
+  }
+
+  #onV2Write(): void {
+    if (this.#isShadow) return this.#stop(V2_KEYS_PROBLEM);
+    if (!this.#hasSeenV2Write) this.#options.env.log.error(V2_KEYS_PROBLEM);
+    this.#hasSeenV2Write = true;
+  }
+
+  /** A voter stops only if the cluster keeps a quorum of the etcd members that contradict it. */
+  #onMismatch(revision: number, ids: readonly bigint[]): void {
+    const { state, identity } = this.#opened;
+    const voters = state.cluster.voters().map(({ id }) => id);
+    const isOutvoted = ids.filter((id) => voters.includes(id)).length >= quorumSize(voters.length);
+    const problem = `this member's data differs from etcd's at revision ${revision}`;
+    if (isOutvoted || !voters.includes(identity.memberId)) return this.#stop(problem);
+    this.#options.env.log.error(problem, {
+      "remote-peer-ids": ids.map(formatId),
+      remedy: 'keep all data directories, and run "kvorumctl migrate status"',
+    });
+  }
+
+  #stop(problem: string): void {
+    const { fs, log } = this.#options.env;
+    const { store, identity } = this.#opened;
+    if (this.#isStopping) return;
+    this.#isStopping = true;
+    const reason =
+      `${problem}; it has stopped itself, and etcd is unaffected: run "kvorumctl member remove ` +
+      `${formatId(identity.memberId)}", and do not reuse ${store.dataDirectory}`;
+    void replaceFile(fs, `${store.dataDirectory}/member`, STOPPED_FILE, Buffer.from(`${reason}\n`))
+      .catch((error: unknown) => log.warn("failed to record why the member stops", { error }))
+      .then(() => this.#host?.stop(new StartError(reason)));
+  }
+}

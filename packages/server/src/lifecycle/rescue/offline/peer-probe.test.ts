@@ -1,0 +1,22 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { startPeer } from "../../../peer/testing/peer-fixture.ts";
+import { TestCa } from "../../../tls/testing/test-ca.ts";
+import { createPeerProbe } from "./require-members-stopped.ts";
+
+test("a probe detects a member that requires a certificate, and gets its cluster ID with one", async () => {
+  const ca = new TestCa();
+  const { cert, key } = ca.issue();
+  const peer = await startPeer({ id: 2n, tls: { cert, key, ca: ca.cert } });
+  assert.equal(await createPeerProbe(() => ({}))(peer.url), "unknown");
+  const result = await createPeerProbe(() => ({ cert, key }))(peer.url);
+  assert.equal(typeof result === "object" && typeof result.clusterId, "bigint");
+});
+
+test("a closed port or a plaintext server at a TLS URL is not a member", async () => {
+  const peer = await startPeer({ id: 2n });
+  const probe = createPeerProbe(() => ({}));
+  assert.equal(await probe("https://127.0.0.1:1"), undefined);
+  assert.equal(await probe(peer.url.replace("http:", "https:")), undefined);
+  assert.notEqual(await probe(peer.url), undefined);
+});

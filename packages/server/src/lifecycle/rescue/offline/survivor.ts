@@ -1,0 +1,157 @@
+/** The state of a cluster as recorded in one surviving member's data directory. */
+import { InvariantError } from "../../../lib/assert.ts";
+import { CorruptionError } from "../../../lib/corruption-error.ts";
+import { toError } from "../../../lib/error-code.ts";
+import { ValueError } from "../../../lib/value-error.ts";
+import { reconcileLog, checkStoreNotStale } from "../../../member/continue-log.ts";
+import {
+  committedMembers,
+  entriesAfter,
+  latestMembers,
+  removedBy,
+  uncommittedEntries,
+} from "../logged-members.ts";
+import type { LogHash } from "../../../state/log-hash.ts";
+import { StartError } from "../../../member/bootstrap/bootstrap.ts";
+import { findRecordedArchive, readArchiveFlag, type RecordedArchive } from "../recorded-archive.ts";
+import { readFence } from "../fence.ts";
+import { readRescueRecord } from "../rescue-record.ts";
+import type { LogPosition, StableLog } from "../../../member/log/stable-log.ts";
+import { revokeInvitations } from "../revoke-invitations.ts";
+import { formatId, type Member } from "../../../membership/member.ts";
+import { excludes } from "../../../membership/rescue.ts";
+import { EngineError } from "../../../storage/engine.ts";
+import { WalError } from "../../../wal/errors.ts";
+import { hasWal } from "../../../wal/open-wal.ts";
+import { readWal } from "../../../wal/wal-reader.ts";
+import {
+  type DataLocation,
+  type OpenedDirectory,
+  type RescueDeps,
+  withDirectory,
+} from "./opened-directory.ts";
+
+export interface Survivor extends DataLocation {
+  readonly self: Member;
+  readonly clusterId: bigint;
+  /** Distinguishes clusters that were bootstrapped one after another from the same members. */
+  readonly originId: bigint | undefined;
+  /**
+   * The members of its cluster. If a membership change may be uncommitted, this includes both the old and the
+   * new members.
+   */
+  readonly members: readonly Member[];
+  /** Reports whether, according to this survivor's data, the cluster has removed the given member. */
+  readonly hasRemoved: (id: bigint) => boolean;
+  /** Reports whether a rescue that this survivor descends from excluded the given member. */
+  readonly hasExcluded: (id: bigint) => boolean;
+  /** The members whose removal is in its log, but not known to be committed. */
+  readonly leaving: readonly bigint[];
+  /** Identifies the applied history, if it is known. `compareStamp` compares another member's with it. */
+  readonly stamp: string | undefined;
+  readonly compareStamp: LogHash["compare"];
+  readonly archive: RecordedArchive;
+  /** True if it is a single member without a timeline, or whose rescue will end the timeline when it is applied. */
+  readonly hasLeftArchive: boolean;
+  /** True if a rescue would revoke invitations. */
+  readonly hasInvitations: boolean;
+  readonly log: Pick<StableLog, "entries" | "firstIndex" | "lastIndex" | "initialState">;
+  /** The last entry of its log. */
+  readonly lastEntry: LogPosition;
+  /** The index of the last applied entry, which `revision` corresponds to. */
+  readonly appliedIndex: number;
+  readonly revision: number;
+  /** The time of that revision, in ms since the Unix epoch. Release 0.1.0 did not record it. */
+  readonly writtenMs: number | undefined;
+  /** Set if an earlier rescue excluded this member. Describes which member was rescued, and when. */
+  readonly fenceReason: string | undefined;
+}
+
+/** A corrupt directory that no member can start from. */
+export interface CorruptDirectory {
+  readonly dataDir: string;
+  /** The error message, which names the corrupt file. */
+  readonly reason: string;
+}
+
+/**
+ * Reads everything that startup would need, without writing. A corrupt directory is returned as a result, not
+ * thrown. Rejects if the directory is in use, is not a member's, or is not readable by this user.
+ */
+export async function readSurvivor(
+  deps: RescueDeps,
+  location: DataLocation,
+): Promise<Survivor | CorruptDirectory> {
+  try {
+    return await withDirectory(deps, location, (opened) => buildSurvivor(deps, location, opened));
+  } catch (error) {
+    if (isLocked(error)) throw new ValueError(`${error.message}: stop its member first`);
+    if (!isCorruption(error)) throw error;
+    return { dataDir: location.dataDir, reason: toError(error).message };
+  }
+}
+
+async function buildSurvivor(
+  { env }: RescueDeps,
+  location: DataLocation,
+  { store, state }: OpenedDirectory,
+): Promise<Survivor> {
+  if (!(await hasWal(env.fs, location.walDir))) {
+    throw new StartError(
+      `there is no write-ahead log in ${location.walDir}; for a single data directory, use --wal-dir to specify its location`,
+    );
+  }
+  const { content } = await readWal(env.fs, location.walDir);
+  const { applied, cluster, revisionMeta, logHash } = state;
+  checkStoreNotStale(applied, content, { store, walDirectory: location.walDir });
+  const { stableLog } = reconcileLog(content, applied);
+  const { nodeId, clusterId } = content.metadata;
+  const latest = latestMembers(state, stableLog, nodeId);
+  const committed = committedMembers(state, stableLog);
+  const self = latest.get(nodeId);
+  const index = stableLog.lastIndex();
+  if (self === undefined) {
+    const problem = index === 0 ? "has received no data yet" : "was removed from its cluster";
+    throw new StartError(`member ${formatId(nodeId)} ${problem}`);
+  }
+  const flagUrl = await readArchiveFlag(env.fs, location.dataDir);
+  const { rescues } = await readRescueRecord(env.fs, location.dataDir);
+  const members = [...new Map([...committed, ...latest]).values()];
+  const unapplied = entriesAfter(stableLog, applied.index);
+  const archive = findRecordedArchive(state, unapplied, flagUrl);
+  const isRescuePending = rescues.some(({ excluded }) =>
+    excluded.some(({ id }) => cluster.member(BigInt(`0x${id}`)) !== undefined),
+  );
+  return {
+    ...location,
+    self,
+    clusterId,
+    originId: cluster.originId,
+    members,
+    hasRemoved: (id) =>
+      cluster.isRemoved(id) || (cluster.member(id) !== undefined && !committed.has(id)),
+    hasExcluded: (id) => rescues.some((rescue) => excludes(rescue, formatId(id))),
+    leaving: uncommittedEntries(stableLog).flatMap((entry) => removedBy(entry) ?? []),
+    stamp: logHash.stamp,
+    compareStamp: (stamp) => logHash.compare(stamp),
+    archive,
+    hasLeftArchive: members.length === 1 && (isRescuePending || archive.timeline === ""),
+    hasInvitations: revokeInvitations(state, unapplied, nodeId).length > 0,
+    log: stableLog,
+    lastEntry: { index, term: stableLog.term(index) },
+    appliedIndex: applied.index,
+    revision: state.store.currentRevision,
+    writtenMs: revisionMeta.lastWriteMs,
+    fenceReason: await readFence(env.fs, location.dataDir),
+  };
+}
+
+function isLocked(error: unknown): error is EngineError {
+  return error instanceof EngineError && error.code === "engine/locked";
+}
+
+function isCorruption(error: unknown): boolean {
+  return [CorruptionError, EngineError, InvariantError, StartError, WalError].some(
+    (kind) => error instanceof kind,
+  );
+}

@@ -1,0 +1,51 @@
+/**
+ * The file in which a member records rescues. It is not replicated state, because older releases must be able to apply
+ * the log, and a cluster restored from a backup must not inherit it.
+ */
+import { readFile, replaceFile, tryStat } from "../../env/file-io.ts";
+import type { FileSystem } from "../../env/file-system.ts";
+import { isRescue, type Rescue } from "../../membership/rescue.ts";
+import { StartError } from "../../member/bootstrap/bootstrap.ts";
+
+const FILE = "RESCUES";
+/** The length of each list in the file. Older items are dropped. */
+const ITEMS_MAX = 16;
+
+export interface RescueRecord {
+  /** The rescues that this member's side descends from, oldest first. */
+  readonly rescues: readonly Rescue[];
+  /** The IDs of the rescues that must not fence this member. */
+  readonly dismissed: readonly string[];
+}
+
+export const NO_RESCUES: RescueRecord = { rescues: [], dismissed: [] };
+
+/** Rejects with StartError if the file is corrupt. */
+export async function readRescueRecord(fs: FileSystem, dataDir: string): Promise<RescueRecord> {
+  const path = `${dataDir}/member/${FILE}`;
+  if ((await tryStat(fs, path)) === undefined) return NO_RESCUES;
+  const record = parseRecord(Buffer.from(await readFile(fs, path)).toString());
+  if (record !== undefined) return record;
+  throw new StartError(
+    `${path} is corrupt: make sure that the members that a rescue excluded are stopped, then delete the file`,
+  );
+}
+
+function parseRecord(text: string): RescueRecord | undefined {
+  try {
+    const { rescues, dismissed } = JSON.parse(text) as Record<string, unknown[]>;
+    if (rescues?.every(isRescue) !== true || dismissed === undefined) return undefined;
+    return { rescues, dismissed: dismissed.map(String) };
+  } catch {
+    return undefined;
+  }
+}
+
+export function writeRescueRecord(
+  fs: FileSystem,
+  dataDir: string,
+  { rescues, dismissed }: RescueRecord,
+): Promise<void> {
+  const record = { rescues: rescues.slice(-ITEMS_MAX), dismissed: dismissed.slice(-ITEMS_MAX) };
+  return replaceFile(fs, `${dataDir}/member`, FILE, Buffer.from(`${JSON.stringify(record)}\n`));
+}
