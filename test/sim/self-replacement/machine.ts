@@ -202,7 +202,7 @@ export class Machine {
       walDir: this.#world.settings.walDirectory,
     };
     const initialData = {
-      checkArchive: () => Promise.resolve(),
+      observe: () => Promise.resolve({}),
       restore: () => Promise.reject(new Error("no member has --initial-restore-from")),
     };
     return new AutoJoin({ settings, env, peers, initialData, removedFrom });

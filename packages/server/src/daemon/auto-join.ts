@@ -2,6 +2,10 @@
 import { resolve } from "node:path";
 import { defaultRestoreRevision, RESTORE_BUMP_DEFAULT } from "@kvorum/proto";
 import { AutoJoin, type InitialData } from "../lifecycle/auto-join/auto-join.ts";
+import type { AutoJoinObservation, InitialDataState } from "../lifecycle/auto-join/choose-step.ts";
+import { probeListed } from "../lifecycle/auto-join/probe-member.ts";
+import type { AutoJoinSettings } from "../lifecycle/auto-join/protocol.ts";
+import type { BackupArchive } from "../backup/restore/api.ts";
 import { connectToPeers } from "../lifecycle/auto-join/peer-exchange.ts";
 import type { StoreUrl } from "../backup/store/store-url.ts";
 import type { Config } from "../config/config.ts";
@@ -23,9 +27,32 @@ export function createAutoJoin(
   dialer: Dialer,
   removedFrom: bigint | undefined,
 ): AutoJoin {
+  const initialData: InitialData = {
+    observe: () => observeInitialData(config, env),
+    restore: (token, workDirectory) => restore(config, env, token, workDirectory),
+  };
+  const settings = getSettings(config);
+  return new AutoJoin({ settings, env, peers: connectToPeers(dialer), initialData, removedFrom });
+}
+
+/** Returns the input of `chooseAutoJoinStep`. Changes nothing, needs no listener, and never rejects. */
+export async function observeAutoJoin(
+  config: Config,
+  env: Env,
+  dialer: Dialer,
+): Promise<AutoJoinObservation> {
+  const settings = getSettings(config);
+  const [peers, initialData] = await Promise.all([
+    probeListed({ settings, peers: connectToPeers(dialer) }),
+    observeInitialData(config, env),
+  ]);
+  return { settings, peers, ...initialData };
+}
+
+function getSettings(config: Config): AutoJoinSettings {
   const { flags, name, clientTls, peerTls } = config;
   const isReadReplica = flags["read-replica"];
-  const settings = {
+  return {
     name,
     token: flags["initial-cluster-token"],
     peerUrls: flags["initial-advertise-peer-urls"].map(({ text }) => text),
@@ -38,11 +65,42 @@ export function createAutoJoin(
     dataDir: resolve(config.dataDir),
     walDir: getWalDirectory(config),
   };
-  const initialData: InitialData = {
-    checkArchive: () => checkArchive(config, env),
-    restore: (token, workDirectory) => restore(config, env, token, workDirectory),
-  };
-  return new AutoJoin({ settings, env, peers: connectToPeers(dialer), initialData, removedFrom });
+}
+
+async function observeInitialData(config: Config, env: Env): Promise<InitialDataState> {
+  const [restoreProblem, archiveProblem] = await Promise.all(
+    [checkRestoreSource(config, env), checkArchive(config, env)].map((check) =>
+      check.then(
+        () => undefined,
+        (error: unknown) => toError(error).message,
+      ),
+    ),
+  );
+  return { restoreProblem, archiveProblem };
+}
+
+async function checkRestoreSource(config: Config, env: Env): Promise<void> {
+  const source = config.initialRestore;
+  if (source === undefined) return;
+  try {
+    const offline = await import("../offline/index.ts");
+    if (source.kind === "file") return void (await offline.snapshotStatus(source.path));
+    const archive = await openRestoreArchive(config, env, source.url);
+    await archive.plan(source.target).finally(() => archive.close());
+  } catch (error) {
+    throw new Error(`--initial-restore-from: ${toError(error).message}`, { cause: error });
+  }
+}
+
+async function openRestoreArchive(
+  { flags, storageEngine }: Config,
+  { fs }: Env,
+  url: StoreUrl,
+): Promise<BackupArchive> {
+  const { openArchive } = await import("../offline/index.ts");
+  const path = flags["initial-restore-identity-file"];
+  const identities = path ? decodeFile(path, await readFile(fs, path)) : undefined;
+  return openArchive(url.text, { identities, environment: processVariables(), storageEngine });
 }
 
 /** After the loss of every disk, an empty cluster would look healthy to clients that then act on the missing data. */
@@ -72,11 +130,13 @@ async function holdsTimelines(url: StoreUrl, env: Env): Promise<boolean> {
 
 /** The revision is raised and marked compacted, because clients may have seen later ones. */
 async function restore(
-  { flags, name, dataDir, storageEngine, initialRestore: source }: Config,
-  { fs, log }: Env,
+  config: Config,
+  env: Env,
   token: string,
   workDirectory: string,
 ): Promise<void> {
+  const { flags, name, dataDir, storageEngine, initialRestore: source } = config;
+  const { log } = env;
   if (source === undefined) return;
   const offline = await import("../offline/index.ts");
   const peerUrls = flags["initial-advertise-peer-urls"].map(({ text }) => text);
@@ -94,14 +154,7 @@ async function restore(
     const file = { snapshotPath: source.path, skipHashCheck: false, storageEngine };
     return offline.restoreSnapshot({ ...member, ...bump, ...file });
   }
-  const identityFile = flags["initial-restore-identity-file"];
-  const archive = await offline.openArchive(source.url.text, {
-    identities: identityFile
-      ? decodeFile(identityFile, await readFile(fs, identityFile))
-      : undefined,
-    environment: processVariables(),
-    storageEngine,
-  });
+  const archive = await openRestoreArchive(config, env, source.url);
   try {
     const plan = await archive.plan(source.target);
     const { timeline } = plan;

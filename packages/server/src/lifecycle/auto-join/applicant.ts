@@ -12,12 +12,14 @@ import { toError } from "../../lib/error-code.ts";
 import type { BootstrapState } from "../../member/bootstrap/bootstrap.ts";
 import { formatId } from "../../membership/member.ts";
 import {
-  describeProblems,
-  listNames,
-  type Probed,
-  probeMember,
-  QUORUM_LOSS_HINT,
-} from "./probe-member.ts";
+  type AutoJoinStep,
+  chooseAutoJoinStep,
+  getListedNames,
+  type InitialDataState,
+  type JoinStep,
+  wait,
+} from "./choose-step.ts";
+import { type Probed, probeListed, probeMember } from "./probe-member.ts";
 import type {
   AdmitResponse,
   AutoJoinPeers,
@@ -31,27 +33,18 @@ const LISTEN_MS = 3_000;
 const CONTACT_TTL_MS = 30_000;
 const CONTACTS_MAX = 16;
 
+/** After "bootstrap" and "restore", the claim stays set until `withdrawClaim`. */
 export type Decision =
-  | { readonly kind: "wait"; readonly reason: string }
-  | { readonly kind: "join"; readonly state: BootstrapState }
-  /** The claim stays set until `withdrawClaim`. */
-  | { readonly kind: "bootstrap"; readonly voters: number };
+  | Exclude<AutoJoinStep, JoinStep>
+  | { readonly kind: "join"; readonly state: BootstrapState };
 
 export interface ApplicantOptions {
   readonly settings: AutoJoinSettings;
   readonly peers: AutoJoinPeers;
   readonly env: Pick<Env, "clock" | "random">;
+  readonly initialData: { observe(): Promise<InitialDataState> };
   /** The cluster that removed this member, whose data it still holds. */
-  readonly removedFrom: bigint | undefined;
-}
-
-interface Peer extends Probed {
-  /** True if the member has dialed this one as a member of a cluster. */
-  readonly isContact?: boolean;
-}
-
-function wait(reason: string): Decision {
-  return { kind: "wait", reason };
+  readonly removedFrom?: bigint | undefined;
 }
 
 export class Applicant {
@@ -93,28 +86,32 @@ export class Applicant {
   /** Makes one attempt. Never rejects. */
   async decide(): Promise<Decision> {
     const first = await this.#probeAll();
-    const withData = first.filter(({ response, isContact }) => response?.member ?? isContact);
-    if (withData.length > 0) return this.#join(withData, first);
-    const obstacle = this.#findObstacle(first);
-    if (obstacle !== undefined) return wait(obstacle);
+    const { settings, env, initialData, removedFrom } = this.#options;
+    const observation = { settings, removedFrom, peers: first };
+    let step = chooseAutoJoinStep(observation);
+    if (step.kind === "bootstrap" || step.kind === "restore") {
+      const hasListened = env.clock.monotonicMs() - this.#startMs >= LISTEN_MS;
+      if (!hasListened) return wait("checking that no cluster has this member");
+      // Only the member that would bootstrap reads the archive, because requests to it may be slow or billed.
+      step = chooseAutoJoinStep({ ...observation, ...(await initialData.observe()) });
+    }
+    if (step.kind === "wait") return step;
+    if (step.kind === "join") return this.#join(step);
     this.#isClaiming = true;
     const second = await this.#probeAll();
     const isUnchanged = ({ response }: Probed, position: number): boolean =>
       response?.empty?.isClaiming === false &&
       response.empty.processId === first[position]?.response?.empty?.processId;
-    if (second.every(isUnchanged) && this.#contacts.size === 0) {
-      const voters = second.filter(({ response }) => response?.empty?.isReadReplica === false);
-      return { kind: "bootstrap", voters: voters.length + 1 };
-    }
+    if (second.every(isUnchanged) && this.#contacts.size === 0) return step;
     this.withdrawClaim();
     return wait("waiting for all members to confirm again that they are empty");
   }
 
   #emptyState(): EmptyState {
-    const { listed, mayBootstrap, isReadReplica, restores } = this.#options.settings;
+    const { mayBootstrap, isReadReplica, restores } = this.#options.settings;
     return {
       processId: this.#processId,
-      listed: listed.map(({ name }) => name).sort(),
+      listed: getListedNames(this.#options.settings),
       mayBootstrap,
       isReadReplica,
       restores,
@@ -122,7 +119,7 @@ export class Applicant {
     };
   }
 
-  #probeAll(): Promise<Peer[]> {
+  async #probeAll(): Promise<Probed[]> {
     const { settings, env } = this.#options;
     const others = settings.listed.filter(({ name }) => name !== settings.name);
     for (const [url, lastMs] of this.#contacts) {
@@ -131,70 +128,19 @@ export class Applicant {
     const isListed = (url: string): boolean =>
       others.some(({ peerURLs }) => sharesUrl(peerURLs, [url]));
     const unlisted = [...this.#contacts.keys()].filter((url) => !isListed(url));
-    return Promise.all([
-      ...others.map(({ name, peerURLs }) => this.#probe(name, peerURLs)),
-      ...unlisted.map(async (url) => ({
-        ...(await this.#probe("", [url])),
-        name: url,
-        isContact: true,
-      })),
-    ]);
+    const probeContact = async (url: string): Promise<Probed> => ({
+      ...(await probeMember(this.#options, "", [url])),
+      name: url,
+      isContact: true,
+    });
+    const all = (
+      await Promise.all([probeListed(this.#options), ...unlisted.map(probeContact)])
+    ).flat();
+    for (const { response, url } of all) if (response?.empty) this.#contacts.delete(url!);
+    return all;
   }
 
-  async #probe(name: string, urls: readonly string[]): Promise<Probed> {
-    const probed = await probeMember(this.#options, name, urls);
-    if (probed.response?.empty !== undefined) this.#contacts.delete(probed.url!);
-    return probed;
-  }
-
-  /** Returns why this member must not bootstrap, given that no member has reported data. */
-  #findObstacle(others: readonly Probed[]): string | undefined {
-    const { settings, env, removedFrom } = this.#options;
-    const problems = describeProblems(others);
-    if (removedFrom !== undefined) {
-      return `waiting for a member of cluster ${formatId(removedFrom)}, which removed this member${problems}`;
-    }
-    if (!settings.mayBootstrap && !settings.isReadReplica) {
-      return `waiting for a running cluster, because --initial-cluster-state is existing${problems}`;
-    }
-    const silent = others.filter(({ response }) => response?.empty === undefined);
-    if (silent.length > 0) {
-      return `waiting for ${listNames(silent)} to respond, because a new cluster needs every member to be empty${problems}`;
-    }
-    const own = this.#emptyState();
-    const states = others.map(({ name, response }) => ({ name, ...response!.empty! }));
-    const differing = states.find(({ listed }) => listed.join() !== own.listed.join());
-    if (differing !== undefined) {
-      return `waiting for the same --initial-cluster on all members: ${differing.name} lists ${differing.listed.join(", ")}`;
-    }
-    const first = chooseBootstrapper([...states, { name: settings.name, ...own }]);
-    if (first === undefined) {
-      return "waiting for a member that can bootstrap the cluster: it must be a voter, and have --initial-restore-from if any member has";
-    }
-    if (first !== settings.name) return `waiting for ${first} to bootstrap the cluster`;
-    const hasListened = env.clock.monotonicMs() - this.#startMs >= LISTEN_MS;
-    return hasListened ? undefined : "checking that no cluster has this member";
-  }
-
-  async #join(withData: readonly Probed[], all: readonly Probed[]): Promise<Decision> {
-    const { removedFrom, settings } = this.#options;
-    const led = withData.flatMap(({ response }) =>
-      response?.member?.leaderUrls.length ? [response.member] : [],
-    );
-    const [target] = led;
-    if (target === undefined) return wait(describeNoLeader(withData, all));
-    const { clusterId, leaderUrls } = target;
-    if (led.some((other) => other.clusterId !== clusterId)) {
-      return wait(
-        `${listNames(withData)} belong to different clusters: stop those of the wrong one`,
-      );
-    }
-    if (removedFrom !== undefined && formatId(removedFrom) !== clusterId) {
-      return wait(
-        `the data in ${settings.dataDir} belongs to cluster ${formatId(removedFrom)}, which removed this member, ` +
-          `but the others belong to cluster ${clusterId}: empty the directory and restart to join them`,
-      );
-    }
+  async #join({ clusterId, leaderUrls }: JoinStep): Promise<Decision> {
     let problem = "";
     for (const url of leaderUrls) {
       try {
@@ -226,24 +172,6 @@ export class Applicant {
   #randomId(): string {
     return Buffer.from(this.#options.env.random.bytes(16)).toString("hex");
   }
-}
-
-/** A StatefulSet updates one pod first, so a single member with `--initial-restore-from` must suffice. */
-function chooseBootstrapper(all: readonly (EmptyState & { name: string })[]): string | undefined {
-  const isRestore = all.some(({ restores }) => restores);
-  return all
-    .filter(({ mayBootstrap, restores }) => mayBootstrap && restores === isRestore)
-    .map(({ name }) => name)
-    .sort()[0];
-}
-
-function describeNoLeader(withData: readonly Probed[], all: readonly Probed[]): string {
-  const empty = all.filter(({ response }) => response?.empty !== undefined);
-  return (
-    `waiting for a leader among the members that have data: ${listNames(withData)}${describeProblems(all)}` +
-    (empty.length === 0 ? "" : `; also empty: ${listNames(empty)}`) +
-    `; ${QUORUM_LOSS_HINT}`
-  );
 }
 
 function toBootstrapState(clusterId: string, { memberId, members }: AdmitResponse): BootstrapState {

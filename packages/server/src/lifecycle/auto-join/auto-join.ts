@@ -14,6 +14,7 @@ import type { Member } from "../../member/member.ts";
 import { formatId, isPlainLearner } from "../../membership/member.ts";
 import { Admission } from "./admission.ts";
 import { Applicant } from "./applicant.ts";
+import type { InitialDataState } from "./choose-step.ts";
 import { explainNoLeader } from "./explain-no-leader.ts";
 import { PendingWork } from "./pending-work.ts";
 import type {
@@ -26,15 +27,16 @@ import type {
 } from "./protocol.ts";
 
 const RETRY_MS = 500;
+const SLOW_RETRY_MS = 5_000;
 /** A failed restore may have downloaded the whole database. */
 const RESTORE_RETRY_MS = 30_000;
 const EXPLAIN_INTERVAL_MS = 2_000;
 const REMINDER_MS = 60_000;
 
-/** The data of a new cluster. Both methods reject with a message for the operator. */
+/** The data of a new cluster. */
 export interface InitialData {
-  /** Rejects unless the backup archive shows that bootstrapping abandons no data. */
-  checkArchive(): Promise<void>;
+  /** Changes nothing, and never rejects. */
+  observe(): Promise<InitialDataState>;
   /** Builds the data directory of a single member from `--initial-restore-from`. */
   restore(clusterToken: string, workDirectory: string): Promise<void>;
 }
@@ -209,18 +211,16 @@ export class AutoJoin {
   }
 
   async #obtainData<M>(startMember: StartMember<M>): Promise<M> {
-    const { settings, peers, env, removedFrom } = this.#options;
-    const applicant = new Applicant({ settings, peers, env, removedFrom });
+    const applicant = new Applicant(this.#options);
     this.#applicant = applicant;
     this.#report("looking for the other members");
     for (;;) {
       const decision = await applicant.decide();
       await this.#hangIfStopped();
       if (decision.kind === "wait") {
-        await this.#pause(decision.reason, RETRY_MS);
+        await this.#pause(decision.reason, decision.needsOperator ? SLOW_RETRY_MS : RETRY_MS);
         continue;
       }
-      if (decision.kind !== "join" && !(await this.#checkArchive(applicant))) continue;
       // A volume may have been mounted, or data copied, while this member waited.
       const restarted = await this.#restart(startMember);
       if (restarted !== undefined) return restarted;
@@ -235,26 +235,6 @@ export class AutoJoin {
       const state = await this.#prepareBootstrap(applicant, decision.voters);
       if (state !== undefined) return startMember(() => state);
     }
-  }
-
-  /** Resolves to false, after a backoff, if the archive forbids a bootstrap or cannot be read. */
-  async #checkArchive(applicant: Applicant): Promise<boolean> {
-    try {
-      await this.#options.initialData.checkArchive();
-      return true;
-    } catch (error) {
-      await this.#postponeBootstrap(applicant, error);
-      return false;
-    }
-  }
-
-  #postponeBootstrap(
-    applicant: Applicant,
-    error: unknown,
-    backoffMs = 10 * RETRY_MS,
-  ): Promise<void> {
-    applicant.withdrawClaim();
-    return this.#pause(`cannot bootstrap the cluster: ${toError(error).message}`, backoffMs);
   }
 
   /** Resolves to undefined, after a backoff, if the member cannot bootstrap yet. */
@@ -277,7 +257,9 @@ export class AutoJoin {
     } catch (error) {
       // Once the claim is withdrawn another member may bootstrap, so no restored data may remain to start from.
       if (isRestoring) await this.#pending.discardData();
-      await this.#postponeBootstrap(applicant, error, isRestoring ? RESTORE_RETRY_MS : undefined);
+      applicant.withdrawClaim();
+      const backoffMs = isRestoring ? RESTORE_RETRY_MS : SLOW_RETRY_MS;
+      await this.#pause(`cannot bootstrap the cluster: ${toError(error).message}`, backoffMs);
       return undefined;
     }
     await this.#hangIfStopped();

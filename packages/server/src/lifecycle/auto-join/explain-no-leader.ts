@@ -4,7 +4,7 @@ import { formatId } from "../../membership/member.ts";
 import {
   describeProblems,
   listNames,
-  probeMember,
+  probeListed,
   type ProbeOptions,
   QUORUM_LOSS_HINT,
 } from "./probe-member.ts";
@@ -19,11 +19,7 @@ export async function explainNoLeader(
   isResuming: boolean,
 ): Promise<string | undefined> {
   const { settings } = options;
-  const others = await Promise.all(
-    settings.listed
-      .filter(({ name }) => name !== settings.name)
-      .map(({ name, peerURLs }) => probeMember(options, name, peerURLs)),
-  );
+  const others = await probeListed(options);
   const own = formatId(member.identity.clusterId);
   const ledBy = others.map(({ response }) =>
     response?.member?.leaderUrls.length ? response.member.clusterId : undefined,

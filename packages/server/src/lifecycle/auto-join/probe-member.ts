@@ -14,6 +14,15 @@ export interface Probed {
   readonly url?: string;
   readonly response?: ProbeResponse;
   readonly problem?: string;
+  /** True if the member is not listed, but has dialed this one as a member of a cluster. */
+  readonly isContact?: boolean;
+}
+
+/** Probes the other members of `--initial-cluster`. Never rejects. */
+export function probeListed(options: ProbeOptions): Promise<Probed[]> {
+  const { settings } = options;
+  const others = settings.listed.filter(({ name }) => name !== settings.name);
+  return Promise.all(others.map(({ name, peerURLs }) => probeMember(options, name, peerURLs)));
 }
 
 /** An empty `name` accepts a response from any member. Never rejects. */
