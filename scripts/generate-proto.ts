@@ -167,7 +167,7 @@ function writeSingle(field: Field, value: string, indent: string): string {
 
 function writeRepeated(field: Field): string {
   const values = `m.${localName(field)}`;
-  if (!isMessage(field) && getScalarKind(field).wire === 0) {
+  if (field.packed && !isMessage(field) && getScalarKind(field).wire === 0) {
     return (
       `  if (${values}.length !== 0) {\n    ${writeTag(field, 2)}\n` +
       `    const mark = w.fork(${values}.length);\n` +
@@ -188,6 +188,7 @@ function writeField(field: Field): string {
   if (isOptional(field)) {
     return `  if (${value} !== undefined) {\n${writeSingle(field, value, "    ")}  }\n`;
   }
+  if (field.required) return writeSingle(field, value, "  ");
   const kind = getScalarKind(field);
   const test =
     kind.type === "boolean"

@@ -115,7 +115,8 @@ function toReflected(type: Type, message: Message): Message {
   const result: Message = {};
   for (const field of type.fields()) {
     const value = message[field.localName];
-    if (isDefault(field, value)) continue;
+    const { required } = schema.lookupType(type.typeName).fields[field.name]!;
+    if (!required && isDefault(field, value)) continue;
     const convert = (item: unknown): unknown => {
       if (field.kind === "message") return toReflected(field.messageType as Type, item as Message);
       return field.kind.endsWith("64")

@@ -31,6 +31,7 @@ export * from "./lock.ts";
 export * from "./membership.ts";
 export * from "./migration.ts";
 export * from "./profile.ts";
+export * from "./raft.ts";
 export * from "./replica.ts";
 export * from "./restore.ts";
 export * from "./rpc.ts";
