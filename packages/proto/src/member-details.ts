@@ -44,6 +44,8 @@ export interface MemberDetails {
   readonly connections?: readonly ConnectionCount[];
   /** Absent if the cluster has never had continuous backup, and before 0.3.0. */
   readonly backup?: BackupStatus;
+  /** Present if the data was restored from a cluster with continuous backup, and this one has no location for it. */
+  readonly hasEndedBackup?: true;
   /** Why the member cannot serve requests, if it knows. */
   readonly unavailable?: string;
   /** Absent before 0.4.0. */
@@ -56,6 +58,48 @@ export interface MemberDetails {
   readonly moves?: readonly MoveDetails[];
   /** Present until a migration from etcd is finalized. */
   readonly migration?: MigrationDetails;
+  /** The directories in which the member keeps etcd's files from its conversion. Absent if there are none, and before 0.5.0. */
+  readonly etcdFiles?: readonly string[];
+  /** The value of the member's `--auto-join`. Absent before 0.5.0. */
+  readonly autoJoin?: boolean;
+  /** Absent before 0.5.0. */
+  readonly security?: SecurityDetails;
+  /** The peers that send Raft messages with this cluster's ID, but are neither listed nor removed. Absent before 0.5.0. */
+  readonly unlistedPeers?: readonly UnlistedPeer[];
+}
+
+/** The flags that decide whom a member admits and what it records, with the values that members report if they are not set. */
+export const SECURITY_DEFAULTS = {
+  "client-cert-auth": "false",
+  "trusted-ca-file": "none",
+  "client-crl-file": "none",
+  "client-cert-allowed-cn": "none",
+  "client-cert-allowed-hostname": "none",
+  "peer-client-cert-auth": "false",
+  "peer-trusted-ca-file": "none",
+  "peer-crl-file": "none",
+  "peer-cert-allowed-cn": "none",
+  "peer-cert-allowed-hostname": "none",
+  "peer-skip-client-san-verification": "false",
+  "tls-min-version": "TLS1.2",
+  "cipher-suites": "none",
+  "auth-token": "simple",
+  "auth-token-ttl": "300",
+  "audit-log": "none",
+} as const;
+
+export type SecuritySetting = keyof typeof SECURITY_DEFAULTS;
+
+/**
+ * Equal values have the same effect, so their format must not change. Files and lists appear as a count and a digest of
+ * their content. No value contains a path, or depends on a secret. A setting that has no effect on the member is absent.
+ */
+export type SecurityDetails = { readonly [Name in SecuritySetting]?: string };
+
+export interface UnlistedPeer {
+  /** Hexadecimal. */
+  readonly id: string;
+  readonly peerURL?: string | undefined;
 }
 
 export interface MoveDetails {

@@ -6,6 +6,8 @@ import type { TokenProvider } from "./token-provider.ts";
 const CACHE_SIZE_MAX = 4096;
 
 export interface TokenSigner {
+  /** In PEM. Undefined if the key is a shared secret. */
+  readonly publicKey?: string | undefined;
   sign(caller: Caller): Promise<string>;
   /** Resolves to undefined for an invalid token. */
   verify(token: string): Promise<VerifiedToken | undefined>;

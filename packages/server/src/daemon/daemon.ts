@@ -41,6 +41,7 @@ import { listenAddresses } from "./listen-addresses.ts";
 import { bootstrapOptions, getWalDirectory, memberSettings } from "./member-settings.ts";
 import { MetricsPorts } from "./client-ports.ts";
 import { ResourceLimits } from "./resource-limits.ts";
+import { getSecurityDetails } from "./security-details.ts";
 import { loadTlsConfigs, type TlsConfigs } from "./tls-configs.ts";
 import { serveRootPasswordResets } from "./root-password-reset.ts";
 import type { Tracing } from "./tracing/tracing.ts";
@@ -79,6 +80,7 @@ export class Daemon {
   readonly #metricsPorts: MetricsPorts;
   #member: KvorumMember | undefined;
   #disks: MemberDisks | undefined;
+  #tokenKey: string | undefined;
   #tls: TlsConfigs | undefined;
   #tracing: Tracing | undefined;
   #audit: Audit | undefined;
@@ -143,6 +145,9 @@ export class Daemon {
         ),
         advertisedPeerURLs: config.flags["initial-advertise-peer-urls"].map(({ text }) => text),
         moves: mover.details,
+        autoJoin: config.flags["auto-join"],
+        security: getSecurityDetails(config, tls, this.#tokenKey),
+        unlistedPeers: this.#peers.unlistedPeers,
       }),
       pki: tls.pki,
       audit: this.#audit,
@@ -275,6 +280,8 @@ export class Daemon {
     const diskSpace = disks.data;
     const anyMember = (): ConnectionOptions => this.#tls?.peers?.dialAnyMemberOptions() ?? {};
     const rescueDialer = new Dialer(anyMember, this.#localAddress);
+    const tokenSigner = await openTokenSigner(config.authToken, env);
+    this.#tokenKey = tokenSigner?.publicKey;
     const deps: KvorumDeps = {
       env,
       openStore: () =>
@@ -283,7 +290,7 @@ export class Daemon {
       joinConfig: createJoinConfig({ config, env, pki: this.#tls?.pki }),
       readBusyMs: readEventLoopBusyMs,
       passwordHashing: new Bcrypt(config.flags["bcrypt-cost"]),
-      tokenSigner: await openTokenSigner(config.authToken, env),
+      tokenSigner,
       bootstrap: {
         ...bootstrapOptions(config, env, (...call) => fetchRemoteCluster(this.#dialer, ...call)),
         initialState,

@@ -18,11 +18,11 @@ import type { Member } from "../member/member.ts";
 import type { ResourceLimits } from "./resource-limits.ts";
 
 export function getHealthDetails(
-  { health: { unavailableReason: unavailable } }: Pick<Member, "health">,
+  { health: { unavailableReason: unavailable }, core }: Pick<Member, "health" | "core">,
   peers: readonly PeerLink[],
   config: Config,
   limits: Pick<ResourceLimits, "connections">,
-): Pick<MemberDetails, "peers" | "listeners" | "connections" | "unavailable"> {
+): Pick<MemberDetails, "peers" | "listeners" | "connections" | "unavailable" | "hasEndedBackup"> {
   const { clientTls, peerTls } = config;
   const listeners = [
     ...describeListeners("client", config.flags["listen-client-urls"], clientTls),
@@ -31,7 +31,16 @@ export function getHealthDetails(
     ...describeListeners("peer", config.flags["listen-peer-urls"], peerTls),
   ];
   const { connections } = limits;
-  return { peers, listeners, connections, ...(unavailable !== undefined && { unavailable }) };
+  const { lineage, timeline, location } = core.state.backup;
+  const hasEndedBackup =
+    lineage !== "" && (timeline ?? location ?? config.backup.url) === undefined;
+  return {
+    peers,
+    listeners,
+    connections,
+    ...(unavailable !== undefined && { unavailable }),
+    ...(hasEndedBackup && { hasEndedBackup }),
+  };
 }
 
 function describeListeners(

@@ -72,6 +72,12 @@ class JwtSigner implements TokenSigner {
     this.#env = env;
   }
 
+  get publicKey(): string | undefined {
+    const { verifying } = this.#keys;
+    if (verifying.type !== "public") return undefined;
+    return verifying.export({ type: "spki", format: "pem" }).toString();
+  }
+
   /** Verifies at startup that the keys suit the signing method and match each other. */
   async check(): Promise<void> {
     if (this.#keys.signing === undefined) return;

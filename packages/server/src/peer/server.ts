@@ -4,6 +4,7 @@
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
+import type { UnlistedPeer } from "@kvorum/proto";
 import type { Clock, Log, Timer } from "../env/env.ts";
 import type { PeerHandler } from "../member/interfaces.ts";
 import { formatId } from "../membership/member.ts";
@@ -30,6 +31,7 @@ import { isRescueExchange, type RescueResponder, serveRescueExchange } from "./r
 import { type CertificateHandler, handlePeerRequest } from "./server-routes.ts";
 import { parseBuild, parseLeaderPriority, parsePeerUrls } from "./peer-headers.ts";
 import type { PeerTransport } from "./transport.ts";
+import { UnlistedPeers } from "./unlisted-peers.ts";
 
 export interface PeerServerOptions {
   readonly identity: PeerIdentity;
@@ -48,6 +50,7 @@ export interface PeerServerOptions {
 interface ServerContext extends PeerServerOptions {
   readonly clock: Clock;
   readonly rejections: PeerRejectionLog;
+  readonly unlisted: UnlistedPeers;
 }
 
 /** Returns the HTTP status to reject a request with, or undefined to accept it. */
@@ -95,6 +98,7 @@ function acceptStream(
   options: ServerContext,
 ): void {
   const from = parseHex(request.headers[HEADERS.from]);
+  options.unlisted.record(request);
   const status = streamRejectionStatus(request, options);
   const build = parseBuild(request);
   if (from === undefined || status !== undefined) {
@@ -206,12 +210,17 @@ export class PeerServer {
     this.#options = {
       ...options,
       clock,
+      unlisted: new UnlistedPeers({ ...options, clock }),
       rejections: new PeerRejectionLog({
         ...options,
         host: options.requirements ?? options.host,
         clock,
       }),
     };
+  }
+
+  get unlistedPeers(): UnlistedPeer[] {
+    return this.#options?.unlisted.list() ?? [];
   }
 
   async close(): Promise<void> {
@@ -249,6 +258,7 @@ export class PeerServer {
       const timer = this.#env.clock.setTimer(REQUEST_TIMEOUT_MS, () => response.destroy());
       response.once("close", () => timer.cancel());
     }
+    if (HEADERS.etcdVersion in request.headers) this.#options?.unlisted.record(request);
     if (this.#extension?.handles(request) === true) this.#extension.serve(request, response);
     else if (this.#options === undefined) response.writeHead(503).end();
     else respond(request, response, this.#options);

@@ -63,6 +63,11 @@ export class TlsConfig implements TlsListenerConfig {
   readonly #policy: CertificatePolicy | undefined;
   readonly #trusted: () => readonly X509Certificate[];
   readonly #checkRevocation: (certificate: ChainLink) => Error | undefined;
+  /** The trusted CAs and the revoked serial numbers. It returns the same object until the files change. */
+  readonly trust: () => {
+    readonly revoked: ReadonlySet<string>;
+    readonly authorities: readonly X509Certificate[];
+  };
   readonly options: () => TlsOptions;
   /** Options for outgoing connections to members. */
   readonly dialOptions: () => ConnectionOptions;
@@ -86,6 +91,7 @@ export class TlsConfig implements TlsListenerConfig {
       revoked,
       authorities: caCertificates,
     }));
+    this.trust = latest;
     this.#trusted = () => latest().authorities;
     this.#checkRevocation = (certificate) => {
       const { revoked, authorities } = latest();

@@ -1,0 +1,81 @@
+/** Describes a member's security settings, so that `kvorumctl status` can compare them between members. */
+import { createHash } from "node:crypto";
+import type { SecurityDetails } from "@kvorum/proto";
+import type { Config } from "../config/config.ts";
+import type { TlsSettings } from "../config/tls-settings.ts";
+import type { TlsConfig } from "../tls/tls-config.ts";
+import type { TlsConfigs } from "./tls-configs.ts";
+
+const NONE = "none";
+
+const digest = (text: string): string =>
+  createHash("sha256").update(text).digest("hex").slice(0, 12);
+
+/** Ignores order and duplicates. */
+function summarize(items: Iterable<string>, noun: string): string {
+  const sorted = [...new Set(items)].sort();
+  const { length } = sorted;
+  return length === 0
+    ? NONE
+    : `${length} ${noun}${length === 1 ? "" : "s"} #${digest(sorted.join("\n"))}`;
+}
+
+/** A CRL may have many thousand entries, and every scrape of the metrics reads the details. */
+const summaries = new WeakMap<object, { readonly cas: string; readonly crl: string }>();
+
+function describeTrust(tls: TlsConfig | undefined, { crlFile }: TlsSettings) {
+  if (tls === undefined) return { cas: NONE, crl: NONE };
+  const trust = tls.trust();
+  const { authorities, revoked } = trust;
+  const summary = summaries.get(trust) ?? {
+    cas: summarize(
+      authorities.map(({ fingerprint256 }) => fingerprint256),
+      "CA",
+    ),
+    crl: crlFile !== "" && revoked.size === 0 ? "empty" : summarize(revoked, "revocation"),
+  };
+  summaries.set(trust, summary);
+  return summary;
+}
+
+function describeTokens({ authToken }: Config, publicKey: string | undefined): SecurityDetails {
+  const seconds = String(authToken.ttlMs / 1000);
+  if (authToken.kind === "simple") return { "auth-token": "simple", "auth-token-ttl": seconds };
+  const key = publicKey === undefined ? "" : `,pub-key=#${digest(publicKey)}`;
+  return { "auth-token": `jwt,sign-method=${authToken.signMethod},ttl=${seconds}s${key}` };
+}
+
+/** `tokenKey` is the public key that verifies JSON Web Tokens. */
+export function getSecurityDetails(
+  config: Config,
+  { clients, peers }: Pick<TlsConfigs, "clients" | "peers">,
+  tokenKey: string | undefined,
+): SecurityDetails {
+  const { clientTls, peerTls, flags } = config;
+  const client = describeTrust(clients, clientTls);
+  const peer = describeTrust(peers, peerTls);
+  return {
+    // A CA file makes the certificate mandatory, whatever the flag says.
+    "client-cert-auth": String(client.cas !== NONE),
+    "peer-client-cert-auth": String(peer.cas !== NONE),
+    ...(client.cas !== NONE && {
+      "trusted-ca-file": client.cas,
+      "client-crl-file": client.crl,
+      "client-cert-allowed-cn": summarize(clientTls.allowedNames, "name"),
+      "client-cert-allowed-hostname": summarize(clientTls.allowedHostnames, "name"),
+    }),
+    ...(peer.cas !== NONE && {
+      "peer-trusted-ca-file": peer.cas,
+      "peer-crl-file": peer.crl,
+      "peer-cert-allowed-cn": summarize(peerTls.allowedNames, "name"),
+      "peer-cert-allowed-hostname": summarize(peerTls.allowedHostnames, "name"),
+      "peer-skip-client-san-verification": String(!peerTls.checksAddress),
+    }),
+    ...((clients ?? peers) !== undefined && {
+      "tls-min-version": clientTls.minVersion.replace("v", ""),
+      "cipher-suites": summarize(flags["cipher-suites"], "suite"),
+    }),
+    ...describeTokens(config, tokenKey),
+    "audit-log": flags["audit-log"] === "" ? NONE : "set",
+  };
+}
