@@ -24,6 +24,7 @@ import {
 import { type LongApply, afterFinish } from "./apply-queue.ts";
 import { CannotApplyError } from "../../state/cannot-apply-error.ts";
 import { AcceptedCommit } from "../../state/restore-store.ts";
+import { hashPlainPassword, hasPlainPassword } from "../../state/etcd-passwords.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 
 export interface EntryApplierOptions {
@@ -80,8 +81,19 @@ export class EntryApplier {
     }
     const { id, request } = decodeRaftRequest(data);
     if (request === undefined) throw CannotApplyError.unknownKind(index);
-    if (request.etcdMinor !== undefined) this.#options.onEtcdEntry?.(request, data.length);
+    if (request.etcdMinor !== undefined) {
+      this.#options.onEtcdEntry?.(request, data.length);
+      if (hasPlainPassword(request)) return this.#applyPlainPassword(id, request, term);
+    }
     return this.#applyRequest(id, request, proposals.findById(id, data, request.caller), term);
+  }
+
+  #applyPlainPassword(id: bigint, request: RaftRequest, term: number): LongApply {
+    let hashed = request;
+    return {
+      run: async () => void (hashed = await hashPlainPassword(id, request)),
+      finish: () => void this.#applyRequest(id, hashed, undefined, term),
+    };
   }
 
   /** `pending` is the local proposal waiting for the response, if any. */
