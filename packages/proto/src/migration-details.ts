@@ -11,6 +11,10 @@ export interface MigrationDetails {
   readonly mismatchRevision?: number;
   /** Why the member withholds its log from an etcd member, if it does. */
   readonly withheld?: string;
+  /** The number of users that should have a password, but have none on this member. Absent if 0, and before 0.5.0. */
+  readonly emptyPasswords?: number;
+  /** Present if the member has seen etcd store v2 keys since it started. Absent before 0.5.0. */
+  readonly hasV2Keys?: true;
 }
 
 /** A voter must apply every request as etcd does. A shadow member only stops itself if it does not. */

@@ -9,7 +9,6 @@ import { encodeApplied } from "../../state/applied.ts";
 import { openBackend } from "../../storage/open-backend.ts";
 import { MemoryEngines } from "../../storage/testing/memory-engine.ts";
 import { importDatabase, readDatabaseHeader } from "./database.ts";
-import { hasV2Keys } from "./etcd-protocol/v2-store.ts";
 import { createEtcdDatabase } from "./testing/etcd-database.ts";
 
 test("a Raft snapshot carries the members, the removed members and the cluster version", async () => {
@@ -49,6 +48,4 @@ test("a snapshot for etcd has its storage version, and the members in a v2 store
     '{"peerURLs":["http://m2:2380"],"isLearner":true}',
   );
   assert.deepEqual([Object.keys(removed.Children), version.Value], [["3"], "3.5.0"]);
-  assert.ok(!hasV2Keys(older.snapshot.data));
-  assert.ok(hasV2Keys(Buffer.from('{"Root":{"Children":{"1":{"Children":{"key":{}}}}}}')));
 });

@@ -3,14 +3,18 @@
 import type { RandomAccessSource } from "../../env/random-access-source.ts";
 import { Cluster, CLUSTER_VERSION_KEY, isMigratingStore } from "../../membership/cluster.ts";
 import { decodeMember, encodeMember } from "../../membership/member-codec.ts";
-import { formatId, type Member } from "../../membership/member.ts";
+import { formatId } from "../../membership/member.ts";
 import type { Snapshot, SnapshotMetadata } from "../../raft/messages.ts";
 import {
   type BucketEntry,
   type BucketSource,
   memoryBucket,
 } from "../../snapshot-file/bolt/bucket-source.ts";
-import { ImageReader, readImage } from "../../snapshot-file/bolt/image-reader.ts";
+import {
+  type BucketReference,
+  ImageReader,
+  readImage,
+} from "../../snapshot-file/bolt/image-reader.ts";
 import { planImage, writeImage } from "../../snapshot-file/bolt/image-writer.ts";
 import { PageSlabs } from "../../snapshot-file/bolt/page-slabs.ts";
 import { META_KEY } from "../../snapshot-file/buckets/meta-bucket.ts";
@@ -20,15 +24,15 @@ import { StoreImport, toImportTarget } from "../../snapshot-file/store-import.ts
 import { decodeApplied, encodeApplied } from "../../state/applied.ts";
 import type { Backend, FrozenView } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
-import { encodeV2Store } from "./etcd-protocol/v2-store.ts";
+import { encodeV2Store, type Membership } from "./etcd-protocol/v2-store.ts";
 
 /** Holds an etcd database's log position, members and cluster version. */
-export interface DatabaseHeader {
+export interface DatabaseHeader extends Membership {
+  /** The size of the database, without preallocated space. */
+  readonly bytes: number;
   readonly index: number;
+  /** 0 before etcd 3.5. */
   readonly term: number;
-  readonly members: readonly Member[];
-  /** Hexadecimal IDs. */
-  readonly removed: readonly string[];
   /** Undefined until the cluster has decided it. */
   readonly version: string | undefined;
 }
@@ -48,13 +52,16 @@ async function toMap(
 /** Throws `CorruptionError`. */
 export async function readDatabaseHeader(source: RandomAccessSource): Promise<DatabaseHeader> {
   const image = await ImageReader.open(source);
-  const read = async (name: string): Promise<Map<string, Buffer>> => {
-    const bucket = await image.bucket(name);
+  const byName = new Map<string, BucketReference>();
+  for await (const bucket of image.buckets()) byName.set(bucket.name, bucket);
+  const read = (name: string): Promise<Map<string, Buffer>> => {
+    const bucket = byName.get(name);
     return toMap(bucket && image.entries(bucket));
   };
   const meta = await read(BUCKET_NAME.meta);
   const number = (key: string): number => Number(meta.get(key)?.readBigUInt64BE() ?? 0n);
   return {
+    bytes: image.bytes,
     index: number(META_KEY.consistentIndex),
     term: number(META_KEY.term),
     members: [...(await read(BUCKET_NAME.members)).values()].map((record) =>
@@ -65,25 +72,22 @@ export async function readDatabaseHeader(source: RandomAccessSource): Promise<Da
   };
 }
 
-/**
- * Fills an empty store. The caller takes the last checkpoint. Raft's configuration decides who is a member, because etcd
- * 3.5 can leave removed members and outdated roles in its database.
- */
+/** Fills an empty store, with the members in `header` in place of the database's own. The caller takes the last checkpoint. */
 export async function importDatabase(
   source: RandomAccessSource,
   header: DatabaseHeader,
   position: SnapshotMetadata,
   backend: Backend,
 ): Promise<void> {
-  const { voters, learners } = position.confState;
   const cluster = await Cluster.load(backend);
   cluster.beginMigration();
   if (header.version !== undefined) cluster.setVersion(header.version);
-  for (const id of [...voters, ...learners]) {
-    const member = header.members.find((known) => known.id === id);
-    if (member === undefined) throw new Error(`etcd's database lacks member ${formatId(id)}`);
-    const record = encodeMember({ ...member, isLearner: learners.includes(id) });
-    backend.put(buckets.members, Buffer.from(formatId(id)), Buffer.from(record));
+  for (const member of header.members) {
+    backend.put(
+      buckets.members,
+      Buffer.from(formatId(member.id)),
+      Buffer.from(encodeMember(member)),
+    );
   }
   for (const id of header.removed) {
     backend.put(buckets.membersRemoved, Buffer.from(id), Buffer.from("removed"));

@@ -23,7 +23,7 @@ import {
 } from "../../peer/protocol.ts";
 import { createMessage, type Message } from "../../raft/messages.ts";
 import { findViolation } from "./etcd-protocol/allowlist.ts";
-import { entryFromEtcd, entryToEtcd, isV2Write } from "./etcd-protocol/entries.ts";
+import { entryFromEtcd, entryToEtcd } from "./etcd-protocol/entries.ts";
 import { ETCD_PATHS, etcdHeaders, parseEtcdVersion, toFrame } from "./etcd-protocol/http.ts";
 import { createEtcdRequests, type SendRequest } from "./etcd-protocol/peer-requests.ts";
 import { encodeEtcdMessage } from "./etcd-protocol/raftpb.ts";
@@ -42,7 +42,8 @@ export interface EtcdPeerOptions {
   /** Called when `version` becomes defined or undefined. */
   readonly onKindChange: () => void;
   readonly onMessages: (messages: Message[]) => void;
-  readonly onV2Write: () => void;
+  /** Called for each message while its entries are still in etcd's format. */
+  readonly inspect: (message: Message) => void;
   readonly onRemoved: () => void;
 }
 
@@ -161,7 +162,7 @@ export class EtcdPeer {
 
   /** Throws if an entry is malformed. */
   receive(received: readonly Message[]): void {
-    const { env, identity, onMessages, onV2Write } = this.#options;
+    const { env, identity, onMessages, inspect } = this.#options;
     const etcdMinor = getEtcdMinor(this.version);
     if (etcdMinor === undefined) return;
     const nowMs = Math.floor(env.clock.wallMs());
@@ -172,7 +173,7 @@ export class EtcdPeer {
     for (const message of messages) {
       const { type, entries, commit } = message;
       if (type === "MsgApp") this.#liveAfter ??= commit;
-      if (entries.some(isV2Write)) onV2Write();
+      inspect(message);
       message.entries = entries.map((entry) => {
         const isLive = type === "MsgProp" || entry.index > (this.#liveAfter ?? Infinity);
         return entryFromEtcd(entry, { timeMs: isLive ? nowMs : 0, etcdMinor });

@@ -1,5 +1,6 @@
 /** A member's part in a cluster that is migrating from etcd. This module is loaded only then. */
 import { getEtcdMinor, type MigrationDetails, type PeerLink, quorumSize } from "@kvorum/proto";
+import { hasNoPassword } from "../../auth/auth-store.ts";
 import { MEMBER } from "../../auth/caller.ts";
 import type { Env } from "../../env/env.ts";
 import {
@@ -27,10 +28,11 @@ import { buckets } from "../../storage/buckets.ts";
 import { checkFlags, checkPeers, UNDECIDED_VERSION } from "./start-checks.ts";
 import { importDatabase, readDatabaseHeader } from "./database.ts";
 import { checkPeerUrls, checkProposal } from "./etcd-protocol/allowlist.ts";
-import { hasV2Keys, V2_KEYS_PROBLEM } from "./etcd-protocol/v2-store.ts";
+import { getSnapshotMembership } from "./etcd-membership.ts";
 import { EtcdRoutes } from "./etcd-routes.ts";
 import { HashVerifier } from "./hash-verifier.ts";
 import { MixedTransport } from "./mixed-transport.ts";
+import { V2KeyTracker } from "./v2-key-tracker.ts";
 
 export interface MigrationOptions {
   readonly env: Env;
@@ -52,7 +54,12 @@ export class MixedMember {
   #host: FeatureHost | undefined;
   #isStopping = false;
   #isDeciding = false;
-  #hasSeenV2Write = false;
+  /**
+   * etcd does not count a snapshot as applied until an entry follows it. Until then it rejects all requests, including
+   * the one with which it becomes ready.
+   */
+  #needsEntry = false;
+  readonly #v2Keys = new V2KeyTracker();
 
   private constructor(options: MigrationOptions, opened: OpenedMember) {
     this.#options = options;
@@ -68,7 +75,9 @@ export class MixedMember {
       const reason = await readFile(env.fs, `${memberDir}/${STOPPED_FILE}`);
       throw new StartError(Buffer.from(reason).toString().trim());
     }
-    checkFlags(settings.flags, state.cluster.version);
+    // A member that replays etcd's log from the start passes through the cluster's earlier versions.
+    const { version } = state.cluster;
+    checkFlags(settings.flags, /^3\.[0-4]\./.test(version ?? "") ? undefined : version);
     await env.fs.remove(`${memberDir}/${SNAPSHOT_FILE}`);
     if (!state.cluster.isMigrating) {
       await checkPeers(dialer, remotes, settings.flags.shadow === "" ? "voter" : "shadow");
@@ -100,7 +109,8 @@ export class MixedMember {
       isShadow: () => this.#isShadow,
       localUrls: settings.flags["initial-advertise-peer-urls"].map(({ text }) => text),
       requestTimeoutMs: requestTimeoutMs(settings),
-      onV2Write: () => this.#onV2Write(),
+      inspect: (message) => this.#v2Keys.receive(message),
+      onSnapshotSent: () => void (this.#needsEntry = true),
     });
     server.extend(
       new EtcdRoutes({
@@ -130,13 +140,22 @@ export class MixedMember {
       onMismatch: (revision, ids) => this.#onMismatch(revision, ids),
     });
     let isReady = false;
-    void host.ready.then(() => (isReady = true));
+    void host.ready.then(() => {
+      isReady = true;
+      const users = this.#findEmptyPasswords();
+      if (users.length === 0) return;
+      this.#options.env.log.warn("users have lost their passwords", {
+        users,
+        remedy: 'run "kvorumctl user passwd NAME" for each',
+      });
+    });
     return {
       tick: (nowMs) => {
         if (!state.cluster.isMigrating) return this.#transport.closeEtcd();
         if (!isReady) return;
+        this.#checkV2Keys();
         verifier.tick(nowMs);
-        this.#decideVersion(host);
+        this.#proposeVersion(host);
       },
       stop: () => void (this.#isStopping = true),
       details: () => (state.cluster.isMigrating ? { migration: this.#describe(verifier) } : {}),
@@ -163,13 +182,17 @@ export class MixedMember {
     return Number.isFinite(minor) ? `3.${minor}.0` : undefined;
   }
 
-  #decideVersion({ state, core }: FeatureHost): void {
+  /** Setting the same version again changes nothing, so it also serves as the entry after a snapshot. */
+  #proposeVersion({ state, core }: FeatureHost): void {
     if (!core.driver.isLeader || this.#isDeciding) return;
     const ver = this.#version;
-    if (ver === undefined || ver === state.cluster.version) return;
+    if (ver === undefined || (ver === state.cluster.version && !this.#needsEntry)) return;
     this.#isDeciding = true;
-    const allowRetry = (): void => void (this.#isDeciding = false);
-    core.proposals.submit("clusterVersionSet", { ver }, MEMBER).then(allowRetry, allowRetry);
+    this.#needsEntry = false;
+    void core.proposals
+      .submit("clusterVersionSet", { ver }, MEMBER)
+      .then(undefined, () => (this.#needsEntry = true))
+      .then(() => (this.#isDeciding = false));
   }
 
   /** A promotion ends the role, because a voter may have to lead. */
@@ -183,13 +206,24 @@ export class MixedMember {
     const withheld = this.#transport.etcdPeers.find(
       (peer) => peer.withheld !== undefined,
     )?.withheld;
+    const emptyPasswords = this.#findEmptyPasswords().length;
     return {
       name: this.#options.settings.name,
       isShadow: this.#isShadow,
       verifiedRevision,
       ...(mismatchRevision !== undefined && { mismatchRevision }),
       ...(withheld !== undefined && { withheld }),
+      ...(emptyPasswords > 0 && { emptyPasswords }),
+      ...(this.#v2Keys.problem !== undefined && { hasV2Keys: true }),
     };
+  }
+
+  /** Kvorum 0.4.0 stored no hash for a password that etcd 3.4 had logged. */
+  #findEmptyPasswords(): string[] {
+    const { auth } = this.#opened.state;
+    return auth.userNames.filter(
+      (name) => auth.user(name).password.length === 0 && !hasNoPassword(auth.user(name)),
+    );
   }
 
   async #importSnapshot(
@@ -199,8 +233,7 @@ export class MixedMember {
   ): Promise<void> {
     const { fs } = this.#options.env;
     const { state, store } = this.#opened;
-    const { metadata, data } = snapshot!;
-    if (hasV2Keys(data)) this.#onV2Write();
+    const { metadata } = snapshot!;
     const path = `${store.dataDirectory}/member/${SNAPSHOT_FILE}`;
     let source: FileSource | undefined;
     try {
@@ -211,7 +244,9 @@ export class MixedMember {
       if (header.index > metadata.index) {
         throw new Error("etcd's database is newer than its snapshot");
       }
-      await importDatabase(source, header, metadata, backend);
+      const membership = getSnapshotMembership(snapshot!, header);
+      await importDatabase(source, { ...header, ...membership }, metadata, backend);
+      this.#v2Keys.restore(snapshot!);
     } catch (error) {
       this.#options.env.log.warn("failed to receive a snapshot from etcd", { error });
       throw error;
@@ -229,10 +264,13 @@ export class MixedMember {
     }
   }
 
-  #onV2Write(): void {
-    if (this.#isShadow) return this.#stop(V2_KEYS_PROBLEM);
-    if (!this.#hasSeenV2Write) this.#options.env.log.error(V2_KEYS_PROBLEM);
-    this.#hasSeenV2Write = true;
+  #checkV2Keys(): void {
+    const wasReported = this.#v2Keys.problem !== undefined;
+    this.#v2Keys.advance(this.#opened.state.applied.index);
+    const { problem } = this.#v2Keys;
+    if (problem === undefined || wasReported) return;
+    if (this.#isShadow) this.#stop(problem);
+    else this.#options.env.log.error(problem);
   }
 
   /** A voter stops only if the cluster keeps a quorum of the etcd members that contradict it. */

@@ -10,12 +10,14 @@ import { EtcdPeer, type EtcdPeerOptions } from "./etcd-peer.ts";
 export interface MixedTransportOptions
   extends Pick<
     EtcdPeerOptions,
-    "env" | "dialer" | "identity" | "localUrls" | "localVersion" | "requestTimeoutMs" | "onV2Write"
+    "env" | "dialer" | "identity" | "localUrls" | "localVersion" | "requestTimeoutMs" | "inspect"
   > {
   readonly native: Transport;
   readonly host: PeerHandler;
   readonly state: StateMachine;
   readonly isShadow: () => boolean;
+  /** Called when an etcd member has accepted a snapshot. */
+  readonly onSnapshotSent: () => void;
 }
 
 const UNKNOWN_PEERS_MAX = 8;
@@ -74,6 +76,7 @@ export class MixedTransport implements Transport {
       const { snapshot, chunks: pages } = await exportDatabase(view);
       try {
         await peer.sendSnapshot({ ...message, snapshot }, pages);
+        this.#options.onSnapshotSent();
       } finally {
         // Finish any interrupted read, so that the view is not in use when it is closed.
         await pages.return(undefined);

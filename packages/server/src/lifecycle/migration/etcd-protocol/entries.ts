@@ -22,7 +22,6 @@ const ORIGINAL_TAG = ORIGINAL_FIELD * 8 + 2;
 const ID_TAG = 8;
 /** etcd's requests that change nothing that Kvorum stores: reads of keys, users and roles, and downgrade requests. */
 const NOOP_FIELDS = [3, 1013, 1102, 1106, 1107, 1202, 1302, 9900];
-const V2_READS = ["QGET", "SYNC"];
 const V2_ATTRIBUTES = /^\/0\/members\/([0-9a-f]{1,16})\/attributes$/;
 const V2_VERSION = "/0/version";
 const NOOP: RaftRequest = { kind: "noop", message: {}, caller: ANONYMOUS };
@@ -32,6 +31,16 @@ export interface V2Request {
   readonly method: string;
   readonly path: string;
   readonly value: string;
+  readonly isDirectory: boolean;
+  readonly prevValue: string;
+  readonly hasPrevIndex: boolean;
+  readonly prevExist: boolean | undefined;
+  /** Infinity without a TTL. */
+  readonly expiresMs: number;
+  readonly isRecursive: boolean;
+  /** The leader's time, in a SYNC. */
+  readonly timeMs: number;
+  readonly isRefresh: boolean;
 }
 
 /** Returns undefined for a v3 request. etcd 3.5 publishes members and the cluster version with v2 requests. */
@@ -41,13 +50,22 @@ export function decodeV2Request(data: Uint8Array): V2Request | undefined {
   if (!outer.has(ORIGINAL_FIELD)) return undefined;
   const isBare = /^[A-Z]+$/.test(outer.text(ORIGINAL_FIELD));
   const fields = isBare ? outer : new Fields(outer.bytes(ORIGINAL_FIELD));
-  return { id: fields.id(1), method: fields.text(2), path: fields.text(3), value: fields.text(4) };
-}
-
-/** True if the entry, in etcd's format, changes v2 keys. Kvorum does not apply it. */
-export function isV2Write({ type, data }: Entry): boolean {
-  const request = type === "EntryNormal" ? decodeV2Request(data) : undefined;
-  return request !== undefined && !V2_READS.includes(request.method) && toV3(request) === NOOP;
+  const isSet = (field: number): boolean => fields.id(field) !== 0n;
+  const toMs = (field: number): number => Number(fields.id(field)) / 1e6;
+  return {
+    id: fields.id(1),
+    method: fields.text(2),
+    path: fields.text(3),
+    value: fields.text(4),
+    isDirectory: isSet(5),
+    prevValue: fields.text(6),
+    hasPrevIndex: isSet(7),
+    prevExist: fields.has(8) ? isSet(8) : undefined,
+    expiresMs: toMs(9) || Infinity,
+    isRecursive: isSet(12),
+    timeMs: toMs(15),
+    isRefresh: isSet(17),
+  };
 }
 
 function toV3({ method, path, value }: V2Request): RaftRequest {

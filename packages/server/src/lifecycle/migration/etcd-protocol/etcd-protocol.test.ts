@@ -7,7 +7,7 @@ import { createMessage, type Entry, type Message } from "../../../raft/messages.
 import { digestEntry } from "../../../state/log-hash.ts";
 import { decodeRaftRequest, encodeRaftRequest } from "../../../state/raft-request.ts";
 import { put } from "../testing/etcd-database.ts";
-import { entryFromEtcd, entryToEtcd, isV2Write } from "./entries.ts";
+import { entryFromEtcd, entryToEtcd } from "./entries.ts";
 import { toFrame } from "./http.ts";
 import {
   decodeEtcdConfChange,
@@ -46,7 +46,6 @@ test("etcd 3.5's v2 entries become v3 requests, and return unchanged", () => {
     ["clusterMemberAttrSet", "clusterVersionSet", "noop"],
   );
   assert.equal((requests[0]!.message as { memberID: bigint }).memberID, 0xa1n);
-  assert.deepEqual([attributes, version, key].map(isV2Write), [false, false, true]);
 });
 
 test("an entry of etcd gets the time of its receipt, which the log hash ignores", () => {

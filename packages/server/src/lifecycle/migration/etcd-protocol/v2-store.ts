@@ -1,9 +1,17 @@
 /** etcd's v2 store, a JSON tree in a Raft snapshot. Before 3.7 etcd requires it, and 3.5 reads its members there. */
+import { decodeMember } from "../../../membership/member-codec.ts";
 import { formatId, type Member } from "../../../membership/member.ts";
 
-interface V2Node {
+export interface Membership {
+  readonly members: readonly Member[];
+  /** Hexadecimal IDs. */
+  readonly removed: readonly string[];
+}
+
+export interface V2Node {
   readonly Path: string;
   readonly Value?: string;
+  readonly ExpireTime?: string;
   /** Null for a key. */
   readonly Children: Readonly<Record<string, V2Node>> | null;
 }
@@ -41,11 +49,21 @@ export function encodeV2Store(
   return Buffer.from(JSON.stringify({ Root, CurrentIndex: 0, CurrentVersion: 2 }));
 }
 
-export const V2_KEYS_PROBLEM =
-  "the cluster has v2 keys, which Kvorum would lose: delete them, or move them to the v3 API";
+/** Returns the root, or undefined for a snapshot without a v2 store. */
+export function parseV2Store(data: Uint8Array | undefined): V2Node | undefined {
+  if (data === undefined || data.length === 0) return undefined;
+  return (JSON.parse(Buffer.from(data).toString()) as { Root?: V2Node }).Root;
+}
 
-export function hasV2Keys(data: Uint8Array): boolean {
-  if (data.length === 0) return false;
-  const { Root } = JSON.parse(Buffer.from(data).toString()) as { Root?: V2Node };
-  return Object.keys(Root?.Children?.["1"]?.Children ?? {}).length > 0;
+/** Returns undefined if the snapshot lists no members. */
+export function decodeV2Membership(data: Uint8Array): Membership | undefined {
+  const cluster = parseV2Store(data)?.Children?.["0"]?.Children;
+  const members = Object.entries(cluster?.["members"]?.Children ?? {}).map(([id, { Children }]) => {
+    const read = (name: string): object => JSON.parse(Children?.[name]?.Value ?? "{}") as object;
+    return decodeMember(
+      JSON.stringify({ ...read("raftAttributes"), ...read("attributes"), id: `0x${id}` }),
+    );
+  });
+  const removed = Object.keys(cluster?.["removed_members"]?.Children ?? {});
+  return members.length === 0 ? undefined : { members, removed };
 }
