@@ -1,4 +1,7 @@
-/** A model of etcd's ranges and transactions, which copies all keys for each revision and scans them for each request. */
+/**
+ * A model of etcd's ranges and transactions, which copies all keys for each revision and scans them for each request. It
+ * shares no code with the MVCC store, whose sliced and unsliced paths could otherwise agree on a wrong result.
+ */
 import {
   type Compare,
   Compare_CompareResult,
@@ -29,32 +32,44 @@ const BY_TARGET: Readonly<Record<number, Order>> = {
   [RangeRequest_SortTarget.VALUE]: (a, b) => Buffer.compare(a.value, b.value),
 };
 
+/** Returns all keys at a revision, in order. */
+type KeysAt = (revision: number) => readonly KeyValue[];
+
 export class TxnModel {
-  /** The keys at each revision, in order. The first revision is 1. */
-  readonly #history: (readonly KeyValue[])[] = [[], []];
+  /** The keys that all transactions so far have deleted. */
+  readonly deleted: KeyValue[] = [];
+  readonly #written = new Map<number, readonly KeyValue[]>();
+  readonly #keysAt: KeysAt;
+  #committed: number;
   /** The keys as the running transaction has left them; undefined until it changes one. */
   #changed: readonly KeyValue[] | undefined = undefined;
 
-  get revision(): number {
-    return this.#history.length - (this.#changed === undefined ? 1 : 0);
+  /** Continues a history that ends at `revision`. The default is a new store's. */
+  constructor(earlier: KeysAt = () => [], revision = 1) {
+    this.#keysAt = (at) => this.#written.get(at) ?? earlier(at);
+    this.#committed = revision;
   }
 
-  get #keys(): readonly KeyValue[] {
-    return this.#changed ?? this.#history.at(-1)!;
+  get revision(): number {
+    return this.#committed + (this.#changed === undefined ? 0 : 1);
+  }
+
+  get keys(): readonly KeyValue[] {
+    return this.#changed ?? this.#keysAt(this.#committed);
   }
 
   /** Returns undefined, and changes nothing, if a put would keep the value of a missing key. */
   txn(request: TxnRequest): TxnResponse | undefined {
     if (!this.#isValid(request)) return undefined;
     const response = { ...this.#run(request), header: this.#header() };
-    if (this.#changed !== undefined) this.#history.push(this.#changed);
+    if (this.#changed !== undefined) this.#written.set(++this.#committed, this.#changed);
     this.#changed = undefined;
     return response;
   }
 
   range(request: RangeRequest): RangeResponse {
     const { revision, limit, sortOrder, sortTarget, keysOnly, countOnly } = request;
-    const all = select(revision > 0 ? this.#history[revision]! : this.#keys, request);
+    const all = select(revision > 0 ? this.#keysAt(revision) : this.keys, request);
     const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
     const hasFilters = minModRevision + maxModRevision + minCreateRevision + maxCreateRevision > 0;
     const isLimitedFirst = limit > 0 && sortOrder === RangeRequest_SortOrder.NONE && !hasFilters;
@@ -78,7 +93,7 @@ export class TxnModel {
 
   #succeeds({ compare }: TxnRequest): boolean {
     return compare.every((one) => {
-      const kvs = select(this.#history.at(-1)!, one);
+      const kvs = select(this.#keysAt(this.#committed), one);
       if (kvs.length > 0) return kvs.every((kv) => holds(one, kv));
       return one.target !== Compare_CompareTarget.VALUE && holds(one, KeyValue.create());
     });
@@ -102,8 +117,9 @@ export class TxnModel {
     if (requestRange) return ResponseOp.create({ responseRange: this.range(requestRange) });
     if (requestPut) return ResponseOp.create({ responsePut: this.#put(requestPut) });
     if (requestTxn) return ResponseOp.create({ responseTxn: this.#run(requestTxn) });
-    const deleted = select(this.#keys, requestDeleteRange!);
-    if (deleted.length > 0) this.#changed = this.#keys.filter((kv) => !deleted.includes(kv));
+    const deleted = select(this.keys, requestDeleteRange!);
+    this.deleted.push(...deleted);
+    if (deleted.length > 0) this.#changed = this.keys.filter((kv) => !deleted.includes(kv));
     const responseDeleteRange = DeleteRangeResponse.create({
       header: this.#header(),
       deleted: deleted.length,
@@ -113,12 +129,12 @@ export class TxnModel {
   }
 
   #find(key: Uint8Array): KeyValue | undefined {
-    return select(this.#keys, { key, rangeEnd: EMPTY })[0];
+    return select(this.keys, { key, rangeEnd: EMPTY })[0];
   }
 
   #put({ key, value, lease, ignoreValue, prevKv }: PutRequest): PutResponse {
     const previous = this.#find(key);
-    const modRevision = this.#history.length;
+    const modRevision = this.#committed + 1;
     const kv = KeyValue.create({
       key,
       value: ignoreValue ? previous!.value : value,
@@ -127,7 +143,7 @@ export class TxnModel {
       createRevision: previous?.createRevision ?? modRevision,
       version: (previous?.version ?? 0) + 1,
     });
-    const others = this.#keys.filter((other) => other !== previous);
+    const others = this.keys.filter((other) => other !== previous);
     this.#changed = [...others, kv].sort(BY_TARGET[RangeRequest_SortTarget.KEY]);
     return PutResponse.create({
       header: this.#header(),

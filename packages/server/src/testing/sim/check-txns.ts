@@ -1,10 +1,10 @@
 /** Compares transactions, and the state that they leave, with `TxnModel`. */
 import { type KeyValue, type ResponseOp, type TxnResponse } from "@kvorum/proto";
+import { TxnModel } from "../../mvcc/testing/txn-model.ts";
 import { formatKv } from "./checkers.ts";
 import { Violation } from "./commit-record.ts";
 import type { CompletedTxn, History } from "./history.ts";
 import type { ReferenceModel } from "./reference-model.ts";
-import { TxnModel } from "./txn-model.ts";
 
 /** Checks that each response is that of the whole transaction at one revision, no older than the earlier writes. */
 export function checkTxns(history: History, model: ReferenceModel): void {
@@ -28,7 +28,7 @@ function checkTxn(
   model: ReferenceModel,
 ): void {
   const expected = new TxnModel((at) => model.keysAt(at), revision - Number(hasWritten(response)));
-  const expectedLines = formatResponse(expected.run(request));
+  const expectedLines = formatResponse(expected.txn(request)!);
   for (const [position, line] of [...formatResponse(response), undefined].entries()) {
     if (line === expectedLines[position]) continue;
     throw new Violation(

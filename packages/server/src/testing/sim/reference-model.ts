@@ -16,6 +16,7 @@ import type { Clock } from "../../env/env.ts";
 import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
 import { rangeSync } from "../../mvcc/testing/range-sync.ts";
+import { TxnModel } from "../../mvcc/testing/txn-model.ts";
 import { encodeApplied } from "../../state/applied.ts";
 import { applyRequest } from "../../state/entry-kinds.ts";
 import { AcceptedCommit } from "../../state/restore-store.ts";
@@ -29,7 +30,6 @@ import { MemoryEngines } from "../../storage/testing/memory-engine.ts";
 import { openStoreDir } from "../../storage/store-dir.ts";
 import { type CommittedEntry, Violation } from "./commit-record.ts";
 import type { SeenEvent } from "./history.ts";
-import { TxnModel } from "./txn-model.ts";
 
 /** A lease revocation in the log, and the time at which the first member applied it. */
 export interface LeaseRevocation {
@@ -153,7 +153,7 @@ export class ReferenceModel {
       return revision === currentRevision ? this.keysAt(revision) : [];
     };
     const model = new TxnModel(keysAt, currentRevision);
-    model.run(txn);
+    model.txn(txn);
     return isCompacted || this.#isProtected(model.deleted);
   }
 
