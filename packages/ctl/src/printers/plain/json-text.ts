@@ -43,7 +43,8 @@ function stringifyCompact(value: unknown): string {
   return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${stringifyCompact(member)}`).join(",")}}`;
 }
 
-function indentJson(json: string): string {
+/** `json` must be valid. Its number and string literals stay as they are. */
+export function indentJson(json: string): string {
   let [text, indent, previous] = ["", "\n", ""];
   for (const token of json.match(TOKENS) ?? []) {
     const isEnd = token === "}" || token === "]";
