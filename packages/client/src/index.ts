@@ -47,6 +47,7 @@ export { DoubleBarrier } from "./concurrency/recipes/double-barrier.ts";
 export { type AddOptions, Queue } from "./concurrency/recipes/queue.ts";
 export { RwLock } from "./concurrency/recipes/rw-lock.ts";
 export { Semaphore } from "./concurrency/recipes/semaphore.ts";
+export { type RetryLimits, retryTransient } from "./concurrency/retry.ts";
 export type { SessionOptions } from "./concurrency/session.ts";
 export { StmConflictError, type StmOptions, type StmResult } from "./concurrency/stm.ts";
 export type { Isolation, StmTransaction } from "./concurrency/stm-transaction.ts";

@@ -1,5 +1,6 @@
 import type { ClientDuplexStream } from "@grpc/grpc-js";
 import {
+  Backoff,
   EtcdError,
   EtcdErrors,
   type Event,
@@ -103,11 +104,11 @@ export class Watcher implements AsyncIterable<WatchResponse> {
   }
 
   async *#run(): AsyncGenerator<WatchResponse, void, void> {
-    let failures = 0;
+    const backoff = new Backoff(REOPEN_INITIAL_MS, REOPEN_MS_MAX);
     while (!this.#scope.isAborted) {
       try {
         for await (const response of this.#runStream()) {
-          failures = 0;
+          backoff.reset();
           this.#prefix.stripEvents(response.events);
           yield response;
         }
@@ -116,7 +117,7 @@ export class Watcher implements AsyncIterable<WatchResponse> {
         this.#throwIfFatal(error);
         this.#invoker.logStreamFailure(Watch.watch.path, error);
       }
-      await this.#scope.sleep(Math.min(REOPEN_INITIAL_MS * 2 ** failures++, REOPEN_MS_MAX));
+      await this.#scope.sleep(backoff.nextMs());
     }
     if (this.#invoker.isClosed && !this.#canceled.signal.aborted) {
       throw EtcdError.from(EtcdErrors.contextCanceled);

@@ -3,7 +3,7 @@
  * Such a request has had no effect, so repeating it is safe even if it is not idempotent.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { Backoff, EtcdError, EtcdErrors } from "@kvorum/proto";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import type { Session } from "../session/session.ts";
@@ -29,7 +29,8 @@ const waitUnlessAborted = (ms: number, signal: AbortSignal | undefined): Promise
 /** Gives up with a CtlError, which an enclosing `backOff` does not repeat. */
 export async function backOff<T>(send: () => Promise<T>, options: BackoffOptions = {}): Promise<T> {
   const { patienceMs = PATIENCE_MS, signal, onWait, wait = waitUnlessAborted } = options;
-  for (let attempt = 0, waitedMs = 0; ; attempt++) {
+  const backoff = new Backoff(DELAY_MIN_MS, DELAY_MAX_MS);
+  for (let waitedMs = 0; ; ) {
     try {
       return await send();
     } catch (error) {
@@ -41,7 +42,7 @@ export async function backOff<T>(send: () => Promise<T>, options: BackoffOptions
     }
     onWait?.();
     // The jitter keeps concurrent requests from returning at the same moment.
-    const delayMs = Math.min(DELAY_MIN_MS * 2 ** attempt, DELAY_MAX_MS) * (0.5 + Math.random() / 2);
+    const delayMs = backoff.nextMs() * (0.5 + Math.random() / 2);
     await wait(delayMs, signal);
     signal?.throwIfAborted();
     waitedMs += delayMs;

@@ -1,3 +1,5 @@
+import { Backoff } from "@kvorum/proto";
+
 /**
  * Rate-limits an action whose cause may persist. The delay before the next attempt doubles each time, and
  * resets after a long quiet period.
@@ -11,12 +13,12 @@ export interface ExponentialBackoffOptions {
 const RESET_FACTOR = 4;
 
 export class ExponentialBackoff {
-  readonly #options: ExponentialBackoffOptions;
+  readonly #delays: Backoff;
   #delayMs = 0;
   #startedMs = 0;
 
-  constructor(options: ExponentialBackoffOptions) {
-    this.#options = options;
+  constructor({ initialMs, maxMs }: ExponentialBackoffOptions) {
+    this.#delays = new Backoff(initialMs, maxMs);
   }
 
   /** Reports whether the delay has elapsed. Also true before the first attempt. */
@@ -26,9 +28,8 @@ export class ExponentialBackoff {
 
   /** Starts the next delay. Call on each attempt. */
   start(nowMs: number): void {
-    const { initialMs, maxMs } = this.#options;
-    const shouldReset = nowMs >= this.#startedMs + this.#delayMs * RESET_FACTOR;
-    this.#delayMs = shouldReset ? initialMs : Math.min(this.#delayMs * 2, maxMs);
+    if (nowMs >= this.#startedMs + this.#delayMs * RESET_FACTOR) this.#delays.reset();
+    this.#delayMs = this.#delays.nextMs();
     this.#startedMs = nowMs;
   }
 }

@@ -2,7 +2,7 @@
  * The archiver's periodic pass over its timeline. It checks that the timeline holds this cluster's history and that the
  * chain is complete, and then has it verified, pruned and merged.
  */
-import type { BackupProgress, BackupTimeline } from "@kvorum/proto";
+import { Backoff, type BackupProgress, type BackupTimeline } from "@kvorum/proto";
 import { Catalog, type ListedPart, type Timeline, withoutObjects } from "../format/catalog.ts";
 import {
   conflictName,
@@ -119,7 +119,7 @@ export class ArchiveMaintenance {
   /** Set once a divergence is found. `conflict` names the range that this cluster has also written. */
   #divergence: { readonly conflict?: Divergence } | undefined;
   #isConnected = false;
-  #intervalMs = FIRST_INTERVAL_MS;
+  readonly #intervals = new Backoff(FIRST_INTERVAL_MS, INTERVAL_MS);
   #nextMs = 0;
   #nextFullListingMs = 0;
   #isStopped = false;
@@ -196,8 +196,7 @@ export class ArchiveMaintenance {
   async #check(): Promise<void> {
     if (this.#divergence !== undefined) return this.#leaveTimeline(this.#divergence.conflict);
     const { env, state, target, progress, isChainWhole, catchUp } = this.#options;
-    this.#nextMs = env.clock.monotonicMs() + this.#intervalMs;
-    this.#intervalMs = Math.min(2 * this.#intervalMs, INTERVAL_MS);
+    this.#nextMs = env.clock.monotonicMs() + this.#intervals.nextMs();
     // The listing must contain every object that was reported before it began.
     const hasChain = progress.snapshotIndex >= this.#options.timeline.startIndex && isChainWhole();
     const expected = hasChain ? { ...progress } : undefined;

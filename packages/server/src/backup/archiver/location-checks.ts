@@ -2,7 +2,7 @@
  * Tests this member's backup location, so that a member that could not take over as the archiver is known before it has
  * to. Locations are compared by content, because one archive can have many URLs, and one URL many directories.
  */
-import { BackupCheck } from "@kvorum/proto";
+import { Backoff, BackupCheck } from "@kvorum/proto";
 import { snapshotDirectory } from "../format/layout.ts";
 import type { Clock } from "../../env/env.ts";
 import { toError } from "../../lib/error-code.ts";
@@ -100,7 +100,7 @@ class PeriodicCheck {
   readonly #definition: CheckDefinition;
   #last: { subject: string; result: BackupCheck; startMs: number; nextMs: number } | undefined;
   #running: Promise<void> | undefined;
-  #retryMs = RETRY_MS_MIN;
+  readonly #backoff = new Backoff(RETRY_MS_MIN, RETRY_MS_MAX);
 
   constructor(clock: Clock, definition: CheckDefinition) {
     this.#clock = clock;
@@ -138,8 +138,9 @@ class PeriodicCheck {
     const result = BackupCheck.create(
       await this.#definition.run().catch((error: unknown) => ({ error: toError(error).message })),
     );
-    const nextMs = this.#clock.monotonicMs() + (result.passed ? INTERVAL_MS : this.#retryMs);
-    this.#retryMs = result.passed ? RETRY_MS_MIN : Math.min(2 * this.#retryMs, RETRY_MS_MAX);
+    const nextMs =
+      this.#clock.monotonicMs() + (result.passed ? INTERVAL_MS : this.#backoff.nextMs());
+    if (result.passed) this.#backoff.reset();
     this.#last = { subject, result, startMs, nextMs };
     this.#running = undefined;
   }

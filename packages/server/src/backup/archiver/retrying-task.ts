@@ -1,4 +1,5 @@
 /** Runs one kind of background work at a time, with exponential backoff after a failure. */
+import { Backoff } from "@kvorum/proto";
 import type { Clock, Log } from "../../env/env.ts";
 import { toError } from "../../lib/error-code.ts";
 
@@ -20,13 +21,14 @@ export class RetryingTask {
   readonly #options: RetryingTaskOptions;
   #running: Promise<void> | undefined;
   #error: string | undefined;
-  #backoffMs = BACKOFF_MS_MIN;
+  readonly #backoff: Backoff;
   #notBeforeMs = 0;
   #loggedMs = -Infinity;
   #isStopped = false;
 
   constructor(options: RetryingTaskOptions) {
     this.#options = options;
+    this.#backoff = new Backoff(BACKOFF_MS_MIN, options.backoffMsMax ?? BACKOFF_MS_MAX);
   }
 
   /** The last run's error; undefined if it succeeded. */
@@ -62,11 +64,11 @@ export class RetryingTask {
     const { name, log } = this.#options;
     if (this.#error !== undefined) log.info(`able to ${name} again`);
     this.#error = undefined;
-    this.#backoffMs = BACKOFF_MS_MIN;
+    this.#backoff.reset();
   }
 
   #onFailure(error: unknown): void {
-    const { name, clock, log, backoffMsMax = BACKOFF_MS_MAX } = this.#options;
+    const { name, clock, log } = this.#options;
     if (this.#isStopped) return;
     const nowMs = clock.monotonicMs();
     if (this.#error === undefined || nowMs >= this.#loggedMs + LOG_INTERVAL_MS) {
@@ -74,7 +76,6 @@ export class RetryingTask {
       log.warn(`failed to ${name}, will retry`, { error });
     }
     this.#error = toError(error).message;
-    this.#notBeforeMs = nowMs + this.#backoffMs;
-    this.#backoffMs = Math.min(2 * this.#backoffMs, backoffMsMax);
+    this.#notBeforeMs = nowMs + this.#backoff.nextMs();
   }
 }

@@ -2,6 +2,7 @@
  * Fetches older history from peers in the background, and serves their backfill requests. A member that joins or
  * receives a snapshot starts with no history, so without backfill a rolling replacement of all members would lose it.
  */
+import { Backoff } from "@kvorum/proto";
 import type { Log } from "../../env/env.ts";
 import { sleep } from "../../env/sleep.ts";
 import type { HistoryStore } from "../segments/history-store.ts";
@@ -35,7 +36,7 @@ export class HistoryBackfill {
   readonly #options: HistoryBackfillOptions;
   #isRunning = false;
   #isStopped = false;
-  #backoffMs = BACKOFF_MS_MIN;
+  readonly #backoff = new Backoff(BACKOFF_MS_MIN, BACKOFF_MS_MAX);
   #nextMs = 0;
   /** The backend at the last round. A snapshot replaces it, which resets the backoff. */
   #backend: Backend | undefined;
@@ -48,7 +49,10 @@ export class HistoryBackfill {
   tick(nowMs: number): void {
     const { state, transport } = this.#options;
     if (this.#isRunning) return;
-    if (state.backend !== this.#backend) [this.#nextMs, this.#backoffMs] = [0, BACKOFF_MS_MIN];
+    if (state.backend !== this.#backend) {
+      this.#nextMs = 0;
+      this.#backoff.reset();
+    }
     this.#backend = state.backend;
     if (nowMs < this.#nextMs || this.#idleHistory === undefined) return;
     const ids = state.cluster.members().map(({ id }) => id);
@@ -101,11 +105,10 @@ export class HistoryBackfill {
         log.warn("failed to fetch older history from another member, will retry", { from, error });
       }
       if (segments === 0) continue;
-      this.#backoffMs = BACKOFF_MS_MIN;
+      this.#backoff.reset();
       log.info("fetched older history", { from, segments, reach: state.history?.oldestRevision });
     }
-    this.#nextMs = state.clock.monotonicMs() + this.#backoffMs;
-    this.#backoffMs = Math.min(2 * this.#backoffMs, BACKOFF_MS_MAX);
+    this.#nextMs = state.clock.monotonicMs() + this.#backoff.nextMs();
     this.#isRunning = false;
   }
 

@@ -8,7 +8,7 @@
  * ones are rejected, so that all initial members agree on the membership however many register concurrently.
  */
 import { posix } from "node:path";
-import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { Backoff, EtcdError, EtcdErrors } from "@kvorum/proto";
 import { type Client, prefixRange, toText } from "@kvorum/client";
 import type { Env } from "../../env/env.ts";
 import { sleep } from "../../env/sleep.ts";
@@ -135,15 +135,13 @@ export class Registry {
   /** Retries indefinitely, because the members have no other way to find each other. */
   async #withRetry<T>(step: string, attempt: () => Promise<T>): Promise<T> {
     const { clock, log } = this.#options.env;
-    for (
-      let backoffMs = BACKOFF_INITIAL_MS;
-      ;
-      backoffMs = Math.min(2 * backoffMs, BACKOFF_MS_MAX)
-    ) {
+    const backoff = new Backoff(BACKOFF_INITIAL_MS, BACKOFF_MS_MAX);
+    for (;;) {
       try {
         return await attempt();
       } catch (error) {
         if (isPermanent(error)) throw error;
+        const backoffMs = backoff.nextMs();
         const fields = { reason: step, backoff: `${backoffMs / 1000}s`, error };
         log.warn("retry connecting to discovery service", fields);
         await sleep(clock, backoffMs);

@@ -1,4 +1,5 @@
 /** Finds what a live restore would undo besides keys: changes to users and roles, and purges. */
+import { retryTransient } from "@kvorum/client";
 import {
   EtcdError,
   EtcdErrors,
@@ -14,7 +15,6 @@ import type { CommandContext } from "../../../command.ts";
 import { prefixRange } from "../../../input/key-range.ts";
 import { readPages, retryOnCompaction, type Store } from "../../../keyspace/pages.ts";
 import { formatKey } from "../../../printers/format-key.ts";
-import { retryTransient } from "./retry-transient.ts";
 
 const LABELS = {
   usersBroughtBack: "Deleted users that come back",
@@ -46,8 +46,10 @@ export function requestPreview(
   totalBytes: number,
 ): Promise<RestoreResponse> {
   const request = { id: "0".repeat(16), preview: { totalBytes } };
-  return retryTransient({ limitMs: PREVIEW_LIMIT_MS }, () =>
-    call((options) => client.backup.restore(request, options)),
+  return retryTransient(
+    { timeoutMs: PREVIEW_LIMIT_MS },
+    () => call((options) => client.backup.restore(request, options)),
+    "overloaded",
   );
 }
 

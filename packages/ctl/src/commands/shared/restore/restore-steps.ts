@@ -1,7 +1,7 @@
 /** The client's side of the live restore protocol. Every step is idempotent, and only `commit` changes the cluster. */
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { CallOptions } from "@kvorum/client";
+import { type CallOptions, type RetryLimits, retryTransient } from "@kvorum/client";
 import {
   type RestoreCommit,
   type RestoreRequest,
@@ -11,7 +11,6 @@ import {
 import { CtlError } from "../../../ctl-error.ts";
 import { ExitCode } from "../../../exit-codes.ts";
 import { formatError } from "../../../format-error.ts";
-import { type RetryLimits, retryTransient } from "./retry-transient.ts";
 
 export interface Upload {
   readonly totalBytes: number;
@@ -148,11 +147,11 @@ export class RestoreSteps {
 
   /** Has no effect on a committed restore. */
   abort(): Promise<RestoreResponse> {
-    return this.#request({ abort: true }, { limitMs: ABORT_LIMIT_MS });
+    return this.#request({ abort: true }, { timeoutMs: ABORT_LIMIT_MS });
   }
 
-  async #step(step: Partial<RestoreRequest>, limitMs = STEP_LIMIT_MS): Promise<RestoreResponse> {
-    const state = await this.#request(step, { limitMs, signal: this.#signal });
+  async #step(step: Partial<RestoreRequest>, timeoutMs = STEP_LIMIT_MS): Promise<RestoreResponse> {
+    const state = await this.#request(step, { timeoutMs, signal: this.#signal });
     if (state.phase !== Phase.NONE) {
       this.#revision = state.header?.revision ?? 0;
       return state;
@@ -166,6 +165,7 @@ export class RestoreSteps {
 
   #request(step: Partial<RestoreRequest>, limits: RetryLimits): Promise<RestoreResponse> {
     const { signal } = limits;
-    return retryTransient(limits, () => this.#send({ id: this.#id, ...step }, { signal }));
+    const send = (): Promise<RestoreResponse> => this.#send({ id: this.#id, ...step }, { signal });
+    return retryTransient(limits, send, "overloaded");
   }
 }

@@ -1,5 +1,6 @@
 /** Saves the state that a live restore is about to replace, as a verified snapshot file. */
 import { lstat } from "node:fs/promises";
+import { retryTransient } from "@kvorum/client";
 import { isTransient } from "@kvorum/proto";
 import { CtlError } from "../../../ctl-error.ts";
 import { ExitCode } from "../../../exit-codes.ts";
@@ -11,7 +12,6 @@ import type { Session } from "../../../session/session.ts";
 import { badArguments } from "../arguments.ts";
 import { DigestVerifier } from "../snapshot-digest.ts";
 import { STEP_LIMIT_MS } from "./restore-steps.ts";
-import { retryTransient } from "./retry-transient.ts";
 
 const REMEDY = "name another file with --save-previous, or pass --no-save-previous";
 
@@ -100,8 +100,10 @@ async function download(session: Session, { path, signal, onProgress }: Download
 /** Resolves to the saved revision. */
 export async function savePrevious(session: Session, target: Download): Promise<number> {
   try {
-    return await retryTransient({ limitMs: STEP_LIMIT_MS, signal: target.signal }, () =>
-      download(session, target),
+    return await retryTransient(
+      { timeoutMs: STEP_LIMIT_MS, signal: target.signal },
+      () => download(session, target),
+      "overloaded",
     );
   } catch (error) {
     throw saveError(error);

@@ -1,6 +1,7 @@
 /** Signs, sends and retries the requests to one bucket. */
 import { createHash } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
+import { Backoff } from "@kvorum/proto";
 import { AwsV4Signer } from "aws4fetch";
 import type { Env } from "../../../env/env.ts";
 import { sleep, yieldToEventLoop } from "../../../env/sleep.ts";
@@ -219,7 +220,7 @@ export class S3Client {
   }
 
   #backoffMs(firstMs: number, { failures }: Attempts): number {
-    const meanMs = firstMs * 2 ** (failures - 1);
+    const meanMs = new Backoff(firstMs).delayMs(failures - 1);
     return meanMs / 2 + this.#env.random.nextInt(meanMs);
   }
 
