@@ -11,6 +11,7 @@ import { launcher } from "../harness/server-kind.ts";
 import type { Release } from "./releases.ts";
 
 const root = join(import.meta.dirname, "../..");
+const BUNDLER = "scripts/package/main.ts";
 const BUILD_TIMEOUT_MS = 240_000;
 
 /** The server's command line without flags and the checkout, or the reason why they are unavailable. */
@@ -56,7 +57,11 @@ async function build(release: Release, dir: string): Promise<string | undefined>
   try {
     const failure = await fetchInto(tempDir, release).then(() => undefined, String);
     if (failure !== undefined) return `its packages cannot be installed: ${failure}`;
-    await run(tempDir, "npx", "-y", "pnpm@10", "run", "build");
+    // Type checking would take most of the time, and a release has passed it. The first release has no bundler.
+    await run(tempDir, process.execPath, "node_modules/typescript/bin/tsc", "-b", "--noCheck");
+    if (existsSync(join(tempDir, BUNDLER))) {
+      await run(tempDir, process.execPath, "--conditions=source", "--import=tsx", BUNDLER);
+    }
     // Another process may have built the release first.
     if (!existsSync(dir)) await rename(tempDir, dir);
     return undefined;
