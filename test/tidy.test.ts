@@ -278,13 +278,45 @@ test("no file uses a banned API or pattern", () => {
 
 /** Entry points, which no other file imports. */
 const ENTRY =
-  /\.d\.ts$|(^|\/)(main|index)\.tsx?$|-thread\.ts$|^packages\/server\/src\/offline\.ts$|^test\/(unit|suite|run)\.ts$|^scripts\/|^test\/(etcd\/print-log|deploy\/helm\/scenario|soak\/small-member)\.ts$|^test\/(bench|e2e|sim|fuzz|platform)\/[^/]+$/;
+  /\.d\.ts$|(^|\/)(main|index)\.tsx?$|-thread\.ts$|^packages\/server\/src\/(offline|env\/code-cache)\.ts$|^test\/(unit|suite|run)\.ts$|^scripts\/|^test\/(etcd\/print-log|deploy\/helm\/scenario|soak\/small-member)\.ts$|^test\/(bench|e2e|sim|fuzz|platform)\/[^/]+$/;
 
 test("unit test hooks are inside a `describe`, because top-level hooks run for every test of all files", () => {
   const violations = listFiles(join(root, "packages"), /\.test\.tsx?$/).filter((file) =>
     /^(before|after)Each\(/m.test(readFileSync(file, "utf8")),
   );
   assert.deepEqual(violations.map(relativePath), []);
+});
+
+/** These must run before anything is built, or cannot be compiler output. */
+const PLAIN_JAVASCRIPT = [
+  "bin/check-node.js",
+  "bin/drop-in/etcdctl.js",
+  "bin/drop-in/etcdutl.js",
+  "bin/is-current.js",
+  "bin/kvorum",
+  "bin/kvorumctl",
+  "bin/not-built.js",
+  "packages/proto/client.js",
+  "packages/proto/version.cjs",
+];
+const LAUNCHER_LINES_MAX = 35;
+
+test("runtime code is TypeScript, except for short launchers", () => {
+  const files = [
+    ...listFiles(join(root, "bin"), /^[^.].*(?<!\.json)$/),
+    ...listFiles(join(root, "packages"), /\.[cm]?jsx?$/),
+  ];
+  const violations = files.filter(
+    (file) =>
+      !PLAIN_JAVASCRIPT.includes(relativePath(file)) ||
+      readCode(file).split("\n").length > LAUNCHER_LINES_MAX,
+  );
+  assert.deepEqual(
+    violations.map(
+      (file) => `${relativePath(file)}: move its logic to a TypeScript file in a package`,
+    ),
+    [],
+  );
 });
 
 test("every file is imported or is an entry point", () => {

@@ -7,20 +7,16 @@
  */
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { buildModules } from "./bundles.ts";
 import { copyDeclarations } from "./declarations.ts";
 import { thirdPartyNotices } from "./notices.ts";
-import { buildCli, buildDaemon } from "./programs.ts";
+import { buildPrograms } from "./programs.ts";
 
 const root = join(import.meta.dirname, "../..");
 const target = join(root, "dist");
 
 rmSync(target, { recursive: true, force: true });
 mkdirSync(target);
-const inputs: string[] = [];
-for (const build of [buildModules, buildDaemon, buildCli]) {
-  inputs.push(...(await build(root, target)));
-}
+const inputs = await buildPrograms(root, target);
 for (const entry of ["server/dist/embed/index.d.ts", "client/dist/index.d.ts"]) {
   copyDeclarations(join(root, "packages"), entry, join(target, "types"));
 }

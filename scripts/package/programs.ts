@@ -1,12 +1,18 @@
 /**
- * Bundles each executable into one file for `bin/compiled.js`, which caches its compiled code between runs.
+ * Bundles each executable into one file for `env/code-cache.ts`, which caches its compiled code between runs.
  * Otherwise most of the startup time would be spent resolving and compiling modules.
  */
 import { createHash } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { basename, extname, join } from "node:path";
 import { build as bundle, type BuildOptions, type Plugin } from "esbuild";
-import { commonOptions, listInputs, QUIET_AWS_SDK, WITH_SOURCE_MAP } from "./bundles.ts";
+import {
+  buildModules,
+  commonOptions,
+  listInputs,
+  QUIET_AWS_SDK,
+  WITH_SOURCE_MAP,
+} from "./bundles.ts";
 import { writeLineTable } from "./line-tables.ts";
 
 /**
@@ -37,7 +43,7 @@ const LAZY_LIBRARIES: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
-/** Makes a bundle the function that `bin/compiled.js` calls. */
+/** Makes a bundle the function that `env/code-cache.ts` calls. */
 const AS_FUNCTION = {
   banner: { js: "(function(require,importBeside,moduleUrl){" },
   footer: { js: "})" },
@@ -54,8 +60,24 @@ function scriptOptions(root: string, define: Record<string, string> | undefined)
   } satisfies BuildOptions;
 }
 
+/** Bundles everything that the launchers load. Resolves to the source files. */
+export async function buildPrograms(root: string, target: string): Promise<string[]> {
+  const builds = [buildCodeCache, buildModules, buildDaemon, buildCli];
+  return (await Promise.all(builds.map((build) => build(root, target)))).flat();
+}
+
+export async function buildCodeCache(root: string, target: string): Promise<string[]> {
+  const { metafile } = await bundle({
+    ...commonOptions(root),
+    format: "cjs",
+    entryPoints: ["packages/server/src/env/code-cache.ts"],
+    outfile: join(target, "code-cache.cjs"),
+  });
+  return listInputs(metafile);
+}
+
 /** Bundles the daemon into one file, and its rarely used libraries into others. */
-export async function buildDaemon(root: string, target: string): Promise<string[]> {
+async function buildDaemon(root: string, target: string): Promise<string[]> {
   const options = scriptOptions(root, QUIET_AWS_SDK);
   const daemon = await bundle({
     ...options,
@@ -86,7 +108,7 @@ export async function buildDaemon(root: string, target: string): Promise<string[
   return inputs;
 }
 
-export async function buildCli(root: string, target: string): Promise<string[]> {
+async function buildCli(root: string, target: string): Promise<string[]> {
   const { metafile, outputFiles } = await bundle({
     ...scriptOptions(root, commonOptions(root).define),
     ...AS_FUNCTION,

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { cpSync, existsSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { after, test } from "node:test";
+import { build } from "esbuild";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { runCommand } from "../harness/run-command.ts";
@@ -12,6 +13,18 @@ const POOL_THREADS = 16;
 const threadsSkip = existsSync("/proc/self/task")
   ? false
   : "needs /proc/self/task to count threads";
+
+/** Node.js 22.6 cannot require the compiler's ES modules. */
+const tuner = join(makeTempDir("tune-gc"), "tune-gc.cjs");
+const source = join(import.meta.dirname, "../../packages/server/src/env/tune-gc.ts");
+await build({
+  entryPoints: [source],
+  outfile: tuner,
+  bundle: true,
+  platform: "node",
+  define: { "import.meta.url": JSON.stringify(source) },
+});
+const TUNE_GC = `require(${JSON.stringify(tuner)}).tuneGc(Infinity, 2)`;
 
 test("a member writes its WAL on a thread pool that long reads cannot exhaust", {
   skip: threadsSkip,
@@ -70,10 +83,8 @@ for (const name of ["kvorum", "kvorumctl"] as const) {
   }
 }
 
-test("V8 recognizes every flag that the launcher sets", async () => {
-  const script = 'require("./tune-gc.js")()';
-  const cwd = dirname(launcher("kvorum").at(-1)!);
-  const { code, stderr } = await runCommand(process.execPath, ["-e", script], { cwd });
+test("V8 recognizes every flag that the daemon sets", async () => {
+  const { code, stderr } = await runCommand(process.execPath, ["-e", TUNE_GC]);
   assert.deepEqual([code, stderr], [0, ""]);
 });
 
@@ -86,15 +97,14 @@ test("the young generation grows only under frequent collections, and shrinks af
       (space) => space.space_name === "new_space" && space.space_size > 8 * 1024 * 1024);
     const live = [];
     const allocate = (count) => { for (let i = 0; i < count; i++) live[i % 50000] = { i }; };
-    require("./tune-gc.js")();
+    ${TUNE_GC};
     (async () => {
       allocate(1e6);
       console.log(isLarge());
       for (; !isLarge(); await pause(1)) allocate(2e5);
       while (isLarge()) await pause(20);
     })();`;
-  const cwd = dirname(launcher("kvorum").at(-1)!);
-  const { code, stdout, stderr } = await runCommand(process.execPath, ["-e", script], { cwd });
+  const { code, stdout, stderr } = await runCommand(process.execPath, ["-e", script]);
   assert.deepEqual([code, stdout, stderr], [0, "false\n", ""]);
 });
 
@@ -104,11 +114,10 @@ test("heap sizing survives running out of file descriptors", async () => {
     let checks = 0;
     globalThis.setTimeout = (callback) => setTimer(() => (callback(), checks++), 1);
     const { stdout } = process;
-    require("./tune-gc.js")();
+    ${TUNE_GC};
     try { for (;;) fs.openSync("/dev/null"); } catch {}
     const timer = setInterval(() => checks > 3 && (stdout.write("alive"), clearInterval(timer)), 5);`;
-  const cwd = dirname(launcher("kvorum").at(-1)!);
   const args = ["-c", 'ulimit -n 64 && exec "$@"', "sh", process.execPath, "-e", script];
-  const { code, stdout, stderr } = await runCommand("sh", args, { cwd });
+  const { code, stdout, stderr } = await runCommand("sh", args);
   assert.deepEqual([code, stdout, stderr], [0, "alive", ""]);
 });

@@ -4,8 +4,7 @@
  */
 import { cpSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { buildModules } from "../../scripts/package/bundles.ts";
-import { buildCli, buildDaemon } from "../../scripts/package/programs.ts";
+import { buildPrograms } from "../../scripts/package/programs.ts";
 import { atExit } from "./cleanup.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -21,6 +20,6 @@ export async function bundlePrograms(): Promise<string> {
   cpSync(join(root, "bin"), launchers, { recursive: true });
   const target = join(dir, "dist");
   mkdirSync(target);
-  for (const build of [buildModules, buildDaemon, buildCli]) await build(root, target);
+  await buildPrograms(root, target);
   return launchers;
 }

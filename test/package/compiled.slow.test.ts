@@ -12,11 +12,14 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
+import { buildCodeCache } from "../../scripts/package/programs.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { runCommand } from "../harness/run-command.ts";
 import { launcher as commandLine } from "../harness/server-kind.ts";
 
-const launcher = join(import.meta.dirname, "../../bin/compiled.js");
+const root = join(import.meta.dirname, "../..");
+const launcher = join(makeTempDir("code-cache"), "code-cache.cjs");
+await buildCodeCache(root, dirname(launcher));
 
 /** Creates a fake bundle that prints `content`, with helpers to rewrite it and run it through the code cache. */
 function createBundle(content: string) {
@@ -108,7 +111,7 @@ test("a process killed by a signal retains the code cache that it saved explicit
 test("a bundle that is older than a module is not used", async () => {
   const dir = makeTempDir("current");
   mkdirSync(join(dir, "bin"));
-  copyFileSync(join(dirname(launcher), "is-current.js"), join(dir, "bin/is-current.cjs"));
+  copyFileSync(join(root, "bin/is-current.js"), join(dir, "bin/is-current.cjs"));
   const bundle = join(dir, "bundle");
   writeFileSync(bundle, "");
   const script = `console.log(require("./bin/is-current.cjs")(${JSON.stringify(bundle)}))`;

@@ -1,7 +1,11 @@
-const { availableParallelism } = require("node:os");
-const { constants, PerformanceObserver } = require("node:perf_hooks");
-const { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } = require("node:v8");
-const trimMalloc = require("./trim-malloc.js");
+import {
+  constants,
+  type NodeGCPerformanceDetail,
+  type PerformanceEntry,
+  PerformanceObserver,
+} from "node:perf_hooks";
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
+import { trimMalloc } from "./trim-malloc.ts";
 
 const MIB = 1024 * 1024;
 const V8_POOL_THREADS = 4;
@@ -24,21 +28,23 @@ const RSS_GROWTH_MAX = 1.25;
 /** V8 starts incremental marking once buffers have grown by 64 MiB. */
 const MARKING_TRIGGER_BYTES = 65 * MIB;
 
-const flags = new Map();
+type Collection = PerformanceEntry & { readonly detail: NodeGCPerformanceDetail };
 
-function setFlag(name, value) {
+const flags = new Map<string, number | boolean>();
+
+function setFlag(name: string, value: number | boolean): void {
   if (flags.get(name) === value) return;
   flags.set(name, value);
   if (typeof value === "number") setFlagsFromString(`--${name}=${value}`);
   else setFlagsFromString(value ? `--${name}` : `--no-${name}`);
 }
 
-function youngBytes() {
-  return getHeapSpaceStatistics().find((space) => space.space_name === "new_space").space_size;
+function youngBytes(): number {
+  return getHeapSpaceStatistics().find((space) => space.space_name === "new_space")!.space_size;
 }
 
 /** Returns undefined if /proc cannot be read, for example because no file descriptor is left. */
-function residentBytes() {
+function residentBytes(): number | undefined {
   try {
     return process.memoryUsage.rss();
   } catch {
@@ -51,7 +57,7 @@ function residentBytes() {
  * steady load, and does not shrink it while the process allocates at all.
  */
 class HeapSizer {
-  #memoryBytes;
+  readonly #memoryBytes: number;
   #headroom = LIGHT_HEADROOM;
   #lastMinorMs = -Infinity;
   #lastMajorMs = -Infinity;
@@ -59,28 +65,28 @@ class HeapSizer {
   #hadBurst = false;
   /** The lowest RSS since the last shrinking. It starts at 0, because startup leaves garbage. */
   #settledBytes = 0;
-  #quiet = setTimeout(() => this.#onQuiet(), BURST_END_MS).unref();
+  readonly #quiet = setTimeout(() => this.#onQuiet(), BURST_END_MS).unref();
 
-  constructor(memoryBytes) {
+  constructor(memoryBytes: number) {
     this.#memoryBytes = memoryBytes;
     this.#setYoungGrowth(false);
     this.#setHeadroom();
   }
 
-  onCollection({ detail, startTime }) {
+  onCollection({ detail, startTime }: Collection): void {
     if (detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR) this.#onMajor(startTime);
     else if (detail.kind === constants.NODE_PERFORMANCE_GC_MINOR) this.#onMinor(startTime);
     this.#setHeadroom();
   }
 
-  #onMinor(nowMs) {
+  #onMinor(nowMs: number): void {
     const isFrequent = nowMs - this.#lastMinorMs < MINOR_INTERVAL_MS;
     this.#lastMinorMs = nowMs;
     this.#setYoungGrowth(isFrequent);
     if (isFrequent) this.#onBurst();
   }
 
-  #onMajor(nowMs) {
+  #onMajor(nowMs: number): void {
     if (!this.#isShrinking && nowMs - this.#lastMajorMs < MAJOR_INTERVAL_MS) {
       this.#headroom = BUSY_HEADROOM;
       this.#onBurst();
@@ -91,13 +97,13 @@ class HeapSizer {
     trimMalloc();
   }
 
-  #onBurst() {
+  #onBurst(): void {
     this.#hadBurst = true;
     this.#quiet.refresh();
   }
 
   /** Large buffers, such as those of a snapshot, can leave garbage without having caused frequent collections. */
-  #onQuiet() {
+  #onQuiet(): void {
     const bytes = residentBytes() ?? this.#settledBytes;
     const isHeapLarge = this.#headroom === BUSY_HEADROOM || youngBytes() > YOUNG_BYTES_SMALL;
     const isDue = (this.#hadBurst && isHeapLarge) || bytes > this.#settledBytes * RSS_GROWTH_MAX;
@@ -108,7 +114,7 @@ class HeapSizer {
   }
 
   /** V8's own maximum ignores the limits of ancestor cgroups. */
-  #setYoungGrowth(isWanted) {
+  #setYoungGrowth(isWanted: boolean): void {
     const mayGrow = isWanted && youngBytes() < this.#memoryBytes / 32;
     setFlag("semi-space-growth-factor", mayGrow ? 2 : 1);
   }
@@ -120,9 +126,10 @@ class HeapSizer {
    * V8 grows the heap at most halfway to its maximum size, but that size ignores the limits of ancestor cgroups and
    * cannot be changed at run time. So the same rule is applied here to half of the memory.
    */
-  #setHeadroom() {
+  #setHeadroom(): void {
     const used = getHeapStatistics().used_heap_size;
-    const toPercent = (bytes) => PERCENT_STEP * Math.ceil((100 * bytes) / used / PERCENT_STEP);
+    const toPercent = (bytes: number): number =>
+      PERCENT_STEP * Math.ceil((100 * bytes) / used / PERCENT_STEP);
     const percent = Math.min(
       PERCENT_MAX,
       Math.max(this.#headroom.percent, toPercent(this.#headroom.bytes)),
@@ -135,7 +142,7 @@ class HeapSizer {
    * Starts an incremental collection that also shrinks both generations. Node.js can request only collections that
    * block the event loop throughout, so a large buffer provokes this one. Its pages are never touched.
    */
-  #shrink() {
+  #shrink(): void {
     this.#headroom = LIGHT_HEADROOM;
     this.#setHeadroom();
     this.#isShrinking = true;
@@ -152,19 +159,19 @@ class HeapSizer {
  * Tunes the garbage collector for request latency and memory use. Call it only once the server is serving: after a flag
  * change, V8 rejects all cached code, including Node's own.
  */
-module.exports = function tuneGc({ memoryBytes = Infinity, cores = availableParallelism() } = {}) {
+export function tuneGc(memoryBytes: number, cores: number): void {
   const sizer = new HeapSizer(memoryBytes);
   new PerformanceObserver((list) => {
-    for (const entry of list.getEntries()) sizer.onCollection(entry);
+    for (const entry of list.getEntries()) sizer.onCollection(entry as Collection);
   }).observe({ entryTypes: ["gc"] });
   // Code that runs rarely, such as an election, would otherwise be compiled again when it is most urgent.
   setFlag("flush-bytecode", false);
 
   // A parallel collection wakes V8's whole thread pool, and on few cores requests then wait for a CPU. Only Node's
   // command line can shrink the pool, and a portable shebang line cannot pass options.
-  const options = [...process.execArgv, process.env.NODE_OPTIONS].join(" ");
+  const options = [...process.execArgv, process.env["NODE_OPTIONS"]].join(" ");
   if (cores > V8_POOL_THREADS || options.includes("--v8-pool-size")) return;
   for (const phase of ["scavenge", "compaction", "pointer-update"]) {
     setFlagsFromString(`--no-parallel-${phase}`);
   }
-};
+}

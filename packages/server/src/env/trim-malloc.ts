@@ -1,23 +1,31 @@
+import { createRequire } from "node:module";
+import type * as Koffi from "koffi";
+
+interface MallocTrim {
+  async(padBytes: number, done: () => void): void;
+}
+
 /** Pages that are needed again must be faulted back in, so a busy member trims no more often than this. */
 const INTERVAL_MS = 5000;
 /** V8 frees dead buffers in the background, shortly after a collection. */
 const DELAY_MS = 50;
 
-let mallocTrim;
+let mallocTrim: MallocTrim | null | undefined;
 let isPending = false;
 let lastMs = -Infinity;
 
 /** Returns null without glibc, or without the optional package koffi. */
-function loadMallocTrim() {
+function loadMallocTrim(): MallocTrim | null {
   if (process.platform !== "linux") return null;
   try {
-    return require("koffi").load(null).func("int malloc_trim(size_t)");
+    const koffi = createRequire(import.meta.url)("koffi") as typeof Koffi;
+    return koffi.load(null).func("int malloc_trim(size_t)");
   } catch {
     return null;
   }
 }
 
-function trim() {
+function trim(): void {
   if (mallocTrim === undefined) mallocTrim = loadMallocTrim();
   mallocTrim?.async(0, () => {
     isPending = false;
@@ -29,8 +37,8 @@ function trim() {
  * Soon returns the free pages of all malloc arenas to the kernel, on a pool thread. By itself, glibc returns only the
  * end of an arena, so one live buffer keeps all the memory of a burst resident.
  */
-module.exports = function trimMalloc() {
+export function trimMalloc(): void {
   if (isPending) return;
   isPending = true;
   setTimeout(trim, Math.max(DELAY_MS, lastMs + INTERVAL_MS - performance.now())).unref();
-};
+}
