@@ -1,0 +1,91 @@
+/**
+ * Follows a page like a reader, and checks what each command prints. REWRITE=1 replaces output that differs.
+ *
+ * A command must succeed, unless its output has an `Error:` line or its comment says `exits with N`. It gets a terminal
+ * of its own if its comment says `keeps running`, or if its output ends with `^C`, where it is stopped.
+ */
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { netnsSkipReason } from "../../harness/netns.ts";
+import { runCommand } from "../../harness/run-command.ts";
+import { waitFor } from "../../harness/wait-for.ts";
+import { matchOutput } from "./match-output.ts";
+import { parsePage, type Step } from "./parse-page.ts";
+import { quote, Terminal } from "./terminal.ts";
+
+const root = join(import.meta.dirname, "../../..");
+const isRewriting = process.env["REWRITE"] === "1";
+const INTERRUPT = "^C\n";
+
+async function getSkipReason(tools: readonly string[]): Promise<string | false> {
+  for (const tool of ["bash", "script", "ip", ...tools]) {
+    const { code } = await runCommand("sh", ["-c", `command -v ${tool}`]);
+    if (code !== 0) return `${tool} is not installed`;
+  }
+  return netnsSkipReason();
+}
+
+/** Resolves to the output. */
+async function runStep(terminal: Terminal, { line, host, command, shown }: Step): Promise<string> {
+  const script = host === "" ? command : `on ${host} ${quote(command)}`;
+  const isInterrupted = shown?.text.endsWith(INTERRUPT) === true;
+  const keepsRunning = isInterrupted || /#.*keeps running/.test(command);
+  let read = (): string => terminal.screen;
+  if (keepsRunning) {
+    const readScreen = await terminal.start(script);
+    read = () => readScreen() + (isInterrupted ? INTERRUPT : "");
+  } else {
+    const status = await terminal.run(script);
+    const expected = Number(/#.*exits with (\d+)/.exec(command)?.[1] ?? 0);
+    const isExpected = /^Error:/m.test(shown?.text ?? "") ? status !== 0 : status === expected;
+    assert.ok(isExpected, `line ${line}: ${command}\nexited with ${status}:\n${read()}`);
+  }
+  // Background jobs print later. The caller reports a mismatch.
+  if (shown !== undefined && (keepsRunning || !isRewriting || shown.text !== "")) {
+    const timeoutMs = isRewriting ? 15_000 : 45_000;
+    await waitFor(() => matchOutput(shown, read()), "output", { timeoutMs }).catch(() => undefined);
+  }
+  const printed = read();
+  if (isInterrupted) await terminal.run("kill $!");
+  return printed;
+}
+
+async function follow(terminal: Terminal, path: string): Promise<void> {
+  const original = readFileSync(path, "utf8");
+  const steps = parsePage(original);
+  assert.ok(steps.some(({ shown }) => shown?.text) || isRewriting, "the page shows no output");
+  const realValues = new Map<string, string>();
+  let page = original;
+  for (const step of steps) {
+    const { line, shown } = step;
+    let { command } = step;
+    for (const [value, real] of realValues) command = command.replaceAll(value, real);
+    const printed = await runStep(terminal, { ...step, command });
+    if (shown === undefined) continue;
+    const values = matchOutput(shown, printed);
+    for (const [value, real] of values ?? []) realValues.set(value, real);
+    if (values !== undefined) continue;
+    if (!isRewriting || shown.offset === undefined) {
+      assert.fail(`line ${line}: ${command}\nprinted:\n${printed}\nexpected:\n${shown.text}`);
+    }
+    const offset = shown.offset + page.length - original.length;
+    const text = printed.replace(/(?<=[^\n])$/, "\n").replaceAll(/ +$/gm, "");
+    page = page.slice(0, offset) + text + page.slice(offset + shown.text.length);
+    writeFileSync(path, page);
+  }
+}
+
+/** `tools` are the other programs that the page's commands need. */
+export function testPage(page: string, ...tools: string[]): void {
+  test(`the commands of ${page} print what it shows`, async (t) => {
+    const reason = await getSkipReason(tools);
+    if (reason !== false) return t.skip(reason);
+    const terminal = new Terminal();
+    t.after(() => terminal.close());
+    const status = await terminal.run(`. ${quote(join(import.meta.dirname, "fixtures.sh"))}`);
+    assert.equal(status, 0, terminal.screen);
+    await follow(terminal, join(root, page));
+  });
+}
