@@ -17,7 +17,7 @@ export function hasPlainPassword({ kind, message, etcdMinor }: RaftRequest): boo
 }
 
 /**
- * Returns the request to apply in place of one that `hasPlainPassword`. The salt derives from the request's unique ID,
+ * Returns the request to apply in place of one that `hasPlainPassword`. The salt derives from `id` and the user's name,
  * so that all Kvorum members store the same hash.
  */
 export async function hashPlainPassword(id: bigint, request: RaftRequest): Promise<RaftRequest> {

@@ -18,6 +18,7 @@ import { createDeferred } from "../../lib/deferred.ts";
 import { toError } from "../../lib/error-code.ts";
 import { encodeApplied } from "../../state/applied.ts";
 import { findEtcdSubstitute, applyRequest } from "../../state/entry-kinds.ts";
+import { hashPlainPassword, hasPlainPassword } from "../../state/etcd-passwords.ts";
 import { saveRecordCounts, StateMachine } from "../../state/state-machine.ts";
 import { writeRestoredPoint } from "../../state/restored-point.ts";
 import type { RaftRequest } from "../../state/raft-request.ts";
@@ -84,6 +85,9 @@ export class ReplayedStore {
 
   /** If it returns a promise, that must settle before the next call. */
   apply(request: RaftRequest): Promise<void> | undefined {
+    if (hasPlainPassword(request)) {
+      return hashPlainPassword(BigInt(this.revision), request).then((hashed) => this.apply(hashed));
+    }
     try {
       const applied = findEtcdSubstitute(this.#state, request) ?? request;
       const result = applyRequest(this.#state, applied, false);
