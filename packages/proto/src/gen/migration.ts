@@ -104,12 +104,117 @@ function readFinalizeResponse(r: BinaryReader, end: number, target?: FinalizeRes
   return m;
 }
 
+export interface CleanupRequest {
+}
+
+export const CleanupRequest: MessageType<CleanupRequest> = {
+  typeName: "kvorumpb.CleanupRequest",
+  create: createCleanupRequest,
+  write: writeCleanupRequest,
+  read: readCleanupRequest,
+  encode: (message) => encodeWith(message, writeCleanupRequest),
+  decode: (bytes) => decodeWith(bytes, readCleanupRequest),
+  fields: () => [
+  ],
+};
+
+function createCleanupRequest(): CleanupRequest {
+  return {};
+}
+
+function writeCleanupRequest(_m: CleanupRequest, _w: BinaryWriter): void {
+}
+
+function readCleanupRequest(r: BinaryReader, end: number, target?: CleanupRequest): CleanupRequest {
+  const m = target ?? createCleanupRequest();
+  while (r.pos < end) {
+    r.skip(r.tag());
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+export interface CleanupResponse {
+  header: ResponseHeader | undefined;
+  /** The deleted directories. */
+  removed: string[];
+}
+
+export const CleanupResponse: MessageType<CleanupResponse> = {
+  typeName: "kvorumpb.CleanupResponse",
+  create: createCleanupResponse,
+  write: writeCleanupResponse,
+  read: readCleanupResponse,
+  encode: (message) => encodeWith(message, writeCleanupResponse),
+  decode: (bytes) => decodeWith(bytes, readCleanupResponse),
+  fields: () => [
+    { name: "header", localName: "header", number: 1, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: ResponseHeader as MessageType<unknown>, enumType: undefined },
+    { name: "removed", localName: "removed", number: 2, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptyCleanupResponse(): CleanupResponse {
+  return {
+    header: undefined,
+    removed: [],
+  };
+}
+
+function createCleanupResponse(init?: Partial<CleanupResponse>): CleanupResponse {
+  if (init === undefined) {
+    return emptyCleanupResponse();
+  }
+  return {
+    header: init.header,
+    removed: init.removed ?? [],
+  };
+}
+
+function writeCleanupResponse(m: CleanupResponse, w: BinaryWriter): void {
+  if (m.header !== undefined) {
+    w.byte(10);
+    const mark = w.fork(0);
+    ResponseHeader.write(m.header, w);
+    w.join(mark);
+  }
+  for (let i = 0; i < m.removed.length; i++) {
+    const value = m.removed[i] as string;
+    w.byte(18);
+    w.string(value);
+  }
+}
+
+function readCleanupResponse(r: BinaryReader, end: number, target?: CleanupResponse): CleanupResponse {
+  const m = target ?? emptyCleanupResponse();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10:
+        m.header = ResponseHeader.read(r, r.enter(), m.header);
+        r.leave();
+        break;
+      case 18:
+        m.removed.push(r.string());
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
 export const Migration: {
   /**
    * Ends the migration, after which no etcd member can join. Every member must run Kvorum and be connected. Requires the
    * root role.
    */
   readonly finalize: ApiMethod<FinalizeRequest, FinalizeResponse>;
+  /**
+   * Deletes the database and the log that the responding member has kept from etcd. The migration must be finalized.
+   * Requires the root role.
+   */
+  readonly cleanup: ApiMethod<CleanupRequest, CleanupResponse>;
 } = {
   finalize: {
     path: "/kvorumpb.Migration/Finalize",
@@ -125,6 +230,22 @@ export const Migration: {
       traffic: "admin",
       audit: {"category":"admin","name":"migration.finalize","hasSecrets":true,"isInvited":false},
       isOnLearner: false,
+    },
+  },
+  cleanup: {
+    path: "/kvorumpb.Migration/Cleanup",
+    service: "kvorumpb.Migration",
+    name: "Cleanup",
+    requestType: CleanupRequest,
+    responseType: CleanupResponse,
+    requestStream: false,
+    responseStream: false,
+    options: {
+      idempotency: "idempotent",
+      routes: ["/v3/kvorum/migration/cleanup"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"migration.cleanup","hasSecrets":true,"isInvited":false},
+      isOnLearner: true,
     },
   },
 };

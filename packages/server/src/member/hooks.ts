@@ -25,6 +25,8 @@ export interface MemberHooks
   checkPassword(check: () => Promise<boolean>): Promise<boolean>;
   /** True for a learner in an etcd cluster that serves reads and proposes nothing. */
   isShadow(): boolean;
+  /** Resolves to the directories that hold etcd's files from before the member was converted. */
+  findEtcdFiles(): Promise<readonly string[]>;
   /** Throws an `EtcdError` if the request, or a membership change with these new URLs, must not reach etcd. */
   checkForEtcd(proposal: RaftRequest | { readonly peerURLs: readonly string[] }): void;
 }
@@ -43,6 +45,7 @@ export const DEFAULT_HOOKS: Readonly<MemberHooks> = {
   haltFault: () => undefined,
   checkPassword: (check) => check(),
   isShadow: () => false,
+  findEtcdFiles: () => Promise.resolve([]),
   checkForEtcd: () => undefined,
   onEtcdEntry: () => undefined,
   switchStore: unavailable,

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { EtcdError, EtcdErrors, Migration } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
+import { compareRecords } from "../../diagnosis/compare-records.ts";
 import { isMigrating, responsiveMembers } from "../../diagnosis/observations.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { promptYesNo, requireInteractive } from "../../io/confirm.ts";
@@ -86,6 +87,9 @@ export const migrateFinalize: Command = async (context) => {
   const isConfirmed = context.flags.bool("yes");
   if (!isConfirmed) requireInteractive(context.io);
   await checkHashes(cluster);
+  const [finding] = await compareRecords(session, state);
+  if (finding !== undefined)
+    throw refuse(`${finding.where}: ${finding.problem}: ${finding.next.join("; ")}`);
   if (
     !isConfirmed &&
     !(await promptYesNo(context.io, "After this, no etcd member can join the cluster. Continue?"))
@@ -95,9 +99,11 @@ export const migrateFinalize: Command = async (context) => {
   const { changed } = await session.call((options) =>
     session.client.call(Migration.finalize, {}, options),
   );
-  return changed
-    ? resultReport(["The migration is finalized: all of Kvorum's features are available"], {
-        changed,
-      })
-    : unchanged;
+  const lines = ["The migration is finalized: all of Kvorum's features are available"];
+  if (state.members.some(({ about }) => about?.etcdFiles !== undefined)) {
+    lines.push(
+      "The members still keep etcd's files, with the old values. To delete them: kvorumctl migrate cleanup",
+    );
+  }
+  return changed ? resultReport(lines, { changed }) : unchanged;
 };

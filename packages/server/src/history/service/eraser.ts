@@ -39,7 +39,13 @@ export class Eraser {
   /** Rejects if the files may still contain purged values. The error gives the reason. */
   async run(step: EraseStep): Promise<void> {
     await this.#settle(step.index);
-    if (step.phase === "erase") await this.#jobs.run(() => this.#erase(step));
+    if (step.phase !== "erase") return;
+    await this.#jobs.run(() => this.#erase(step));
+    const kept = await this.#options.hooks.findEtcdFiles();
+    if (kept.length === 0) return;
+    throw failedPrecondition(
+      `it keeps etcd's files in ${kept.join(" and ")}: delete them with kvorumctl migrate cleanup`,
+    );
   }
 
   /** Waits until all compactions in the log up to `index` are complete and durable. */

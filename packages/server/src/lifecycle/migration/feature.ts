@@ -1,20 +1,29 @@
-/** Migration from etcd. Only this file is always loaded. It finalizes a migration, and loads the rest on demand. */
-import { ClusterMemberAttrSetRequest, FinalizeResponse, Migration } from "@kvorum/proto";
+/** Migration from etcd. This file finalizes a migration and deletes etcd's files, and loads the rest on demand. */
+import {
+  CleanupResponse,
+  ClusterMemberAttrSetRequest,
+  FinalizeResponse,
+  Migration,
+} from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
 import { ResponseHeaders } from "../../api/response-headers.ts";
 import { scopedUnary } from "../../api/caller-scope.ts";
 import { MEMBER } from "../../auth/caller.ts";
 import { LOCAL_BUILD, supports } from "../../lib/capabilities.ts";
+import { toError } from "../../lib/error-code.ts";
 import { failedPrecondition } from "../../lib/status-errors.ts";
 import type { Feature, FeatureHost } from "../../member/feature.ts";
 import type { ApiExtension, MemberInterface } from "../../member/interfaces.ts";
 import type { OpenedMember } from "../../member/open-member.ts";
 import { formatId } from "../../membership/member.ts";
+import { KeptFiles } from "./kept-files.ts";
 
 export interface MigrationDeps {
   /** Called for a member of a cluster that is migrating. Unset where etcd's protocol is not available. */
   readonly openMigration?: (opened: OpenedMember) => Promise<Feature>;
 }
+
+const KEPT_FILES_CHECK_MS = 5_000;
 
 export function migrationFeature({ openMigration }: MigrationDeps): Feature {
   let migration: Feature | undefined;
@@ -24,21 +33,58 @@ export function migrationFeature({ openMigration }: MigrationDeps): Feature {
         migration = await openMigration?.(opened);
       }
     },
-    attach: (host) => ({
-      ...migration?.attach(host),
-      api: (member) => migrationMethods(member, host),
-    }),
+    attach(host) {
+      const running = migration?.attach(host);
+      const { fs, log } = host.deps.env;
+      const kept = new KeptFiles(fs, host.opened.store.dataDirectory, host.settings.walDirectory);
+      // A member that cannot speak etcd's protocol was never converted.
+      let nextCheckMs = openMigration === undefined ? Infinity : 0;
+      return {
+        ...running,
+        tick(nowMs) {
+          running?.tick?.(nowMs);
+          if (nowMs < nextCheckMs || kept.paths?.length === 0) return;
+          nextCheckMs = nowMs + KEPT_FILES_CHECK_MS;
+          kept
+            .refresh()
+            .catch((error: unknown) => log.debug("failed to look for etcd's files", { error }));
+        },
+        details: () => ({
+          ...running?.details?.(),
+          ...(kept.paths?.length ? { etcdFiles: kept.paths } : {}),
+        }),
+        hooks: { ...running?.hooks, findEtcdFiles: () => kept.refresh() },
+        api: (member) => migrationMethods(member, host, kept),
+      };
+    },
   };
 }
 
-function migrationMethods(member: MemberInterface, host: FeatureHost): ApiExtension {
+function migrationMethods(
+  member: MemberInterface,
+  host: FeatureHost,
+  kept: KeptFiles,
+): ApiExtension {
   const headers = new ResponseHeaders(member);
   const finalize = scopedUnary(member, Migration.finalize, async (scoped) => {
     scoped.checkRoot();
     const changed = await finalizeMigration(host);
     return FinalizeResponse.create({ header: headers.create(0), changed });
   });
-  return { methods: [finalize] };
+  const cleanup = scopedUnary(member, Migration.cleanup, async (scoped) => {
+    scoped.checkRoot();
+    if (host.state.cluster.isMigrating) {
+      throw failedPrecondition(
+        'the migration is not finalized: run "kvorumctl migrate finalize" first',
+      );
+    }
+    const removed = await kept.remove().catch((error: unknown) => {
+      throw failedPrecondition(`cannot delete etcd's files: ${toError(error).message}`);
+    });
+    if (removed.length > 0) host.deps.env.log.info("deleted etcd's files", { paths: removed });
+    return CleanupResponse.create({ header: headers.create(0), removed: [...removed] });
+  });
+  return { methods: [finalize, cleanup] };
 }
 
 async function finalizeMigration({

@@ -1,0 +1,45 @@
+/** etcd's database and log, which a conversion keeps beside Kvorum's. They hold every value of that time. */
+import { tryStat } from "../../env/file-io.ts";
+import type { FileSystem } from "../../env/file-system.ts";
+
+/** The name of their directory, in the member's directory and in the WAL directory. */
+export const KEPT = "etcd";
+
+export class KeptFiles {
+  /** The directories that existed at the latest `refresh`. */
+  paths: readonly string[] | undefined;
+  readonly #candidates: readonly string[];
+  readonly #fs: FileSystem;
+
+  constructor(fs: FileSystem, dataDir: string, walDir: string) {
+    this.#fs = fs;
+    this.#candidates = [`${dataDir}/member/${KEPT}`, `${walDir}/${KEPT}`];
+  }
+
+  /** An operator may have deleted the directories. */
+  async refresh(): Promise<readonly string[]> {
+    const found: string[] = [];
+    for (const path of this.#candidates) if (await this.#isKept(path)) found.push(path);
+    return (this.paths = found);
+  }
+
+  /** Resolves to the removed directories. The guard that keeps etcd from starting stays in the WAL directory. */
+  async remove(): Promise<readonly string[]> {
+    const paths = await this.refresh();
+    for (const path of paths) {
+      await this.#fs.remove(path);
+      await this.#fs.syncDirectory(path.slice(0, -KEPT.length - 1));
+    }
+    this.paths = [];
+    return paths;
+  }
+
+  /** A WAL directory at the root of a volume may contain something else of this name, even the data directory. */
+  async #isKept(path: string): Promise<boolean> {
+    if ((await tryStat(this.#fs, path))?.kind !== "directory") return false;
+    const names = await this.#fs.readdir(path);
+    return (
+      !names.includes("member") && names.some((name) => name === "snap" || name.endsWith(".wal"))
+    );
+  }
+}
