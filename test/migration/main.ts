@@ -3,14 +3,17 @@
  *
  *   pnpm test migration faults [--seed N] [--seeds N] [--rounds N]    linearizability under faults
  *   pnpm test migration requests [--seed N] [--seeds N] [--calls N]   random requests leave equal states
+ *   pnpm test migration past [--seed N] [--seeds N]                   clusters with a past; the seed picks the versions
  *   pnpm test migration kubernetes                                    the round trip under kube-apiserver
  *   pnpm test migration large [--megabytes N]                         the round trip with a large database
  *
- * The last line is `N passed, N failed`.
+ * The last line is `N passed, N failed`, with `, N skipped` if a release of etcd is unavailable.
  */
 import { parseArgs } from "node:util";
 import { runFaults } from "./faults.ts";
 import { ETCD_VERSIONS } from "./mixed-cluster.ts";
+import { Unavailable } from "./past/releases.ts";
+import { runPast } from "./past/take-over.ts";
 import { runRequests } from "./requests.ts";
 import { runLargeRoundTrip, runRoundTripUnderKubernetes } from "./round-trip.ts";
 
@@ -33,6 +36,7 @@ const runs: Record<
 > = {
   faults: (version, seed) => runFaults(version, seed, Number(values.rounds), log),
   requests: (version, seed) => runRequests(version, seed, Number(values.calls), log),
+  past: (_version, seed) => runPast(seed, log),
   kubernetes: (version) => runRoundTripUnderKubernetes(version, log),
   large: (version) => runLargeRoundTrip(version, Number(values.megabytes), log),
 };
@@ -44,17 +48,22 @@ if (versions.length === 0 || names.some((name) => !(name in runs))) {
     `expected ${Object.keys(runs).join(", ")}, and --etcd ${ETCD_VERSIONS.join(", ")}`,
   );
 }
-const counts = { passed: 0, failed: 0 };
+const counts = { passed: 0, failed: 0, skipped: 0 };
 for (const name of names) {
   for (let seed = Number(values.seed); seed < Number(values.seed) + Number(values.seeds); seed++) {
-    for (const version of versions) {
-      console.log(`${name} --etcd ${version} --seed ${seed}`);
+    for (const version of name === "past" ? versions.slice(0, 1) : versions) {
+      console.log(`${name}${name === "past" ? "" : ` --etcd ${version}`} --seed ${seed}`);
       await runs[name]!(version, seed).then(
         () => counts.passed++,
-        (error: unknown) => (counts.failed++, console.log(error)),
+        (error: unknown) => {
+          const isSkipped = error instanceof Unavailable;
+          counts[isSkipped ? "skipped" : "failed"]++;
+          console.log(isSkipped ? `  skipped: ${error.message}` : error);
+        },
       );
     }
   }
 }
-console.log(`${counts.passed} passed, ${counts.failed} failed`);
+const skipped = counts.skipped > 0 ? `, ${counts.skipped} skipped` : "";
+console.log(`${counts.passed} passed, ${counts.failed} failed${skipped}`);
 process.exit(counts.failed > 0 ? 1 : 0);

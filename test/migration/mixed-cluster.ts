@@ -1,7 +1,11 @@
 /** A cluster that begins as real etcd, and the steps with which an operator moves it to Kvorum and back. */
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { createReadStream } from "node:fs";
+import http from "node:http";
+import https from "node:https";
 import { join } from "node:path";
+import { json } from "node:stream/consumers";
 import { finished } from "node:stream/promises";
 import { type Client, createClient } from "@kvorum/client";
 
@@ -27,7 +31,15 @@ export async function findSkipReason(version: EtcdVersion): Promise<string | fal
   return (await goTools(TOOLS[version])).skip;
 }
 
+async function findCommand(version: EtcdVersion): Promise<string[]> {
+  const tools = await goTools(TOOLS[version]);
+  if (tools.skip !== false) throw new Error(tools.skip);
+  return [tools.path[TOOLS[version]]];
+}
+
 export interface MixedClusterOptions {
+  /** Starts etcd, in place of `version`. */
+  readonly command?: readonly string[];
   readonly version?: EtcdVersion;
   /** Three members with mTLS and auth. */
   readonly isSecure?: boolean;
@@ -41,7 +53,8 @@ export interface MixedClusterOptions {
 
 export class MixedCluster {
   readonly cluster: Cluster;
-  readonly etcd: readonly string[];
+  /** The command of the etcd members, which an upgrade changes. */
+  etcd: readonly string[];
   /** Undefined without TLS. */
   readonly deployment: Deployment | undefined;
   /** The members in the order of their start, without those that were removed. */
@@ -58,9 +71,7 @@ export class MixedCluster {
 
   static async start(options: MixedClusterOptions = {}): Promise<MixedCluster> {
     const { version = "3.7", isSecure = false, size = 3, flags = {}, prepare } = options;
-    const tools = await goTools(TOOLS[version]);
-    if (tools.skip !== false) throw new Error(tools.skip);
-    const command = [tools.path[TOOLS[version]]];
+    const command = options.command ?? (await findCommand(version));
     if (isSecure) {
       const deployment = await deploy(flags, { kind: "etcd", command, appPrefix: "/app/" });
       return new MixedCluster(deployment.cluster, command, deployment);
@@ -100,6 +111,23 @@ export class MixedCluster {
       createClient({ endpoints: [this.url(member)], tls, commandTimeoutMs: 30_000 });
     this.#clients.set(member, client);
     return client;
+  }
+
+  /** New clients connect at once, while the old ones would back off after a restart. */
+  closeClients(): void {
+    for (const client of this.#clients.values()) client.close();
+    this.#clients.clear();
+  }
+
+  async clusterVersion(member: Member): Promise<string> {
+    const { deployment } = this;
+    const tls = deployment && readTls(deployment.caFile, deployment.rootFiles);
+    const request = (tls ? https : http).get(`${this.url(member)}/version`, {
+      ...tls,
+      agent: false,
+    });
+    const [response] = (await once(request, "response")) as [http.IncomingMessage];
+    return ((await json(response)) as { etcdcluster: string }).etcdcluster;
   }
 
   status(member: Member) {
@@ -184,13 +212,19 @@ export class MixedCluster {
     await waitFor(promote, `the promotion of ${member.name}`, this.wait);
   }
 
+  /** Returns a member that has neither been added nor started. */
+  async newMember(name: string): Promise<Member> {
+    const member = await this.cluster.newMember(name);
+    for (const [flag, value] of Object.entries(member.flags)) {
+      if (flag.startsWith("initial-cluster")) delete member.flags[flag];
+      else if (this.deployment !== undefined) member.flags[flag] = value.replace("http:", "https:");
+    }
+    return member;
+  }
+
   /** Returns a member with `--shadow`, which has not been started. */
   async newShadow(flags: Readonly<Record<string, string>> = {}): Promise<Member> {
-    const shadow = await this.cluster.newMember("shadow");
-    for (const [flag, value] of Object.entries(shadow.flags)) {
-      if (flag.startsWith("initial-cluster")) delete shadow.flags[flag];
-      else if (this.deployment !== undefined) shadow.flags[flag] = value.replace("http:", "https:");
-    }
+    const shadow = await this.newMember("shadow");
     Object.assign(
       shadow.flags,
       { shadow: this.running.map((member) => this.url(member)).join() },
