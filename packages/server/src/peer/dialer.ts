@@ -1,11 +1,12 @@
 /** Opens HTTP requests to members, in plaintext or over TLS depending on the URL scheme. */
 import { type ClientRequest, request as httpRequest, type RequestOptions } from "node:http";
 import { request as httpsRequest } from "node:https";
-import type { ConnectionOptions } from "node:tls";
+import type { ConnectionOptions, TLSSocket } from "node:tls";
 import { isSecureUrl, isSocketUrl, parseUrl } from "../lib/member-url.ts";
+import { applyChainFallback, type ChainFallback } from "../rpc/chain-fallback.ts";
 
 /** Returns Node's TLS options. Called for each connection, so that renewed certificates take effect. */
-export type SecureOptions = () => ConnectionOptions;
+export type SecureOptions = () => ConnectionOptions & ChainFallback;
 
 export class Dialer {
   readonly #secureOptions: SecureOptions;
@@ -28,6 +29,11 @@ export class Dialer {
       ...options,
     };
     if (!isSecureUrl(parsed)) return httpRequest(requestOptions);
-    return httpsRequest({ ...this.#secureOptions(), ...requestOptions });
+    const secure = this.#secureOptions();
+    const request = httpsRequest({ ...secure, ...requestOptions });
+    return request.once("socket", (socket: TLSSocket) => {
+      // A reused connection has been verified.
+      if (socket.getPeerFinished() === undefined) applyChainFallback(socket, secure);
+    });
   }
 }

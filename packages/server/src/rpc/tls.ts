@@ -7,6 +7,7 @@ import { toError } from "../lib/error-code.ts";
 import { clientAddress, clientHost } from "./client-address.ts";
 import { HELLO_BYTES_MAX, PENDING_CONNECTIONS_MAX, PREFACE_TIMEOUT_MS } from "./http2/limits.ts";
 import type { OnRejection } from "./rejections.ts";
+import { applyChainFallback, type ChainFallback } from "./chain-fallback.ts";
 
 const HANDSHAKE_RECORD = 22;
 /** A record header is the content type (1 byte), the version (2) and the length (2). */
@@ -39,7 +40,7 @@ export interface TlsListenerConfig {
    * Returns Node's options for the next handshake: certificate, key and client verification. Returning a new object
    * signals a renewed certificate. The client verification settings must never change.
    */
-  readonly options: () => TlsOptions;
+  readonly options: () => TlsOptions & ChainFallback;
   /**
    * Performs additional checks on a client with a valid certificate. Resolves to the reason for rejecting it,
    * or to undefined to accept it.
@@ -91,7 +92,7 @@ export class TlsAcceptor {
   readonly #options: TlsAcceptorOptions;
   readonly #server: Server;
   readonly #certificates: ClientCertificates | undefined;
-  #tlsOptions: TlsOptions;
+  #tlsOptions: TlsOptions & ChainFallback;
   /** Raw sockets whose handshake is not complete, oldest first. */
   readonly #pending = new Set<Socket>();
   /** Sockets whose ClientHello has arrived but whose handshake has not started. */
@@ -117,7 +118,8 @@ export class TlsAcceptor {
       ...this.#tlsOptions,
     });
     applyPartialTrust(this.#server, this.#tlsOptions);
-    this.#certificates = options.port.checkClient && new ClientCertificates(this.#server);
+    this.#certificates =
+      options.port.checkClient && new ClientCertificates(this.#server, () => this.#tlsOptions);
     // Every handshake ends with one of these two events, even if the connection is lost.
     this.#server.on("secureConnection", (socket) => this.#admit(socket));
     this.#server.on("tlsClientError", (error, socket) => this.#reject(socket, error));
@@ -235,12 +237,13 @@ export function getRawSocket(socket: Socket): Socket {
 class ClientCertificates {
   readonly #certificates = new WeakMap<TLSSocket, X509Certificate | undefined>();
 
-  constructor(server: Server) {
+  constructor(server: Server, getFallback: () => ChainFallback) {
     // This is the only event that exposes a client's socket during the handshake. The secret is not needed, so wipe it.
     server.on("keylog", (secret, socket) => {
       secret.fill(0);
       if (this.#certificates.has(socket)) return;
       this.#certificates.set(socket, undefined);
+      applyChainFallback(socket, getFallback(), () => this.#certificates.get(socket));
       socket.prependOnceListener("secure", () => {
         this.#certificates.set(socket, socket.getPeerX509Certificate());
       });

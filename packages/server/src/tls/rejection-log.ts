@@ -99,15 +99,19 @@ const REASONS: Readonly<Record<string, string>> = {
  * Returns the reason to log for a failed handshake, in etcd's wording where possible, or undefined if the client simply
  * disconnected.
  */
-function failureReason(socket: TLSSocket, error: Error): string | undefined {
+export function failureReason(socket: TLSSocket, error: Error): string | undefined {
   // When Node rejects a client's certificate, it closes the connection and stores the code in this property.
   const verifyError = socket.authorizationError as unknown;
   const code = typeof verifyError === "string" ? verifyError : errorCode(error);
   if (code === "ECONNRESET") return undefined;
+  if (typeof verifyError === "string") return REASONS[verifyError] ?? verifyError;
+  return describeTlsError(error);
+}
+
+export function describeTlsError(error: Error): string {
   // OpenSSL's full message starts with a source location.
-  const { reason } = error as { reason?: string };
-  return (
-    REASONS[code ?? ""] ??
-    (typeof verifyError === "string" ? verifyError : (reason ?? error.message))
-  );
+  const { reason = /SSL routines:\w*:([^:]+)/.exec(error.message)?.[1] } = error as {
+    reason?: string;
+  };
+  return REASONS[errorCode(error) ?? ""] ?? reason ?? error.message;
 }

@@ -13,7 +13,7 @@ import type { TlsSettings } from "../config/tls-settings.ts";
 import type { Clock, Env } from "../env/env.ts";
 import { getPurpose } from "../lib/certificate-purpose.ts";
 import type { HandshakeRejection, SecureClient, TlsListenerConfig } from "../rpc/tls.ts";
-import { type CertificateUse, daysLeft } from "./certificate-dates.ts";
+import { type CertificateUse, daysLeft, getValidityError } from "./certificate-dates.ts";
 import type { CertificatePair, Certificates } from "./certificate-files.ts";
 import { checkAddress, isAllowed, isValidFor } from "./certificate-names.ts";
 import {
@@ -23,6 +23,8 @@ import {
 } from "./rejection-log.ts";
 import { CertificateReloader } from "./certificate-reloader.ts";
 import { type ChainLink, checkRevocation, isIssuedBy } from "./revocation.ts";
+import type { ChainFallback } from "../rpc/chain-fallback.ts";
+import { type ChainRequirements, isGoChain } from "./go-chain.ts";
 
 const NOT_ALLOWED = new Error("client certificate authentication failed");
 
@@ -138,6 +140,12 @@ export class TlsConfig implements TlsListenerConfig {
     });
   }
 
+  /** Set if a certificate has expired, or is not valid yet. */
+  get validityError(): string | undefined {
+    const nowMs = this.clock.wallMs();
+    return this.#certificates.dates.map((dates) => getValidityError(dates, nowMs)).find(Boolean);
+  }
+
   get reloadError(): string | undefined {
     return this.#certificates.reloadError;
   }
@@ -185,9 +193,17 @@ export class TlsConfig implements TlsListenerConfig {
     return { ...pair, ...trust, minVersion, maxVersion, ciphers: ciphers || SAFE_CIPHERS };
   }
 
+  #chainFallback(latest: Certificates, usage: ChainRequirements["usage"]): ChainFallback {
+    const trusted = latest.caCertificates;
+    return {
+      acceptsChain: (leaf) => isGoChain(leaf, { trusted, usage, nowMs: this.clock.wallMs() }),
+    };
+  }
+
   #buildServerOptions(latest: Certificates): TlsOptions {
     return {
       ...this.#buildContextOptions(latest.serverPair, latest),
+      ...this.#chainFallback(latest, "client"),
       requestCert: this.#requiresClientCertificate,
       rejectUnauthorized: true,
       // A resumed session would skip the checks on the certificate's validity period and its intermediates.
@@ -200,6 +216,7 @@ export class TlsConfig implements TlsListenerConfig {
   #buildDialOptions(latest: Certificates): ConnectionOptions {
     return {
       secureContext: createSecureContext(this.#buildContextOptions(latest.dialPair, latest)),
+      ...this.#chainFallback(latest, "server"),
       // A member's self-signed certificate has no CA to verify it against.
       rejectUnauthorized: !this.#settings.isSelfSigned,
       checkServerIdentity: (host, certificate) => {
