@@ -6,10 +6,8 @@ import { ExitCode } from "./config/exit-codes.ts";
 import { UsageRequested } from "./config/flags/subcommand.ts";
 import type { ConfigNotice } from "./config/notice.ts";
 import { type ConfigInput, parseConfig } from "./config/parse-config.ts";
-import type { Daemon } from "./daemon/daemon.ts";
 import { openLogOutput } from "./daemon/log/log-output.ts";
 import type { ServiceNotifier } from "./daemon/service-notifier.ts";
-import type { Admission } from "./lifecycle/join/joiner/join-cluster.ts";
 import { loadConfigInput } from "./embed/config-input.ts";
 import type { Env, LogFormat, LogLevel } from "./env/env.ts";
 import { notifyLauncher } from "./env/launcher.ts";
@@ -17,25 +15,21 @@ import { createNodeEnv } from "./env/node-env.ts";
 import { hideSecretArguments } from "./env/process-title.ts";
 import { findServiceManager } from "./env/service-manager.ts";
 import { stayAlive } from "./env/stay-alive.ts";
-import { checkNoUnfinishedInit } from "./lifecycle/init/init-journal.ts";
 import { toError } from "./lib/error-code.ts";
 import { redact } from "./lib/redact.ts";
 import { CannotApplyError } from "./state/cannot-apply-error.ts";
-import { StartError } from "./member/bootstrap/bootstrap.ts";
+import { DiscoveryError, StartError } from "./member/bootstrap/bootstrap.ts";
 import { ListenError } from "./rpc/listener.ts";
 import { CertificateError } from "./tls/certificate-error.ts";
-
-/** A leader dials a new member at once, so a longer silence means a wrong address or a firewall. */
-const FIRST_CONTACT_TIMEOUT_MS = 30_000;
 
 function logNotices(env: Env, notices: readonly ConfigNotice[]): void {
   for (const { level, msg, fields, site } of notices) env.log[level](msg, fields, site);
 }
 
-/** Returns the log message for a failed start. The texts match etcd's, because scripts search for them. */
+/** Returns the log message for a failed start. The texts are etcd's, because scripts search for them. */
 function failureMessage(error: unknown): string {
   if (error instanceof ListenError || error instanceof CertificateError) return "listener failed";
-  return error instanceof StartError ? "discovery failed" : "failed to start etcd";
+  return error instanceof DiscoveryError ? "discovery failed" : "failed to start etcd";
 }
 
 /** A member cannot listen on its old address once its host has another. */
@@ -104,21 +98,17 @@ async function openServiceNotifier(
   }
 }
 
-/** Joins the cluster given by `--join`. Returns undefined without it, or if the member has already joined. */
-async function joinIfNeeded(
+/** Logs to stderr, because the member's log files belong to the running process. */
+async function runDry(
   config: Config,
   input: ConfigInput,
-  env: Env,
-): Promise<Admission | undefined> {
-  if (config.join === undefined) return undefined;
-  // An unusable engine or audit log must fail before the invitation is used up.
-  if (config.flags["audit-log"] !== "") {
-    (await import("./audit/audit-file.ts")).checkAuditPath(config.flags["audit-log"]);
-  }
-  const { checkEngine } = await import("./storage/engines.ts");
-  await checkEngine(env, config.dataDir, config.storageEngine);
-  const { joinCluster } = await import("./lifecycle/join/joiner/join-cluster.ts");
-  return joinCluster(config, config.join, { input, env });
+  notices: readonly ConfigNotice[],
+): Promise<void> {
+  const env = createNodeEnv({ logLevel: "warn", logFormat: "console" });
+  logNotices(env, notices);
+  const { dryRun } = await import("./lifecycle/startup/dry-run.ts");
+  const { text, isOk } = await dryRun({ config, input, env });
+  process.stdout.write(text, () => process.exit(isOk ? ExitCode.success : ExitCode.failure));
 }
 
 async function run(args: readonly string[]): Promise<void> {
@@ -131,82 +121,36 @@ async function run(args: readonly string[]): Promise<void> {
     process.exitCode = result.code;
     return;
   }
+  if (result.config.flags["dry-run"]) return runDry(result.config, input, result.notices);
   const env = createLoggingEnv(result.config);
   if (env === undefined) {
     process.exitCode = ExitCode.failure;
     return;
   }
   logNotices(env, result.notices);
-  let admission: Admission | undefined;
-  try {
-    await checkNoUnfinishedInit(env.fs, result.config.dataDir);
-    admission = await joinIfNeeded(result.config, input, env);
-  } catch (error) {
-    env.log.fatal(failureMessage(error), { error });
-    process.exit(ExitCode.failure);
-  }
-  await serve(admission?.config ?? result.config, env, admission);
+  await serve(result.config, input, env);
 }
 
-/** `joined` is set if this run has added the member to a cluster. */
-async function serve(config: Config, env: Env, joined: Admission | undefined): Promise<void> {
-  let admission = joined;
+async function serve(config: Config, input: ConfigInput, env: Env): Promise<void> {
   // Imported lazily, because `--version` and flag errors do not need it.
-  const { Daemon } = await import("./daemon/daemon.ts");
-  let undoing: Promise<void> | undefined;
-  // A failed first start undoes the join. Later calls queue behind the first, which exits with the original cause.
-  const undo = (): Promise<void> => (undoing ??= admission?.withdraw() ?? Promise.resolve());
-  const exitAfterUndo = (exit: () => void): void => {
-    if (admission === undefined) exit();
-    else void undo().then(exit);
-  };
-  const onStopped = (failure: Error | undefined): void =>
-    exitAfterUndo(() => exitOnStop(env, failure));
-  let isStopping = false;
-  const onRejoin = (removedFrom: bigint): void =>
-    void daemon.stop().then(() => {
-      if (isStopping) return;
-      daemon = new Daemon({ config, env, onStopped, onRejoin, removedFrom });
-      return start();
-    }, onStopped);
-  let daemon: Daemon = new Daemon({ config, env, onStopped, onRejoin });
-  const notifier = await openServiceNotifier(() => daemon.describe(), env);
-  // A join that the cluster has reached is left alone, so that a restart resumes catching up.
-  const isUnreached = (): boolean => admission !== undefined && !daemon.hasHadLeader;
+  const { MemberRunner } = await import("./lifecycle/startup/member-runner.ts");
+  const onStopped = (failure: Error | undefined): void => exitOnStop(env, failure);
+  const runner = new MemberRunner({ config, input, env, onStopped });
+  const notifier = await openServiceNotifier(() => runner.describe(), env);
   const stop = async (): Promise<void> => {
-    isStopping = true;
     await notifier?.stopping();
-    const shouldUndo = isUnreached();
-    await daemon.stop();
-    if (shouldUndo) await undo();
+    await runner.stop();
   };
   stopOnSignal({ stop }, env);
-  const peerUrls = config.flags["initial-advertise-peer-urls"];
-  env.clock.setTimer(FIRST_CONTACT_TIMEOUT_MS, () => {
-    if (isUnreached()) onStopped(unreachedError(peerUrls.map(({ text }) => text)));
-  });
-  const start = async (): Promise<void> => {
-    try {
-      await daemon.start();
-      if (undoing === undefined) admission = undefined;
-      notifyLauncher(true);
-      notifier?.ready();
-    } catch (error) {
-      exitAfterUndo(() => {
-        env.log.fatal(failureMessage(error), { error, ...moveRemedy(error, config) });
-        process.exit(ExitCode.failure);
-      });
-    }
-  };
   notifier?.starting();
-  await start();
-}
-
-function unreachedError(peerUrls: readonly string[]): StartError {
-  return new StartError(
-    `no leader has connected to this member at ${peerUrls.join(", ")}: open that port to the other members, ` +
-      "or correct --initial-advertise-peer-urls",
-  );
+  try {
+    await runner.start();
+    notifyLauncher(true);
+    notifier?.ready();
+  } catch (error) {
+    env.log.fatal(failureMessage(error), { error, ...moveRemedy(error, runner.config) });
+    process.exit(ExitCode.failure);
+  }
 }
 
 function exitOnStop(env: Env, failure: Error | undefined): void {

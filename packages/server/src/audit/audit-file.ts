@@ -10,6 +10,7 @@ import {
   statSync,
   writeSync,
 } from "node:fs";
+import { dirname } from "node:path";
 import { quote } from "@kvorum/proto/go";
 import { errorCode, toError } from "../lib/error-code.ts";
 import { ValueError } from "../lib/value-error.ts";
@@ -39,13 +40,16 @@ export interface WriteResult {
   readonly error?: { readonly code: string | undefined; readonly message: string };
 }
 
-/** Creates the file if it is missing. Throws a `ValueError` if it can never be written as things stand. */
-export function checkAuditPath(path: string): void {
+/** By default, creates a missing file. Throws a `ValueError` if it can never be written as things stand. */
+export function checkAuditPath(path: string, { creates = true }: { creates?: boolean } = {}): void {
   if (STANDARD_STREAMS.has(path)) return;
   try {
+    const stat = statSync(path, { throwIfNoEntry: false });
     // The reader of a pipe may start later. One that is running would take the close for the end of the log.
-    if (statSync(path, { throwIfNoEntry: false })?.isFIFO() === true) {
+    if (stat?.isFIFO() === true) {
       accessSync(path, constants.W_OK);
+    } else if (stat === undefined && !creates) {
+      accessSync(`${dirname(path)}/.`, constants.W_OK);
     } else {
       closeSync(openSync(path, APPEND | constants.O_CREAT, MODE));
     }

@@ -7,7 +7,12 @@ import { captureCallSite } from "../lib/call-site.ts";
 import { applyAutoJoinName, applyAutoJoinUrls } from "./auto-join-settings.ts";
 import { applyConfigFile, FileUrlError } from "./config-file.ts";
 import { buildConfig, type Config } from "./config.ts";
-import { applyEnvironment, type Environment, ShadowedVariableError } from "./environment.ts";
+import {
+  applyEnvironment,
+  type Environment,
+  environmentName,
+  ShadowedVariableError,
+} from "./environment.ts";
 import { ExitCode } from "./exit-codes.ts";
 import { FlagSet, FlagSyntaxError, HelpRequested } from "./flags/flag-set.ts";
 import { FLAGS } from "./flags/flags.ts";
@@ -117,6 +122,14 @@ export function parseConfig(input: ConfigInput): ConfigResult {
   return resolve(flags, input);
 }
 
+/** For callers that report errors themselves. Throws `ValueError`. */
+export function requireConfig(input: ConfigInput): Config {
+  const result = parseConfig(input);
+  if (result.kind === "run") return result.config;
+  const reason = result.notices.at(-1)?.fields["error"];
+  throw new ValueError(typeof reason === "string" ? reason : result.stderr.split("\n", 1)[0]!);
+}
+
 function resolve(commandLine: FlagSet, input: ConfigInput): ConfigResult {
   const path = commandLine.get("config-file", "string") || (input.env["ETCD_CONFIG_FILE"] ?? "");
   const notices: ConfigNotice[] = [];
@@ -162,10 +175,14 @@ function loadFile(flags: FlagSet, path: string, input: ConfigInput): ConfigNotic
 }
 
 /**
- * Unlike other flags, these apply beside a configuration file: a wrong engine cannot be changed later, and actions that
- * were not audited cannot be recorded later.
+ * Unlike other flags, these apply beside a configuration file: a wrong engine cannot be changed later, actions that
+ * were not audited cannot be recorded later, and a dry run or a conversion must not turn into an ordinary start.
  */
 function applyBesideFile(file: FlagSet, commandLine: FlagSet, env: Environment): void {
+  for (const name of ["dry-run", "adopt-etcd-data"]) {
+    const given = commandLine.getRaw(name) ?? env[environmentName(name)];
+    if (given) file.set(name, given);
+  }
   const values = {
     "storage-engine":
       commandLine.getRaw("storage-engine") || env["ETCD_STORAGE_ENGINE"] || undefined,

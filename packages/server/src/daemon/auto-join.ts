@@ -57,7 +57,8 @@ function getSettings(config: Config): AutoJoinSettings {
     token: flags["initial-cluster-token"],
     peerUrls: flags["initial-advertise-peer-urls"].map(({ text }) => text),
     listed: parseInitialCluster(flags["initial-cluster"]),
-    mayBootstrap: !isReadReplica && flags["initial-cluster-state"] === "new",
+    mayBootstrap:
+      !isReadReplica && !flags["adopt-etcd-data"] && flags["initial-cluster-state"] === "new",
     isReadReplica,
     restores: config.initialRestore !== undefined,
     enablesAuth: flags["initial-auth"],
@@ -117,7 +118,7 @@ async function checkArchive({ backup: { url }, initialRestore }: Config, env: En
   );
 }
 
-async function holdsTimelines(url: StoreUrl, env: Env): Promise<boolean> {
+export async function holdsTimelines(url: StoreUrl, env: Env): Promise<boolean> {
   const { openObjectStore } = await import("../backup/store/open-store.ts");
   const { Catalog } = await import("../backup/format/catalog.ts");
   const store = await openObjectStore(url, env, processVariables());

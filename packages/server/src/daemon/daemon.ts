@@ -47,12 +47,21 @@ import { serveRootPasswordResets } from "./root-password-reset.ts";
 import type { Tracing } from "./tracing/tracing.ts";
 import { reportWaiting, type WaitReason } from "./waiting-report.ts";
 import { EtcdMigration } from "./etcd-migration.ts";
+import type { ConfigInput } from "../config/parse-config.ts";
+import type { ConversionTarget } from "../lifecycle/migration/adopt/adopt.ts";
+import type { BootstrapState } from "../member/bootstrap/bootstrap.ts";
 
 const LOOPBACK_OR_UNSPECIFIED = /^(127\.|::1$|0\.0\.0\.0$|::$)/;
 
 export interface DaemonOptions {
   readonly config: Config;
+  /** The source of `config`. */
+  readonly input: ConfigInput;
   readonly env: Env;
+  /** The planned state of a member without data. */
+  readonly initialState?: BootstrapState | undefined;
+  /** Called last before the data directory is opened, once the ports are bound and all other files are loaded. */
+  readonly prepareDirectory?: (target: ConversionTarget) => Promise<void>;
   /**
    * Called when the member stops on its own: with the error if it failed, or with undefined if it was removed
    * from the cluster.
@@ -62,7 +71,7 @@ export interface DaemonOptions {
    * With `--auto-join`, called instead of `onStopped` if the member finds at startup that it was removed. The caller
    * stops this daemon, and starts another with `removedFrom`.
    */
-  readonly onRejoin?: (removedFrom: bigint) => void;
+  readonly onRejoin?: (removedFrom?: bigint) => void;
   readonly removedFrom?: bigint | undefined;
 }
 
@@ -100,11 +109,7 @@ export class Daemon {
       [this.#disks?.data, this.#disks?.log].some((disk) => disk?.isFull);
     this.#clients = new ClientServers(options, this.#limits, isDiskFull, this.#getWaitReason);
     this.#metricsPorts = new MetricsPorts(options.env.clock);
-    const { flags } = options.config;
-    const setsAddress = flags["feature-gates"].get("SetMemberLocalAddr") === true;
-    this.#localAddress = setsAddress
-      ? localAddress(flags["initial-advertise-peer-urls"])
-      : undefined;
+    this.#localAddress = getLocalAddress(options.config);
     this.#dialer = new Dialer(() => this.#tls?.peers?.dialOptions() ?? {}, this.#localAddress);
     this.#migration = new EtcdMigration({ ...options, dialer: this.#dialer, server: this.#peers });
   }
@@ -114,7 +119,7 @@ export class Daemon {
    * CertificateError, StartError, ValueError, CorruptionError, StoreFormatError, EngineError, DirectoryAccessError.
    */
   async start(): Promise<void> {
-    const { config, env } = this.#options;
+    const { config, env, initialState } = this.#options;
     const tls = await loadTlsConfigs(config, env);
     this.#tls = tls;
     await this.#openAudit(tls);
@@ -126,7 +131,7 @@ export class Daemon {
       this.#tracing = await Tracing.open(config.tracing, env);
     }
     const member = await (this.#autoJoin?.start((state) => this.#startMember(state)) ??
-      this.#startMember());
+      this.#startMember(initialState && (() => initialState)));
     this.#member = member;
     const mover = await this.#startMover(member);
     await this.#startPki(member, tls, mover);
@@ -274,7 +279,6 @@ export class Daemon {
       { clock, fs, log, sharing: snapshotThreads },
       config.storageEngine,
     );
-    await this.#migration.adopt(engines, dataDir, walDirectory);
     const disks = memberDisks(env, dataDir, walDirectory);
     this.#disks = disks;
     const diskSpace = disks.data;
@@ -292,7 +296,8 @@ export class Daemon {
       passwordHashing: new Bcrypt(config.flags["bcrypt-cost"]),
       tokenSigner,
       bootstrap: {
-        ...bootstrapOptions(config, env, (...call) => fetchRemoteCluster(this.#dialer, ...call)),
+        ...bootstrapOptions(config, env),
+        fetchMembership: (...call) => fetchRemoteCluster(this.#dialer, ...call),
         initialState,
       },
       connect: (identity, host) => this.#connect(identity, host, requestTimeoutMs(settings)),
@@ -302,6 +307,7 @@ export class Daemon {
       openSnapshotFile: (...snapshot) => snapshotThreads.open(...snapshot),
       onStopped: (failure) => this.#onMemberStopped(failure),
     };
+    await this.#options.prepareDirectory?.({ env, engines, dataDir, walDir: walDirectory });
     log.info("starting an etcd server", {
       "data-dir": dataDir,
       "listen-peer-urls": config.flags["listen-peer-urls"].map((url) => url.text),
@@ -404,6 +410,11 @@ export class Daemon {
     });
     return this.#migration.connect(transport, host);
   }
+}
+
+export function getLocalAddress({ flags }: Config): string | undefined {
+  const isSet = flags["feature-gates"].get("SetMemberLocalAddr") === true;
+  return isSet ? localAddress(flags["initial-advertise-peer-urls"]) : undefined;
 }
 
 /**

@@ -2,7 +2,6 @@
 import type { PeerLink } from "@kvorum/proto";
 import type { Config } from "../config/config.ts";
 import type { Env } from "../env/env.ts";
-import { lockFile } from "../env/file-lock.ts";
 import type { BootstrapOptions } from "../member/bootstrap/bootstrap.ts";
 import type { PeerHandler, Transport } from "../member/interfaces.ts";
 import type { MemberSettings } from "../member/member-options.ts";
@@ -10,7 +9,6 @@ import type { OpenedMember } from "../member/open-member.ts";
 import type { MixedMember } from "../lifecycle/migration/mixed-member.ts";
 import type { Dialer } from "../peer/dialer.ts";
 import type { PeerServer } from "../peer/server.ts";
-import type { Engines } from "../storage/engine.ts";
 
 export interface EtcdMigrationOptions {
   readonly config: Config;
@@ -29,34 +27,16 @@ export class EtcdMigration {
 
   /** Replaces the bootstrap of a shadow member. */
   get initialState(): BootstrapOptions["initialState"] {
-    const { config, env, dialer } = this.#options;
+    const { config, env } = this.#options;
     if (config.flags.shadow === "") return undefined;
     return async (hasLog) => {
       const { addShadow } = await import("../lifecycle/migration/add-shadow.ts");
-      return addShadow({ config, env, dialer, hasLog });
+      return addShadow({ config, env, hasLog });
     };
   }
 
   get links(): PeerLink[] {
     return this.#member?.links ?? [];
-  }
-
-  /** Call before opening the data directory. */
-  async adopt(engines: Engines, dataDir: string, walDir: string): Promise<void> {
-    const { config, env, dialer } = this.#options;
-    if (!config.flags["adopt-etcd-data"]) return;
-    const [{ adoptEtcdData }, { checkAdoption }] = await Promise.all([
-      import("../lifecycle/migration/adopt/adopt.ts"),
-      import("../lifecycle/migration/start-checks.ts"),
-    ]);
-    await adoptEtcdData({
-      env,
-      engines,
-      dataDir,
-      walDir,
-      lock: lockFile,
-      check: (member) => checkAdoption(member, config.flags, dialer),
-    });
   }
 
   async open(settings: MemberSettings, opened: OpenedMember): Promise<MixedMember> {

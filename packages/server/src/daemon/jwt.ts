@@ -80,8 +80,17 @@ class JwtSigner implements TokenSigner {
 
   /** Verifies at startup that the keys suit the signing method and match each other. */
   async check(): Promise<void> {
-    if (this.#keys.signing === undefined) return;
     const { signMethod } = this.#settings;
+    if (this.#keys.signing === undefined) {
+      const header = Buffer.from(JSON.stringify({ alg: signMethod })).toString("base64url");
+      await this.#jose
+        .compactVerify(`${header}..`, this.#keys.verifying)
+        .catch((error: unknown) => {
+          if (error instanceof this.#jose.errors.JWSSignatureVerificationFailed) return;
+          throw new ValueError(`--auth-token: cannot verify with ${signMethod}: ${String(error)}`);
+        });
+      return;
+    }
     const sample = { user: "x", authRevision: 1 };
     const token = await this.sign(sample).catch((error: unknown) => {
       throw new ValueError(`--auth-token: cannot sign with ${signMethod}: ${String(error)}`);

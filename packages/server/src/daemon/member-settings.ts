@@ -8,7 +8,7 @@ import { sleep } from "../env/sleep.ts";
 import { assert } from "../lib/assert.ts";
 import { parseInitialCluster } from "../lib/initial-cluster.ts";
 import { parseUrl } from "../lib/member-url.ts";
-import type { BootstrapOptions } from "../member/bootstrap/bootstrap.ts";
+import type { BootstrapSettings } from "../member/bootstrap/bootstrap.ts";
 import type { MemberSettings } from "../member/member-options.ts";
 import { memoryBudgets } from "./resource-limits.ts";
 
@@ -58,15 +58,12 @@ function autoCompaction({ flags }: Config): AutoCompaction {
 }
 
 /** Throws ValueError with etcd's message if `--initial-cluster` is malformed. */
-export function bootstrapOptions(
-  config: Config,
-  env: Env,
-  fetchMembership: BootstrapOptions["fetchMembership"],
-): BootstrapOptions {
+export function bootstrapOptions(config: Config, env: Env): BootstrapSettings {
   const { discovery, joined, flags } = config;
   const resolver = new UrlResolver(env.clock);
   return {
     name: config.name,
+    isReadReplica: flags["read-replica"],
     advertisePeerURLs: flags["initial-advertise-peer-urls"].map((url) => url.text),
     initialCluster: parseInitialCluster(flags["initial-cluster"]),
     initialClusterState: flags["initial-cluster-state"] === "existing" ? "existing" : "new",
@@ -83,7 +80,6 @@ export function bootstrapOptions(
         return discoverInitialMembers(discovery, config, env);
       }),
     resolveUrl: (url) => resolver.resolve(url),
-    fetchMembership,
   };
 }
 

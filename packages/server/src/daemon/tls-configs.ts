@@ -23,19 +23,23 @@ async function openPki(config: Config, env: Env): Promise<Pki | undefined> {
   return Pki.open(config, env);
 }
 
+interface LoadContext {
+  readonly config: Config;
+  readonly env: Env;
+  readonly pki: Pki | undefined;
+  readonly isReadOnly: boolean;
+}
+
 async function loadTlsConfig(
   settings: TlsSettings,
   urls: readonly MemberUrl[],
-  {
-    config,
-    env,
-    pki,
-  }: { readonly config: Config; readonly env: Env; readonly pki: Pki | undefined },
+  { config, env, pki, isReadOnly }: LoadContext,
 ): Promise<TlsConfig> {
   // Loaded lazily to keep startup fast for members without TLS.
   const { TlsConfig } = await import("../tls/tls-config.ts");
   const { isSelfSigned, side, selfSignedYears: validityYears } = settings;
   if (!isSelfSigned) return TlsConfig.open(settings, env, pki?.policy(side));
+  if (isReadOnly) return TlsConfig.open(settings, env);
   const { ensureSelfSigned } = await import("../tls/self-signed.ts");
   const directory = join(resolve(config.dataDir), "fixtures", side);
   const hosts = [...new Set(urls.map(({ hostname }) => hostname).filter((host) => host !== ""))];
@@ -48,12 +52,16 @@ function isTlsConfigured(settings: TlsSettings): boolean {
   return isSelfSigned || [certFile, dialCertFile, trustedCaFile].some((file) => file !== "");
 }
 
-/** Rejects with `CertificateError`. Without TLS no files are read. */
-export async function loadTlsConfigs(config: Config, env: Env): Promise<TlsConfigs> {
+/** Rejects with `CertificateError`. Without TLS no files are read. `isReadOnly` omits self-signed certificates. */
+export async function loadTlsConfigs(
+  config: Config,
+  env: Env,
+  { isReadOnly = false }: { readonly isReadOnly?: boolean } = {},
+): Promise<TlsConfigs> {
   const { clientTls, peerTls, flags } = config;
   const clientUrls = clientListenUrls(config);
   const pki = await openPki(config, env);
-  const context = { config, env, pki };
+  const context = { config, env, pki, isReadOnly };
   const configs = {
     pki,
     clients: clientUrls.some(isSecureUrl)

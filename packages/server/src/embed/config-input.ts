@@ -17,6 +17,8 @@ export async function loadConfigInput(
   const yaml: Yaml | undefined = hasConfigFile
     ? (await import("./yaml-library.ts")).yaml
     : undefined;
+  // The configuration is parsed again after a join, but standard input and pipes can be read only once.
+  const files = new Map<string, Buffer>();
   return {
     argv,
     env,
@@ -28,7 +30,10 @@ export async function loadConfigInput(
     },
     hostName: hostname(),
     resolveJoin,
-    readFile: (path) => readFileSync(path === STDIN ? 0 : path),
+    readFile: (path) => {
+      if (!files.has(path)) files.set(path, readFileSync(path === STDIN ? 0 : path));
+      return files.get(path)!;
+    },
     listWorkingDirectory: () => readdirSync("."),
     readSaved: (path) => (existsSync(path) ? readFileSync(path) : undefined),
     loadYaml: () => {

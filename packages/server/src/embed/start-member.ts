@@ -2,9 +2,8 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import type { Config } from "../config/config.ts";
-import { parseConfig } from "../config/parse-config.ts";
-import { Daemon } from "../daemon/daemon.ts";
+import { type ConfigInput, requireConfig } from "../config/parse-config.ts";
+import { MemberRunner } from "../lifecycle/startup/member-runner.ts";
 import type { LogFormat, LogLevel } from "../env/env.ts";
 import { createNodeEnv } from "../env/node-env.ts";
 import { createDeferred } from "../lib/deferred.ts";
@@ -100,20 +99,22 @@ export async function startCluster(
 async function start(plan: MemberPlan, initialCluster: string): Promise<RunningMember> {
   const { name, dataDir, isTemporary, options } = plan;
   const ended = createDeferred<Error | undefined>();
-  let daemon: Daemon | undefined;
+  let runner: MemberRunner | undefined;
   const stop = async (): Promise<void> => {
-    await daemon?.stop();
+    await runner?.stop();
     if (isTemporary) await rm(dataDir, { recursive: true, force: true });
   };
   try {
-    const config = await createConfig(plan, initialCluster);
+    const input = await createInput(plan, initialCluster);
+    const config = requireConfig(input);
+    if (config.flags["dry-run"]) throw new ValueError("dry-run starts no member: remove that flag");
     const env = createNodeEnv({
       logLevel: config.flags["log-level"] as LogLevel,
       logFormat: config.flags["log-format"] as LogFormat,
       writeLog: (line) => options.onLog?.(line),
     });
-    daemon = new Daemon({ config, env, onStopped: ended.resolve });
-    await Promise.race([daemon.start(), ended.promise.then(failStart)]);
+    runner = new MemberRunner({ config, input, env, onStopped: ended.resolve });
+    await Promise.race([runner.start(), ended.promise.then(failStart)]);
   } catch (error) {
     await stop();
     throw error;
@@ -134,10 +135,14 @@ function failStart(failure: Error | undefined): never {
   throw failure ?? new Error("the member was removed from its cluster");
 }
 
-async function createConfig(plan: MemberPlan, initialCluster: string): Promise<Config> {
+/** These flags tell a member its cluster, in place of `initial-cluster`. */
+const CLUSTER_FLAGS = ["join", "join-file", "discovery-srv", "discovery-endpoints"];
+
+function createInput(plan: MemberPlan, initialCluster: string): Promise<ConfigInput> {
   const clientUrl = loopbackUrl(plan, plan.clientPort);
   const peerUrl = loopbackUrl(plan, plan.peerPort);
   const { storageEngine } = plan.options;
+  const hasCluster = CLUSTER_FLAGS.some((flag) => Boolean(plan.options.flags?.[flag]));
   const flags = {
     name: plan.name,
     "data-dir": plan.dataDir,
@@ -145,15 +150,12 @@ async function createConfig(plan: MemberPlan, initialCluster: string): Promise<C
     "advertise-client-urls": clientUrl,
     "listen-peer-urls": peerUrl,
     "initial-advertise-peer-urls": peerUrl,
-    "initial-cluster": initialCluster,
+    ...(!hasCluster && { "initial-cluster": initialCluster }),
     ...(storageEngine !== undefined && { "storage-engine": storageEngine }),
     ...plan.options.flags,
   };
   const argv = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);
-  const result = parseConfig(await loadConfigInput(argv, {}));
-  if (result.kind === "run") return result.config;
-  const reason = result.notices.at(-1)?.fields["error"];
-  throw new ValueError(typeof reason === "string" ? reason : result.stderr.split("\n", 1)[0]!);
+  return loadConfigInput(argv, {});
 }
 
 function loopbackUrl({ host }: MemberPlan, port: number): string {

@@ -4,10 +4,10 @@ const IDLE_INTERVAL_MS = 2 ** 30;
  * Keeps the process alive until `work` settles. `Clock` timers do not, so a process that waits on one before
  * it starts serving would otherwise exit silently.
  */
-export async function stayAlive(work: Promise<void>): Promise<void> {
+export async function stayAlive<T>(work: Promise<T>): Promise<T> {
   const timer = setInterval(() => undefined, IDLE_INTERVAL_MS);
   try {
-    await work;
+    return await work;
   } finally {
     clearInterval(timer);
   }

@@ -183,14 +183,6 @@ async function start(
   deps: MemberDeps,
   loaded: LoadedMember,
 ): Promise<OpenedMember> {
-  const { initialClusterState, initialState } = deps.bootstrap;
-  const wouldBootstrap = initialClusterState === "new" && initialState === undefined;
-  if (settings.flags["read-replica"] && wouldBootstrap) {
-    throw new StartError(
-      "a read replica cannot bootstrap a cluster: start it with --join, or run " +
-        '"kvorumctl member add --read-replica" and start it with --initial-cluster-state=existing',
-    );
-  }
   const initial = await bootstrap(deps.bootstrap);
   const { memberId, clusterId, entries, hardState, remotes, joinsEtcd = false } = initial;
   const metadata = { nodeId: memberId, clusterId };

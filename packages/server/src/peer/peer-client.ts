@@ -24,6 +24,8 @@ export interface PeerCall {
   readonly body?: Uint8Array;
   /** The intended recipient. Any other member at the URL rejects the request. */
   readonly to?: bigint;
+  /** Called when a new connection is established, before any TLS handshake. */
+  readonly onConnected?: () => void;
   /** Called when a new TLS connection has verified the peer's certificate. */
   readonly onVerified?: (socket: TLSSocket) => void;
   readonly headers?: Readonly<Record<string, string>>;
@@ -38,6 +40,8 @@ export class StaleConnectionError extends Error {
   override readonly name = "StaleConnectionError";
 }
 
+export class NoResponseError extends Error {}
+
 /** Opens a request. Without an agent, the request uses a dedicated connection. */
 function openRequest(baseUrl: string, call: PeerCall, agent?: Agent): ClientRequest {
   const headers: Record<string, string> = { ...call.headers };
@@ -49,14 +53,15 @@ function openRequest(baseUrl: string, call: PeerCall, agent?: Agent): ClientRequ
   const { method, timeoutMs: timeout, signal } = call;
   const options = { method, headers, timeout, agent: agent ?? false, ...(signal && { signal }) };
   const request = call.dialer.request(baseUrl, call.path, options);
-  const { onVerified } = call;
+  const { onConnected, onVerified } = call;
+  if (onConnected) request.once("socket", (socket) => socket.once("connect", onConnected));
   if (onVerified !== undefined) {
     request.once("socket", (socket) =>
       socket.once("secureConnect", () => onVerified(socket as TLSSocket)),
     );
   }
   request.once("timeout", () =>
-    request.destroy(new Error(`no response within ${call.timeoutMs} ms`)),
+    request.destroy(new NoResponseError(`no response within ${call.timeoutMs} ms`)),
   );
   return request;
 }

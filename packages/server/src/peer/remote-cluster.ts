@@ -6,7 +6,7 @@ import { decodeMembers } from "../membership/member-codec.ts";
 import type { Member } from "../membership/member.ts";
 import type { Dialer } from "./dialer.ts";
 import { parseHex } from "./identity.ts";
-import { callPeer } from "./peer-client.ts";
+import { callPeer, type PeerReply } from "./peer-client.ts";
 import { HEADERS, PATHS } from "./protocol.ts";
 
 export interface RemoteCluster {
@@ -36,7 +36,10 @@ export async function queryRemoteCluster(
   timeoutMs: number,
 ): Promise<RemoteCluster | undefined> {
   const call = { dialer, method: "GET", path: PATHS.members, timeoutMs } as const;
-  const reply = await callPeer(peerURL, call);
+  return toRemoteCluster(await callPeer(peerURL, call));
+}
+
+export function toRemoteCluster(reply: PeerReply): RemoteCluster | undefined {
   const clusterId = parseHex(reply.headers[HEADERS.clusterId]);
   if (reply.status !== 200 || clusterId === undefined) return undefined;
   // Only etcd, and a member that is migrating from it, send this content type.

@@ -66,7 +66,7 @@ export class Pki {
   /** Call before the TLS files are loaded. Rejects with `CertificateError` if one is unreadable. */
   static async open(config: Config, env: Env): Promise<Pki> {
     const files = new ManagedFiles(env.fs, config.dataDir);
-    await files.recover();
+    if (!config.flags["dry-run"]) await files.recover();
     return new Pki(config, env, files, await readKeystore(toSource(config, files), env));
   }
 

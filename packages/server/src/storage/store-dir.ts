@@ -52,9 +52,8 @@ class StoreFormatError extends Error {
 const OLDER_BUILD_MESSAGE =
   "was written by an older build in a format that is no longer supported: " +
   "save a snapshot with that build and restore it, or let the member rejoin the cluster";
-const ETCD_MESSAGE =
-  "was written by etcd: start kvorum with --adopt-etcd-data to convert it (with --config-file, add " +
-  "adopt-etcd-data: true to the file), or " +
+export const ETCD_DIRECTORY_PROBLEM: string =
+  "was written by etcd: start kvorum with --adopt-etcd-data to convert it, or " +
   "start etcd on it, save a snapshot, and restore that with kvorumctl snapshot restore";
 /** The directory of etcd's database. */
 const ETCD_DIRECTORY = "snap";
@@ -369,7 +368,7 @@ export async function requireStore(fs: FileSystem, dataDir: string): Promise<voi
 async function rejectEtcdDirectory(fs: FileSystem, dataDir: string): Promise<void> {
   if ((await tryStat(fs, `${dataDir}/member/${POINTER}`)) !== undefined) return;
   if ((await tryStat(fs, `${dataDir}/member/${ETCD_STORE}`)) === undefined) return;
-  throw new StoreFormatError(`data directory ${dataDir} ${ETCD_MESSAGE}`);
+  throw new StoreFormatError(`data directory ${dataDir} ${ETCD_DIRECTORY_PROBLEM}`);
 }
 
 /**

@@ -108,7 +108,7 @@ export const MIGRATION = {
     kind: "bool",
     scope: "run",
     extension: true,
-    help: "Convert a data directory that etcd wrote, and continue as that member. Ignored for any other directory.",
+    help: "Convert a data directory that etcd wrote, and continue as that member. A converted member restarts as usual, and an empty one may join a cluster but never bootstraps one.",
   },
   shadow: {
     kind: "string",

@@ -236,5 +236,11 @@ export const PROGRAM = {
     scope: "run",
     help: "Load settings from this YAML or JSON file, ignoring other flags and environment variables.",
   },
+  "dry-run": {
+    kind: "bool",
+    scope: "run",
+    extension: true,
+    help: "Check the settings, the data directory and the peers, print what a start would do, and exit without changing anything. Works while the member runs.",
+  },
   version: { kind: "bool", scope: "run", help: "Show version information and exit." },
 } as const;

@@ -1,10 +1,1 @@
-import type { Log } from "../env.ts";
-
-export const silentLog: Log = {
-  debug() {},
-  info() {},
-  warn() {},
-  error() {},
-  fatal() {},
-  enabled: () => false,
-};
+export { silentLog } from "../silent-log.ts";

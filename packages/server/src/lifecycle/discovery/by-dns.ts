@@ -13,7 +13,7 @@ import type { Log } from "../../env/env.ts";
 import { toError } from "../../lib/error-code.ts";
 import type { InitialMember } from "../../lib/initial-cluster.ts";
 import { type MemberUrl, parseUrl } from "../../lib/member-url.ts";
-import { type InitialCluster, StartError } from "../../member/bootstrap/bootstrap.ts";
+import { type InitialCluster, DiscoveryError } from "../../member/bootstrap/bootstrap.ts";
 
 export interface Resolver {
   /** Returns the addresses of `_service._tcp.domain`. */
@@ -37,7 +37,7 @@ export interface AdvertisedMember {
   readonly peerUrls: readonly MemberUrl[];
 }
 
-/** Rejects with StartError. */
+/** Rejects with DiscoveryError. */
 export async function discoverByDns(
   settings: DnsDiscovery,
   { name, peerUrls }: AdvertisedMember,
@@ -46,7 +46,7 @@ export async function discoverByDns(
 ): Promise<InitialCluster> {
   const [advertised, ...extraUrls] = peerUrls;
   if (advertised === undefined || extraUrls.length > 0) {
-    throw new StartError(
+    throw new DiscoveryError(
       "with --discovery-srv, --initial-advertise-peer-urls must have exactly one URL, because each member has one SRV record",
     );
   }
@@ -72,8 +72,8 @@ export async function discoverByDns(
   return { members, local: members[urls.indexOf(localUrl)]! };
 }
 
-function setupError(reason: string, cause?: unknown): StartError {
-  return new StartError(`error setting up initial cluster: ${reason}`, { cause });
+function setupError(reason: string, cause?: unknown): DiscoveryError {
+  return new DiscoveryError(`error setting up initial cluster: ${reason}`, { cause });
 }
 
 /** Returns the URLs from the records of both services. One of the two may have no records. */

@@ -5,13 +5,13 @@ import type { Env } from "../../env/env.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { toError } from "../../lib/error-code.ts";
 import { type InitialMember, parseInitialCluster } from "../../lib/initial-cluster.ts";
-import { StartError, type InitialCluster } from "../../member/bootstrap/bootstrap.ts";
+import { DiscoveryError, type InitialCluster } from "../../member/bootstrap/bootstrap.ts";
 import { computeMemberId, formatId } from "../../membership/member.ts";
 import { CertificateError } from "../../tls/certificate-error.ts";
 import { readContents, toCertificates } from "../../tls/certificate-files.ts";
 import { FullClusterError, Registry } from "./registry.ts";
 
-/** Rejects with StartError. */
+/** Rejects with DiscoveryError. */
 export async function discoverByService(
   settings: ServiceDiscovery,
   localMember: InitialMember,
@@ -30,8 +30,18 @@ export async function discoverByService(
   } catch (cause) {
     if (cause instanceof FullClusterError) reportUsedToken(settings, env);
     const reason = toError(cause).message;
-    throw new StartError(`failed to join discovery cluster (${reason})`, { cause });
+    throw new DiscoveryError(`failed to join discovery cluster (${reason})`, { cause });
   }
+}
+
+export async function checkRegistration(
+  settings: ServiceDiscovery,
+  { peerURLs }: InitialMember,
+  env: Env,
+): Promise<void> {
+  const client = await openServiceClient(settings, env.fs);
+  const id = formatId(computeMemberId(peerURLs, settings.token));
+  await new Registry(client, { ...settings, env }).check(id).finally(() => client.close());
 }
 
 async function register(

@@ -3,13 +3,14 @@
  * it needs a gRPC client.
  */
 import type { Config } from "../../config/config.ts";
-import type { DiscoverySettings } from "../../config/discovery-settings.ts";
+import type { DiscoverySettings, ServiceDiscovery } from "../../config/discovery-settings.ts";
 import type { Env } from "../../env/env.ts";
-import { type InitialCluster, StartError } from "../../member/bootstrap/bootstrap.ts";
+import { type InitialCluster, DiscoveryError } from "../../member/bootstrap/bootstrap.ts";
 import { discoverByDns } from "./by-dns.ts";
-import { discoverByService } from "./by-service.ts";
+import { checkRegistration, discoverByService } from "./by-service.ts";
+import type { InitialMember } from "../../lib/initial-cluster.ts";
 
-/** Rejects with StartError. */
+/** Rejects with DiscoveryError. */
 export async function discoverInitialMembers(
   settings: DiscoverySettings,
   { name, flags }: Config,
@@ -17,9 +18,19 @@ export async function discoverInitialMembers(
 ): Promise<InitialCluster> {
   const peerUrls = flags["initial-advertise-peer-urls"];
   if (settings.kind === "dns") return discoverByDns(settings, { name, peerUrls }, env.log);
+  return discoverByService(settings, getRegistration({ name, flags }), env);
+}
+
+/** Rejects if the service would refuse this member. Changes nothing. */
+export function checkService(settings: ServiceDiscovery, config: Config, env: Env): Promise<void> {
+  return checkRegistration(settings, getRegistration(config), env);
+}
+
+function getRegistration({ name, flags }: Pick<Config, "name" | "flags">): InitialMember {
   if (flags["initial-cluster-state"] === "existing") {
-    throw new StartError("discovery URL should not be set when joining existing initial cluster");
+    throw new DiscoveryError(
+      "discovery URL should not be set when joining existing initial cluster",
+    );
   }
-  const peerURLs = peerUrls.map((url) => url.text);
-  return discoverByService(settings, { name, peerURLs }, env);
+  return { name, peerURLs: flags["initial-advertise-peer-urls"].map((url) => url.text) };
 }

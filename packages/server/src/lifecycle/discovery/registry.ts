@@ -85,6 +85,11 @@ export class Registry {
     }
   }
 
+  /** Makes one attempt, and rejects if the member could not register. */
+  async check(memberId: string): Promise<void> {
+    await this.#checkCluster(`${this.#membersPrefix}/${memberId}`);
+  }
+
   /** Reads the registrations. Rejects if the cluster is full and `key` is not among its members. */
   async #checkCluster(key: string): Promise<RegistryState> {
     const size = await this.#readSize();

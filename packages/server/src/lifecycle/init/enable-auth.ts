@@ -2,14 +2,13 @@
 import type { Client } from "@kvorum/client";
 import { areSameUrls, Auth, EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Config } from "../../config/config.ts";
-import { parseConfig } from "../../config/parse-config.ts";
-import { Daemon } from "../../daemon/daemon.ts";
+import { requireConfig } from "../../config/parse-config.ts";
+import { MemberRunner } from "../startup/member-runner.ts";
 import { loadConfigInput } from "../../embed/config-input.ts";
 import type { Env } from "../../env/env.ts";
 import { findFreePorts, findLoopbackAddress } from "../../env/free-ports.ts";
 import { createDeferred } from "../../lib/deferred.ts";
 import { toError } from "../../lib/error-code.ts";
-import { ValueError } from "../../lib/value-error.ts";
 import { ADMIN_USER, type AdminCredentials } from "./admin-context.ts";
 import { httpsUrl } from "./member-urls.ts";
 
@@ -18,10 +17,7 @@ const TIMEOUT_MS = 30_000;
 
 /** Loads the configuration exactly as the member will. Rejects with `ValueError`. */
 export async function loadMemberConfig(configFile: string): Promise<Config> {
-  const result = parseConfig(await loadConfigInput(["--config-file", configFile], {}));
-  if (result.kind === "run") return result.config;
-  const reason = result.notices.at(-1)?.fields["error"];
-  throw new ValueError(typeof reason === "string" ? reason : result.stderr.trim());
+  return requireConfig(await loadConfigInput(["--config-file", configFile], {}));
 }
 
 /** Meanwhile, the member listens only on the loopback address, and requires a client certificate. */
@@ -30,11 +26,14 @@ export async function enableAuth(config: Config, admin: AdminCredentials, env: E
   const [port = 0] = await findFreePorts(1);
   const url = httpsUrl(await findLoopbackAddress(), port);
   const stopped = createDeferred<Error | undefined>();
-  const daemon = new Daemon({
+  const runner = new MemberRunner({
+    isInit: true,
+    input: await loadConfigInput([], {}),
     config: {
       ...config,
       flags: {
         ...config.flags,
+        "dry-run": false,
         "initial-cluster-state": "new",
         "listen-client-urls": [url],
         "listen-client-http-urls": [],
@@ -58,7 +57,7 @@ export async function enableAuth(config: Config, admin: AdminCredentials, env: E
     failFast: true,
   });
   const configure = async (): Promise<undefined> => {
-    await daemon.start();
+    await runner.start();
     await updatePeerUrls(
       client,
       config.flags["initial-advertise-peer-urls"].map(({ text }) => text),
@@ -75,7 +74,7 @@ export async function enableAuth(config: Config, admin: AdminCredentials, env: E
     throw explainRejection(error);
   } finally {
     client.close();
-    await daemon.stop();
+    await runner.stop();
   }
 }
 

@@ -1,21 +1,17 @@
 /** `--shadow`: adds this member to an etcd cluster as a learner, unless an earlier attempt has. */
 import type { Client, TlsOptions } from "@kvorum/client";
-import { areSameUrls, EtcdError, EtcdErrors, type Member } from "@kvorum/proto";
+import { areSameUrls, Auth, EtcdError, EtcdErrors, Maintenance, type Member } from "@kvorum/proto";
 import type { Config } from "../../config/config.ts";
 import type { Env } from "../../env/env.ts";
 import { sleep } from "../../env/sleep.ts";
 import { toError } from "../../lib/error-code.ts";
 import { type BootstrapState, StartError } from "../../member/bootstrap/bootstrap.ts";
 import { formatId } from "../../membership/member.ts";
-import type { Dialer } from "../../peer/dialer.ts";
-import { queryRemoteCluster } from "../../peer/remote-cluster.ts";
 import { readContents, toCertificates } from "../../tls/certificate-files.ts";
-import { checkPeers } from "./start-checks.ts";
 
 export interface ShadowOptions {
   readonly config: Config;
   readonly env: Env;
-  readonly dialer: Dialer;
   /** True if an earlier start has created a log, which is still empty. */
   readonly hasLog: boolean;
 }
@@ -55,9 +51,36 @@ async function readTls(
   return { ...serverPair, ca };
 }
 
+/** The cluster that a shadow member is about to join. */
+export interface ShadowTarget {
+  readonly clusterId: bigint;
+  readonly members: readonly Member[];
+  readonly version: string;
+  readonly databaseBytes: number;
+}
+
+/** Changes nothing. Rejects with StartError, also if the credentials are not root's. */
+export function observeShadowTarget(options: Omit<ShadowOptions, "hasLog">): Promise<ShadowTarget> {
+  return withClient(options, async (client) => {
+    const { header, members } = await client.cluster.memberList();
+    // etcd requires the same role for this as for adding a member.
+    await client.call(Auth.roleList, {});
+    const { version, dbSize } = await client.call(Maintenance.status, {});
+    return { clusterId: header!.clusterId, members, version, databaseBytes: Number(dbSize) };
+  });
+}
+
 /** Changes nothing on this host. Rejects with StartError. */
-export async function addShadow(options: ShadowOptions): Promise<BootstrapState> {
-  const { config, env } = options;
+export function addShadow(options: ShadowOptions): Promise<BootstrapState> {
+  const endpoints = options.config.flags.shadow;
+  options.env.log.info("asking etcd to add this member as a learner", { endpoints });
+  return withClient(options, (client) => addLearner(client, options));
+}
+
+async function withClient<T>(
+  { config, env }: Omit<ShadowOptions, "hasLog">,
+  use: (client: Client) => Promise<T>,
+): Promise<T> {
   const { shadow, "shadow-password": password } = config.flags;
   const { createClient, passwordToken } = await import("@kvorum/client");
   const client = createClient({
@@ -70,9 +93,8 @@ export async function addShadow(options: ShadowOptions): Promise<BootstrapState>
         ? undefined
         : (own) => passwordToken(own, { name: "root", password }, TIMEOUT_MS),
   });
-  env.log.info("asking etcd to add this member as a learner", { endpoints: shadow });
   try {
-    return await addLearner(client, options);
+    return await use(client);
   } catch (error) {
     if (error instanceof StartError) throw error;
     const remedy = REMEDIES.find(([known]) => error instanceof EtcdError && error.is(known))?.[1];
@@ -87,7 +109,7 @@ export async function addShadow(options: ShadowOptions): Promise<BootstrapState>
 
 async function addLearner(
   client: Client,
-  { config, env, dialer, hasLog }: ShadowOptions,
+  { config, env, hasLog }: ShadowOptions,
 ): Promise<BootstrapState> {
   const { clock, log } = env;
   const urls = config.flags["initial-advertise-peer-urls"].map(({ text }) => text);
@@ -98,11 +120,6 @@ async function addLearner(
   const remotes = members
     .filter((member) => !isLocal(member))
     .map(({ ID: id, isReadReplica: _isReadReplica, ...member }) => ({ id, ...member }));
-  await checkPeerPort(
-    dialer,
-    remotes.flatMap(({ peerURLs }) => peerURLs),
-  );
-  await checkPeers(dialer, remotes, "shadow");
   let local = members.find(isLocal);
   if (hasLog && local === undefined) {
     throw new StartError(
@@ -137,23 +154,4 @@ async function addLearner(
     remotes,
     joinsEtcd: true,
   };
-}
-
-/** A learner that cannot reach its peers would only occupy etcd's learner slot. */
-async function checkPeerPort(dialer: Dialer, urls: readonly string[]): Promise<void> {
-  const failures: string[] = [];
-  for (const url of urls) {
-    const remote = await queryRemoteCluster(dialer, url, TIMEOUT_MS).catch(
-      (error: unknown) => void failures.push(`${url}: ${toError(error).message}`),
-    );
-    if (remote?.speaksEtcd === true) return;
-    if (remote !== undefined) {
-      throw new StartError(
-        "the cluster runs Kvorum, not etcd: use --join, with --read-replica for a member that never votes",
-      );
-    }
-  }
-  throw new StartError(
-    `no peer port of the cluster can be reached (${failures.join("; ")}): check the network and the --peer-* TLS flags`,
-  );
 }

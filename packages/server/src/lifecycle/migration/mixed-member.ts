@@ -3,14 +3,7 @@ import { getEtcdMinor, type MigrationDetails, type PeerLink, quorumSize } from "
 import { hasNoPassword } from "../../auth/auth-store.ts";
 import { MEMBER } from "../../auth/caller.ts";
 import type { Env } from "../../env/env.ts";
-import {
-  OVERWRITE,
-  readFile,
-  replaceFile,
-  tryStat,
-  withFile,
-  writeChunks,
-} from "../../env/file-io.ts";
+import { OVERWRITE, replaceFile, withFile, writeChunks } from "../../env/file-io.ts";
 import { FileSource } from "../../env/random-access-source.ts";
 import { failedPrecondition } from "../../lib/status-errors.ts";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
@@ -25,7 +18,7 @@ import type { Message } from "../../raft/messages.ts";
 import { backupOriginKey, backupRecordKey } from "../../state/backup-store.ts";
 import type { Backend } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
-import { checkFlags, checkPeers, UNDECIDED_VERSION } from "./start-checks.ts";
+import { checkRestartFlags, STOPPED_FILE, UNDECIDED_VERSION } from "./start-checks.ts";
 import { importDatabase, readDatabaseHeader } from "./database.ts";
 import { checkPeerUrls, checkProposal } from "./etcd-protocol/allowlist.ts";
 import { getSnapshotMembership } from "./etcd-membership.ts";
@@ -41,8 +34,6 @@ export interface MigrationOptions {
   readonly server: Pick<PeerServer, "extend">;
 }
 
-/** Holds the reason why the member has stopped itself, so that a restart does not hide it. */
-const STOPPED_FILE = "etcd-mismatch";
 const SNAPSHOT_FILE = "etcd-snapshot.tmp";
 /** Every supported version accepts a peer that claims this one. */
 const FALLBACK_VERSION = "3.5.0";
@@ -68,19 +59,12 @@ export class MixedMember {
 
   /** Rejects with StartError if the member must not take part. */
   static async open(options: MigrationOptions, opened: OpenedMember): Promise<MixedMember> {
-    const { env, settings, dialer } = options;
-    const { state, store, remotes } = opened;
+    const { env, settings } = options;
+    const { state, store } = opened;
     const memberDir = `${store.dataDirectory}/member`;
-    if ((await tryStat(env.fs, `${memberDir}/${STOPPED_FILE}`)) !== undefined) {
-      const reason = await readFile(env.fs, `${memberDir}/${STOPPED_FILE}`);
-      throw new StartError(Buffer.from(reason).toString().trim());
-    }
-    // A member that replays etcd's log from the start passes through the cluster's earlier versions.
-    const { version } = state.cluster;
-    checkFlags(settings.flags, /^3\.[0-4]\./.test(version ?? "") ? undefined : version);
+    checkRestartFlags(settings.flags, state.cluster.version);
     await env.fs.remove(`${memberDir}/${SNAPSHOT_FILE}`);
     if (!state.cluster.isMigrating) {
-      await checkPeers(dialer, remotes, settings.flags.shadow === "" ? "voter" : "shadow");
       state.cluster.beginMigration();
       await state.checkpoint();
     }

@@ -6,50 +6,50 @@ import {
   type MigrationRole,
 } from "@kvorum/proto";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
-import { formatId, type Member } from "../../membership/member.ts";
+import type { Member } from "../../membership/member.ts";
 import type { Dialer } from "../../peer/dialer.ts";
 import { callPeer } from "../../peer/peer-client.ts";
 import { PATHS } from "../../peer/protocol.ts";
 import type { MemberSettings } from "../../member/member-options.ts";
-import type { EtcdMember } from "./adopt/etcd-directory.ts";
+import { readFile, tryStat } from "../../env/file-io.ts";
+import type { FileSystem } from "../../env/file-system.ts";
 
-const TIMEOUT_MS = 1_000;
+/** Holds the reason why the member has stopped itself, so that a restart does not hide it. */
+export const STOPPED_FILE = "etcd-mismatch";
 /** etcd's cluster version while its leader does not know the versions of all members. */
 export const UNDECIDED_VERSION = "3.0.0";
 
-/** Resolves to undefined if the member runs Kvorum or does not respond. */
-async function fetchEtcdVersion(dialer: Dialer, { peerURLs }: Member): Promise<string | undefined> {
-  for (const url of peerURLs) {
-    try {
-      const { body } = await callPeer(url, {
-        dialer,
-        method: "GET",
-        path: PATHS.version,
-        timeoutMs: TIMEOUT_MS,
-      });
-      const { etcdserver, kvorum } = JSON.parse(body.toString()) as {
-        etcdserver?: string;
-        kvorum?: string;
-      };
-      return kvorum === undefined ? etcdserver : undefined;
-    } catch {
-      // A member may be down during a rolling restart. The transport checks its version when it connects.
-    }
-  }
-  return undefined;
+type Peer = Pick<Member, "name" | "peerURLs">;
+
+/** Resolves to undefined if the member runs Kvorum. */
+async function fetchEtcdVersion(
+  dialer: Dialer,
+  url: string,
+  timeoutMs: number,
+): Promise<string | undefined> {
+  const { body } = await callPeer(url, { dialer, method: "GET", path: PATHS.version, timeoutMs });
+  const { etcdserver, kvorum } = JSON.parse(body.toString()) as Record<string, string | undefined>;
+  return kvorum === undefined ? etcdserver : undefined;
 }
 
-/** Rejects with StartError if a member that responds runs an unsupported release of etcd. */
+/** Rejects with StartError unless each of these running peers reports a supported release. */
 export async function checkPeers(
   dialer: Dialer,
-  peers: readonly Member[],
+  peers: readonly Peer[],
   role: MigrationRole,
+  timeoutMs: number,
 ): Promise<void> {
-  const versions = await Promise.all(peers.map((peer) => fetchEtcdVersion(dialer, peer)));
-  for (const [position, { id, name }] of peers.entries()) {
-    const version = versions[position];
-    const problem = version && findEtcdVersionProblem(version, role);
-    if (problem) throw new StartError(`member ${name || formatId(id)}: ${problem}`);
+  const problems = await Promise.all(
+    peers.map(({ peerURLs }) =>
+      Promise.any(peerURLs.map((url) => fetchEtcdVersion(dialer, url, timeoutMs))).then(
+        (version) => version && findEtcdVersionProblem(version, role),
+        () => "it did not report its version: try again",
+      ),
+    ),
+  );
+  for (const [position, { name, peerURLs }] of peers.entries()) {
+    const problem = problems[position];
+    if (problem) throw new StartError(`member ${name || peerURLs.join(",")}: ${problem}`);
   }
 }
 
@@ -72,16 +72,18 @@ export function checkFlags(flags: MemberSettings["flags"], version: string | und
   }
 }
 
-/** Rejects with StartError if etcd's member must not be converted. */
-export async function checkAdoption(
-  { header, identity }: EtcdMember,
+/** A member that replays etcd's log from the start passes through the cluster's earlier versions. */
+export function checkRestartFlags(
   flags: MemberSettings["flags"],
-  dialer: Dialer,
-): Promise<void> {
-  checkFlags(flags, header.version);
-  await checkPeers(
-    dialer,
-    header.members.filter(({ id }) => id !== identity.memberId),
-    "voter",
-  );
+  version: string | undefined,
+): void {
+  checkFlags(flags, /^3\.[0-4]\./.test(version ?? "") ? undefined : version);
+}
+
+/** Rejects with StartError if the member has stopped because its data differed from etcd's. */
+export async function checkNoMismatch(fs: FileSystem, dataDir: string): Promise<void> {
+  const path = `${dataDir}/member/${STOPPED_FILE}`;
+  if ((await tryStat(fs, path)) === undefined) return;
+  const reason = Buffer.from(await readFile(fs, path));
+  throw new StartError(reason.toString().trim());
 }

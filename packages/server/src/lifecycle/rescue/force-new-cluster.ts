@@ -220,8 +220,11 @@ async function checkOthersAreDown(
     }),
   );
   const responding = responses.filter((url) => url !== undefined);
-  if (responding.length === 0) return;
-  throw new StartError(
+  if (responding.length > 0) throw stillRespondingError(responding);
+}
+
+export function stillRespondingError(responding: readonly string[]): StartError {
+  return new StartError(
     `--force-new-cluster would remove members that are still responding (${responding.join(", ")}): ` +
       "start without it if the cluster is healthy, or stop them first if it has lost quorum",
   );
@@ -238,6 +241,10 @@ function createConfChange(
 }
 
 const MARKER_FILE = "FORCED";
+
+export async function wasForced(fs: Env["fs"], directory: string): Promise<boolean> {
+  return (await tryStat(fs, `${directory}/${MARKER_FILE}`)) !== undefined;
+}
 
 export interface ForceOptions {
   readonly env: Pick<Env, "fs" | "log">;
@@ -258,7 +265,7 @@ export async function forceOnce(options: ForceOptions): Promise<void> {
   const { env, isRequested, directory, force } = options;
   const { fs, log } = env;
   const path = `${directory}/${MARKER_FILE}`;
-  const wasRequested = (await tryStat(fs, path)) !== undefined;
+  const wasRequested = await wasForced(fs, directory);
   if (isRequested && wasRequested) {
     log.warn("ignoring --force-new-cluster: the previous start also used it", {
       remedy: "remove the flag; to force a new cluster again, start once without it, then with it",

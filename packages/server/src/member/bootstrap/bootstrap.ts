@@ -15,11 +15,15 @@ import {
 import { encodeConfChange } from "../../raft/codec.ts";
 import type { Entry, HardState } from "../../raft/messages.ts";
 import { HOW_TO_RESTORE, howToReplace } from "./recovery-hints.ts";
+import { toError } from "../../lib/error-code.ts";
 
 /** A startup failure that needs operator action. The message gives the cause and the remedy. */
 export class StartError extends Error {
   override readonly name = "StartError";
 }
+
+/** A failure to find the initial members through DNS or a discovery service. */
+export class DiscoveryError extends StartError {}
 
 /** The cluster membership as reported by a peer. */
 export interface RemoteMembership {
@@ -35,8 +39,9 @@ export interface InitialCluster {
   readonly local: InitialMember;
 }
 
-export interface BootstrapOptions {
+export interface BootstrapSettings {
   readonly name: string;
+  readonly isReadReplica?: boolean;
   readonly advertisePeerURLs: readonly string[];
   readonly initialCluster: readonly InitialMember[];
   readonly initialClusterState: "new" | "existing";
@@ -45,14 +50,17 @@ export interface BootstrapOptions {
   readonly memberId?: bigint | undefined;
   /** Used in messages, and checked for an unfinished restore. */
   readonly dataDirectory?: string;
-  /** Replaces the bootstrap, for `--auto-join` and `--shadow`. An error that it throws fails the start. */
-  readonly initialState?:
-    | ((hasLog: boolean) => BootstrapState | Promise<BootstrapState>)
-    | undefined;
   /** Discovers the members if `initialCluster` does not list them. Rejects with StartError. */
   readonly discover?: (() => Promise<InitialCluster>) | undefined;
   /** Resolves the host of a peer URL. If unset, URLs are compared as strings. */
   readonly resolveUrl?: ((url: string) => Promise<string>) | undefined;
+}
+
+export interface BootstrapOptions extends BootstrapSettings {
+  /** Replaces the bootstrap, if the caller has planned the start. An error that it throws fails the start. */
+  readonly initialState?:
+    | ((hasLog: boolean) => BootstrapState | Promise<BootstrapState>)
+    | undefined;
   /** Fetches the cluster membership from a peer URL. Resolves to undefined if there is no valid response. */
   readonly fetchMembership: (
     peerURL: string,
@@ -86,21 +94,70 @@ export async function bootstrap(
   hasLog = false,
 ): Promise<BootstrapState> {
   if (options.initialState !== undefined) return options.initialState(hasLog);
-  const initial = await (options.discover?.() ?? configuredMembers(options));
-  checkNoDuplicateUrls(initial.members);
-  return options.initialClusterState === "new"
-    ? bootstrapNewCluster(options, initial)
-    : joinCluster(options, initial, hasLog);
+  const timeoutMs = options.initialClusterState === "new" ? PROBE_TIMEOUT_MS : JOIN_TIMEOUT_MS;
+  const observation = await observeBootstrap(options, async (others) => {
+    const urls = others.flatMap(({ peerURLs }) => peerURLs);
+    const responses = await Promise.all(urls.map((url) => options.fetchMembership(url, timeoutMs)));
+    return responses.filter((response) => response !== undefined);
+  });
+  return planBootstrap(options, observation, hasLog);
 }
 
-async function configuredMembers(options: BootstrapOptions): Promise<InitialCluster> {
-  const { advertisePeerURLs, initialCluster: members, name } = options;
+export interface BootstrapObservation {
+  readonly initial: InitialCluster;
+  /** The responses of the other members. */
+  readonly remotes: readonly RemoteMembership[];
+  /** Maps peer URLs to those with IP addresses, if the lists differ as text. */
+  readonly resolved?: ReadonlyMap<string, string>;
+  /** Says why other members did not respond. */
+  readonly failures?: string;
+}
+
+/** Rejects with StartError if the settings contradict each other. */
+export async function observeBootstrap(
+  settings: BootstrapSettings,
+  ask: (others: readonly InitialMember[]) => Promise<RemoteMembership[]>,
+): Promise<BootstrapObservation> {
+  const isNew = settings.initialClusterState === "new";
+  if (isNew && settings.isReadReplica === true) {
+    throw new StartError(
+      "a read replica cannot bootstrap a cluster: start it with --join, or run " +
+        '"kvorumctl member add --read-replica" and start it with --initial-cluster-state=existing',
+    );
+  }
+  const initial = await (settings.discover?.() ?? configuredMembers(settings));
+  const { members, local } = initial;
+  checkNoDuplicateUrls(members);
+  const remotes = await ask(members.filter((member) => member !== local));
+  const lists = remotes.map((one) => one.members).filter(({ length }) => length === members.length);
+  const isExact = lists.some((list) => list.every(({ peerURLs }) => findByUrls(members, peerURLs)));
+  if (isNew || settings.memberId !== undefined || isExact || lists.length === 0)
+    return { initial, remotes };
+  const urls = [...members, ...lists.flat()].flatMap(({ peerURLs }) => peerURLs);
+  return { initial, remotes, resolved: await resolveUrls(urls, settings) };
+}
+
+/** Pure. Throws StartError. */
+export function planBootstrap(
+  settings: BootstrapSettings,
+  observation: BootstrapObservation,
+  hasLog = false,
+): BootstrapState {
+  return settings.initialClusterState === "new"
+    ? bootstrapNewCluster(settings, observation)
+    : joinCluster(settings, observation, hasLog);
+}
+
+async function configuredMembers(settings: BootstrapSettings): Promise<InitialCluster> {
+  const { advertisePeerURLs: urls, initialCluster: members, name } = settings;
   const local = members.find((member) => member.name === name);
   if (local === undefined) {
     throw new StartError(`couldn't find local name "${name}" in the initial cluster configuration`);
   }
-  const matching = await findByUrls([local], advertisePeerURLs, options);
-  if (matching === undefined) checkUrlsMatch(local, advertisePeerURLs);
+  const matching =
+    findByUrls([local], urls) ??
+    findByUrls([local], urls, await resolveUrls([...urls, ...local.peerURLs], settings));
+  if (matching === undefined) checkUrlsMatch(local, urls);
   return { members, local };
 }
 
@@ -126,23 +183,21 @@ function bootstrapEntry(member: Member, position: number): Entry {
   return { term: BOOTSTRAP_TERM, index: position + 1, ...encodeConfChange(change) };
 }
 
-async function bootstrapNewCluster(
-  options: BootstrapOptions,
-  initial: InitialCluster,
-): Promise<BootstrapState> {
+function bootstrapNewCluster(
+  options: BootstrapSettings,
+  { initial, remotes }: BootstrapObservation,
+): BootstrapState {
   const state = newClusterState(initial, options.initialClusterToken);
-  const others = initial.members.filter((member) => member !== initial.local);
-  const responses = await Promise.all(
-    others.map((member) => fetchFromAny(options, member.peerURLs, PROBE_TIMEOUT_MS)),
-  );
-  for (const response of responses) {
-    const known = response?.members.find((member) => member.id === state.memberId);
+  for (const response of remotes) {
+    // A member that was added later, or whose flags have changed, has another ID than the computed one.
+    const known = response.members.find(
+      ({ id, peerURLs }) => id === state.memberId || sharesUrl(peerURLs, initial.local.peerURLs),
+    );
     if (known !== undefined && hasStarted(known)) {
       throw new StartError(
         `member ${formatId(known.id)} has already been bootstrapped${lostDataHint(known, options)}`,
       );
     }
-    if (response === undefined) continue;
     checkNotRestored(state, response);
     checkNotAddedElsewhere(initial.local, state, response);
   }
@@ -170,7 +225,8 @@ function checkNotAddedElsewhere(
   remote: RemoteMembership,
 ): void {
   const self = remote.members.find(({ peerURLs }) => areSameUrls(peerURLs, local.peerURLs));
-  if (self === undefined || hasStarted(self) || remote.clusterId === state.clusterId) return;
+  const isSame = remote.clusterId === state.clusterId && self?.id === state.memberId;
+  if (self === undefined || isSame) return;
   const running = remote.members.filter(hasStarted).map(({ name }) => name);
   if (running.length === 0) return;
   throw new StartError(
@@ -180,7 +236,7 @@ function checkNotAddedElsewhere(
 }
 
 /** A member that lost its data has forgotten its votes and acknowledged entries, so it must join as a new member. */
-function lostDataHint(member: Member, { dataDirectory = "" }: BootstrapOptions): string {
+function lostDataHint(member: Member, { dataDirectory = "" }: BootstrapSettings): string {
   const location = dataDirectory === "" ? "" : ` (${dataDirectory})`;
   return (
     `, and has lost its data: its data directory${location} is empty. If that is the correct directory, ` +
@@ -188,22 +244,36 @@ function lostDataHint(member: Member, { dataDirectory = "" }: BootstrapOptions):
   );
 }
 
-async function joinCluster(
-  options: BootstrapOptions,
-  { members, local }: InitialCluster,
+/** Any one peer may lag, so the member needs one that expects it, and none that has seen it start. */
+function joinCluster(
+  options: BootstrapSettings,
+  observation: BootstrapObservation,
   hasLog: boolean,
-): Promise<BootstrapState> {
-  const others = members.filter((member) => member !== local);
-  const urls = others.flatMap((member) => member.peerURLs);
-  const remote = await fetchFromAny(options, urls, JOIN_TIMEOUT_MS);
-  if (remote === undefined) {
-    throw new StartError(
-      "cannot fetch cluster info from peer urls: " +
-        "could not retrieve cluster information from the given URLs",
+): BootstrapState {
+  const { remotes, failures } = observation;
+  const errors: Error[] = [];
+  const matches = remotes.flatMap((remote) => {
+    try {
+      return [{ remote, self: findLocalMember(options, observation, remote) }];
+    } catch (error) {
+      errors.push(toError(error));
+      return [];
+    }
+  });
+  const hasRun = ({ id }: Member): boolean =>
+    remotes.some(({ members }) => members.some((one) => one.id === id && hasStarted(one)));
+  const match = matches.find(({ self }) => !hasRun(self)) ?? matches[0];
+  if (match === undefined) {
+    throw (
+      errors[0] ??
+      new StartError(
+        "cannot fetch cluster info from peer urls: " +
+          `could not retrieve cluster information from the given URLs${failures ? ` (${failures})` : ""}`,
+      )
     );
   }
-  const self = await findLocalMember(options, { members, local }, remote);
-  if (!hasLog && hasStarted(self)) {
+  const { remote, self } = match;
+  if (!hasLog && hasRun(self)) {
     throw new StartError(
       `member ${formatId(self.id)} was previously part of the cluster${lostDataHint(self, options)}`,
     );
@@ -218,12 +288,12 @@ async function joinCluster(
   };
 }
 
-/** Finds this member in the remote membership. Rejects with StartError if it is not there. */
-async function findLocalMember(
-  options: BootstrapOptions,
-  { members, local }: InitialCluster,
+/** Finds this member in the remote membership. Throws StartError if it is not there. */
+function findLocalMember(
+  options: BootstrapSettings,
+  { initial: { members, local }, resolved }: BootstrapObservation,
   remote: RemoteMembership,
-): Promise<Member> {
+): Member {
   const { memberId } = options;
   if (memberId !== undefined) {
     const known = remote.members.find(({ id }) => id === memberId);
@@ -233,23 +303,10 @@ async function findLocalMember(
         `delete the data directory (${options.dataDirectory}) and join with a new invitation`,
     );
   }
-  await checkMembersMatch(members, remote.members, options);
-  const self = await findByUrls(remote.members, local.peerURLs, options);
+  checkMembersMatch(members, remote.members, resolved);
+  const self = findByUrls(remote.members, local.peerURLs, resolved);
   assert(self !== undefined, "local peer URLs passed validation but were not found");
   return self;
-}
-
-/** Tries each URL in order and returns the first response. */
-async function fetchFromAny(
-  options: BootstrapOptions,
-  urls: readonly string[],
-  timeoutMs: number,
-): Promise<RemoteMembership | undefined> {
-  for (const url of urls) {
-    const response = await options.fetchMembership(url, timeoutMs);
-    if (response !== undefined) return response;
-  }
-  return undefined;
 }
 
 function checkNoDuplicateUrls(initialCluster: readonly InitialMember[]): void {
@@ -276,17 +333,17 @@ function checkUrlsMatch(local: InitialMember, advertised: readonly string[]): vo
   }
 }
 
-async function checkMembersMatch(
+function checkMembersMatch(
   local: readonly InitialMember[],
   remote: readonly Member[],
-  options: BootstrapOptions,
-): Promise<void> {
+  resolved: BootstrapObservation["resolved"],
+): void {
   const prefix = "error validating peerURLs";
   if (local.length !== remote.length) {
     throw new StartError(`${prefix} ${formatCluster(local)}: member count is unequal`);
   }
   for (const member of remote) {
-    if ((await findByUrls(local, member.peerURLs, options)) !== undefined) continue;
+    if (findByUrls(local, member.peerURLs, resolved) !== undefined) continue;
     throw new StartError(
       `${prefix} ${formatCluster(local)}: PeerURLs: no match found for existing member ` +
         `(${formatId(member.id)}, [${member.peerURLs.join(" ")}])`,
@@ -295,18 +352,24 @@ async function checkMembersMatch(
 }
 
 /** Finds the member with these URLs. If there is none, compares the addresses that the URLs resolve to. */
-async function findByUrls<M extends { readonly peerURLs: readonly string[] }>(
+function findByUrls<M extends { readonly peerURLs: readonly string[] }>(
   members: readonly M[],
   urls: readonly string[],
-  { resolveUrl }: BootstrapOptions,
-): Promise<M | undefined> {
-  const exactMatch = members.find((member) => areSameUrls(member.peerURLs, urls));
-  if (exactMatch !== undefined || resolveUrl === undefined) return exactMatch;
-  const resolved = await Promise.all(urls.map(resolveUrl));
-  for (const member of members) {
-    if (areSameUrls(await Promise.all(member.peerURLs.map(resolveUrl)), resolved)) return member;
-  }
-  return undefined;
+  resolved?: ReadonlyMap<string, string>,
+): M | undefined {
+  const resolve = (list: readonly string[]) => list.map((url) => resolved?.get(url) ?? url);
+  return (
+    members.find(({ peerURLs }) => areSameUrls(peerURLs, urls)) ??
+    members.find(({ peerURLs }) => areSameUrls(resolve(peerURLs), resolve(urls)))
+  );
+}
+
+async function resolveUrls(
+  urls: readonly string[],
+  { resolveUrl }: BootstrapSettings,
+): Promise<Map<string, string>> {
+  const pairs = urls.map(async (url) => [url, (await resolveUrl?.(url)) ?? url] as const);
+  return new Map(await Promise.all(pairs));
 }
 
 function formatCluster(members: readonly InitialMember[]): string {

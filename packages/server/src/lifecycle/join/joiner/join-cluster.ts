@@ -35,32 +35,55 @@ export interface Admission {
   withdraw(): Promise<void>;
 }
 
-/** `config` was parsed from `input`. If this rejects, the cluster and this host are unchanged, or the log says otherwise. */
-export async function joinCluster(
+/** A join that the cluster and this host have approved, and that has changed neither. */
+export interface PreparedJoin {
+  readonly endpoints: readonly string[];
+  /** If this rejects, the cluster and this host are unchanged, or the log says otherwise. */
+  commit(): Promise<Admission>;
+}
+
+/** `config` was parsed from `input`. */
+export async function prepareJoin(
   config: Config,
   join: JoinSettings,
   { input, env }: { readonly input: ConfigInput; readonly env: Env },
-): Promise<Admission> {
+): Promise<PreparedJoin> {
   const token = toJoinToken(join.source);
+  const { endpoints } = token;
+  const explain = (error: unknown): never => {
+    throw explainExpiry(error, token, env);
+  };
   await checkFiles(config, env.fs);
-  const directories = await JoinerDirectories.prepare(config.flags, env.fs);
-  try {
-    const urls = await chooseUrls(config, join.explicitFlags, await findRoute(token.endpoints));
-    const tls = await resolveTlsOptions(token, config, env).catch((error: unknown) => {
-      throw explainExpiry(error, token, env);
-    });
-    const { name, dataDir } = config;
-    const key = token.caFingerprint === "" ? undefined : await createJoinerKey(name, urls);
-    const peerUrls = [...urls.peers.advertise];
-    const fields = { name, endpoints: token.endpoints, "peer-urls": peerUrls, "data-dir": dataDir };
-    env.log.info("joining a running cluster", fields);
-    const joiner = { name, peerUrls, readReplica: config.flags["read-replica"], ...key?.request };
-    const client = new JoinClient(token, joiner, { env, tls });
-    return await admit({ config, join, token, urls, key }, { client, directories, input, env });
-  } catch (error) {
-    await directories.removeIfEmpty();
-    throw error;
+  const urls = await chooseUrls(config, join.explicitFlags, await findRoute(endpoints));
+  const tls = await resolveTlsOptions(token, config, env).catch(explain);
+  const { name, dataDir } = config;
+  const key = token.caFingerprint === "" ? undefined : await createJoinerKey(name, urls);
+  const peerUrls = [...urls.peers.advertise];
+  env.log.info("joining a running cluster", {
+    name,
+    endpoints,
+    "peer-urls": peerUrls,
+    "data-dir": dataDir,
+  });
+  const joiner = { name, peerUrls, readReplica: config.flags["read-replica"], ...key?.request };
+  const client = new JoinClient(token, joiner, { env, tls });
+  const plan = { config, join, token, urls, key };
+  const preflight = await client.preflight().catch(explain);
+  if (preflight !== undefined) {
+    checkNeededFlags(preflight.neededFlags, plan);
+    mergeSettings(plan, createJoinedSettings(plan, predictResponse(plan, preflight)), input);
   }
+  const commit = async (): Promise<Admission> => {
+    const directories = await JoinerDirectories.prepare(config.flags, env.fs);
+    try {
+      const response = await client.join().catch(explain);
+      return await admit(plan, response, { client, directories, input, env });
+    } catch (error) {
+      await directories.removeIfEmpty();
+      throw error;
+    }
+  };
+  return { endpoints, commit };
 }
 
 interface JoinContext {
@@ -70,17 +93,12 @@ interface JoinContext {
   readonly env: Env;
 }
 
-async function admit(plan: JoinPlan, context: JoinContext): Promise<Admission> {
-  const { client, input, env } = context;
-  const explain = (error: unknown): never => {
-    throw explainExpiry(error, plan.token, env);
-  };
-  const preflight = await client.preflight().catch(explain);
-  if (preflight !== undefined) {
-    checkNeededFlags(preflight.neededFlags, plan);
-    mergeSettings(plan, createJoinedSettings(plan, predictResponse(plan, preflight)), input);
-  }
-  const response = await client.join().catch(explain);
+async function admit(
+  plan: JoinPlan,
+  response: JoinResponse,
+  context: JoinContext,
+): Promise<Admission> {
+  const { input, env } = context;
   const id = formatId(response.memberId);
   const withdraw = (): Promise<void> => withdrawMember(id, context);
   try {

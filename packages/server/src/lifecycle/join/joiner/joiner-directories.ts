@@ -6,7 +6,6 @@ import { replaceFile, tryStat } from "../../../env/file-io.ts";
 import type { FileSystem } from "../../../env/file-system.ts";
 import { createPrivateDirectory } from "../../../env/private-directory.ts";
 import { StartError } from "../../../member/bootstrap/bootstrap.ts";
-import { checkNoUnfinishedRestore } from "../../../member/bootstrap/unfinished-restore.ts";
 
 const PROBE_FILE = "join-probe";
 /** The entries that a member creates in its data directory. Other entries, such as a log file, are left alone. */
@@ -26,13 +25,11 @@ export class JoinerDirectories {
     this.#fs = fs;
   }
 
-  /** Creates the directories. Rejects with StartError if one is in use or not writable. */
+  /** Creates the directories. Rejects with StartError if one is not writable. */
   static async prepare(paths: Paths, fs: FileSystem): Promise<JoinerDirectories> {
     const directories = new JoinerDirectories(paths, fs);
     try {
       await directories.#create(paths["data-dir"], "--data-dir");
-      await checkDirectoryUnused(paths["data-dir"], fs);
-      await checkNoUnfinishedRestore(fs, paths["data-dir"]);
       if (paths["wal-dir"] !== "") await directories.#prepareWalDir();
       return directories;
     } catch (error) {
@@ -65,10 +62,6 @@ export class JoinerDirectories {
     if (resolve(walDir).startsWith(resolve(dataDir, "member"))) return;
     await this.#create(walDir, "--wal-dir");
     this.#walEntries = await this.#fs.readdir(walDir);
-    if (!this.#walEntries.some((name) => name.endsWith(".wal"))) return;
-    throw new StartError(
-      `WAL directory ${walDir} already contains a log: choose another directory with --wal-dir`,
-    );
   }
 
   async #create(path: string, flag: string): Promise<void> {
@@ -82,13 +75,4 @@ export class JoinerDirectories {
       });
     }
   }
-}
-
-async function checkDirectoryUnused(dataDir: string, fs: FileSystem): Promise<void> {
-  if ((await tryStat(fs, `${dataDir}/member`)) === undefined) return;
-  const isEtcd = (await tryStat(fs, `${dataDir}/member/snap/db`)) !== undefined;
-  throw new StartError(
-    `data directory ${dataDir} already contains ${isEtcd ? "an etcd member" : "a member"}: ` +
-      "choose another directory with --data-dir, or start the member there without --join",
-  );
 }

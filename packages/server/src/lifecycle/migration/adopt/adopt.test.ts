@@ -22,7 +22,9 @@ import { MemoryEngines } from "../../../storage/testing/memory-engine.ts";
 import { readWal } from "../../../wal/wal-reader.ts";
 import { encodeFields, type FieldValue } from "../etcd-protocol/raftpb.ts";
 import { createEtcdDatabase, put } from "../testing/etcd-database.ts";
-import { adoptEtcdData } from "./adopt.ts";
+import { convertEtcdData, finishConversion } from "./adopt.ts";
+import { hasUnfinishedConversion } from "./layout.ts";
+import { readEtcdMember } from "./etcd-directory.ts";
 
 const env = { ...createNodeEnv({ logLevel: "error" }), log: silentLog };
 const WAL = "/data/member/wal";
@@ -88,14 +90,16 @@ async function createDirectory(log: Buffer): Promise<MemoryFileSystem> {
   return fs;
 }
 
-function adopt(fs: FileSystem): Promise<void> {
-  const options = {
+async function adopt(fs: FileSystem): Promise<void> {
+  const target = {
     dataDir: "/data",
     walDir: WAL,
-    check: () => Promise.resolve(),
-    lock: () => () => undefined,
+    env: { ...env, fs },
+    engines: new MemoryEngines(fs),
   };
-  return adoptEtcdData({ ...options, env: { ...env, fs }, engines: new MemoryEngines(fs) });
+  if (await tryStat(fs, "/data/member/STORE")) return;
+  if (await hasUnfinishedConversion(fs, target)) return finishConversion(target);
+  await convertEtcdData(target, await readEtcdMember(fs, "/data/member/snap", WAL));
 }
 
 async function assertConverted(fs: FileSystem): Promise<void> {
@@ -183,14 +187,4 @@ test("entries that a leader's snapshot has replaced are dropped, and later ones 
   await adopt(fs);
   const { previous, entries } = (await readWal(fs, WAL)).content;
   assert.deepEqual([previous.index, previous.term, entries.map(({ term }) => term)], [3, 2, [2]]);
-});
-
-test("a conversion without enough free space changes nothing", async () => {
-  const fs = await createDirectory(encodeWal(RECORDS));
-  Object.assign(fs, { space: () => Promise.resolve({ freeBytes: 1 << 20 }) });
-  await assert.rejects(adopt(fs), /needs 129 MiB in \/data, but 1 MiB are free/);
-  assert.deepEqual(
-    [await fs.readdir("/data/member"), await fs.readdir(WAL)],
-    [["snap", "wal"], [SEGMENT]],
-  );
 });

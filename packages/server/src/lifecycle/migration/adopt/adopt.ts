@@ -10,92 +10,56 @@
 
 import type { Env } from "../../../env/env.ts";
 import { replaceFile, tryStat } from "../../../env/file-io.ts";
-import type { lockFile } from "../../../env/file-lock.ts";
 import type { FileSystem } from "../../../env/file-system.ts";
 import { createPrivateDirectory } from "../../../env/private-directory.ts";
 import { FileSource } from "../../../env/random-access-source.ts";
-import { StartError } from "../../../member/bootstrap/bootstrap.ts";
 import { formatId } from "../../../membership/member.ts";
-import { ImageReader } from "../../../snapshot-file/bolt/image-reader.ts";
 import { encodeApplied } from "../../../state/applied.ts";
 import type { Engines } from "../../../storage/engine.ts";
 import { openBackend } from "../../../storage/open-backend.ts";
-import { POINTER, storeName, writePointer } from "../../../storage/store-pointer.ts";
+import { storeName, writePointer } from "../../../storage/store-pointer.ts";
 import { createWal } from "../../../wal/open-wal.ts";
 import { importDatabase } from "../database.ts";
-import { type EtcdMember, readEtcdMember } from "./etcd-directory.ts";
+import type { EtcdMember } from "./etcd-directory.ts";
 import { listEtcdSegments } from "./etcd-wal.ts";
+import { GUARD, KEPT, STAGED } from "./layout.ts";
 
-export interface AdoptOptions {
+export interface ConversionTarget {
   readonly env: Env;
   readonly engines: Engines;
   readonly dataDir: string;
   readonly walDir: string;
-  readonly lock: typeof lockFile;
-  /** Rejects if the member must not be converted. */
-  readonly check: (member: EtcdMember) => Promise<void>;
 }
 
-const STAGED = "adopting";
-const KEPT = "etcd";
-const GUARD = "ffffffffffffffff-ffffffffffffffff.wal";
 const GUARD_TEXT =
   "Kvorum has taken over this member. This directory keeps etcd from starting on the member's old state, with which it " +
   "would have forgotten votes and writes. To go back to etcd, remove the member from the cluster and add a new one.\n";
-/** For the log, the engine's own files and the member's first writes. */
-const SPARE_BYTES = 128 * 1024 * 1024;
 const APPEND_ENTRIES = 256;
-
-const formatBytes = (bytes: number): string => `${Math.ceil(bytes / 1024 ** 2)} MiB`;
 
 const exists = async (fs: FileSystem, path: string): Promise<boolean> =>
   (await tryStat(fs, path)) !== undefined;
 
-/** Does nothing unless the directory holds etcd's data or an interrupted conversion. */
-export async function adoptEtcdData(options: AdoptOptions): Promise<void> {
-  const { env, dataDir, walDir } = options;
-  const { fs, log } = env;
-  const memberDir = `${dataDir}/member`;
-  if (await exists(fs, `${memberDir}/${POINTER}`)) return;
-  if (await exists(fs, `${walDir}/${GUARD}`)) {
-    if (await exists(fs, `${memberDir}/${STAGED}`)) return install(fs, memberDir, walDir);
-    throw new StartError(
-      `${walDir} belongs to a member that Kvorum has already taken over, but its store is missing`,
-    );
-  }
-  if (!(await exists(fs, `${memberDir}/snap/db`))) return;
-  const unlock = options.lock(`${memberDir}/snap/db`);
-  if (unlock === "busy") {
-    throw new StartError(`data directory ${dataDir} is in use: stop etcd first`);
-  }
-  try {
-    if (!(await exists(fs, walDir))) {
-      throw new StartError(`etcd's write-ahead log (${walDir}) is missing: correct --wal-dir`);
-    }
-    const member = await readEtcdMember(fs, `${memberDir}/snap`, walDir);
-    await options.check(member);
-    const fields = { "data-dir": dataDir, "local-member-id": formatId(member.identity.memberId) };
-    log.info("converting etcd's data directory", fields);
-    await stage(options, member);
-    await createGuard(fs, walDir);
-    await install(fs, memberDir, walDir);
-    log.info("converted etcd's data directory", {
-      ...fields,
-      "etcd-files": [`${memberDir}/${KEPT}`, `${walDir}/${KEPT}`],
-    });
-  } finally {
-    if (unlock !== "unsupported") unlock();
-  }
+/** The caller must have held etcd's lock since it read `member`. */
+export async function convertEtcdData(target: ConversionTarget, member: EtcdMember): Promise<void> {
+  const { env, dataDir, walDir } = target;
+  const fields = { "data-dir": dataDir, "local-member-id": formatId(member.identity.memberId) };
+  env.log.info("converting etcd's data directory", fields);
+  await stage(target, member);
+  await createGuard(env.fs, walDir);
+  await finishConversion(target);
+  env.log.info("converted etcd's data directory", {
+    ...fields,
+    "etcd-files": [`${dataDir}/member/${KEPT}`, `${walDir}/${KEPT}`],
+  });
 }
 
-async function stage(options: AdoptOptions, member: EtcdMember): Promise<void> {
+async function stage(options: ConversionTarget, member: EtcdMember): Promise<void> {
   const { fs } = options.env;
   const [storeDir, logDir] = [`${options.dataDir}/member/${STAGED}`, `${options.walDir}/${STAGED}`];
   const clear = (): Promise<unknown> => Promise.all([fs.remove(storeDir), fs.remove(logDir)]);
   await clear();
   const source = await FileSource.open(fs, member.databasePath);
   try {
-    await checkSpace(options, (await ImageReader.open(source)).bytes);
     await writeStore(options, `${storeDir}/${storeName(1)}`, source, member);
     await writeLog(options.env, logDir, member);
   } catch (error) {
@@ -106,25 +70,8 @@ async function stage(options: AdoptOptions, member: EtcdMember): Promise<void> {
   }
 }
 
-async function checkSpace(
-  { env, dataDir, walDir }: AdoptOptions,
-  databaseBytes: number,
-): Promise<void> {
-  for (const [directory, needed] of [
-    [dataDir, databaseBytes + SPARE_BYTES],
-    [walDir, SPARE_BYTES],
-  ] as const) {
-    const { freeBytes = Infinity } = (await env.fs.space?.(directory)) ?? {};
-    if (freeBytes >= needed) continue;
-    throw new StartError(
-      `converting etcd's data needs ${formatBytes(needed)} in ${directory}, but ${formatBytes(freeBytes)} are free: ` +
-        "free some space, or start etcd again and defragment it",
-    );
-  }
-}
-
 async function writeStore(
-  { env, engines }: AdoptOptions,
+  { env, engines }: ConversionTarget,
   directory: string,
   source: FileSource,
   { header, applied }: EtcdMember,
@@ -176,7 +123,9 @@ async function move(
 }
 
 /** Can be repeated after a crash at any point. */
-async function install(fs: FileSystem, memberDir: string, walDir: string): Promise<void> {
+export async function finishConversion({ env, dataDir, walDir }: ConversionTarget): Promise<void> {
+  const { fs } = env;
+  const memberDir = `${dataDir}/member`;
   const [stagedStore, stagedLog] = [`${memberDir}/${STAGED}`, `${walDir}/${STAGED}`];
   // The log files of both products have the same names, so the database moves last and shows whose they are.
   if (!(await exists(fs, `${memberDir}/${KEPT}/snap`))) {

@@ -1,0 +1,107 @@
+/** Step 3 of a start: checks all that the member needs in order to serve. */
+import { toError } from "../../lib/error-code.ts";
+import { parseUrl } from "../../lib/member-url.ts";
+import { StartError } from "../../member/bootstrap/bootstrap.ts";
+import { checkPeers } from "../migration/start-checks.ts";
+import { type Finding, obstacle, ok, type StartupContext, warning } from "./context.ts";
+import type { Observation } from "./observe.ts";
+import { isIrreversible, type StartPlan } from "./plan.ts";
+import { verifyCertificates, verifyInbound } from "./verify-certificates.ts";
+import {
+  verifyArchive,
+  verifyDisk,
+  verifyKeys,
+  verifyListeners,
+  verifyLogs,
+} from "./verify-host.ts";
+import { getIdentity, verifyPeers, verifySettings } from "./verify-peers.ts";
+
+export type CheckResult = { readonly subject: string } & (
+  | Finding
+  | { readonly level: "refusal"; readonly error: Error }
+);
+
+/** A check throws to refuse any start. */
+type Check = readonly [subject: string, run: () => Finding[] | Promise<Finding[]>];
+
+/** Never rejects. A start ends at the first refusal, whereas a dry run reports all of them. */
+export async function verify(
+  context: StartupContext,
+  observation: Observation,
+  plan: StartPlan,
+): Promise<CheckResult[]> {
+  const results: CheckResult[] = [];
+  for (const [subject, run] of listChecks(context, observation, plan)) {
+    try {
+      for (const { level, text } of await run()) {
+        const isRefusal = level === "obstacle" && isIrreversible(plan);
+        if (isRefusal) results.push({ subject, level: "refusal", error: new StartError(text) });
+        else results.push({ subject, level, text });
+      }
+    } catch (error) {
+      results.push({ subject, level: "refusal", error: toError(error) });
+    }
+    if (!context.isDryRun && results.some(({ level }) => level === "refusal")) break;
+  }
+  return results;
+}
+
+function* listChecks(
+  context: StartupContext,
+  observation: Observation,
+  plan: StartPlan,
+): Generator<Check> {
+  const { config, isDryRun } = context;
+  const { directory, members, peers } = observation;
+  yield ["disk", () => verifyDisk(context, plan)];
+  yield ["keys", () => verifyKeys(context)];
+  yield ["logs", () => verifyLogs(context)];
+  yield ["archive", () => verifyArchive(context, plan)];
+  // An invited member is checked again once it has its certificates and URLs. The rest could not refuse a restart.
+  if (plan.kind === "accept-invitation" || (plan.kind === "restart" && !isDryRun)) return;
+  if (isDryRun) yield ["listeners", () => verifyListeners(context, directory)];
+  const self = members?.find(({ id }) => id === getIdentity(plan)?.memberId);
+  if (self !== undefined) yield ["settings", () => verifySettings(config, self, observation)];
+  const peerUrls = self?.peerURLs.map(parseUrl) ?? config.flags["initial-advertise-peer-urls"];
+  const hasPeers = members?.length !== 1;
+  yield ["certificates", () => verifyCertificates(context, { peerUrls, hasPeers })];
+  yield ["peers", () => verifyPeers(plan, observation)];
+  yield ["cluster", () => verifyPlan(context, observation, plan)];
+  // Self-signed certificates may not exist yet, and nobody verifies them.
+  if (plan.kind === "convert" && directory.user === undefined && !config.peerTls.isSelfSigned) {
+    yield ["peers", () => verifyInbound(context, peers)];
+  }
+}
+
+async function verifyPlan(
+  { config, dialer, env, isDryRun, timeoutMs }: StartupContext,
+  { directory, members, peers }: Observation,
+  plan: StartPlan,
+): Promise<Finding[]> {
+  if (plan.kind === "convert" || plan.kind === "shadow" || plan.kind === "join") {
+    const clusterId = getIdentity(plan)?.clusterId;
+    const etcd = peers.filter(
+      (peer) =>
+        peer.kind === "responding" &&
+        peer.cluster.speaksEtcd &&
+        (clusterId ?? peer.cluster.clusterId) === peer.cluster.clusterId,
+    );
+    await checkPeers(dialer, etcd, plan.kind === "shadow" ? "shadow" : "voter", timeoutMs);
+  }
+  if (isDryRun && plan.kind === "discover" && config.discovery?.kind === "service") {
+    const { checkService } = await import("../discovery/discover-initial-members.ts");
+    await checkService(config.discovery, config, env);
+    return [ok("the discovery service has room for this member")];
+  }
+  if (plan.kind === "auto-join" && plan.step?.kind === "wait") {
+    return [(plan.step.needsOperator ? obstacle : warning)(plan.step.reason)];
+  }
+  if (plan.kind === "bootstrap" && config.flags["force-new-cluster"]) {
+    return [warning(`--force-new-cluster found no data in ${config.dataDir}: check --data-dir`)];
+  }
+  if (directory.kind === "kvorum" && directory.user !== undefined && members === undefined) {
+    const remedy = "check --initial-advertise-peer-urls and the --peer-* TLS flags";
+    return [obstacle(`the running member cannot be queried with these settings: ${remedy}`)];
+  }
+  return [];
+}
