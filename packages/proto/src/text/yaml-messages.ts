@@ -18,8 +18,10 @@ export const UNUSED_ANCHOR =
   'the word that starts with "&" is read as an anchor; if it is part of the value, put the value in quotes';
 export const DROPPED_COMMENT =
   'the text from "#" is read as a comment; if it is part of the value, put the value in quotes, and otherwise start the comment with two spaces and "# "';
-const DROPPED_TAG =
-  'the word that starts with "!" is read as a tag and ignored; if it is part of the value, put the value in quotes';
+const UNKNOWN_TAG =
+  'the word that starts with "!" is read as a tag, which is not supported; put the value in quotes, or remove the tag';
+const EMPTY_BLOCK =
+  '"|" or ">" starts a block of text, but none follows; put the value in quotes, or write "" for an empty one';
 
 export const MISSING_SPACE = 'a name needs a space after its colon, as in "name: value"';
 
@@ -81,13 +83,33 @@ export function describeYamlError(error: { code: string; message: string }): str
 interface YamlNode {
   readonly type?: string;
   readonly tag?: string;
+  readonly source?: string;
+  readonly range?: readonly number[] | null;
   readonly comment?: string | null;
   readonly commentBefore?: string | null;
 }
 
-/** Returns a warning if a tag or comment may have been meant as part of the value, as in `!pass` or `pass #word`. */
+const STANDARD_TAG =
+  /^tag:yaml\.org,2002:(?:str|null|binary|(int|float|bool|timestamp|merge|value|map|seq|set|omap|pairs))$/;
+
+const isEmptyBlock = ({ type, source }: YamlNode): boolean =>
+  source === "" && type?.startsWith("BLOCK") === true;
+
+/** Returns an error if the value would be lost, as `!pass` and `>5` are. `text` is what the node was parsed from. */
+export function describeLostValue(node: YamlNode, text: string): string | undefined {
+  const { tag, type, source, range } = node;
+  if (isEmptyBlock(node) && /^.[+-]?\d/.test(text.slice(range?.[0], range?.[1])))
+    return EMPTY_BLOCK;
+  // Some emitters put the non-specific tag "!" before quoted strings.
+  if (tag === undefined || (tag === "!" && type !== "PLAIN")) return undefined;
+  const [standard, nonEmptyType] = STANDARD_TAG.exec(tag) ?? [];
+  const isLost = standard === undefined || (nonEmptyType !== undefined && source === "");
+  return isLost ? UNKNOWN_TAG : undefined;
+}
+
+/** Returns a warning if text may have been meant as part of the value, as in `pass #word` or a lone `|`. */
 export function describeDroppedText(node: YamlNode): string | undefined {
-  if (node.tag?.startsWith("tag:yaml.org,2002:") === false) return DROPPED_TAG;
+  if (isEmptyBlock(node)) return EMPTY_BLOCK;
   const comments = `${node.commentBefore ?? ""}\n${node.comment ?? ""}`;
   return node.type === "PLAIN" && /^\S/m.test(comments) ? DROPPED_COMMENT : undefined;
 }

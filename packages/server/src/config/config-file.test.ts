@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as yaml from "yaml";
 import { applyConfigFile } from "./config-file.ts";
+import { readYaml } from "./yaml-file.ts";
 import { decodeFile } from "./text-file.ts";
 import type { FlagKind } from "./flags/flag-kinds.ts";
 import { FlagSet } from "./flags/flag-set.ts";
@@ -140,17 +141,32 @@ peer-transport-security:
 });
 
 test("configuration file: an error or a warning never quotes a secret", () => {
-  for (const value of ["*secret", "|secret", "@secret", '"\\secret"', "!a!secret", '"a" secret']) {
+  const lost = ["!secret", "!!secret", "!secret a", "[!secret a]", "&secret", ">5"];
+  for (const value of [
+    ...lost,
+    "*secret",
+    "|secret",
+    "@secret",
+    '"\\secret"',
+    "!a!secret",
+    '"a" secret',
+  ]) {
     assert.throws(
       () => apply(`name: a\ninitial-cluster-token:\n  ${value}\n`),
       ({ message }: Error) => message.startsWith("c.yml:3: ") && !message.includes("secret"),
       value,
     );
   }
-  for (const value of ["a #secret", "#secret", "!secret", "&secret"]) {
+  for (const value of ["a #secret", "#secret", "&secret a"]) {
     const notices = JSON.stringify(apply(`name: a # b\ninitial-cluster-token: ${value}`).notices);
     assert.match(notices, /^\[\{"msg":"[^}]*part of the value[^}]*"c.yml:2"[^}]*\}\]$/, value);
     assert.doesNotMatch(notices, /secret/);
+  }
+});
+
+test("configuration file: a standard tag keeps its value", () => {
+  for (const value of ["!!str 2026-01-01", "!!timestamp 2026-01-01", "!!binary MjAyNi0wMS0wMQ=="]) {
+    assert.match(JSON.stringify(readYaml("c.yml", value, yaml)), /"text":"2026-01-01"/, value);
   }
 });
 

@@ -5,6 +5,7 @@
 import type { Document, isAlias, isMap, isScalar, isSeq, Node, parseDocument, YAMLMap } from "yaml";
 import {
   describeDroppedText,
+  describeLostValue,
   describeYamlError,
   locateYamlError,
   UNDEFINED_ALIAS,
@@ -63,7 +64,12 @@ class YamlReader {
     this.#path = path;
     this.#text = text;
     this.#yaml = yaml;
-    const options = { schema: "failsafe", prettyErrors: false, uniqueKeys: false } as const;
+    const options = {
+      schema: "failsafe",
+      prettyErrors: false,
+      uniqueKeys: false,
+      resolveKnownTags: false,
+    } as const;
     this.#document = yaml.parseDocument(text, options);
   }
 
@@ -93,6 +99,8 @@ class YamlReader {
       if (target !== undefined) return this.#convert(target);
       throw this.#error(node.range?.[0] ?? 0, UNDEFINED_ALIAS);
     }
+    const lost = this.#describeLost(node);
+    if (lost !== undefined) throw this.#error(node.range?.[0] ?? 0, lost);
     if (this.#yaml.isMap<Node, Node | null>(node)) {
       const entries: YamlEntry[] = [];
       this.#converted.set(node, { kind: "map", entries });
@@ -107,15 +115,29 @@ class YamlReader {
     }
     if (!this.#yaml.isScalar(node)) return { kind: "null" };
     const text = typeof node.value === "string" ? node.value : "";
+    if (node.tag?.endsWith(":binary") === true) {
+      return { kind: "scalar", text: Buffer.from(text, "base64").toString(), isQuoted: true };
+    }
     const isQuoted = node.type !== "PLAIN" || node.tag?.endsWith(":str") === true;
     return !isQuoted && NULL_WORDS.has(text)
       ? { kind: "null" }
       : { kind: "scalar", text, isQuoted };
   }
 
+  #hasUnusedAnchor(node: Node): boolean {
+    const isPlain = this.#yaml.isScalar(node) && node.type === "PLAIN";
+    return isPlain && node.anchor !== undefined && !this.#text.includes(`*${node.anchor}`);
+  }
+
+  #describeLost(node: Node): string | undefined {
+    const isEmpty = this.#yaml.isScalar(node) && node.source === "";
+    return isEmpty && this.#hasUnusedAnchor(node)
+      ? UNUSED_ANCHOR
+      : describeLostValue(node, this.#text);
+  }
+
   #describeDropped(node: Node): string | undefined {
-    const isAnchorOnly = node.anchor !== undefined && this.#convert(node).kind === "null";
-    return isAnchorOnly ? UNUSED_ANCHOR : describeDroppedText(node);
+    return this.#hasUnusedAnchor(node) ? UNUSED_ANCHOR : describeDroppedText(node);
   }
 
   /** A map's own entries take precedence over those merged into it (`<<: *other`). */

@@ -1,6 +1,11 @@
-/** Converts the YAML library's nodes to a tree, and warns where YAML drops text that may belong to a value. */
+/** Converts the YAML library's nodes to a tree, and rejects or warns where YAML drops text that may belong to a value. */
 import { isUtf8 } from "node:buffer";
-import { describeDroppedText, DROPPED_COMMENT, InputError } from "@kvorum/proto/text";
+import {
+  describeDroppedText,
+  describeLostValue,
+  DROPPED_COMMENT,
+  InputError,
+} from "@kvorum/proto/text";
 import { isAlias, isMap, isScalar, isSeq, type ParsedNode, Scalar, type YAMLMap } from "yaml";
 import { isAmbiguousComment, type Warn } from "../warnings.ts";
 import { type Member, missingSpaceHint, type Node, type ScalarNode } from "./tree.ts";
@@ -62,6 +67,8 @@ export class TreeBuilder {
     if (warning !== undefined) this.#warn(line, warning);
     // A scalar-only document is rejected later, with a message that also suits files in other formats.
     if (depth === 0 && isScalar(source)) return { kind: "string", line, text: source.source };
+    const lost = describeLostValue(source, this.#yaml.text) ?? this.#checkCommentOnly(source);
+    if (lost !== undefined) throw new InputError(line, lost);
     let node: Node;
     if (isMap(source)) node = { kind: "map", line, members: this.#buildMembers(source, depth + 1) };
     else if (isScalar(source)) node = buildScalar(source, line);
@@ -71,6 +78,12 @@ export class TreeBuilder {
       this.#anchors.define(source.anchor, node, this.#yaml.text, isValue);
     }
     return node;
+  }
+
+  /** In `color: #fff`, the comment takes the whole value. */
+  #checkCommentOnly(node: ParsedNode): string | undefined {
+    if (!isScalar(node) || node.type !== Scalar.PLAIN || node.source !== "") return undefined;
+    return /^[ \t]*#\S/.test(this.#yaml.text.slice(node.range[1])) ? DROPPED_COMMENT : undefined;
   }
 
   #checkPlain({ type, source, range: [start, end, next] }: Scalar.Parsed): string | undefined {

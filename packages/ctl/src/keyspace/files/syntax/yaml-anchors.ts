@@ -39,7 +39,7 @@ export class Anchors {
       const message = `more than ${formatSizeLimit(ENTRY_BYTES_MAX)} of entries with anchors; inline the values`;
       throw new InputError(node.line, message);
     }
-    this.#warnIfUnused(this.#anchors.get(name));
+    this.#checkUsed(this.#anchors.get(name));
     this.#anchors.set(name, { node, isIntentional: !isValue || !isScalar(node) });
   }
 
@@ -52,14 +52,18 @@ export class Anchors {
   }
 
   endDocument(): void {
-    for (const anchor of this.#anchors.values()) this.#warnIfUnused(anchor);
+    for (const anchor of this.#anchors.values()) this.#checkUsed(anchor);
     this.#anchors.clear();
     this.#source = "";
     this.#retainedLength = 0;
   }
 
-  #warnIfUnused(anchor: Anchor | undefined): void {
-    if (anchor?.isIntentional === false) this.#warn(anchor.node.line, UNUSED_ANCHOR);
+  #checkUsed(anchor: Anchor | undefined): void {
+    if (anchor?.isIntentional !== false) return;
+    const { node } = anchor;
+    // In `password: &word`, the anchor takes the whole value.
+    if (node.kind === "plain" && node.text === "") throw new InputError(node.line, UNUSED_ANCHOR);
+    this.#warn(node.line, UNUSED_ANCHOR);
   }
 
   /** Counts an alias expansion against the limits, and throws as soon as one is exceeded. */

@@ -20,19 +20,38 @@ test("text that may have been meant as part of a value causes a warning", async 
     ["pass # secret", "pass", comment],
     ["pass  #secret", "pass", comment],
     ["12 #secret", "12", comment],
-    ["#secret", "", comment],
     ["#secret\n    more", "more", comment],
     ["\n    #secret", "", comment],
     ["a\n    #secret", "a", comment],
-    ["!secret abc", "abc", /:2: .* as a tag/],
-    ["! abc", "abc", /:2: .* as a tag/],
+    ["|", "", /:2: .* but none follows/],
     ["&secret def", "def", /:2: .* as an anchor/],
-    ["&secret", "", /:2: .* as an anchor/],
     ["one\n    two\n\n    three", "one two\nthree", /:2: .* joined with spaces/],
   ];
   for (const [text, value, warning] of cases) {
     await assertRead(withValue(text), { a: value }, warning);
   }
+});
+
+test("a value that YAML would lose is rejected, wherever it stands", async () => {
+  const tags = [
+    "!secret",
+    "!!secret",
+    "!<secret>",
+    "!",
+    "! abc",
+    "!secret abc",
+    '!secret "a"',
+    "!secret [a]",
+    "!!int",
+  ];
+  for (const value of [...tags, "&secret", "#secret", ">5"]) {
+    await assertRejected(withValue(value), /:2: .* in quotes/);
+    for (const text of [`a:\n  b: ${value}\nc: 1\n`, `a:\n  - ${value}\n`]) {
+      await assertRejected(text, /:2: .* in quotes/, { prefix: "" });
+    }
+  }
+  await assertRejected("a: 1\n!secret b: 1\n", /:2: .* as a tag/, { prefix: "" });
+  await assertKeys("a: &none\nb: *none\n", { a: "", b: "" }, { prefix: "" });
 });
 
 test("indentation with no-break spaces causes a warning", async () => {
@@ -78,6 +97,9 @@ test("syntax that drops nothing is accepted", async () => {
     [" # none", ""],
     ["b\n# comment\n  # comment", "b"],
     ["!!str 1", "1"],
+    ["!!int 1", "1"],
+    ["!!str", ""],
+    ["! '1'", "1"],
     ["!!binary w6k=", "é"],
     ["| # comment\n    # text\n    - x\n    ---", "# text\n- x\n---\n"],
     ["|+\n    x\n", "x\n\n"],
