@@ -4,6 +4,7 @@ import { readFileSync, renameSync, statSync } from "node:fs";
 import { request } from "node:https";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { Auth } from "@kvorum/proto";
 import { TestCa } from "../../packages/server/src/tls/testing/test-ca.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import { waitFor } from "../harness/wait-for.ts";
@@ -102,6 +103,27 @@ test("the JSON gateway, the v2 API and /diagnosis", async () => {
   await expectRecord('role.add success ann v2 {"role":"r"}');
   assert.equal(await send("GET", "/diagnosis", { auth: basic("ann", `${SECRET}!`) }), 401);
   await expectRecord("login denied ann http");
+});
+
+test("a deletion that a protection denies is recorded on every protocol", async () => {
+  for (const key of ["/app/safe/1", "/app/safe/2"]) await ctl.out("put", key, "x");
+  await ctl.out("protect", "set", "/app/safe/", "--max-deletes=1");
+  await asApp("del", "--prefix", "/app/safe/");
+  await expectRecord('kv.delete denied app grpc {"key":"/app/safe/"');
+  assert.equal(await send("DELETE", "/v2/keys/app/safe?recursive=true", {}), 403);
+  await expectRecord('v2.request denied app v2 {"method":"DELETE","path":"/v2/keys/app/safe"}');
+  const { token } = await deployment.root.call(Auth.authenticate, {
+    name: "ann",
+    password: SECRET,
+  });
+  const body = JSON.stringify({ key: btoa("/app/safe/"), range_end: btoa("/app/safe0") });
+  await send("POST", "/v3/kv/deleterange", { body, auth: token });
+  await expectRecord('kv.delete denied ann json {"key":"/app/safe/"');
+});
+
+test("the v2 API's refusal to change the root user is recorded", async () => {
+  assert.equal(await send("DELETE", "/v2/auth/users/root", { auth: basic("ann", SECRET) }), 403);
+  await expectRecord('v2.request denied ann v2 {"method":"DELETE","path":"/v2/auth/users/root"}');
 });
 
 test("a limit is recorded, and applies to the v2 API", async () => {

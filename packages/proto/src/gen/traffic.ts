@@ -1451,6 +1451,8 @@ export interface LimitState {
   delayed: number;
   rejected: number;
   reported: number;
+  /** True if the limit has rejected a request in the last minute. Since 0.5.0. */
+  rejecting: boolean;
 }
 
 export const LimitState: MessageType<LimitState> = {
@@ -1465,6 +1467,7 @@ export const LimitState: MessageType<LimitState> = {
     { name: "delayed", localName: "delayed", number: 2, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "rejected", localName: "rejected", number: 3, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "reported", localName: "reported", number: 4, kind: "uint64", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "rejecting", localName: "rejecting", number: 5, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -1474,6 +1477,7 @@ function emptyLimitState(): LimitState {
     delayed: 0,
     rejected: 0,
     reported: 0,
+    rejecting: false,
   };
 }
 
@@ -1486,6 +1490,7 @@ function createLimitState(init?: Partial<LimitState>): LimitState {
     delayed: init.delayed ?? 0,
     rejected: init.rejected ?? 0,
     reported: init.reported ?? 0,
+    rejecting: init.rejecting ?? false,
   };
 }
 
@@ -1508,6 +1513,10 @@ function writeLimitState(m: LimitState, w: BinaryWriter): void {
     w.byte(32);
     w.uint64Number(m.reported);
   }
+  if (m.rejecting) {
+    w.byte(40);
+    w.bool(m.rejecting);
+  }
 }
 
 function readLimitState(r: BinaryReader, end: number, target?: LimitState): LimitState {
@@ -1527,6 +1536,9 @@ function readLimitState(r: BinaryReader, end: number, target?: LimitState): Limi
         break;
       case 32:
         m.reported = r.uint64Number();
+        break;
+      case 40:
+        m.rejecting = r.bool();
         break;
       default:
         r.skip(tag);

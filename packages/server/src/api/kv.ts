@@ -76,7 +76,7 @@ async function streamRange(
   { call, sink }: ResponseStream<RangeStreamResponse>,
 ): Promise<void> {
   for await (const chunk of chunks) {
-    if (!sink.writeEncoded(encodeChunk(headers.completeExisting(chunk)))) {
+    if (!sink.writeEncoded(encodeChunk(headers.completeExisting(chunk)), chunk)) {
       await waitForWritable(call, sink);
     }
     if (call.isCanceled) return;

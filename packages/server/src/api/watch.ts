@@ -66,7 +66,7 @@ class WatchSession implements RequestReceiver<WatchRequest> {
     this.#sink = sink;
     this.#watchers = this.#member.openWatchStream({
       send: (response, encoded) =>
-        encoded === undefined ? sink.write(response) : sink.writeEncoded(encoded),
+        encoded === undefined ? sink.write(response) : sink.writeEncoded(encoded, response),
     });
     sink.onDrain(() => this.#resume());
     call.onCancel(() => this.#close());

@@ -162,8 +162,8 @@ class ObservedSink implements ResponseSink<unknown> {
     return this.#sink.write(response);
   }
 
-  writeEncoded(response: Uint8Array | LongMessage): boolean {
-    return this.#sink.writeEncoded(response);
+  writeEncoded(response: Uint8Array | LongMessage, content?: unknown): boolean {
+    return this.#sink.writeEncoded(response, content);
   }
 
   onDrain(listener: () => void): void {

@@ -135,7 +135,7 @@ export class Gateway {
     const sink: JsonSink = new JsonSink(response, method, {
       getSlicer,
       onError: (error) => void this.#options.errorToStatus(error),
-      onMessage: (bytes) => call.sending(bytes),
+      onMessage: (bytes, content) => call.sending(bytes, content),
       onEnd: (status) => call.markEnded(status),
     });
     const call: HttpCall = new HttpCall({
@@ -188,7 +188,7 @@ export class Gateway {
       complete === undefined ? response : complete(response),
     );
     call.exchange = { request, response, responseBytes: encoded.length };
-    if (call.isOpen) sink.respond(encoded);
+    if (call.isOpen) sink.respond(encoded, response);
     // The call lives until the client has read the response.
     call.exchange = undefined;
   }

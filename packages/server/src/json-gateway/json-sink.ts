@@ -23,7 +23,7 @@ export interface JsonSinkOptions {
   readonly getSlicer: () => Slicer;
   readonly onError: (error: unknown) => void;
   /** Called with the length of each encoded message before it is written. */
-  readonly onMessage: (bytes: number) => void;
+  readonly onMessage: (bytes: number, content: unknown) => void;
   /** Called before the response ends. */
   readonly onEnd: (status: RpcError | undefined) => void;
 }
@@ -59,12 +59,12 @@ export class JsonSink implements ResponseSink<unknown> {
   }
 
   write(message: unknown): boolean {
-    return this.writeEncoded(this.#method.responseType.encode(message));
+    return this.writeEncoded(this.#method.responseType.encode(message), message);
   }
 
-  writeEncoded(message: Uint8Array | LongMessage): boolean {
+  writeEncoded(message: Uint8Array | LongMessage, content?: unknown): boolean {
     if (this.#hasEnded) return false;
-    this.#options.onMessage(message.length);
+    this.#options.onMessage(message.length, content);
     if (!this.#response.headersSent) this.#response.writeHead(200, JSON_TYPE);
     if (this.#queue.length === 0 && message.length <= INLINE_BYTES_MAX) {
       return this.delivery.write([...this.#line(message)].join(""));
@@ -90,9 +90,9 @@ export class JsonSink implements ResponseSink<unknown> {
   }
 
   /** Sends the response to a unary call. `message` is in wire format. */
-  respond(message: Uint8Array | LongMessage): void {
+  respond(message: Uint8Array | LongMessage, content?: unknown): void {
     if (this.#hasEnded) return;
-    this.#options.onMessage(message.length);
+    this.#options.onMessage(message.length, content);
     const chunks = wireToJson(this.#method.responseType, message);
     if (message.length <= INLINE_BYTES_MAX) return this.#send(200, [...chunks].join(""), undefined);
     this.#lastLine = "";

@@ -147,9 +147,9 @@ export abstract class ServerCall extends BaseCall implements Expiring {
   }
 
   /** Sends one message, preceded by the headers if they have not been sent yet. */
-  protected send(message: Uint8Array | LongMessage): void {
+  protected send(message: Uint8Array | LongMessage, content?: unknown): void {
     if (!this.#hasSentHeaders) this.sendInitialMetadata();
-    this.meter?.sent(message.length);
+    this.meter?.sent(message.length, content);
     this.counts.responses += 1;
     this.counts.responseBytes += message.length;
     const mayGzip = this.request.isGzip && shouldGzip(message);

@@ -50,8 +50,8 @@ export interface CallClient {
 export interface CallMeter {
   /** Empty if the client is not known as a user. */
   readonly user: string;
-  /** Receives the size of each response message. */
-  sent(bytes: number): void;
+  /** Receives the size of each response message, and the object with its keys, before the message is sent. */
+  sent(bytes: number, content?: unknown): void;
 }
 
 /**
@@ -113,8 +113,8 @@ export interface Call extends ReadMemory {
 export interface ResponseSink<Response> {
   /** Returns false when the sink is above its high-water mark (or has ended): wait for `onDrain` or `onCancel`. */
   write(message: Response): boolean;
-  /** Like `write`, for an encoded message. The caller must not modify the message afterwards. */
-  writeEncoded(message: Uint8Array | LongMessage): boolean;
+  /** Like `write`, for an encoded message. The caller must not modify the message afterwards. `content` is for the meter. */
+  writeEncoded(message: Uint8Array | LongMessage, content?: unknown): boolean;
   /** Sets the single drain listener, which is called each time the sink drops below half its high-water mark. */
   onDrain(listener: () => void): void;
   /** Ends the call with OK or the given status, after all previous writes. Idempotent. */

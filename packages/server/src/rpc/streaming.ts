@@ -74,12 +74,15 @@ export class StreamingCall
   }
 
   write(message: unknown): boolean {
-    return this.isOpen && this.writeEncoded(this.#registration.method.responseType.encode(message));
+    return (
+      this.isOpen &&
+      this.writeEncoded(this.#registration.method.responseType.encode(message), message)
+    );
   }
 
-  writeEncoded(message: Uint8Array | LongMessage): boolean {
+  writeEncoded(message: Uint8Array | LongMessage, content?: unknown): boolean {
     if (!this.isOpen) return false;
-    this.send(message);
+    this.send(message, content);
     if (this.bufferedBytes >= this.#highWaterMark) this.#needsDrain = true;
     return !this.#needsDrain;
   }

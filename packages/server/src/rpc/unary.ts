@@ -159,7 +159,7 @@ export class UnaryCall
     }
     this.#response = response;
     this.#responseBytes = message.length;
-    this.send(message);
+    this.send(message, response);
     this.finish();
     // The stream references this call until everything is sent, so drop the messages now.
     this.#decoded = undefined;

@@ -1,5 +1,6 @@
 /** Token buckets for the limits. They are local: each member enforces a limit on the requests that it receives. */
 import { Limit_Mode as Mode } from "@kvorum/proto";
+import { requestBytesUnder, responseBytesUnder } from "./prefix-bytes.ts";
 import { isWithinPrefix, overlapsPrefix, type RequestRange } from "./request-ranges.ts";
 import type { TargetedLimit, TrafficRules } from "../state/traffic-rules.ts";
 
@@ -15,6 +16,7 @@ export class ActiveLimit {
   delayed = 0;
   rejected = 0;
   reported = 0;
+  lastRejectedMs: number = -Infinity;
   lastLoggedMs: number = -Infinity;
   /** Charged in advance, or concurrent requests would all pass before the first response is counted. */
   expectedResponseBytes = 0;
@@ -57,6 +59,24 @@ export class ActiveLimit {
 
   observeResponse(bytes: number): void {
     this.expectedResponseBytes += (bytes - this.expectedResponseBytes) * RESPONSE_SMOOTHING;
+  }
+
+  /** Returns how many of a request's bytes count toward this limit. */
+  requestShare(ranges: readonly RequestRange[], bytes: number): number {
+    return this.#countsAll(ranges)
+      ? bytes
+      : requestBytesUnder(this.limit.target.prefix, ranges, bytes);
+  }
+
+  /** Returns how many of a response's bytes count toward this limit. */
+  responseShare(ranges: readonly RequestRange[], bytes: number, content: unknown): number {
+    return this.#countsAll(ranges) ? bytes : responseBytesUnder(this.limit.target.prefix, content);
+  }
+
+  #countsAll(ranges: readonly RequestRange[]): boolean {
+    const { bytesPerSecond, target } = this.limit;
+    if (bytesPerSecond === 0 || target.user !== "") return true;
+    return ranges.every((range) => isWithinPrefix(range, target.prefix));
   }
 }
 

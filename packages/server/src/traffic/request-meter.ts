@@ -57,8 +57,8 @@ export class RequestMeter implements CallMeter {
   /** Undefined until the first request. */
   #kind: RequestKind | undefined = undefined;
   #isOperatorLogin = false;
-  #prepaid: (readonly [limit: ActiveLimit, bytes: number])[] | undefined = undefined;
-  #sentBytes = 0;
+  /** For each limit on bytes, what the response was charged in advance, and what it has used. */
+  #prepaid: Map<ActiveLimit, { readonly bytes: number; sentBytes: number }> | undefined = undefined;
 
   constructor(control: MeterContext, connection: TrackedConnection) {
     this.#control = control;
@@ -140,7 +140,7 @@ export class RequestMeter implements CallMeter {
   }
 
   /** Counts a response. */
-  sent(bytes: number): void {
+  sent(bytes: number, content?: unknown): void {
     const { connection, ranges, user } = this;
     const { usage, limiter, clock } = this.#control;
     const row = connection.rowOf(user, usage);
@@ -148,11 +148,13 @@ export class RequestMeter implements CallMeter {
     row.ms += bytes * BYTE_MS;
     usage.addToKeys(ranges, 0, bytes, bytes * BYTE_MS);
     connection.bytes += bytes;
-    this.#sentBytes += bytes;
     const kind = this.#kind;
     const isLimited = kind === "read" || kind === "write" || kind === "watch" || kind === "control";
     for (const limit of isLimited ? limiter.match(user, ranges) : NO_LIMITS) {
-      limit.takeBytes(clock.monotonicMs(), bytes);
+      const share = limit.responseShare(ranges, bytes, content);
+      limit.takeBytes(clock.monotonicMs(), share);
+      const prepaid = this.#prepaid?.get(limit);
+      if (prepaid !== undefined) prepaid.sentBytes += share;
     }
   }
 
@@ -186,9 +188,9 @@ export class RequestMeter implements CallMeter {
     if (connection.longCalls.size > 0) connection.longCalls.delete(this);
     if (this.#kind === undefined) void this.admit("health", NO_RANGES, 0);
     if (this.#prepaid === undefined) return;
-    for (const [limit, bytes] of this.#prepaid) {
+    for (const [limit, { bytes, sentBytes }] of this.#prepaid) {
       limit.takeBytes(this.#control.clock.monotonicMs(), -bytes);
-      limit.observeResponse(this.#sentBytes);
+      limit.observeResponse(sentBytes);
     }
   }
 
@@ -212,13 +214,17 @@ export class RequestMeter implements CallMeter {
     const { isAdmitted, wait } = throttle.check(limits, {
       user: this.user,
       address,
+      ranges: this.ranges,
       bytes,
       isLogin,
     });
     if (isAdmitted && (this.#kind === "read" || this.#kind === "write")) {
       for (const limit of limits.filter((active) => active.limit.bytesPerSecond > 0)) {
         limit.takeBytes(clock.monotonicMs(), limit.expectedResponseBytes);
-        (this.#prepaid ??= []).push([limit, limit.expectedResponseBytes]);
+        (this.#prepaid ??= new Map()).set(limit, {
+          bytes: limit.expectedResponseBytes,
+          sentBytes: 0,
+        });
       }
     }
     return wait;

@@ -6,6 +6,8 @@ import { asBuffer, compareBytes, keyToBytes, prefixEnd } from "../lib/bytes.ts";
 export interface RequestRange {
   readonly key: Uint8Array;
   readonly rangeEnd?: Uint8Array | undefined;
+  /** The value that is put or compared. */
+  readonly value?: Uint8Array | undefined;
   /** The lease that a put attaches. */
   readonly lease?: bigint | undefined;
 }
@@ -18,7 +20,7 @@ const PREFIX = new RegExp(`^/?(?:[^/:]+[/:]){1,${PREFIX_SEGMENTS}}|^\\D+(?=\\d)|
 
 /** Returns the ranges of the comparisons and of both branches, at any depth. */
 export function txnRanges(txn: TxnRequest, ranges: RequestRange[] = []): RequestRange[] {
-  for (const { key, rangeEnd } of txn.compare) ranges.push({ key, rangeEnd });
+  for (const { key, rangeEnd, value } of txn.compare) ranges.push({ key, rangeEnd, value });
   for (const branch of [txn.success, txn.failure]) {
     for (const op of branch) {
       const range = op.requestPut ?? op.requestRange ?? op.requestDeleteRange;

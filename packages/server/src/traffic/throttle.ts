@@ -8,6 +8,7 @@ import type { Clock, Log } from "../env/env.ts";
 import { Reply } from "../lib/reply.ts";
 import { counter, gauge, labels, type MetricFamily } from "../metrics/metric-family.ts";
 import type { ActiveLimit } from "./rate-limiter.ts";
+import type { RequestRange } from "./request-ranges.ts";
 
 export const DELAY_MS_MAX = 500;
 export const HELD_REQUESTS_MAX = 8192;
@@ -21,6 +22,7 @@ type Outcome = "delayed" | "rejected" | "reported";
 export interface LimitedRequest {
   readonly user: string;
   readonly address: string;
+  readonly ranges: readonly RequestRange[];
   readonly bytes: number;
   readonly isLogin: boolean;
 }
@@ -62,7 +64,7 @@ export class Throttle {
       const bucket = bucketOf(limit);
       if (!limit.isEnforced && bucket.waitMs(nowMs) > 0) this.#count("reported", limit, request);
       else bucket.takeRequest(nowMs);
-      bucket.takeBytes(nowMs, bytes);
+      bucket.takeBytes(nowMs, limit.requestShare(request.ranges, bytes));
     }
     if (strictest === undefined) return { isAdmitted: true, wait: undefined };
     this.#count("delayed", strictest, request);
@@ -116,6 +118,7 @@ export class Throttle {
     this.#counts[outcome]++;
     active[outcome]++;
     const nowMs = this.#clock.monotonicMs();
+    if (outcome === "rejected") active.lastRejectedMs = nowMs;
     if (nowMs - active.lastLoggedMs < LOG_INTERVAL_MS) return;
     active.lastLoggedMs = nowMs;
     const { target } = active.limit;

@@ -31,6 +31,9 @@ import { type Accounts, TrafficControl } from "./traffic-control.ts";
 import type { Credentials } from "../member/interfaces.ts";
 import type { ServiceOptions } from "../member/services/service-options.ts";
 
+/** How long after its last rejection a limit is reported as rejecting. */
+const REJECTING_MS = 60_000;
+
 export interface TrafficServiceOptions extends ServiceOptions, Pick<Env, "clock" | "log"> {
   /** Throws an `EtcdError` for invalid credentials. */
   readonly resolveCaller: (credentials: Credentials) => Caller;
@@ -96,8 +99,16 @@ export class TrafficService {
   async limitList(getCaller: GetCaller): Promise<LimitListResponse> {
     await this.#catchUp();
     this.#options.state.auth.checkRoot(getCaller());
-    const limits = this.control.limiter.all.map(({ limit, delayed, rejected, reported }) =>
-      LimitState.create({ limit, delayed, rejected, reported }),
+    const sinceMs = this.control.clock.monotonicMs() - REJECTING_MS;
+    const limits = this.control.limiter.all.map(
+      ({ limit, delayed, rejected, reported, lastRejectedMs }) =>
+        LimitState.create({
+          limit,
+          delayed,
+          rejected,
+          reported,
+          rejecting: lastRejectedMs > sinceMs,
+        }),
     );
     return LimitListResponse.create({ limits });
   }

@@ -6,6 +6,7 @@
 import { KeyValue, RangeResponse, type ResponseHeader } from "@kvorum/proto";
 import { EMPTY } from "../../lib/bytes.ts";
 import type { LongMessage } from "../../lib/long-message.ts";
+import { lengthDelimitedBytes } from "../change.ts";
 import type { RecordBuffer } from "../records/record-buffer.ts";
 import { RangeMessage } from "./range-message.ts";
 
@@ -38,7 +39,18 @@ export class LargeRangeResponse implements RangeResponse {
 
   /** The response must not be empty. */
   get lastKey(): Uint8Array {
-    return KeyValue.decode(this.#records.at(this.#records.size - 1)).key;
+    return this.keyAt(this.size - 1);
+  }
+
+  keyAt(index: number): Uint8Array {
+    return KeyValue.decode(this.#records.at(index)).key;
+  }
+
+  /** Wire size of `kvs.slice(start, end)`. */
+  bytesBetween(start: number, end: number): number {
+    let bytes = 0;
+    for (let at = start; at < end; at++) bytes += lengthDelimitedBytes(this.#records.lengthAt(at));
+    return bytes;
   }
 
   get size(): number {

@@ -21,26 +21,26 @@ const OP_TXN = 0x22;
 
 type Part = Uint8Array | LongMessage;
 
-class LargeDeleteResponse implements DeleteRangeResponse {
+export class LargeDeleteResponse implements DeleteRangeResponse {
   header: ResponseHeader | undefined;
   readonly deleted: number;
-  readonly #previous: LargeRangeResponse;
+  readonly previous: LargeRangeResponse;
 
   constructor({ header, deleted }: DeleteRangeResponse, previous: LargeRangeResponse) {
     this.header = header;
     this.deleted = deleted;
-    this.#previous = previous;
+    this.previous = previous;
   }
 
   /** Decoded on first use. */
   get prevKvs(): KeyValue[] {
-    return this.#previous.kvs;
+    return this.previous.kvs;
   }
 
   encode(): LongMessage {
     const { header, deleted } = this;
     const head = DeleteRangeResponse.encode({ header, deleted, prevKvs: [] });
-    return this.#previous.encodeRecords(head, DELETE_PREV_KVS);
+    return this.previous.encodeRecords(head, DELETE_PREV_KVS);
   }
 }
 

@@ -18,7 +18,7 @@ export class ProtectedPrefixError extends EtcdError {
     super(
       GrpcCode.FailedPrecondition,
       `${PROTECTED_PREFIX_MESSAGE} ${quote(prefix)} allows one request to delete at most ${keysMax} of its keys, ` +
-        "so nothing was changed: delete fewer, or raise the limit with kvorumctl protect PREFIX --max-deletes N",
+        "so nothing was changed: delete fewer, or raise the limit with kvorumctl protect set PREFIX --max-deletes N",
     );
   }
 }

@@ -2,7 +2,7 @@
 import { isUtf8 } from "node:buffer";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { type KeyRange, toKeyRange } from "@kvorum/proto";
+import { type KeyRange, PROTECTED_PREFIX_MESSAGE, toKeyRange } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
 import { keyToBytes } from "../../lib/bytes.ts";
 import type { ReadMemory } from "../../lib/read-memory.ts";
@@ -204,7 +204,7 @@ export class V2Http {
       await this.#sendListing(body, exchange);
     } else {
       const text = `${JSON.stringify(body)}\n`;
-      meter?.sent(text.length);
+      meter?.sent(text.length, body);
       sendResponse(response, status, { ...JSON_TYPE, ...allHeaders }, text);
     }
   }
@@ -212,8 +212,11 @@ export class V2Http {
   async #sendListing(body: object, exchange: Exchange): Promise<void> {
     const { client, credentials, response, delivery } = exchange;
     const slicer = this.#options.slicerFor(client, credentials);
+    // The keys of the whole listing are counted with its first chunk.
+    let content: object | undefined = body;
     for await (const text of slicedText(jsonChunks(body, "\n"), slicer)) {
-      exchange.meter?.sent(text.length);
+      exchange.meter?.sent(text.length, content);
+      content = undefined;
       if (!delivery.write(text)) await waitForDrain(response);
       if (response.destroyed) return;
     }
@@ -230,7 +233,7 @@ export class V2Http {
     try {
       for await (const event of events) {
         const line = `${JSON.stringify(event)}\n`;
-        meter?.sent(line.length);
+        meter?.sent(line.length, event);
         if (!delivery.write(line)) await waitForDrain(response);
       }
     } finally {
@@ -251,11 +254,17 @@ function describeRequest(method: string, path: string): ["read" | "write" | "adm
 
 function reportDenial(
   { method = "", url = "" }: IncomingMessage,
-  { status }: V2Response,
+  { status, body }: V2Response,
   { audit }: Exchange,
 ): void {
+  if (audit === undefined || (status !== 401 && status !== 403)) return;
   // The query may hold a value.
-  if (status === 401) audit?.onDenied(method, url.split("?", 1)[0]!, "insufficient credentials");
+  const deny = (reason: string): void => audit.onDenied(method, url.split("?", 1)[0]!, reason);
+  if (status === 401) return deny("insufficient credentials");
+  // Status 403 also reports mistakes, such as writing to a directory.
+  if (body instanceof TreeError) {
+    if (body.subject.startsWith(PROTECTED_PREFIX_MESSAGE)) deny(body.subject);
+  } else if (url.startsWith("/v2/auth/")) deny("the root user or role cannot be changed");
 }
 
 /** Yields the `JSON.stringify` output for a listing in chunks of at most one node each, followed by `end`. */
