@@ -117,7 +117,7 @@ test("a bulk copy backs off under a limit, and completes", async () => {
 
 test("a bulk move out of a protected prefix is refused as a whole", async () => {
   await fill("/app/safe/", 300);
-  await ctl.out("protect", "/app/safe/", "--max-deletes=200");
+  await ctl.out("protect", "set", "/app/safe/", "--max-deletes=200");
   assert.match(await ctl.out("protect", "list"), /^\/app\/safe\/ +200$/m);
   const move = ["mv", "--prefix", "/app/safe/", "/app/moved/"];
   const refusal = /^Error: this deletes 300 keys .*nothing was changed.*--max-deletes 300\n$/;

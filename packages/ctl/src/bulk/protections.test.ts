@@ -30,7 +30,7 @@ async function check(store: Store, ...parts: [Action, string, number][]): Promis
 test("the deletions of a plan count together, although each of its transactions would pass", async () => {
   await assert.rejects(
     check(protectedStore, ["delete", "/a/", 201]),
-    /201 keys under the protected prefix \/a\/, which allows 200; nothing was changed;.* protect \/a\/ --max-deletes 201$/,
+    /201 keys under the protected prefix \/a\/, which allows 200; nothing was changed;.* protect set \/a\/ --max-deletes 201$/,
   );
 });
 

@@ -40,7 +40,7 @@ export async function checkDeletions(
   const exceeded = tallies.find(({ count, keysMax }) => count > keysMax);
   if (exceeded === undefined) return;
   const { prefix, count, keysMax } = exceeded;
-  const remedy = formatCommand("protect", [fromBytes(prefix)], `--max-deletes ${count}`);
+  const remedy = formatCommand("protect set", [fromBytes(prefix)], `--max-deletes ${count}`);
   const text =
     `this deletes ${count} keys under the protected prefix ${formatPrefix(prefix)}, which allows ${keysMax}; ` +
     `${outcome}; if it is intended, first run as root: ${remedy}`;

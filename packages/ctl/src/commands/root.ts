@@ -84,6 +84,7 @@ export const ROOT: CommandSpec = {
     migrate,
     traffic.top,
     traffic.client,
+    traffic.block,
     traffic.limit,
     traffic.protect,
     dropIn,

@@ -40,7 +40,16 @@ const WATCH_VARIABLES = ["ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END"];
 const DIAGNOSTIC_COMMANDS = ["status", "doctor", "ui", "cluster rescue"];
 
 /** These commands need a quorum only for a password login. */
-const MEMBER_LOCAL_COMMANDS = ["top", "client list", "client kill", "client unblock", "limit list"];
+const MEMBER_LOCAL_COMMANDS = [
+  "top",
+  "client list",
+  "client kill",
+  "client unblock",
+  "block set",
+  "block unset",
+  "block list",
+  "limit list",
+];
 
 const ENV_CONFLICT_MESSAGE =
   "conflicting environment variable is shadowed by corresponding command-line flag " +

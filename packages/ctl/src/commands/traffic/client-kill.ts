@@ -1,4 +1,4 @@
-/** `client kill` and `client unblock`: close connections on all members, and keep a client out for a while. */
+/** `client kill`, `block set` and `block unset`: close connections on all members, and keep a client out for a while. */
 import type { ClientKillResponse } from "@kvorum/proto";
 import { MILLISECOND } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
@@ -53,7 +53,7 @@ function killReport(answers: Answers): Listing {
       `Closed ${pluralize(count, "connection")} with ${atLeast}${pluralize(watchers, "watcher")}.`,
       ...(blocks.length > 0
         ? blockLines(blocks)
-        : ["Most clients reconnect at once. To keep one out, add --block 10m."]),
+        : ["Most clients reconnect at once. To keep one out, use kvorumctl block set."]),
     ],
     table: () => connectionTable(connections),
     json: () => ({
@@ -147,17 +147,18 @@ async function warnAboutBlock(
   const remaining = responsesOf(lists).flatMap(({ response }) => response.connections);
   if (remaining.some(({ isCaller }) => isCaller)) {
     const own = selection.user === "" ? "address" : "user";
-    io.err(`Warning: the block covers your own ${own}; kvorumctl client unblock still works\n`);
+    io.err(`Warning: the block covers your own ${own}; kvorumctl block unset still works\n`);
   }
 }
 
-export const clientKill: Command = async (context) => {
+/** `blockFlag` names the flag with the duration of the block. */
+async function closeConnections(context: CommandContext, blockFlag: string): Promise<undefined> {
   const { flags } = context;
   const given = parseClientSelection(context, true);
-  const blockMs = Math.ceil(flags.number("block") / MILLISECOND);
-  if (flags.changed("block") && (blockMs <= 0 || blockMs > BLOCK_MS_MAX)) {
+  const blockMs = Math.ceil(flags.number(blockFlag) / MILLISECOND);
+  if (flags.changed(blockFlag) && (blockMs <= 0 || blockMs > BLOCK_MS_MAX)) {
     throw badArguments(
-      "--block must be above 0 and at most 1h; for longer, use kvorumctl limit set",
+      `--${blockFlag} must be above 0 and at most 1h; for longer, use kvorumctl limit set`,
     );
   }
   await prepareChange(context, killReport([]));
@@ -171,7 +172,11 @@ export const clientKill: Command = async (context) => {
   if (blockMs > 0) await warnAboutBlock(context, members, selection, answers);
   const rest = "the client may still be served";
   return finish(context, answers, { report: killReport(answers), noMatch: NO_MATCH, rest });
-};
+}
+
+export const clientKill: Command = (context) => closeConnections(context, "block");
+
+export const blockSet: Command = (context) => closeConnections(context, "for");
 
 function unblockReport(answers: Answers): Listing {
   const blocks = blocksOf(responsesOf(answers));
@@ -182,7 +187,7 @@ function unblockReport(answers: Answers): Listing {
   };
 }
 
-export const clientUnblock: Command = async (context) => {
+export const blockUnset: Command = async (context) => {
   const selection = parseClientSelection(context, true);
   if (hasPort(selection.address)) {
     throw badArguments("a block has no port; give only the IP address");
@@ -193,7 +198,7 @@ export const clientUnblock: Command = async (context) => {
   );
   return finish(context, answers, {
     report: unblockReport(answers),
-    noMatch: "no block matches; to list them: kvorumctl client list",
+    noMatch: "no block matches; to list them: kvorumctl block list",
     rest: "the client may still be blocked",
   });
 };

@@ -131,7 +131,7 @@ export function blockLines(
     const line = `${client} is blocked on ${members} for ${formatDuration(seconds * 1000 * MILLISECOND)}`;
     const lacking = expected.filter((name) => !group.some(({ member }) => member === name));
     if (lacking.length === 0) return line;
-    return `${line}, but not on ${lacking.join(", ")}; a restart ends a block, so repeat kvorumctl client kill --block`;
+    return `${line}, but not on ${lacking.join(", ")}; a restart ends a block, so repeat kvorumctl block set`;
   });
 }
 

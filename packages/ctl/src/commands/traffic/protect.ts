@@ -1,7 +1,8 @@
-/** `protect`, `protect list` and `protect remove`: manage the prefixes that are protected from mass deletion. */
+/** `protect set`, `unset` and `list`: manage the prefixes that are protected from mass deletion. */
 import type { Protection } from "@kvorum/proto";
 import { toBytes } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
+import { leafCommand } from "../../grammar/command-spec.ts";
 import { prefixRange } from "../../input/key-range.ts";
 import { formatKeyCount, formatPrefix, textField } from "../../printers/format-key.ts";
 import type { Listing } from "../../report.ts";
@@ -13,15 +14,16 @@ import { awaitRuleResponse, LOOKUP_OPTIONS } from "./rules.ts";
 /** Words that are more likely a mistyped subcommand than a prefix. */
 const MISTYPED: ReadonlyMap<string, string> = new Map([
   ...["ls", "show"].map((word) => [word, "list"] as const),
-  ...["rm", "unset", "delete", "del"].map((word) => [word, "remove PREFIX"] as const),
+  ...["rm", "delete", "del"].map((word) => [word, "unset PREFIX"] as const),
 ]);
 
 function protectionJson({ prefix, keysMax }: Protection): Readonly<Record<string, unknown>> {
   return { ...textField("prefix", prefix), maxDeletes: keysMax };
 }
 
+/** `protect PREFIX` is short for `protect set PREFIX`. */
 export const protect: Command = async (context) => {
-  const { args, dashIndex, flags, io } = context;
+  const { args, dashIndex } = context;
   const [text] = args;
   const meant = dashIndex === 0 ? undefined : MISTYPED.get(text ?? "");
   if (meant !== undefined) {
@@ -30,7 +32,18 @@ export const protect: Command = async (context) => {
     );
   }
   if (text === undefined || args.length > 1) {
-    throw badArguments("protect takes one prefix ('' for all keys), or the command list or remove");
+    throw badArguments(
+      "protect takes one prefix ('' for all keys), or the command set, unset or list",
+    );
+  }
+  return protectSet(context);
+};
+
+export const protectSet: Command = async (context) => {
+  const { args, flags, io } = context;
+  const [text] = args;
+  if (text === undefined || args.length > 1) {
+    throw badArguments("protect set takes one prefix ('' for all keys)");
   }
   const protection = { prefix: toBytes(text), keysMax: flags.number("max-deletes") };
   if (protection.keysMax < 1) throw badArguments("--max-deletes must be at least 1");
@@ -50,10 +63,10 @@ export const protect: Command = async (context) => {
   return report;
 };
 
-export const protectRemove: Command = async (context) => {
+export const protectUnset: Command = async (context) => {
   const [text] = context.args;
   if (text === undefined || context.args.length > 1) {
-    throw badArguments("protect remove takes one prefix");
+    throw badArguments(`protect ${leafCommand(context.path).name} takes one prefix`);
   }
   const prefix = toBytes(text);
   const report: Listing = {

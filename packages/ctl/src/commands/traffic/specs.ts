@@ -1,4 +1,5 @@
-import type { CommandSpec } from "../../grammar/command-spec.ts";
+import { SECOND } from "@kvorum/proto/go";
+import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
 
 const group = "Cluster maintenance commands";
 
@@ -36,6 +37,69 @@ clients and the keys that you may read are listed. Not supported by etcd servers
 
 const CLIENT_SELECTORS = { user: "user", address: undefined, connection: undefined } as const;
 
+const YES: FlagSpec = {
+  name: "yes",
+  shorthand: "y",
+  kind: "bool",
+  usage: "skip the confirmation prompt",
+};
+
+const blockUnset: CommandSpec = {
+  name: "unset",
+  use: "unset [user <name>] [address <ip>]",
+  short: "End a block before it expires",
+  example: `  kvorumctl block unset user batch`,
+  extension: true,
+  selectors: { user: "user", address: undefined },
+  load: async () => (await import("./client-kill.ts")).blockUnset,
+};
+
+export const block: CommandSpec = {
+  name: "block",
+  use: "block <subcommand>",
+  short: "Keep a client out for a while",
+  long: "Keep a client out for a while. Changes need the root role. Not supported by etcd servers.",
+  example: `  kvorumctl block set user batch --for 10m
+  kvorumctl block list`,
+  group,
+  extension: true,
+  commands: [
+    {
+      name: "set",
+      use: "set [user <name>] [address <ip[:port]>] [connection <member/id>]",
+      short: "Close a client's connections and reject its requests",
+      long: `Close a client's connections on all members, and reject its requests, including lease renewals. A connection
+stands for all connections of its user at its address. A member forgets its blocks when it restarts.
+
+Fails if a member could not be asked. On a terminal, asks for confirmation if more than one client matches.`,
+      example: `  # Keep one host of a user out for half an hour
+  kvorumctl block set user batch address 10.0.0.7 --for 30m`,
+      extension: true,
+      selectors: CLIENT_SELECTORS,
+      flags: [
+        {
+          name: "for",
+          kind: "duration",
+          default: 600 * SECOND,
+          usage: "how long the block lasts, at most 1h",
+        },
+        YES,
+      ],
+      load: async () => (await import("./client-kill.ts")).blockSet,
+    },
+    blockUnset,
+    {
+      name: "list",
+      use: "list",
+      short: "List the blocked clients",
+      long: "List the blocked clients. If a member cannot be asked, the exit code is 7.",
+      example: `  kvorumctl block list`,
+      extension: true,
+      load: async () => (await import("./block-list.ts")).blockList,
+    },
+  ],
+};
+
 export const client: CommandSpec = {
   name: "client",
   use: "client <subcommand>",
@@ -45,7 +109,7 @@ export const client: CommandSpec = {
 Connections are selected by "user NAME", "address IP[:PORT]" or "connection MEMBER/ID". If several are given,
 all must match. The --user flag is the user that you log in as, and selects nothing.`,
   example: `  kvorumctl client list
-  kvorumctl client kill user batch --block 10m`,
+  kvorumctl client kill user batch`,
   group,
   extension: true,
   commands: [
@@ -78,35 +142,30 @@ connections are listed.`,
       long: `Close the matching connections on all members, with their watches and open calls. Needs the root role.
 Works without a quorum with a client certificate, but a password login needs one.
 
-Most clients reconnect at once. --block makes the members reject their requests for a while. With --block, a
-connection stands for all connections of its user at its address. A member forgets its blocks when it restarts.
+Most clients reconnect at once. To keep one out, use "block set".
 
 Fails if nothing was closed or blocked, or if a member could not be asked. On a terminal, asks for confirmation
 if more than one client matches.`,
       example: `  kvorumctl client kill connection m1/42
-
-  # Keep one host of a user out for ten minutes
-  kvorumctl client kill user batch address 10.0.0.7 --block 10m`,
+  kvorumctl client kill user batch address 10.0.0.7`,
       extension: true,
       selectors: CLIENT_SELECTORS,
       flags: [
         {
           name: "block",
           kind: "duration",
-          usage: "also reject the client's requests for this long, at most 1h",
+          usage: 'also block the client for this long, like "block set --for"',
         },
-        { name: "yes", shorthand: "y", kind: "bool", usage: "skip the confirmation prompt" },
+        YES,
       ],
       load: async () => (await import("./client-kill.ts")).clientKill,
     },
     {
+      ...blockUnset,
       name: "unblock",
       use: "unblock [user <name>] [address <ip>]",
-      short: "End a block before it expires",
+      short: 'Alias of "block unset"',
       example: `  kvorumctl client unblock user batch`,
-      extension: true,
-      selectors: { user: "user", address: undefined },
-      load: async () => (await import("./client-kill.ts")).clientUnblock,
     },
   ],
 };
@@ -131,7 +190,7 @@ export const limit: CommandSpec = {
 replicated, and each member applies the full rate to the requests that it receives.
 
 A request over the limit is delayed briefly, and then rejected with "too many requests". Lease renewals, top,
-client, limit and protect are never limited.`,
+client, block, limit and protect are never limited.`,
       example: `  kvorumctl limit set user batch --requests 100 --bytes 10MB
 
   # Only count the requests that a limit would affect
@@ -179,20 +238,18 @@ counts from its start or the limit's last change. If a member cannot be asked, t
   ],
 };
 
-export const protect: CommandSpec = {
-  name: "protect",
-  use: "protect <prefix>",
+const protectSet: CommandSpec = {
+  name: "set",
+  use: "set <prefix>",
   short: "Protect a prefix from mass deletion",
   long: `Make the members reject any request that would delete more than --max-deletes keys under a prefix, whoever
 sends it. Smaller deletions and lease expiry continue. Needs the root role. Not supported by etcd servers.
 
-kvorumctl's bulk commands count all their deletions together, and refuse before they change anything.
-To protect a prefix named like a command, such as list or rm, put -- before it.`,
-  example: `  kvorumctl protect /registry/
+kvorumctl's bulk commands count all their deletions together, and refuse before they change anything.`,
+  example: `  kvorumctl protect set /registry/
 
   # Allow only single deletions
-  kvorumctl protect /config/ --max-deletes 1`,
-  group,
+  kvorumctl protect set /config/ --max-deletes 1`,
   extension: true,
   completes: ["key"],
   flags: [
@@ -203,8 +260,31 @@ To protect a prefix named like a command, such as list or rm, put -- before it.`
       usage: "the most keys under the prefix that one request may delete",
     },
   ],
+  load: async () => (await import("./protect.ts")).protectSet,
+};
+
+const protectUnset: CommandSpec = {
+  name: "unset",
+  use: "unset <prefix>",
+  short: "Remove the protection of a prefix",
+  example: `  kvorumctl protect unset /registry/`,
+  extension: true,
+  completes: ["key"],
+  load: async () => (await import("./protect.ts")).protectUnset,
+};
+
+export const protect: CommandSpec = {
+  ...protectSet,
+  name: "protect",
+  use: "protect <prefix>",
+  long: `Protect prefixes from mass deletion. Changes need the root role. Not supported by etcd servers.
+
+"protect PREFIX" is an alias of "protect set PREFIX".`,
+  group,
   load: async () => (await import("./protect.ts")).protect,
   commands: [
+    protectSet,
+    protectUnset,
     {
       name: "list",
       use: "list",
@@ -214,13 +294,11 @@ To protect a prefix named like a command, such as list or rm, put -- before it.`
       load: async () => (await import("./protect.ts")).protectList,
     },
     {
+      ...protectUnset,
       name: "remove",
       use: "remove <prefix>",
-      short: "Remove the protection of a prefix",
+      short: 'Alias of "protect unset"',
       example: `  kvorumctl protect remove /registry/`,
-      extension: true,
-      completes: ["key"],
-      load: async () => (await import("./protect.ts")).protectRemove,
     },
   ],
 };

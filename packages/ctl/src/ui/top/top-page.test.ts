@@ -54,3 +54,16 @@ test("a member that hangs is named and asked once, while the others are updated"
   page.onKey("s");
   assert.match(screen()[3] ?? "", /^u0 at/);
 });
+
+test("throttling is shown on a narrow terminal, however busy the other columns are", async () => {
+  const usage = { serverMicros: 1, requests: 1, bytes: 1, watchers: 1, leases: 1, throttled: 1 };
+  const ask = () => Promise.resolve(answer("m1", topResponse(1000, { app: usage })) as never);
+  const page = new TopPage(
+    () => Promise.resolve([{ name: "m1", ask }]),
+    () => undefined,
+  );
+  await page.refresh().then(() => nextTurn());
+  for (const columns of [60, 80]) {
+    assert.match(JSON.stringify(page.panes({ columns, rows: 24 })), /TIME.*THROTTLED\/S/);
+  }
+});

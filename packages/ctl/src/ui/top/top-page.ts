@@ -56,10 +56,10 @@ function toTables(sample: TopSample): readonly Table[] {
   return [...sections, { title: "MEMBER", rows: members }];
 }
 
-/** Shows the measures that fit, first the one that ranks and then those that are not zero. */
+/** Shows the measures that fit: the one that ranks, then those that are not zero, with throttling before its equals. */
 function chooseLayout(total: Load, order: Order, columns: number): Layout {
-  const rank = (measure: Measure): number =>
-    measure === order ? 0 : total[measure.field] > 0 ? 1 : 2;
+  const rank = ({ field }: Measure): number =>
+    field === order.field ? 0 : (total[field] > 0 ? 2 : 4) - Number(field === "throttledPerSecond");
   const chosen = new Set<Measure>();
   let spare = columns - LABEL_WIDTH_MIN - SPARKLINE_WIDTH_MIN - 1;
   for (const measure of MEASURES.toSorted((a, b) => rank(a) - rank(b))) {
