@@ -6,6 +6,7 @@ import { deployment, secret } from "../../packages/ctl/src/kubernetes/testing/ob
 import { connect } from "../client/connect.ts";
 import { runInProcess } from "../golden/programs.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
+import { runCommand } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
 import { Screen } from "./screen.ts";
 import { UiCluster } from "./ui-cluster.ts";
@@ -45,6 +46,22 @@ const DIFFS = [
   `diff ${OLD_FILE} ${NEW_FILE}`,
 ];
 const PREVIEW = `undo --prefix /registry/ --to ${revision} --dry-run --diff`;
+
+test("on a terminal, a format that shows Secrets unmasked warns once", async () => {
+  const countWarnings = async (line: string): Promise<number> => {
+    const args = ["-c", 'stty cols 80; exec "$@"', "sh", ...launcher("kvorumctl"), endpoints];
+    const { stdout, code } = await runCommand("sh", [...args, ...line.split(" ")], { pty: true });
+    assert.equal(code, 0, stdout);
+    return stdout.split("Warning: this format shows").length - 1;
+  };
+  for (const line of [`${DIFFS[0]} -o yaml`, `${DIFFS[1]} -w json`, `${PREVIEW} -o json`]) {
+    assert.equal(await countWarnings(line), 1, line);
+    assert.doesNotMatch((await run(line)).stderr, /Warning/);
+  }
+  for (const line of [`history ${WEB} -o yaml`, `history ${DB} -o yaml --decode=false`]) {
+    assert.equal(await countWarnings(line), 0, line);
+  }
+});
 
 test("get decodes only with --decode, from a cluster or a snapshot file", async () => {
   const kubernetes = {

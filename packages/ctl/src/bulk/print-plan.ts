@@ -11,6 +11,7 @@ import { formatKey, textField } from "../printers/format-key.ts";
 import { loadValueDiff, type ValueDiff } from "../history/value-diff.ts";
 import { colorizeDiffLine } from "../history/format-value.ts";
 import { printStreamed } from "../printers/print-streamed.ts";
+import { loadSecretWarning } from "../session/secret-warning.ts";
 import type { Listing } from "../report.ts";
 import type { Edit, Plan } from "./plan.ts";
 import type { WriteOutcome } from "./write-plan.ts";
@@ -108,8 +109,15 @@ async function* visibleEditBatches(
   }
 }
 
-async function* fieldBatches(plan: Plan, decoder: Decoder | undefined): AsyncGenerator<Fields[]> {
+async function* fieldBatches(
+  context: CommandContext,
+  plan: Plan,
+  decoder: Decoder | undefined,
+): AsyncGenerator<Fields[]> {
+  const showsValues = plan.keepsPrevious && context.flags.string("output") !== "table";
+  const warnIfSecret = showsValues ? await loadSecretWarning(context, "json") : undefined;
   for await (const edits of visibleEditBatches(plan, undefined)) {
+    for (const edit of edits) warnIfSecret?.(valueBefore(edit), valueAfter(edit));
     yield edits.map((edit) => toFields(edit, plan.keepsPrevious, decoder));
   }
 }
@@ -130,11 +138,11 @@ async function printDocument(
     return printStreamed(io, format, {
       head,
       name: "changes",
-      batches: fieldBatches(plan, decoder),
+      batches: fieldBatches(context, plan, decoder),
     });
   }
   const batches: Fields[][] = [];
-  for await (const batch of fieldBatches(plan, decoder)) batches.push(batch);
+  for await (const batch of fieldBatches(context, plan, decoder)) batches.push(batch);
   return print(planReport(plan, revision, batches.flat()));
 }
 

@@ -141,3 +141,15 @@ export function readStoredObject(
     key.startsWith(DEFAULT_PREFIX) && SECRET_KEY.test(key) && value.includes(0);
   return isDamagedSecret ? undecodable(new DecodeError("unknown format"), true) : undefined;
 }
+
+/** Recognizes an unencrypted Secret without decoding it. */
+export function isStoredSecret(bytes: Uint8Array): boolean {
+  const value = toBuffer(bytes);
+  if (!startsWith(value, PROTOBUF_PREFIX)) {
+    if (!value.includes("Secret")) return false;
+    const stored = readDocument("", value, startsWith(value, CBOR_PREFIX));
+    return stored !== undefined && (stored.form !== "object" || isSecret(stored.object));
+  }
+  const type = readTypeMeta(value.subarray(PROTOBUF_PREFIX.length));
+  return type !== undefined && isSecretType(type);
+}

@@ -18,6 +18,7 @@ import type { TimeSpec } from "../../history/time-spec.ts";
 import { versionFields } from "../../history/format-change.ts";
 import type { Decoder } from "../../kubernetes/decoder.ts";
 import { chooseDecoder } from "../../session/choose-decoder.ts";
+import { loadSecretWarning } from "../../session/secret-warning.ts";
 import { choosePrinter } from "../../session/choose-printer.ts";
 import { openClient } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
@@ -69,9 +70,11 @@ async function printDifferences(
   found: AsyncIterable<Difference> | Iterable<Difference>,
 ): Promise<boolean> {
   const decoder = await chooseDecoder(flags, { format, isDefault: true });
+  const warnIfSecret = await loadSecretWarning({ flags, io }, format);
   const compare = await loadValueDiff(decoder);
   const counts = { added: 0, removed: 0, changed: 0 };
   for await (const difference of found) {
+    warnIfSecret?.(difference.before?.value, difference.after?.value);
     counts[getChangeKind(difference)]++;
     await print({
       kind: "listing",

@@ -16,6 +16,7 @@ import { openHistory } from "../../history/open-history.ts";
 import { loadValueDiff } from "../../history/value-diff.ts";
 import type { TimeSpec } from "../../history/time-spec.ts";
 import { chooseDecoder } from "../../session/choose-decoder.ts";
+import { loadSecretWarning } from "../../session/secret-warning.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { keyRangeArgument } from "./key-range-argument.ts";
 import { parseTimeFlag } from "../shared/time-flag.ts";
@@ -118,6 +119,7 @@ export const history: Command = async (context) => {
   const openSession = await session();
   const { format } = openSession.printer;
   const decoder = await chooseDecoder(flags, { format, isDefault: flags.bool("diff") });
+  const warnIfSecret = await loadSecretWarning(context, format);
   const keyHistory = await openHistory(openSession, range);
   const compare = flags.bool("diff") ? await loadValueDiff(decoder) : undefined;
   let revisionWidth = 0;
@@ -136,6 +138,7 @@ export const history: Command = async (context) => {
   const requested = await resolveBounds(keyHistory, range, context);
   for await (const change of readChanges(keyHistory, range, requested, limit)) {
     revisionWidth ||= String(change.revision).length;
+    warnIfSecret?.(change.before?.value, change.after?.value);
     batch.push(change);
     if (batch.length < batchSize) continue;
     await printChanges(batch);

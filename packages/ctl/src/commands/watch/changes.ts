@@ -6,6 +6,7 @@ import type { Decoder } from "../../kubernetes/decoder.ts";
 import { changeJson, changeLine, changePatch } from "../../history/format-change.ts";
 import { type Change, eventToChange } from "../../history/history.ts";
 import { loadValueDiff } from "../../history/value-diff.ts";
+import { loadSecretWarning } from "../../session/secret-warning.ts";
 
 export type ResponsePrinter = (response: WatchResponse) => Promise<void>;
 
@@ -52,7 +53,7 @@ class EventTimes {
 }
 
 export async function createChangePrinter(
-  { flags, print }: CommandContext,
+  { flags, io, print, session }: CommandContext,
   store: Store,
   decoder: Decoder | undefined,
 ): Promise<ResponsePrinter> {
@@ -63,10 +64,12 @@ export async function createChangePrinter(
     const time = await times?.getTime(change.revision);
     return time === undefined ? change : { ...change, origin: Origin.create({ time }) };
   };
+  const warnIfSecret = await loadSecretWarning({ flags, io }, (await session()).printer.format);
   return async (response) => {
     if (response.created) times?.setStartRevision(response.header?.revision ?? 0);
     for (const event of response.events) {
       const change = await withTime(event);
+      warnIfSecret?.(change.before?.value, change.after?.value);
       await print({
         kind: "listing",
         lines: (style) =>
