@@ -41,8 +41,12 @@ async function readState(mixed: MixedCluster, member: Member) {
     users: await Promise.all(
       users.map(async (name) => [name, (await client.call(Auth.userGet, { name })).roles]),
     ),
+    // The root role permits everything, which etcd lists only from 3.6 on.
     roles: await Promise.all(
-      roles.map(async (role) => [role, (await client.call(Auth.roleGet, { role })).perm]),
+      roles.map(async (role) => [
+        role,
+        role === "root" || (await client.call(Auth.roleGet, { role })).perm,
+      ]),
     ),
     members: (await client.cluster.memberList()).members,
     alarms: (await client.maintenance.alarm({})).alarms,

@@ -1,9 +1,7 @@
 /** etcd's database and log, which a conversion keeps beside Kvorum's. They hold every value of that time. */
 import { tryStat } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
-
-/** The name of their directory, in the member's directory and in the WAL directory. */
-export const KEPT = "etcd";
+import { KEPT } from "./adopt/layout.ts";
 
 export class KeptFiles {
   /** The directories that existed at the latest `refresh`. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readFile, replaceFile, tryStat } from "../../../env/file-io.ts";
+import { readFile, tryStat } from "../../../env/file-io.ts";
 import type { FileSystem } from "../../../env/file-system.ts";
 import { createNodeEnv } from "../../../env/node-env.ts";
 import {
@@ -8,9 +8,7 @@ import {
   FaultFileSystem,
   MUTATING_KINDS,
 } from "../../../env/testing/fault-file-system.ts";
-import { MemoryFileSystem } from "../../../env/testing/memory-file-system.ts";
 import { silentLog } from "../../../env/testing/silent-log.ts";
-import { crc32c } from "../../../lib/crc32c.ts";
 import { createDeferred } from "../../../lib/deferred.ts";
 import { Prng } from "../../../lib/testing/prng.ts";
 import { Cluster } from "../../../membership/cluster.ts";
@@ -20,18 +18,15 @@ import { openBackend } from "../../../storage/open-backend.ts";
 import { readPointer, storeName } from "../../../storage/store-pointer.ts";
 import { MemoryEngines } from "../../../storage/testing/memory-engine.ts";
 import { readWal } from "../../../wal/wal-reader.ts";
-import { encodeFields, type FieldValue } from "../etcd-protocol/raftpb.ts";
-import { createEtcdDatabase, put } from "../testing/etcd-database.ts";
 import { convertEtcdData, finishConversion } from "./adopt.ts";
 import { hasUnfinishedConversion } from "./layout.ts";
 import { readEtcdMember } from "./etcd-directory.ts";
+import { put } from "../testing/etcd-database.ts";
+import { createDirectory, encodeWal, SEGMENT, WAL, type WalRecord } from "../testing/etcd-files.ts";
 
 const env = { ...createNodeEnv({ logLevel: "error" }), log: silentLog };
-const WAL = "/data/member/wal";
-const SEGMENT = "0000000000000000-0000000000000000.wal";
 const GUARD = `${WAL}/ffffffffffffffff-ffffffffffffffff.wal`;
 
-type WalRecord = readonly [type: number, fields: FieldValue[]];
 const entry = (index: number, term: number, key: string): WalRecord => [
   2,
   [
@@ -61,34 +56,6 @@ const RECORDS = [
   entry(5, 2, "e"),
   state(2, 7, 4),
 ] satisfies WalRecord[];
-
-function encodeWal(records: readonly WalRecord[]): Buffer {
-  let crc = 0;
-  const frames = records.map(([type, fields]) => {
-    const data = encodeFields(fields);
-    crc = crc32c(data, crc);
-    const record = encodeFields([
-      [1, type],
-      [2, crc],
-      [3, data],
-    ]);
-    const header = Buffer.alloc(8);
-    header.writeUInt32LE(record.length);
-    return Buffer.concat([header, record]);
-  });
-  return Buffer.concat(frames);
-}
-
-async function createDirectory(log: Buffer): Promise<MemoryFileSystem> {
-  const fs = new MemoryFileSystem(env);
-  for (const path of ["/data", "/data/member", "/data/member/snap", WAL]) {
-    await fs.mkdir(path, 0o700);
-  }
-  for (const path of ["/", "/data", "/data/member"]) await fs.syncDirectory(path);
-  await replaceFile(fs, "/data/member/snap", "db", (await createEtcdDatabase("3.6.0")).file);
-  await replaceFile(fs, WAL, SEGMENT, Buffer.concat([log, Buffer.alloc(4096)]));
-  return fs;
-}
 
 async function adopt(fs: FileSystem): Promise<void> {
   const target = {
