@@ -100,7 +100,7 @@ const test: Tasks = {
     programs: [["test/diff/main.ts"]],
   },
   migration: {
-    usage: "[faults|requests|kubernetes|large] [--etcd 3.5|3.6|3.7] [--seed N] [--seeds N]",
+    usage: "[faults|requests|past|kubernetes|large] [--etcd 3.5|3.6|3.7] [--seed N] [--seeds N]",
     summary: "clusters of etcd and Kvorum members; needs Go",
     needs: "compile",
     programs: [["test/migration/main.ts"]],

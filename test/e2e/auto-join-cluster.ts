@@ -1,9 +1,8 @@
 /** Members with `--auto-join`, mTLS and auth. Each has a loopback address of its own, and a certificate for only that. */
-import { readFileSync } from "node:fs";
 import { type Client, createClient } from "@kvorum/client";
-import { TestCa } from "../../packages/server/src/tls/testing/test-ca.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
-import { Ctl } from "../harness/ctl.ts";
+import { ClusterCertificates } from "../harness/cluster-certificates.ts";
+import type { Ctl } from "../harness/ctl.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { dataDirOf, Member } from "../harness/member.ts";
 import { launcher } from "../harness/server-kind.ts";
@@ -13,9 +12,7 @@ type MembersOf<Names extends string[]> = { [Position in keyof Names]: Member };
 export class AutoJoinCluster {
   readonly directory: string = makeTempDir("auto-join");
   readonly members: Member[] = [];
-  readonly #ca = new TestCa();
-  readonly #caFile = this.#ca.writeFile(this.directory);
-  readonly #root = this.#ca.issueFiles(this.directory, "root", { commonName: "root" });
+  readonly #certificates = new ClusterCertificates(this.directory);
   readonly #clients: Client[] = [];
   readonly #flags: Record<string, string>;
   readonly #programs: string | undefined;
@@ -42,7 +39,10 @@ export class AutoJoinCluster {
   async create(name: string, label: string = name): Promise<Member> {
     const [clientPort = 0, peerPort = 0, metricsPort = 0] = await freePorts(3);
     const host = `127.0.0.${10 + this.members.length}`;
-    const files = this.#ca.issueFiles(this.directory, label, { commonName: label, hosts: [host] });
+    const files = this.#certificates.ca.issueFiles(this.directory, label, {
+      commonName: label,
+      hosts: [host],
+    });
     const dataDir = dataDirOf(this.directory, label);
     const flags: Record<string, string> = {
       name,
@@ -55,13 +55,8 @@ export class AutoJoinCluster {
       // Connections within the loopback network all come from 127.0.0.1.
       "peer-skip-client-san-verification": "true",
       ...this.#flags,
+      ...this.#certificates.memberFlags(files),
     };
-    for (const side of ["", "peer-"]) {
-      flags[`${side}cert-file`] = files.certFile;
-      flags[`${side}key-file`] = files.keyFile;
-      flags[`${side}trusted-ca-file`] = this.#caFile;
-      flags[`${side}client-cert-auth`] = "true";
-    }
     return new Member({
       name,
       command: launcher("kvorum", this.#programs),
@@ -74,19 +69,14 @@ export class AutoJoinCluster {
 
   /** Connects as root. */
   client(members: readonly Member[] = this.members): Client {
-    const [ca, cert, key] = [this.#caFile, this.#root.certFile, this.#root.keyFile].map((path) =>
-      readFileSync(path),
-    );
-    const client = createClient({ endpoints: members.map(clientUrl), tls: { ca, cert, key } });
+    const tls = this.#certificates.rootTls();
+    const client = createClient({ endpoints: members.map(clientUrl), tls });
     this.#clients.push(client);
     return client;
   }
 
   ctl(members: readonly Member[] = this.members): Ctl {
-    const { certFile, keyFile } = this.#root;
-    const tls = [`--cacert=${this.#caFile}`, `--cert=${certFile}`, `--key=${keyFile}`];
-    const command = [...launcher("kvorumctl", this.#programs), ...tls, "--command-timeout=25s"];
-    return new Ctl("kvorumctl", command, members.map(clientUrl).join(","));
+    return this.#certificates.rootCtl(members.map(clientUrl).join(","), [], this.#programs);
   }
 
   async dispose(): Promise<void> {

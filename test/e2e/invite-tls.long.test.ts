@@ -13,6 +13,7 @@ import { Cluster } from "../harness/cluster.ts";
 import { Ctl, kvorumctl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";
 import { serverKind } from "../harness/server-kind.ts";
+import { Writer } from "../harness/writer.ts";
 import {
   listMembers,
   waitForPromotion,
@@ -20,7 +21,6 @@ import {
   removeMember,
   memberFromCommand,
 } from "./invitation-helpers.ts";
-import { SteadyPuts } from "./steady-puts.ts";
 
 const skip = serverKind() !== "kvorum" && "etcd does not support invitations";
 const dir = makeTempDir("authority");
@@ -86,7 +86,7 @@ describe("invitations with TLS and auth", { skip }, () => {
       authToken: (own) => passwordToken(own, { name: "root", password: "secret" }, 20_000),
     });
     after(() => client.close());
-    const puts = new SteadyPuts(client);
+    const puts = new Writer(client, { isStrict: true, intervalMs: 10, timeoutMs: 5_000 });
     const joiners: Member[] = [];
     after(async () => {
       for (const member of joiners) if (member.running) await member.kill();

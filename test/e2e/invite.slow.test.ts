@@ -6,13 +6,13 @@ import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import { serverKind } from "../harness/server-kind.ts";
+import { Writer } from "../harness/writer.ts";
 import {
   listMembers,
   waitForPromotion,
   removeMember,
   memberFromCommand,
 } from "./invitation-helpers.ts";
-import { SteadyPuts } from "./steady-puts.ts";
 
 const skip = serverKind() !== "kvorum" && "etcd does not support invitations";
 
@@ -25,7 +25,7 @@ test("the cluster grows to three members and shrinks back to one using only invi
   const ctl = kvorumctl(cluster.endpoints);
   const client = createClient({ endpoints: [cluster.endpoints] });
   after(() => client.close());
-  const puts = new SteadyPuts(client);
+  const puts = new Writer(client, { isStrict: true, intervalMs: 10, timeoutMs: 5_000 });
 
   const dir = makeTempDir("invited");
   const second = memberFromCommand(await ctl.out("member", "invite"), dir);

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { Cluster } from "../harness/cluster.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { Load } from "./load.ts";
+import { Writer } from "../harness/writer.ts";
 
 test("a wiped member rejoins as a learner via snapshot and is promoted", async () => {
   const flags = { "snapshot-count": "50", "snapshot-catchup-entries": "20" };
@@ -16,7 +16,7 @@ test("a wiped member rejoins as a learner via snapshot and is promoted", async (
   const victim = cluster.members.find((member) => member !== leader);
   assert.ok(victim);
   const { cluster: admin } = cluster.clientOf(leader);
-  const load = new Load(cluster, 4);
+  const load = Writer.to(cluster, { concurrency: 4 });
   try {
     await load.waitForPuts(300, "before the loss");
     const { id } = await cluster.statusOf(victim);

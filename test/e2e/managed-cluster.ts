@@ -1,12 +1,9 @@
 /** A cluster created with `kvorum init` and invitations, operated through the context that init saved. */
 import assert from "node:assert/strict";
-import type { ChildProcess } from "node:child_process";
-import { once } from "node:events";
-import { join } from "node:path";
-import { makeTempDir } from "../harness/cleanup.ts";
 import { freePorts } from "../harness/free-ports.ts";
-import { minimalEnv, runCommand, type RunResult, startCommand } from "../harness/run-command.ts";
-import { launcher } from "../harness/server-kind.ts";
+import type { Member } from "../harness/member.ts";
+import { OperatorHost } from "../harness/operator-host.ts";
+import type { RunResult } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
 export interface ManagedOptions {
@@ -17,22 +14,18 @@ export interface ManagedOptions {
   readonly bin?: string;
 }
 
-export class ManagedCluster {
-  readonly dir: string = makeTempDir("managed");
+export class ManagedCluster extends OperatorHost {
   /** The client URLs, by member name. */
   readonly urls: Map<string, string> = new Map();
   /** The peer URLs that the members were created with. */
   readonly peerUrls: Map<string, string> = new Map();
-  /** The log of each member's latest process. */
-  readonly logs: Map<string, string> = new Map();
-  /** The directory of the launchers for the next commands. Undefined for the current build. */
-  bin: string | undefined;
-  readonly #options = {
-    cwd: this.dir,
-    env: minimalEnv({ KVORUMCTL_CONTEXTS: join(this.dir, "contexts.json") }),
-  };
   readonly #args = new Map<string, readonly string[]>();
-  readonly #running = new Map<string, ChildProcess>();
+  /** Each member's latest process. */
+  readonly #members = new Map<string, Member>();
+
+  get logs(): Map<string, string> {
+    return new Map([...this.#members].map(([name, { log }]) => [name, log.join("\n")]));
+  }
 
   /** Starts m1, which is the signer, m2 and m3. Each data directory is named after its member. */
   static async start({
@@ -44,7 +37,7 @@ export class ManagedCluster {
     cluster.bin = bin;
     const first = await cluster.#hostFlags("m1", hosts[0]);
     const init = ["init", "--name=m1", "--config-file=m1.yml", ...first, ...initFlags];
-    const { code, stderr } = await cluster.#run("kvorum", init);
+    const { code, stderr } = await cluster.run("kvorum", init);
     assert.equal(code, 0, stderr);
     cluster.#args.set("m1", ["--config-file=m1.yml"]);
     await cluster.startMember("m1");
@@ -67,21 +60,13 @@ export class ManagedCluster {
 
   /** Starts a process with only these arguments, and does not wait. */
   spawn(name: string, flags: readonly string[]): void {
-    const [program = "", ...args] = [...launcher("kvorum", this.bin), ...flags];
-    const child = startCommand(program, args, this.#options);
-    this.#running.set(name, child);
-    this.logs.set(name, "");
-    child.stderr?.on("data", (chunk: Buffer) => {
-      if (this.#running.get(name) === child) {
-        this.logs.set(name, this.logs.get(name)! + chunk.toString());
-      }
-    });
+    this.#members.set(name, this.spawnMember(name, flags));
   }
 
   /** Fails if the member exits first. */
   async waitForLog(name: string, pattern: RegExp): Promise<void> {
     const log = (): string => this.logs.get(name) ?? "";
-    const isDone = (): boolean => pattern.test(log()) || this.#running.get(name)?.exitCode !== null;
+    const isDone = (): boolean => pattern.test(log()) || !this.#members.get(name)?.running;
     await waitFor(isDone, `${name} to log`, { timeoutMs: 60_000 }).catch(() => undefined);
     assert.match(log(), pattern);
   }
@@ -101,33 +86,16 @@ export class ManagedCluster {
   }
 
   async stopMember(name: string): Promise<void> {
-    const child = this.#running.get(name);
-    this.#running.delete(name);
-    if (child?.kill("SIGKILL") === true) await once(child, "exit");
+    const member = this.#members.get(name);
+    if (member?.running) await member.kill();
   }
 
   async stop(): Promise<void> {
-    await Promise.all([...this.#running.keys()].map((name) => this.stopMember(name)));
+    await Promise.all([...this.#members.keys()].map((name) => this.stopMember(name)));
   }
 
   ctl(...args: string[]): Promise<RunResult> {
-    return this.#run("kvorumctl", args);
-  }
-
-  /** Runs a kvorumctl command that must succeed. */
-  async out(...args: string[]): Promise<string> {
-    const { code, stdout, stderr } = await this.ctl(...args);
-    assert.equal(code, 0, `kvorumctl ${args.join(" ")}: ${stdout}${stderr}`);
-    return stdout;
-  }
-
-  async json<T>(...args: string[]): Promise<T> {
-    return JSON.parse(await this.out(...args, "-o", "json")) as T;
-  }
-
-  #run(name: "kvorum" | "kvorumctl", args: readonly string[]): Promise<RunResult> {
-    const [program = "", ...rest] = [...launcher(name, this.bin), ...args];
-    return runCommand(program, rest, { ...this.#options, timeoutMs: 60_000 });
+    return this.run("kvorumctl", args);
   }
 
   async #hostFlags(name: string, host = "127.0.0.1"): Promise<readonly string[]> {

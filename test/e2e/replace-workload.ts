@@ -9,7 +9,7 @@ import type { Member } from "../harness/member.ts";
 import { minimalEnv, startCommand } from "../harness/run-command.ts";
 import { launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { Load } from "./load.ts";
+import { Writer } from "../harness/writer.ts";
 
 /** The output that marks each completed step. The command is killed at most once per step. */
 const STEPS: readonly RegExp[] = [
@@ -148,7 +148,7 @@ export async function killAndReplace(round: ReplaceOptions): Promise<readonly st
   const isSameHost = random.chance(0.5);
   const joiner = isSameHost ? victim : await cluster.newMember(`new-${victim.name}`);
   log(`${victim.name} is lost, ${isSameHost ? "its host comes back" : "another host replaces it"}`);
-  const load = new Load(cluster, 2);
+  const load = Writer.to(cluster, { concurrency: 2 });
   try {
     await load.waitForPuts(50, "with two members");
     await replace({ ...round, joiner });

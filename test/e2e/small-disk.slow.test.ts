@@ -9,13 +9,13 @@ import { Cluster } from "../harness/cluster.ts";
 import { serverKind } from "../harness/server-kind.ts";
 import { SmallDisk } from "../harness/small-disk.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { Load } from "./load.ts";
+import { Writer } from "../harness/writer.ts";
 
 const unsupported = serverKind() === "kvorum" ? undefined : "etcd does not guarantee this";
 const disk = unsupported ?? SmallDisk.create(200);
 const skip = typeof disk === "string" && disk;
 /** Large enough that the store writes tables while the disk fills up. */
-const valueOf = (n: number): string => `${n} ${"x".repeat(4_000)}`;
+const VALUE_BYTES = 4_000;
 
 /** Starts a cluster whose first member stores its data on the small disk. */
 async function startOnSmallDisk(t: TestContext, size: number): Promise<Cluster> {
@@ -27,7 +27,7 @@ async function startOnSmallDisk(t: TestContext, size: number): Promise<Cluster> 
   return cluster;
 }
 
-async function assertNoWritesLost(cluster: Cluster, { acknowledged }: Load): Promise<void> {
+async function assertNoWritesLost(cluster: Cluster, { acknowledged }: Writer): Promise<void> {
   const stored = await cluster.clientOf(cluster.member(0)).getAll().prefix("load/").keys();
   const all = new Set(stored);
   assert.deepEqual(
@@ -44,7 +44,7 @@ test("a single member rejects puts while its disk is full, and recovers on its o
   const cluster = await startOnSmallDisk(t, 1);
   const { pid } = cluster.member(0);
   const { kv, maintenance } = connect(t, cluster);
-  const load = new Load(cluster, 4, valueOf);
+  const load = Writer.to(cluster, { concurrency: 4, valueBytes: VALUE_BYTES });
   for (let round = 1; round <= 2; round++) {
     await load.waitForPuts(200, `before the disk is full for the ${round}. time`);
     disk.fill();
@@ -74,7 +74,7 @@ test("the other members continue while one member's disk is full", { skip }, asy
   const { header } = await maintenance.status(fullMember.endpoint);
   const leader = await cluster.leader();
   if (leader !== fullMember) await maintenance.moveLeader(leader.endpoint, header?.memberId ?? 0n);
-  const load = new Load(cluster, 4, valueOf);
+  const load = Writer.to(cluster, { concurrency: 4, valueBytes: VALUE_BYTES });
   await load.waitForPuts(200, "before the disk is full");
   disk.fill();
   await waitFor(async () => (await cluster.leader()) !== fullMember, "another leader");

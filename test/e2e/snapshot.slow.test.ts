@@ -13,7 +13,7 @@ import { openCtl } from "../harness/ctl.ts";
 import { goTools } from "../harness/go-tools.ts";
 import { runCommand, type RunResult } from "../harness/run-command.ts";
 import { launcher, serverKind } from "../harness/server-kind.ts";
-import { Load } from "./load.ts";
+import { Writer } from "../harness/writer.ts";
 
 const restoreTool = await (async (): Promise<string[] | undefined> => {
   if (serverKind() === "kvorum") return launcher("kvorumctl");
@@ -79,7 +79,7 @@ describe("a snapshot", { skip }, () => {
     const leaseId = await lease.grant();
 
     const file = join(source.dir, "backup.db");
-    const load = new Load(source, 4);
+    const load = Writer.to(source, { concurrency: 4 });
     await load.waitForPuts(200, "before the backup");
     const saving = save(source, file);
     await load.waitForPuts(100, "during the backup");

@@ -1,25 +1,19 @@
 /** A directory that stands in for a host on which an operator runs `kvorum init`. */
-import assert from "node:assert/strict";
-import { once } from "node:events";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { makeTempDir } from "./cleanup.ts";
 import { freePorts } from "./free-ports.ts";
-import { minimalEnv, runCommand, type RunResult, startCommand } from "./run-command.ts";
-import { launcher } from "./server-kind.ts";
-import { waitFor } from "./wait-for.ts";
+import { OperatorHost } from "./operator-host.ts";
+import type { RunResult } from "./run-command.ts";
 
-export class InitHost {
-  readonly dir: string = makeTempDir("init");
+export class InitHost extends OperatorHost {
   readonly dataDir: string = join(this.dir, "lib/data");
   readonly configFile: string = join(this.dir, "etc/kvorum.conf.yml");
-  readonly contextsFile: string = join(this.dir, "home/contexts.json");
   readonly clientPort: number;
   /** The command line of `kvorum init`, without the binary. */
   readonly initArgs: readonly string[];
-  readonly #env = minimalEnv({ KVORUMCTL_CONTEXTS: this.contextsFile });
 
   private constructor([clientPort = 0, peerPort = 0]: readonly number[]) {
+    super("home/contexts.json");
     this.clientPort = clientPort;
     this.initArgs = [
       "init",
@@ -37,39 +31,23 @@ export class InitHost {
     return new InitHost(await freePorts(2));
   }
 
-  run(name: "kvorum" | "kvorumctl", args: readonly string[]): Promise<RunResult> {
-    const [program = "", ...rest] = launcher(name);
-    return runCommand(program, [...rest, ...args], { env: this.#env, cwd: this.dir });
-  }
-
   init(...args: string[]): Promise<RunResult> {
     return this.run("kvorum", [...this.initArgs, ...args]);
   }
 
   /** Runs kvorumctl with the current context. It must succeed. */
-  async ctl(...args: string[]): Promise<string> {
-    const { code, stdout, stderr } = await this.run("kvorumctl", args);
-    assert.equal(code, 0, `kvorumctl ${args.join(" ")}: ${stdout}${stderr}`);
-    return stdout;
+  ctl(...args: string[]): Promise<string> {
+    return this.out(...args);
   }
 
   /** Calls `use` while a member started with these arguments is serving. */
   async withMember(args: readonly string[], use: () => Promise<void>): Promise<void> {
-    const [program = "", ...rest] = launcher("kvorum");
-    const child = startCommand(program, [...rest, ...args], { env: this.#env, cwd: this.dir });
-    const exited = once(child, "exit");
-    let log = "";
-    child.stderr?.on("data", (chunk: Buffer) => (log += chunk.toString()));
+    const member = this.spawnMember("m1", args);
     try {
-      await waitFor(
-        () => log.includes("published local member") || child.exitCode !== null,
-        "the member to start",
-      );
-      assert.equal(child.exitCode, null, log);
+      await member.waitForLog("published local member");
       await use();
     } finally {
-      child.kill();
-      await exited;
+      if (member.running) await member.stop();
     }
   }
 

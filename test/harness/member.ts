@@ -40,7 +40,7 @@ export class Member {
   /** Flags for the next start. Change them only while the member is stopped. */
   readonly flags: Record<string, string>;
   /** Extra environment variables for the next start. */
-  readonly env: Record<string, string> = {};
+  readonly env: NodeJS.ProcessEnv = {};
   /** The executable for the next start, and any arguments that precede the flags. */
   command: readonly string[];
   readonly #cwd: string | undefined;

@@ -7,9 +7,11 @@ import { FIRST_VERSION, isReleaseBefore } from "../../packages/server/src/lib/ve
 import { Cluster } from "../harness/cluster.ts";
 import type { Member } from "../harness/member.ts";
 import { waitFor } from "../harness/wait-for.ts";
+import { Writer } from "../harness/writer.ts";
 import { readContent, setAlarm, USER, writeContent, type WrittenRevisions } from "./content.ts";
 import { hasExtensions } from "./releases.ts";
-import { SteadyLoad, WRITERS } from "./steady-load.ts";
+
+const WRITERS = 4;
 
 type Command = readonly string[];
 
@@ -86,14 +88,15 @@ async function restartUnderLoad(
 ): Promise<void> {
   const { cluster, client } = context;
   const termBefore = await currentTerm(context);
-  const load = new SteadyLoad(client, `${member.name} ${action}`);
+  const prefix = `load/${member.name} ${action}/`;
+  const load = new Writer(client, { prefix, concurrency: WRITERS, readsBack: true });
   try {
-    await load.more(puts, "before");
+    await load.waitForPuts(puts, "before");
     await member.stop();
-    await load.more(puts, `without ${member.name}`);
+    await load.waitForPuts(puts, `without ${member.name}`);
     member.command = command;
     await member.start();
-    await load.more(puts, `with ${member.name} ${action}`);
+    await load.waitForPuts(puts, `with ${member.name} ${action}`);
   } finally {
     await load.stop();
   }
@@ -106,9 +109,9 @@ async function restartUnderLoad(
     `${member.name} ${action}:\n${failures.join("\n")}`,
   );
   await verify(context);
-  for (const { endpoint } of cluster.members) await load.verify(endpoint);
+  for (const { endpoint } of cluster.members) await load.verify({ endpoint });
   const summary = `${elections} elections, ${failures.length} calls failed`;
-  log(`${member.name} ${action}: ${acknowledged} puts, ${summary}, nothing missing`);
+  log(`${member.name} ${action}: ${acknowledged.length} puts, ${summary}, nothing missing`);
   // Transfer leadership, so that each release leads members of the other.
   await makeLeader(context, member);
 }

@@ -5,9 +5,9 @@ import type { S3Server } from "../../harness/s3-server.ts";
 import { waitFor } from "../../harness/wait-for.ts";
 import type { EmulatedCluster } from "../kubelet/emulated-cluster.ts";
 import type { PodRunner } from "../kubelet/pod-runner.ts";
+import type { Writer } from "../../harness/writer.ts";
 import { LONG_WAIT, Release } from "./release.ts";
-import { runSteps, type Steps } from "./steps.ts";
-import { PREFIX, Writer } from "./writer.ts";
+import { PREFIX, runSteps, startWriter, type Steps } from "./steps.ts";
 
 async function scale(release: Release, replicas: number): Promise<void> {
   const kept = release.pods.slice(0, replicas);
@@ -82,7 +82,8 @@ const FAULTS: Steps = {
   "add two read replicas": async (release, writer) => {
     await release.upgrade({ "readReplicas.replicas": 2 });
     const client = await release.connect("kvorum-user-app", "kvorum-replica");
-    await writer.verify(client);
+    await writer.waitForPuts(10);
+    await writer.verify({ client, ...LONG_WAIT });
     await client.kv.put({ key: `${PREFIX}replica`, value: "forwarded" });
     client.close();
     await release.helm("test");
@@ -160,6 +161,6 @@ export async function checkLifecycle(cluster: EmulatedCluster, s3: S3Server): Pr
   await release.ctl("user", "grant-role", "app", "app");
   const client = await release.connect("kvorum-user-app");
   const steps = { ...SCALING, ...FAULTS, ...recoverySteps(s3.url("chart")) };
-  await runSteps(release, new Writer(client), steps);
+  await runSteps(release, startWriter(client), steps);
   await assert.rejects(client.kv.put({ key: "/other", value: "" }), /permission denied/);
 }

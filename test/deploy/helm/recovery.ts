@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { waitFor } from "../../harness/wait-for.ts";
 import type { EmulatedCluster } from "../kubelet/emulated-cluster.ts";
+import type { Writer } from "../../harness/writer.ts";
 import { chartDir, toFlags } from "./helm.ts";
 import { LONG_WAIT, Release } from "./release.ts";
-import { runSteps } from "./steps.ts";
-import { Writer } from "./writer.ts";
+import { runSteps, startWriter } from "./steps.ts";
 
 const SELECTOR = "--selector=app.kubernetes.io/instance=kvorum";
 
@@ -55,7 +55,7 @@ export async function checkRecovery(cluster: EmulatedCluster): Promise<void> {
   const release = new Release(cluster, "kvorum", "recovery");
   await release.createNamespace();
   await repairInstallation(release);
-  await runSteps(release, new Writer(await release.connect("kvorum-admin", "kvorum")), {
+  await runSteps(release, startWriter(await release.connect("kvorum-admin", "kvorum")), {
     "repair an installation that never started": () => release.settle(),
     "lose two of three volumes, and rescue the third": rescue,
   });

@@ -10,8 +10,7 @@ import type { EmulatedCluster } from "../kubelet/emulated-cluster.ts";
 import type { PodRunner } from "../kubelet/pod-runner.ts";
 import { chartDir } from "./helm.ts";
 import { LONG_WAIT, Release } from "./release.ts";
-import { runSteps, type Steps } from "./steps.ts";
-import { Writer } from "./writer.ts";
+import { runSteps, startWriter, type Steps } from "./steps.ts";
 
 async function canReachPeerPort(release: Release, secret: string): Promise<boolean> {
   const { "tls.crt": cert, "tls.key": key } = await release.secret(secret);
@@ -102,7 +101,7 @@ export async function checkDefaults(cluster: EmulatedCluster): Promise<void> {
   const release = new Release(cluster, "1.long-name".padEnd(53, "x"), "defaults");
   await release.createNamespace();
   await release.install({ clusterDomain: cluster.domain });
-  const writer = new Writer(await release.connect(`${release.base}-admin`));
+  const writer = startWriter(await release.connect(`${release.base}-admin`));
   await runSteps(release, writer, DEFAULT_STEPS);
   await release.helm("uninstall");
 }
@@ -127,7 +126,7 @@ export async function checkOwnCertificates(cluster: EmulatedCluster): Promise<vo
   }
   const secrets = { server: "server", peer: "peer", admin: "admin" };
   await release.install({ tls: { source: "secrets", secrets } });
-  await runSteps(release, new Writer(await release.connect("admin")), {
+  await runSteps(release, startWriter(await release.connect("admin")), {
     "own certificates": async () => {
       await release.helm("test");
       assert.equal(await canReachPeerPort(release, "peer"), true);
@@ -145,7 +144,7 @@ export async function checkPlaintext(cluster: EmulatedCluster): Promise<void> {
   await release.createNamespace();
   const values = { "tls.enabled": false, initialAuth: false, "persistence.enabled": false };
   await release.install({ ...values, fullnameOverride: "etcd" });
-  await runSteps(release, new Writer(await release.connect(undefined)), {
+  await runSteps(release, startWriter(await release.connect(undefined)), {
     "upgrade without TLS and volumes": () => release.upgrade({ "image.tag": "next" }),
   });
   await release.helm("uninstall");
