@@ -9,19 +9,24 @@ import type { Session } from "../session/session.ts";
 import {
   type ClockReading,
   type ClusterState,
+  isMigrating,
   type Observation,
   type MemberState,
   type Missing,
   NO_CLUSTER_OBSERVATIONS,
   NO_DEEP_OBSERVATIONS,
+  NOT_COLLECTED,
   NOT_READY,
   valueOf,
 } from "./observations.ts";
 import { type CallerCertificate, parseCallerCertificate } from "./caller-certificate.ts";
+import { agreement } from "./checks/agreement.ts";
+import { compareRecords } from "./compare-records.ts";
 import { EndpointProber, type EndpointView } from "./endpoint-prober.ts";
 import { parseMetrics, type Page, readPage } from "./member-http.ts";
 import type { Metrics } from "./metrics.ts";
 import { Prober } from "./prober.ts";
+import { parseSettings } from "./settings.ts";
 import { observeSides } from "./sides.ts";
 import type { PageReader } from "./deep-observations.ts";
 import { tlsOptions } from "../connection/client-options.ts";
@@ -39,7 +44,11 @@ interface ProbedMember {
   readonly page: Observation<Page>;
   readonly readError: string | undefined;
   readonly traffic?: MemberState["traffic"];
+  readonly memberList?: MemberState["memberList"];
+  readonly vars?: Observation<Page>;
 }
+
+const SAMPLES_MAX = 3;
 
 const toAddress = (endpoint: string): string => parseEndpoint(endpoint, false).target;
 const headerOf = ({ status }: EndpointView): ResponseHeader | undefined => valueOf(status)?.header;
@@ -62,6 +71,15 @@ export class Collector {
 
   /** Throws CtlError if the password is wrong. */
   async collect(isDeep = false): Promise<ClusterState> {
+    // An election or a membership change may fall between two members' responses, but hardly in every sample.
+    for (let samples = 1; ; samples++) {
+      const state = await this.#sample(isDeep);
+      const isAgreed = agreement.examine(state).every((result) => "reason" in result);
+      if (isAgreed || samples === SAMPLES_MAX) return state;
+    }
+  }
+
+  async #sample(isDeep: boolean): Promise<ClusterState> {
     const configured = await Promise.all(
       this.#session.endpoints.map((endpoint) => this.#endpoints.probe(endpoint)),
     );
@@ -104,9 +122,22 @@ export class Collector {
     };
   }
 
+  /** Like `collect`, but during a migration also compares what the members' hashes leave out. */
+  async collectWithRecords(isDeep = false): Promise<ClusterState> {
+    const state = await this.collect(isDeep);
+    // The comparison would only wait for a member that is already reported.
+    const canCompare = state.members.every(({ readError }) => readError === undefined);
+    if (!isMigrating(state) || !canCompare) return state;
+    return { ...state, recordFindings: await compareRecords(this.#session, state) };
+  }
+
   async collectDeep(): Promise<ClusterState> {
     const { collectDeepObservations } = await import("./deep-observations.ts");
-    return collectDeepObservations(await this.collect(true), this.#prober, this.#readPage);
+    return collectDeepObservations(
+      await this.collectWithRecords(true),
+      this.#prober,
+      this.#readPage,
+    );
   }
 
   /** Prefers the list of a member that has a leader, because the others may have missed changes. */
@@ -146,14 +177,31 @@ export class Collector {
     view: EndpointView,
     { isListed, isDeep }: { readonly isListed: boolean; readonly isDeep: boolean },
   ): Promise<ProbedMember> {
-    const { endpoint, status, local } = view;
+    const { endpoint, status, about, local } = view;
     if ("missing" in status) return { member, view, page: status, readError: undefined };
-    const [page, readError, traffic] = await Promise.all([
-      local?.isReady === false ? NOT_READY : this.#readPage(endpoint, "/metrics"),
-      this.#endpoints.read(view, !isListed),
+    const fetchPage = async (path: string): Promise<Observation<Page>> =>
+      local?.isReady === false ? NOT_READY : this.#readPage(endpoint, path);
+    const needsSettings = about === undefined || about.migration !== undefined;
+    const [page, vars, read, traffic] = await Promise.all([
+      fetchPage("/metrics"),
+      needsSettings ? fetchPage("/debug/vars") : NOT_COLLECTED,
+      this.#read(view, isListed),
       observeTraffic(this.#prober, view, isDeep),
     ]);
-    return { member, view, page, readError, traffic };
+    return { member, view, page, vars, traffic, ...read };
+  }
+
+  async #read(
+    view: EndpointView,
+    isListed: boolean,
+  ): Promise<Pick<ProbedMember, "readError" | "memberList">> {
+    const readError = await this.#endpoints.read(view, !isListed);
+    const { isLearner, isReadReplica } = valueOf(view.status)!;
+    const isCurrent = isListed && readError === undefined && (!isLearner || isReadReplica);
+    return {
+      readError,
+      memberList: isCurrent ? await this.#endpoints.listMembers(view) : undefined,
+    };
   }
 
   /** A link is reported as broken only after a few seconds, so a fault that has just begun shows in the second sample. */
@@ -195,7 +243,7 @@ export function verifyIdentity(
 }
 
 function toMemberState(
-  { member, view, page, readError, traffic }: ProbedMember,
+  { member, view, page, readError, traffic, memberList, vars = NOT_COLLECTED }: ProbedMember,
   ids: readonly bigint[],
 ): MemberState {
   const { ID, name, isLearner, isReadReplica, clientURLs, peerURLs } = member;
@@ -216,11 +264,16 @@ function toMemberState(
     isReady: local?.isReady ?? true,
     readError,
     rpcError,
+    memberList,
     links: about?.peers === undefined ? linksFromMetrics(metrics, peerIds) : { value: about.peers },
     metrics,
     traffic,
     certificateExpiry: valueOf(page)?.certificateExpiry,
-    deep: { ...NO_DEEP_OBSERVATIONS, clock: readClock(page) },
+    deep: {
+      ...NO_DEEP_OBSERVATIONS,
+      clock: readClock(page),
+      settings: "value" in vars ? parseSettings(vars.value.text) : vars,
+    },
   };
 }
 
@@ -266,12 +319,12 @@ function findUnknownEndpoints(
 ): ClusterState["unknownEndpoints"] {
   const ids = new Set(members.map(({ ID }) => ID));
   const addresses = new Set(members.flatMap(({ clientURLs }) => clientURLs.map(toAddress)));
-  return configured.flatMap(({ endpoint, status }) => {
+  return configured.flatMap(({ endpoint, status }): ClusterState["unknownEndpoints"] => {
     if ("missing" in status) {
       return addresses.has(toAddress(endpoint)) ? [] : [{ endpoint, problem: status.missing }];
     }
     const isMember = ids.has(status.value.header?.memberId ?? 0n);
-    return isMember ? [] : [{ endpoint, problem: "belongs to another cluster" }];
+    return isMember ? [] : [{ endpoint, problem: "belongs to another cluster", responds: true }];
   });
 }
 

@@ -1,6 +1,8 @@
 import type { ClusterState } from "./observations.ts";
-import type { Check, Finding, Gap } from "./finding.ts";
+import type { Check, Finding, Gap, Note } from "./finding.ts";
 import { addresses, withMoveAdvice } from "./checks/addresses.ts";
+import { agreement } from "./checks/agreement.ts";
+import { securitySettings } from "./checks/security-settings.ts";
 import { certificates, goClients } from "./checks/certificates.ts";
 import { access } from "./checks/security.ts";
 import { archive, backups } from "./checks/backups.ts";
@@ -25,12 +27,13 @@ import { withoutUnsafeAdvice } from "./unsafe-advice.ts";
 import { leases, watchers } from "./checks/workload.ts";
 import { settings, versions } from "./checks/configuration.ts";
 import { overload, withOverloadAdvice } from "./checks/overload.ts";
-import { migration } from "./checks/migration.ts";
+import { etcdFiles, migration } from "./checks/migration.ts";
 
 /** All checks, in the order in which their findings are displayed. */
 export const CHECKS: readonly Check[] = [
   splitBrain,
   divergence,
+  agreement,
   overload,
   addresses,
   leader,
@@ -53,6 +56,7 @@ export const CHECKS: readonly Check[] = [
   compaction,
   fragmentation,
   certificates,
+  securitySettings,
   goClients,
   archive,
   backups,
@@ -62,6 +66,7 @@ export const CHECKS: readonly Check[] = [
   peers,
   clocks,
   versions,
+  etcdFiles,
   settings,
   voters,
   learners,
@@ -71,17 +76,49 @@ export const CHECKS: readonly Check[] = [
   access,
 ];
 
-export const QUICK_CHECKS: readonly Check[] = CHECKS.filter(({ isQuick }) => isQuick === true);
+/** Of the other checks, these include every critical finding that shows without `doctor`'s observations. */
+export const QUICK_CHECKS: readonly Check[] = CHECKS.map((check) =>
+  check.isQuick === true
+    ? check
+    : {
+        name: check.name,
+        examine: (state) =>
+          check
+            .examine(state)
+            .filter((result) => "severity" in result && result.severity === "critical"),
+      },
+);
 
 export interface Diagnosis {
   /** Critical findings come first. */
   readonly findings: readonly (Finding & { readonly check: string })[];
   readonly gaps: readonly (Gap & { readonly check: string })[];
+  readonly notes?: readonly Note[];
 }
 
 /** True if nothing was found, and every member was heard from. */
 export function isHealthy({ findings, gaps }: Diagnosis): boolean {
   return findings.length === 0 && gaps.every(({ isUnheard }) => isUnheard !== true);
+}
+
+/** The warnings of these checks concern the coming days or the clients, not the cluster's ability to spare a member. */
+const ADVISORY_CHECKS: ReadonlySet<string> = new Set(
+  [overload, connections, space, certificates].map(({ name }) => name),
+);
+
+/** True if no member should be stopped, converted or promoted until this finding of `QUICK_CHECKS` is resolved. */
+export function isUnsafe({ check, severity, isAdvisory }: Diagnosis["findings"][number]): boolean {
+  return severity === "critical" || !(isAdvisory === true || ADVISORY_CHECKS.has(check));
+}
+
+/** Returns the reasons not to stop, convert or promote a member now. It does not judge the quorum that would remain. */
+export function listUnsafe({ findings, gaps }: Diagnosis): string[] {
+  return [
+    ...findings.filter(isUnsafe).map(({ where, problem }) => `${where}: ${problem}`),
+    ...gaps
+      .filter(({ isUnheard, isUnconfirmed }) => isUnheard ?? isUnconfirmed)
+      .map(({ where, reason }) => `${where}: ${reason}`),
+  ];
 }
 
 export function diagnose(state: ClusterState, checks: readonly Check[]): Diagnosis {

@@ -9,10 +9,18 @@ export interface Finding {
   /** Critical means that clients are affected, or will be after the next failure. */
   readonly severity: Severity;
   readonly problem: string;
+  /** Marks a warning that is no reason to postpone stopping, converting or promoting a member. */
+  readonly isAdvisory?: boolean;
   /** The start time in Unix milliseconds, if known. */
   readonly since?: number | undefined;
   /** The steps that fix the problem, each a command or one sentence. */
   readonly next: readonly string[];
+}
+
+/** A state that an operator has chosen, and that others may need to know. It does not affect the exit status. */
+export interface Note extends Pick<Finding, "next"> {
+  readonly kind: "block" | "limit" | "backup";
+  readonly text: string;
 }
 
 /** A check that could not run. It must not be mistaken for a check that passed. */
@@ -21,6 +29,8 @@ export interface Gap {
   readonly reason: string;
   /** True if there is no evidence that a member serves, so that the cluster cannot be called healthy. */
   readonly isUnheard?: true;
+  /** True if the member runs, but too little is known about it to stop another member. */
+  readonly isUnconfirmed?: true;
 }
 
 /** The reason of the only gap that hides nothing: a member that has just started has no trend to check. */

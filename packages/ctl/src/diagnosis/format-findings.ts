@@ -3,7 +3,7 @@ import type { Style } from "../io/style.ts";
 import { formatKey } from "../printers/format-key.ts";
 import { formatTime } from "../printers/wall-time.ts";
 import { displayWidth } from "../printers/display-width.ts";
-import { TOO_EARLY } from "./finding.ts";
+import { type Finding, TOO_EARLY } from "./finding.ts";
 import { groupBy } from "./group-by.ts";
 import { type Diagnosis, isHealthy } from "./diagnose.ts";
 
@@ -37,8 +37,8 @@ function wrapStep(step: string): string[] {
   return wrapWords(words, STEP_INDENT, STEP_INDENT);
 }
 
-function findingLines(
-  { where, severity, problem, since, next }: Diagnosis["findings"][number],
+export function findingLines(
+  { where, severity, problem, since, next }: Finding,
   { bad, strong }: Style,
 ): readonly string[] {
   const name = sanitize(where);
@@ -50,7 +50,7 @@ function findingLines(
 }
 
 /** Groups the gaps, so that members and checks that share a reason share a line. */
-function gapLines({ gaps }: Diagnosis, { dim }: Style): readonly string[] {
+export function gapLines({ gaps }: Pick<Diagnosis, "gaps">, { dim }: Style): readonly string[] {
   const groups = groupBy(gaps, ({ where, reason }) => `${sanitize(where)}\n${sanitize(reason)}`);
   const merged = groupBy(groups, ([groupKey, group]) => {
     const names = group.map(({ check }) => check).join(", ");
@@ -64,14 +64,17 @@ function gapLines({ gaps }: Diagnosis, { dim }: Style): readonly string[] {
 
 export function diagnosisLines(diagnosis: Diagnosis, style: Style): readonly string[] {
   const found = diagnosis.findings.flatMap((finding) => findingLines(finding, style));
+  const notes = (diagnosis.notes ?? []).flatMap(({ text, next }) =>
+    findingLines({ where: "Note", severity: "warning", problem: text, next }, style),
+  );
   const verdict = diagnosis.gaps.every(({ reason }) => reason === TOO_EARLY)
-    ? style.good("All is well.")
+    ? style.good(notes.length === 0 ? "All is well." : "No problems found.")
     : style.strong("No problems found, but not everything was checked.");
-  return [...(found.length === 0 ? [verdict] : found), ...gapLines(diagnosis, style)];
+  return [...(found.length === 0 ? [verdict] : found), ...notes, ...gapLines(diagnosis, style)];
 }
 
 export function diagnosisJson(diagnosis: Diagnosis): Readonly<Record<string, unknown>> {
-  const { findings, gaps } = diagnosis;
+  const { findings, gaps, notes = [] } = diagnosis;
   return {
     healthy: isHealthy(diagnosis),
     findings: findings.map(({ check, where, severity, problem, since, next }) => ({
@@ -83,5 +86,6 @@ export function diagnosisJson(diagnosis: Diagnosis): Readonly<Record<string, unk
       next,
     })),
     notChecked: gaps.map(({ check, where, reason }) => ({ check, where, reason })),
+    ...(notes.length > 0 && { notes }),
   };
 }

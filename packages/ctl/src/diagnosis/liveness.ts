@@ -1,7 +1,7 @@
 /** Infers the state of a member that does not respond from what its peers report. */
-import { OTHER_CLUSTER_ERROR, type PeerLink } from "@kvorum/proto";
+import { type MemberDetails, OTHER_CLUSTER_ERROR, type PeerLink } from "@kvorum/proto";
 import { hexId } from "../printers/table-data.ts";
-import { type ClusterState, type MemberState, responsiveMembers } from "./observations.ts";
+import { type ClusterState, type MemberState, responsiveMembers, valueOf } from "./observations.ts";
 
 /** Returns the other members' links to `member`. Only members of 0.3.0 or later report them promptly enough. */
 function linksTo({ id }: MemberState, state: ClusterState): readonly PeerLink[] {
@@ -37,4 +37,21 @@ export function isPresumedRunning(member: MemberState, state: ClusterState): boo
   // It took part in a TLS handshake or rejected a request, so only certificates or credentials are at fault.
   if (status.advice !== undefined) return true;
   return status.kind === "otherMember" && linksTo(member, state).length === 0;
+}
+
+/** False if a member may run etcd or a release before 0.4.0, whose report its peers cannot fetch. */
+export function canRelayReports(reports: readonly (MemberDetails | undefined)[]): boolean {
+  return reports.every(
+    (about) =>
+      about?.health !== undefined &&
+      about.migration === undefined &&
+      !/^0\.[0-3]\./.test(about.clusterVersion),
+  );
+}
+
+/** Reports whether a member that responds is connected to `member` in both directions, by its report or its metrics. */
+export function isConnected({ id }: MemberState, state: ClusterState): boolean {
+  return responsiveMembers(state)
+    .flatMap(([{ links }]) => valueOf(links) ?? [])
+    .some((link) => link.id === hexId(id) && link.canSend && link.canReceive);
 }

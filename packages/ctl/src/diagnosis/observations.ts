@@ -1,7 +1,15 @@
 /** The observed state of a cluster at one point in time. It is the only input to the checks. */
-import type { MemberDetails, PeerLink, StatusResponse } from "@kvorum/proto";
+import type {
+  ClientBlock,
+  LimitState,
+  Member,
+  MemberDetails,
+  PeerLink,
+  StatusResponse,
+} from "@kvorum/proto";
 import type { GoRejection } from "@kvorum/server/offline";
 import type { CallerCertificate } from "./caller-certificate.ts";
+import type { Finding } from "./finding.ts";
 import type { Metrics } from "./metrics.ts";
 import type { ClientName } from "./traffic/client-name.ts";
 import type { Load } from "./traffic/load.ts";
@@ -62,19 +70,29 @@ export interface MemberState {
   readonly readError: string | undefined;
   /** Why the Status RPC failed, if the member responded over HTTP. */
   readonly rpcError: string | undefined;
+  /** The member's own list, fetched after a linearizable read through it. Undefined unless that read succeeded. */
+  readonly memberList?: Observation<readonly Member[]> | undefined;
   readonly links: Observation<readonly PeerLink[]>;
   readonly metrics: Observation<Metrics>;
   /** The expiry of the certificate that it presents to clients, in Unix milliseconds; undefined without TLS. */
   readonly certificateExpiry: number | undefined;
   /** Undefined if the member does not count traffic, or does not show it to this user. */
   readonly traffic?: Observation<MemberTraffic> | undefined;
-  /** Collected only by `doctor`. */
+  /** Collected only by `doctor`, except for the clock, and the settings of etcd and of migrating members. */
   readonly deep: DeepObservations;
 }
 
 export type LoadedClient = ClientName & { readonly load: Load };
 
+export interface Restraints {
+  readonly blocks: readonly ClientBlock[];
+  /** Only those that are rejecting requests. */
+  readonly limits: readonly LimitState[];
+}
+
 export interface MemberTraffic {
+  /** A user without the root role sees only its own blocks, and no limits. */
+  readonly restraints?: Observation<Restraints>;
   /** The client that takes enough of the member's time to slow down others. */
   readonly dominant?: LoadedClient | undefined;
   /** Collected only by `doctor`, as is `mostLeases`. */
@@ -141,7 +159,13 @@ export interface ClusterState {
   /** Present if the member list could not be read. `members` then has one entry per configured endpoint. */
   readonly memberListError?: string;
   /** The configured endpoints that do not reach a member of this cluster, with the reason. */
-  readonly unknownEndpoints: readonly { readonly endpoint: string; readonly problem: string }[];
+  readonly unknownEndpoints: readonly {
+    readonly endpoint: string;
+    readonly problem: string;
+    readonly responds?: true;
+  }[];
+  /** The result of comparing users, roles and leases with etcd's. Polling commands omit it, because etcd logs those reads. */
+  readonly recordFindings?: readonly Finding[];
   readonly responders?: readonly Responder[];
   /** True if auth is enabled. This field and the following ones are collected only by `doctor`. */
   readonly isAuthEnabled: Observation<boolean>;

@@ -7,7 +7,7 @@ import { NO_LOAD } from "./traffic/load.ts";
 
 const load = { ...NO_LOAD, serverMsPerSecond: 900, requestsPerSecond: 450, watchers: 7 };
 const batch = { user: "batch", address: "10.0.0.7", load };
-const KILL = "kvorumctl client kill user batch address 10.0.0.7 --block 10m";
+const KILL = "kvorumctl block set user batch address 10.0.0.7 --for 10m";
 
 const loaded = (value: MemberTraffic, overrides: Partial<MemberState> = {}): MemberState =>
   member(1, { traffic: { value }, ...overrides });
@@ -28,7 +28,7 @@ test("status names the client behind an overload, and the commands that restrain
 
 test("a suggested command is safe to paste, whatever the user's name", () => {
   const steps = stepsOf("overload", loaded({ dominant: { ...batch, user: "-y; $(x)" } }));
-  assert.match(steps[1] ?? "", /kill --block 10m -- user '-y; \$\(x\)' address 10.0.0.7$/);
+  assert.match(steps[1] ?? "", /block set --for 10m -- user '-y; \$\(x\)' address 10.0.0.7$/);
 });
 
 test("during an overload, a silent member is not to be restarted, but a stopped one is", () => {

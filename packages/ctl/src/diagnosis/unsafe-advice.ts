@@ -2,6 +2,7 @@
  * While a cluster has two sides, each looks faulty from the other. Drops the findings that compare the sides, and every
  * step that would discard a member or its data.
  */
+import { agreement } from "./checks/agreement.ts";
 import { divergence } from "./checks/divergence.ts";
 import { splitBrain } from "./checks/split-brain.ts";
 import type { Finding } from "./finding.ts";
@@ -10,10 +11,12 @@ import type { ClusterState } from "./observations.ts";
 const SPLITS = [
   { check: splitBrain, firstStep: "resolve the split brain first" },
   { check: divergence, firstStep: "resolve the divergent histories first" },
+  { check: agreement, firstStep: "resolve the members' disagreement first" },
 ];
 
 /** These checks assume that the members share one log and one member list. */
 const COMPARING_CHECKS: ReadonlySet<string> = new Set([
+  "agreement",
   "leader",
   "links",
   "reads",
@@ -21,15 +24,20 @@ const COMPARING_CHECKS: ReadonlySet<string> = new Set([
   "behind",
   "hashes",
 ]);
-const DESTRUCTIVE_STEP = /member (replace|remove)|cluster rescue|restore a snapshot/;
+const DESTRUCTIVE_STEP =
+  /member (replace|remove)|cluster rescue|restore a snapshot|rejoins by itself/;
 
 export function withoutUnsafeAdvice<T extends Finding & { readonly check: string }>(
   findings: readonly T[],
   state: ClusterState,
 ): readonly T[] {
-  const split = SPLITS.find(({ check }) => check.examine(state).length > 0);
+  const split = SPLITS.find(({ check }) =>
+    check.examine(state).some((result) => "problem" in result),
+  );
   if (split === undefined) return findings;
-  const isReported = findings.some(({ check }) => check === split.check.name);
+  // Members that disagree may still share a log, and a broken link may be the cause.
+  const isReported =
+    split.check !== agreement && findings.some(({ check }) => check === split.check.name);
   return findings
     .filter(({ check }) => !isReported || !COMPARING_CHECKS.has(check))
     .map((finding) => {

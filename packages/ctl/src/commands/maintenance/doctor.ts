@@ -4,10 +4,12 @@ import { SilentExit } from "../../ctl-error.ts";
 import type { ClusterState } from "../../diagnosis/observations.ts";
 import { diagnosisJson, diagnosisLines } from "../../diagnosis/format-findings.ts";
 import { CHECKS, diagnose, type Diagnosis, isHealthy } from "../../diagnosis/diagnose.ts";
+import { withNotes } from "../../diagnosis/notes.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { openSpinner } from "../../io/progress.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { openCollector } from "../../diagnosis/collect.ts";
+import { skipChecks } from "./skip-checks.ts";
 
 /**
  * Records a gap (checks that could not run) for each unresponsive member. Such a member has a finding for being down,
@@ -21,14 +23,9 @@ function addUnresponsiveGaps(diagnosis: Diagnosis, { members }: ClusterState): D
 }
 
 export const doctor: Command = async (context) => {
-  const { args, flags, io } = context;
+  const { args, io } = context;
   if (args.length > 0) throw badArguments("doctor takes no arguments");
-  const skipped = flags.strings("skip");
-  const unknown = skipped.find((name) => CHECKS.every((check) => check.name !== name));
-  if (unknown !== undefined) {
-    const names = CHECKS.map(({ name }) => name).join(", ");
-    throw badArguments(`--skip: unknown check ${JSON.stringify(unknown)}; the checks are ${names}`);
-  }
+  const checks = skipChecks(context, CHECKS);
   const collector = await openCollector(await context.session());
   const spinner = await openSpinner(io, "checking the members");
   let state: ClusterState;
@@ -37,8 +34,7 @@ export const doctor: Command = async (context) => {
   } finally {
     spinner.end();
   }
-  const checks = CHECKS.filter(({ name }) => !skipped.includes(name));
-  const diagnosis = addUnresponsiveGaps(diagnose(state, checks), state);
+  const diagnosis = addUnresponsiveGaps(withNotes(diagnose(state, checks), state), state);
   await context.print({
     kind: "listing",
     lines: (style) => diagnosisLines(diagnosis, style),

@@ -2,6 +2,12 @@ import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
 
 const group = "Cluster maintenance commands";
 
+const SKIP_FLAG: FlagSpec = {
+  name: "skip",
+  kind: "strings",
+  usage: "checks to skip, by name (an unknown name prints the valid ones)",
+};
+
 export const status: CommandSpec = {
   name: "status",
   use: "status [options]",
@@ -19,7 +25,10 @@ The exit status is 0 if the cluster is healthy, and 7 if a problem was found or 
   kvorumctl status -w json`,
   group,
   extension: true,
-  flags: [{ name: "watch", kind: "bool", usage: "refresh every 2 seconds until you quit" }],
+  flags: [
+    { name: "watch", kind: "bool", usage: "refresh every 2 seconds until you quit" },
+    SKIP_FLAG,
+  ],
   load: async () => (await import("./status.ts")).status,
 };
 
@@ -32,7 +41,8 @@ fix. The command is read-only. The consistency check makes each member read all 
 
 Checks that cannot run are listed with the reason. If authentication is enabled, use a user with the root role.
 
-The exit status is 7 if a problem was found, and otherwise 0, even if some checks could not run.`,
+The exit status is 7 if a problem was found or a member could not be queried. Other checks that cannot run do not
+affect it.`,
   example: `  kvorumctl doctor
 
   # Run from cron, and produce output only if there is a problem
@@ -45,13 +55,7 @@ The exit status is 7 if a problem was found, and otherwise 0, even if some check
   kvorumctl doctor -w json | jq -r '.findings[].problem'`,
   group,
   extension: true,
-  flags: [
-    {
-      name: "skip",
-      kind: "strings",
-      usage: "checks to skip, by name (an unknown name prints the valid ones)",
-    },
-  ],
+  flags: [SKIP_FLAG],
   load: async () => (await import("./doctor.ts")).doctor,
 };
 

@@ -16,16 +16,21 @@ import {
   rowCells,
 } from "../../diagnosis/member-rows.ts";
 import { QUICK_CHECKS, diagnose, type Diagnosis, isHealthy } from "../../diagnosis/diagnose.ts";
+import type { Check } from "../../diagnosis/finding.ts";
+import { withNotes } from "../../diagnosis/notes.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Listing } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
+import { skipChecks } from "./skip-checks.ts";
 
-function statusReport(state: ClusterState, diagnosis: Diagnosis): Listing {
+function statusReport(state: ClusterState, checked: Diagnosis): Listing {
+  const diagnosis = withNotes(checked, state);
   const rows = memberRows(state, diagnosis);
   const backup = findBackupStatus(state);
   const otherFindings = diagnosis.findings.filter(({ where }) =>
     state.members.every(({ name }) => name !== where),
   );
+  const notes = (diagnosis.notes ?? []).map(({ text }) => ({ where: "note", problem: text }));
   return {
     kind: "listing",
     lines: (style) => [
@@ -47,7 +52,7 @@ function statusReport(state: ClusterState, diagnosis: Diagnosis): Listing {
             engineCell(row),
           ];
         }),
-        ...otherFindings.map(({ where, problem }) => [
+        ...[...otherFindings, ...notes].map(({ where, problem }) => [
           where,
           ...HEADER.slice(1).map(() => "-"),
           problem,
@@ -63,7 +68,7 @@ function statusReport(state: ClusterState, diagnosis: Diagnosis): Listing {
   };
 }
 
-async function watch(context: CommandContext): Promise<undefined> {
+async function watch(context: CommandContext, checks: readonly Check[]): Promise<undefined> {
   const { FindingTracker, watchStatus } = await import("./watch-status.ts");
   const tracker = new FindingTracker();
   const style = await context.io.loadStyle("stdout");
@@ -71,7 +76,7 @@ async function watch(context: CommandContext): Promise<undefined> {
   await watchStatus(context.io, async () => {
     collector ??= await openCollector(await context.session());
     const state = await collector.collect();
-    const diagnosis = tracker.addStartTimes(diagnose(state, QUICK_CHECKS), state.now);
+    const diagnosis = tracker.addStartTimes(diagnose(state, checks), state.now);
     return statusReport(state, diagnosis).lines(style);
   });
   return undefined;
@@ -80,9 +85,10 @@ async function watch(context: CommandContext): Promise<undefined> {
 export const status: Command = async (context) => {
   const { args, flags, print } = context;
   if (args.length > 0) throw badArguments("status takes no arguments");
-  if (flags.bool("watch")) return watch(context);
-  const state = await (await openCollector(await context.session())).collect();
-  const diagnosis = diagnose(state, QUICK_CHECKS);
+  const checks = skipChecks(context, QUICK_CHECKS);
+  if (flags.bool("watch")) return watch(context, checks);
+  const state = await (await openCollector(await context.session())).collectWithRecords();
+  const diagnosis = diagnose(state, checks);
   await print(statusReport(state, diagnosis));
   if (!isHealthy(diagnosis)) throw new SilentExit(ExitCode.attention);
   return undefined;

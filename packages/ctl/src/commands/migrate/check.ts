@@ -1,5 +1,5 @@
 /** `migrate check`: reports whether Kvorum can take over a running etcd cluster. */
-import { AlarmRequest_AlarmAction, AlarmType, findEtcdMinorProblem } from "@kvorum/proto";
+import { findEtcdMinorProblem, getEtcdMinor, SECURITY_DEFAULTS } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { CtlError, SilentExit } from "../../ctl-error.ts";
 import {
@@ -7,6 +7,21 @@ import {
   listEtcdMembers,
   readMatchedFlags,
 } from "../../diagnosis/checks/migration.ts";
+import {
+  CHECKS,
+  diagnose,
+  type Diagnosis,
+  isUnsafe,
+  listUnsafe,
+  QUICK_CHECKS,
+} from "../../diagnosis/diagnose.ts";
+import type { Finding } from "../../diagnosis/finding.ts";
+import {
+  diagnosisJson,
+  findingLines,
+  gapLines,
+  sanitize,
+} from "../../diagnosis/format-findings.ts";
 import {
   type ClusterState,
   formatRelease,
@@ -17,41 +32,66 @@ import {
 } from "../../diagnosis/observations.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { shellQuote } from "../../io/shell-quote.ts";
-import { hexId } from "../../printers/table-data.ts";
+import type { Style } from "../../io/style.ts";
 import { resultReport } from "../shared/result.ts";
 import { isAuthEnabled, observeCluster, type ObservedCluster } from "./observe.ts";
 
 const versionOf = ({ status }: MemberState): string => valueOf(status)?.version ?? "";
 
-function findMemberProblems(state: ClusterState): string[] {
-  const down = state.members.flatMap(({ name, status, hasStarted, isLearner }) =>
-    "missing" in status && (hasStarted || !isLearner)
-      ? [`${name} cannot be checked: ${status.missing}; start or remove it`]
-      : [],
+/** A shadow member that is not in `--endpoints` looks like this. */
+const isUnnamedLearner = ({ isLearner, hasStarted }: MemberState): boolean =>
+  isLearner && !hasStarted;
+
+/** The checks that a takeover depends on, and that etcd does not always let a client run. */
+const REPORTED_GAPS: ReadonlySet<string> = new Set([
+  "agreement",
+  "hashes",
+  "links",
+  "migration",
+  "security",
+]);
+
+/** With `doctor`'s observations, the checks of `status` also yield all of `doctor`'s critical findings. */
+function diagnoseCluster(state: ClusterState): Diagnosis {
+  const shadows = state.members.filter(isUnnamedLearner).map(({ name }) => name);
+  const findings = diagnose(state, QUICK_CHECKS).findings.filter(
+    ({ check, where, severity }) =>
+      check !== "down" || severity === "critical" || !shadows.includes(where),
   );
-  const leaderless = responsiveMembers(state).flatMap(([{ name }, { leader }]) =>
-    leader === 0n ? [`${name} has no leader: run kvorumctl status`] : [],
-  );
+  return {
+    findings,
+    gaps: diagnose(state, CHECKS).gaps.filter(({ check }) => REPORTED_GAPS.has(check)),
+  };
+}
+
+function findMemberProblems(state: ClusterState, { findings, gaps }: Diagnosis): string[] {
+  // The release of every member must be known, so the word of its peers is not enough.
+  const hidden = state.members.flatMap((member) => {
+    const { name, status } = member;
+    const isCovered = isUnnamedLearner(member) || findings.some(({ where }) => where === name);
+    return "missing" in status && !isCovered
+      ? [`${name} cannot be checked: ${status.missing}; add its own address to --endpoints`]
+      : [];
+  });
   const etcd = listEtcdMembers(state);
   const versions = [...new Set(etcd.map(versionOf))];
   const isUpgrading =
     new Set(versions.map((version) => version.split(".", 2).join())).size > 1 ||
     etcd.some(({ status }) => valueOf(status)?.downgradeInfo?.enabled === true);
   return [
-    ...down,
-    ...leaderless,
+    ...hidden,
+    ...listUnsafe({ findings: [], gaps }),
     ...findVersionProblems(state, "shadow"),
     ...(isUpgrading ? ["an upgrade or downgrade of etcd is in progress: complete it"] : []),
   ];
 }
 
-async function findAlarms({ session: { client, call } }: ObservedCluster): Promise<string[]> {
-  const request = { action: AlarmRequest_AlarmAction.GET };
-  const { alarms } = await call((options) => client.maintenance.alarm(request, options));
-  return alarms.map(({ memberID, alarm }) => {
-    const name = alarm === AlarmType.CORRUPT ? "CORRUPT" : "NOSPACE";
-    return `member ${hexId(memberID)} has a ${name} alarm: fix its cause, and run kvorumctl alarm disarm`;
-  });
+/** etcd 3.5 keeps its v2 keys when it stops serving them. Later releases refuse to start with any. */
+function mayHideV2Keys(member: MemberState): boolean {
+  const stage = valueOf(member.deep.settings)?.get("v2-deprecation");
+  return getEtcdMinor(versionOf(member)) === 5
+    ? stage !== "write-only"
+    : stage === "write-only-skip-check";
 }
 
 async function findV2Api({ state, read }: ObservedCluster): Promise<string[]> {
@@ -86,6 +126,16 @@ function describeFlags(etcd: readonly MemberState[]): { flags: string[]; notes: 
   };
 }
 
+/** A shadow member serves etcd's data, so it must not admit more than etcd does. */
+function securityFlags({ deep }: MemberState): string[] {
+  const flags = valueOf(deep.settings);
+  return Object.keys(SECURITY_DEFAULTS).flatMap((name) => {
+    const value = flags?.get(name) ?? flags?.get(`experimental-${name}`);
+    const isPrintedElsewhere = /(?:client-cert-auth|trusted-ca-file|auth-token)$/.test(name);
+    return value === undefined || isPrintedElsewhere ? [] : shellQuote(`--${name}=${value}`);
+  });
+}
+
 function shadowCommand(
   etcd: readonly MemberState[],
   hasAuth: boolean,
@@ -108,6 +158,7 @@ function shadowCommand(
     ...(hasAuth && clientScheme === "https"
       ? ["--shadow-cert-file=ROOT_CERT --shadow-key-file=ROOT_KEY"]
       : []),
+    ...securityFlags(etcd[0]!),
     ...flags,
   ];
   const prefix = hasAuth && clientScheme === "http" ? "ETCD_SHADOW_PASSWORD=ROOT_PASSWORD " : "";
@@ -121,6 +172,8 @@ function switchSteps(etcd: readonly MemberState[]): string[] {
   const order = etcd.toSorted((a, b) => isLeader(a) - isLeader(b)).map(({ name }) => name);
   return [
     `To switch, save a snapshot, and then convert one member at a time: ${order.join(", ")}.`,
+    "  While etcd runs, test the conversion on its host, as etcd's user and with its flags and variables:",
+    "    kvorum --adopt-etcd-data --dry-run FLAGS",
     "  If it is the leader, first run kvorumctl move-leader ID.",
     "  Stop etcd, and run kvorum with the same flags and ETCD_ADOPT_ETCD_DATA=true.",
     "  With --config-file, add adopt-etcd-data: true to the file instead.",
@@ -129,8 +182,36 @@ function switchSteps(etcd: readonly MemberState[]): string[] {
   ];
 }
 
+function describeMembership(state: ClusterState): string[] {
+  const learners = state.members.filter(({ isLearner }) => isLearner);
+  return [
+    ...learners.map(
+      ({ name }) =>
+        `${name} is a learner, and etcd allows one by default: a shadow member may have to wait for its slot`,
+    ),
+    ...(learners.some(isUnnamedLearner)
+      ? ["before you switch, remove a shadow member: kvorumctl migrate remove-shadow"]
+      : []),
+    ...(state.members.length - learners.length < 3
+      ? ["with fewer than three voters, the cluster is unavailable while one converts"]
+      : []),
+  ];
+}
+
+function verdictLines(etcd: readonly MemberState[], isReady: boolean): string[] {
+  if (!isReady) return ["Until that is fixed, Kvorum can only follow this cluster."];
+  return etcd.some(mayHideV2Keys)
+    ? [
+        "Kvorum can take over this cluster, unless it still stores v2 keys.",
+        "This etcd does not show them to clients. The dry run below finds them.",
+      ]
+    : ["Kvorum can take over this cluster."];
+}
+
+const formatFinding = ({ where, problem }: Finding): string => sanitize(`${where}: ${problem}`);
+
 export const migrateCheck: Command = async (context) => {
-  const cluster = await observeCluster(context);
+  const cluster = await observeCluster(context, true);
   const { state, session } = cluster;
   const etcd = listEtcdMembers(state);
   if (etcd.length === 0) {
@@ -139,57 +220,72 @@ export const migrateCheck: Command = async (context) => {
       : "point --endpoints at the etcd cluster";
     throw new CtlError(ExitCode.error, `no member that responds runs etcd: ${advice}`);
   }
+  const diagnosis = diagnoseCluster(state);
+  const unsafe = diagnosis.findings.filter(isUnsafe);
   const isSupported = etcd.every((member) => findEtcdMinorProblem(versionOf(member)) === undefined);
-  const hasAuth = isSupported && (await isAuthEnabled(session));
-  const problems = [
-    ...findMemberProblems(state),
-    ...(await findAlarms(cluster)),
-    ...(await findV2Api(cluster)),
-  ];
+  // The request needs a quorum, and its timeout would hide the findings.
+  const hasAuth =
+    isSupported && unsafe.length === 0
+      ? await isAuthEnabled(session)
+      : valueOf(state.isAuthEnabled);
+  const problems = [...findMemberProblems(state, diagnosis), ...(await findV2Api(cluster))];
   const { flags, notes } = describeFlags(etcd);
-  for (const { name } of state.members.filter(({ isLearner }) => isLearner)) {
-    notes.push(
-      `${name} is a learner, and etcd allows one by default: a shadow member may have to wait for its slot`,
-    );
-  }
-  const canShadow = problems.length === 0;
+  notes.push(
+    ...describeMembership(state),
+    ...diagnosis.findings.filter((finding) => !isUnsafe(finding)).map(formatFinding),
+  );
+  const canShadow = problems.length + unsafe.length === 0;
   if (canShadow) problems.push(...findVersionProblems(state, "voter"));
-  const isReady = problems.length === 0;
-  const hasShadow = state.members.some(({ isLearner, hasStarted }) => isLearner && !hasStarted);
-  if (hasShadow) {
-    notes.push("before you switch, remove a shadow member: kvorumctl migrate remove-shadow");
-  }
+  const isReady = canShadow && problems.length === 0;
   const trial =
-    hasShadow || isMigrating(state)
+    state.members.some(isUnnamedLearner) || isMigrating(state)
       ? []
       : [
           "To try Kvorum, start a shadow member on another host. Replace the words in capitals:",
-          ...shadowCommand(etcd, hasAuth, flags).map((line) => `  ${line}`),
+          ...shadowCommand(etcd, hasAuth === true, flags).map((line) => `  ${line}`),
         ];
   const next = canShadow ? [...trial, ...(isReady ? switchSteps(etcd) : [])] : [];
-  const verdict = isReady
-    ? "Kvorum can take over this cluster."
-    : "Until that is fixed, Kvorum can only follow this cluster.";
   const members = responsiveMembers(state).map(
     ([member]) => `${member.name} (${formatRelease(member)})`,
   );
-  const lines = [
+  const lines = (style: Style): string[] => [
     `Members: ${members.join(", ")}`,
-    ...(isSupported ? [`Auth: ${hasAuth ? "enabled" : "disabled"}`] : []),
+    ...(hasAuth === undefined ? [] : [`Auth: ${hasAuth ? "enabled" : "disabled"}`]),
+    ...unsafe.flatMap((finding) =>
+      findingLines(
+        { ...finding, where: "Problem", problem: `${finding.where}: ${finding.problem}` },
+        style,
+      ),
+    ),
     ...problems.map((problem) => `Problem: ${problem}`),
-    ...(canShadow ? [...notes.map((note) => `Note: ${note}`), "", verdict, ...next] : []),
+    ...gapLines(diagnosis, style),
+    ...(canShadow
+      ? [...notes.map((note) => `Note: ${note}`), "", ...verdictLines(etcd, isReady), ...next]
+      : []),
   ];
-  await context.print(
-    resultReport(lines, {
-      ready: isReady,
-      members,
-      auth: hasAuth,
-      flags,
-      problems,
-      notes,
-      next,
-    }),
-  );
+  const v2Gaps = etcd.filter(mayHideV2Keys).map(({ name }) => ({
+    check: "v2-keys",
+    where: name,
+    reason: "only the dry run finds stored v2 keys",
+  }));
+  const { findings, notChecked } = diagnosisJson({
+    ...diagnosis,
+    gaps: [...diagnosis.gaps, ...v2Gaps],
+  });
+  const fields = {
+    ready: isReady,
+    members,
+    auth: hasAuth === true,
+    flags,
+    problems: [...unsafe.map(formatFinding), ...problems],
+    notes,
+    next,
+  };
+  await context.print({
+    ...resultReport([], fields),
+    lines,
+    json: () => ({ ...fields, findings, notChecked }),
+  });
   if (!isReady) throw new SilentExit(ExitCode.attention);
   return undefined;
 };

@@ -4,7 +4,8 @@ import type { CommandContext } from "../../command.ts";
 import { tlsOptions } from "../../connection/client-options.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { openCollector } from "../../diagnosis/collect.ts";
-import { parseSettings } from "../../diagnosis/deep-observations.ts";
+import { diagnose, listUnsafe, QUICK_CHECKS } from "../../diagnosis/diagnose.ts";
+import { sanitize } from "../../diagnosis/format-findings.ts";
 import { readPage } from "../../diagnosis/member-http.ts";
 import {
   type ClusterState,
@@ -19,7 +20,6 @@ import { checkOutputFormat } from "../shared/result.ts";
 
 export interface ObservedCluster {
   readonly session: Session;
-  /** Includes the members' settings. */
   readonly state: ClusterState;
   readonly read: (
     member: MemberState,
@@ -29,14 +29,18 @@ export interface ObservedCluster {
 
 const PAGE_TIMEOUT_MS = 5_000;
 
-/** Rejects unless the member list can be read. */
-export async function observeCluster(context: CommandContext): Promise<ObservedCluster> {
+/** Rejects unless the member list can be read. `isDeep` adds the observations of `doctor`. */
+export async function observeCluster(
+  context: CommandContext,
+  isDeep = false,
+): Promise<ObservedCluster> {
   if (context.args.length > 0) {
     throw badArguments(`migrate ${context.path.at(-1)!.name} takes no arguments`);
   }
   await checkOutputFormat(context);
   const session = await context.session();
-  const state = await (await openCollector(session)).collect();
+  const collector = await openCollector(session);
+  const state = await (isDeep ? collector.collectDeep() : collector.collectWithRecords());
   if (state.memberListError !== undefined) {
     const [failure] = state.members.flatMap(({ name, status }) =>
       "missing" in status ? [{ name, ...status }] : [],
@@ -52,13 +56,18 @@ export async function observeCluster(context: CommandContext): Promise<ObservedC
   }
   const options = { tls: await tlsOptions(session.flags), timeoutMs: PAGE_TIMEOUT_MS };
   const read: ObservedCluster["read"] = ({ endpoint }, path) => readPage(endpoint, path, options);
-  const members = state.members.map(async (member): Promise<MemberState> => {
-    if ("missing" in member.status) return member;
-    const vars = await read(member, "/debug/vars");
-    const settings = "value" in vars ? parseSettings(vars.value.text) : vars;
-    return { ...member, deep: { ...member.deep, settings } };
-  });
-  return { session, state: { ...state, members: await Promise.all(members) }, read };
+  return { session, state, read };
+}
+
+/** Throws if `status` finds the cluster unsafe. Backups are exempt, because voters make none until the migration ends. */
+export function requireSafe({ state }: ObservedCluster): void {
+  const checks = QUICK_CHECKS.filter(({ name }) => name !== "archive");
+  const [reason] = listUnsafe(diagnose(state, checks));
+  if (reason === undefined) return;
+  throw new CtlError(
+    ExitCode.error,
+    `${sanitize(reason)}; run kvorumctl migrate status for the remedy; nothing was changed`,
+  );
 }
 
 export async function isAuthEnabled({ client, call }: Session): Promise<boolean> {

@@ -6,7 +6,7 @@ import { type MemberState, responsiveMembers } from "../../diagnosis/observation
 import { ExitCode } from "../../exit-codes.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { resultReport } from "../shared/result.ts";
-import { observeCluster, type ObservedCluster } from "./observe.ts";
+import { observeCluster, type ObservedCluster, requireSafe } from "./observe.ts";
 
 const fail = (text: string): CtlError => new CtlError(ExitCode.error, text);
 
@@ -47,6 +47,7 @@ export const migratePromote: Command = async (context) => {
   if (flags.length > 0) {
     throw fail(`the flags of ${name} differ from etcd's: restart it with ${flags.join(" ")}`);
   }
+  requireSafe(cluster);
   await sendToLeader(cluster);
   const { client, call } = cluster.session;
   await call((options) => client.cluster.memberPromote(id, options));
@@ -64,7 +65,9 @@ export const migrateRemoveShadow: Command = async (context) => {
   const { client, call } = cluster.session;
   await call((options) => client.cluster.memberRemove(id, options));
   return resultReport(
-    [`Removed ${name} (${hexId(id)}). It exits, and its data directory can be deleted.`],
+    [
+      `Removed ${name} (${hexId(id)}). It exits. etcd has all its keys, but only its data directory has their history.`,
+    ],
     { id: hexId(id), name },
   );
 };

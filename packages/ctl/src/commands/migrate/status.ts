@@ -1,17 +1,10 @@
 /** `migrate status`: shows how far a migration from etcd has come. */
 import type { Command } from "../../command.ts";
 import { SilentExit } from "../../ctl-error.ts";
-import {
-  applyLag,
-  applyLagByMember,
-  leader,
-  membersDown,
-} from "../../diagnosis/checks/membership.ts";
-import { findMissingFlags, listEtcdMembers, migration } from "../../diagnosis/checks/migration.ts";
-import { archive } from "../../diagnosis/checks/backups.ts";
-import { links, reads } from "../../diagnosis/checks/network.ts";
-import { diagnose, isHealthy } from "../../diagnosis/diagnose.ts";
-import type { Check, Finding } from "../../diagnosis/finding.ts";
+import { applyLagByMember } from "../../diagnosis/checks/membership.ts";
+import { listEtcdMembers } from "../../diagnosis/checks/migration.ts";
+import { diagnose, isHealthy, listUnsafe, QUICK_CHECKS } from "../../diagnosis/diagnose.ts";
+import type { Check } from "../../diagnosis/finding.ts";
 import { diagnosisJson, diagnosisLines, sanitize } from "../../diagnosis/format-findings.ts";
 import { type MemberRow, memberRows } from "../../diagnosis/member-rows.ts";
 import { type ClusterState, isMigrating, valueOf } from "../../diagnosis/observations.ts";
@@ -21,32 +14,6 @@ import { hexId } from "../../printers/table-data.ts";
 import { observeCluster } from "./observe.ts";
 
 const HEADER = ["member", "role", "version", "behind", "revision", "verified"];
-
-/** A Kvorum member counts as ready once it has verified its data, and has etcd's flags. */
-const readiness: Check = {
-  name: "migration",
-  examine: (state) =>
-    state.members.flatMap((member): Finding[] => {
-      const { name: where, about } = member;
-      if (about?.migration === undefined || listEtcdMembers(state).length === 0) return [];
-      const flags = findMissingFlags(member, state);
-      const { verifiedRevision, mismatchRevision } = about.migration;
-      const findings = [
-        flags.length > 0 && {
-          problem: "its flags differ from etcd's",
-          next: [`restart it with ${flags.join(" ")}`],
-        },
-        verifiedRevision === 0 &&
-          mismatchRevision === undefined && {
-            problem: "has not compared its hash with etcd's yet",
-            next: ["wait, and run kvorumctl migrate status again"],
-          },
-      ];
-      return findings.flatMap((finding) =>
-        finding ? [{ where, severity: "warning", ...finding }] : [],
-      );
-    }),
-};
 
 /** The next member must not be stopped while one has no vote. */
 const unpromoted: Check = {
@@ -99,17 +66,8 @@ function getPhase(state: ClusterState): { readonly phase: string; readonly text:
 
 export const migrateStatus: Command = async (context) => {
   const { state } = await observeCluster(context);
-  const diagnosis = diagnose(state, [
-    leader,
-    membersDown,
-    links,
-    reads,
-    applyLag,
-    migration,
-    readiness,
-    unpromoted,
-    archive,
-  ]);
+  const diagnosis = diagnose(state, [...QUICK_CHECKS, unpromoted]);
+  const isSafe = listUnsafe(diagnosis).length === 0;
   const lag = applyLagByMember(state);
   const { phase, text } = getPhase(state);
   const toJson = ({ member, role, release }: MemberRow) => ({
@@ -119,7 +77,9 @@ export const migrateStatus: Command = async (context) => {
     version: release,
     behind: lag.get(member.id),
     revision: valueOf(member.status)?.header?.revision,
-    verifiedRevision: member.about?.migration?.verifiedRevision || undefined,
+    verifiedRevision: state.recordFindings?.some(({ where }) => where === member.name)
+      ? undefined
+      : member.about?.migration?.verifiedRevision || undefined,
   });
   const members = memberRows(state, diagnosis).map(toJson);
   const rows = members.map(({ name, role, version, behind, revision, verifiedRevision }) =>
@@ -136,11 +96,11 @@ export const migrateStatus: Command = async (context) => {
       ),
       "",
       text,
-      ...(isHealthy(diagnosis) ? [] : diagnosisLines(diagnosis, style)),
+      ...(isSafe && isHealthy(diagnosis) ? [] : diagnosisLines(diagnosis, style)),
     ],
     table: () => ({ header: HEADER, rows }),
-    json: () => ({ phase, ...diagnosisJson(diagnosis), members }),
+    json: () => ({ phase, ...diagnosisJson(diagnosis), healthy: isSafe, members }),
   });
-  if (!isHealthy(diagnosis)) throw new SilentExit(ExitCode.attention);
+  if (!isSafe) throw new SilentExit(ExitCode.attention);
   return undefined;
 };

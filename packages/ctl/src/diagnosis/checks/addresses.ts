@@ -2,6 +2,7 @@
 import { areSameUrls, sharesUrl } from "@kvorum/proto";
 import { shellQuote } from "../../io/shell-quote.ts";
 import { hexId } from "../../printers/table-data.ts";
+import { isAutoJoinCluster } from "../data-advice.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
 import { isPresumedRunning } from "../liveness.ts";
 import {
@@ -87,6 +88,11 @@ export const addresses: Check = {
       next: [
         `on its host${hasSigners ? " and on a running signer's" : ""}:`,
         formatCommand(pairs),
+        ...(isAutoJoinCluster(state)
+          ? [
+              "put the new address in every member's --initial-cluster and, with TLS, in its certificate",
+            ]
+          : []),
         "then restart it at the new address; to cancel the move, give the listed address instead",
       ],
     }));

@@ -11,10 +11,13 @@ import {
 } from "../observations.ts";
 import { type Check, CLUSTER, type Finding, checkEachMember } from "../finding.ts";
 import { groupBy } from "../group-by.ts";
+import { isSecurityDifference } from "./security-settings.ts";
 
 const QUOTA = "quota-backend-bytes";
 /** `config set` accepts this setting only together with the retention. */
 const MODE = "auto-compaction-mode";
+/** Only a leader with this flag admits the members that have it. */
+const AUTO_JOIN = "auto-join";
 
 /** Detects differences in settings that must be the same on all members. */
 export const settings: Check = {
@@ -25,7 +28,9 @@ export const settings: Check = {
       ({ deep }) => deep.settings,
       () => [],
     ),
-    ...COMPARED_SETTINGS.flatMap((name) => findDifferences(state, name)),
+    ...[...COMPARED_SETTINGS, AUTO_JOIN]
+      .filter((name) => !isSecurityDifference(state, name))
+      .flatMap((name) => findDifferences(state, name)),
   ],
 };
 
@@ -34,6 +39,7 @@ export const settings: Check = {
  * environment variable.
  */
 function settingValue(member: MemberState, name: string): string | undefined {
+  if (name === AUTO_JOIN) return member.about?.autoJoin?.toString();
   // Members report their quota even if their settings are unknown.
   const quota = name === QUOTA ? valueOf(quotaUsage(member))?.quota : undefined;
   return quota === undefined ? valueOf(member.deep.settings)?.get(name) : String(quota);

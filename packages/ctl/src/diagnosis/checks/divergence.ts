@@ -1,6 +1,7 @@
 /** Detects members that hold different histories, as after the disks of a majority were reverted. */
 import { shellQuote } from "../../io/shell-quote.ts";
 import { hexId } from "../../printers/table-data.ts";
+import { KEEP_BOTH_STEP } from "../data-advice.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
 import { type ClusterState, valueOf } from "../observations.ts";
 
@@ -35,7 +36,7 @@ function findDivergence(state: ClusterState): Finding | undefined {
   const exported = others.map((side) => side.toSorted((a, b) => b.revision - a.revision)[0]!);
   const endpoint = kept.find(({ servingAt }) => servingAt !== undefined)?.servingAt;
   const next = [
-    "keep every data directory: each side may hold acknowledged writes that the other lacks",
+    KEEP_BOTH_STEP,
     ...exported.map((party) => exportStep(party, `${party.name}.db`)),
     endpoint === undefined
       ? exportStep(kept[0]!, "cluster.db")

@@ -1,6 +1,6 @@
 /** Checks of the faults that members find in themselves, and of their agreement on the revision. */
 import type { MemberFault, StatusResponse } from "@kvorum/proto";
-import { shellQuote } from "../../io/shell-quote.ts";
+import { compareSteps, rebuildStep } from "../data-advice.ts";
 import { type Check, checkEachMember, type Finding } from "../finding.ts";
 import { type ClusterState, type MemberState, responsiveMembers } from "../observations.ts";
 import { FREE_DISK_STEP } from "./host.ts";
@@ -36,16 +36,16 @@ export function formatFault({ message, detail }: MemberFault): string {
 
 function describeFault(
   fault: MemberFault,
-  { name, endpoint }: MemberState,
-  { members }: ClusterState,
+  member: MemberState,
+  state: ClusterState,
 ): Pick<Finding, "problem" | "next"> {
   const problem = formatFault(fault);
   if (fault.kind === "fileLost" || fault.kind === "corrupt") {
-    const save = `do not restart it yet: it may not start again; first: kvorumctl snapshot save FILE --endpoints=${endpoint}`;
+    const save = `do not restart it yet: it may not start again; first: kvorumctl snapshot save FILE --endpoints=${member.endpoint}`;
     const replace =
-      members.length === 1
+      state.members.length === 1
         ? "then stop it, and restore that file or a backup into a new data directory"
-        : `if the other members are healthy, stop it, then: kvorumctl member replace ${shellQuote(name)}`;
+        : `if the other members are healthy, ${rebuildStep(member, state)}`;
     return { problem, next: [save, replace] };
   }
   const steps: Partial<Record<MemberFault["kind"], string>> = {
@@ -97,8 +97,8 @@ export const revisions: Check = {
       severity: "critical",
       problem: `disagrees with ${other![0].name}: it has ${position(sample)}, and ${other![0].name} has ${position(other!)}`,
       next: [
-        "during a live restore, wait for it to finish; otherwise their data differs, so keep a copy of each:",
-        `kvorumctl snapshot save FILE --endpoints=${sample[0].endpoint}`,
+        "during a live restore, wait for it to finish; otherwise their data differs",
+        ...compareSteps(sample[0], other![0]),
       ],
     }));
   },

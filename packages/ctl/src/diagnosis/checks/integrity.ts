@@ -19,7 +19,7 @@ import {
 } from "../finding.ts";
 import { FREE_DISK_STEP, lowDiskSpace } from "./host.ts";
 import { freeSpaceSteps } from "./storage.ts";
-import { shellQuote } from "../../io/shell-quote.ts";
+import { compareSteps, rebuildStep } from "../data-advice.ts";
 
 /** etcd and releases before 0.4.0 report alarms only as text, which omits a member ID of 0. */
 const ALARM = /(?:memberID:(\d+)\s+)?alarm:(\w+)/;
@@ -102,11 +102,11 @@ function examineHashes(state: ClusterState): readonly (Finding | Gap)[] {
       "value" in hash && all.length > 1 && comparableHashes(all, hash.value).length === 1
         ? { missing: "it was compacted during the check" }
         : hash,
-    (memberHash, { name }) => {
+    (memberHash, member) => {
       const compared = comparableHashes(all, memberHash);
       const matchingCount = compared.filter(({ hash }) => hash === memberHash.hash).length;
       // The majority is assumed to be correct. Without a majority, every member is reported.
-      return matchingCount * 2 > compared.length ? [] : [mismatchFinding(name, compared.length)];
+      return matchingCount * 2 > compared.length ? [] : [mismatchFinding(member, compared, state)];
     },
   );
 }
@@ -118,14 +118,21 @@ function comparableHashes(
   return all.filter(({ compactRevision }) => compactRevision === memberHash.compactRevision);
 }
 
-function mismatchFinding(where: string, count: number): Finding {
+function mismatchFinding(
+  member: MemberState,
+  compared: readonly HistoryHash[],
+  state: ClusterState,
+): Finding {
+  const differing = compared.find(({ hash }) => hash !== valueOf(member.deep.hash)?.hash);
+  const reference = state.members.find(({ deep }) => valueOf(deep.hash) === differing)!;
   return {
-    where,
+    where: member.name,
     severity: "critical",
-    problem: `its data differs from the other members' data (${count} compared at the same revision)`,
+    problem: `its data differs from the other members' data (${compared.length} compared at the same revision)`,
     next: [
       "verify: kvorumctl endpoint hashkv --cluster",
-      `if this member is the inconsistent one, stop it, then: kvorumctl member replace ${shellQuote(where)}`,
+      ...compareSteps(member, reference),
+      `if this member is the inconsistent one, ${rebuildStep(member, state)}`,
     ],
   };
 }

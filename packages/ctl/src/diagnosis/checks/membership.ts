@@ -12,7 +12,14 @@ import {
 import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
 import { shellQuote } from "../../io/shell-quote.ts";
 import { hexId } from "../../printers/table-data.ts";
-import { isHeardByPeers, isInOtherCluster, isPresumedRunning } from "../liveness.ts";
+import { compareSteps, isAutoJoinCluster, rebuildStep } from "../data-advice.ts";
+import {
+  canRelayReports,
+  isConnected,
+  isHeardByPeers,
+  isInOtherCluster,
+  isPresumedRunning,
+} from "../liveness.ts";
 import { processStartTime } from "../metrics.ts";
 import { formatFault } from "./faults.ts";
 import { FREE_DISK_STEP } from "./host.ts";
@@ -83,7 +90,7 @@ function examineMember(member: MemberState, state: ClusterState): (Finding | Gap
   // Members may share a client URL, as behind a load balancer.
   if (status.kind === "otherMember" && isPresumedRunning(member, state)) {
     const { relayed } = member;
-    if (relayed === undefined) return [{ where, reason: status.missing, isUnheard: true }];
+    if (relayed === undefined) return [describeHidden(member, status, state)];
     const problem = findRelayedFault(relayed);
     if (problem === undefined) {
       return [{ where, reason: `${status.missing}; only its reads, disk and files were checked` }];
@@ -92,6 +99,18 @@ function examineMember(member: MemberState, state: ClusterState): (Finding | Gap
     return [{ where, severity: "critical", problem, next }];
   }
   return [{ where, severity: "critical", ...describeAbsence(member, status, state) }];
+}
+
+/** For a member that is too old to have its report relayed, the word of its peers is all the evidence there can be. */
+function describeHidden(member: MemberState, { missing }: Missing, state: ClusterState): Gap {
+  const reports = responsiveMembers(state).map(([{ about }]) => about);
+  return !canRelayReports(reports) && isConnected(member, state)
+    ? {
+        where: member.name,
+        reason: `${missing}; only its connection to its peers was checked`,
+        isUnconfirmed: true,
+      }
+    : { where: member.name, reason: missing, isUnheard: true };
 }
 
 function findRelayedFault({ about, isReady, readError }: RelayedReport): string | undefined {
@@ -109,14 +128,11 @@ function describeAbsence(member: MemberState, status: Missing, state: ClusterSta
   const isHeard = isHeardByPeers(member, state);
   if (isInOtherCluster(member, state)) {
     const problem = "a member of another cluster is running at its address";
-    const next = [
-      "on its host: check --data-dir and the --initial-cluster flags; that member has other data",
-    ];
-    return { problem, next };
+    return { problem, next: otherClusterSteps(member, state) };
   }
   if (status.kind === "diskFull") return { problem: `down: ${missing}`, next: [FREE_DISK_STEP] };
   if (status.kind === "waiting") {
-    const next = ["it joins by itself once that is resolved: kvorumctl status --watch"];
+    const next = ["once that is resolved, check that it joins: kvorumctl status --watch"];
     return { problem: `serves no clients yet: ${missing}`, next };
   }
   if (!member.hasStarted) return describeUnstarted(member, isHeard, state);
@@ -129,6 +145,25 @@ function describeAbsence(member: MemberState, status: Missing, state: ClusterSta
     return { problem, next };
   }
   return describeDown(member, status, state);
+}
+
+/** Either side may hold the real data, as when the majority has bootstrapped again without its volumes. */
+function otherClusterSteps(member: MemberState, state: ClusterState): string[] {
+  const check =
+    "on its host: check --data-dir and the --initial-cluster flags; that member has other data";
+  const [reference] =
+    responsiveMembers(state).find(([{ isLearner }, { leader }]) => !isLearner && leader !== 0n) ??
+    [];
+  if (reference === undefined) return [check];
+  if (!member.hasStarted) {
+    return [check, `if it was added with a wrong URL: kvorumctl member remove ${hexId(member.id)}`];
+  }
+  return [
+    check,
+    "if the process is meant to be this member and its flags are right, compare the data:",
+    ...compareSteps(member, reference),
+    `only if the cluster has all that you need, ${rebuildStep(member, state)}`,
+  ];
 }
 
 function describeUnstarted(
@@ -145,13 +180,16 @@ function describeUnstarted(
   const problem = "was added and has not started yet";
   const checkLog =
     "if it is running, check its log: it is rejected if it was restored from another snapshot or uses an old disk";
+  const settings = isAutoJoinCluster(state)
+    ? "--auto-join, like the other members"
+    : "the settings that were printed when it was added";
+  const start = `otherwise start it with ${settings}`;
   // A learner does not count toward the quorum, and `member replace` may be waiting for it.
-  if (isLearner) {
-    const start = "otherwise start it with the settings that were printed when it was added";
-    return { severity: "warning", problem, next: [...shadow, checkLog, start] };
-  }
-  const start = "otherwise start it with the settings that member add printed, or remove it:";
-  return { problem, next: [checkLog, start, `kvorumctl member remove ${hexId(id)}`] };
+  if (isLearner) return { severity: "warning", problem, next: [...shadow, checkLog, start] };
+  return {
+    problem,
+    next: [checkLog, `${start}, or remove it:`, `kvorumctl member remove ${hexId(id)}`],
+  };
 }
 
 function describeDown(
@@ -179,12 +217,21 @@ function describeDown(
   const problem = `down: ${missing}${member.isReadReplica ? "; it is a read replica, so the quorum is unaffected" : risk}`;
   const isMixed = isMigrating(state);
   const restart = `on its host: ${isMixed ? "start the member again" : `systemctl restart ${serviceName(state)}`}`;
-  const replace = isMixed
-    ? `if its data is lost, add a new member after: kvorumctl member remove ${hexId(member.id)}`
-    : `if its data is lost: kvorumctl member replace ${shellQuote(member.name)}`;
   // A member cannot be replaced without quorum. The `leader` check gives the advice for that case.
-  const next = [...inspect, restart, ...(tolerance < 0 ? [] : [replace])];
+  const next = [...inspect, restart, ...(tolerance < 0 ? [] : lostDataSteps(member, state))];
   return { problem, next, ...(member.isReadReplica && { severity: "warning" }) };
+}
+
+function lostDataSteps({ id, name }: MemberState, state: ClusterState): string[] {
+  const remove = `kvorumctl member remove ${hexId(id)}`;
+  if (isMigrating(state)) return [`if its data is lost, add a new member after: ${remove}`];
+  if (!isAutoJoinCluster(state)) {
+    return [`if its data is lost: kvorumctl member replace ${shellQuote(name)}`];
+  }
+  return [
+    "if its data is lost, start it all the same: it rejoins by itself",
+    `if a member with another name takes its place: ${remove}`,
+  ];
 }
 
 /** Returns how many more voters can fail before quorum is lost. Negative if it is already lost. */
@@ -229,9 +276,11 @@ export const endpoints: Check = {
   name: "endpoints",
   isQuick: true,
   examine: ({ unknownEndpoints }) =>
-    unknownEndpoints.map(({ endpoint, problem }) => ({
+    unknownEndpoints.map(({ endpoint, problem, responds }) => ({
       where: endpoint,
       severity: "warning",
+      // Clients with the same endpoints would write to two clusters.
+      isAdvisory: responds !== true,
       problem: `not a member of this cluster: ${problem}`,
       next: ["correct --endpoints; to list the members' addresses: kvorumctl member list"],
     })),
@@ -281,7 +330,9 @@ export const voters: Check = {
     const next = [
       serviceName(state) === "etcd" || isMigrating(state)
         ? "add a member: kvorumctl member add NAME --learner --peer-urls=URL"
-        : "add a member by running the command that this prints: kvorumctl member invite",
+        : isAutoJoinCluster(state)
+          ? "start one more member with --auto-join, and add it to every member's --initial-cluster"
+          : "add a member by running the command that this prints: kvorumctl member invite",
     ];
     return [{ where: CLUSTER, severity: "warning", problem, next }];
   },

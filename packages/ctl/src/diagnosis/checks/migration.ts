@@ -1,7 +1,8 @@
 /** Checks of a cluster that is migrating from etcd. */
 import { findEtcdVersionProblem, type MigrationRole } from "@kvorum/proto";
-import { hexId } from "../../printers/table-data.ts";
-import { type Check, CLUSTER, type Finding } from "../finding.ts";
+import { findLostRecords } from "../compare-records.ts";
+import { compareSteps, KEEP_BOTH_STEP, rebuildStep } from "../data-advice.ts";
+import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
 import {
   type ClusterState,
   type MemberState,
@@ -61,12 +62,29 @@ export function findMissingFlags(member: MemberState, state: ClusterState): stri
     .map(([name, value]) => `--${name}=${value}`);
 }
 
-/** Detects a Kvorum member whose data differs from etcd's, or that cannot replicate to etcd. */
+/** Detects a Kvorum member whose data or flags differ from etcd's, or that cannot replicate to etcd. */
 export const migration: Check = {
   name: "migration",
   isQuick: true,
-  examine: (state) => [...state.members.flatMap(examineMember), ...examineVersions(state)],
+  examine: (state) => [
+    ...state.members.flatMap((member) => [
+      ...examineMember(member, state),
+      ...examineReadiness(member, state),
+    ]),
+    ...examineRecords(state),
+    ...examineVersions(state),
+  ],
 };
+
+/** A warning means that the records could not be compared, as for a user without the root role. */
+function examineRecords({ recordFindings, members }: ClusterState): (Finding | Gap)[] {
+  return (recordFindings ?? members.flatMap(findLostRecords)).map((finding) => {
+    const { where, severity, problem, next } = finding;
+    return severity === "critical"
+      ? finding
+      : { where, reason: [problem, ...next].join("; "), isUnconfirmed: true };
+  });
+}
 
 /** A member that has replaced a Kvorum member may run an older etcd than the cluster began with. */
 function examineVersions(state: ClusterState): Finding[] {
@@ -80,14 +98,17 @@ function examineVersions(state: ClusterState): Finding[] {
   }));
 }
 
-function examineMember({ id, name: where, about }: MemberState): Finding[] {
+function examineMember(member: MemberState, state: ClusterState): Finding[] {
+  const { name: where, about } = member;
   const { mismatchRevision, withheld } = about?.migration ?? {};
   const findings: Finding[] = [];
   if (mismatchRevision !== undefined) {
     const problem = `its data differs from etcd's at revision ${mismatchRevision}`;
+    const [etcd] = listEtcdMembers(state);
     const next = [
-      "keep all data directories, and compare the members: kvorumctl endpoint hashkv --cluster",
-      `remove the members that differ from the majority; for this one: kvorumctl member remove ${hexId(id)}`,
+      "find the members that differ from the majority: kvorumctl endpoint hashkv --cluster",
+      ...(etcd === undefined ? [KEEP_BOTH_STEP] : compareSteps(member, etcd)),
+      `if this member is the inconsistent one, ${rebuildStep(member, state)}`,
     ];
     findings.push({ where, severity: "critical", problem, next });
   }
@@ -102,3 +123,39 @@ function examineMember({ id, name: where, about }: MemberState): Finding[] {
   }
   return findings;
 }
+
+/** A Kvorum member counts as ready once it has verified its data, and has etcd's flags. */
+function examineReadiness(member: MemberState, state: ClusterState): Finding[] {
+  const { name: where, about } = member;
+  if (about?.migration === undefined || listEtcdMembers(state).length === 0) return [];
+  const flags = findMissingFlags(member, state);
+  const { verifiedRevision, mismatchRevision } = about.migration;
+  const findings = [
+    flags.length > 0 && {
+      problem: "its flags differ from etcd's",
+      next: [`restart it with ${flags.join(" ")}`],
+    },
+    verifiedRevision === 0 &&
+      mismatchRevision === undefined && {
+        problem: "has not compared its hash with etcd's yet",
+        next: ["wait, and check again: kvorumctl migrate status"],
+      },
+  ];
+  return findings.flatMap((finding) =>
+    finding ? [{ where, severity: "warning", ...finding }] : [],
+  );
+}
+
+/** Detects etcd's files on members whose migration has been finalized. */
+export const etcdFiles: Check = {
+  name: "etcd-files",
+  examine: ({ members }) =>
+    members
+      .filter(({ about }) => about?.etcdFiles !== undefined && about.migration === undefined)
+      .map(({ name }) => ({
+        where: name,
+        severity: "warning",
+        problem: "still keeps etcd's files from its conversion, which hold old values",
+        next: ["kvorumctl migrate cleanup"],
+      })),
+};

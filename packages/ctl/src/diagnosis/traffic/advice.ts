@@ -10,7 +10,7 @@ const TARGET_MS_PER_SECOND = 100;
 export function stopSteps(client: ClientName, purpose = "to stop it now"): readonly string[] {
   const selector = clientSelector(client);
   if (selector.length === 0) return [];
-  return [`${purpose}: ${formatCommand("client kill", selector, "--block 10m")}`];
+  return [`${purpose}: ${formatCommand("block set", selector, "--for 10m")}`];
 }
 
 /** Returns no step without a user, or if even one request per second would be too many. */

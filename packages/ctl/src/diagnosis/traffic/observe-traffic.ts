@@ -1,5 +1,5 @@
 /** Asks a member which clients load it, so that the checks can name them. */
-import { type TopResponse, TopRequest_Order } from "@kvorum/proto";
+import { type LimitState, type TopResponse, TopRequest_Order } from "@kvorum/proto";
 import { UNSUPPORTED } from "../../session/error-summary.ts";
 import { isNearConnectionLimit } from "../checks/network.ts";
 import type { EndpointView } from "../endpoint-prober.ts";
@@ -32,8 +32,13 @@ export async function observeTraffic(
     return response?.partial === false ? toClient(response.clients[0], response) : undefined;
   };
   const isCrowded = isDeep || (about.connections ?? []).some(isNearConnectionLimit);
-  const [byTime, mostWatchers, mostLeases, mostConnections] = await Promise.all([
+  const [byTime, clients, mostWatchers, mostLeases, mostConnections] = await Promise.all([
     top(TopRequest_Order.SERVER_TIME),
+    prober.probe(
+      endpoint,
+      (client, options) => client.traffic.clientList({ limit: 1 }, options),
+      cancel,
+    ),
     first(TopRequest_Order.WATCHERS),
     first(TopRequest_Order.LEASES),
     isCrowded && local === undefined ? findMostConnections(prober, endpoint) : undefined,
@@ -45,7 +50,29 @@ export async function observeTraffic(
   }
   const dominant = toClient(byTime.value.dominant, byTime.value);
   const isComplete = !byTime.value.partial;
-  return { value: { dominant, mostWatchers, mostLeases, ...(isComplete && { mostConnections }) } };
+  // Another user's request would be denied, and audited as such.
+  const rules = isComplete
+    ? await prober.probe(endpoint, (client, options) => client.traffic.limitList(options), cancel)
+    : { value: { limits: [] } };
+  const isRejecting = ({ rejected }: LimitState): boolean =>
+    rejected > 0 && Boolean(byTime.value.total?.throttled);
+  const restraints =
+    "missing" in clients
+      ? clients
+      : "missing" in rules
+        ? rules
+        : {
+            value: { blocks: clients.value.blocks, limits: rules.value.limits.filter(isRejecting) },
+          };
+  return {
+    value: {
+      dominant,
+      restraints,
+      mostWatchers,
+      mostLeases,
+      ...(isComplete && { mostConnections }),
+    },
+  };
 }
 
 function toClient(

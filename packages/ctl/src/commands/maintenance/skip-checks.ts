@@ -1,0 +1,14 @@
+import type { CommandContext } from "../../command.ts";
+import type { Check } from "../../diagnosis/finding.ts";
+import { badArguments } from "../shared/arguments.ts";
+
+/** Applies `--skip`. */
+export function skipChecks({ flags }: CommandContext, checks: readonly Check[]): readonly Check[] {
+  const skipped = flags.strings("skip");
+  const unknown = skipped.find((name) => checks.every((check) => check.name !== name));
+  if (unknown !== undefined) {
+    const names = checks.map(({ name }) => name).join(", ");
+    throw badArguments(`--skip: unknown check ${JSON.stringify(unknown)}; the checks are ${names}`);
+  }
+  return checks.filter(({ name }) => !skipped.includes(name));
+}

@@ -1,0 +1,46 @@
+/** The steps that give up a member's data. They compare it with the cluster's first, and never delete it. */
+import { shellQuote } from "../io/shell-quote.ts";
+import { hexId } from "../printers/table-data.ts";
+import { usesAutoJoin } from "./auto-join.ts";
+import { type ClusterState, isMigrating, type MemberState } from "./observations.ts";
+
+export const KEEP_BOTH_STEP =
+  "keep every data directory: each side may hold acknowledged writes that the other lacks";
+
+type Side = Pick<MemberState, "name" | "endpoint">;
+
+/** A name is chosen by its member, so it must not select a directory. */
+const fileOf = ({ name }: Side): string => `${name.replace(/^-|[^\w.-]/g, "_")}.db`;
+
+const saveCommand = (side: Side): string =>
+  `kvorumctl snapshot save ${fileOf(side)} --endpoints=${shellQuote(side.endpoint)}`;
+
+/** A member that does not respond is read from its data directory. */
+export function compareSteps(
+  member: Side & Pick<MemberState, "status">,
+  reference: Side,
+): string[] {
+  return [
+    KEEP_BOTH_STEP,
+    "value" in member.status
+      ? saveCommand(member)
+      : `on the host of ${member.name}, stop it, then: kvorumctl snapshot save ${fileOf(member)} --data-dir DATA_DIR`,
+    saveCommand(reference),
+    `kvorumctl diff ${fileOf(reference)} ${fileOf(member)}`,
+  ];
+}
+
+export function isAutoJoinCluster({ members }: Pick<ClusterState, "members">): boolean {
+  return usesAutoJoin(members.map(({ about }) => about));
+}
+
+/** Returns the step that gives a member the cluster's data in place of its own. */
+export function rebuildStep({ id, name }: MemberState, state: ClusterState): string {
+  const aside = "stop it, move its data and WAL directories aside";
+  if (isMigrating(state)) {
+    return `${aside}, and add a new member after: kvorumctl member remove ${hexId(id)}`;
+  }
+  return isAutoJoinCluster(state)
+    ? `${aside}, and start it: it rejoins by itself`
+    : `${aside}, then: kvorumctl member replace ${shellQuote(name)}`;
+}

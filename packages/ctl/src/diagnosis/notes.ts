@@ -1,0 +1,90 @@
+/** Lists what an operator has chosen and others may not know. A blocked or limited client sees only "too many requests". */
+import { formatCommand } from "../io/shell-quote.ts";
+import { formatAge } from "../printers/format-age.ts";
+import { formatKey } from "../printers/format-key.ts";
+import type { Diagnosis } from "./diagnose.ts";
+import type { Note } from "./finding.ts";
+import { groupBy } from "./group-by.ts";
+import { type ClusterState, responsiveMembers, type Restraints, valueOf } from "./observations.ts";
+import { clientSelector, formatClient } from "./traffic/client-name.ts";
+
+/** Per kind. A member may have a thousand blocks. */
+const NOTES_MAX = 10;
+
+type MemberRestraints = Restraints & { readonly name: string };
+
+export function withNotes(diagnosis: Diagnosis, state: ClusterState): Diagnosis {
+  const gaps = [...diagnosis.gaps];
+  const all: MemberRestraints[] = [];
+  for (const { name, traffic } of state.members) {
+    const restraints = traffic && valueOf(traffic)?.restraints;
+    if (restraints === undefined) continue;
+    if ("value" in restraints) all.push({ name, ...restraints.value });
+    else gaps.push({ where: name, check: "limits", reason: restraints.missing });
+  }
+  const notes = [...truncate(blockNotes(all)), ...truncate(limitNotes(all)), ...backupNotes(state)];
+  return { ...diagnosis, gaps, notes };
+}
+
+const names = (items: readonly { readonly name: string }[]): string =>
+  items.map(({ name }) => name).join(", ");
+
+function truncate(notes: readonly Note[]): readonly Note[] {
+  if (notes.length <= NOTES_MAX + 1) return notes;
+  const { kind } = notes[0]!;
+  const text = `${notes.length - NOTES_MAX} more ${kind}s are not shown`;
+  return [...notes.slice(0, NOTES_MAX), { kind, text, next: [`kvorumctl ${kind} list`] }];
+}
+
+function blockNotes(all: readonly MemberRestraints[]): Note[] {
+  const blocks = all.flatMap(({ name, blocks }) => blocks.map((block) => ({ name, ...block })));
+  return [...groupBy(blocks, ({ user, address }) => `${address} ${user}`).values()].map((group) => {
+    const remaining = formatAge(0, Math.max(1000, ...group.map(({ remainingMs }) => remainingMs)));
+    return {
+      kind: "block",
+
+      text: `${formatClient(group[0]!)} is blocked on ${names(group)} for another ${remaining}`,
+      next: [`to end the block: ${formatCommand("block unset", clientSelector(group[0]!))}`],
+    };
+  });
+}
+
+function limitNotes(all: readonly MemberRestraints[]): Note[] {
+  const limits = all.flatMap(({ name, limits }) =>
+    limits.flatMap(({ limit, rejected }) => {
+      if (limit?.target === undefined) return [];
+      const { user, prefix } = limit.target;
+      const bytes = user === "" ? Buffer.from(prefix) : Buffer.from(user);
+      return { name, rejected, kind: user === "" ? "prefix" : "user", bytes };
+    }),
+  );
+  return [...groupBy(limits, ({ kind, bytes }) => kind + bytes.toString("hex")).values()].map(
+    (group) => {
+      const { kind, bytes } = group[0]!;
+      const label = bytes.length === 0 ? "" : formatKey(bytes);
+      const count = group.reduce((sum, { rejected }) => sum + rejected, 0).toLocaleString("en");
+      const isPrintable = label === bytes.toString();
+      return {
+        kind: "limit",
+
+        text: `the limit on ${label === "" ? "all keys" : `${kind} ${label}`} is rejecting requests on ${names(group)} (${count} so far)`,
+        next: [
+          "to see its rates: kvorumctl limit list",
+          ...(isPrintable ? [`to remove it: ${formatCommand("limit unset", [kind, label])}`] : []),
+        ],
+      };
+    },
+  );
+}
+
+/** A restore for a rehearsal needs no backup, so this is not a finding. */
+function backupNotes(state: ClusterState): Note[] {
+  const flags = responsiveMembers(state).map(([{ about }]) => about?.hasEndedBackup === true);
+  if (flags.length === 0 || flags.includes(false)) return [];
+  const text = "continuous backup is off, although the cluster was restored from one that had it";
+  const next = [
+    "to resume it: kvorumctl config set backup-to URL",
+    "to do without: kvorumctl config set backup-to none",
+  ];
+  return [{ kind: "backup", text, next }];
+}
