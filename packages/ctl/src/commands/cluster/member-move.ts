@@ -1,6 +1,6 @@
 /** `member move`: records new addresses in a member's data directory, and updates the context. */
 import { resolve } from "node:path";
-import { canonicalUrl } from "@kvorum/proto";
+import { canonicalHost, canonicalUrl } from "@kvorum/proto";
 import type { MoveResult } from "@kvorum/server/offline";
 import type { Command, CommandContext } from "../../command.ts";
 import { chooseContexts, contextEndpoints } from "../../contexts/choose-context.ts";
@@ -10,6 +10,7 @@ import {
   readContexts,
   writeContexts,
 } from "../../contexts/context-file.ts";
+import { formatCommand, shellQuote } from "../../io/shell-quote.ts";
 import { withOffline } from "../../offline.ts";
 import { withEnvironment } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
@@ -57,12 +58,24 @@ async function updateContext(
   return context.name;
 }
 
+function issueCommand({ name, peerURLs }: MoveResult["moves"][number]): string {
+  const hosts = new Set(peerURLs.map((url) => canonicalHost(new URL(url).hostname)));
+  return formatCommand(
+    "cert issue-member",
+    [name],
+    `--hosts ${shellQuote([...hosts].join(","))} --output-dir DIR`,
+  );
+}
+
 function nextSteps({ moves, issuer, signers, hasSavedSettings, changed }: MoveResult): string[] {
   const unfinished = moves.filter(({ isListed, isLocal }) => !isListed || (isLocal && changed));
   const local = unfinished.find(({ isLocal }) => isLocal);
   const others = unfinished.filter(({ isLocal }) => !isLocal).map(({ name }) => name);
   const signer = signers.length === 0 ? "a signer" : `the signer ${signers.join(" or ")}`;
   const needsSigner = issuer === "signer" && local?.isListed === false;
+  const entries = unfinished.flatMap(({ name, peerURLs }) =>
+    peerURLs.map((url) => `${name}=${url}`),
+  );
   const steps = [
     others.length > 0 && `run this command on the host of ${others.join(", ")}, unless you have`,
     needsSigner && `run this command on the host of ${signer}, which then issues the certificate`,
@@ -73,6 +86,12 @@ function nextSteps({ moves, issuer, signers, hasSavedSettings, changed }: MoveRe
       (hasSavedSettings
         ? "if flags or the configuration file set listen or advertise URLs, update those too"
         : "put the new address in the member's listen and advertise flags"),
+    // The data directory does not record whether its member has the flag.
+    local &&
+      (issuer === "local" || issuer === "signer") &&
+      `if ${local.name} uses --auto-join, no signer renews its certificate; replace it: ${issueCommand(local)}`,
+    entries.length > 0 &&
+      `if the members use --auto-join, put this in every member's --initial-cluster: ${entries.join(",")}`,
     local && `restart ${local.name} once this host has the new address`,
     unfinished.length > 0 && "check the result: kvorumctl status",
   ];

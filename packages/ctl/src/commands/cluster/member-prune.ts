@@ -130,7 +130,12 @@ class Pruner {
     const { client } = this.#view;
     const endpoints = staying.flatMap(({ response }) => response?.endpoint ?? []);
     if (endpoints.length > 0) client.setEndpoints(endpoints);
-    const advice = await prepareRemoval(this.#session, this.#context.io, member.id, false);
+    const { rotateCa: advice } = await prepareRemoval(
+      this.#session,
+      this.#context.io,
+      member.id,
+      false,
+    );
     if (member.isLeader && member.response !== undefined) {
       // Clients would otherwise wait for an election.
       const { endpoint } = member.response;

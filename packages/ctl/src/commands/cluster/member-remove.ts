@@ -3,12 +3,14 @@ import { setTimeout as pause } from "node:timers/promises";
 import {
   EtcdError,
   EtcdErrors,
+  type MemberDetails,
   type MemberListResponse,
   type MemberRemoveResponse,
 } from "@kvorum/proto";
 import { parseUint64 } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
+import type { Observation } from "../../diagnosis/observations.ts";
 import { Prober } from "../../diagnosis/prober.ts";
 import type { Io } from "../../io/io.ts";
 import { hexId } from "../../printers/table-data.ts";
@@ -23,6 +25,7 @@ import {
   outcomeFor,
   parseMemberArgument,
 } from "./change-member.ts";
+import { formatRejoinWarning } from "./rejoin-warning.ts";
 import {
   adviseRotation,
   asHolder,
@@ -52,15 +55,17 @@ export const memberRemove: Command = async (context) => {
   const isForced = flags.bool("force");
   const isExtension = ifExists || isForced || isName(argument);
   let rotateCa: RotationAdvice | undefined;
+  let rejoins = false;
   try {
     const { id, response } = await changeMember(session, argument, {
       invalidIdMessage: INVALID_ID_MESSAGE,
       apply: async (ID) => {
-        rotateCa = await prepareRemoval(session, io, ID, isForced);
+        ({ rotateCa, rejoins } = await prepareRemoval(session, io, ID, isForced));
         return remove(session, ID, isExtension ? SETTLE_MS : 0);
       },
     });
     if (rotateCa !== undefined) io.err(`Warning: ${rotateCa.message}\n`);
+    if (rejoins) io.err(`${formatRejoinWarning(argument)}\n`);
     const outcome = outcomeFor(session, isExtension || rotateCa !== undefined);
     return { kind: "memberRemove", id, response, outcome: outcome && { ...outcome, rotateCa } };
   } catch (error) {
@@ -126,31 +131,34 @@ export async function prepareRemoval(
   io: Io,
   id: bigint,
   isForced: boolean,
-): Promise<RotationAdvice | undefined> {
-  if (!(await mayHaveSigners(session))) return undefined;
+): Promise<{ readonly rotateCa?: RotationAdvice | undefined; readonly rejoins: boolean }> {
+  const details = await readDetails(session);
+  const rejoins = "value" in details && details.value?.autoJoin === true;
+  // Only Kvorum with TLS has signers. Other clusters are spared the probes, which take seconds if a member is down. One
+  // that does not respond may come back in time for the removal, which must not skip the handover.
+  if ("value" in details && !details.value?.certificates.length) return { rejoins };
   await session.checkWritable();
   const members = await new ClusterView(session).read();
   const leaving = members.find((member) => member.id === id);
-  if (leaving === undefined) return undefined;
+  if (leaving === undefined) return { rejoins };
   const handOver = await handOverKey(session, members, { leaving, isForced });
   if (handOver !== undefined) io.err(`${handOver}\n`);
   const holder = asHolder(members, leaving);
-  return holder && adviseRotation(members, holder);
+  return {
+    rotateCa: holder && adviseRotation(members, holder),
+    rejoins: leaving.response?.details?.autoJoin ?? rejoins,
+  };
 }
 
-/** Only Kvorum with TLS has signers. Other clusters are spared the probes, which take seconds if a member is down. */
-async function mayHaveSigners(session: Session): Promise<boolean> {
-  let usesTls = false;
+/** Returns the details of the first endpoint that responds. etcd has none. */
+async function readDetails(session: Session): Promise<Observation<MemberDetails | undefined>> {
+  let value: MemberDetails | undefined;
   const prober = new Prober(session);
   for (const endpoint of session.endpoints) {
     const status = await prober.probe(endpoint, (client, options) =>
-      client.maintenance.status(endpoint, {
-        ...options,
-        onAbout: ({ certificates }) => void (usesTls = certificates.length > 0),
-      }),
+      client.maintenance.status(endpoint, { ...options, onAbout: (about) => void (value = about) }),
     );
-    if ("value" in status) return usesTls;
+    if ("value" in status) return { value };
   }
-  // The cluster may come back in time for the removal, which must not skip the handover.
-  return true;
+  return { missing: "no endpoint responds" };
 }

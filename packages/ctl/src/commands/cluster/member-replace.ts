@@ -2,6 +2,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
+import { usesAutoJoin } from "../../diagnosis/auto-join.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { promptYesNo } from "../../io/confirm.ts";
@@ -204,7 +205,18 @@ export const memberReplace: Command = async (context) => {
     throw new CtlError(ExitCode.interrupted, "nothing was changed");
   }
   report("", "If interrupted, resume with:", `  ${resume}`, "");
-  const options = { session, view, readMembers, waits, isForced, report, notify };
+  const autoJoin = usesAutoJoin(members.map(({ response }) => response?.details));
+  const options = {
+    session,
+    view,
+    readMembers,
+    waits,
+    isForced,
+    autoJoin,
+    needsToken: printsResult,
+    report,
+    notify,
+  };
   // The token must not reach stderr, which scripts log, if stdout carries it.
   const printCommand = printsResult ? (): void => undefined : report;
   const result = await new Replacer(replacement, { ...options, printCommand }).run();

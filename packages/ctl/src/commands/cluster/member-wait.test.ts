@@ -39,3 +39,11 @@ test("waiting fails for an ambiguous name, and for an ID that was removed", () =
   waiter.check([voter(1), voter(2, { isLearner: true })]);
   assert.throws(() => waiter.check([voter(1)]), /member 2 was removed/);
 });
+
+test("an older member that only its peers reach is ready once it has stayed connected", () => {
+  const waiter = new MemberWaiter("m2");
+  const hidden = voter(2, { isOutOfReach: true });
+  const views = [hidden, { ...hidden, isRunning: false }, hidden, voter(2), hidden, hidden];
+  const results = views.map((member) => waiter.check([at(1, 100), member]) === member);
+  assert.deepEqual(results, [false, false, false, false, false, true]);
+});

@@ -24,6 +24,7 @@ export class MemberWaiter {
   #seenId: bigint | undefined;
   /** The commit index at the previous check. The current one would be out of reach under load. */
   #targetIndex: number | undefined;
+  #wasOutOfReach = false;
 
   constructor(argument: string) {
     this.#argument = argument;
@@ -35,11 +36,14 @@ export class MemberWaiter {
     const targetIndex = this.#targetIndex ?? Math.max(...indexes);
     this.#targetIndex = Math.max(...indexes) || undefined;
     const member = this.#find(members);
+    // A member that has just stopped, or has just begun to serve, is out of reach for one view.
+    const staysOutOfReach = this.#wasOutOfReach && member?.isOutOfReach === true;
+    this.#wasOutOfReach = member?.isOutOfReach === true && member.isRunning === true;
     if (member === undefined) return describeAbsent(members);
     if (member.name === "") return "it has been added, but has not started";
     if (member.isRunning === false) return "the leader is not connected to it";
     if (member.isLearner && !member.isReadReplica) {
-      return "it is a learner; unless it joined by invitation, promote it with kvorumctl member promote";
+      return "it is a learner; unless it joined by invitation or --auto-join, promote it with kvorumctl member promote";
     }
     if (member.isRunning === undefined) {
       return "this host cannot confirm that the leader is connected to it";
@@ -49,6 +53,7 @@ export class MemberWaiter {
     if (relayed?.isReady === false) return "it is still applying its log";
     const status = (response ?? relayed)?.status;
     if (status === undefined) {
+      if (staysOutOfReach) return member;
       return "it does not respond to this host: it is still applying its log, or --endpoints lacks an address that reaches it";
     }
     const details = response?.details ?? relayed?.about;
@@ -133,6 +138,12 @@ export const memberWait: Command = async ({ args, flags, io, session }) => {
   );
   const { name, peerUrls, clientUrls } = member;
   const id = hexId(member.id);
+  if (member.isOutOfReach === true) {
+    io.err(
+      `Warning: ${label} is connected to its peers, but may still be catching up: this host cannot reach it, ` +
+        "and only Kvorum 0.4.0 and later report through a peer\n",
+    );
+  }
   return {
     kind: "listing",
     lines: () => [

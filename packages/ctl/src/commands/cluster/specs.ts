@@ -25,7 +25,7 @@ caught up and is a voter. It rejects steps that could cost the cluster its quoru
 by a read replica.
 
 A member that the leader is connected to remains a voter until the new one is promoted. If the old member
-holds the CA key, the new one receives it.
+holds the CA key, the new one receives it. If the members use --auto-join, so does the printed command.
 
 Rerun the command to resume after an interruption or after --no-wait. A rerun revokes the earlier join line.`,
   example: `  # Replace m3 on the same host after a disk failure

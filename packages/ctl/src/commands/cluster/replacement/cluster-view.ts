@@ -4,7 +4,8 @@ import type { KeyHolder, Member, MemberDetails, StatusResponse } from "@kvorum/p
 import { MILLISECOND } from "@kvorum/proto/go";
 import { tlsOptions } from "../../../connection/client-options.ts";
 import { EndpointProber } from "../../../diagnosis/endpoint-prober.ts";
-import { parseMetrics, readPage } from "../../../diagnosis/member-http.ts";
+import { canRelayReports } from "../../../diagnosis/liveness.ts";
+import { parseMetrics, readPage, requestPage } from "../../../diagnosis/member-http.ts";
 import { type RelayedReport, valueOf } from "../../../diagnosis/observations.ts";
 import { Prober } from "../../../diagnosis/prober.ts";
 import { hexId } from "../../../printers/table-data.ts";
@@ -37,6 +38,8 @@ export interface MemberInfo {
   readonly response?: StatusReply | undefined;
   /** Set only by `withRelayed`. */
   readonly relayed?: RelayedReport | undefined;
+  /** Set only by `withRelayed`: true if this host cannot reach the member, and the cluster is too old to relay its report. */
+  readonly isOutOfReach?: boolean;
 }
 
 export interface StatusReply {
@@ -110,8 +113,21 @@ export class ClusterView {
       members.map(async (member) => {
         if (!wanted.includes(member) || member.response !== undefined) return member;
         const relayed = await prober.relay(member.id, views);
-        return { ...member, relayed, isServing: relayed?.isReady === true };
+        const isOutOfReach =
+          relayed === undefined &&
+          !canRelayReports(views.map(({ about }) => about)) &&
+          !(await this.#isStarting(member));
+        return { ...member, relayed, isOutOfReach, isServing: relayed?.isReady === true };
       }),
+    );
+  }
+
+  /** A member that is still applying its log accepts connections, but does not serve them. */
+  async #isStarting({ clientUrls }: MemberInfo): Promise<boolean> {
+    const options = { tls: await tlsOptions(this.#session.flags), timeoutMs: this.#probeTimeoutMs };
+    const pages = await Promise.all(clientUrls.map((url) => requestPage(url, "/version", options)));
+    return pages.some((page) =>
+      "value" in page ? page.value.statusCode === 503 : page.kind === "silent",
     );
   }
 

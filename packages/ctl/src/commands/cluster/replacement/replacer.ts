@@ -3,10 +3,11 @@
  * survives the loss of a leader, and rerunning the command resumes where it stopped.
  */
 import { setTimeout as pause } from "node:timers/promises";
-import { classifyError, EtcdError, EtcdErrors } from "@kvorum/proto";
+import { classifyError, EtcdError, EtcdErrors, sharesUrl } from "@kvorum/proto";
 import { hexId } from "../../../printers/table-data.ts";
 import { summarizeError } from "../../../session/error-summary.ts";
 import type { Session } from "../../../session/session.ts";
+import { formatRejoinWarning } from "../rejoin-warning.ts";
 import { adviseRotation, asHolder, handOverKey, isManaged, sendKey } from "./ca-key.ts";
 import type { ClusterView, MemberInfo } from "./cluster-view.ts";
 import {
@@ -20,8 +21,10 @@ import {
 } from "./next-step.ts";
 import { describeMissingVoters, describeQuorumLoss } from "./plan.ts";
 import {
+  createAutoJoinCommand,
   createStartCommand,
   hasPendingInvitation,
+  type InviteOptions,
   revokeInvitations,
   type StartCommand,
 } from "./start-command.ts";
@@ -33,6 +36,10 @@ export interface ReplacerOptions {
   /** If false, the run stops at the first step that depends on the new member. */
   readonly waits: boolean;
   readonly isForced: boolean;
+  /** True if the members use `--auto-join`. */
+  readonly autoJoin: boolean;
+  /** True if the result has the field `token`, which scripts may use even in a cluster with `--auto-join`. */
+  readonly needsToken: boolean;
   /** Prints progress. */
   readonly report: (...lines: readonly string[]) => void;
   /** Prints the instructions that start the new member, which contain its invitation. */
@@ -72,6 +79,8 @@ export class Replacer {
   /** When the run first found the learner unstarted. */
   #rerunSeenMs: number | undefined;
   #isChanged = false;
+  /** True once any member at the new address must be the new member. */
+  #hasFreedAddress = false;
   #startCommand: StartCommand | undefined;
 
   constructor(replacement: Replacement, options: ReplacerOptions) {
@@ -109,7 +118,9 @@ export class Replacer {
     let members: readonly MemberInfo[] = [];
     try {
       members = await this.#options.readMembers();
+      if (this.#options.autoJoin && this.#hasFreedAddress) this.#findJoiner(members);
       const step = nextStep(members, this.#replacement);
+      if (step?.kind !== "remove") this.#hasFreedAddress = true;
       return step === undefined ? "done" : await this.#execute(step, members);
     } catch (error) {
       // Each step starts from the current membership, so even a conflict with another change can pass.
@@ -118,6 +129,12 @@ export class Replacer {
       const isForNewMember = error.is(EtcdErrors.learnerNotReady);
       return { reason: summarizeError(error), isForNewMember };
     }
+  }
+
+  /** A member with `--auto-join` gets an ID of its own, in place of the learner that was added for it. */
+  #findJoiner(members: readonly MemberInfo[]): void {
+    const joiner = members.find(({ peerUrls }) => sharesUrl(peerUrls, this.#replacement.peerUrls));
+    this.#replacement = { ...this.#replacement, newId: joiner?.id };
   }
 
   #describeUnhealthy(members: readonly MemberInfo[]): string {
@@ -172,6 +189,10 @@ export class Replacer {
     );
     this.#isChanged = true;
     report(`Removed ${displayName(member)} (${hexId(member.id)}).`);
+    this.#hasFreedAddress = true;
+    if (this.#options.autoJoin && !sharesUrl(member.peerUrls, this.#replacement.peerUrls)) {
+      notify(formatRejoinWarning(`the old ${displayName(member)}`));
+    }
     const holder = asHolder(members, member);
     if (holder !== undefined) notify(`Warning: ${adviseRotation(members, holder).message}`);
   }
@@ -219,14 +240,31 @@ export class Replacer {
     // A member that receives a snapshot is connected long before it publishes its name.
     if (learner.isRunning === true) return notStarted;
     if (hasJoined) return this.#discardFailedJoin(learner);
-    const command = await createStartCommand(options, members, this.#replacement);
+    const command = await this.#createCommand(options, members);
     this.#announced.add("start");
     this.#startCommand = command;
     this.#isChanged ||= command.invitation !== undefined;
     const instruction = "Now start it on its host with an empty data directory:";
     printCommand(instruction, "", ...command.lines, "");
     for (const hint of command.hints ?? []) notify(hint);
+    notify(
+      "If its host has an old data directory, move it aside, and keep it until the cluster is healthy.",
+    );
     return notStarted;
+  }
+
+  async #createCommand(
+    options: InviteOptions,
+    members: readonly MemberInfo[],
+  ): Promise<StartCommand> {
+    const { autoJoin, needsToken } = this.#options;
+    const invite = (): Promise<StartCommand> =>
+      createStartCommand(options, members, this.#replacement);
+    if (!autoJoin) return invite();
+    return {
+      ...(needsToken && (await invite())),
+      ...createAutoJoinCommand(members, this.#replacement),
+    };
   }
 
   /** A learner that has used an invitation accepts no other, so a new join line needs a new learner. */

@@ -6,7 +6,7 @@ import type { Session } from "../../../session/session.ts";
 import { formatNeededFlag } from "../join/member-invite.ts";
 import { isManaged } from "./ca-key.ts";
 import type { ClusterView, MemberInfo } from "./cluster-view.ts";
-import { type Replacement, replacementError } from "./next-step.ts";
+import { findOldAndNew, type Replacement, replacementError } from "./next-step.ts";
 
 export interface StartCommand {
   /** The lines of one shell command. */
@@ -115,6 +115,25 @@ export async function createStartCommand(
     if (error.code !== GrpcCode.Unimplemented) warn(problem);
     return withFlags();
   }
+}
+
+/** `--join` and `--auto-join` exclude each other, and an invited member would not replace itself. */
+export function createAutoJoinCommand(
+  members: readonly MemberInfo[],
+  replacement: Replacement,
+): StartCommand {
+  const { old } = findOldAndNew(members, replacement);
+  const remaining = members.filter(
+    (member) =>
+      member !== old && (member.name !== "" || sharesUrl(member.peerUrls, replacement.peerUrls)),
+  );
+  return {
+    lines: formatStartCommand("kvorum --auto-join", remaining, replacement),
+    hints: [
+      "Add the members' other flags, such as --data-dir and those for TLS. A member that keeps its name and address can use its usual command.",
+      "If the name or the address is new, give the other members this --initial-cluster too.",
+    ],
+  };
 }
 
 export function formatStartCommand(
