@@ -16,3 +16,93 @@ start_member() {
 }
 
 stop_member() { kill $member && { wait $member || true; }; }
+
+# Creates the hosts m1 to m4 at 10.0.0.1 to 10.0.0.4, each with its own /etc, /var/lib and home directory.
+start_hosts() {
+  mkdir "$TMPDIR/hosts" && mount -t tmpfs tmpfs "$TMPDIR/hosts" && ip link add br0 up type bridge || return
+  for n in 1 2 3 4; do
+    local host=$TMPDIR/hosts/m$n
+    mkdir -p "$host/home" && ln -s "$CHECKOUT/deploy" "$host/home/deploy" || return
+    unshare --net --mount --uts sh -c 'echo $$ >"$0/pid"; exec sleep infinity' "$host" &
+    retry test -s "$host/pid"
+    ip link add veth$n up master br0 type veth peer name eth0 netns $! && on m$n "set_up_host $n" || return
+  done
+}
+
+set_up_host() {
+  for dir in etc var/lib; do
+    mkdir -p "$HOST/upper/$dir" "$HOST/work/$dir"
+    mount -t overlay -o "lowerdir=/$dir,upperdir=$HOST/upper/$dir,workdir=$HOST/work/$dir" overlay /$dir
+  done
+  mkdir -p /etc/systemd/system
+  echo m$1 >/proc/sys/kernel/hostname
+  ip address add 10.0.0.$1/24 dev eth0
+  for device in lo eth0; do ip link set $device up; done
+}
+
+on() {
+  local host=$TMPDIR/hosts/$1
+  HOST=$host HOME=$host/home nsenter --target "$(cat "$host/pid")" --net --mount --uts bash -ec "cd; $2"
+}
+
+# Stands in for systemd: it runs the unit's command, and waits for readiness as Type=notify does.
+systemctl() {
+  case $1 in stop | disable | restart)
+    kill "$(cat "$HOST/service.pid")"
+    retry test ! -e "/proc/$(cat "$HOST/service.pid")/cwd" ;;
+  esac
+  case $1 in start | enable | restart)
+    mkdir -p /var/lib/kvorum
+    : >"$HOST/service.log"
+    setsid env $(cat /etc/kvorum/join.env 2>/dev/null) $(sed -n 's/^ExecStart=//p' /etc/systemd/system/kvorum.service) \
+      >>"$HOST/service.log" 2>&1 &
+    echo $! >"$HOST/service.pid"
+    until [[ $* == *--no-block* ]] || grep -q 'ready to serve client requests' "$HOST/service.log"; do
+      kill -0 $! || { cat "$HOST/service.log" && return 1; }
+      sleep 0.2
+    done ;;
+  esac
+}
+
+scp() { cp "$1" "$TMPDIR/hosts/${2%:}/home/"; }
+
+export -f on retry scp set_up_host systemctl
+
+# Prints the first block of the language $2 in the page $1.
+first_block() { awk -v fence="\`\`\`$2" 'on && /^```/ { exit } on; $0 == fence { on = 1 }' "$CHECKOUT/docs/$1"; }
+
+install_hosts() {
+  start_hosts || return
+  for n in 1 2 3 4; do on m$n "$(first_block secure-cluster.md sh)" || return; done
+}
+
+configure_hosts() {
+  install_hosts || return
+  for n in 1 2 3; do
+    first_block configuration.md yaml | sed "/^initial-cluster:/!{s/m1/m$n/;s/10.0.0.1/10.0.0.$n/}" |
+      on m$n 'cat >/etc/kvorum/kvorum.conf.yml'
+  done
+}
+
+wait_for_members() { on m1 'for m in m1 m2 m3; do kvorumctl member wait $m; done'; }
+
+# The cluster of configuration.md.
+start_plain_cluster() {
+  configure_hosts || return
+  for m in m1 m2 m3; do on $m 'systemctl start --no-block kvorum'; done
+  wait_for_members
+}
+
+join_host() {
+  on m1 "kvorumctl member invite --name $1 -o template='ETCD_JOIN={{.token}}'" |
+    on $1 'cat >/etc/kvorum/join.env; systemctl start kvorum; rm /etc/kvorum/join.env' &&
+    on m1 "kvorumctl member wait $1"
+}
+
+# The cluster of secure-cluster.md.
+start_secure_cluster() {
+  install_hosts && on m1 'kvorum init --name m1; systemctl start kvorum' && join_host m2 && join_host m3 &&
+    on m1 'kvorumctl cert add-signer m2; cd .config/kvorumctl/kvorum
+      kvorumctl context add kvorum --cacert ca.pem --cert root.pem --key root-key.pem \
+        --endpoints https://10.0.0.1:2379,https://10.0.0.2:2379,https://10.0.0.3:2379'
+}

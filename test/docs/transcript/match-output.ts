@@ -5,7 +5,7 @@ import type { ShownOutput } from "./parse-page.ts";
 const IDENTIFIERS = [
   /kvorum1_[\w-]+…?/,
   /\d{4}-?\d\d-?\d\d(?:[T -]\d\d[:-]?\d\d(?:[:-]?\d\d)?(?:\.\d+)?Z?)/,
-  /\b[\da-f]{12,}\b/,
+  /\b[\da-f]{6,}\b/,
 ];
 const MEASUREMENTS = [
   /\d{4}-\d\d-\d\d/,
@@ -15,12 +15,14 @@ const MEASUREMENTS = [
   /(?<![\d.])0\.\d+\.\d+/,
   /(?<=^m\d )(?:leader|follower)/,
 ];
-const NUMBER = /\d[\d.,]*k?/;
+const NUMBER = /<?\d[\d.,]*k?/;
 
-/** Drops blank lines and column padding. */
+/** Drops blank lines, column padding, and the reports of a command that happens to wait. */
 function normalize(text: string): string {
   const lines = text.split("\n").map((line) => line.trim().replaceAll(/[ \t]+/g, " "));
-  return lines.map((line) => (line === "" ? "" : `${line}\n`)).join("");
+  return lines
+    .map((line) => (line === "" || line.startsWith("Waiting for ") ? "" : `${line}\n`))
+    .join("");
 }
 
 /**

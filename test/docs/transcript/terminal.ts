@@ -10,13 +10,17 @@ import { waitFor } from "../../harness/wait-for.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const EXIT_MARK = /<exit (\d+)>\r?\n/;
+const HOME = /(?:\/[\w.-]+)*\/kvorum-transcript-\w+(?:\/hosts\/\w+)?\/home/g;
 const LINE_START = "\x1b[1G";
 
 export const quote = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 
-/** Returns what stays on the screen once progress lines have been overwritten. */
+/** Returns what stays on the screen once progress lines have been overwritten, with /root as every home directory. */
 function render(output: string): string {
-  const text = stripVTControlCharacters(output.replaceAll(LINE_START, "\r"));
+  const text = stripVTControlCharacters(output.replaceAll(LINE_START, "\r")).replaceAll(
+    HOME,
+    "/root",
+  );
   return text.replaceAll(/\r+\n/g, "\n").replaceAll(/[^\n]*\r/g, "");
 }
 

@@ -64,15 +64,22 @@ async function follow(terminal: Terminal, path: string): Promise<void> {
     for (const [value, real] of realValues) command = command.replaceAll(value, real);
     const printed = await runStep(terminal, { ...step, command });
     if (shown === undefined) continue;
-    const values = matchOutput(shown, printed);
-    for (const [value, real] of values ?? []) realValues.set(value, real);
-    if (values !== undefined) continue;
+    const isMatch = (text: string): boolean => {
+      const values = matchOutput({ ...shown, text }, printed);
+      for (const [value, real] of values ?? []) realValues.set(value, real);
+      return values !== undefined;
+    };
+    if (isMatch(shown.text)) continue;
     if (!isRewriting || shown.offset === undefined) {
       assert.fail(`line ${line}: ${command}\nprinted:\n${printed}\nexpected:\n${shown.text}`);
     }
     const offset = shown.offset + page.length - original.length;
-    const text = printed.replace(/(?<=[^\n])$/, "\n").replaceAll(/ +$/gm, "");
-    page = page.slice(0, offset) + text + page.slice(offset + shown.text.length);
+    const output = printed
+      .replace(/(?<=[^\n])$/, "\n")
+      .replaceAll(/ +$/gm, "")
+      .replaceAll(/(kvorum1_.{4})[\w-]+/g, "$1…");
+    isMatch(output);
+    page = page.slice(0, offset) + output + page.slice(offset + shown.text.length);
     writeFileSync(path, page);
   }
 }

@@ -1,0 +1,4 @@
+/** The tutorial, as a reader pastes it. */
+import { testPage } from "./transcript/test-page.ts";
+
+testPage("docs/tutorial.md");
