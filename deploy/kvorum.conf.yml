@@ -199,7 +199,8 @@ auto-compaction-retention: "1h"
 
 # --- Migration from etcd (not in etcd) ---
 
-# Convert a data directory that etcd wrote, and continue as that member. Ignored for any other directory.
+# Convert a data directory that etcd wrote, and continue as that member. A converted member restarts as usual,
+# and an empty one may join a cluster but never bootstraps one.
 #adopt-etcd-data: false
 
 # Follow the etcd cluster at these client URLs as a learner that proposes nothing and verifies its data.
@@ -498,3 +499,9 @@ auto-compaction-retention: "1h"
 
 # Ignored: Kvorum always calls fsync. (no effect)
 #unsafe-no-fsync: false
+
+# --- Program ---
+
+# Check the settings, the data directory and the peers, print what a start would do, and exit without changing
+# anything. Works while the member runs.
+#dry-run: false

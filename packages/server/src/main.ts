@@ -105,9 +105,8 @@ async function runDry(
   notices: readonly ConfigNotice[],
 ): Promise<void> {
   const env = createNodeEnv({ logLevel: "warn", logFormat: "console" });
-  logNotices(env, notices);
   const { dryRun } = await import("./lifecycle/startup/dry-run.ts");
-  const { text, isOk } = await dryRun({ config, input, env });
+  const { text, isOk } = await dryRun({ config, input, env }, notices);
   process.stdout.write(text, () => process.exit(isOk ? ExitCode.success : ExitCode.failure));
 }
 

@@ -15,7 +15,8 @@ export function checkStoreNotStale(
   if (applied.index < checkpoint.index) {
     throw new StartError(
       `the store (${store.directory}) is missing or older than the write-ahead log (${walDirectory}) expects: ` +
-        `it ends at entry ${applied.index}, but the log requires ${checkpoint.index}`,
+        `it ends at entry ${applied.index}, but the log requires ${checkpoint.index}: ` +
+        'correct --data-dir or --wal-dir, or run "kvorumctl member replace"',
     );
   }
 }

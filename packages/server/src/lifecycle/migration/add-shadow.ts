@@ -123,7 +123,7 @@ async function addLearner(
   let local = members.find(isLocal);
   if (hasLog && local === undefined) {
     throw new StartError(
-      `this shadow member was removed from the cluster: delete ${config.dataDir}`,
+      `this shadow member was removed from the cluster before it received any data: delete ${config.dataDir}`,
     );
   }
   // A shadow member publishes nothing, so this one may have run before and lost the entries that it acknowledged.

@@ -1,6 +1,7 @@
 /** `kvorum --dry-run`: reports what a start would do. */
 import { resolve } from "node:path";
 import { quote } from "@kvorum/proto/go";
+import type { ConfigNotice } from "../../config/notice.ts";
 import { toError } from "../../lib/error-code.ts";
 import { redact } from "../../lib/redact.ts";
 import type { Identity } from "../../member/member-options.ts";
@@ -20,9 +21,14 @@ const CONTENTS: Readonly<Record<DirectoryState["kind"], string>> = {
   unusable: "not usable",
 };
 
-export async function dryRun(options: StartupOptions): Promise<{ text: string; isOk: boolean }> {
+export async function dryRun(
+  options: StartupOptions,
+  notices: readonly ConfigNotice[],
+): Promise<{ text: string; isOk: boolean }> {
   const prepared = await prepareStart(options);
-  const { plan, directory, results } = prepared;
+  const { plan, directory } = prepared;
+  const warnings = notices.filter(({ level }) => level === "warn").map(toResult);
+  const results = [...warnings, ...prepared.results];
   const { user } = directory;
   const use = user === undefined ? "" : `, in use${user.pid ? ` by process ${user.pid}` : ""}`;
   const isRefused = findRefusal(prepared) !== undefined;
@@ -38,6 +44,11 @@ export async function dryRun(options: StartupOptions): Promise<{ text: string; i
     `${verdict} Nothing was changed.`,
   ];
   return { text: lines.map((line) => `${escapeInvisible(redact(line))}\n`).join(""), isOk };
+}
+
+function toResult({ msg, fields }: ConfigNotice): CheckResult {
+  const details = Object.keys(fields).length === 0 ? "" : ` ${JSON.stringify(fields)}`;
+  return { subject: "settings", level: "warning", text: msg + details };
 }
 
 /** Names and errors come from peers, and must not control the terminal. */

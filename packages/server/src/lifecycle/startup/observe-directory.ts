@@ -27,9 +27,11 @@ import { wasForced } from "../rescue/force-new-cluster.ts";
 import { committedMembers } from "../rescue/logged-members.ts";
 import { withDirectory } from "../rescue/offline/opened-directory.ts";
 import type { StartupContext } from "./context.ts";
+import { isUnusedRestore } from "../../member/bootstrap/repeated-restore.ts";
 
 export interface StoredState {
   readonly members: readonly Member[];
+  readonly isUnusedRestore?: boolean;
   /** Set until a migration from etcd is finalized. */
   readonly migration?: { readonly version: string | undefined };
 }
@@ -71,6 +73,14 @@ async function observe(context: StartupContext): Promise<DirectoryState> {
   }
   if (context.isInit !== true) await checkNoUnfinishedInit(fs, config.dataDir);
   const hasMember = await has("member");
+  // A failed join deletes the member's files, so it must find none, whatever they hold.
+  if (config.join !== undefined && hasMember) {
+    const owner = (await has("member/snap/db")) ? "an etcd member" : "a member";
+    throw new StartError(
+      `data directory ${config.dataDir} already contains ${owner}: ` +
+        "choose another directory with --data-dir, or start the member there without --join",
+    );
+  }
   // `--auto-join` cleans up after its own interrupted restore or deletion.
   if (!hasMember && config.flags["auto-join"] && (await has(AUTO_JOIN_DIRECTORY))) {
     return { kind: "empty" };
@@ -84,12 +94,13 @@ async function observe(context: StartupContext): Promise<DirectoryState> {
   if (live !== undefined) return observeStore(context, `${dataDir}/member/${storeName(live)}`);
   if (!(await hasWal(fs, walDir))) return { kind: "empty" };
   // A member can rebuild its store from a complete log of its own.
-  const identity = await readIdentity(context).catch((cause: unknown) => {
-    const remedy = "correct --data-dir or --wal-dir";
-    const problem = `WAL directory ${walDir} already contains a log, but ${dataDir} has no data`;
-    throw new StartError(`${problem} (${remedy})`, { cause });
-  });
-  return { kind: "kvorum", identity, wasForced: false };
+  const identity = await readIdentity(context).catch(() => undefined);
+  const isRestart =
+    identity !== undefined && config.join === undefined && !config.flags["adopt-etcd-data"];
+  if (isRestart) return { kind: "kvorum", identity, wasForced: false };
+  throw new StartError(
+    `WAL directory ${walDir} already contains a log, but ${dataDir} has no data: correct --data-dir or --wal-dir`,
+  );
 }
 
 async function observeEtcd(context: StartupContext): Promise<DirectoryState> {
@@ -153,8 +164,12 @@ async function readStored(
     if (!hasLog) return { members: cluster.members() };
     const { content } = await readWal(env.fs, walDir);
     checkStoreNotStale(applied, content, { store, walDirectory: walDir });
-    const members = [...committedMembers(state, reconcileLog(content, applied).stableLog).values()];
-    return { members, ...(cluster.isMigrating && { migration: { version: cluster.version } }) };
+    const { stableLog } = reconcileLog(content, applied);
+    return {
+      members: [...committedMembers(state, stableLog).values()],
+      isUnusedRestore: isUnusedRestore(stableLog),
+      ...(cluster.isMigrating && { migration: { version: cluster.version } }),
+    };
   }).catch((error: unknown) => {
     if (error instanceof EngineError && error.code === "engine/locked") return undefined;
     throw error;

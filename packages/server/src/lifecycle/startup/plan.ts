@@ -52,12 +52,6 @@ function choosePlan(config: Config, { directory, peers, source }: Observation): 
     assert(source !== undefined, "an empty directory has a source");
     return planFirstStart(config, source, peers);
   }
-  if (config.join !== undefined) {
-    throw new StartError(
-      `data directory ${dataDir} already contains ${directory.kind === "etcd" ? "an etcd member" : "a member"}: ` +
-        "choose another directory with --data-dir, or start the member there without --join",
-    );
-  }
   if (directory.kind === "converting") return { kind: "finish-conversion" };
   if (directory.kind === "etcd") {
     const { member } = directory;

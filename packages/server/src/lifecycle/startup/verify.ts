@@ -1,7 +1,11 @@
 /** Step 3 of a start: checks all that the member needs in order to serve. */
+import { bootstrapOptions } from "../../daemon/member-settings.ts";
 import { toError } from "../../lib/error-code.ts";
 import { parseUrl } from "../../lib/member-url.ts";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
+import { checkNoEarlierRestore } from "../../member/bootstrap/repeated-restore.ts";
+import { checkRestoredMembership } from "../../member/bootstrap/restored-membership.ts";
+import type { Identity } from "../../member/member-options.ts";
 import { checkPeers } from "../migration/start-checks.ts";
 import { type Finding, obstacle, ok, type StartupContext, warning } from "./context.ts";
 import type { Observation } from "./observe.ts";
@@ -67,10 +71,33 @@ function* listChecks(
   yield ["certificates", () => verifyCertificates(context, { peerUrls, hasPeers })];
   yield ["peers", () => verifyPeers(plan, observation)];
   yield ["cluster", () => verifyPlan(context, observation, plan)];
+  if (directory.kind === "kvorum" && directory.stored?.isUnusedRestore === true) {
+    yield ["restore", () => verifyRestore(context, observation, directory.identity)];
+  }
   // Self-signed certificates may not exist yet, and nobody verifies them.
   if (plan.kind === "convert" && directory.user === undefined && !config.peerTls.isSelfSigned) {
     yield ["peers", () => verifyInbound(context, peers)];
   }
+}
+
+/** A start makes the same checks as soon as it has loaded its store. */
+async function verifyRestore(
+  { config, env }: StartupContext,
+  { members = [], peers }: Observation,
+  identity: Identity,
+): Promise<Finding[]> {
+  const fetchMembership = (url: string) => {
+    const peer = peers.find(({ peerURLs }) => peerURLs.includes(url));
+    return Promise.resolve(peer?.kind === "responding" ? peer.cluster : undefined);
+  };
+  const findings: Finding[] = [];
+  await checkNoEarlierRestore(identity, members, fetchMembership);
+  await checkRestoredMembership(
+    { ...identity, members },
+    { ...bootstrapOptions(config, env), fetchMembership },
+    { warn: (text) => findings.push(warning(text)) },
+  );
+  return findings;
 }
 
 async function verifyPlan(

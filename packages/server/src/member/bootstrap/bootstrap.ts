@@ -189,9 +189,16 @@ function bootstrapNewCluster(
 ): BootstrapState {
   const state = newClusterState(initial, options.initialClusterToken);
   for (const response of remotes) {
-    // A member that was added later, or whose flags have changed, has another ID than the computed one.
+    // With another token, the operator may be replacing the peer's cluster member by member.
+    const hasSameToken =
+      response.clusterId === state.clusterId ||
+      response.members.some(
+        ({ id, peerURLs }) => id === computeMemberId(peerURLs, options.initialClusterToken),
+      );
+    // A member that was added later has another ID than the computed one.
     const known = response.members.find(
-      ({ id, peerURLs }) => id === state.memberId || sharesUrl(peerURLs, initial.local.peerURLs),
+      ({ id, peerURLs }) =>
+        id === state.memberId || (hasSameToken && sharesUrl(peerURLs, initial.local.peerURLs)),
     );
     if (known !== undefined && hasStarted(known)) {
       throw new StartError(

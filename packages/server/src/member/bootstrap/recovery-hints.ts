@@ -15,7 +15,7 @@ export function howToReplace({
   return (
     `run "kvorumctl member remove ${formatId(id)}" and ` +
     `"kvorumctl member add ${name === "" ? "NAME" : name} --peer-urls=${peerURLs.join(",")}", ` +
-    "then start it with an empty data directory and --initial-cluster-state=existing"
+    "then move any old data aside, and start it with the printed initial cluster and --initial-cluster-state=existing"
   );
 }
 

@@ -20,6 +20,6 @@ export async function checkNoUnfinishedRestore(fs: FileSystem, dataDir: string):
   if (!(await hasUnfinishedRestore(fs, dataDir))) return;
   throw new StartError(
     `a snapshot restore into ${dataDir} has not finished: wait for it, or run it again if it was interrupted; ` +
-      "to start without the snapshot's data, empty the directory",
+      `to start without the snapshot's data, remove ${RESTORE_STAGING} and ${RESTORE_LOCK} there`,
   );
 }

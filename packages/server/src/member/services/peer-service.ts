@@ -95,7 +95,7 @@ function describeMismatch(
   return {
     msg: "a new member's URL points to another cluster",
     remedy:
-      "start the new member with an empty data directory and --initial-cluster-state=existing; " +
+      "move the new member's data aside and start it with --initial-cluster-state=existing; " +
       `if the URL is wrong, run "kvorumctl member update ${formatId(peer.id)} --peer-urls=URL"`,
   };
 }

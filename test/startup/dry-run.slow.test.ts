@@ -1,0 +1,57 @@
+import assert from "node:assert/strict";
+import { existsSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { startMember } from "../../packages/server/src/embed/index.ts";
+import { makeTempDir } from "../harness/cleanup.ts";
+import { Cluster } from "../harness/cluster.ts";
+import { kvorumctl } from "../harness/ctl.ts";
+import { expectDryRun, expectRefusal, fingerprint } from "./operator.ts";
+
+test("a dry run changes nothing before, beside or after a member's run", async (t) => {
+  const cluster = await Cluster.create({ size: 1, kind: "kvorum" });
+  t.after(() => cluster.dispose());
+  const member = cluster.member(0);
+  const files = {
+    "audit-log": join(cluster.dir, "audit"),
+    "log-outputs": join(cluster.dir, "log"),
+    "backup-to": `file://${cluster.dir}/archive`,
+    "peer-auto-tls": "true",
+  };
+  await expectDryRun(member, files, 0, /Plan: bootstrap a new, empty cluster/);
+  await expectRefusal(member, { "adopt-etcd-data": "true" }, /found no data/);
+  assert.deepEqual(fingerprint(cluster.dir), []);
+
+  await member.start();
+  await expectDryRun(member, {}, 0, /in use.*\nPlan: restart/);
+  await expectDryRun(member, { "audit-log": "/missing/audit" }, 1, /FAILED +logs/);
+  await expectDryRun(member, { "data-dir": `${member.dataDir}2` }, 1, /address already in use/);
+  const joiner = await cluster.newMember("joiner");
+  delete joiner.flags["initial-cluster"];
+  delete joiner.flags["initial-cluster-state"];
+  await expectDryRun(joiner, { join: member.clientUrl }, 0, /Plan: join the cluster/);
+  assert.ok(!existsSync(joiner.dataDir));
+  assert.equal((await cluster.clientOf(member).cluster.memberList({})).members.length, 1);
+
+  await member.stop();
+  const before = fingerprint(cluster.dir);
+  await expectDryRun(member, files, 0, /Plan: restart[^]*The member can start\./);
+  assert.deepEqual(fingerprint(cluster.dir), before);
+});
+
+test("an embedded member joins a cluster, and refuses an unfinished init", async (t) => {
+  const first = await startMember();
+  t.after(() => first.stop());
+  await kvorumctl(first.endpoint).out("put", "key", "value");
+  const second = await startMember({ name: "second", flags: { join: first.clientUrl } });
+  t.after(() => second.stop());
+  assert.equal(
+    await kvorumctl(second.endpoint).out("get", "key", "--consistency=s"),
+    "key\nvalue\n",
+  );
+
+  const dataDir = makeTempDir("init");
+  writeFileSync(join(dataDir, "init.json"), "{}");
+  await assert.rejects(startMember({ dataDir }), /kvorum init has not finished/);
+  await assert.rejects(startMember({ flags: { "dry-run": true } }), /starts no member/);
+});
