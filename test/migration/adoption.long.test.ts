@@ -6,6 +6,8 @@ import { join } from "node:path";
 import { describe, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { allKeys, toText } from "@kvorum/client";
+import { createNodeEnv } from "../../packages/server/src/env/node-env.ts";
+import { readEtcdMember } from "../../packages/server/src/lifecycle/migration/adopt/etcd-directory.ts";
 import type { Member } from "../harness/member.ts";
 import { runCommand } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
@@ -52,6 +54,35 @@ function listFiles(directory: string): string {
 
 for (const version of ETCD_VERSIONS) {
   describe(`etcd ${version}`, { skip: await findSkipReason(version) }, () => {
+    test("the directory can be read while etcd writes, takes snapshots and defragments", () =>
+      withCluster({ version, size: 1, flags: { "snapshot-count": "50" } }, async (mixed) => {
+        const member = mixed.members[0]!;
+        const { kv, maintenance } = mixed.client(member);
+        const { fs } = createNodeEnv({ logLevel: "error" });
+        const directory = join(member.dataDir, "member");
+        // The values fill more than one file of the log.
+        const writers = Array.from({ length: 8 }, async (_, writer) => {
+          for (let i = 1; i <= 300; i++) {
+            await kv.put({ key: `${writer}`, value: "x".repeat(30_000) });
+            const { header } = await kv.deleteRange({ key: `${writer}` });
+            if (writer > 0 || i % 30 > 0) continue;
+            await kv.compact({ revision: header!.revision, physical: true });
+            await maintenance.defragment(mixed.url(member));
+          }
+        });
+        const done = new AbortController();
+        const read = async (): Promise<void> => {
+          while (!done.signal.aborted) {
+            const { members } = await readEtcdMember(fs, `${directory}/snap`, `${directory}/wal`);
+            assert.deepEqual(
+              members.map(({ peerURLs }) => peerURLs),
+              [[member.peerUrl]],
+            );
+          }
+        };
+        await Promise.all([read(), Promise.all(writers).finally(() => done.abort())]);
+      }));
+
     test("a killed member's log is converted to the state that etcd recovers, and etcd cannot start afterward", () =>
       withCluster({ version, size: 1, flags: { "snapshot-count": "700" } }, async (mixed) => {
         const member = mixed.members[0]!;

@@ -28,8 +28,13 @@ export function getSnapshotMembership(
     if (member === undefined) throw new Error(`etcd's snapshot lacks member ${formatId(id)}`);
     return { ...member, isLearner: learners.includes(id) };
   });
+  return withoutStaleRemovals({ members, removed: stored.removed });
+}
+
+/** A restore by etcd 3.4 keeps the removed IDs, and can assign one of them again. */
+export function withoutStaleRemovals({ members, removed }: Membership): Membership {
   const current = new Set(members.map(({ id }) => formatId(id)));
-  return { members, removed: stored.removed.filter((id) => !current.has(id)) };
+  return { members, removed: removed.filter((id) => !current.has(id)) };
 }
 
 /**

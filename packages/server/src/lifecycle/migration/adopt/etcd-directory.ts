@@ -20,7 +20,12 @@ import {
 import { ImageReader } from "../../../snapshot-file/bolt/image-reader.ts";
 import type { LogPosition } from "../../../wal/segment-header.ts";
 import { type DatabaseHeader, readDatabaseHeader } from "../database.ts";
-import { getSnapshotMembership, replayMembership, toConfState } from "../etcd-membership.ts";
+import {
+  getSnapshotMembership,
+  replayMembership,
+  toConfState,
+  withoutStaleRemovals,
+} from "../etcd-membership.ts";
 import { decodeV2Request, entryFromEtcd } from "../etcd-protocol/entries.ts";
 import { Fields } from "../etcd-protocol/fields.ts";
 import { decodeEtcdConfState } from "../etcd-protocol/raftpb.ts";
@@ -152,7 +157,7 @@ function findMembership(
   index: number,
 ): Membership | undefined {
   const minor = getEtcdMinor(header.version);
-  const { members, removed } = header;
+  const { members, removed } = withoutStaleRemovals(header);
   if (minor === 7) return { members, removed };
   // etcd 3.7 writes no v2 store, and it can run before the cluster has that version.
   const fallback = /^3\.[1-5]\./.test(header.version ?? "") ? undefined : { members, removed };
