@@ -174,8 +174,17 @@ export class FaultCluster {
   start(host: Host, ...flags: string[]): void {
     if (host.isRunning || this.abandoned.has(host)) return;
     host.checkNotExited();
-    const extra = this.extraFlags.get(host) ?? [];
-    host.start([`--data-dir=${host.dataDir}`, this.archive.flag, ...extra, ...flags]);
+    host.start([...this.#flags(host), ...flags]);
+  }
+
+  /** Resolves to the output of `kvorum --dry-run` with the member's flags. */
+  async dryRun(host: Host): Promise<string> {
+    const { stdout, stderr } = await host.run("kvorum", [...this.#flags(host), "--dry-run"]);
+    return stdout + stderr;
+  }
+
+  #flags(host: Host): string[] {
+    return [`--data-dir=${host.dataDir}`, this.archive.flag, ...(this.extraFlags.get(host) ?? [])];
   }
 
   async restart(host: Host, ...flags: string[]): Promise<void> {

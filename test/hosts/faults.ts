@@ -137,6 +137,7 @@ async function runRound(deployment: Deployment, draw: Draw, isVerbose: boolean, 
     timing === "interrupted by" && action.attempt(),
   ]);
   await checkAll(faults);
+  if (faulty.isCurrent) assert.match(await cluster.dryRun(faulty), /Nothing was changed/);
   if (timing === "during") await action.attempt(faulty);
   await archiveChecks.checkDuringFault(round);
   log("  healing");
@@ -156,6 +157,8 @@ async function runRound(deployment: Deployment, draw: Draw, isVerbose: boolean, 
     checkMembers(round),
     archiveChecks.checkAll(round),
   ]);
+  const checked = random.pick(cluster.members);
+  if (checked.isCurrent) assert.match(await cluster.dryRun(checked), /Plan: restart[^]*can start/);
   await removeReplica(round);
 }
 

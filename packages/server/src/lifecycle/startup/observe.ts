@@ -5,6 +5,7 @@ import { parseInitialCluster } from "../../lib/initial-cluster.ts";
 import {
   type BootstrapObservation,
   type BootstrapSettings,
+  JOIN_TIMEOUT_MS,
   observeBootstrap,
 } from "../../member/bootstrap/bootstrap.ts";
 import type { Member } from "../../membership/member.ts";
@@ -69,7 +70,11 @@ function observeOthers(
 ): Promise<PeerState[]> {
   const known = [...members.flatMap(({ peerURLs }) => peerURLs), ...getLocalUrls(context)];
   const unknown = getListedPeers(context).filter(({ peerURLs }) => !sharesUrl(peerURLs, known));
-  return observePeers(context, [...members.filter(({ id }) => id !== localId), ...unknown]);
+  const others = [...members.filter(({ id }) => id !== localId), ...unknown];
+  return observePeers(
+    context,
+    others.sort((a, b) => a.name.localeCompare(b.name, "en")),
+  );
 }
 
 async function askRunningMember(
@@ -114,6 +119,16 @@ async function observeSource(
   const settings = bootstrapOptions(config, env);
   const observation = await observeBootstrap(settings, async (others) => {
     peers = await observePeers(context, others);
+    // Unlike a bootstrap, a join fails without a response, so it gives busy peers more time.
+    if (
+      settings.initialClusterState === "existing" &&
+      !peers.some(({ kind }) => kind === "responding")
+    ) {
+      peers = await observePeers(
+        { ...context, timeoutMs: context.timeoutMs + JOIN_TIMEOUT_MS },
+        others,
+      );
+    }
     return peers.flatMap((peer) => (peer.kind === "responding" ? [peer.cluster] : []));
   });
   return { source: { kind: "list", settings, ...observation }, peers };

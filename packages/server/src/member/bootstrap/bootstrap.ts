@@ -82,7 +82,7 @@ export interface BootstrapState {
 }
 
 export const PROBE_TIMEOUT_MS = 1_000;
-const JOIN_TIMEOUT_MS = 10_000;
+export const JOIN_TIMEOUT_MS = 10_000;
 export const BOOTSTRAP_TERM = 1;
 
 /**
