@@ -1,0 +1,3 @@
+import { testAdvice } from "./scenarios.ts";
+
+testAdvice(false);
