@@ -3,12 +3,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { EtcdError, EtcdErrors, Migration } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
-import { compareRecords } from "../../diagnosis/compare-records.ts";
 import { isMigrating, responsiveMembers } from "../../diagnosis/observations.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { promptYesNo, requireInteractive } from "../../io/confirm.ts";
 import { resultReport } from "../shared/result.ts";
-import { observeCluster, type ObservedCluster } from "./observe.ts";
+import { observeCluster, type ObservedCluster, requireSafe } from "./observe.ts";
 
 const HASH_ATTEMPTS = 9;
 const RETRY_MS = 200;
@@ -83,13 +82,11 @@ export const migrateFinalize: Command = async (context) => {
   });
   checkMembers(cluster);
   if (!isMigrating(state)) return unchanged;
+  requireSafe(cluster);
   await session.checkWritable();
   const isConfirmed = context.flags.bool("yes");
   if (!isConfirmed) requireInteractive(context.io);
   await checkHashes(cluster);
-  const [finding] = await compareRecords(session, state);
-  if (finding !== undefined)
-    throw refuse(`${finding.where}: ${finding.problem}: ${finding.next.join("; ")}`);
   if (
     !isConfirmed &&
     !(await promptYesNo(context.io, "After this, no etcd member can join the cluster. Continue?"))
