@@ -1,37 +1,16 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { type TestContext, test } from "node:test";
+import { test } from "node:test";
 import { pathToFileURL } from "node:url";
-import type { Member } from "../harness/member.ts";
 import { waitFor } from "../harness/wait-for.ts";
+import { releasedBuild } from "../upgrade/released-build.ts";
+import { RELEASES } from "../upgrade/releases.ts";
 import { AutoJoinCluster, killAll, peerUrl, probe, startAll } from "./auto-join-cluster.ts";
-
-async function start<Names extends string[]>(t: TestContext, ...names: Names) {
-  const cluster = new AutoJoinCluster();
-  t.after(() => cluster.dispose());
-  const members = await cluster.list(...names);
-  await startAll(members);
-  await cluster.ctl().out("put", "k", "v");
-  return { cluster, members };
-}
-
-async function loseDisks(members: readonly Member[]): Promise<void> {
-  await killAll(members);
-  for (const member of members) member.wipe();
-}
-
-async function memberNames(cluster: AutoJoinCluster, through: Member): Promise<string[]> {
-  const { members } = await cluster.client([through]).cluster.memberList();
-  return members.map(({ name }) => name).sort();
-}
-
-function getValue(cluster: AutoJoinCluster, through: Member): Promise<string> {
-  return cluster.ctl([through]).out("get", "k", "--print-value-only");
-}
+import { getValue, loseDisks, memberNames, startCluster } from "./auto-join-steps.ts";
 
 test("a member that is removed stays out while it runs, and rejoins when it is restarted", async (t) => {
-  const { cluster, members } = await start(t, "a", "b", "c");
+  const { cluster, members } = await startCluster(t, ["a", "b", "c"]);
   const [a, , c] = members;
   c.flags["wal-dir"] = join(cluster.directory, "c.wal");
   await loseDisks([c]);
@@ -52,7 +31,7 @@ test("a member that is removed stays out while it runs, and rejoins when it is r
 });
 
 test("without a quorum, empty members wait for a rescue and then join it", async (t) => {
-  const { cluster, members } = await start(t, "a", "b", "c");
+  const { cluster, members } = await startCluster(t, ["a", "b", "c"]);
   const [a, b, c] = members;
   await loseDisks([a, b]);
   a.spawn();
@@ -70,7 +49,7 @@ test("without a quorum, empty members wait for a rescue and then join it", async
 });
 
 test("a member whose --initial-cluster omits the others does not bootstrap beside them", async (t) => {
-  const { cluster, members } = await start(t, "a");
+  const { cluster, members } = await startCluster(t, ["a"]);
   const [a] = members;
   const alone = a.flags["initial-cluster"]!;
   await startAll(await cluster.list("b", "c"));
@@ -81,7 +60,7 @@ test("a member whose --initial-cluster omits the others does not bootstrap besid
 });
 
 test("a certificate admits only its own host, and replaces only its own member", async (t) => {
-  const { cluster, members } = await start(t, "a", "b", "c");
+  const { cluster, members } = await startCluster(t, ["a", "b", "c"]);
   const [a, b, c] = members;
   await c.kill();
   const other = await cluster.create("c", "other");
@@ -143,7 +122,7 @@ test("after the loss of every disk, the archive blocks an empty cluster, and one
 });
 
 test("a snapshot file is restored", async (t) => {
-  const { cluster, members } = await start(t, "a");
+  const { cluster, members } = await startCluster(t, ["a"]);
   const [a] = members;
   const file = join(cluster.directory, "backup.db");
   await cluster.ctl().out("snapshot", "save", file);
@@ -151,4 +130,39 @@ test("a snapshot file is restored", async (t) => {
   a.flags["initial-restore-from"] = file;
   await startAll([a]);
   assert.equal(await getValue(cluster, a), "v\n");
+});
+
+test("members of release 0.4.0 admit this release, and the reverse", async (t) => {
+  const old = await releasedBuild(RELEASES.find(({ version }) => version === "0.4.0")!);
+  if (old.skip !== false) return t.skip(old.skip);
+  let current: readonly string[] = [];
+  const { cluster, members } = await startCluster(t, ["a", "b", "c"], (member) => {
+    [current, member.command] = [member.command, old.command];
+  });
+  const [a, b, c] = members;
+  c.flags["max-request-bytes"] = "10000";
+  for (const [member, command] of [
+    [c, current],
+    [b, current],
+    [a, current],
+    [c, old.command],
+  ] as const) {
+    await loseDisks([member]);
+    member.command = command;
+    await startAll([member]);
+    assert.equal(await getValue(cluster, member), "v\n");
+  }
+  // A rollback keeps the inherited settings.
+  await b.stop();
+  b.command = old.command;
+  await startAll([b]);
+  await assert.rejects(
+    cluster.client([b]).kv.put({ key: "k", value: "x".repeat(20_000) }),
+    /too large/,
+  );
+  const listed = await cluster.client().cluster.memberList();
+  assert.deepEqual(
+    listed.members.map(({ isLearner }) => isLearner),
+    [false, false, false],
+  );
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Machine } from "./self-replacement/machine.ts";
+import { Machine } from "./self-replacement/machine.ts";
 import { Scenario } from "./self-replacement/scenario.ts";
 import { Simulation } from "./self-replacement/simulation.ts";
 
@@ -9,9 +9,10 @@ function create(...names: string[]): [Scenario, Machine, Machine, Machine] {
   return [scenario, ...(scenario.machines as [Machine, Machine, Machine])];
 }
 
-/** Runs until `b` is a learner with data in the cluster of `a`. */
+/** Runs until `b` is a learner with data in the cluster of `a`, which has no record to promote it by. */
 async function startLearner(): Promise<[Scenario, Machine, Machine]> {
   const [scenario, a, b] = create("a", "b");
+  a.omitsRecords = true;
   a.start();
   b.start();
   await scenario.until(() => b.sim?.member?.isLearner === true, 0.1);
@@ -40,7 +41,7 @@ test("a member with the data of a replaced cluster keeps it, and says how to joi
   await scenario.serve(a, b);
   scenario.listed = [a, b, c];
   c.start();
-  await scenario.untilWaiting(c, /runs on a, b: to join it, empty \/data and restart/);
+  await scenario.untilWaiting(c, /runs on a, b\. Keep this member.*mv \/data\/member/);
   assert.deepEqual(c.identity, identity);
 
   // Without the other cluster, this is an ordinary restart that lacks a quorum.
@@ -77,4 +78,42 @@ test("a learner that restarts with --read-replica does not promote itself", asyn
   scenario.network.heal();
   await scenario.serve(b);
   assert.equal(a.sim!.member!.core.state.cluster.voters().length, 1);
+});
+
+test("a learner that was admitted without a record is promoted", async () => {
+  const [scenario, a, b] = create("a", "b");
+  a.omitsRecords = true;
+  await scenario.serve(a, b);
+  assert.equal(a.sim!.member!.core.state.cluster.voters().length, 2);
+});
+
+test("an abandoned join gives way to a successor, and its member rejoins when it returns", async () => {
+  const [scenario, a, b, c] = create("a", "b", "c");
+  await scenario.serve(a, b, c);
+  const extra = new Machine(scenario, "x", false);
+  scenario.unlisted.push(extra);
+  extra.start();
+  await scenario.untilWaiting(extra, /^joined as/, 0.5);
+  extra.sim!.pause(50_000);
+  const { memberId } = c.identity!;
+  c.loseDisk();
+  c.start();
+  await scenario.untilWaiting(c, /learner \w+ at http:..x:2380 is down/);
+  assert.ok(a.sim!.member!.core.members.some(({ id }) => id === memberId));
+  await scenario.serve(c);
+  assert.equal(c.sim!.member!.core.members.length, 3);
+  await scenario.serve(extra);
+});
+
+test("an old volume rejoins after all members that it knows have been replaced", async () => {
+  const [scenario, a, b, c] = create("a", "b", "c");
+  await scenario.serve(a, b, c);
+  const volume = c.loseDisk();
+  for (const machine of [c, a, b]) {
+    machine.loseDisk();
+    await scenario.serve(machine);
+  }
+  c.attach(volume);
+  await scenario.serve(c);
+  assert.equal(c.sim!.member!.core.members.length, 3);
 });

@@ -2,6 +2,7 @@
 import { AutoJoin } from "../../../packages/server/src/lifecycle/auto-join/auto-join.ts";
 import type {
   AutoJoinPeers,
+  LocalSettings,
   ProbeResponse,
 } from "../../../packages/server/src/lifecycle/auto-join/protocol.ts";
 import { MemoryFileSystem } from "../../../packages/server/src/env/testing/memory-file-system.ts";
@@ -13,11 +14,17 @@ import {
 import type { Prng } from "../../../packages/server/src/lib/testing/prng.ts";
 import type { MemberSettings } from "../../../packages/server/src/member/member-options.ts";
 import { CLUSTER_TOKEN } from "../../../packages/server/src/testing/sim/cluster-config.ts";
-import type { CommitRecorder } from "../../../packages/server/src/testing/sim/commit-record.ts";
+import { isPlainLearner } from "../../../packages/server/src/membership/member.ts";
+import type { AuditedChange } from "../../../packages/server/src/lib/membership-audit.ts";
+import {
+  type CommitRecorder,
+  Violation,
+} from "../../../packages/server/src/testing/sim/commit-record.ts";
 import type { SimClock, SimTime } from "../../../packages/server/src/testing/sim/sim-clock.ts";
 import { SimMember } from "../../../packages/server/src/testing/sim/sim-member.ts";
 import type { SimNetwork } from "../../../packages/server/src/testing/sim/sim-network.ts";
 
+const JOIN_TIMEOUT_MS = 3_600_000;
 const REQUEST_TIMEOUT_MS = 5_000;
 
 export interface World {
@@ -26,6 +33,8 @@ export interface World {
   readonly network: SimNetwork;
   readonly settings: MemberSettings;
   readonly machines: readonly Machine[];
+  /** Machines that no member lists. */
+  readonly unlisted: readonly Machine[];
   /** Injects a bug: a probe that fails reports an empty member. */
   readonly takesSilenceForEmpty: boolean;
   /** Called at each start, for the machine's `--initial-cluster`. */
@@ -39,6 +48,13 @@ export interface World {
   fail(error: Error): void;
 }
 
+/** A disk that was detached from its machine. */
+export interface Volume {
+  readonly files: MemoryFileSystem;
+  readonly clusterId: bigint | undefined;
+  readonly auditLog: string | undefined;
+}
+
 export class Machine {
   readonly name: string;
   readonly peerUrl: string;
@@ -48,6 +64,12 @@ export class Machine {
   heldClusterId: bigint | undefined;
   /** True if the member has served clients since it joined. Its data then survives a crash. */
   hasServed = false;
+  /** Stands for the settings that are saved on the disk. */
+  auditLog: string | undefined;
+  /** True if the machine is switched off as soon as it is admitted. */
+  abandonsJoin = false;
+  /** True if it admits others like release 0.4.0, without a record. */
+  omitsRecords = false;
   readonly #world: World;
   #files: MemoryFileSystem;
   #sim: SimMember | undefined;
@@ -86,11 +108,22 @@ export class Machine {
     if (!this.hasServed) this.heldClusterId = undefined;
   }
 
-  loseDisk(): void {
+  loseDisk(): Volume {
     this.#world.report(`${this.name} loses its disk`);
-    this.hasServed = false;
     this.crash();
+    const volume = { files: this.#files, clusterId: this.heldClusterId, auditLog: this.auditLog };
+    this.hasServed = false;
+    this.heldClusterId = this.auditLog = undefined;
     this.#files = this.#createDisk();
+    return volume;
+  }
+
+  /** Stops the machine, whose current disk is lost. */
+  attach({ files, auditLog }: Volume): void {
+    this.loseDisk();
+    this.#world.report(`${this.name} gets its volume back`);
+    this.#files = files;
+    this.auditLog = auditLog;
   }
 
   #createDisk(): MemoryFileSystem {
@@ -120,7 +153,12 @@ export class Machine {
         recordApplied: (id, entry, nowMs) => recorder().recordApplied(id, entry, nowMs),
         recordLeader: (id, term) => recorder().recordLeader(id, term),
       },
-      settings: { ...world.settings, name, clientURLs: [`http://${name}:2379`] },
+      settings: {
+        ...world.settings,
+        flags: { ...world.settings.flags, "join-timeout": JOIN_TIMEOUT_MS },
+        name,
+        clientURLs: [`http://${name}:2379`],
+      },
       bootstrap: {
         name,
         initialCluster: [],
@@ -136,6 +174,18 @@ export class Machine {
           isServing: false,
         };
         return {
+          auditMembership: (change) => {
+            this.#checkRemoval(change);
+            return () => {};
+          },
+          // The process outlives a member that was removed.
+          onStopped: (failure) => {
+            if (failure !== undefined) return defaults.onStopped(failure);
+            if (!clock.isAlive) return;
+            network.detach(this.identity!.memberId);
+            this.#process!.isServing = false;
+            void this.#process!.autoJoin.onRemoved();
+          },
           connect: (identity, host) => {
             this.identity = identity;
             world.applyPartitions();
@@ -150,10 +200,7 @@ export class Machine {
       skipsWalSync: false,
       report: (event) => world.report(event),
       onViolation: (error) => world.fail(error),
-      onRetired: (refusal) => {
-        if (refusal !== undefined) return world.fail(refusal);
-        if (this.#process!.autoJoin.onRemoved()) this.start(this.identity!.clusterId);
-      },
+      onRetired: (refusal) => world.fail(refusal ?? new Violation(`${name} has exited`)),
     });
   }
 
@@ -162,6 +209,9 @@ export class Machine {
     const member = await process.autoJoin.start((initialState) =>
       startMember(settings, { ...deps, bootstrap: { ...deps.bootstrap, initialState } }),
     );
+    if (this.omitsRecords) {
+      member.features.join.service.admissions.recordAutoJoin = () => Promise.resolve();
+    }
     process.autoJoin.finish(member).then(
       () => {
         process.isServing = this.hasServed = true;
@@ -175,13 +225,21 @@ export class Machine {
     const { name, isReadReplica } = this;
     const listed = this.#world.listFor(this);
     const peers: AutoJoinPeers = {
-      probe: (url) => {
-        const response = this.#request(clock, url, async (peer) => peer.probe());
+      probe: (url, request) => {
+        const response = this.#request(clock, url, async (peer) => peer.probe(request));
         if (!this.#world.takesSilenceForEmpty) return response;
         return response.catch(() => this.#machineAt(url).#describeAsEmpty(listed));
       },
+      getSettings: (url, request) =>
+        this.#request(clock, url, (peer) => peer.getSettings(request, { address: name })),
       admit: async (url, request) => {
-        const response = await this.#request(clock, url, (peer) => peer.admit(request, undefined));
+        const response = await this.#request(clock, url, (peer) =>
+          peer.admit(request, { address: name }),
+        );
+        if (this.abandonsJoin) {
+          this.crash();
+          return new Promise(() => {});
+        }
         // A removed member now discards its data.
         this.heldClusterId = undefined;
         this.hasServed = false;
@@ -193,7 +251,7 @@ export class Machine {
       token: CLUSTER_TOKEN,
       peerUrls: [this.peerUrl],
       listed: listed.map(({ name, peerUrl }) => ({ name, peerURLs: [peerUrl] })),
-      mayBootstrap: !isReadReplica,
+      mayBootstrap: !isReadReplica && listed.includes(this),
       isReadReplica,
       restores: false,
       enablesAuth: false,
@@ -205,11 +263,45 @@ export class Machine {
       observe: () => Promise.resolve({}),
       restore: () => Promise.reject(new Error("no member has --initial-restore-from")),
     };
-    return new AutoJoin({ settings, env, peers, initialData, removedFrom });
+    const startOver = (from: bigint | undefined): void => {
+      this.crash();
+      this.start(from);
+    };
+    const local = this.#createLocalSettings();
+    return new AutoJoin({ settings, env, peers, initialData, removedFrom, local, startOver });
+  }
+
+  #createLocalSettings(): LocalSettings {
+    const { auditLog } = this;
+    return {
+      saved:
+        auditLog === undefined
+          ? undefined
+          : { peerUrls: [], flags: { "audit-log": auditLog }, neededFlags: [] },
+      isStale: () => false,
+      share: () => Promise.resolve({ flags: {}, neededFlags: [], crls: {} }),
+      adopt: ([{ saved }]) => {
+        this.auditLog ??= saved?.flags["audit-log"];
+        return Promise.resolve(this.auditLog !== auditLog);
+      },
+    };
+  }
+
+  /** The simulated clusters allow one learner. */
+  #checkRemoval({ action, memberId, name, reason }: AuditedChange): void {
+    if (action !== "member.remove") return;
+    this.#world.report(`${this.name} removes ${name}: ${reason}`);
+    const members = this.sim?.member?.core.members ?? [];
+    const isVoter = members.some(({ id, isLearner }) => id === memberId && !isLearner);
+    if (isVoter && (reason !== "replaced" || members.some(isPlainLearner))) {
+      this.#world.fail(new Violation(`voter ${name} is removed, although no successor can join`));
+    }
   }
 
   #machineAt(url: string): Machine {
-    return this.#world.machines.find(({ peerUrl }) => peerUrl === url)!;
+    return [...this.#world.machines, ...this.#world.unlisted].find(
+      ({ peerUrl }) => peerUrl === url,
+    )!;
   }
 
   #describeAsEmpty(listed: readonly Machine[]): ProbeResponse {

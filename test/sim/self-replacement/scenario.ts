@@ -17,6 +17,7 @@ export class Scenario implements World {
   readonly network: SimNetwork = new SimNetwork(this.prng, this.#clock);
   readonly settings: MemberSettings = randomSettings(this.prng);
   readonly machines: readonly Machine[];
+  readonly unlisted: Machine[] = [];
   readonly takesSilenceForEmpty = false;
   /** The `--initial-cluster` of the machines that start next. */
   listed: readonly Machine[];

@@ -2,8 +2,9 @@
  * Members with `--auto-join` under crashes, pauses, partitions and lost disks. No two machines may ever hold different
  * clusters. Odd seeds lose one disk at a time, and must recover by themselves with every acknowledged write. Even
  * seeds lose any disks and remove members, so they may end without a quorum. Half of each kind start some
- * members with an incomplete `--initial-cluster`.
+ * members with an incomplete `--initial-cluster`. Joins are abandoned, successors are refused, and lost disks return.
  */
+import type { KvorumMember } from "../../../packages/server/src/features.ts";
 import { createDeferred } from "../../../packages/server/src/lib/deferred.ts";
 import { Prng } from "../../../packages/server/src/lib/testing/prng.ts";
 import type { MemberSettings } from "../../../packages/server/src/member/member-options.ts";
@@ -18,10 +19,11 @@ import {
   NO_NETWORK_FAULTS,
   SimNetwork,
 } from "../../../packages/server/src/testing/sim/sim-network.ts";
-import { Machine, type World } from "./machine.ts";
+import { Machine, type Volume, type World } from "./machine.ts";
 
 const FAULTS_MS = 120_000;
 const RECOVERY_MS = 120_000;
+const OPERATOR_URL = "http://operator:2380";
 const TICK_MS = 250;
 
 export interface SimulationOptions {
@@ -36,6 +38,7 @@ export class Simulation implements World {
   readonly network: SimNetwork;
   readonly settings: MemberSettings;
   readonly machines: Machine[] = [];
+  readonly unlisted: Machine[] = [];
   readonly takesSilenceForEmpty: boolean;
   readonly #clock = this.time.createClock();
   readonly #keepsQuorum: boolean;
@@ -46,6 +49,10 @@ export class Simulation implements World {
   #partitions: (readonly [Machine, Machine])[] = [];
   /** The machines that last started with an incomplete list. */
   readonly #misconfigured = new Set<Machine>();
+  readonly #volumes = new Map<Machine, Volume>();
+  /** The machines whose settings the cluster has recorded. The operator configures the others again. */
+  readonly #recorded = new Set<Machine>();
+  #allowsTwoClusters = false;
   #drawsLists: boolean;
   #isWriting = true;
   #lostDisks = 0;
@@ -64,12 +71,13 @@ export class Simulation implements World {
     for (let position = 0; position < replicas + voters; position++) {
       this.machines.push(new Machine(this, `m${position + 1}`, position < replicas));
     }
+    for (const machine of this.machines) machine.auditLog = machine.name;
   }
 
   /** Resolves to a summary, or rejects with the first violation. */
   async run(): Promise<string> {
     const ended = Promise.race([this.#runPhases(), this.#failure.promise]);
-    await this.time.settle(ended, FAULTS_MS + 4 * RECOVERY_MS);
+    await this.time.settle(ended, FAULTS_MS + 6 * RECOVERY_MS);
     return `${this.#lostDisks} disks lost, ${this.#recorders.size} clusters in turn, ${this.#acknowledged.length} writes acknowledged`;
   }
 
@@ -80,6 +88,7 @@ export class Simulation implements World {
   listFor(machine: Machine): readonly Machine[] {
     const { machines, prng } = this;
     const last = machines.at(-1);
+    if (this.unlisted.includes(machine)) return machines;
     this.#misconfigured.delete(machine);
     if (!this.#drawsLists || machine === last || !prng.chance(0.2)) return machines;
     const listed = machines.filter(
@@ -107,7 +116,7 @@ export class Simulation implements World {
     const holder = this.machines.find(
       ({ heldClusterId = clusterId }) => heldClusterId !== clusterId,
     );
-    if (holder !== undefined) {
+    if (holder !== undefined && !this.#allowsTwoClusters) {
       throw new Violation(`a second cluster runs beside that of ${holder.name}`);
     }
     const recorder = this.#recorders.get(clusterId) ?? new CommitRecorder();
@@ -138,6 +147,7 @@ export class Simulation implements World {
     this.network.faults = NO_NETWORK_FAULTS;
     this.#partition([]);
     this.#drawsLists = false;
+    for (const machine of this.unlisted) machine.crash();
     this.#crash([...this.#misconfigured]);
     if (!(await this.#recover())) {
       if (!this.#keepsQuorum) this.#loseDisks(this.machines);
@@ -147,7 +157,30 @@ export class Simulation implements World {
       }
     }
     this.#isWriting = false;
+    if (this.#keepsQuorum) this.#checkSettings();
+    if (this.#keepsQuorum && this.prng.chance(0.3)) await this.#bootWithoutVolumes();
     await this.#checkData();
+  }
+
+  #checkSettings(): void {
+    const lacking = this.machines.find(({ name, auditLog }) => auditLog !== name);
+    if (lacking !== undefined) throw new Violation(`${lacking.name} has lost its saved settings`);
+  }
+
+  /** The members form an empty cluster, and their volumes return one at a time. */
+  async #bootWithoutVolumes(): Promise<void> {
+    this.#allowsTwoClusters = true;
+    const volumes = this.machines.map((machine) => machine.loseDisk());
+    if (!(await this.#recover())) throw new Violation("empty members form no cluster");
+    for (const [position, machine] of this.machines.entries()) {
+      machine.attach(volumes[position]!);
+      machine.start();
+      await this.#clock.sleep(15_000);
+      if (position === 0 && !machine.waitReason?.includes("may be the only copy")) {
+        throw new Violation(`the first volume to return reports: ${machine.waitReason}`);
+      }
+    }
+    if (!(await this.#recover())) throw new Violation("the original cluster does not return");
   }
 
   #injectFault(): void {
@@ -174,7 +207,52 @@ export class Simulation implements World {
       () => this.#partition([]),
       () => this.#partition([]),
       () => this.#remove(machine),
+      () => this.#returnVolume(),
+      () => (prng.chance(0.5) ? this.#abandonJoin() : this.#refuseSuccessor(machine)),
     ])();
+  }
+
+  #abandonJoin(): void {
+    if (this.unlisted.some(({ sim }) => sim !== undefined)) return;
+    const machine = new Machine(this, `x${this.unlisted.length + 1}`, false);
+    machine.abandonsJoin = true;
+    this.unlisted.push(machine);
+    machine.start();
+  }
+
+  /** An operator's learner takes the only place for a while. */
+  #refuseSuccessor(machine: Machine): void {
+    this.#leader?.membership.memberAdd([OPERATOR_URL], true).then(
+      () => {
+        if (this.time.nowMs < FAULTS_MS) this.#loseDisksIfAllowed([machine]);
+        this.#clock.setTimer(10_000, () => this.#removeOperatorLearner());
+      },
+      (error: unknown) => this.report(`no learner is added: ${String(error)}`),
+    );
+  }
+
+  #removeOperatorLearner(): void {
+    const leader = this.#leader;
+    const learner = leader?.core.members.find(({ peerURLs }) => peerURLs[0] === OPERATOR_URL);
+    if (learner === undefined) return;
+    leader!.membership
+      .memberRemove(learner.id)
+      .catch((error: unknown) => this.report(`the learner stays: ${String(error)}`));
+  }
+
+  /** The cluster has usually replaced the volume's member in the meantime. */
+  #returnVolume(): void {
+    if (!this.#keepsQuorum || this.#volumes.size === 0) return;
+    const [machine, volume] = this.#pick([...this.#volumes]);
+    if (!this.machines.every((other) => other === machine || other.hasServed)) return;
+    this.#volumes.delete(machine);
+    machine.attach(volume);
+    this.#startLater(machine);
+  }
+
+  get #leader(): KvorumMember | undefined {
+    return this.machines.find(({ sim }) => sim?.member?.isLeader === true && !sim.member.isRemoved)
+      ?.sim?.member;
   }
 
   /** The member that would bootstrap is empty and hears from nobody, which independent faults rarely bring about. */
@@ -205,12 +283,17 @@ export class Simulation implements World {
 
   #loseDisks(machines: readonly Machine[]): void {
     this.#lostDisks += machines.length;
-    for (const machine of machines) machine.loseDisk();
+    for (const machine of machines) {
+      if (machine.hasServed) this.#recorded.add(machine);
+      const volume = machine.loseDisk();
+      if (volume.clusterId !== undefined) this.#volumes.set(machine, volume);
+      if (!this.#recorded.has(machine)) machine.auditLog = machine.name;
+    }
     this.#crash(machines);
   }
 
   #remove({ name, identity }: Machine): void {
-    const leader = this.machines.find(({ sim }) => sim?.member?.isLeader === true)?.sim?.member;
+    const leader = this.#leader;
     if (this.#keepsQuorum || leader === undefined || identity === undefined) return;
     leader.membership.memberRemove(identity.memberId).then(
       () => this.report(`${name} is removed`),
@@ -249,7 +332,13 @@ export class Simulation implements World {
     // Lets pauses, delayed requests and removals end.
     await this.#clock.sleep(20_000);
     while (this.time.nowMs < endMs) {
-      for (const machine of this.machines) machine.start();
+      for (const machine of this.machines) {
+        if (!this.#keepsQuorum && machine.waitReason?.includes("restart it to discard")) {
+          machine.crash();
+        }
+        machine.start();
+      }
+      this.#removeOperatorLearner();
       if (this.machines.every((machine) => this.#isSettled(machine))) return true;
       await this.#clock.sleep(TICK_MS);
     }
@@ -263,10 +352,15 @@ export class Simulation implements World {
       this.machines.some(
         (machine) => machine.identity?.memberId === id && machine.isReadReplica === isLearner,
       );
+    // An abandoned learner stays until another member needs its place.
+    const members = core.members.filter(
+      ({ isLearner, peerURLs }) =>
+        !isLearner || !this.unlisted.some(({ peerUrl }) => peerUrl === peerURLs[0]),
+    );
     return (
       hasMachine(leaderId, false) &&
-      core.members.length === this.machines.length &&
-      core.members.every(({ id, isLearner }) => hasMachine(id, isLearner))
+      members.length === this.machines.length &&
+      members.every(({ id, isLearner }) => hasMachine(id, isLearner))
     );
   }
 

@@ -4,6 +4,7 @@ import { GrpcCode } from "@kvorum/proto";
 import type { Api } from "../api/api.ts";
 import type { Env } from "../env/env.ts";
 import { onProcessExit } from "../env/process-exit.ts";
+import type { AuditedChange, MembershipAudit } from "../lib/membership-audit.ts";
 import type { ClientConnection, MemberInterface } from "../member/interfaces.ts";
 import type { MetricFamily } from "../metrics/metric-family.ts";
 import type { CertificateRejection } from "../tls/rejection-log.ts";
@@ -14,7 +15,8 @@ import { auditHttp } from "./http-audit.ts";
 import { auditMember, auditV2Request } from "./member-audit.ts";
 import { type Accounts, type Origin, Recorder } from "./recorder.ts";
 import { RpcAudit } from "./rpc-audit.ts";
-import { hexId } from "./targets.ts";
+import { OK, toStatus } from "./outcome.ts";
+import { clientText, hexId, urlList } from "./targets.ts";
 import { ThreadSink } from "./thread-sink.ts";
 
 const HANDSHAKE: Action = { category: "access", name: "tls.handshake" };
@@ -85,6 +87,23 @@ export class Audit {
     const origin: Origin = { protocol: "tls", address, certificateName: name };
     const status = { code: GrpcCode.Unauthenticated, message: reason };
     this.#recorder.record(HANDSHAKE, origin, { status, target: { port } });
+  }
+
+  /** Implements `MembershipAudit`. The targets have the fields of the corresponding RPCs. */
+  beginMembershipChange(change: AuditedChange): ReturnType<MembershipAudit> {
+    const { memberId, origin, reason } = change;
+    const target = {
+      name: clientText(change.name),
+      peer_urls: urlList(change.peerUrls),
+      member_id: memberId === undefined ? undefined : hexId(memberId),
+      ...(change.isReadReplica === true && { read_replica: true }),
+      reason,
+    };
+    const action: Action = { category: "admin", name: change.action, target: () => target };
+    const from: Origin = origin === undefined ? LOCAL : { ...origin, protocol: "peer" };
+    const finish = this.#recorder.begin(action, from, () => change);
+    return (error) =>
+      finish({ status: error === undefined ? OK : toStatus(error), request: change });
   }
 
   metrics(): MetricFamily[] {

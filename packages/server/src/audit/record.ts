@@ -9,7 +9,7 @@ export const LINE_BYTES_MAX = 4096;
 /** `access` is any request that is neither administrative nor a login. `audit` is about the log itself. */
 export type Category = "admin" | "login" | "access" | "audit";
 export type Outcome = "success" | "failure" | "denied" | "unknown";
-export type Protocol = "grpc" | "json" | "v2" | "http" | "tls" | "local";
+export type Protocol = "grpc" | "json" | "v2" | "http" | "tls" | "peer" | "local";
 
 type TargetValue = string | number | boolean | undefined | Target | readonly TargetValue[];
 export interface Target {

@@ -26,6 +26,8 @@ export interface JoinState {
   readonly join: JoinSettings | undefined;
   /** The hexadecimal ID saved by an earlier `--join`. Undefined if the member did not join that way. */
   readonly joined: { readonly memberId: string } | undefined;
+  /** With `--auto-join`, the flags that the operator has set. The member inherits only the others. */
+  readonly explicitFlags?: ReadonlySet<string>;
 }
 
 export interface ResolvedJoin extends JoinState {

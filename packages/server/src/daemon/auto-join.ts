@@ -1,7 +1,11 @@
 /** Connects `--auto-join` to the configuration, the peer port and the backup archive. */
 import { resolve } from "node:path";
 import { defaultRestoreRevision, RESTORE_BUMP_DEFAULT } from "@kvorum/proto";
-import { AutoJoin, type InitialData } from "../lifecycle/auto-join/auto-join.ts";
+import {
+  AutoJoin,
+  type AutoJoinOptions,
+  type InitialData,
+} from "../lifecycle/auto-join/auto-join.ts";
 import type { AutoJoinObservation, InitialDataState } from "../lifecycle/auto-join/choose-step.ts";
 import { probeListed } from "../lifecycle/auto-join/probe-member.ts";
 import type { AutoJoinSettings } from "../lifecycle/auto-join/protocol.ts";
@@ -9,6 +13,7 @@ import type { BackupArchive } from "../backup/restore/api.ts";
 import { connectToPeers } from "../lifecycle/auto-join/peer-exchange.ts";
 import type { StoreUrl } from "../backup/store/store-url.ts";
 import type { Config } from "../config/config.ts";
+import type { ConfigInput } from "../config/parse-config.ts";
 import { decodeFile } from "../config/text-file.ts";
 import type { Env } from "../env/env.ts";
 import { readFile } from "../env/file-io.ts";
@@ -16,23 +21,32 @@ import { processVariables } from "../env/process-usage.ts";
 import { formatTimestamp } from "../env/timestamp.ts";
 import { toError } from "../lib/error-code.ts";
 import { parseInitialCluster } from "../lib/initial-cluster.ts";
+import { quoteWord } from "../lib/set-aside.ts";
 import type { Dialer } from "../peer/dialer.ts";
+import { InheritedSettings } from "./inherited-settings.ts";
 import { getWalDirectory } from "./member-settings.ts";
 
 export { servePeers } from "../lifecycle/auto-join/peer-exchange.ts";
 
-export function createAutoJoin(
-  config: Config,
-  env: Env,
-  dialer: Dialer,
-  removedFrom: bigint | undefined,
-): AutoJoin {
+export interface AutoJoinContext
+  extends Pick<AutoJoinOptions, "env" | "removedFrom" | "startOver"> {
+  readonly config: Config;
+  readonly input: ConfigInput;
+  readonly dialer: Dialer;
+}
+
+export function createAutoJoin(context: AutoJoinContext): AutoJoin {
+  const { config, input, env, dialer } = context;
   const initialData: InitialData = {
     observe: () => observeInitialData(config, env),
-    restore: (token, workDirectory) => restore(config, env, token, workDirectory),
+    async restore(token, workDirectory) {
+      await restore(config, env, token, workDirectory);
+      warnOfBackupSettings(config, env);
+    },
   };
   const settings = getSettings(config);
-  return new AutoJoin({ settings, env, peers: connectToPeers(dialer), initialData, removedFrom });
+  const local = new InheritedSettings(config, input, env);
+  return new AutoJoin({ ...context, settings, peers: connectToPeers(dialer), initialData, local });
 }
 
 /** Returns the input of `chooseAutoJoinStep`. Changes nothing, needs no listener, and never rejects. */
@@ -60,6 +74,7 @@ function getSettings(config: Config): AutoJoinSettings {
     mayBootstrap:
       !isReadReplica && !flags["adopt-etcd-data"] && flags["initial-cluster-state"] === "new",
     isReadReplica,
+    adopts: flags["adopt-etcd-data"],
     restores: config.initialRestore !== undefined,
     enablesAuth: flags["initial-auth"],
     isOpen: clientTls.trustedCaFile === "" && peerTls.trustedCaFile === "",
@@ -171,4 +186,13 @@ async function restore(
   } finally {
     archive.close();
   }
+}
+
+/** Backups do not resume by themselves, because a trial restore would then write to the production archive. */
+function warnOfBackupSettings({ backup, initialRestore }: Config, { log }: Env): void {
+  const url = backup.url ?? (initialRestore?.kind === "archive" ? initialRestore.url : undefined);
+  const effect = backup.url === undefined ? "the cluster makes no backups" : "only the flags apply";
+  log.warn(`backup settings from config set are not restored, so ${effect}`, {
+    remedy: `run \`kvorumctl config set backup-to ${quoteWord(url?.text ?? "URL")}\`; for an encrypted archive, add backup-recipients KEYS`,
+  });
 }

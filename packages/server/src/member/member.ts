@@ -383,7 +383,7 @@ export class Member<F extends Features = Features> {
       "data-dir": this.#opened.store.dataDirectory,
       remedy: this.#settings.flags["auto-join"]
         ? "disable this member's service; with --auto-join, a start discards its data and rejoins"
-        : "delete the obsolete data directory, unless the cluster was rescued and lacks its writes; to rejoin, " +
+        : "keep the obsolete data directory until you have checked that the cluster has its writes; to rejoin, " +
           'run the command that "kvorumctl member invite" prints',
     });
     clock.setTimer(electionTimeoutMs(this.#settings), () => this.#stopWith(undefined));

@@ -195,14 +195,13 @@ export async function openRescue(
   locations: readonly DataLocation[],
   certificate: { readonly cert?: Buffer | undefined; readonly key?: Buffer | undefined } = {},
 ): Promise<Rescue> {
-  const { createPeerProbe } = await import(
+  const { createRescueProbe } = await import(
     "../lifecycle/rescue/offline/require-members-stopped.ts"
   );
   const { findSurvivors } = await import("../lifecycle/rescue/offline/find-survivors.ts");
   const { rescueNewest } = await import("../lifecycle/rescue/offline/rescue.ts");
   const deps = await createDeps("error");
-  const { cert, key } = certificate;
-  const probe = createPeerProbe(() => ({ cert, key }));
+  const probe = await createRescueProbe(deps.env.fs, locations, certificate);
   const recoverable = addDeprecatedFields(await findSurvivors(deps, locations, probe));
   let archived: ArchivedWrites | undefined;
   const compareArchive: Rescue["compareArchive"] = async (url, options) => {

@@ -9,6 +9,7 @@ import {
   SettingState,
 } from "@kvorum/proto";
 import type { GetCaller } from "../auth/caller.ts";
+import { MEMBER_SETTINGS_PREFIX } from "../state/cluster-settings.ts";
 import { isTrafficRule } from "../state/traffic-rules.ts";
 import type { ServiceOptions } from "../member/services/service-options.ts";
 import { formatBackupValues } from "../backup/format/backup-values.ts";
@@ -34,7 +35,11 @@ export class SettingsService {
   /** The cluster-wide overrides, keyed by setting name, without traffic rules and those of continuous backup. */
   get clusterValues(): Readonly<Record<string, string>> {
     const { rawValues } = this.#options.state.settings;
-    return Object.fromEntries([...rawValues].filter(([name]) => !isTrafficRule(name)));
+    return Object.fromEntries(
+      [...rawValues].filter(
+        ([name]) => !isTrafficRule(name) && !name.startsWith(MEMBER_SETTINGS_PREFIX),
+      ),
+    );
   }
 
   /** Logs one line listing the flags that cluster settings override. */

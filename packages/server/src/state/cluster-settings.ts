@@ -12,6 +12,8 @@ import { parseRules, type TrafficRules } from "./traffic-rules.ts";
 import { type PartialSettings, type RawSettings, parseSettings } from "./setting-values.ts";
 
 export const clusterSettingsKey: Buffer = Buffer.from("kvorumSettings");
+/** Followed by a member's name. The value holds the settings that its successor inherits. */
+export const MEMBER_SETTINGS_PREFIX = "member-settings/";
 
 export class ClusterSettings {
   readonly #backend: Backend;

@@ -15,6 +15,7 @@ interface Element {
   /** The universal tag number, or -1 for a tag of another class. */
   readonly tag: number;
   readonly content: Buffer;
+  readonly headerBytes: number;
 }
 
 /**
@@ -28,12 +29,13 @@ function split(bytes: Buffer, limit = Infinity): Element[] {
   for (let offset = 0; offset < bytes.length && elements.length < limit; ) {
     const tagEnd = idBlock.fromBER(bytes, offset, bytes.length - offset);
     const start = tagEnd < 0 ? -1 : lenBlock.fromBER(bytes, tagEnd, bytes.length - tagEnd);
+    const headerBytes = start - offset;
     offset = start + lenBlock.length;
     if (start < 0 || lenBlock.isIndefiniteForm || !(start <= offset && offset <= bytes.length)) {
       throw new RangeError("truncated or malformed element");
     }
     const tag = idBlock.tagClass === UNIVERSAL_CLASS ? idBlock.tagNumber : -1;
-    elements.push({ tag, content: bytes.subarray(start, offset) });
+    elements.push({ tag, content: bytes.subarray(start, offset), headerBytes });
   }
   return elements;
 }
@@ -77,4 +79,19 @@ export function readRevokedSerials(file: Buffer): Set<string> {
   const lists = readLists(file);
   if (lists.length === 0) throw new RangeError("no revocation list");
   return new Set(lists.flatMap(readSerials));
+}
+
+/** Returns each list of a file as a PEM block, so that files can be merged. Throws like `readRevokedSerials`. */
+export function toPemLists(file: Buffer): string[] {
+  readRevokedSerials(file);
+  return readLists(file).map((list) => {
+    const { content, headerBytes } = list!;
+    const der = Buffer.from(
+      content.buffer,
+      content.byteOffset - headerBytes,
+      headerBytes + content.length,
+    );
+    const lines = der.toString("base64").replace(/.{1,64}/g, "$&\n");
+    return `-----BEGIN X509 CRL-----\n${lines}-----END X509 CRL-----\n`;
+  });
 }

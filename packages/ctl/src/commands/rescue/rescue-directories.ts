@@ -10,6 +10,7 @@ import { promptYesNo, requireInteractive } from "../../io/confirm.ts";
 import { withOffline } from "../../offline.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { choosePrinter } from "../../session/choose-printer.ts";
+import { withEnvironment } from "../../session/session.ts";
 import { tlsOptions } from "../../connection/client-options.ts";
 import {
   compareStopped,
@@ -99,14 +100,15 @@ function remarks(recoverable: RecoverableData, archive: ArchiveComparison): read
 }
 
 function nextSteps(recoverable: RecoverableData): readonly string[] {
-  const { self, dataDir } = recoverable.survivors[0];
+  const { self, dataDir, hasAutoJoin = false } = recoverable.survivors[0];
   const hasFile = (flag: string): boolean => existsSync(join(dataDir, "joined", `${flag}.pem`));
   const needsSigner = hasFile("peer-cert-file") && !hasFile("authority-key-file");
   return formatNextSteps({
     name: displayName(self),
     dataDir,
     clientUrls: self.clientURLs,
-    needsSigner,
+    needsSigner: needsSigner && !hasAutoJoin,
+    hasAutoJoin,
     wasReadReplica: self.isReadReplica === true,
   });
 }
@@ -137,6 +139,17 @@ async function confirmRecovery(
   throw new CtlError(ExitCode.interrupted, "nothing was changed");
 }
 
+/** Most rescues need no certificate, so variables that name unusable files do not prevent one. */
+async function readCertificate({ path, flags, io }: CommandContext): ReturnType<typeof tlsOptions> {
+  try {
+    return await tlsOptions(await withEnvironment(path, flags, io));
+  } catch (error) {
+    const fromFlags = await tlsOptions(flags);
+    io.err(`Warning: ignoring the ETCDCTL_ variables: ${sanitize((error as Error).message)}\n`);
+    return fromFlags;
+  }
+}
+
 export interface RescuePaths {
   readonly directories: readonly string[];
   /** The WAL directory, if a single data directory is given. If empty, the WAL is inside the data directory. */
@@ -153,7 +166,7 @@ export async function rescueDirectories(
     dataDir,
     walDir: walDir || `${dataDir}/member/wal`,
   }));
-  const tls = await tlsOptions(flags);
+  const tls = await readCertificate(context);
   const rescue: Rescue = await withOffline((offline) => offline.openRescue(paths, tls));
   const { recoverable, execute } = rescue;
   const archive = await compareStopped(context, rescue);

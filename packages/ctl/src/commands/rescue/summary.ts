@@ -80,6 +80,7 @@ export interface RecoveredMember {
   readonly clientUrls: readonly string[];
   /** True if the cluster issued its certificate, but it has no CA key. */
   readonly needsSigner?: boolean;
+  readonly hasAutoJoin?: boolean;
   readonly wasReadReplica?: boolean;
 }
 
@@ -89,6 +90,7 @@ export function formatNextSteps({
   dataDir,
   clientUrls,
   needsSigner,
+  hasAutoJoin,
   wasReadReplica,
 }: RecoveredMember): readonly string[] {
   const endpoints =
@@ -103,7 +105,15 @@ export function formatNextSteps({
           `  kvorumctl${endpoints} cert rotate-ca`,
         ]
       : []),
-    "Then add new members one at a time. This prints the command that starts a member on its host:",
-    `  kvorumctl${endpoints} member invite`,
+    ...(hasAutoJoin === true
+      ? [
+          "Empty members with --auto-join then join it. On a member that still has data, first move the data directory",
+          "aside. Follow their progress with:",
+          `  kvorumctl${endpoints} status`,
+        ]
+      : [
+          "Then add new members one at a time. This prints the command that starts a member on its host:",
+          `  kvorumctl${endpoints} member invite`,
+        ]),
   ];
 }

@@ -8,6 +8,7 @@
  */
 import { sharesUrl } from "@kvorum/proto";
 import type { Env } from "../../env/env.ts";
+import { LOCAL_BUILD } from "../../lib/capabilities.ts";
 import { toError } from "../../lib/error-code.ts";
 import type { BootstrapState } from "../../member/bootstrap/bootstrap.ts";
 import { formatId } from "../../membership/member.ts";
@@ -19,24 +20,22 @@ import {
   type JoinStep,
   wait,
 } from "./choose-step.ts";
+import { withLeader } from "./compare-data.ts";
 import { type Probed, probeListed, probeMember } from "./probe-member.ts";
 import type {
+  AdmitRequest,
   AdmitResponse,
   AutoJoinPeers,
   AutoJoinSettings,
   EmptyState,
   ProbeResponse,
+  SettingsResponse,
 } from "./protocol.ts";
 
 /** A cluster that has this member dials it about every second, even if `--initial-cluster` omits all of that cluster. */
 const LISTEN_MS = 3_000;
 const CONTACT_TTL_MS = 30_000;
 const CONTACTS_MAX = 16;
-
-/** After "bootstrap" and "restore", the claim stays set until `withdrawClaim`. */
-export type Decision =
-  | Exclude<AutoJoinStep, JoinStep>
-  | { readonly kind: "join"; readonly state: BootstrapState };
 
 export interface ApplicantOptions {
   readonly settings: AutoJoinSettings;
@@ -83,8 +82,8 @@ export class Applicant {
     this.#isClaiming = false;
   }
 
-  /** Makes one attempt. Never rejects. */
-  async decide(): Promise<Decision> {
+  /** Never rejects. After "bootstrap" and "restore", the claim stays set until `withdrawClaim`. */
+  async decide(): Promise<AutoJoinStep> {
     const first = await this.#probeAll();
     const { settings, env, initialData, removedFrom } = this.#options;
     const observation = { settings, removedFrom, peers: first };
@@ -95,8 +94,7 @@ export class Applicant {
       // Only the member that would bootstrap reads the archive, because requests to it may be slow or billed.
       step = chooseAutoJoinStep({ ...observation, ...(await initialData.observe()) });
     }
-    if (step.kind === "wait") return step;
-    if (step.kind === "join") return this.#join(step);
+    if (step.kind === "wait" || step.kind === "join") return step;
     this.#isClaiming = true;
     const second = await this.#probeAll();
     const isUnchanged = ({ response }: Probed, position: number): boolean =>
@@ -105,6 +103,36 @@ export class Applicant {
     if (second.every(isUnchanged) && this.#contacts.size === 0) return step;
     this.withdrawClaim();
     return wait("waiting for all members to confirm again that they are empty");
+  }
+
+  /** Returns the leader's response first. Rejects unless the leader responds. */
+  async fetchSettings({ clusterId, leaderUrls }: JoinStep): Promise<SettingsResponse[]> {
+    const fetch = (url: string): Promise<SettingsResponse | undefined> =>
+      this.#options.peers.getSettings(url, this.#createRequest(clusterId));
+    const fromLeader = await callLeader(leaderUrls, fetch);
+    const others = withLeader(await this.#probeAll()).filter(
+      ({ url }) => !sharesUrl(leaderUrls, [url!]),
+    );
+    // A follower's failure must not block a replacement, unless only the followers can provide the settings.
+    const fetches = others.map(({ url }) =>
+      fromLeader === undefined ? fetch(url!) : fetch(url!).catch(() => undefined),
+    );
+    return [fromLeader, ...(await Promise.all(fetches))].filter(
+      (response) => response !== undefined,
+    );
+  }
+
+  /** Rejects with the reason to wait. */
+  apply({ clusterId, leaderUrls }: JoinStep): Promise<BootstrapState> {
+    return callLeader(leaderUrls, async (url) => {
+      const request = this.#createRequest(clusterId);
+      this.#requestId = request.requestId;
+      try {
+        return toBootstrapState(clusterId, await this.#options.peers.admit(url, request));
+      } finally {
+        this.#requestId = undefined;
+      }
+    });
   }
 
   #emptyState(): EmptyState {
@@ -140,38 +168,38 @@ export class Applicant {
     return all;
   }
 
-  async #join({ clusterId, leaderUrls }: JoinStep): Promise<Decision> {
-    let problem = "";
-    for (const url of leaderUrls) {
-      try {
-        return {
-          kind: "join",
-          state: toBootstrapState(clusterId, await this.#apply(url, clusterId)),
-        };
-      } catch (error) {
-        problem = toError(error).message;
-      }
-    }
-    return wait(
-      `waiting for the leader at ${leaderUrls.join(", ")} to admit this member: ${problem}`,
-    );
-  }
-
-  async #apply(url: string, clusterId: string): Promise<AdmitResponse> {
+  #createRequest(clusterId: string): AdmitRequest {
     const { name, token, peerUrls, isReadReplica } = this.#options.settings;
-    const requestId = this.#randomId();
-    this.#requestId = requestId;
-    try {
-      const request = { requestId, name, token, peerUrls, isReadReplica, clusterId };
-      return await this.#options.peers.admit(url, request);
-    } finally {
-      this.#requestId = undefined;
-    }
+    const { capabilities } = LOCAL_BUILD;
+    return {
+      requestId: this.#randomId(),
+      name,
+      token,
+      peerUrls,
+      isReadReplica,
+      clusterId,
+      capabilities,
+    };
   }
 
   #randomId(): string {
     return Buffer.from(this.#options.env.random.bytes(16)).toString("hex");
   }
+}
+
+async function callLeader<T>(
+  urls: readonly string[],
+  call: (url: string) => Promise<T>,
+): Promise<T> {
+  let problem = "";
+  for (const url of urls) {
+    try {
+      return await call(url);
+    } catch (error) {
+      problem = toError(error).message;
+    }
+  }
+  throw new Error(`waiting for the leader at ${urls.join(", ")} to admit this member: ${problem}`);
 }
 
 function toBootstrapState(clusterId: string, { memberId, members }: AdmitResponse): BootstrapState {

@@ -1,7 +1,7 @@
 /**
  * `--auto-join`: starts a member from whatever its disk holds. With data it restarts; without, it bootstraps or joins
- * (`applicant.ts`). A running member admits others while it leads (`admission.ts`). Membership changes only at the
- * request of an applicant.
+ * (`applicant.ts`). A running member admits others while it leads (`admission.ts`). A voter is removed only at the
+ * request of its successor.
  */
 import { AuthUserAddRequest, EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 import { ROOT } from "../../auth/auth-store.ts";
@@ -12,9 +12,16 @@ import { type BootstrapState, newClusterState } from "../../member/bootstrap/boo
 import { MemberApi } from "../../member/member-api.ts";
 import type { Member } from "../../member/member.ts";
 import { formatId, isPlainLearner } from "../../membership/member.ts";
-import { Admission } from "./admission.ts";
+import { Admission, type JoinableMember } from "./admission.ts";
 import { Applicant } from "./applicant.ts";
-import type { InitialDataState } from "./choose-step.ts";
+import type { InitialDataState, JoinStep } from "./choose-step.ts";
+import {
+  compareWith,
+  createComparisonRequest,
+  describeLocalData,
+  findReasonToKeep,
+  withLeader,
+} from "./compare-data.ts";
 import { explainNoLeader } from "./explain-no-leader.ts";
 import { PendingWork } from "./pending-work.ts";
 import type {
@@ -22,15 +29,23 @@ import type {
   AdmitResponse,
   AutoJoinPeers,
   AutoJoinSettings,
-  PeerCredential,
+  LocalSettings,
+  ProbeRequest,
   ProbeResponse,
+  Sender,
+  SettingsResponse,
 } from "./protocol.ts";
+import { type Probed, probeListed } from "./probe-member.ts";
+import { readSettingsRecord, writeSettingsRecord } from "./settings-record.ts";
 
 const RETRY_MS = 500;
+const PROMOTION_POLL_MS = 50;
 const SLOW_RETRY_MS = 5_000;
 /** A failed restore may have downloaded the whole database. */
 const RESTORE_RETRY_MS = 30_000;
 const EXPLAIN_INTERVAL_MS = 2_000;
+/** How long an applicant that is being refused relies on its last look at its directory and the settings. */
+const PREPARED_MS = 30_000;
 const REMINDER_MS = 60_000;
 
 /** The data of a new cluster. */
@@ -46,6 +61,9 @@ export interface AutoJoinOptions {
   readonly env: Env;
   readonly peers: AutoJoinPeers;
   readonly initialData: InitialData;
+  readonly local: LocalSettings;
+  /** Stops the daemon, reads the configuration again, and starts over with this `removedFrom`. */
+  readonly startOver: (removedFrom: bigint | undefined) => void;
   /** Set if the previous start in this process found that this cluster had removed the member. */
   readonly removedFrom?: bigint | undefined;
 }
@@ -65,12 +83,16 @@ export class AutoJoin {
   readonly #options: AutoJoinOptions;
   readonly #pending: PendingWork;
   #applicant: Applicant | undefined;
-  #member: Member | undefined;
+  #member: JoinableMember | undefined;
   #admission: Admission | undefined;
   #wait: { readonly reason: string; readonly loggedMs: number } | undefined;
   /** True until a member that restarted with its data is in contact with its cluster. */
   #isResuming = false;
+  /** When this member asked for its admission. Undefined once it serves. */
+  #appliedMs: number | undefined;
+  #prepared: { readonly clusterId: string; readonly timeMs: number } | undefined;
   #isBootstrapping = false;
+  #isRemoved = false;
   #isStopped = false;
 
   constructor(options: AutoJoinOptions) {
@@ -84,7 +106,7 @@ export class AutoJoin {
   }
 
   /** Never resolves after `stop`. Rejects like `startMember`. */
-  async start<M extends Member>(startMember: StartMember<M>): Promise<M> {
+  async start<M extends JoinableMember>(startMember: StartMember<M>): Promise<M> {
     const member = (await this.#restart(startMember)) ?? (await this.#obtainData(startMember));
     if (this.#isResuming && this.#options.settings.restores) {
       this.#options.env.log.warn("ignoring --initial-restore-from, because this member has data", {
@@ -97,17 +119,18 @@ export class AutoJoin {
   }
 
   /** Call after `start`. Resolves once the member may serve clients. */
-  async finish(member: Member): Promise<void> {
-    const { settings, peers, env } = this.#options;
+  async finish(member: JoinableMember): Promise<void> {
+    const { settings, local } = this.#options;
     const bootstrap = await this.#pending.readBootstrap();
     this.#isBootstrapping = bootstrap !== undefined;
     if (this.#isBootstrapping) this.#report("bootstrapping the cluster");
-    else this.#admission = new Admission({ member, settings, peers, log: env.log });
+    else this.#admission = new Admission({ ...this.#options, member });
     await this.#awaitReady(member);
     this.#isResuming = false;
     if (this.#isBootstrapping) {
+      await this.#retry("restoring this member's settings", () => this.#adoptRecord(member));
       if (settings.enablesAuth) await this.#retry("enabling auth", () => enableAuth(member));
-      this.#admission = new Admission({ member, settings, peers, log: env.log });
+      this.#admission = new Admission({ ...this.#options, member });
       // Otherwise the loss of this one disk would lose acknowledged writes, and leave all members empty again.
       while (bootstrap?.isAlone === false && settings.listed.length > 1 && isSoleVoter(member)) {
         await this.#pause("waiting for a second voter to join the new cluster", RETRY_MS);
@@ -115,26 +138,46 @@ export class AutoJoin {
       await this.#pending.clear();
       this.#isBootstrapping = false;
     }
+    await this.#retry("recording this member's settings", () =>
+      writeSettingsRecord(member, settings.name, local.saved),
+    );
     // The flag may have been set after the member was added as a learner.
-    if (!settings.isReadReplica) {
-      await this.#retry("waiting for promotion to a voter", () => promote(member));
-    }
+    if (!settings.isReadReplica) await this.#awaitPromotion(member);
     await this.#hangIfStopped();
-    this.#wait = undefined;
+    this.#wait = this.#appliedMs = undefined;
   }
 
   /**
-   * Call once a removed member has stopped. Returns true if the caller should start over with `removedFrom`. A member
-   * that is removed while it runs stays out, because it is about to be shut down, and must not exit, because its
-   * supervisor would restart it.
+   * Call once a removed member has stopped. It starts over if it was removed while it was down, or has taken so long to
+   * join that the cluster may have given up on it. Otherwise it stays out, because it is about to be shut down, and must
+   * not exit, because its supervisor would restart it. Never rejects.
    */
-  onRemoved(): boolean {
-    if (this.#isResuming) return true;
-    this.#report(
-      "this member was removed from the cluster: stop it, or restart it to discard its data and join again",
-    );
-    this.stop();
-    return false;
+  async onRemoved(): Promise<void> {
+    const { settings, env, startOver } = this.#options;
+    const member = this.#member!;
+    if (this.#hasEnded) return;
+    this.#isRemoved = true;
+    const joiningMs = env.clock.monotonicMs() - (this.#appliedMs ?? Infinity);
+    if (!this.#isResuming && joiningMs < member.features.join.joining.graceMs) {
+      return this.#report(
+        "this member was removed from the cluster: stop it, or restart it to discard its data and join again",
+      );
+    }
+    let isMarked = false;
+    for (;;) {
+      let reason: string | undefined;
+      try {
+        if (!isMarked) await this.#pending.markRemoved();
+        isMarked = true;
+        reason = findReasonToKeep(settings, describeLocalData(member), await this.#compare(member));
+      } catch (error) {
+        reason = `this member was removed, and cannot record that: ${toError(error).message}`;
+      }
+      if (this.#isStopped) return;
+      if (reason === undefined) return startOver(member.identity.clusterId);
+      this.#report(reason);
+      await sleep(env.clock, EXPLAIN_INTERVAL_MS);
+    }
   }
 
   stop(): void {
@@ -142,26 +185,24 @@ export class AutoJoin {
   }
 
   /** Throws while the member opens its data directory, when it does not know yet whether it is empty. */
-  probe(): ProbeResponse {
+  probe({ removed }: ProbeRequest = {}): ProbeResponse {
     if (this.#applicant !== undefined) return this.#applicant.describe();
     const member = this.#member;
     if (member === undefined) throw new EtcdError(GrpcCode.Unavailable, "it is starting");
     const { name, token } = this.#options.settings;
     const leader = member.core.members.find(({ id }) => id === member.leaderId);
-    const leaderUrls = this.#isStopped || !hasLeader(member) ? [] : (leader?.peerURLs ?? []);
-    return { name, token, member: { clusterId: formatId(member.identity.clusterId), leaderUrls } };
+    const leaderUrls = this.#hasEnded || !hasLeader(member) ? [] : (leader?.peerURLs ?? []);
+    const { clusterId, data } = describeLocalData(member);
+    const comparison = removed && compareWith(member, removed);
+    return { name, token, member: { clusterId, leaderUrls, data, ...comparison } };
   }
 
-  async admit(
-    request: AdmitRequest,
-    credential: PeerCredential | undefined,
-  ): Promise<AdmitResponse> {
-    // A read replica would serve writes that only one voter holds.
-    const isEarly = this.#isBootstrapping && request.isReadReplica;
-    if (this.#admission === undefined || isEarly || this.#isStopped) {
-      throw new EtcdError(GrpcCode.Unavailable, "the cluster is still being bootstrapped");
-    }
-    return this.#admission.admit(request, credential);
+  async getSettings(request: AdmitRequest, sender: Sender): Promise<SettingsResponse> {
+    return this.#getAdmission(request).getSettings(request, sender);
+  }
+
+  async admit(request: AdmitRequest, sender: Sender): Promise<AdmitResponse> {
+    return this.#getAdmission(request).admit(request, sender);
   }
 
   /** Call when a member of a cluster dials this one before it has started. */
@@ -169,12 +210,53 @@ export class AutoJoin {
     this.#applicant?.recordContact(url);
   }
 
+  #compare(member: Member): Promise<Probed[]> {
+    return probeListed({ ...this.#options, request: createComparisonRequest(member) });
+  }
+
+  get #hasEnded(): boolean {
+    return this.#isStopped || this.#isRemoved;
+  }
+
+  #getAdmission({ isReadReplica }: AdmitRequest): Admission {
+    // A read replica would serve writes that only one voter holds.
+    const isEarly = this.#isBootstrapping && isReadReplica;
+    if (this.#admission !== undefined && !isEarly && !this.#hasEnded) return this.#admission;
+    throw new EtcdError(GrpcCode.Unavailable, "the cluster is still being bootstrapped");
+  }
+
+  /** A leader of release 0.4.0 admits a learner without the record that has it promoted. */
+  async #awaitPromotion({
+    core,
+    identity: { memberId },
+    features: { join },
+  }: JoinableMember): Promise<void> {
+    const activity = "waiting for promotion to a voter";
+    while (core.members.some((member) => member.id === memberId && isPlainLearner(member))) {
+      if (join.joining.findRecord(memberId) === undefined) {
+        await this.#retry(activity, () =>
+          join.service.admissions.recordAutoJoin(memberId, this.#options.settings.name),
+        );
+      }
+      await this.#pause(activity, PROMOTION_POLL_MS);
+    }
+  }
+
+  /** Restored data holds the settings that this member had saved. */
+  async #adoptRecord(member: Member): Promise<void> {
+    const { settings, local } = this.#options;
+    const saved = readSettingsRecord(member, settings.name);
+    if (await local.adopt([{ flags: {}, neededFlags: [], crls: {}, saved }])) {
+      await this.#startOver(undefined);
+    }
+  }
+
   /** A member whose cluster no longer exists never becomes ready, and only the other members can tell it so. */
   async #awaitReady(member: Member): Promise<void> {
     const usualReason = this.waitReason;
     const isResuming = this.#isResuming || this.#isBootstrapping;
     let isReady = false;
-    const isWaiting = (): boolean => !isReady && !this.#isStopped;
+    const isWaiting = (): boolean => !isReady && !this.#hasEnded;
     const report = (reason = usualReason): void => {
       if (reason === undefined) this.#wait = undefined;
       else this.#report(reason);
@@ -183,10 +265,15 @@ export class AutoJoin {
       while (isWaiting()) {
         await sleep(this.#options.env.clock, EXPLAIN_INTERVAL_MS);
         const isLeaderless = isWaiting() && !hasLeader(member);
-        const reason = isLeaderless
-          ? await explainNoLeader(this.#options, member, isResuming)
-          : undefined;
-        if (isWaiting()) report(reason);
+        const others = isLeaderless ? await this.#compare(member) : undefined;
+        if (!isWaiting()) return;
+        // Raft cannot tell this member of its removal if all the peers that it knows have been replaced too.
+        const isRemoved = withLeader(others ?? []).some(
+          ({ hasRemoved, clusterId }) =>
+            hasRemoved && clusterId === formatId(member.identity.clusterId),
+        );
+        if (isRemoved) return this.onRemoved();
+        report(others && explainNoLeader(this.#options.settings, member, others, isResuming));
       }
     };
     void explain();
@@ -197,7 +284,10 @@ export class AutoJoin {
 
   /** Resolves to undefined if the member has no data, or only that of a removed member. */
   async #restart<M>(startMember: StartMember<M>): Promise<M | undefined> {
-    if (this.#options.removedFrom !== undefined) return undefined;
+    const { local, removedFrom } = this.#options;
+    const isOtherData = removedFrom !== undefined && !(await this.#pending.isMarkedRemoved());
+    if (isOtherData || local.isStale()) await this.#startOver(undefined);
+    if (removedFrom !== undefined) return undefined;
     await this.#pending.recover();
     try {
       const member = await startMember(throwNoData);
@@ -222,19 +312,78 @@ export class AutoJoin {
         continue;
       }
       // A volume may have been mounted, or data copied, while this member waited.
-      const restarted = await this.#restart(startMember);
+      const isPrepared = decision.kind === "join" && this.#isPrepared(decision);
+      const restarted = isPrepared ? undefined : await this.#restart(startMember);
       if (restarted !== undefined) return restarted;
       await this.#hangIfStopped();
-      if (decision.kind === "join") {
-        // The cluster holds everything that was committed, and has just shown that it has a quorum.
-        this.#applicant = undefined;
-        this.#report(`joined as member ${formatId(decision.state.memberId)}; catching up`);
-        await this.#pending.discardData();
-        return startMember(() => decision.state);
+      if (decision.kind !== "join") {
+        const state = await this.#prepareBootstrap(applicant, decision.voters);
+        if (state === undefined) continue;
+        return startMember(() => state);
       }
-      const state = await this.#prepareBootstrap(applicant, decision.voters);
-      if (state !== undefined) return startMember(() => state);
+      const state = await this.#apply(applicant, decision, isPrepared);
+      if (state !== undefined) {
+        return (await this.#restart(startMember)) ?? this.#join(state, startMember);
+      }
     }
+  }
+
+  #isPrepared({ clusterId }: JoinStep): boolean {
+    const nowMs = this.#options.env.clock.monotonicMs();
+    return this.#prepared?.clusterId === clusterId && nowMs - this.#prepared.timeMs < PREPARED_MS;
+  }
+
+  /**
+   * Resolves to undefined, after a backoff, if the member is not admitted. It applies only once it runs with the
+   * cluster's settings, so that no voter is removed for a successor that cannot start.
+   */
+  async #apply(
+    applicant: Applicant,
+    step: JoinStep,
+    isPrepared: boolean,
+  ): Promise<BootstrapState | undefined> {
+    const { env, local, removedFrom } = this.#options;
+    // An attempt that is not prepared opens the store.
+    let backoffMs = 2 * RETRY_MS;
+    try {
+      if (!isPrepared) {
+        const [first, ...others] = await applicant.fetchSettings(step);
+        await this.#hangIfStopped();
+        if (first === undefined) {
+          env.log.warn("inheriting no settings, because no member can provide them", {
+            remedy:
+              "until the others run 0.5.0 or newer, set every flag on this member, including CRLs and --audit-log",
+          });
+        } else if (await local.adopt([first, ...others])) await this.#startOver(removedFrom);
+        this.#prepared = { clusterId: step.clusterId, timeMs: env.clock.monotonicMs() };
+      }
+      backoffMs = RETRY_MS;
+      const appliedMs = env.clock.monotonicMs();
+      const state = await applicant.apply(step);
+      this.#appliedMs = appliedMs;
+      await this.#hangIfStopped();
+      return state;
+    } catch (error) {
+      await this.#pause(toError(error).message, backoffMs);
+      return undefined;
+    }
+  }
+
+  /** The directory holds no log entries, or only a history that the cluster has too. */
+  async #join<M>(state: BootstrapState, startMember: StartMember<M>): Promise<M> {
+    await this.#hangIfStopped();
+    this.#applicant = undefined;
+    this.#report(`joined as member ${formatId(state.memberId)}; catching up`);
+    await this.#pending.discardData();
+    return startMember(() => state);
+  }
+
+  /** Never resolves. */
+  async #startOver(removedFrom: bigint | undefined): Promise<void> {
+    await this.#hangIfStopped();
+    this.stop();
+    this.#options.startOver(removedFrom);
+    await this.#hangIfStopped();
   }
 
   /** Resolves to undefined, after a backoff, if the member cannot bootstrap yet. */
@@ -255,8 +404,9 @@ export class AutoJoin {
         await initialData.restore(token, this.#pending.directory);
       }
     } catch (error) {
-      // Once the claim is withdrawn another member may bootstrap, so no restored data may remain to start from.
-      if (isRestoring) await this.#pending.discardData();
+      // Data that has appeared may be the operator's. It is kept, so no other member may bootstrap.
+      if (isRestoring && (await this.#pending.hasData())) await this.#startOver(undefined);
+      if (isRestoring) await this.#pending.recover();
       applicant.withdrawClaim();
       const backoffMs = isRestoring ? RESTORE_RETRY_MS : SLOW_RETRY_MS;
       await this.#pause(`cannot bootstrap the cluster: ${toError(error).message}`, backoffMs);
@@ -289,7 +439,7 @@ export class AutoJoin {
   }
 
   #hangIfStopped(): Promise<void> {
-    return this.#isStopped ? new Promise(() => {}) : Promise.resolve();
+    return this.#hasEnded ? new Promise(() => {}) : Promise.resolve();
   }
 
   #report(reason: string): void {
@@ -309,12 +459,6 @@ function hasLeader({ core, isLeader, leaderId }: Member): boolean {
 
 function isSoleVoter({ core }: Member): boolean {
   return core.state.cluster.voters().length === 1;
-}
-
-/** The member has applied its own publication, so it lags by no more than the writes since then. */
-async function promote({ core, identity, membership }: Member): Promise<void> {
-  const local = core.state.cluster.member(identity.memberId);
-  if (local !== undefined && isPlainLearner(local)) await membership.memberPromote(local.id);
 }
 
 /** Restored data, or an interrupted attempt, may have the user and the role already. */

@@ -1,6 +1,13 @@
 /** Decides what a member without usable data does next, from what it has observed. */
 import { formatId } from "../../membership/member.ts";
-import { describeProblems, listNames, type Probed, QUORUM_LOSS_HINT } from "./probe-member.ts";
+import { describeClusters, withLeader } from "./compare-data.ts";
+import {
+  describeProblems,
+  listNames,
+  NO_AUTO_JOIN,
+  type Probed,
+  QUORUM_LOSS_HINT,
+} from "./probe-member.ts";
 import type { AutoJoinSettings } from "./protocol.ts";
 
 export interface InitialDataState {
@@ -69,6 +76,12 @@ function findObstacle({ settings, peers, removedFrom }: AutoJoinObservation): Wa
       `waiting for a member of cluster ${formatId(removedFrom)}, which removed this member${problems}`,
     );
   }
+  if (settings.adopts === true) {
+    const reason = `waiting for a running cluster, because --adopt-etcd-data found no data in ${settings.dataDir}${problems}: check --data-dir, or remove the flag to create an empty cluster`;
+    const isKnown = ({ response, problem }: Probed): boolean =>
+      response !== undefined || problem === NO_AUTO_JOIN;
+    return peers.every(isKnown) ? waitForOperator(reason) : wait(reason);
+  }
   if (!settings.mayBootstrap && !settings.isReadReplica) {
     return wait(
       `waiting for a running cluster, because --initial-cluster-state is existing${problems}`,
@@ -80,7 +93,7 @@ function findObstacle({ settings, peers, removedFrom }: AutoJoinObservation): Wa
       `waiting for ${listNames(silent)} to respond, because a new cluster needs every member to be empty${problems}`,
     );
   }
-  const states = peers.map(({ name, response }) => ({ name, ...response!.empty! }));
+  const states = peers.map(({ name, response }) => ({ ...response!.empty!, name }));
   const differing = states.find(({ listed }) => listed.join() !== getListedNames(settings).join());
   if (differing !== undefined) {
     return waitForOperator(
@@ -110,21 +123,19 @@ function chooseCluster(
   { settings, peers, removedFrom }: AutoJoinObservation,
   withData: readonly Probed[],
 ): AutoJoinStep {
-  const led = withData.flatMap(({ response }) =>
-    response?.member?.leaderUrls.length ? [response.member] : [],
-  );
+  const led = withLeader(peers);
   const [target] = led;
   if (target === undefined) return wait(describeNoLeader(withData, peers));
   const { clusterId, leaderUrls } = target;
   if (led.some((other) => other.clusterId !== clusterId)) {
     return waitForOperator(
-      `${listNames(withData)} belong to different clusters: stop those of the wrong one`,
+      `${listNames(withData)} belong to different clusters: ${describeClusters(peers)}; stop the members of the wrong one, and keep their data`,
     );
   }
   if (removedFrom !== undefined && formatId(removedFrom) !== clusterId) {
     return waitForOperator(
       `the data in ${settings.dataDir} belongs to cluster ${formatId(removedFrom)}, which removed this member, ` +
-        `but the others belong to cluster ${clusterId}: empty the directory and restart to join them`,
+        `but ${describeClusters(peers)}: keep the data, and restart this member to compare the two`,
     );
   }
   return { kind: "join", clusterId, leaderUrls };

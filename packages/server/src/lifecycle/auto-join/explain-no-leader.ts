@@ -2,35 +2,31 @@
 import type { Member } from "../../member/member.ts";
 import { formatId } from "../../membership/member.ts";
 import {
-  describeProblems,
-  listNames,
-  probeListed,
-  type ProbeOptions,
-  QUORUM_LOSS_HINT,
-} from "./probe-member.ts";
+  describeClusters,
+  describeConflict,
+  describeLocalData,
+  withLeader,
+} from "./compare-data.ts";
+import { describeProblems, listNames, type Probed, QUORUM_LOSS_HINT } from "./probe-member.ts";
+import type { AutoJoinSettings } from "./protocol.ts";
 
 /**
- * Resolves to undefined for an ordinary restart, because a wait reason replaces the metrics and the diagnosis that an
- * operator needs after a loss of quorum. Never rejects.
+ * Returns undefined for an ordinary restart, because a wait reason replaces the metrics and the diagnosis that an
+ * operator needs after a loss of quorum.
  */
-export async function explainNoLeader(
-  options: ProbeOptions,
+export function explainNoLeader(
+  settings: AutoJoinSettings,
   member: Member,
+  others: readonly Probed[],
   isResuming: boolean,
-): Promise<string | undefined> {
-  const { settings } = options;
-  const others = await probeListed(options);
+): string | undefined {
   const own = formatId(member.identity.clusterId);
-  const ledBy = others.map(({ response }) =>
-    response?.member?.leaderUrls.length ? response.member.clusterId : undefined,
-  );
-  const foreign = ledBy.includes(own) ? undefined : ledBy.find((id) => id !== undefined);
+  const led = withLeader(others);
   // A member without log entries counts as empty at its next start.
   const hasData = member.lastEntry.index > 0;
-  if (foreign !== undefined) {
-    const names = listNames(others.filter((_other, position) => ledBy[position] === foreign));
-    const remedy = hasData ? `empty ${settings.dataDir} and restart` : "restart";
-    return `this member belongs to cluster ${own}, but cluster ${foreign} runs on ${names}: to join it, ${remedy} this member`;
+  if (led.length > 0 && led.every(({ clusterId }) => clusterId !== own)) {
+    if (hasData) return describeConflict(settings, describeLocalData(member), others);
+    return `this member belongs to cluster ${own} and has no data, but ${describeClusters(others)}: to join it, restart this member`;
   }
   if (isResuming) return undefined;
   const empty = others.filter(({ response }) => response?.empty !== undefined);

@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { TLSSocket } from "node:tls";
 import { EtcdError, GrpcCode } from "@kvorum/proto";
 import { ANY_MEMBER_ID, getMemberName, getPurpose } from "../../lib/certificate-purpose.ts";
-import { parseUrlList } from "../../lib/member-url.ts";
+import { joinHostPort, parseUrlList } from "../../lib/member-url.ts";
 import { invalidArgument } from "../../lib/status-errors.ts";
 import type { Dialer } from "../../peer/dialer.ts";
 import { callPeer } from "../../peer/peer-client.ts";
@@ -13,10 +13,19 @@ import { readBody } from "../../peer/server-routes.ts";
 import type { PeerExtension } from "../../peer/server.ts";
 import { getCommonName, isValidFor } from "../../tls/certificate-names.ts";
 import type { AutoJoin } from "./auto-join.ts";
-import type { AdmitRequest, AutoJoinPeers, PeerCredential } from "./protocol.ts";
+import { NO_AUTO_JOIN } from "./probe-member.ts";
+import type {
+  AdmitRequest,
+  AutoJoinPeers,
+  PeerCredential,
+  ProbeRequest,
+  SettingsResponse,
+} from "./protocol.ts";
 
 const PROBE_PATH = "/members/auto-join/probe";
 const ADMIT_PATH = "/members/auto-join/admit";
+const SETTINGS_PATH = "/members/auto-join/settings";
+const PATHS = [PROBE_PATH, SETTINGS_PATH, ADMIT_PATH];
 const PROBE_TIMEOUT_MS = 2_000;
 /** Covers a read, a probe of the applicant and two membership changes. */
 const ADMIT_TIMEOUT_MS = 30_000;
@@ -28,12 +37,15 @@ export function connectToPeers(dialer: Dialer): AutoJoinPeers {
     // `timeoutMs` alone applies only to an idle connection, not to a slow name lookup.
     const signal = AbortSignal.timeout(timeoutMs + 1_000);
     const reply = await callPeer(url, { dialer, method: "POST", path, timeoutMs, body, signal });
-    if (reply.status === 404) throw new Error("it runs without --auto-join");
+    if (reply.status === 404 && path === SETTINGS_PATH) return undefined as T;
+    if (reply.status === 404) throw new Error(NO_AUTO_JOIN);
     if (reply.status === 503) throw new Error("it is starting");
     return JSON.parse(bodyOrThrow(reply).toString()) as T;
   };
   return {
-    probe: (url) => call(url, PROBE_PATH, PROBE_TIMEOUT_MS, {}),
+    probe: (url, request = {}) => call(url, PROBE_PATH, PROBE_TIMEOUT_MS, request),
+    getSettings: (url, request) =>
+      call<SettingsResponse | undefined>(url, SETTINGS_PATH, ADMIT_TIMEOUT_MS, request),
     admit: (url, request) => call(url, ADMIT_PATH, ADMIT_TIMEOUT_MS, request),
   };
 }
@@ -41,11 +53,20 @@ export function connectToPeers(dialer: Dialer): AutoJoinPeers {
 export function servePeers(autoJoin: AutoJoin): PeerExtension {
   const respond = async (request: IncomingMessage): Promise<unknown> => {
     const body = await readBody(request);
-    if (request.url === PROBE_PATH) return autoJoin.probe();
-    return autoJoin.admit(decodeAdmitRequest(body), getCredential(request));
+    if (request.url === PROBE_PATH) {
+      return autoJoin.probe(JSON.parse(body.toString() || "{}") as ProbeRequest);
+    }
+    const { remoteAddress, remotePort } = request.socket;
+    const address = remoteAddress
+      ? joinHostPort(remoteAddress.replace(/^::ffff:(?=\d+\.)/, ""), String(remotePort))
+      : "unknown";
+    const sender = { address, credential: getCredential(request) };
+    return request.url === SETTINGS_PATH
+      ? autoJoin.getSettings(decodeAdmitRequest(body), sender)
+      : autoJoin.admit(decodeAdmitRequest(body), sender);
   };
   return {
-    handles: ({ method, url }) => method === "POST" && (url === PROBE_PATH || url === ADMIT_PATH),
+    handles: ({ method, url }) => method === "POST" && PATHS.includes(url ?? ""),
     serve: (request: IncomingMessage, response: ServerResponse) =>
       void respond(request).then(
         (result) => response.end(JSON.stringify(result)),
@@ -72,7 +93,7 @@ function getCredential({ socket }: IncomingMessage): PeerCredential | undefined 
 
 function decodeAdmitRequest(body: Buffer): AdmitRequest {
   const fields = (JSON.parse(body.toString()) ?? {}) as Record<keyof AdmitRequest, unknown>;
-  const { requestId, name, token, clusterId, peerUrls, isReadReplica } = fields;
+  const { requestId, name, token, clusterId, peerUrls, isReadReplica, capabilities } = fields;
   const isText = (value: unknown): value is string => typeof value === "string";
   if (
     !(isText(requestId) && isText(name) && isText(token) && isText(clusterId)) ||
@@ -89,5 +110,6 @@ function decodeAdmitRequest(body: Buffer): AdmitRequest {
     clusterId,
     peerUrls: urls,
     isReadReplica: isReadReplica === true,
+    capabilities: Array.isArray(capabilities) ? capabilities.filter(isText) : undefined,
   };
 }

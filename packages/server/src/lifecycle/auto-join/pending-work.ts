@@ -19,6 +19,8 @@ const BOOTSTRAP = "BOOTSTRAP";
 const BOOTSTRAP_ALONE = "BOOTSTRAP-ALONE";
 /** The former `member` directory, while it and its WAL are deleted. */
 const OBSOLETE = "obsolete";
+/** In `member`. It identifies the data that was compared with the cluster, in case a volume is mounted afterwards. */
+const REMOVED = "REMOVED";
 
 export class PendingWork {
   readonly directory: string;
@@ -51,12 +53,24 @@ export class PendingWork {
     await this.#fs.syncDirectory(this.#dataDir);
   }
 
+  markRemoved(): Promise<void> {
+    return replaceFile(this.#fs, `${this.#dataDir}/member`, REMOVED, new Uint8Array());
+  }
+
+  isMarkedRemoved(): Promise<boolean> {
+    return this.#exists(`${this.#dataDir}/member/${REMOVED}`);
+  }
+
+  hasData(): Promise<boolean> {
+    return this.#exists(`${this.#dataDir}/member`);
+  }
+
   /** Deletes the member's store and log. */
   async discardData(): Promise<void> {
     const fs = this.#fs;
     const obsolete = `${this.directory}/${OBSOLETE}`;
     await this.#createDirectory();
-    if (await this.#exists(`${this.#dataDir}/member`)) {
+    if (await this.hasData()) {
       await fs.remove(obsolete);
       await fs.rename(`${this.#dataDir}/member`, obsolete);
       await fs.syncDirectory(this.directory);
@@ -68,7 +82,7 @@ export class PendingWork {
   /** Removes what an interrupted deletion or restore has left. */
   async recover(): Promise<void> {
     const dataDir = this.#dataDir;
-    if (!(await this.#exists(this.directory)) || (await this.#exists(`${dataDir}/member`))) return;
+    if (!(await this.#exists(this.directory)) || (await this.hasData())) return;
     await removeWal(this.#fs, this.#walDir);
     await this.#fs.remove(`${dataDir}/${RESTORE_STAGING}`);
     await this.#fs.remove(`${dataDir}/${RESTORE_LOCK}`);

@@ -1,11 +1,12 @@
 /** Asks a member what it holds, and accepts only a response from that member. */
 import { toError } from "../../lib/error-code.ts";
 import { quoteInput } from "../../lib/value-error.ts";
-import type { AutoJoinPeers, AutoJoinSettings, ProbeResponse } from "./protocol.ts";
+import type { AutoJoinPeers, AutoJoinSettings, ProbeRequest, ProbeResponse } from "./protocol.ts";
 
 export interface ProbeOptions {
   readonly settings: AutoJoinSettings;
   readonly peers: AutoJoinPeers;
+  readonly request?: ProbeRequest;
 }
 
 export interface Probed {
@@ -27,14 +28,14 @@ export function probeListed(options: ProbeOptions): Promise<Probed[]> {
 
 /** An empty `name` accepts a response from any member. Never rejects. */
 export async function probeMember(
-  { settings, peers }: ProbeOptions,
+  { settings, peers, request }: ProbeOptions,
   name: string,
   urls: readonly string[],
 ): Promise<Probed> {
   let problem = "";
   for (const url of urls) {
     try {
-      const response = await peers.probe(url);
+      const response = await peers.probe(url, request);
       if (response.token !== settings.token) problem = "it has another --initial-cluster-token";
       // After a restart of all pods, a stale DNS record can point to another member.
       else if (name !== "" && response.name !== name) {
@@ -58,3 +59,5 @@ export function describeProblems(members: readonly Probed[]): string {
 
 export const QUORUM_LOSS_HINT =
   'if a majority has lost its data, see "Recover from quorum loss" in docs/recovery.md';
+
+export const NO_AUTO_JOIN = "it runs without --auto-join";

@@ -1,7 +1,18 @@
 /**
- * The two requests of `--auto-join`, as JSON over the peer port. A member without data probes the others, and then
- * either bootstraps a cluster or asks the leader to admit it. IDs are hexadecimal.
+ * The requests of `--auto-join`, as JSON over the peer port. A member without data probes the others, and then
+ * either bootstraps a cluster or fetches its settings and asks the leader to admit it. IDs are hexadecimal.
  */
+
+export interface ProbeRequest {
+  /** Set by a member that has no leader, and may have been removed. */
+  readonly removed?: RemovedMember;
+}
+
+export interface RemovedMember {
+  readonly memberId: string;
+  readonly stamp: string | undefined;
+  readonly revision: number;
+}
 
 export interface ProbeResponse {
   readonly name: string;
@@ -32,6 +43,50 @@ export interface MemberState {
   readonly clusterId: string;
   /** Empty if the member knows no leader, or has been removed. */
   readonly leaderUrls: readonly string[];
+  /** Release 0.4.0 sends none of these. */
+  readonly data?: DataSummary;
+  /** True if the cluster has removed `ProbeRequest.removed`, other than by a rescue, which fences it instead. */
+  readonly hasRemoved?: boolean;
+  /** True if this member has applied everything that `ProbeRequest.removed` has. */
+  readonly holdsHistory?: boolean;
+}
+
+export interface DataSummary {
+  readonly keys: number;
+  readonly revision: number;
+  readonly lastWriteMs: number | undefined;
+}
+
+/** The settings that a member takes from its data directory. */
+export interface SavedSettings {
+  readonly peerUrls: readonly string[];
+  readonly flags: Readonly<Record<string, string>>;
+  /** The flags of its certificates and CRLs, without which a successor must not start. */
+  readonly neededFlags: readonly string[];
+}
+
+export interface SettingsResponse {
+  /** The shared flags, as for an invited member. */
+  readonly flags: Readonly<Record<string, string>>;
+  /** The flags whose values belong to one host. */
+  readonly neededFlags: readonly string[];
+  /** PEM blocks, by flag. */
+  readonly crls: Readonly<Record<string, readonly string[]>>;
+  /** What the last member with the applicant's name had saved. */
+  readonly saved?: SavedSettings | undefined;
+}
+
+/** This member's configuration. */
+export interface LocalSettings {
+  readonly saved: SavedSettings | undefined;
+  /** True if the data directory holds other settings than when the configuration was read. */
+  isStale(): boolean;
+  share(): Promise<SettingsResponse>;
+  /**
+   * Verifies and saves the flags of the first response and the CRLs of all. Resolves to true if the member must restart
+   * to use them, and rejects with a message for the operator.
+   */
+  adopt(responses: readonly [SettingsResponse, ...SettingsResponse[]]): Promise<boolean>;
 }
 
 export interface AdmitRequest {
@@ -41,6 +96,8 @@ export interface AdmitRequest {
   readonly peerUrls: readonly string[];
   readonly isReadReplica: boolean;
   readonly clusterId: string;
+  /** Release 0.4.0 sends none. */
+  readonly capabilities?: readonly string[] | undefined;
 }
 
 export interface AdmitResponse {
@@ -48,10 +105,17 @@ export interface AdmitResponse {
   readonly members: readonly { readonly id: string; readonly peerUrls: readonly string[] }[];
 }
 
-/** Both methods reject with an error whose message says why there is no response, or why the request was refused. */
+/** The methods reject with an error whose message says why there is no response, or why the request was refused. */
 export interface AutoJoinPeers {
-  probe(url: string): Promise<ProbeResponse>;
+  probe(url: string, request?: ProbeRequest): Promise<ProbeResponse>;
+  /** Resolves to undefined if the member runs release 0.4.0, or without `--auto-join`. */
+  getSettings(url: string, request: AdmitRequest): Promise<SettingsResponse | undefined>;
   admit(url: string, request: AdmitRequest): Promise<AdmitResponse>;
+}
+
+export interface Sender {
+  readonly address: string;
+  readonly credential?: PeerCredential | undefined;
 }
 
 /** The verified peer certificate of a request. */
@@ -73,6 +137,8 @@ export interface AutoJoinSettings {
   readonly mayBootstrap: boolean;
   readonly isReadReplica: boolean;
   readonly restores: boolean;
+  /** True with `--adopt-etcd-data`, which rules out a bootstrap. */
+  readonly adopts?: boolean;
   readonly enablesAuth: boolean;
   /** True if neither clients nor members need a certificate. If auth is also disabled, joining needs none either. */
   readonly isOpen: boolean;

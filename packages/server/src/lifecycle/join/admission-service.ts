@@ -1,6 +1,6 @@
 /**
- * Admits joining members as learners or read replicas, and withdraws those that cannot start. `invited-learners.ts`
- * promotes the learners.
+ * Checks the invitations of joining members, records their joins, and withdraws those that cannot start.
+ * `joining-members.ts` changes the membership.
  */
 import {
   areSameUrls,
@@ -24,6 +24,7 @@ import {
   markerId,
   UNINVITED_ID_PREFIX,
 } from "./invitation-status.ts";
+import type { JoiningMembers } from "./joining-members.ts";
 import { alreadyUsedError, type Invitation, matchesSecret } from "../../state/invitations.ts";
 import { parseUrlList } from "../../lib/member-url.ts";
 import { ValueError, quoteInput } from "../../lib/value-error.ts";
@@ -52,6 +53,7 @@ export interface AdmissionConfig {
 export interface AdmissionServiceOptions extends ServiceOptions {
   readonly identity: Identity;
   readonly membership: MembershipService;
+  readonly joining: JoiningMembers;
   readonly env: Pick<Env, "clock" | "random">;
 }
 
@@ -112,6 +114,19 @@ export class AdmissionService {
     await this.#submit({ id: invitation.nextRecordId, name, expires, secretHash, readReplica });
   }
 
+  /**
+   * Has the leader promote or remove a learner that `--auto-join` has authenticated. The record is the first to be
+   * discarded once the join has ended, so that replacements cannot use up the limit on invitations.
+   */
+  recordAutoJoin(memberId: bigint, name: string): Promise<void> {
+    return this.#submit({
+      id: UNINVITED_ID_PREFIX + formatId(memberId),
+      name,
+      memberId,
+      expires: 0,
+    });
+  }
+
   #verify(request: JoinRequest, config: AdmissionConfig): Applicant {
     const { env, state } = this.#options;
     const nowMs = env.clock.wallMs();
@@ -155,26 +170,24 @@ export class AdmissionService {
     { name, readReplica }: JoinRequest,
     { record, peerURLs }: Applicant,
   ): Promise<bigint> {
-    const { env, identity, membership, state } = this.#options;
+    const { env, identity, joining, state } = this.#options;
     const unstarted = findUnstartedLearner(state, peerURLs);
     // An earlier attempt may have used the invitation but failed to add the member. If so, reuse the ID it recorded.
     const memberId = unstarted?.id ?? record?.memberId ?? this.#newId(peerURLs);
-    if (unstarted === undefined) {
-      withLearnerLimitHint(state, () => membership.checkLearner(memberId, peerURLs, readReplica));
-    }
     const id = record?.id ?? UNINVITED_ID_PREFIX + formatId(memberId);
     const expires = record?.expiresMs ?? Math.floor(env.clock.wallMs());
-    await this.#submit({ id, name, memberId, expires });
+    const redeem = (): Promise<void> => this.#submit({ id, name, memberId, expires });
     if (unstarted !== undefined) {
+      await redeem();
       await this.#submit({ id: markerId(id, "adopted"), memberId: identity.memberId, expires });
       return memberId;
     }
     try {
-      if (readReplica) await membership.addReadReplica(peerURLs, memberId);
-      else await membership.memberAdd(peerURLs, true, memberId);
+      await joining.add({ id: memberId, peerURLs, isReadReplica: readReplica }, redeem);
     } catch (error) {
-      const added = state.cluster.member(memberId);
-      if (added === undefined) throw error;
+      const isRedeemed = state.invitations.get(id)?.memberId === memberId;
+      const added = isRedeemed ? state.cluster.member(memberId) : undefined;
+      if (added === undefined) throw withLearnerLimitHint(state, error);
       // A concurrent join with the same invitation won.
       if (!areSameUrls(added.peerURLs, peerURLs)) throw alreadyUsedError();
     }
@@ -227,7 +240,9 @@ export class AdmissionService {
   }
 
   #checkUrls(peerURLs: readonly string[]): void {
-    for (const { id, name, peerURLs: memberUrls } of this.#options.state.cluster.members()) {
+    const { state, joining } = this.#options;
+    const members = state.cluster.members().filter((member) => !joining.isAbandoned(member));
+    for (const { id, name, peerURLs: memberUrls } of members) {
       const shared = findSharedUrl(memberUrls, peerURLs);
       if (shared === undefined) continue;
       throw failedPrecondition(
@@ -337,20 +352,16 @@ function findUnstartedLearner(
 }
 
 /**
- * Runs `check` for a joining member. If the learner limit is reached, adds the unstarted learner's URL to the error.
+ * If the learner limit is reached, adds the unstarted learner's URL to the error.
  * The joining host may be that learner, started without the peer URL it was added with.
  */
-function withLearnerLimitHint(state: MembershipState, check: () => void): void {
-  try {
-    check();
-  } catch (error) {
-    const isFull = error instanceof EtcdError && error.is(EtcdErrors.tooManyLearners);
-    const [waiting] = isFull ? unstartedLearners(state).filter(isPlainLearner) : [];
-    if (!isFull || waiting === undefined) throw error;
-    const urls = waiting.peerURLs.join(",");
-    const reason =
-      `${error.message}: the cluster is waiting for the learner at ${urls}; ` +
-      `if that is this machine, start it with --initial-advertise-peer-urls=${urls}`;
-    throw new EtcdError(error.code, reason, { cause: error });
-  }
+function withLearnerLimitHint(state: MembershipState, error: unknown): unknown {
+  const isFull = error instanceof EtcdError && error.is(EtcdErrors.tooManyLearners);
+  const [waiting] = isFull ? unstartedLearners(state).filter(isPlainLearner) : [];
+  if (!isFull || waiting === undefined) return error;
+  const urls = waiting.peerURLs.join(",");
+  const reason =
+    `${error.message}: the cluster is waiting for the learner at ${urls}; ` +
+    `if that is this machine, start it with --initial-advertise-peer-urls=${urls}`;
+  return new EtcdError(error.code, reason, { cause: error });
 }

@@ -1,37 +1,52 @@
-/** The cluster's side of `kvorum --join`: invitations, and admitting and promoting new members. `joiner/` is the other side. */
+/** The cluster's side of a join: invitations, and admitting and promoting new members. `joiner/` is the other side. */
+import type { MembershipAudit } from "../../lib/membership-audit.ts";
 import type { Feature, RunningFeature } from "../../member/feature.ts";
 import { LeaderRoutine } from "../../member/routines/leader-routine.ts";
 import { InvitationService } from "./invitation-service.ts";
-import { InvitedLearners } from "./invited-learners.ts";
+import { JoiningMembers } from "./joining-members.ts";
 import { invitationMethods, type JoinConfig } from "./methods.ts";
 
 export interface JoinDeps {
   readonly joinConfig: JoinConfig;
+  readonly auditMembership?: MembershipAudit | undefined;
 }
 
 export interface RunningJoin extends RunningFeature {
   readonly service: InvitationService;
+  readonly joining: JoiningMembers;
+  readonly audit: MembershipAudit;
 }
 
 const LEARNER_CHECK_INTERVAL_MS = 500;
 
-export function joinFeature({ joinConfig }: JoinDeps): Feature<RunningJoin> {
+export function joinFeature({ joinConfig, auditMembership }: JoinDeps): Feature<RunningJoin> {
+  const audit = auditMembership ?? (() => () => {});
   return {
     attach(host) {
       const { env } = host.deps;
-      const { driver } = host.core;
-      const service = new InvitationService({ ...host, identity: host.opened.identity, env });
-      const timeoutMs = host.settings.flags["join-timeout"];
-      const learners = new InvitedLearners({ ...host, ...env, driver, timeoutMs });
+      const { driver, transport } = host.core;
+      const { identity } = host.opened;
+      const joining = new JoiningMembers({
+        ...host,
+        ...env,
+        driver,
+        audit,
+        isConnected: (id) => id === identity.memberId || transport.activeSince(id) !== undefined,
+        timeoutMs: host.settings.flags["join-timeout"],
+      });
+      const service = new InvitationService({ ...host, identity, env, joining });
       const promotion = new LeaderRoutine({
         ...env,
         name: "promote invited members",
         intervalMs: LEARNER_CHECK_INTERVAL_MS,
-        isLeader: () => driver.isLeader,
-        run: () => learners.check(),
+        // Followers track the learners too.
+        isLeader: () => true,
+        run: () => joining.check(),
       });
       return {
         service,
+        joining,
+        audit,
         tick: (nowMs) => promotion.tick(nowMs),
         api: (member) => invitationMethods(member, { service, joinConfig, clock: env.clock }),
       };

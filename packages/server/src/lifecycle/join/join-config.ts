@@ -74,7 +74,7 @@ function credentialIssuer(context: JoinContext): IssueCredentials {
 }
 
 /** Returns the TLS file flags that this member has. */
-function fileFlags({ clientTls, peerTls }: Config): string[] {
+export function fileFlags({ clientTls, peerTls }: Config): string[] {
   const paths = {
     "cert-file": clientTls.certFile,
     "key-file": clientTls.keyFile,

@@ -201,7 +201,7 @@ export async function recordMoves(deps: RescueDeps, options: MoveOptions): Promi
       isLocal: member.id === localId,
       isListed: areSameUrls(member.peerURLs, peerURLs),
     })),
-    hasSavedSettings: settings !== undefined,
+    hasSavedSettings: settings?.flags["initial-advertise-peer-urls"] !== undefined,
     issuer: keystore.renews("peer") ? managedIssuer : usesTls ? "operator" : undefined,
     signers: holders.map(memberLabel),
     endpoints,

@@ -4,6 +4,7 @@ import type { Feature, FeatureHost, RunningFeature } from "../../member/feature.
 import type { Identity, MemberDeps, MemberSettings } from "../../member/member-options.ts";
 import type { RescueReply, RescueReport } from "../../membership/rescue.ts";
 import { NONE } from "../../raft/messages.ts";
+import { saveAutoJoinRecord } from "./auto-join-record.ts";
 import { checkNotFenced, FENCED } from "./fence.ts";
 import { forceNewCluster, forceOnce, loadRescueRecord } from "./force-new-cluster.ts";
 import { PendingRemovals } from "./pending-removals.ts";
@@ -46,6 +47,7 @@ export function rescueFeature(
         },
       });
       if (!isFirstStart) record = await loadRescueRecord(member);
+      await saveAutoJoinRecord(env.fs, dataDir, settings);
       await saveArchiveFlag(env.fs, dataDir, deps.backupSource?.flags.url?.text ?? "");
     },
     attach(host) {

@@ -8,7 +8,7 @@ import {
   toChangeKind,
   type MemberChange,
 } from "../../membership/member-change.ts";
-import { computeMemberId, type Member, toVoter } from "../../membership/member.ts";
+import { computeMemberId, isPlainLearner, type Member, toVoter } from "../../membership/member.ts";
 import type { ConfChangeType } from "../../raft/messages.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";
 import type { Proposals } from "../log/proposals.ts";
@@ -53,16 +53,31 @@ export class MembershipService implements ClusterInterface {
     return computeMemberId(peerURLs, "", Math.trunc(this.#options.clock.wallMs() / 1000));
   }
 
-  /** Throws an `EtcdError` if this learner or read replica cannot be added now. */
-  checkLearner(id: bigint, peerURLs: readonly string[], isReadReplica = false): void {
+  /** Throws an `EtcdError` if this learner or read replica cannot be added once the `leaving` members are removed. */
+  checkLearner(
+    id: bigint,
+    peerURLs: readonly string[],
+    isReadReplica = false,
+    leaving: readonly bigint[] = [],
+  ): void {
     const { cluster, guard, releases, learnersMax } = this.#options;
     if (isReadReplica) cluster().checkFinalized("read replicas");
+    const stays = (member: { readonly id: bigint }): boolean => !leaving.includes(member.id);
     // A read replica never changes the quorum, so it can be added while a voter is down.
-    if (isReadReplica) checkSupport(releases.list(), "read-replicas", "read replicas");
-    else guard.checkAdd(true);
-    this.#checkUrlsUnused(id, peerURLs);
-    const member = newLearner(id, peerURLs, isReadReplica);
-    cluster().validate("add", { requestId: 0n, isPromote: false, member }, learnersMax);
+    if (isReadReplica) {
+      checkSupport(releases.list().filter(stays), "read-replicas", "read replicas");
+    } else guard.checkAdd(true, leaving);
+    this.#checkUrlsUnused(id, peerURLs, leaving);
+    const freed = cluster()
+      .members()
+      .filter((other) => !stays(other) && isPlainLearner(other));
+    // The URLs have been checked above, and a leaving member may still have them.
+    const member = newLearner(id, [], isReadReplica);
+    cluster().validate(
+      "add",
+      { requestId: 0n, isPromote: false, member },
+      learnersMax + freed.length,
+    );
   }
 
   /** Adds a learner that serves clients, and that only an operator promotes. */
@@ -137,8 +152,11 @@ export class MembershipService implements ClusterInterface {
   }
 
   /** Apply compares the URLs as text, and must keep doing so for entries that are already in a log. */
-  #checkUrlsUnused(id: bigint, peerURLs: readonly string[]): void {
-    const members = this.#options.cluster().members();
+  #checkUrlsUnused(id: bigint, peerURLs: readonly string[], leaving: readonly bigint[] = []): void {
+    const members = this.#options
+      .cluster()
+      .members()
+      .filter((other) => !leaving.includes(other.id));
     if (members.some((other) => other.id !== id && sharesUrl(other.peerURLs, peerURLs))) {
       throw EtcdError.from(EtcdErrors.peerUrlExists);
     }

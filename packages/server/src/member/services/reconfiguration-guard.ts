@@ -32,9 +32,12 @@ export class ReconfigurationGuard {
   }
 
   /** Throws if adding a member would risk quorum. The new member is assumed to be down initially. */
-  checkAdd(isLearner: boolean): void {
+  checkAdd(isLearner: boolean, leaving: readonly bigint[] = []): void {
     if (!this.#options.strict) return;
-    const voters = this.#options.cluster().voters();
+    const voters = this.#options
+      .cluster()
+      .voters()
+      .filter(({ id }) => !leaving.includes(id));
     const started = startedCount(voters);
     const isSoleVoter = voters.length === 1;
     const newSize = voters.length + 1;

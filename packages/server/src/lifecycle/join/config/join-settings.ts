@@ -8,7 +8,12 @@ import { getDataDir } from "../../../config/data-dir.ts";
 import type { FlagSet } from "../../../config/flags/flag-set.ts";
 import type { JoinInput, JoinSource, ResolvedJoin } from "../../../config/join-step.ts";
 import { type JoinLine, readJoinLine, STDIN } from "./join-source.ts";
-import { applySavedFlags, type JoinedSettings, readJoined } from "./joined-settings.ts";
+import {
+  applySavedFlags,
+  type JoinedSettings,
+  NO_MEMBER_ID,
+  readJoined,
+} from "./joined-settings.ts";
 import type { ConfigNotice } from "../../../config/notice.ts";
 
 /** Flags that conflict with `--join`, because they also determine the member's cluster. */
@@ -42,21 +47,32 @@ export function resolveJoin(flags: FlagSet, input: JoinInput): ResolvedJoin {
   const sampleValues = hasConfigFile && source !== undefined ? findSampleValues(flags) : {};
   const isNamed = flags.isSet("name") && !("name" in sampleValues);
   const isLocated = isNamed || flags.get("data-dir", "string") !== "";
-  const found = isLocated ? readJoined(getDataDir(flags), readSaved) : undefined;
+  const read = (): JoinedSettings | undefined => {
+    const saved = readJoined(getDataDir(flags), readSaved);
+    // An unfinished `--auto-join` must not keep the host from joining by invitation.
+    return source !== undefined && saved?.memberId === NO_MEMBER_ID ? undefined : saved;
+  };
+  const getExplicit = (): Pick<ResolvedJoin, "explicitFlags"> =>
+    flags.get("auto-join", "bool") ? { explicitFlags: new Set(flags.setNames) } : {};
+  const found = isLocated ? read() : undefined;
   // A member that has joined must not wait for input.
   const line = found !== undefined && source?.file === STDIN ? undefined : tryRead(input);
   const name = isLocated ? undefined : findName(line, input);
   if (name !== undefined) flags.set("name", name);
-  const joined = found ?? readJoined(getDataDir(flags), readSaved);
+  const joined = found ?? read();
   if (joined !== undefined) {
     const dataDir = getDataDir(flags);
     const notices = checkLeftoverSource(joined, line, { dataDir, source });
     if (hasConfigFile) unsetValues(flags, joined.sampleValues ?? {});
+    const explicit = getExplicit();
     applySavedFlags(flags, joined, dataDir);
-    return { join: undefined, joined, notices };
+    const hasId = joined.memberId !== NO_MEMBER_ID;
+    return { join: undefined, joined: hasId ? joined : undefined, notices, ...explicit };
   }
   if (line instanceof ValueError) throw line;
-  if (line === undefined || source === undefined) return { join: undefined, joined, notices: [] };
+  if (line === undefined || source === undefined) {
+    return { join: undefined, joined, notices: [], ...getExplicit() };
+  }
   unsetValues(flags, sampleValues);
   applyLine(flags, line);
   const { target } = line;
@@ -110,7 +126,7 @@ function checkLeftoverSource(
     );
   }
   const msg = "ignoring the invitation, because the data directory already has a member";
-  const remedy = "to join as a new member, delete the data directory";
+  const remedy = "to join as a new member, stop this one and move its data directory aside";
   return [{ level: "warn", msg, fields: { "data-dir": dataDir, remedy }, site: captureCallSite() }];
 }
 

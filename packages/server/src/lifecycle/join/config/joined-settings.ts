@@ -22,6 +22,9 @@ export interface JoinedSettings {
   readonly joinFile?: string;
 }
 
+/** The `memberId` of settings that `--auto-join` has saved, which it does before the member is admitted. */
+export const NO_MEMBER_ID = "0";
+
 /** Relative to the data directory. */
 export const JOINED_DIR = "joined";
 export const JOINED_FILE = "settings.json";

@@ -133,7 +133,7 @@ async function withdrawMember(
       error,
       remedy:
         "fix the cause, then run the same command again; or run " +
-        `kvorumctl member remove ${id}, delete the data directory and create a new invitation`,
+        `kvorumctl member remove ${id}, move the data directory aside and create a new invitation`,
     });
   }
 }

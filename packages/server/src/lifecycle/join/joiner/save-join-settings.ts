@@ -31,7 +31,7 @@ export interface JoinPlan {
 
 export function createJoinedSettings(plan: JoinPlan, response: JoinResponse): JoinedSettings {
   const { token, join } = plan;
-  const flags = Object.entries({
+  const { flags, newerFlags } = splitFlags({
     ...sharedFlags(response),
     ...rememberedFlags(join),
     ...urlFlags(plan, response),
@@ -40,25 +40,46 @@ export function createJoinedSettings(plan: JoinPlan, response: JoinResponse): Jo
     invitation: token.invitation,
     memberId: formatId(response.memberId),
     clusterId: formatId(response.header?.clusterId ?? 0n),
-    flags: Object.fromEntries(flags.filter(([flag]) => !NEWER_FLAGS.includes(flag))),
+    flags,
     files: [...collectFiles(plan, response).keys()],
-    newerFlags: Object.fromEntries(flags.filter(([flag]) => NEWER_FLAGS.includes(flag))),
+    newerFlags,
     sampleValues: join.sampleValues,
     ...(join.file !== "" && { joinFile: join.file }),
   };
 }
 
-export async function saveJoinSettings(
+export function splitFlags(
+  all: JoinedSettings["flags"],
+): Required<Pick<JoinedSettings, "flags" | "newerFlags">> {
+  const entries = Object.entries(all);
+  return {
+    flags: Object.fromEntries(entries.filter(([flag]) => !NEWER_FLAGS.includes(flag))),
+    newerFlags: Object.fromEntries(entries.filter(([flag]) => NEWER_FLAGS.includes(flag))),
+  };
+}
+
+export function saveJoinSettings(
   plan: JoinPlan,
   response: JoinResponse,
   fs: FileSystem,
 ): Promise<void> {
-  const directory = `${plan.config.dataDir}/${JOINED_DIR}`;
+  const settings = createJoinedSettings(plan, response);
+  return writeJoined(fs, plan.config.dataDir, settings, collectFiles(plan, response));
+}
+
+/** `files` holds the contents by flag. */
+export async function writeJoined(
+  fs: FileSystem,
+  dataDir: string,
+  settings: JoinedSettings,
+  files: ReadonlyMap<string, string>,
+): Promise<void> {
+  const directory = `${dataDir}/${JOINED_DIR}`;
   await createPrivateDirectory(fs, directory);
-  for (const [flag, content] of collectFiles(plan, response)) {
+  for (const [flag, content] of files) {
     await replaceFile(fs, directory, savedFileName(flag), Buffer.from(content, "latin1"));
   }
-  const text = `${JSON.stringify(createJoinedSettings(plan, response), undefined, 2)}\n`;
+  const text = `${JSON.stringify(settings, undefined, 2)}\n`;
   await replaceFile(fs, directory, JOINED_FILE, Buffer.from(text));
 }
 

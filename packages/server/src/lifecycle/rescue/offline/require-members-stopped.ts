@@ -1,11 +1,17 @@
 /** Detects members of a cluster that are still running. A recovery while they run would cause a split brain. */
+import { createSecureContext } from "node:tls";
 import { quorumSize } from "@kvorum/proto";
+import { pemToUtf8 } from "@kvorum/proto/text";
+import { readFile } from "../../../env/file-io.ts";
+import type { FileSystem } from "../../../env/file-system.ts";
 import { errorCode } from "../../../lib/error-code.ts";
 import { isSecureUrl, parseUrl } from "../../../lib/member-url.ts";
 import { ValueError } from "../../../lib/value-error.ts";
 import type { Member } from "../../../membership/member.ts";
 import { Dialer, type SecureOptions } from "../../../peer/dialer.ts";
 import { queryRemoteCluster } from "../../../peer/remote-cluster.ts";
+import { readAutoJoinRecord } from "../auto-join-record.ts";
+import type { DataLocation } from "./opened-directory.ts";
 import type { Survivor } from "./survivor.ts";
 
 /**
@@ -54,7 +60,7 @@ export async function requireMembersStopped(
 function unidentifiedPeerMessage({ member, url }: { member: Member; url: string }): string {
   return (
     `a server at ${url}, the peer URL of ${member.name || "a member"}, requires a client certificate: ` +
-    "stop it, or pass a member's certificate with --cert and --key"
+    "stop it, or pass a member's peer certificate with --cert and --key"
   );
 }
 
@@ -73,6 +79,45 @@ export function createPeerProbe(secureOptions: SecureOptions): ProbePeer {
       return isSecureUrl(parseUrl(url)) && isAbortedByServer(error) ? "unknown" : undefined;
     }
   };
+}
+
+interface KeyPair {
+  readonly cert?: Buffer | undefined;
+  readonly key?: Buffer | undefined;
+}
+
+/** Tries the operator's certificate, which may be valid only for clients, and then those of the survivors. */
+export async function createRescueProbe(
+  fs: FileSystem,
+  locations: readonly DataLocation[],
+  { cert, key }: KeyPair,
+): Promise<ProbePeer> {
+  const recorded = await Promise.all(locations.map(({ dataDir }) => readKeyPair(fs, dataDir)));
+  const probes = [{ cert, key }, ...recorded.flatMap((pair) => pair ?? [])].map((pair) =>
+    createPeerProbe(() => pair),
+  );
+  return async (url) => {
+    for (const probe of probes) {
+      const result = await probe(url);
+      if (result !== "unknown") return result;
+    }
+    return "unknown";
+  };
+}
+
+/** The directory may come from another host, where the paths hold nothing or something else. */
+async function readKeyPair(fs: FileSystem, dataDir: string): Promise<KeyPair | undefined> {
+  const record = await readAutoJoinRecord(fs, dataDir);
+  if (!record?.certFile) return undefined;
+  try {
+    const cert = pemToUtf8(await readFile(fs, record.certFile));
+    const key = pemToUtf8(await readFile(fs, record.keyFile));
+    // An unusable pair would fail before the connection, which looks like an absent peer.
+    createSecureContext({ cert, key });
+    return { cert, key };
+  } catch {
+    return undefined;
+  }
 }
 
 /** True if a server accepted and then aborted the connection, as opposed to no server listening. */

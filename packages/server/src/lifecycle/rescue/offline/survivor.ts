@@ -17,6 +17,7 @@ import { findRecordedArchive, readArchiveFlag, type RecordedArchive } from "../r
 import { readFence } from "../fence.ts";
 import { readRescueRecord } from "../rescue-record.ts";
 import type { LogPosition, StableLog } from "../../../member/log/stable-log.ts";
+import { readAutoJoinRecord } from "../auto-join-record.ts";
 import { revokeInvitations } from "../revoke-invitations.ts";
 import { formatId, type Member } from "../../../membership/member.ts";
 import { excludes } from "../../../membership/rescue.ts";
@@ -65,6 +66,8 @@ export interface Survivor extends DataLocation {
   readonly writtenMs: number | undefined;
   /** Set if an earlier rescue excluded this member. Describes which member was rescued, and when. */
   readonly fenceReason: string | undefined;
+  /** True if it last ran with `--auto-join`. Release 0.4.0 did not record that. */
+  readonly hasAutoJoin?: boolean;
 }
 
 /** A corrupt directory that no member can start from. */
@@ -142,6 +145,7 @@ async function buildSurvivor(
     appliedIndex: applied.index,
     revision: state.store.currentRevision,
     writtenMs: revisionMeta.lastWriteMs,
+    hasAutoJoin: (await readAutoJoinRecord(env.fs, location.dataDir)) !== undefined,
     fenceReason: await readFence(env.fs, location.dataDir),
   };
 }

@@ -4,7 +4,7 @@ import { EtcdError, EtcdErrors, type Member as MemberMessage } from "@kvorum/pro
 import type { Log } from "../../env/env.ts";
 import { ManualClock } from "../../env/testing/manual-clock.ts";
 import type { Member } from "../../membership/member.ts";
-import { InvitedLearners, type InvitedLearnersOptions } from "./invited-learners.ts";
+import { JoiningMembers, type JoiningMembersOptions } from "./joining-members.ts";
 
 const log = { info() {}, warn() {} } as unknown as Log;
 const HOUR_MS = 3_600_000;
@@ -18,6 +18,7 @@ function fixture(name: string) {
   const members = new Map([1n, 2n].map((id) => [id, learner(id)]));
   const actions: string[] = [];
   const stub = {
+    isConnected: true,
     lag: 10_000,
     rejection: undefined as EtcdError | undefined,
     leaderMs: clock.monotonicMs(),
@@ -28,21 +29,24 @@ function fixture(name: string) {
     return Promise.resolve<MemberMessage[]>([]);
   };
   const driver = {
+    isLeader: true,
     lagOf: () => stub.lag,
     get leaderKnownMs(): number {
       return stub.leaderMs;
     },
   };
-  const invitations = { all: [{ memberId: 1n }, { memberId: undefined }] };
-  const learners = new InvitedLearners({
-    state: { cluster: { member: (id: bigint) => members.get(id) }, invitations },
+  const invitations = { all: [{ memberId: 1n }, { memberId: undefined }], get: () => undefined };
+  const learners = new JoiningMembers({
+    state: { cluster: { members: () => [...members.values()] }, invitations },
     driver,
     membership: { promoteAsLeader: change("promote"), memberRemove: change("remove") },
+    isConnected: () => stub.isConnected,
+    audit: () => () => {},
     timeoutMs: HOUR_MS,
     clock,
     log,
-  } as unknown as InvitedLearnersOptions);
-  return { clock, done: actions, known: stub, learners };
+  } as unknown as JoiningMembersOptions);
+  return { clock, done: actions, known: stub, learners, members };
 }
 
 test("an invited learner is promoted once it has caught up, and other learners are not", async () => {
@@ -80,4 +84,21 @@ test("neither a wall clock jump nor a leader change removes a learner", async ()
   stub.leaderMs = clock.monotonicMs();
   await learners.check();
   assert.deepEqual(actions, []);
+});
+
+test("a learner that stops after catching up is not promoted, and counts as abandoned after 30 s", async () => {
+  const { clock, done: actions, known: stub, learners, members } = fixture("m2");
+  const abandoned = (): boolean[] =>
+    [...members.values()].map((member) => learners.isAbandoned(member));
+  stub.lag = 0;
+  stub.isConnected = false;
+  await learners.check();
+  clock.advance(30_000);
+  assert.deepEqual(abandoned(), [false, false]);
+  clock.advance(1);
+  await learners.check();
+  assert.deepEqual(abandoned(), [true, false]);
+  assert.deepEqual(actions, []);
+  stub.isConnected = true;
+  assert.deepEqual(abandoned(), [false, false]);
 });

@@ -1,0 +1,194 @@
+/**
+ * The membership changes of a join, whether by invitation or by `--auto-join`. A learner with a record in the list of
+ * invitations is promoted once it has caught up, and removed if it does not, since it would block others from joining.
+ * Learners added with etcd's MemberAdd have no record, and are left to the operator.
+ */
+import { EtcdError, EtcdErrors, sharesUrl } from "@kvorum/proto";
+import type { Clock, Log } from "../../env/env.ts";
+import type { AuditedChange, MembershipAudit, PeerOrigin } from "../../lib/membership-audit.ts";
+import { failedPrecondition } from "../../lib/status-errors.ts";
+import { quoteInput } from "../../lib/value-error.ts";
+import { formatId, isPlainLearner, type Member } from "../../membership/member.ts";
+import type { Invitation } from "../../state/invitations.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
+import type { RaftDriver } from "../../member/log/raft-driver.ts";
+import type { MembershipService } from "../../member/services/membership-service.ts";
+import { markerId } from "./invitation-status.ts";
+
+/**
+ * The maximum lag for promotion, in entries. The new voter may be needed for quorum immediately, which would block
+ * writes until it catches up. It can replicate this many entries within milliseconds.
+ */
+const LAG_MAX = 500;
+/** A learner that has been disconnected for this long loses its place to a member that wants to join. */
+const ABANDONED_MS = 30_000;
+
+type RemovalReason = NonNullable<AuditedChange["reason"]>;
+
+const REMOVAL_MESSAGES: Readonly<Record<RemovalReason, string>> = {
+  replaced: "removed a member that is being replaced",
+  abandoned: "removed a learner that has abandoned its join, to admit another member",
+  "join-timeout": "removed an invited member that did not catch up in time",
+};
+
+export interface JoiningMembersOptions {
+  readonly state: Pick<StateMachine, "cluster" | "invitations">;
+  readonly driver: Pick<RaftDriver, "isLeader" | "lagOf" | "leaderKnownMs">;
+  readonly membership: MembershipService;
+  /** Also true for the local member. */
+  readonly isConnected: (id: bigint) => boolean;
+  readonly audit: MembershipAudit;
+  /** A learner that has not caught up within this time is removed. 0 disables all removals of learners. */
+  readonly timeoutMs: number;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+export interface Addition {
+  readonly id: bigint;
+  readonly peerURLs: string[];
+  readonly isReadReplica: boolean;
+  /** The earlier identities of the new member. */
+  readonly replaces?: readonly Member[];
+  readonly origin?: PeerOrigin | undefined;
+}
+
+export class JoiningMembers {
+  readonly #options: JoiningMembersOptions;
+  /** When this member first saw each learner, and last saw it connected. Monotonic, because wall time can jump. */
+  readonly #times = new Map<bigint, { readonly seenMs: number; connectedMs: number }>();
+
+  constructor(options: JoiningMembersOptions) {
+    this.#options = options;
+  }
+
+  /** The shortest time after its admission at which a learner can be removed for not finishing its join. */
+  get graceMs(): number {
+    const { timeoutMs } = this.#options;
+    return timeoutMs === 0 ? Infinity : Math.min(timeoutMs, ABANDONED_MS);
+  }
+
+  findRecord(id: bigint): Invitation | undefined {
+    return this.#options.state.invitations.all.find(({ memberId }) => memberId === id);
+  }
+
+  /** False for a learner that an operator has added, even if it has used an invitation since. */
+  isAbandoned(member: Member): boolean {
+    const { state, clock, isConnected } = this.#options;
+    const [record, times] = [this.findRecord(member.id), this.#times.get(member.id)];
+    if (!isPlainLearner(member) || record === undefined || times === undefined) return false;
+    if (state.invitations.get(markerId(record.id, "adopted")) !== undefined) return false;
+    return !isConnected(member.id) && clock.monotonicMs() - times.connectedMs > this.graceMs;
+  }
+
+  /** Adds a learner or read replica. Removes no member unless the addition passes every check without that member. */
+  async add(addition: Addition, writeRecord: () => Promise<void>): Promise<void> {
+    const { membership } = this.#options;
+    const { id, peerURLs, isReadReplica, replaces = [], origin } = addition;
+    this.#planRemovals(addition);
+    await writeRecord();
+    // The cluster can change during each step.
+    for (;;) {
+      const [member] = this.#planRemovals(addition);
+      if (member === undefined) break;
+      await this.#remove(member, replaces.includes(member) ? "replaced" : "abandoned", origin);
+    }
+    if (isReadReplica) await membership.addReadReplica(peerURLs, id);
+    else await membership.memberAdd(peerURLs, true, id);
+  }
+
+  /** Call periodically on every member, because any of them may receive a join. Only the leader changes anything. */
+  async check(): Promise<void> {
+    const { state, driver, clock, isConnected } = this.#options;
+    const nowMs = clock.monotonicMs();
+    const learners = state.cluster.members().filter(isPlainLearner);
+    for (const id of this.#times.keys()) {
+      if (!learners.some((learner) => learner.id === id)) this.#times.delete(id);
+    }
+    for (const learner of learners.filter(({ id }) => this.findRecord(id) !== undefined)) {
+      const { id, name } = learner;
+      const times = this.#times.get(id) ?? { seenMs: nowMs, connectedMs: nowMs };
+      this.#times.set(id, times);
+      if (isConnected(id)) times.connectedMs = nowMs;
+      if (!driver.isLeader) continue;
+      // A member publishes its name once it has started. One that has stopped since would be a voter that is down.
+      if (name !== "" && isConnected(id) && driver.lagOf(id) <= LAG_MAX) {
+        await this.#promote(learner);
+      } else if (this.#hasTimedOut(times.seenMs, nowMs))
+        await this.#remove(learner, "join-timeout");
+    }
+  }
+
+  /** Returns the members that must leave, voters last. Throws an `EtcdError` if the addition would fail even then. */
+  #planRemovals({ id, peerURLs, isReadReplica, replaces = [] }: Addition): Member[] {
+    const { state, membership } = this.#options;
+    for (const member of replaces) this.#checkStopped(member);
+    const abandoned = state.cluster
+      .members()
+      .filter((member) => this.isAbandoned(member) && !replaces.some(({ id }) => id === member.id));
+    const check = (evicted: readonly Member[]): Member[] => {
+      const leaving = [...evicted, ...replaces].filter(
+        (member) => !state.cluster.isRemoved(member.id),
+      );
+      membership.checkLearner(
+        id,
+        peerURLs,
+        isReadReplica,
+        leaving.map((member) => member.id),
+      );
+      return leaving.sort((a, b) => Number(b.isLearner) - Number(a.isLearner));
+    };
+    try {
+      return check(abandoned.filter((member) => sharesUrl(member.peerURLs, peerURLs)));
+    } catch (error) {
+      if (!(error instanceof EtcdError && error.is(EtcdErrors.tooManyLearners))) throw error;
+      return check(abandoned);
+    }
+  }
+
+  #checkStopped({ id, name, peerURLs }: Member): void {
+    if (!this.#options.isConnected(id)) return;
+    throw failedPrecondition(
+      `member ${quoteInput(name)} is still running at ${peerURLs.join(", ")}: ` +
+        "stop it to have it replaced, or choose another --name",
+    );
+  }
+
+  /** A new leader does not know the learners' progress yet, so the timeout restarts on a leader change. */
+  #hasTimedOut(seenMs: number, nowMs: number): boolean {
+    const { driver, timeoutMs } = this.#options;
+    const sinceMs = Math.max(seenMs, driver.leaderKnownMs ?? nowMs);
+    return timeoutMs > 0 && nowMs - sinceMs > timeoutMs;
+  }
+
+  async #promote({ id, name, peerURLs }: Member): Promise<void> {
+    const { membership, log, audit } = this.#options;
+    try {
+      await membership.promoteAsLeader(id);
+      audit({ action: "member.promote", memberId: id, name, peerUrls: peerURLs })();
+      log.info("promoted an invited member", { "member-id": formatId(id), name });
+    } catch (error) {
+      // The cluster rejects a promotion that would risk quorum. The next round retries.
+      if (!(error instanceof EtcdError)) throw error;
+    }
+  }
+
+  async #remove(member: Member, reason: RemovalReason, origin?: PeerOrigin): Promise<void> {
+    const { membership, log, audit } = this.#options;
+    const { id: memberId, peerURLs: peerUrls } = member;
+    const name = member.name || (this.findRecord(memberId)?.name ?? "");
+    const finish = audit({ action: "member.remove", origin, memberId, name, peerUrls, reason });
+    const removal = membership.memberRemove(memberId);
+    await removal.then(() => finish(), finish);
+    await removal;
+    log.warn(REMOVAL_MESSAGES[reason], {
+      "member-id": formatId(memberId),
+      name,
+      "peer-urls": peerUrls,
+      ...(reason === "join-timeout" && {
+        remedy:
+          "unless it has --auto-join, invite it again when its host is ready; --join-timeout sets the limit",
+      }),
+    });
+  }
+}
