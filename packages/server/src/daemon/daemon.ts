@@ -68,10 +68,10 @@ export interface DaemonOptions {
    */
   readonly onStopped: (failure: Error | undefined) => void;
   /**
-   * With `--auto-join`, called instead of `onStopped` if the member finds at startup that it was removed. The caller
-   * stops this daemon, and starts another with `removedFrom`.
+   * With `--auto-join`, called if the member was removed or its saved settings have changed. The caller stops this
+   * daemon, reads the configuration again, and starts another with `removedFrom`.
    */
-  readonly onRejoin?: (removedFrom?: bigint) => void;
+  readonly onRejoin: (removedFrom?: bigint) => void;
   readonly removedFrom?: bigint | undefined;
 }
 
@@ -251,21 +251,25 @@ export class Daemon {
   }
 
   async #openAutoJoin(): Promise<void> {
-    const { config, env, removedFrom } = this.#options;
+    const { config, onRejoin } = this.#options;
     if (!config.flags["auto-join"]) return;
     const { createAutoJoin, servePeers } = await import("./auto-join.ts");
-    this.#autoJoin = createAutoJoin(config, env, this.#dialer, removedFrom);
+    this.#autoJoin = createAutoJoin({
+      ...this.#options,
+      dialer: this.#dialer,
+      startOver: onRejoin,
+    });
     this.#peers.extend(servePeers(this.#autoJoin));
     this.#metricsPorts.serve(reportWaiting(this.#getWaitReason));
   }
 
   #onMemberStopped(failure: Error | undefined): void {
-    const { onStopped, onRejoin } = this.#options;
+    const { onStopped } = this.#options;
     const [member, autoJoin] = [this.#member, this.#autoJoin];
     const isRemoved = failure === undefined && member?.isRemoved === true;
-    if (!isRemoved || autoJoin === undefined || onRejoin === undefined) return onStopped(failure);
-    if (autoJoin.onRemoved()) onRejoin(member.identity.clusterId);
-    else this.#clients.suspend();
+    if (!isRemoved || autoJoin === undefined) return onStopped(failure);
+    void autoJoin.onRemoved();
+    this.#clients.suspend();
   }
 
   async #startMember(initialState = this.#migration.initialState): Promise<KvorumMember> {
@@ -292,6 +296,7 @@ export class Daemon {
         diskSpace.retryWhileFull(() => openStoreDir({ env, dataDir, engines, diskSpace })),
       disks,
       joinConfig: createJoinConfig({ config, env, pki: this.#tls?.pki }),
+      auditMembership: this.#audit?.beginMembershipChange.bind(this.#audit),
       readBusyMs: readEventLoopBusyMs,
       passwordHashing: new Bcrypt(config.flags["bcrypt-cost"]),
       tokenSigner,
