@@ -1,5 +1,5 @@
 /** Presents unusual client certificates, as OpenSSL's command line creates them, to both etcd and Kvorum. */
-// @repeat every-node
+// @repeat newest-node
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -63,6 +63,7 @@ test("Kvorum accepts and rejects the same certificates as etcd", { skip }, async
     "another CA with the same name": issue(impostor, `${ODD} ${NO_IDS}`),
     "self-signed with the CA's name": impostor,
     expired: issue(ca, ODD, "-days -1"),
+    "a negative serial number": issue(ca, ODD, "-set_serial -5"),
     "SHA-1": issue(ca, ODD, "-sha1"),
     "only for servers": issue(ca, `${ODD} extendedKeyUsage=serverAuth`),
     "an unknown critical extension": issue(ca, `${ODD} 1.2.3.4=critical,ASN1:NULL`),

@@ -1,10 +1,11 @@
 /** A conversion that could not serve is refused while etcd can still start, and succeeds once its advice is followed. */
 import assert from "node:assert/strict";
 import { generateKeyPairSync } from "node:crypto";
-import { cpSync, writeFileSync } from "node:fs";
+import { cpSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { TestCa } from "../../packages/server/src/tls/testing/test-ca.ts";
+import type { Cluster } from "../harness/cluster.ts";
 import { SmallDisk } from "../harness/small-disk.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { findSkipReason, withCluster } from "../migration/mixed-cluster.ts";
@@ -84,3 +85,30 @@ test("on a full disk", { skip: skip || (typeof disk === "string" && disk) }, () 
     assert.equal(await mixed.ctl().out("get", "kept"), "kept\nvalue\n");
   }),
 );
+
+test("with self-signed peer certificates, and a linked database directory", { skip }, () => {
+  const prepare = async ({ members }: Cluster): Promise<void> => {
+    for (const { flags } of members) {
+      for (const name of ["listen-peer-urls", "initial-advertise-peer-urls", "initial-cluster"]) {
+        flags[name] = flags[name]!.replaceAll("http:", "https:");
+      }
+    }
+  };
+  return withCluster({ flags: { "peer-auto-tls": "true" }, prepare }, async (mixed) => {
+    const member = mixed.members[0]!;
+    await member.stop();
+    await expectRefusal(
+      member,
+      { ...ADOPT, "listen-peer-urls": "https://127.0.0.1:0" },
+      /cannot connect/,
+    );
+    const [snap, target] = [join(member.dataDir, "member/snap"), `${member.dataDir}.snap`];
+    renameSync(snap, target);
+    symlinkSync(target, snap);
+    await expectRefusal(member, ADOPT, /move its files to an ordinary directory/);
+    rmSync(snap);
+    renameSync(target, snap);
+    await mixed.adopt(member);
+    await mixed.checkHashes();
+  });
+});

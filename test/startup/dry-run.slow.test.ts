@@ -1,3 +1,4 @@
+// @repeat rocksdb
 import assert from "node:assert/strict";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

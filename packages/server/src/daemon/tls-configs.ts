@@ -3,6 +3,7 @@ import { join, resolve } from "node:path";
 import { clientListenUrls, type Config } from "../config/config.ts";
 import type { TlsSettings } from "../config/tls-settings.ts";
 import type { Env } from "../env/env.ts";
+import { tryStat } from "../env/file-io.ts";
 import { isSecureUrl, type MemberUrl } from "../lib/member-url.ts";
 import type { Pki } from "../pki/pki.ts";
 import type { TlsConfig } from "../tls/tls-config.ts";
@@ -39,9 +40,11 @@ async function loadTlsConfig(
   const { TlsConfig } = await import("../tls/tls-config.ts");
   const { isSelfSigned, side, selfSignedYears: validityYears } = settings;
   if (!isSelfSigned) return TlsConfig.open(settings, env, pki?.policy(side));
-  if (isReadOnly) return TlsConfig.open(settings, env);
   const { ensureSelfSigned } = await import("../tls/self-signed.ts");
   const directory = join(resolve(config.dataDir), "fixtures", side);
+  const isMissing =
+    isReadOnly && (await tryStat(env.fs, join(directory, "cert.pem"))) === undefined;
+  if (isMissing) return TlsConfig.open(settings, env);
   const hosts = [...new Set(urls.map(({ hostname }) => hostname).filter((host) => host !== ""))];
   const pair = await ensureSelfSigned({ directory, hosts, validityYears }, env);
   return TlsConfig.open({ ...settings, ...pair }, env);
@@ -52,7 +55,7 @@ function isTlsConfigured(settings: TlsSettings): boolean {
   return isSelfSigned || [certFile, dialCertFile, trustedCaFile].some((file) => file !== "");
 }
 
-/** Rejects with `CertificateError`. Without TLS no files are read. `isReadOnly` omits self-signed certificates. */
+/** Rejects with `CertificateError`. Without TLS no files are read. `isReadOnly` creates no self-signed certificate. */
 export async function loadTlsConfigs(
   config: Config,
   env: Env,

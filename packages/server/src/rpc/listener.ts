@@ -91,7 +91,7 @@ async function bind(server: Server, address: ListenAddress): Promise<void> {
   });
 }
 
-function hasLiveListener(socketPath: string): Promise<boolean> {
+export function hasLiveListener(socketPath: string): Promise<boolean> {
   return new Promise((resolve) => {
     const probe = connect(socketPath);
     probe.once("error", () => resolve(false));

@@ -5,7 +5,7 @@
  */
 import { X509Certificate } from "node:crypto";
 import { parseOpensslTime } from "../env/timestamp.ts";
-import { type ChainLink, getChain } from "./revocation.ts";
+import { type ChainLink, getChain, isSignedBy } from "./revocation.ts";
 
 const CHAIN_LENGTH_MAX = 5;
 const RSA_BITS_MIN = 2048;
@@ -50,10 +50,6 @@ export function isGoChain(presented: ChainLink, requirements: ChainRequirements)
   return false;
 }
 
-function isSignedBy(certificate: X509Certificate, ca: X509Certificate): boolean {
-  return certificate.issuer === ca.subject && certificate.verify(ca.publicKey);
-}
-
 /** The leaf has depth 0. */
 function isValidAt(
   certificate: X509Certificate,
@@ -63,6 +59,7 @@ function isValidAt(
   const { validFrom, validTo, keyUsage: extendedUsages = [] } = certificate;
   const isCurrent = parseOpensslTime(validFrom) <= nowMs && nowMs <= parseOpensslTime(validTo);
   if (!isCurrent || !hasStrongKey(certificate) || (depth > 0 && !certificate.ca)) return false;
+  if (certificate.serialNumber.startsWith("-")) return false;
   const extensions = readExtensions(certificate);
   if (new Set(extensions.map(({ id }) => id)).size < extensions.length) return false;
   return extensions.every(({ id, isCritical, value }) => {

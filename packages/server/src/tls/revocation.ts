@@ -28,6 +28,11 @@ export function isIssuedBy(certificate: X509Certificate, ca: X509Certificate): b
   return certificate.checkIssued(ca) && certificate.verify(ca.publicKey);
 }
 
+/** Like `isIssuedBy`, but ignores key identifiers, as Go does. */
+export function isSignedBy(certificate: X509Certificate, ca: X509Certificate): boolean {
+  return certificate.issuer === ca.subject && certificate.verify(ca.publicKey);
+}
+
 /** Reports whether the chain reaches one of the trusted CAs. */
 function reachesTrustedCa(
   chain: readonly ChainLink[],
@@ -35,7 +40,9 @@ function reachesTrustedCa(
 ): boolean {
   return chain.some(({ raw }) => {
     const certificate = new X509Certificate(raw);
-    return caCertificates.some((ca) => raw.equals(ca.raw) || isIssuedBy(certificate, ca));
+    return caCertificates.some(
+      (ca) => raw.equals(ca.raw) || isIssuedBy(certificate, ca) || isSignedBy(certificate, ca),
+    );
   });
 }
 

@@ -21,15 +21,17 @@ export const UNDECIDED_VERSION = "3.0.0";
 
 type Peer = Pick<Member, "name" | "peerURLs">;
 
-/** Resolves to undefined if the member runs Kvorum. */
-async function fetchEtcdVersion(
-  dialer: Dialer,
-  url: string,
-  timeoutMs: number,
-): Promise<string | undefined> {
-  const { body } = await callPeer(url, { dialer, method: "GET", path: PATHS.version, timeoutMs });
-  const { etcdserver, kvorum } = JSON.parse(body.toString()) as Record<string, string | undefined>;
-  return kvorum === undefined ? etcdserver : undefined;
+type Versions = Partial<Record<"etcdserver" | "etcdcluster" | "kvorum", string>>;
+
+/** Rejects with StartError. */
+export function fetchVersions(dialer: Dialer, peer: Peer, timeoutMs: number): Promise<Versions> {
+  const fetch = async (url: string): Promise<Versions> => {
+    const { body } = await callPeer(url, { dialer, method: "GET", path: PATHS.version, timeoutMs });
+    return JSON.parse(body.toString()) as Versions;
+  };
+  return Promise.any(peer.peerURLs.map(fetch)).catch(() => {
+    throw new StartError(`${peer.peerURLs.join(",")} did not report its version: try again`);
+  });
 }
 
 /** Rejects with StartError unless each of these running peers reports a supported release. */
@@ -39,16 +41,10 @@ export async function checkPeers(
   role: MigrationRole,
   timeoutMs: number,
 ): Promise<void> {
-  const problems = await Promise.all(
-    peers.map(({ peerURLs }) =>
-      Promise.any(peerURLs.map((url) => fetchEtcdVersion(dialer, url, timeoutMs))).then(
-        (version) => version && findEtcdVersionProblem(version, role),
-        () => "it did not report its version: try again",
-      ),
-    ),
-  );
+  const versions = await Promise.all(peers.map((peer) => fetchVersions(dialer, peer, timeoutMs)));
   for (const [position, { name, peerURLs }] of peers.entries()) {
-    const problem = problems[position];
+    const { etcdserver, kvorum } = versions[position]!;
+    const problem = !kvorum && etcdserver && findEtcdVersionProblem(etcdserver, role);
     if (problem) throw new StartError(`member ${name || peerURLs.join(",")}: ${problem}`);
   }
 }

@@ -2,6 +2,7 @@
 import { readFully, tryStat, withFile } from "../../env/file-io.ts";
 import { lockFile } from "../../env/file-lock.ts";
 import { findLockHolder, type LockHolder } from "../../env/lock-holder.ts";
+import { isOutOfSpace } from "../../env/out-of-space.ts";
 import { toError } from "../../lib/error-code.ts";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
 import {
@@ -11,7 +12,7 @@ import {
 import { checkStoreNotStale, reconcileLog } from "../../member/continue-log.ts";
 import type { Identity } from "../../member/member-options.ts";
 import type { Member } from "../../membership/member.ts";
-import { EngineError } from "../../storage/engine.ts";
+import { EngineError, type Engines } from "../../storage/engine.ts";
 import { createEngines } from "../../storage/engines.ts";
 import { POINTER, readPointer, storeName } from "../../storage/store-pointer.ts";
 import { hasWal } from "../../wal/open-wal.ts";
@@ -140,25 +141,38 @@ async function observeStore(context: StartupContext, store: string): Promise<Dir
   const forced = await wasForced(fs, `${dataDir}/member`);
   const isRead = isDryRun || !hasLog || (config.flags["force-new-cluster"] && !forced);
   const holder = isRead ? await findLockHolder(`${store}/LOCK`) : undefined;
-  const stored = isRead && holder === undefined ? await readStored(context, hasLog) : undefined;
-  const user = isRead && stored === undefined ? (holder ?? {}) : undefined;
+  const read = isRead && holder === undefined ? await readStored(context, hasLog) : undefined;
+  const [stored, user] = read === "locked" ? [undefined, {}] : [read, holder];
   if (hasLog) {
     const identity = await readIdentity(context);
     return { kind: "kvorum", identity, wasForced: forced, stored, user };
   }
-  // An interrupted first start leaves an empty store.
-  if (stored?.members.length === 0) return { kind: "empty" };
+  // An interrupted first start leaves an empty store. The member itself checks one that was not read.
+  if (user === undefined && !stored?.members.length) return { kind: "empty" };
   const problem = `the store holds data but the write-ahead log (${walDir}) is missing`;
   return { kind: "unusable", error: new StartError(`${problem}: correct --wal-dir`), user };
 }
 
-/** Verifies the store and the log as a start does. Resolves to undefined if another process has locked them. */
+class NoCloneError extends Error {}
+
+/** An engine writes to the store that it opens. */
+function onlyClones(engines: Engines): Engines {
+  return {
+    ...engines,
+    open: () => Promise.reject(new NoCloneError()),
+    forDirectory: async (path) => onlyClones((await engines.forDirectory?.(path)) ?? engines),
+  };
+}
+
+/** Verifies the store and the log as a start does. Resolves to undefined if no hard-link clone can be made for that. */
 async function readStored(
   context: StartupContext,
   hasLog: boolean,
-): Promise<StoredState | undefined> {
-  const { config, env, walDir } = context;
-  const engines = createEngines(env, config.storageEngine);
+): Promise<StoredState | "locked" | undefined> {
+  const { config, env, dataDir, walDir, isDryRun } = context;
+  // If this process were killed, the member could not remove a clone that belongs to another user.
+  if (isDryRun && (await env.fs.stat(`${dataDir}/member`)).uid !== env.fs.uid) return undefined;
+  const engines = onlyClones(createEngines(env, config.storageEngine));
   return withDirectory({ env, engines }, context, async ({ store, state }) => {
     const { applied, cluster } = state;
     if (!hasLog) return { members: cluster.members() };
@@ -171,7 +185,8 @@ async function readStored(
       ...(cluster.isMigrating && { migration: { version: cluster.version } }),
     };
   }).catch((error: unknown) => {
-    if (error instanceof EngineError && error.code === "engine/locked") return undefined;
+    if (error instanceof EngineError && error.code === "engine/locked") return "locked" as const;
+    if (error instanceof NoCloneError || isOutOfSpace(error)) return undefined;
     throw error;
   });
 }

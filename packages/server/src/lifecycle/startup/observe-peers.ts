@@ -50,7 +50,10 @@ async function probe(context: ProbeContext, url: string, isRetry = false): Promi
   } catch (thrown) {
     const error = toError(thrown);
     const code = errorCode(error) ?? "";
-    if (stage === "dialing") return { kind: "absent", reason: error.message || code };
+    if (stage === "dialing") {
+      const isUnreachable = code !== "ECONNREFUSED" && code !== "ENOENT";
+      return { kind: "absent", reason: error.message || code, isUnreachable };
+    }
     if (!RESET_CODES.includes(code)) {
       const isTls = isSecureUrl(parseUrl(url)) && !(error instanceof NoResponseError);
       return { kind: "failed", reason: describeTlsError(error), isTls };
@@ -60,8 +63,11 @@ async function probe(context: ProbeContext, url: string, isRetry = false): Promi
       await sleep(env.clock, config.flags["heartbeat-interval"]);
       return probe(context, url, true);
     }
-    // In TLS 1.3, a server checks the client's certificate after the client has finished its handshake.
-    const isTls = stage === "verified";
+    // In TLS 1.3, a server checks the client's certificate after the client has finished its handshake. A proxy that
+    // terminates TLS for a stopped member looks the same, but members behind one do not check certificates themselves.
+    const checksPeers =
+      config.peerTls.trustedCaFile !== "" && config.flags["listen-peer-urls"].some(isSecureUrl);
+    const isTls = stage === "verified" && checksPeers;
     const reason = isTls ? "it rejects this member's certificate" : "it closed the connection";
     return { kind: "failed", reason, isTls };
   }

@@ -49,8 +49,17 @@ export async function observe(
     return { directory, peers: [] };
   }
   const { memberId, clusterId } = directory.identity;
-  const members = directory.stored?.members ?? (await askRunningMember(context, clusterId));
-  return { directory, members, peers: await observeOthers(context, members ?? [], memberId) };
+  const ask = (peers: readonly PeerAddress[]) => askForMembers(context, peers, clusterId);
+  const own = directory.stored
+    ? undefined
+    : await ask([{ name: "", peerURLs: getLocalUrls(context) }]);
+  const members = directory.stored?.members ?? own ?? (await ask(getListedPeers(context)));
+  return {
+    // The response reveals a running member whose process is hidden.
+    directory: { ...directory, user: directory.user ?? (own && {}) },
+    members,
+    peers: await observeOthers(context, members ?? [], memberId),
+  };
 }
 
 function getLocalUrls({ config }: StartupContext): string[] {
@@ -77,17 +86,14 @@ function observeOthers(
   );
 }
 
-async function askRunningMember(
+async function askForMembers(
   context: StartupContext,
+  peers: readonly PeerAddress[],
   clusterId: bigint,
 ): Promise<readonly Member[] | undefined> {
-  for (const peers of [[{ name: "", peerURLs: getLocalUrls(context) }], getListedPeers(context)]) {
-    for (const peer of await observePeers(context, peers)) {
-      if (peer.kind !== "responding" || peer.cluster.clusterId !== clusterId) continue;
-      return peer.cluster.members;
-    }
-  }
-  return undefined;
+  return (await observePeers(context, peers))
+    .flatMap((peer) => (peer.kind === "responding" ? [peer.cluster] : []))
+    .find((cluster) => cluster.clusterId === clusterId)?.members;
 }
 
 async function observeSource(

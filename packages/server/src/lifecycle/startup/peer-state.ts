@@ -9,8 +9,8 @@ export interface PeerAddress {
 
 export type PeerResponse =
   | { readonly kind: "responding"; readonly cluster: RemoteMembership }
-  /** Nothing listens at its URLs, or it has not loaded any data yet. */
-  | { readonly kind: "absent"; readonly reason: string }
+  /** Nothing listens at its URLs, it has not loaded any data yet, or its host cannot be reached. */
+  | { readonly kind: "absent"; readonly reason: string; readonly isUnreachable?: boolean }
   /** Something listens there, so the peer may be running and hold data. */
   | { readonly kind: "failed"; readonly reason: string; readonly isTls: boolean };
 

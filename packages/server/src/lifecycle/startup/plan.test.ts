@@ -30,6 +30,7 @@ const knows = (self: Member, more: Partial<RemoteMembership> = {}): PeerResponse
   cluster: { clusterId: identity.clusterId, members: [self, b, c], ...more },
 });
 const down: PeerResponse = { kind: "absent", reason: "connection refused" };
+const unreachable: PeerResponse = { kind: "absent", reason: "no such host", isUnreachable: true };
 const badTls: PeerResponse = { kind: "failed", reason: "unknown authority", isTls: true };
 const hung: PeerResponse = { kind: "failed", reason: "no response", isTls: false };
 const etcdPeer = knows(a, { speaksEtcd: true });
@@ -113,6 +114,8 @@ const PLANS: [
   ["forcing beside a peer", FORCE, kvorum, [knows(a)], /still responding/],
   ["forcing beside a peer with bad TLS", FORCE, kvorum, [badTls], /still responding/],
   ["a conversion", ADOPT, etcd, [etcdPeer], "convert"],
+  ["a conversion of a stopped cluster", ADOPT, etcd, [down, unreachable], "convert"],
+  ["a conversion on the wrong network", ADOPT, etcd, [unreachable, unreachable], /network and DNS/],
   ["an interrupted conversion", "", { kind: "converting" }, [], "finish-conversion"],
   ["etcd's data without the flag", "", { kind: "etcd" }, [], /written by etcd/],
   ["a running etcd", ADOPT, { ...etcd, user: {} }, [], /stop etcd first/],

@@ -60,16 +60,23 @@ function choosePlan(config: Config, { directory, peers, source }: Observation): 
     }
     checkFlags(flags, member.header.version);
     if (flags["force-new-cluster"]) checkOthersAreDown(member.identity, peers);
+    else checkAnyHostResponds(peers.filter(({ id }) => id !== undefined));
     return { kind: "convert", member };
   }
   const { identity, stored, wasForced } = directory;
-  const meetsEtcd = peers.some((peer) => peer.kind === "responding" && peer.cluster.speaksEtcd);
-  if (stored === undefined ? meetsEtcd : stored.migration !== undefined) {
-    checkRestartFlags(flags, stored?.migration?.version);
-  }
+  if (stored?.migration !== undefined) checkRestartFlags(flags, stored.migration.version);
   if (!flags["force-new-cluster"] || wasForced) return { kind: "restart", identity };
   checkOthersAreDown(identity, peers);
   return { kind: "force-new-cluster", identity };
+}
+
+/** Otherwise the peers may be running, and this process may be on the wrong network. */
+function checkAnyHostResponds(peers: readonly PeerState[]): void {
+  if (peers.length === 0 || peers.some((peer) => peer.kind !== "absent" || !peer.isUnreachable))
+    return;
+  throw new StartError(
+    `no other member's host can be reached (${listFailures(peers)}): check the network and DNS, or start one of them`,
+  );
 }
 
 /** A member that hangs is no obstacle, because it may be the reason for the rescue. It is fenced if it returns. */

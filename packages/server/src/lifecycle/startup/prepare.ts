@@ -50,7 +50,7 @@ export async function prepareStart(options: StartupOptions): Promise<PreparedSta
     const observation = await observe(context, directory);
     const plan = planStart(config, observation);
     const results = plan.kind === "refuse" ? [] : await verify(context, observation, plan);
-    return { plan, directory, results };
+    return { plan, directory: observation.directory, results };
   } catch (error) {
     return { plan: { kind: "refuse", error: toError(error) }, directory, results: [] };
   } finally {

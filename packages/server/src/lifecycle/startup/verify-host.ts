@@ -1,5 +1,5 @@
 /** Checks what a member needs from its host: directories, disk space, keys, log files and ports. */
-import { access, constants } from "node:fs/promises";
+import { access, constants, lstat, readFile, realpath } from "node:fs/promises";
 import { dirname } from "node:path";
 import { clientListenUrls } from "../../config/config.ts";
 import { openTokenSigner } from "../../daemon/jwt.ts";
@@ -8,7 +8,7 @@ import { tryStat } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { toError } from "../../lib/error-code.ts";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
-import { listen, ListenError, type Listener } from "../../rpc/listener.ts";
+import { hasLiveListener, listen, ListenError, type Listener } from "../../rpc/listener.ts";
 import { checkEngine } from "../../storage/engines.ts";
 import { type Finding, obstacle, ok, type StartupContext, warning } from "./context.ts";
 import type { DirectoryState } from "./observe-directory.ts";
@@ -38,6 +38,7 @@ export async function verifyDisk(context: StartupContext, plan: StartPlan): Prom
   const { config, env, dataDir, walDir } = context;
   const { fs } = env;
   await checkEngine(env, dataDir, config.storageEngine);
+  if (plan.kind === "convert") await checkMovable(`${dataDir}/member/snap`);
   const copyBytes = getCopyBytes(plan);
   const spareBytes = copyBytes === 0 ? START_BYTES : SPARE_BYTES;
   const findings: Finding[] = [];
@@ -60,6 +61,23 @@ export async function verifyDisk(context: StartupContext, plan: StartPlan): Prom
     findings.push(warning(`${dataDir} belongs to user ${owner}, not ${fs.uid}: ${remedy}`));
   }
   return findings;
+}
+
+/** A conversion moves this directory only after it has locked etcd out. */
+async function checkMovable(path: string): Promise<void> {
+  await checkWritable(path, "--data-dir", path);
+  const [own, parent] = await Promise.all([lstat(path), lstat(`${dirname(path)}/.`)]);
+  if (own.isDirectory() && own.dev === parent.dev && !(await isMountPoint(path))) return;
+  throw new StartError(
+    `${path} is a mount point or a symbolic link: move its files to an ordinary directory at that path`,
+  );
+}
+
+/** A bind mount has the device of its source, so only Linux's table reveals it. */
+async function isMountPoint(path: string): Promise<boolean> {
+  const table = await readFile("/proc/self/mountinfo", "utf8").catch(() => "");
+  const escaped = (await realpath(path)).replaceAll(" ", "\\040");
+  return table.split("\n").some((line) => line.split(" ")[4] === escaped);
 }
 
 function getCopyBytes(plan: StartPlan): number {
@@ -118,14 +136,18 @@ export async function verifyListeners(
     for (const address of addresses) {
       const { url, port, socketPath } = address;
       try {
+        if (socketPath !== "" && (await hasLiveListener(socketPath))) {
+          throw new ListenError(address, Object.assign(new Error(), { code: "EADDRINUSE" }));
+        }
         if (socketPath !== "") await checkWritable(socketPath, "URL", dirname(socketPath));
         else listeners.push(await listen(address, (socket) => socket.destroy()));
         findings.push(ok(`${url} is available`));
       } catch (error) {
         const isInUse = error instanceof ListenError && error.code === "EADDRINUSE";
-        if (!isInUse || user === undefined || user.ports?.includes(port) === false) throw error;
+        const ports = socketPath === "" ? user?.ports : undefined;
+        if (!isInUse || user === undefined || ports?.includes(port) === false) throw error;
         const text = `${url} is held by the running member`;
-        findings.push(user.ports ? ok(text) : warning(`${text}, or by another process`));
+        findings.push(ports ? ok(text) : warning(`${text}, or by another process`));
       }
     }
   } finally {

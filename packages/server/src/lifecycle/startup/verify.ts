@@ -2,11 +2,16 @@
 import { bootstrapOptions } from "../../daemon/member-settings.ts";
 import { toError } from "../../lib/error-code.ts";
 import { parseUrl } from "../../lib/member-url.ts";
-import { StartError } from "../../member/bootstrap/bootstrap.ts";
+import {
+  bootstrap,
+  BOOTSTRAP_TERM,
+  type BootstrapOptions,
+  StartError,
+} from "../../member/bootstrap/bootstrap.ts";
 import { checkNoEarlierRestore } from "../../member/bootstrap/repeated-restore.ts";
 import { checkRestoredMembership } from "../../member/bootstrap/restored-membership.ts";
 import type { Identity } from "../../member/member-options.ts";
-import { checkPeers } from "../migration/start-checks.ts";
+import { checkPeers, checkRestartFlags, fetchVersions } from "../migration/start-checks.ts";
 import { type Finding, obstacle, ok, type StartupContext, warning } from "./context.ts";
 import type { Observation } from "./observe.ts";
 import { isIrreversible, type StartPlan } from "./plan.ts";
@@ -74,35 +79,72 @@ function* listChecks(
   if (directory.kind === "kvorum" && directory.stored?.isUnusedRestore === true) {
     yield ["restore", () => verifyRestore(context, observation, directory.identity)];
   }
-  // Self-signed certificates may not exist yet, and nobody verifies them.
-  if (plan.kind === "convert" && directory.user === undefined && !config.peerTls.isSelfSigned) {
+  if (plan.kind === "convert" && plan.member.hardState.term === BOOTSTRAP_TERM) {
+    yield ["restore", () => verifyRestore(context, observation, plan.member.identity)];
+  }
+  if (plan.kind === "restart") yield ["cluster", () => verifyRestart(context, observation)];
+  if (plan.kind === "convert" && directory.user === undefined) {
     yield ["peers", () => verifyInbound(context, peers)];
   }
 }
 
-/** A start makes the same checks as soon as it has loaded its store. */
-async function verifyRestore(
-  { config, env }: StartupContext,
-  { members = [], peers }: Observation,
-  identity: Identity,
-): Promise<Finding[]> {
+/** Lets the checks that a member makes after loading its store run on the responses that were observed. */
+function replayPeers({ config, env }: StartupContext, { peers }: Observation): BootstrapOptions {
   const fetchMembership = (url: string) => {
     const peer = peers.find(({ peerURLs }) => peerURLs.includes(url));
     return Promise.resolve(peer?.kind === "responding" ? peer.cluster : undefined);
   };
+  return { ...bootstrapOptions(config, env), fetchMembership };
+}
+
+async function verifyRestore(
+  context: StartupContext,
+  observation: Observation,
+  identity: Identity,
+): Promise<Finding[]> {
+  const { members = [] } = observation;
+  const options = replayPeers(context, observation);
   const findings: Finding[] = [];
-  await checkNoEarlierRestore(identity, members, fetchMembership);
-  await checkRestoredMembership(
-    { ...identity, members },
-    { ...bootstrapOptions(config, env), fetchMembership },
-    { warn: (text) => findings.push(warning(text)) },
-  );
+  const log = { warn: (text: string) => findings.push(warning(text)) };
+  await checkNoEarlierRestore(identity, members, options.fetchMembership);
+  await checkRestoredMembership({ ...identity, members }, options, log);
   return findings;
+}
+
+async function verifyRestart(
+  context: StartupContext,
+  observation: Observation,
+): Promise<Finding[]> {
+  const { config, dialer, timeoutMs } = context;
+  const { flags, discovery } = config;
+  const { directory, members, peers } = observation;
+  // A member that has received no entry yet repeats its bootstrap.
+  if (
+    members?.length === 0 &&
+    !flags["auto-join"] &&
+    flags.shadow === "" &&
+    discovery === undefined
+  ) {
+    await bootstrap(replayPeers(context, observation), true);
+  }
+  if (directory.kind !== "kvorum" || directory.stored !== undefined) return [];
+  const migrating = peers.find(
+    (peer) => peer.id !== undefined && peer.kind === "responding" && peer.cluster.speaksEtcd,
+  );
+  if (migrating !== undefined) {
+    checkRestartFlags(flags, (await fetchVersions(dialer, migrating, timeoutMs)).etcdcluster);
+  }
+  if (directory.user === undefined) {
+    return [warning("the store was not read: that needs its owner, free space and hard links")];
+  }
+  if (members !== undefined) return [];
+  const remedy = "check --initial-advertise-peer-urls and the --peer-* TLS flags";
+  return [obstacle(`the running member cannot be queried with these settings: ${remedy}`)];
 }
 
 async function verifyPlan(
   { config, dialer, env, isDryRun, timeoutMs }: StartupContext,
-  { directory, members, peers }: Observation,
+  { peers }: Observation,
   plan: StartPlan,
 ): Promise<Finding[]> {
   if (plan.kind === "convert" || plan.kind === "shadow" || plan.kind === "join") {
@@ -125,10 +167,6 @@ async function verifyPlan(
   }
   if (plan.kind === "bootstrap" && config.flags["force-new-cluster"]) {
     return [warning(`--force-new-cluster found no data in ${config.dataDir}: check --data-dir`)];
-  }
-  if (directory.kind === "kvorum" && directory.user !== undefined && members === undefined) {
-    const remedy = "check --initial-advertise-peer-urls and the --peer-* TLS flags";
-    return [obstacle(`the running member cannot be queried with these settings: ${remedy}`)];
   }
   return [];
 }
