@@ -54,8 +54,10 @@ export async function observeTraffic(
   const rules = isComplete
     ? await prober.probe(endpoint, (client, options) => client.traffic.limitList(options), cancel)
     : { value: { limits: [] } };
-  const isRejecting = ({ rejected }: LimitState): boolean =>
-    rejected > 0 && Boolean(byTime.value.total?.throttled);
+  // Release 0.4.0 does not say when a limit last rejected a request.
+  const isThrottling = about.version.startsWith("0.4.") && Boolean(byTime.value.total?.throttled);
+  const isRejecting = ({ rejecting, rejected }: LimitState): boolean =>
+    rejecting || (isThrottling && rejected > 0);
   const restraints =
     "missing" in clients
       ? clients
