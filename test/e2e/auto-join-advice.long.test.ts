@@ -1,6 +1,5 @@
 /** Follows the commands that waiting members and the rescue print. Each test ends healthy, with its data. */
 import assert from "node:assert/strict";
-import { execSync } from "node:child_process";
 import { cpSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -8,35 +7,18 @@ import { pathToFileURL } from "node:url";
 import { Ctl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";
 import { launcher } from "../harness/server-kind.ts";
-import { waitFor } from "../harness/wait-for.ts";
-import { type AutoJoinCluster, killAll, peerUrl, startAll } from "./auto-join-cluster.ts";
-import { getValue, loseDisks, memberNames, startCluster } from "./auto-join-steps.ts";
+import { killAll, startAll } from "./auto-join-cluster.ts";
+import {
+  assertHealthy,
+  follow,
+  getValue,
+  loseDisks,
+  startCluster,
+  WAIT,
+} from "./auto-join-steps.ts";
 
-const WAIT = { timeoutMs: 60_000 };
 /** Has no certificate. */
 const offline = new Ctl("kvorumctl", launcher("kvorumctl"), "127.0.0.1:1");
-
-/** Runs the first command that the member logs after `text`, and returns the log line. */
-async function follow(member: Member, text: string, ctl?: Ctl): Promise<string> {
-  await member.waitForLog(text, WAIT.timeoutMs);
-  const line = member.log.findLast((logged) => logged.includes(text))!;
-  const command = /`([^`]+)`/.exec(line.slice(line.indexOf(text)))![1]!;
-  if (ctl === undefined) {
-    await member.stop();
-    execSync(command);
-  } else await ctl.out(...command.split(" ").slice(1));
-  return line;
-}
-
-async function assertHealthy(cluster: AutoJoinCluster, members: readonly Member[]): Promise<void> {
-  await Promise.all(members.map((member) => member.ready(120_000)));
-  for (const member of members) assert.equal(await getValue(cluster, member), "v\n");
-  assert.deepEqual(
-    await memberNames(cluster, members[0]!),
-    members.map(({ name }) => name),
-  );
-  await waitFor(() => cluster.ctl(members).out("status"), "status to pass", WAIT);
-}
 
 function attachVolume(member: Member): void {
   member.wipe();
@@ -97,58 +79,6 @@ test("a removed member keeps writes that the cluster lacks, and setting its data
   await ctl.out("snapshot", "save", after);
   assert.match((await offline.run(["diff", after, before])).stdout, /only-on-c/);
 });
-
-test("a successor with a new name or on a new host is told which member to remove", async (t) => {
-  const { cluster, members } = await startCluster(t, ["a", "b", "c"]);
-  const [a, b, c] = members;
-  await c.kill();
-  const [d] = await cluster.list("d");
-  d.spawn();
-  await follow(d, "voter c at", cluster.ctl([a]));
-  await assertHealthy(cluster, [a, b, d]);
-
-  await d.kill();
-  const moved = await cluster.create("d", "moved");
-  cluster.members.push(moved);
-  moved.flags["initial-cluster"] = `a=${peerUrl(a)},b=${peerUrl(b)},d=${peerUrl(moved)}`;
-  moved.spawn();
-  await follow(moved, "names neither that host nor that member", cluster.ctl([a]));
-  await assertHealthy(cluster, [a, b, moved]);
-});
-
-for (const isRunning of [false, true]) {
-  test(`a voter stays while an operator's ${isRunning ? "running" : "unstarted"} learner keeps its successor out`, async (t) => {
-    const { cluster, members } = await startCluster(t, ["a", "b", "c"]);
-    const [a, , c] = members;
-    const [d] = await cluster.list("d");
-    const ctl = cluster.ctl([a]);
-    await waitFor(
-      () => ctl.out("member", "add", "d", "--learner", `--peer-urls=${peerUrl(d)}`),
-      "the learner",
-      WAIT,
-    );
-    const usual = { ...d.flags };
-    Object.assign(d.flags, {
-      "auto-join": "false",
-      "initial-auth": "false",
-      "initial-cluster-state": "existing",
-      "initial-advertise-peer-urls": peerUrl(d),
-      "advertise-client-urls": d.flags["listen-client-urls"],
-    });
-    if (isRunning) await startAll([d]);
-    await loseDisks([c]);
-    c.spawn();
-    await c.waitForLog("too many learner members", WAIT.timeoutMs);
-    assert.ok((await memberNames(cluster, a)).includes("c"));
-    await follow(c, "too many learner members", ctl);
-    await c.ready(120_000);
-    await killAll([d]);
-    Object.assign(d.flags, usual);
-    const [e] = await cluster.list("e");
-    await startAll([d, e]);
-    await assertHealthy(cluster, cluster.members);
-  });
-}
 
 test("a rescue under mTLS succeeds beside a waiting member, and a fenced member rejoins", async (t) => {
   const { cluster, members } = await startCluster(t, ["a", "b", "c"]);
