@@ -54,6 +54,19 @@ test("a user without the root role can write back its prefix, but cannot replace
   assert.equal(await get(), "old");
 });
 
+test("a dry run without the key says what it could not check", async () => {
+  const args = [...RESTORE, "--dry-run", "--no-save-previous"];
+  const { code, stdout, stderr } = await ctl.run(args);
+  assert.equal(code, 0, stderr);
+  assert.match(stdout, /^Would replace .*Not checked without --identity/s);
+  assert.match(stderr, /the restore itself needs --identity/);
+  const removed = async (...more: string[]): Promise<unknown> =>
+    (await ctl.json<{ usersRemoved: unknown }>(...args, ...more)).usersRemoved;
+  assert.deepEqual([await removed(), await removed("--identity", identityFile)], [null, []]);
+  const prefix = await ctl.run([...RESTORE, "--dry-run", "--prefix=/app/"]);
+  assert.match(prefix.stderr, /Error: .*encrypted.*--identity/);
+});
+
 test("a live restore needs the key, and works while a member is down", async () => {
   await put("new");
   await ctl.out("user", "add", "later", "--no-password");

@@ -36,8 +36,12 @@ export interface ParsedContextsFile extends ContextsFile {
   readonly lineOf: (context: string, field: string) => number | undefined;
 }
 
-/** Returns the members of an object by name. A duplicate is an error, because either entry may be the intended one. */
-function readObject(node: JsonNode | undefined, label: string): Map<string, JsonMember> {
+/** Returns the members of an object by name. The last of several with one name applies, as in `JSON.parse`. */
+function readObject(
+  node: JsonNode | undefined,
+  label: string,
+  duplicates: InputError[],
+): Map<string, JsonMember> {
   const members = new Map<string, JsonMember>();
   if (node === undefined) return members;
   if (node.kind !== "map") throw new InputError(node.line, `${label} must be a JSON object`);
@@ -45,10 +49,9 @@ function readObject(node: JsonNode | undefined, label: string): Map<string, Json
     const { name, line } = member;
     const first = members.get(name)?.line;
     if (first !== undefined) {
-      throw new InputError(
-        line,
-        `${label} already has ${JSON.stringify(name)} on line ${first}; remove or rename one`,
-      );
+      const problem = `${label} already has ${JSON.stringify(name)} on line ${first}`;
+      const effect = "which is ignored, and dropped when the file is next saved";
+      duplicates.push(new InputError(line, `${problem}, ${effect}; remove or rename one`));
     }
     members.set(name, member);
   }
@@ -58,11 +61,13 @@ function readObject(node: JsonNode | undefined, label: string): Map<string, Json
 /** Throws `InputError`. Does not validate the settings of the contexts. */
 export function parseContextsFile(text: string): ParsedContextsFile {
   const parser = Object.assign(new JsonParser(), { text, isLastWindow: true });
-  const root = readObject(parser.value(0), "the file");
+  const duplicates: InputError[] = [];
+  const root = readObject(parser.value(0), "the file", duplicates);
   if (parser.peek() !== "") throw parser.syntaxError('unexpected text after the closing "}"');
   const settings = new Map<string, ReadonlyMap<string, JsonMember>>();
-  for (const { name, value } of readObject(root.get("contexts")?.value, '"contexts"').values()) {
-    settings.set(name, readObject(value, `context ${name}`));
+  const entries = readObject(root.get("contexts")?.value, '"contexts"', duplicates);
+  for (const { name, value } of entries.values()) {
+    settings.set(name, readObject(value, `context ${name}`, duplicates));
   }
   const { current, contexts = {} } = JSON.parse(text) as {
     current?: string;
@@ -86,7 +91,7 @@ export function parseContextsFile(text: string): ParsedContextsFile {
   return {
     current,
     contexts: new Map(Object.entries(contexts)),
-    warnings,
+    warnings: [...warnings, ...duplicates],
     lineOf: (context, field) => settings.get(context)?.get(field)?.line,
   };
 }

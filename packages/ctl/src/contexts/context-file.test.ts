@@ -31,8 +31,6 @@ test("an error in the contexts file gives its line and cause, but no password", 
     ['"password": "secret"\n"user": "u"', /:4: not valid JSON: expected ","/],
     ['"password": "secret" // old', /:3: not valid JSON: comments are not allowed$/],
     ['"password": "secret"}}}', /:4: not valid JSON: unexpected text after/],
-    ['"password": "secret",\n"password": "b"', /:4: context a already has "password" on line 3/],
-    ['"user": "u"},\n"a": {', /:4: "contexts" already has "a" on line 2/],
     ['"pasword": "secret"', /:3: context a has an unknown field "pasword"$/],
     ['"endpoints": "secret"', /:3: "endpoints" of context a must be a list/],
   ];
@@ -42,6 +40,21 @@ test("an error in the contexts file gives its line and cause, but no password", 
       (error: Error) => message.test(error.message) && !/secret|\n/.test(error.message),
       fields,
     );
+  }
+});
+
+test("the last of two contexts or fields applies, with a warning that quotes no value", (t) => {
+  for (const [fields, message] of [
+    [
+      '"user": "u:secret",\n"user": "b"',
+      /:4: context a already has "user" on line 3, which is ignored/,
+    ],
+    ['"user": "u:secret"},\n"a": {"user": "b"', /:4: "contexts" already has "a" on line 2/],
+  ] as const) {
+    const { all, warnings } = read(t, withFields(fields));
+    assert.equal(all.get("a")?.flags.get("user"), "b");
+    assert.match(String(warnings), message);
+    assert.doesNotMatch(String(warnings), /secret/);
   }
 });
 

@@ -12,6 +12,7 @@ import {
   liveReport,
   planLiveRestore,
   replaceContents,
+  unreadPlan,
 } from "../shared/restore/replace-contents.ts";
 import { warnAboutPurgedPrefix } from "../shared/restore/restore-effects.ts";
 import { writeBackPrefix } from "../shared/restore/write-back-prefix.ts";
@@ -46,6 +47,9 @@ export async function restoreToCluster(
   live: LiveRestore,
 ): Promise<Listing> {
   await checkLineage(context, source, live.lineage);
+  if (source.plan.lacksIdentity) {
+    return liveReport(live, unreadPlan(live, formatPlanned(source)), sourceFields(source));
+  }
   // A dry run replays the archive too, because only the restored state shows its users and purged values.
   return withRestoredState(context.io, source, async (state) => {
     const isDryRun = context.flags.bool("dry-run");

@@ -55,7 +55,12 @@ export const backupRestore: Command = async (context) => {
   ): Promise<T> =>
     withArchive(context, async (archive) => {
       const point = { revision: to?.revision, timeMs: to?.time };
-      const plan = await archive.plan({ timeline, clusterTimeline, ...point });
+      // The dry run of a prefix lists its keys, so it must read them.
+      const isPreview = flags.bool("dry-run") && !flags.changed("prefix");
+      const plan = await archive.plan({ timeline, clusterTimeline, ...point }, { isPreview });
+      if (plan.lacksIdentity) {
+        context.io.err("Warning: the backup is encrypted; the restore itself needs --identity\n");
+      }
       if (plan.isSuspect) {
         context.io.err(`Warning: the last "backup verify" of timeline ${plan.timeline} failed\n`);
       }

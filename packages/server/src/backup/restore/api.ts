@@ -46,6 +46,8 @@ export interface PlannedRestore {
   readonly highestRevision: number;
   /** True if the timeline's last verification by replay failed. */
   readonly isSuspect: boolean;
+  /** True if the snapshot is encrypted and the archive was opened without identities. */
+  readonly lacksIdentity?: boolean;
 }
 
 export interface RestoredPoint {
@@ -135,8 +137,8 @@ export interface BackupArchive {
   readonly url: string;
   /** Oldest first. Rejects if the location holds no archive. */
   timelines(): Promise<TimelineSummary[]>;
-  /** Also rejects if the snapshot is encrypted and no identity matches. */
-  plan(target: RestoreTarget): Promise<PlannedRestore>;
+  /** Also rejects if the snapshot is encrypted and no identity matches. A preview may have no identity at all. */
+  plan(target: RestoreTarget, options?: { readonly isPreview?: boolean }): Promise<PlannedRestore>;
   /** Builds a member's data directory. A failure leaves nothing behind, as with `restoreSnapshot`. */
   restoreDataDir(plan: PlannedRestore, options: DataDirOptions): Promise<RestoredPoint>;
   load(plan: PlannedRestore, options: ReplayOptions): Promise<RestoredState>;

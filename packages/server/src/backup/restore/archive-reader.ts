@@ -68,10 +68,15 @@ export class ArchiveReader implements BackupArchive {
     return summarize(await this.#list());
   }
 
-  async plan(requested: RestoreTarget): Promise<PlannedRestore> {
+  async plan(
+    requested: RestoreTarget,
+    options: { readonly isPreview?: boolean } = {},
+  ): Promise<PlannedRestore> {
     const timelines = await this.#list();
     const { timeline, target, snapshot, logs, before, after } = planRestore(timelines, requested);
-    checkIdentity(snapshot, this.#source.decryptor);
+    const { decryptor } = this.#source;
+    const lacksIdentity = decryptor === undefined && snapshot.recipients.length > 0;
+    if (!(lacksIdentity && options.isPreview)) checkIdentity(snapshot, decryptor);
     const lineage = timeline.manifest?.lineage ?? "";
     const highestRevision = timelines
       .filter((other) => other === timeline || other.manifest?.lineage === lineage)
@@ -87,6 +92,7 @@ export class ArchiveReader implements BackupArchive {
       revisionMin: target.revision ?? before.revision,
       revisionMax: target.revision ?? after.revision,
       highestRevision,
+      ...(lacksIdentity && { lacksIdentity }),
       isSuspect:
         timeline.verifications.findLast(({ method }) => method === "replay")?.hasPassed === false,
     };

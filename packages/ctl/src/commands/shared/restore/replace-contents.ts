@@ -51,13 +51,19 @@ export interface LiveSource {
   ) => SnapshotContents | Promise<SnapshotContents>;
 }
 
-/** A restore that fits on the members' disks, and what it would do. */
-export interface LivePlan extends LiveSource {
-  /** Undefined if the endpoint cannot report them. */
+/** What a restore would do. */
+interface LivePreview {
+  readonly description: string;
+  /** Absent if the backup was not read. */
+  readonly upload?: Upload;
+  /** Undefined if they are unknown. */
   readonly effects: RestoreEffects | undefined;
   /** The names of the members whose free disk space is unknown. */
   readonly uncheckedMembers: readonly string[];
 }
+
+/** A restore that fits on the members' disks. */
+export type LivePlan = LiveSource & LivePreview;
 
 export interface LiveOutcome {
   readonly previousRevision: number;
@@ -123,16 +129,27 @@ export async function planLiveRestore(live: LiveRestore, source: LiveSource): Pr
   return { ...source, effects, uncheckedMembers: unchecked.map((id) => nameOf(live, id)) };
 }
 
-function describeUnchecked({ uncheckedMembers: names, upload }: LivePlan): string[] {
-  if (names.length === 0) return [];
+/** The dry run of an encrypted backup whose key is not at hand. */
+export function unreadPlan({ memberNames }: LiveRestore, description: string): LivePreview {
+  return { description, effects: undefined, uncheckedMembers: [...memberNames.values()] };
+}
+
+function describeChecks({ effects, uncheckedMembers: names, upload }: LivePreview): string[] {
+  if (upload === undefined) {
+    return [
+      "Not checked without --identity: which users, roles and purged values come back, and the members' free disk space.",
+    ];
+  }
+  if (names.length === 0) return formatEffects(effects);
   return [
+    ...formatEffects(effects),
     `Warning: the free disk space of ${names.join(", ")} is unknown; ` +
       `every member needs about ${humanizeBytes(DISK_FACTOR * upload.totalBytes)} for the restore`,
   ];
 }
 
-function describeEffects(live: LiveRestore, plan: LivePlan): string[] {
-  const { description, effects } = plan;
+function describeEffects(live: LiveRestore, plan: LivePreview): string[] {
+  const { description } = plan;
   const { memberNames, keepUsers, previousFile } = live;
   return [
     `all keys and leases of the cluster (${[...memberNames.values()].join(", ")}) with ${description}.`,
@@ -144,8 +161,7 @@ function describeEffects(live: LiveRestore, plan: LivePlan): string[] {
     previousFile === undefined
       ? "The current state is NOT saved."
       : `The current state is first saved to ${previousFile}.`,
-    ...formatEffects(effects),
-    ...describeUnchecked(plan),
+    ...describeChecks(plan),
   ];
 }
 
@@ -271,7 +287,7 @@ export async function replaceContents(
 /** A dry run has no `outcome`. */
 export function liveReport(
   live: LiveRestore,
-  plan: LivePlan,
+  plan: LivePreview,
   sourceFields: ResultFields,
   outcome?: LiveOutcome,
 ): Listing {
@@ -297,8 +313,7 @@ export function liveReport(
     `Restored ${description}, into the running cluster`,
     `Its revision went from ${outcome.previousRevision} to ${outcome.revision}, marked compacted so that watchers list again.`,
     LOCKS_WARNING,
-    ...formatEffects(effects),
-    ...describeUnchecked(plan),
+    ...describeChecks(plan),
   ];
   if (previousFile !== undefined) {
     lines.push(
