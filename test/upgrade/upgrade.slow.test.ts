@@ -1,4 +1,4 @@
-/** A subset of `pnpm test upgrade`. */
+/** `pnpm test upgrade` adds more load, the backup archive, and a rolling upgrade from the first release. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { isReleaseBefore } from "../../packages/server/src/lib/version.ts";
@@ -13,6 +13,7 @@ import { hasExtensions, LAST_RELEASE, RELEASES } from "./releases.ts";
 import { compareRestored } from "./restored-cluster.ts";
 import { checkRocksdbRefused } from "./rocksdb-refused.ts";
 import { rollingUpgrade } from "./rolling-upgrade.ts";
+import { checkRulesAndLogs } from "./rules-and-logs.ts";
 
 const to = launcher("kvorum");
 const builds = await Promise.all(
@@ -48,6 +49,13 @@ for (const { release, build } of builds) {
     } else {
       test("its members cannot join a cluster whose log has unsupported requests until they are upgraded", async () => {
         await addOldJoiner({ from, to });
+      });
+    }
+
+    if (!isReleaseBefore(release.version, "0.4.0")) {
+      test("its traffic rules, audit log and log hash carry over", async () => {
+        assert.ok(build.skip === false);
+        await checkRulesAndLogs(build.dir, to, release === LAST_RELEASE);
       });
     }
 
