@@ -14,7 +14,10 @@ import { bundlePrograms } from "./harness/bundled-programs.ts";
 import { goTools } from "./harness/go-tools.ts";
 import { NODE_MAJORS, fetchNodeRelease, CURRENT_MAJOR } from "./harness/node-releases.ts";
 import { type Outcome, runSuite, type Suite } from "./harness/suite-process.ts";
+import { transpileSources } from "./harness/transpiled-sources.ts";
 import { allSuites, type Repeat, TIERS, UNIT } from "./suites.ts";
+import { releasedBuild } from "./upgrade/released-build.ts";
+import { RELEASES } from "./upgrade/releases.ts";
 
 const { values: options, positionals: filters } = parseArgs({
   allowPositionals: true,
@@ -29,6 +32,8 @@ if (unknownTier !== undefined) {
 const isCoreOnly = options.tiers === "core" && filters.length === 0;
 const isLong = tiers.includes("long");
 const CONCURRENCY = Number(process.env["KVORUM_TEST_CONCURRENCY"] ?? 2);
+/** Transpiling everything costs as much as it saves in about this many suites. */
+const TRANSPILED_SUITES_MIN = 10;
 
 const SUITES = allSuites();
 const repeatedOn = (kind: Repeat): Suite[] =>
@@ -37,7 +42,7 @@ const repeatedOn = (kind: Repeat): Suite[] =>
 const outcomes: Outcome[] = [];
 
 async function runAndReport(suite: Suite): Promise<void> {
-  const outcome = await runSuite(suite);
+  const outcome = await runSuite(suite, loaderFlags);
   outcomes.push(outcome);
   const mark = outcome.failed > 0 ? "not ok" : "ok";
   const counts = [
@@ -119,10 +124,18 @@ if (unmatched !== undefined) {
   );
   process.exit(2);
 }
-process.env["KVORUM_TEST_PROGRAMS"] = await bundlePrograms();
+const [programs, loaderFlags] = await Promise.all([
+  bundlePrograms(),
+  suites.length < TRANSPILED_SUITES_MIN ? ["--import", "tsx"] : transpileSources(),
+]);
+process.env["KVORUM_TEST_PROGRAMS"] = programs;
 if (tiers.includes("extended")) {
   // Built once here, so that concurrent suites do not each compile etcd within their time limit.
   await goTools("etcd", "etcdctl", "everyday", "badrequests", "etcdutl").catch(console.error);
+}
+if (suites.some(({ name }) => name.startsWith("test/upgrade/"))) {
+  // Building the releases would take much of a suite's time limit too.
+  await Promise.all(RELEASES.map(releasedBuild)).catch(console.error);
 }
 if (options.node !== undefined) suites = await suitesForNode(Number(options.node), suites);
 else if (tiers.includes("extended")) suites.push(...rocksdbSuites(), ...(await nodeMatrix()));

@@ -35,7 +35,13 @@ const SIMULATIONS: readonly TieredSuite[] = [
   {
     name: "simulation",
     tier: "core",
-    script: ["test/sim/main.ts", "--seeds", "20"],
+    script: ["test/sim/main.ts", "--seeds", "4"],
+    isScript: true,
+  },
+  {
+    name: "simulation, more seeds",
+    tier: "extended",
+    script: ["test/sim/main.ts", "--from", "5", "--seeds", "16"],
     isScript: true,
   },
   {

@@ -5,7 +5,8 @@
  *     after(() => cluster.dispose());
  */
 import { randomBytes } from "node:crypto";
-import { Etcd3 } from "etcd3";
+import { createRequire } from "node:module";
+import type { Etcd3, IOptions } from "etcd3";
 import { makeTempDir } from "./cleanup.ts";
 import { freePorts } from "./free-ports.ts";
 import { dataDirOf, Member } from "./member.ts";
@@ -19,6 +20,12 @@ export interface ClusterOptions {
   readonly command?: readonly string[];
   /** Flags for every member, which extend or override the defaults. */
   readonly flags?: Readonly<Record<string, string>>;
+}
+
+/** Loads etcd3 on first use, because it is slow to load and many suites do not need it. */
+function createEtcd3(options: IOptions): Etcd3 {
+  const library = createRequire(import.meta.url)("etcd3") as { Etcd3: typeof Etcd3 };
+  return new library.Etcd3(options);
 }
 
 /** Calls the stub directly, because etcd3's own `hashKV` uses a misspelled method name. */
@@ -116,7 +123,7 @@ export class Cluster {
   clientOf(member: Member): Etcd3 {
     let client = this.#clients.get(member.endpoint);
     if (client === undefined) {
-      client = new Etcd3({
+      client = createEtcd3({
         hosts: member.clientUrl,
         defaultCallOptions: (context) =>
           context.isStream ? {} : { deadline: Date.now() + 5_000, waitForReady: true },
@@ -128,7 +135,7 @@ export class Cluster {
 
   /** Returns a client for all members. The caller closes it. */
   newClient(): Etcd3 {
-    return new Etcd3({ hosts: this.members.map((member) => member.clientUrl) });
+    return createEtcd3({ hosts: this.members.map((member) => member.clientUrl) });
   }
 
   /** Waits until a member reports itself as leader and a majority of the running members agree. */

@@ -49,8 +49,8 @@ function isHandle(resource: object): resource is Handle {
 function captureStack(): { readonly stack?: string } {
   const previousLimit = Error.stackTraceLimit;
   Error.stackTraceLimit = STACK_LINES;
-  const site = {};
-  Error.captureStackTrace(site, captureStack);
+  // An error formats its stack only when it is read, unlike `Error.captureStackTrace`.
+  const site = new Error();
   Error.stackTraceLimit = previousLimit;
   return site;
 }

@@ -56,9 +56,10 @@ function reporters(report: string): string[] {
   ];
 }
 
-export function runSuite(suite: Suite): Promise<Outcome> {
+/** `loaderFlags` make Node.js load TypeScript. */
+export function runSuite(suite: Suite, loaderFlags: readonly string[]): Promise<Outcome> {
   const report = join(makeTempDir("test-report"), "report.tap");
-  const flags = ["--conditions=source", "--import", "tsx"];
+  const flags = ["--conditions=source", ...loaderFlags];
   if (suite.node !== undefined) flags.push("--throw-deprecation");
   const argv = [...flags, ...(suite.isScript ? [] : reporters(report)), ...suite.script];
   const started = performance.now();
