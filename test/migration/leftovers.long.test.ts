@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
+import { Auth } from "@kvorum/proto";
 import { runCommand } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { findSkipReason, withCluster } from "./mixed-cluster.ts";
@@ -70,5 +71,41 @@ describe("a takeover", { skip: await findSkipReason("3.7") }, () => {
       await etcd!.start();
       await mixed.client(etcd!).kv.put({ key: "b" });
       await mixed.checkHashes();
+    }));
+});
+
+describe("the remedy", { skip: await findSkipReason("3.5") }, () => {
+  test("for a shadow member that has met v2 keys, and for generated keys in the root, lets the member convert", () =>
+    withCluster({ version: "3.5", size: 1, flags: { "enable-v2": "true" } }, async (mixed) => {
+      const etcd = mixed.members[0]!;
+      const created = await fetch(`${etcd.clientUrl}/v2/keys/?value=1`, { method: "POST" });
+      const { node } = (await created.json()) as { node: { key: string } };
+      const shadow = await mixed.newShadow({ "enable-v2": "false" });
+      shadow.spawn();
+      assert.equal((await shadow.exited(mixed.wait.timeoutMs)).code, 1);
+      const [, id] = /has v2 keys.*--snapshot-count=1.*member remove (\w+)/.exec(
+        shadow.logTail(5),
+      )!;
+      await mixed.ctl().out("member", "remove", id!);
+      assert.ok((await fetch(`${etcd.clientUrl}/v2/keys${node.key}`, { method: "DELETE" })).ok);
+      await etcd.stop();
+      Object.assign(etcd.flags, { "snapshot-count": "1", "enable-v2": "false" });
+      await etcd.start();
+      await mixed.adopt(etcd);
+      assert.equal(await mixed.waitUntilHealthy(), "converted");
+    }));
+
+  test("for a missing password makes the member healthy", () =>
+    withCluster({ version: "3.5", size: 1 }, async (mixed) => {
+      const member = mixed.members[0]!;
+      await mixed.ctl().out("user", "add", "alice:secret");
+      await mixed.client(member).call(Auth.userChangePassword, { name: "alice" });
+      await mixed.adopt(member);
+      await member.waitForLog("alice");
+      const { code, stdout } = await mixed.ctl().run(["migrate", "status"]);
+      assert.equal(code, 7);
+      assert.match(stdout, /no password for 1 of its users[^]*user passwd/);
+      await mixed.ctl().run(["user", "passwd", "alice", "--interactive=false"], { input: "new\n" });
+      await mixed.waitUntilHealthy();
     }));
 });

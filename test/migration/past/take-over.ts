@@ -17,7 +17,7 @@ import { Past } from "./past.ts";
 import { findRelease } from "./releases.ts";
 
 /** These flags shorten elections, logins and membership changes. */
-export const FAST_FLAGS = {
+const FAST_FLAGS = {
   "heartbeat-interval": "50",
   "election-timeout": "500",
   "bcrypt-cost": "4",
@@ -58,7 +58,7 @@ const waitForState = (mixed: MixedCluster, member: Member) =>
   waitFor(() => readState(mixed, member), `the state of ${member.name}`, mixed.wait);
 
 /** Runs `--dry-run` while etcd writes to the directory. */
-export async function dryRun(mixed: MixedCluster, member: Member) {
+async function dryRun(mixed: MixedCluster, member: Member) {
   const [program, ...args] = [...launcher("kvorum"), ...member.argv.slice(member.command.length)];
   const done = new AbortController();
   const writer = (async () => {

@@ -3,6 +3,7 @@
  * index is not reproduced. Where an outcome depends on it, the key counts as present, so that none is ever missed.
  */
 import { quote } from "@kvorum/proto/go";
+import { parseRfc3339 } from "../../../env/timestamp.ts";
 import type { V2Request } from "./entries.ts";
 import { parseV2Store, type V2Node } from "./v2-store.ts";
 
@@ -25,7 +26,7 @@ const NAMES_SHOWN_MAX = 5;
 
 function toNode({ Children, Value = "", ExpireTime = "" }: V2Node): Node {
   const children = Object.entries(Children ?? {});
-  const expiresMs = Date.parse(ExpireTime);
+  const expiresMs = parseRfc3339(ExpireTime);
   return {
     key: Children ? undefined : { value: Value, expiresMs: expiresMs > 0 ? expiresMs : Infinity },
     children: new Map(children.map(([name, child]) => [name, toNode(child)])),
