@@ -91,7 +91,7 @@ export class HttpCall extends BaseCall {
   }
 
   /** Called with the wire size of each message before the message is written. */
-  sending(bytes: number, content: unknown): void {
+  sending(bytes: number, content?: unknown): void {
     this.meter?.sent(bytes, content);
     if (this.isOpen) this.reservation?.markSending(bytes * RESPONSE_COPIES);
   }
