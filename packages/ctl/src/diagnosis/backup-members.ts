@@ -2,6 +2,7 @@
 import { type BackupMember, BackupState, type BackupStatus } from "@kvorum/proto";
 import { CLUSTER, type Finding, type Gap } from "./finding.ts";
 import { groupBy } from "./group-by.ts";
+import { isKnownOnlyByLinks } from "./liveness.ts";
 import { type ClusterState, type MemberState, responsiveMembers } from "./observations.ts";
 
 interface BackupView {
@@ -73,10 +74,14 @@ export function examineMembers(
   const isSettled = status.state === BackupState.RESTORABLE;
   const candidates: Candidate[] = [];
   const eligible = state.members.filter(({ isReadReplica }) => !isReadReplica);
-  for (const { name, status: response, relayed, about = relayed?.about } of eligible) {
+  for (const member of eligible) {
+    const { name, status: response, relayed, about = relayed?.about } = member;
     const own = about?.backup?.member;
-    if ("missing" in response && relayed === undefined) addUnknown(name, response.missing);
-    else if (about === undefined || /^0\.[123]\./.test(about.version)) {
+    if ("missing" in response && relayed === undefined) {
+      if (isKnownOnlyByLinks(member, state))
+        results.push({ where: name, reason: response.missing });
+      else addUnknown(name, response.missing);
+    } else if (about === undefined || /^0\.[123]\./.test(about.version)) {
       results.push({ where: name, reason: "its release does not report its backup settings" });
     } else if (own === undefined) results.push(withoutLocation(name, status));
     else {

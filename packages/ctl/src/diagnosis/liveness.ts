@@ -49,8 +49,9 @@ export function canRelayReports(reports: readonly (MemberDetails | undefined)[])
   );
 }
 
-/** Reports whether a member that responds is connected to `member` in both directions, by its report or its metrics. */
-export function isConnected({ id }: MemberState, state: ClusterState): boolean {
+/** Reports whether a peer is connected to `member`, in a cluster that is too old to offer better evidence. */
+export function isKnownOnlyByLinks({ id }: MemberState, state: ClusterState): boolean {
+  if (canRelayReports(responsiveMembers(state).map(([{ about }]) => about))) return false;
   return responsiveMembers(state)
     .flatMap(([{ links }]) => valueOf(links) ?? [])
     .some((link) => link.id === hexId(id) && link.canSend && link.canReceive);

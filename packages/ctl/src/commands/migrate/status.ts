@@ -31,7 +31,10 @@ const unpromoted: Check = {
       })),
 };
 
-function getPhase(state: ClusterState): { readonly phase: string; readonly text: string } {
+function getPhase(
+  state: ClusterState,
+  isSafe: boolean,
+): { readonly phase: string; readonly text: string } {
   const etcd = listEtcdMembers(state).map(({ name }) => sanitize(name));
   const isAnyDown = state.members.some(({ status }) => "missing" in status);
   if (!isMigrating(state)) {
@@ -48,7 +51,9 @@ function getPhase(state: ClusterState): { readonly phase: string; readonly text:
   if (etcd.length === 0 && !isAnyDown) {
     return {
       phase: "converted",
-      text: "All members run Kvorum, and etcd members can still join. To end that: kvorumctl migrate finalize",
+      text: !isSafe
+        ? "All listed members run Kvorum. Resolve the following before you finalize."
+        : "All members run Kvorum, and etcd members can still join. To end that: kvorumctl migrate finalize",
     };
   }
   const isShadowOnly = state.members.every(({ about }) => about?.migration?.isShadow !== false);
@@ -69,7 +74,7 @@ export const migrateStatus: Command = async (context) => {
   const diagnosis = diagnose(state, [...QUICK_CHECKS, unpromoted]);
   const isSafe = listUnsafe(diagnosis).length === 0;
   const lag = applyLagByMember(state);
-  const { phase, text } = getPhase(state);
+  const { phase, text } = getPhase(state, isSafe);
   const toJson = ({ member, role, release }: MemberRow) => ({
     name: member.name,
     id: hexId(member.id),

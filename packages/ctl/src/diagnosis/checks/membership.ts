@@ -14,8 +14,7 @@ import { shellQuote } from "../../io/shell-quote.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { compareSteps, isAutoJoinCluster, rebuildStep } from "../data-advice.ts";
 import {
-  canRelayReports,
-  isConnected,
+  isKnownOnlyByLinks,
   isHeardByPeers,
   isInOtherCluster,
   isPresumedRunning,
@@ -103,8 +102,7 @@ function examineMember(member: MemberState, state: ClusterState): (Finding | Gap
 
 /** For a member that is too old to have its report relayed, the word of its peers is all the evidence there can be. */
 function describeHidden(member: MemberState, { missing }: Missing, state: ClusterState): Gap {
-  const reports = responsiveMembers(state).map(([{ about }]) => about);
-  return !canRelayReports(reports) && isConnected(member, state)
+  return isKnownOnlyByLinks(member, state)
     ? {
         where: member.name,
         reason: `${missing}; only its connection to its peers was checked`,

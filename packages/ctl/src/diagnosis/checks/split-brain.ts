@@ -1,6 +1,7 @@
 /** Detects members of one cluster that have separated into two clusters, usually after a rescue. */
 import type { RescueSummary } from "@kvorum/proto";
 import { hexId } from "../../printers/table-data.ts";
+import { shellQuote } from "../../io/shell-quote.ts";
 import { type Check, CLUSTER, type Finding } from "../finding.ts";
 import { groupBy } from "../group-by.ts";
 import type { ClusterState, Responder } from "../observations.ts";
@@ -141,7 +142,8 @@ function describeRivalRescues(rescues: readonly RescueSummary[]): Description {
 }
 
 function describeLeaders(contested: readonly Responder[], state: ClusterState): Description {
-  const sides = [...groupBy(contested, ({ status }) => hexId(status.leader))].map(([id, group]) => {
+  const groups = [...groupBy(contested, ({ status }) => hexId(status.leader))];
+  const sides = groups.map(([id, group]) => {
     const isRescued = group.some(({ about }) => about?.rescue?.own !== undefined);
     const endpoints = group.map(({ endpoint }) => endpoint).join(", ");
     return `${findName(id, state)} (${isRescued ? "rescued; " : ""}through ${endpoints})`;
@@ -150,7 +152,12 @@ function describeLeaders(contested: readonly Responder[], state: ClusterState): 
     problem: `split brain: ${sides.length} leaders are serving, so writes diverge: ${sides.join(" and ")}`,
     next: [
       'run "kvorumctl member list" against each side: a side that was rescued does not list the members of the other',
-      "choose one side, normally the rescued one, and stop the members of the other",
+      ...groups.map(
+        ([, [first]], i) =>
+          `kvorumctl snapshot save side${i + 1}.db --endpoints=${shellQuote(first!.endpoint)}`,
+      ),
+      ...groups.slice(1).map((_, i) => `kvorumctl diff side1.db side${i + 2}.db`),
+      "choose one side, after a rescue normally the rescued one, and stop the members of the other",
       KEEP_DATA,
     ],
   };
