@@ -7,7 +7,9 @@ import {
   SECURITY_DEFAULTS,
   type SecurityDetails,
 } from "@kvorum/proto";
+import { unstyled } from "../io/style.ts";
 import { CHECKS, diagnose, isHealthy, listUnsafe, QUICK_CHECKS } from "./diagnose.ts";
+import { diagnosisLines } from "./format-findings.ts";
 import { withNotes } from "./notes.ts";
 import type { MemberState } from "./observations.ts";
 import {
@@ -154,4 +156,17 @@ test("blocks are merged across members, and a long list is cut", () => {
   const { notes = [] } = withNotes(quick(...members), cluster(members));
   assert.equal(notes[0]?.text, "u0 is blocked on m1, m2 for another 1m");
   assert.equal(notes.at(-1)?.text, "20 more blocks are not shown");
+});
+
+test("a command in the reason of a waiting member is not wrapped", () => {
+  const command = `\`mv ${"/long/path ".repeat(10)}aside\``;
+  const waiting = {
+    ...down(3),
+    status: { missing: `run ${command}, then restart`, kind: "waiting" },
+  } as const;
+  assert.ok(
+    diagnosisLines(quick(member(1), member(2), waiting), unstyled).some((line) =>
+      line.includes(command),
+    ),
+  );
 });

@@ -26,7 +26,11 @@ function wrapWords(words: readonly string[], indent: string, first = ""): string
   return [...lines, line];
 }
 
-const wrapText = (text: string, indent: string): string[] => wrapWords(text.split(" "), indent);
+/** Members put commands in backticks, and a command must stay on one line to be pasted. */
+const WORD = /(?:`[^`]*`|[^ ])+/g;
+
+const wrapText = (text: string, indent: string): string[] =>
+  wrapWords(text.match(WORD) ?? [], indent);
 
 const TRAILING_COMMAND = /^(?:(.*?:) )?(kvorumctl .*)$/;
 

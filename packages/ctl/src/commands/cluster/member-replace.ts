@@ -206,20 +206,11 @@ export const memberReplace: Command = async (context) => {
   }
   report("", "If interrupted, resume with:", `  ${resume}`, "");
   const autoJoin = usesAutoJoin(members.map(({ response }) => response?.details));
-  const options = {
-    session,
-    view,
-    readMembers,
-    waits,
-    isForced,
-    autoJoin,
-    needsToken: printsResult,
-    report,
-    notify,
-  };
+  const options = { session, view, readMembers, waits, isForced, autoJoin, report, notify };
   // The token must not reach stderr, which scripts log, if stdout carries it.
   const printCommand = printsResult ? (): void => undefined : report;
-  const result = await new Replacer(replacement, { ...options, printCommand }).run();
+  const output = { printCommand, needsToken: printsResult };
+  const result = await new Replacer(replacement, { ...options, ...output }).run();
   const wasRemoved = findOldAndNew(members, replacement).old === undefined;
   if (wasRemoved && rotateCa !== undefined) notify(`Warning: ${rotateCa.message}`);
   if (printsResult) await printPlan(resultFields(result));

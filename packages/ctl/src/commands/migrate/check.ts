@@ -94,6 +94,12 @@ function mayHideV2Keys(member: MemberState): boolean {
     : stage === "write-only-skip-check";
 }
 
+function withV2Gaps({ findings, gaps }: Diagnosis, etcd: readonly MemberState[]): Diagnosis {
+  const gap = { check: "v2-keys", reason: "only the dry run finds stored v2 keys" };
+  const hidden = etcd.filter(mayHideV2Keys).map(({ name }) => ({ ...gap, where: name }));
+  return { findings, gaps: [...gaps, ...hidden] };
+}
+
 async function findV2Api({ state, read }: ObservedCluster): Promise<string[]> {
   const checks = listEtcdMembers(state).map(async (member) =>
     "value" in (await read(member, "/v2/members"))
@@ -167,6 +173,14 @@ function shadowCommand(
   );
 }
 
+function trialSteps(state: ClusterState, hasAuth: boolean, flags: readonly string[]): string[] {
+  if (state.members.some(isUnnamedLearner) || isMigrating(state)) return [];
+  return [
+    "To try Kvorum, start a shadow member on another host. Replace the words in capitals:",
+    ...shadowCommand(listEtcdMembers(state), hasAuth, flags).map((line) => `  ${line}`),
+  ];
+}
+
 function switchSteps(etcd: readonly MemberState[]): string[] {
   const isLeader = ({ id, status }: MemberState): number => Number(valueOf(status)?.leader === id);
   const order = etcd.toSorted((a, b) => isLeader(a) - isLeader(b)).map(({ name }) => name);
@@ -237,13 +251,7 @@ export const migrateCheck: Command = async (context) => {
   const canShadow = problems.length + unsafe.length === 0;
   if (canShadow) problems.push(...findVersionProblems(state, "voter"));
   const isReady = canShadow && problems.length === 0;
-  const trial =
-    state.members.some(isUnnamedLearner) || isMigrating(state)
-      ? []
-      : [
-          "To try Kvorum, start a shadow member on another host. Replace the words in capitals:",
-          ...shadowCommand(etcd, hasAuth === true, flags).map((line) => `  ${line}`),
-        ];
+  const trial = trialSteps(state, hasAuth === true, flags);
   const next = canShadow ? [...trial, ...(isReady ? switchSteps(etcd) : [])] : [];
   const members = responsiveMembers(state).map(
     ([member]) => `${member.name} (${formatRelease(member)})`,
@@ -263,15 +271,7 @@ export const migrateCheck: Command = async (context) => {
       ? [...notes.map((note) => `Note: ${note}`), "", ...verdictLines(etcd, isReady), ...next]
       : []),
   ];
-  const v2Gaps = etcd.filter(mayHideV2Keys).map(({ name }) => ({
-    check: "v2-keys",
-    where: name,
-    reason: "only the dry run finds stored v2 keys",
-  }));
-  const { findings, notChecked } = diagnosisJson({
-    ...diagnosis,
-    gaps: [...diagnosis.gaps, ...v2Gaps],
-  });
+  const { findings, notChecked } = diagnosisJson(withV2Gaps(diagnosis, etcd));
   const fields = {
     ready: isReady,
     members,
