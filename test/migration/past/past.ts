@@ -149,7 +149,8 @@ export class Past {
   }
 
   async setAlarm(action: "ACTIVATE" | "DEACTIVATE"): Promise<void> {
-    const memberID = await this.#mixed.idOf(this.#mixed.members[0]!);
+    // The alarm names no current member, because Kvorum clears its own once it has space.
+    const memberID = 1n;
     await this.#client.maintenance.alarm({
       action: AlarmRequest_AlarmAction[action],
       alarm: AlarmType.NOSPACE,

@@ -2,6 +2,7 @@
  * Compares what HashKV leaves out during a migration: users, roles, leases and members. A member cannot do this itself,
  * because etcd shows them only to clients. Nobody can read etcd's password hashes, so a member reports missing ones.
  */
+import type { Client } from "@kvorum/client";
 import { Auth, EtcdError, EtcdErrors, Permission } from "@kvorum/proto";
 import { hexId } from "../printers/table-data.ts";
 import type { Session } from "../session/session.ts";
@@ -16,13 +17,13 @@ const ROUNDS = 3;
 const CONCURRENT_READS = 32;
 const NAMES_SHOWN_MAX = 3;
 
-async function readRecords({ client, call }: Session, { endpoint }: MemberState): Promise<Records> {
+async function readRecords({ call }: Session, client: Client): Promise<Records> {
   const ask: typeof client.call = (method, request) =>
-    call((options) => client.call(method, request, { ...options, endpoint, retry: "repeatable" }));
+    call((options) => client.call(method, request, { ...options, retry: "repeatable" }));
   // This read is linearizable, so the member has caught up before it lists its leases.
-  const { members } = await call((options) => client.cluster.memberList({ ...options, endpoint }));
+  const { members } = await call((options) => client.cluster.memberList(options));
   const [{ leases }, { enabled, authRevision }, { users }, { roles }] = await Promise.all([
-    call((options) => client.lease.leases({ ...options, endpoint })),
+    call((options) => client.lease.leases(options)),
     ask(Auth.authStatus, {}),
     ask(Auth.userList, {}),
     ask(Auth.roleList, {}),
@@ -76,7 +77,7 @@ export async function findLastingDifferences(
 
 /** As with the hash, one reference that agrees is enough. */
 async function compareMember(
-  session: Session,
+  read: (member: MemberState) => Promise<Records>,
   member: MemberState,
   references: readonly MemberState[],
 ): Promise<Finding[]> {
@@ -85,7 +86,7 @@ async function compareMember(
   for (const reference of references) {
     try {
       const names = await findLastingDifferences(() =>
-        Promise.all([readRecords(session, member), readRecords(session, reference)]),
+        Promise.all([read(member), read(reference)]),
       );
       if (names.length === 0) return [];
       const more =
@@ -143,8 +144,14 @@ export async function compareRecords(session: Session, state: ClusterState): Pro
   const etcd = members.filter(({ about }) => about === undefined);
   const migrating = members.filter(({ about }) => about?.migration !== undefined);
   const references = etcd.length > 0 ? etcd : migrating.slice(0, 1);
+  // Each member gets its own client, and thus its own login, because etcd rejects a shadow member's tokens.
+  const clients = new Map(
+    members.map((member) => [member, session.createExtraClient({ endpoints: [member.endpoint] })]),
+  );
+  const read = (member: MemberState): Promise<Records> =>
+    readRecords(session, clients.get(member)!);
   const compared = migrating
     .filter((member) => !references.includes(member))
-    .map((member) => compareMember(session, member, references));
+    .map((member) => compareMember(read, member, references));
   return [...migrating.flatMap(findLostRecords), ...(await Promise.all(compared)).flat()];
 }
