@@ -23,8 +23,9 @@ test("an alarm fails every command, and keeps a shadow member from being promote
     await mixed
       .client(etcd)
       .maintenance.alarm({ action: 1, alarm: 1, memberID: await mixed.idOf(etcd) });
-    for (const command of [...COMMANDS, "migrate check"])
+    for (const command of [...COMMANDS, "migrate check"]) {
       await waitForFinding(ctl, /alarm NOSPACE/, command);
+    }
     assert.match(
       (await ctl.run(["migrate", "promote"])).stderr,
       /alarm NOSPACE.*nothing was changed/,
@@ -122,8 +123,9 @@ test("security settings, blocks and limits are reported until their advice is fo
   await isWell();
 
   writeFileSync(last.flags["client-crl-file"]!, crl(1));
-  for (const command of COMMANDS)
+  for (const command of COMMANDS) {
     await waitForFinding(ctl, /--client-crl-file differs.* copy the current file/, command);
+  }
   await ctl.out("status", "--skip=security");
   writeFileSync(last.flags["client-crl-file"]!, crl(2, 1));
   await isWell();

@@ -100,8 +100,9 @@ export class Operator {
     const own = /^(?:name|data-dir|.*-client-urls)$/;
     for (const flag of Object.keys(usual)) {
       const isPrinted = args.includes(`--${flag}`) && !own.test(flag);
-      if (isPrinted || (!this.autoJoin && flag.startsWith("initial-cluster")))
+      if (isPrinted || (!this.autoJoin && flag.startsWith("initial-cluster"))) {
         delete member.flags[flag];
+      }
     }
     member.command = [...launcher("kvorum"), ...args];
     await this.start(member);

@@ -114,8 +114,9 @@ const CHANGES: Scenarios = {
     const advice = await waitForFinding(ctl, /2 voters survive no loss/, "doctor");
     const member = await cluster.newMember("m3");
     operator.relist(member);
-    if (!autoJoin)
+    if (!autoJoin) {
       return operator.startAsPrinted(await operator.follow(advice, "member invite"), member);
+    }
     assert.match(unwrap(advice), /start one more member with --auto-join/);
     await operator.start(member);
   },

@@ -78,9 +78,9 @@ export function examineMembers(
     const { name, status: response, relayed, about = relayed?.about } = member;
     const own = about?.backup?.member;
     if ("missing" in response && relayed === undefined) {
-      if (isKnownOnlyByLinks(member, state))
+      if (isKnownOnlyByLinks(member, state)) {
         results.push({ where: name, reason: response.missing });
-      else addUnknown(name, response.missing);
+      } else addUnknown(name, response.missing);
     } else if (about === undefined || /^0\.[123]\./.test(about.version)) {
       results.push({ where: name, reason: "its release does not report its backup settings" });
     } else if (own === undefined) results.push(withoutLocation(name, status));

@@ -9,7 +9,6 @@ import type {
 } from "@kvorum/proto";
 import type { GoRejection } from "@kvorum/server/offline";
 import type { CallerCertificate } from "./caller-certificate.ts";
-import type { Finding } from "./finding.ts";
 import type { Metrics } from "./metrics.ts";
 import type { ClientName } from "./traffic/client-name.ts";
 import type { Load } from "./traffic/load.ts";
@@ -151,6 +150,14 @@ export interface Responder {
   readonly hasRivalLeader: boolean;
 }
 
+/** Critical if a member's records differ from etcd's, and a warning if they could not be compared. */
+export interface RecordFinding {
+  readonly where: string;
+  readonly severity: "critical" | "warning";
+  readonly problem: string;
+  readonly next: readonly string[];
+}
+
 export interface ClusterState {
   /** The local time in Unix milliseconds. */
   readonly now: number;
@@ -165,7 +172,7 @@ export interface ClusterState {
     readonly responds?: true;
   }[];
   /** The result of comparing users, roles and leases with etcd's. Polling commands omit it, because etcd logs those reads. */
-  readonly recordFindings?: readonly Finding[];
+  readonly recordFindings?: readonly RecordFinding[];
   readonly responders?: readonly Responder[];
   /** True if auth is enabled. This field and the following ones are collected only by `doctor`. */
   readonly isAuthEnabled: Observation<boolean>;
