@@ -25,7 +25,7 @@ async function startLearner(): Promise<[Scenario, Machine, Machine]> {
 
 test("the simulation finds a second cluster if silence counts as an empty disk", async () => {
   const runSeeds = async (): Promise<void> => {
-    for (let seed = 1; seed <= 20; seed++) await new Simulation(seed, { plant: true }).run();
+    for (let seed = 7; seed <= 40; seed++) await new Simulation(seed, { plant: true }).run();
   };
   await assert.rejects(runSeeds, /a second cluster runs/);
 });

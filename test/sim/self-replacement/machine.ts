@@ -184,7 +184,9 @@ export class Machine {
             if (!clock.isAlive) return;
             network.detach(this.identity!.memberId);
             this.#process!.isServing = false;
-            void this.#process!.autoJoin.onRemoved();
+            const { autoJoin } = this.#process!;
+            if (this.sim?.member !== undefined) void autoJoin.onRemoved();
+            else autoJoin.onStoppedEarly(() => defaults.onStopped(undefined));
           },
           connect: (identity, host) => {
             this.identity = identity;

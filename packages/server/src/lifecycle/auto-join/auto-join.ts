@@ -82,6 +82,8 @@ function throwNoData(): never {
 export class AutoJoin {
   readonly #options: AutoJoinOptions;
   readonly #pending: PendingWork;
+  /** Set if the member has stopped before its start returned. */
+  #onStarted: ((member: Member) => void) | undefined;
   #applicant: Applicant | undefined;
   #member: JoinableMember | undefined;
   #admission: Admission | undefined;
@@ -115,7 +117,17 @@ export class AutoJoin {
     }
     this.#member = member;
     this.#applicant = undefined;
-    return member;
+    if (this.#onStarted === undefined) return member;
+    this.#onStarted(member);
+    return new Promise(() => {});
+  }
+
+  /**
+   * Call if the member stops without a failure before `start` has resolved, which it then never does. The initial
+   * corruption check can take that long. `exit` is called unless the member was removed.
+   */
+  onStoppedEarly(exit: () => void): void {
+    this.#onStarted = ({ isRemoved }) => (isRemoved ? void this.onRemoved() : exit());
   }
 
   /** Call after `start`. Resolves once the member may serve clients. */
