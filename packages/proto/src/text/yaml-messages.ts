@@ -19,7 +19,7 @@ export const UNUSED_ANCHOR =
 export const DROPPED_COMMENT =
   'the text from "#" is read as a comment; if it is part of the value, put the value in quotes, and otherwise start the comment with two spaces and "# "';
 const UNKNOWN_TAG =
-  'the word that starts with "!" is read as a tag, which is not supported; put the value in quotes, or remove the tag';
+  'the word that starts with "!" is read as a tag, which is not supported; if it is part of the value, put the value in quotes';
 const EMPTY_BLOCK =
   '"|" or ">" starts a block of text, but none follows; put the value in quotes, or write "" for an empty one';
 

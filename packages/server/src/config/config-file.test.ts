@@ -141,7 +141,7 @@ peer-transport-security:
 });
 
 test("configuration file: an error or a warning never quotes a secret", () => {
-  const lost = ["!secret", "!!secret", "!secret a", "[!secret a]", "&secret", ">5"];
+  const lost = ["!secret", "!!secret", "[!secret ]", "&secret", ">5"];
   for (const value of [
     ...lost,
     "*secret",
@@ -157,7 +157,7 @@ test("configuration file: an error or a warning never quotes a secret", () => {
       value,
     );
   }
-  for (const value of ["a #secret", "#secret", "&secret a"]) {
+  for (const value of ["a #secret", "#secret", "&secret a", "!secret a", '!secret "a"']) {
     const notices = JSON.stringify(apply(`name: a # b\ninitial-cluster-token: ${value}`).notices);
     assert.match(notices, /^\[\{"msg":"[^}]*part of the value[^}]*"c.yml:2"[^}]*\}\]$/, value);
     assert.doesNotMatch(notices, /secret/);

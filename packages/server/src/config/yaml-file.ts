@@ -129,15 +129,17 @@ class YamlReader {
     return isPlain && node.anchor !== undefined && !this.#text.includes(`*${node.anchor}`);
   }
 
+  /** A tag before a value causes only a warning, so that a member keeps starting on a file that etcd accepts. */
   #describeLost(node: Node): string | undefined {
-    const isEmpty = this.#yaml.isScalar(node) && node.source === "";
-    return isEmpty && this.#hasUnusedAnchor(node)
-      ? UNUSED_ANCHOR
-      : describeLostValue(node, this.#text);
+    const isEmpty =
+      this.#yaml.isScalar(node) && node.source === "" && !node.type?.startsWith("QUOTE");
+    if (!isEmpty) return undefined;
+    return this.#hasUnusedAnchor(node) ? UNUSED_ANCHOR : describeLostValue(node, this.#text);
   }
 
   #describeDropped(node: Node): string | undefined {
-    return this.#hasUnusedAnchor(node) ? UNUSED_ANCHOR : describeDroppedText(node);
+    if (this.#hasUnusedAnchor(node)) return UNUSED_ANCHOR;
+    return describeLostValue(node, this.#text) ?? describeDroppedText(node);
   }
 
   /** A map's own entries take precedence over those merged into it (`<<: *other`). */

@@ -100,7 +100,7 @@ test("client list names the members that responded but lack a block", () => {
 test("limit list takes the limits from the most current member, and the counts from all", () => {
   const state = (user: string, rejected: number) => ({
     limit: Limit.create({ target: { user, prefix: Buffer.of() }, bytesPerSecond: 2 ** 20 }),
-    ...{ rejected, delayed: 0, reported: 0 },
+    ...{ rejected, delayed: 0, reported: 0, rejecting: false },
   });
   const report = limitListReport([
     answer("m1", LimitListResponse.create({ limits: [state("old", 1), state("batch", 2)] }), 7),
