@@ -118,12 +118,16 @@ export function findLostRecords({ name: where, about }: MemberState): Finding[] 
   const findings: Finding[] = [];
   if (emptyPasswords !== undefined) {
     const problem = `has no password for ${emptyPasswords} of its users, and rejects their logins`;
-    const next = ["its log names them when it starts; for each: kvorumctl user passwd NAME"];
+    const next = [
+      "its log names them when it starts; for each: kvorumctl user passwd NAME",
+      "if a user should have none, delete it, and add it again with --no-password",
+    ];
     findings.push({ where, severity: "critical", problem, next });
   }
   if (hasV2Keys === true) {
     const next = [
       "its log names them: copy them to the v3 API, and delete them through an etcd member",
+      "if this finding stays once they are deleted, restart this member",
     ];
     findings.push({
       where,

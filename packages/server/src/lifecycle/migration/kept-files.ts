@@ -1,7 +1,7 @@
 /** etcd's database and log, which a conversion keeps beside Kvorum's. They hold every value of that time. */
 import { tryStat } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
-import { KEPT } from "./adopt/layout.ts";
+import { GUARD, KEPT } from "./adopt/layout.ts";
 
 export class KeptFiles {
   /** The directories that existed at the latest `refresh`. */
@@ -25,19 +25,23 @@ export class KeptFiles {
   async remove(): Promise<readonly string[]> {
     const paths = await this.refresh();
     for (const path of paths) {
-      await this.#fs.remove(path);
+      // The directory's own guard identifies it, so it must outlast the files if the removal is interrupted.
+      for (const name of await this.#fs.readdir(path)) {
+        const isEtcds = name === "snap" || name.endsWith(".wal");
+        if (isEtcds && name !== GUARD) await this.#fs.remove(`${path}/${name}`);
+      }
+      await this.#fs.syncDirectory(path);
+      await this.#fs.remove(`${path}/${GUARD}`);
+      if ((await this.#fs.readdir(path)).length === 0) await this.#fs.remove(path);
       await this.#fs.syncDirectory(path.slice(0, -KEPT.length - 1));
     }
     this.paths = [];
     return paths;
   }
 
-  /** A WAL directory at the root of a volume may contain something else of this name, even the data directory. */
+  /** A WAL directory at the root of a volume may contain another program's directory of this name. */
   async #isKept(path: string): Promise<boolean> {
     if ((await tryStat(this.#fs, path))?.kind !== "directory") return false;
-    const names = await this.#fs.readdir(path);
-    return (
-      !names.includes("member") && names.some((name) => name === "snap" || name.endsWith(".wal"))
-    );
+    return (await this.#fs.readdir(path)).includes(path === this.#candidates[0] ? "snap" : GUARD);
   }
 }
