@@ -266,6 +266,9 @@ export class Daemon {
   #onMemberStopped(failure: Error | undefined): void {
     const { onStopped } = this.#options;
     const [member, autoJoin] = [this.#member, this.#autoJoin];
+    if (failure === undefined && member === undefined && autoJoin !== undefined) {
+      return autoJoin.onStoppedEarly(() => onStopped(undefined));
+    }
     const isRemoved = failure === undefined && member?.isRemoved === true;
     if (!isRemoved || autoJoin === undefined) return onStopped(failure);
     void autoJoin.onRemoved();

@@ -233,7 +233,7 @@ function checkNotAddedElsewhere(
 ): void {
   const self = remote.members.find(({ peerURLs }) => areSameUrls(peerURLs, local.peerURLs));
   const isSame = remote.clusterId === state.clusterId && self?.id === state.memberId;
-  if (self === undefined || isSame) return;
+  if (self === undefined || hasStarted(self) || isSame) return;
   const running = remote.members.filter(hasStarted).map(({ name }) => name);
   if (running.length === 0) return;
   throw new StartError(
