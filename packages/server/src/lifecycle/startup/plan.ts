@@ -72,8 +72,9 @@ function choosePlan(config: Config, { directory, peers, source }: Observation): 
 
 /** Otherwise the peers may be running, and this process may be on the wrong network. */
 function checkAnyHostResponds(peers: readonly PeerState[]): void {
-  if (peers.length === 0 || peers.some((peer) => peer.kind !== "absent" || !peer.isUnreachable))
+  if (peers.length === 0 || peers.some((peer) => peer.kind !== "absent" || !peer.isUnreachable)) {
     return;
+  }
   throw new StartError(
     `no other member's host can be reached (${listFailures(peers)}): check the network and DNS, or start one of them`,
   );

@@ -131,8 +131,9 @@ export async function observeBootstrap(
   const remotes = await ask(members.filter((member) => member !== local));
   const lists = remotes.map((one) => one.members).filter(({ length }) => length === members.length);
   const isExact = lists.some((list) => list.every(({ peerURLs }) => findByUrls(members, peerURLs)));
-  if (isNew || settings.memberId !== undefined || isExact || lists.length === 0)
+  if (isNew || settings.memberId !== undefined || isExact || lists.length === 0) {
     return { initial, remotes };
+  }
   const urls = [...members, ...lists.flat()].flatMap(({ peerURLs }) => peerURLs);
   return { initial, remotes, resolved: await resolveUrls(urls, settings) };
 }
