@@ -66,8 +66,9 @@ describe("a takeover", { skip: await findSkipReason("3.7") }, () => {
       for (const member of others) await mixed.adopt(member);
       await etcd!.stop();
       const { kv } = mixed.client(await mixed.leader());
-      for (let batch = 0; batch < 80; batch++)
+      for (let batch = 0; batch < 80; batch++) {
         await Promise.all(Array.from({ length: 200 }, () => kv.put({ key: "a" })));
+      }
       await etcd!.start();
       await mixed.client(etcd!).kv.put({ key: "b" });
       await mixed.checkHashes();

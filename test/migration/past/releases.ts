@@ -39,11 +39,13 @@ async function find34(): Promise<Release> {
       const directory = makeTempDir("etcd-packages");
       await run("apt-get", ["download", "etcd-client", "etcd-server"], directory);
       mkdirSync(CACHE, { recursive: true });
-      for (const name of readdirSync(directory).sort())
+      for (const name of readdirSync(directory).sort()) {
         await run("dpkg-deb", ["-x", name, CACHE], directory);
+      }
     }
-    if (!(await run(server, ["--version"])).includes("Version: 3.4."))
+    if (!(await run(server, ["--version"])).includes("Version: 3.4.")) {
       throw new Error(`${server} is another version`);
+    }
     return { server, utility };
   } catch (error) {
     throw new Unavailable(`no etcd 3.4 (${(error as Error).message}): set ETCD34 and ETCDCTL34`);

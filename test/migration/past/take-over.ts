@@ -63,11 +63,12 @@ async function dryRun(mixed: MixedCluster, member: Member) {
   const done = new AbortController();
   const writer = (async () => {
     // An alarm rejects the puts, but they still enter the log.
-    while (!done.signal.aborted)
+    while (!done.signal.aborted) {
       await mixed
         .client(member)
         .kv.put({ key: "busy" })
         .catch(() => undefined);
+    }
   })();
   try {
     const { code, stdout, stderr } = await runCommand(
@@ -107,8 +108,9 @@ async function convert(mixed: MixedCluster, member: Member, isKilled: boolean): 
   if (isKilled) await member.kill();
   await mixed.adopt(member);
   mixed.closeClients();
-  for (const each of mixed.running)
+  for (const each of mixed.running) {
     assert.deepEqual(await waitForState(mixed, each), before, each.name);
+  }
 }
 
 async function promoteShadow(mixed: MixedCluster): Promise<void> {

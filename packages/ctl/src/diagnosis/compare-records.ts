@@ -29,8 +29,9 @@ async function readRecords({ call }: Session, client: Client): Promise<Records> 
     ask(Auth.roleList, {}),
   ]);
   const records = new Map<string, string>();
-  for (const { ID, peerURLs, isLearner } of members)
+  for (const { ID, peerURLs, isLearner } of members) {
     records.set(`member ${hexId(ID)}`, `${peerURLs.toSorted().join()} ${isLearner}`);
+  }
   for (const { ID } of leases) records.set(`lease ${hexId(ID)}`, "");
   const reads = [
     ...users.map((name) => async () => {
@@ -46,8 +47,9 @@ async function readRecords({ call }: Session, client: Client): Promise<Records> 
       records.set(`role ${role}`, role === "root" ? "" : encoded.sort().join());
     }),
   ];
-  while (reads.length > 0)
+  while (reads.length > 0) {
     await Promise.all(reads.splice(0, CONCURRENT_READS).map((read) => read().catch(ignoreDeleted)));
+  }
   return records.set("auth status", `${enabled} ${authRevision}`);
 }
 
@@ -147,15 +149,20 @@ export async function compareRecords(session: Session, state: ClusterState): Pro
     .filter(({ isLearner, about }) => !isLearner || about?.migration?.isShadow === true);
   const etcd = members.filter(({ about }) => about === undefined);
   const migrating = members.filter(({ about }) => about?.migration !== undefined);
-  const references = etcd.length > 0 ? etcd : migrating.slice(0, 1);
   // Each member gets its own client, and thus its own login, because etcd rejects a shadow member's tokens.
   const clients = new Map(
     members.map((member) => [member, session.createExtraClient({ endpoints: [member.endpoint] })]),
   );
   const read = (member: MemberState): Promise<Records> =>
     readRecords(session, clients.get(member)!);
-  const compared = migrating
-    .filter((member) => !references.includes(member))
-    .map((member) => compareMember(read, member, references));
-  return [...migrating.flatMap(findLostRecords), ...(await Promise.all(compared)).flat()];
+  let findings: Finding[] = [];
+  // A Kvorum member from which most others differ is itself the one to report, so the next one becomes the reference.
+  for (const references of etcd.length > 0 ? [etcd] : migrating.map((member) => [member])) {
+    const others = migrating.filter((member) => !references.includes(member));
+    findings = (
+      await Promise.all(others.map((member) => compareMember(read, member, references)))
+    ).flat();
+    if (findings.length <= migrating.length / 2) break;
+  }
+  return [...migrating.flatMap(findLostRecords), ...findings];
 }

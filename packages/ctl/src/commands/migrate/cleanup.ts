@@ -28,8 +28,9 @@ async function cleanUp(
   { id, name, endpoint, status }: MemberState,
 ): Promise<Outcome> {
   const outcome = { id: hexId(id), name, removed: [], error: "" };
-  if ("missing" in status)
+  if ("missing" in status) {
     return { ...outcome, error: `does not respond (${status.missing}): start it` };
+  }
   try {
     const { header, removed } = await client.call(
       Migration.cleanup,
@@ -62,8 +63,9 @@ export const migrateCleanup: Command = async (context) => {
   await session.checkWritable();
   if (!context.flags.bool("yes")) {
     requireInteractive(context.io);
-    if (!(await promptYesNo(context.io, PROMPT)))
+    if (!(await promptYesNo(context.io, PROMPT))) {
       throw new CtlError(ExitCode.interrupted, "nothing was changed");
+    }
   }
   const members = await Promise.all(state.members.map((member) => cleanUp(session, member)));
   const rows = members.map(({ name, removed, error }) =>

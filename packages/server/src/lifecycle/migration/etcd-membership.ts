@@ -62,8 +62,9 @@ export function replayMembership(
     }
     if (isPromote) return update(id, { isLearner: false });
     const others = [...members.values()].filter((other) => other.id !== id);
-    if (others.some(({ peerURLs }) => peerURLs.some((url) => member.peerURLs.includes(url))))
+    if (others.some(({ peerURLs }) => peerURLs.some((url) => member.peerURLs.includes(url)))) {
       return;
+    }
     if (kind === "update") return update(id, { peerURLs: member.peerURLs });
     const isFull = others.filter(({ isLearner }) => isLearner).length >= learnersMax(id);
     if (!members.has(id) && !(member.isLearner && isFull)) members.set(id, member);
@@ -74,8 +75,9 @@ export function replayMembership(
       const { request } = decodeRaftRequest(data);
       if (request?.kind !== "clusterMemberAttrSet") continue;
       const { memberID, memberAttributes: attributes } = request.message;
-      if (attributes)
+      if (attributes) {
         update(memberID, { name: attributes.name, clientURLs: attributes.clientUrls });
+      }
     }
   }
   return {

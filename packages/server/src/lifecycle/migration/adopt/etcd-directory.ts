@@ -205,8 +205,9 @@ async function readOnce(
   const snapshots = log.snapshots.filter(({ index }) => index > 0 && index <= hardState.commit);
   const snapshot = snapshots.at(-1);
   if (snapshot !== undefined) {
-    if (snapshot.index > header.index)
+    if (snapshot.index > header.index) {
       [databasePath, header] = await findNewerDatabase(fs, snapDir, snapshot.index);
+    }
     dropReplaced(log, snapshot);
   }
   const { index, term } =
