@@ -39,8 +39,9 @@ export function parsePage(page: string): Step[] {
       return [{ line, host: "", command: body, shown }];
     }
     if (language !== "console") return [];
-    if (body.search(PROMPT) !== 0)
+    if (body.search(PROMPT) !== 0) {
       throw new Error(`line ${line}: the block starts without a prompt`);
+    }
     const start = offsetOf("body")!;
     return [...body.matchAll(PROMPT)].map((prompt) => {
       const [, host = "", command = "", text = ""] = prompt;

@@ -98,8 +98,9 @@ const isEmptyBlock = ({ type, source }: YamlNode): boolean =>
 /** Returns an error if the value would be lost, as `!pass` and `>5` are. `text` is what the node was parsed from. */
 export function describeLostValue(node: YamlNode, text: string): string | undefined {
   const { tag, type, source, range } = node;
-  if (isEmptyBlock(node) && /^.[+-]?\d/.test(text.slice(range?.[0], range?.[1])))
+  if (isEmptyBlock(node) && /^.[+-]?\d/.test(text.slice(range?.[0], range?.[1]))) {
     return EMPTY_BLOCK;
+  }
   // Some emitters put the non-specific tag "!" before quoted strings.
   if (tag === undefined || (tag === "!" && type !== "PLAIN")) return undefined;
   const [standard, nonEmptyType] = STANDARD_TAG.exec(tag) ?? [];
