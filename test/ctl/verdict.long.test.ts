@@ -17,8 +17,14 @@ const COMMANDS = ["status", "doctor", "migrate status"];
 test("an alarm fails every command, and keeps a shadow member from being promoted", { skip }, () =>
   withCluster({}, async (mixed) => {
     const etcd = mixed.members[0]!;
+    const add = () =>
+      mixed.ctl().out("member", "add", "x", "--learner", "--peer-urls=http://127.0.0.1:1");
+    await waitFor(add, "a learner that never starts", WAIT);
+    const abandoned = await waitForFinding(mixed.ctl(), /has not started/, "migrate check");
+    await mixed.ctl().out(...(await findCommand(abandoned, "kvorumctl member remove")).slice(1));
     const ctl = mixed.ctl(await mixed.startShadow());
     await mixed.waitUntilHealthy();
+    await mixed.ctl(etcd).out("migrate", "check");
     assert.match(await ctl.out("migrate", "check"), /kvorum --adopt-etcd-data --dry-run/);
     await mixed
       .client(etcd)

@@ -108,7 +108,7 @@ const ADVISORY_CHECKS: ReadonlySet<string> = new Set(
 
 /** True if no member should be stopped, converted or promoted until this finding of `QUICK_CHECKS` is resolved. */
 export function isUnsafe({ check, severity, isAdvisory }: Diagnosis["findings"][number]): boolean {
-  return severity === "critical" || !(isAdvisory === true || ADVISORY_CHECKS.has(check));
+  return isAdvisory !== true && (severity === "critical" || !ADVISORY_CHECKS.has(check));
 }
 
 /** Returns the reasons not to stop, convert or promote a member now. It does not judge the quorum that would remain. */

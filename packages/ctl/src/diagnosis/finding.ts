@@ -9,7 +9,7 @@ export interface Finding {
   /** Critical means that clients are affected, or will be after the next failure. */
   readonly severity: Severity;
   readonly problem: string;
-  /** Marks a warning that is no reason to postpone stopping, converting or promoting a member. */
+  /** Marks a finding that is no reason to postpone stopping, converting or promoting a member. */
   readonly isAdvisory?: boolean;
   /** The start time in Unix milliseconds, if known. */
   readonly since?: number | undefined;

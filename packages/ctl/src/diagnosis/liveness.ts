@@ -50,8 +50,15 @@ export function canRelayReports(reports: readonly (MemberDetails | undefined)[])
 }
 
 /** Reports whether a peer is connected to `member`, in a cluster that is too old to offer better evidence. */
-export function isKnownOnlyByLinks({ id }: MemberState, state: ClusterState): boolean {
-  if (canRelayReports(responsiveMembers(state).map(([{ about }]) => about))) return false;
+export function isKnownOnlyByLinks(member: MemberState, state: ClusterState): boolean {
+  return (
+    !canRelayReports(responsiveMembers(state).map(([{ about }]) => about)) &&
+    isConnected(member, state)
+  );
+}
+
+/** Unlike `isHeardByPeers`, this needs both directions, and also accepts etcd's metrics. */
+export function isConnected({ id }: MemberState, state: ClusterState): boolean {
   return responsiveMembers(state)
     .flatMap(([{ links }]) => valueOf(links) ?? [])
     .some((link) => link.id === hexId(id) && link.canSend && link.canReceive);

@@ -54,9 +54,10 @@ export function getSecurityDetails(
   const { clientTls, peerTls, flags } = config;
   const client = describeTrust(clients, clientTls);
   const peer = describeTrust(peers, peerTls);
+  // A CA file makes the certificate mandatory, but only the flag makes its common name a user.
+  const clientCertAuth = clientTls.clientCertAuth ? "true" : "true, but only through the CA file";
   return {
-    // A CA file makes the certificate mandatory, whatever the flag says.
-    "client-cert-auth": String(client.cas !== NONE),
+    "client-cert-auth": client.cas === NONE ? "false" : clientCertAuth,
     "peer-client-cert-auth": String(peer.cas !== NONE),
     ...(client.cas !== NONE && {
       "trusted-ca-file": client.cas,

@@ -22,6 +22,7 @@ import {
   gapLines,
   sanitize,
 } from "../../diagnosis/format-findings.ts";
+import { isConnected } from "../../diagnosis/liveness.ts";
 import {
   type ClusterState,
   formatRelease,
@@ -53,7 +54,9 @@ const REPORTED_GAPS: ReadonlySet<string> = new Set([
 
 /** With `doctor`'s observations, the checks of `status` also yield all of `doctor`'s critical findings. */
 function diagnoseCluster(state: ClusterState): Diagnosis {
-  const shadows = state.members.filter(isUnnamedLearner).map(({ name }) => name);
+  const shadows = state.members
+    .filter((member) => isUnnamedLearner(member) && isConnected(member, state))
+    .map(({ name }) => name);
   const findings = diagnose(state, QUICK_CHECKS).findings.filter(
     ({ check, where, severity }) =>
       check !== "down" || severity === "critical" || !shadows.includes(where),

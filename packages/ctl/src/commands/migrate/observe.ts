@@ -59,10 +59,9 @@ export async function observeCluster(
   return { session, state, read };
 }
 
-/** Throws if `status` finds the cluster unsafe. Backups are exempt, because voters make none until the migration ends. */
+/** Throws if `status` finds the cluster unsafe. */
 export function requireSafe({ state }: ObservedCluster): void {
-  const checks = QUICK_CHECKS.filter(({ name }) => name !== "archive");
-  const [reason] = listUnsafe(diagnose(state, checks));
+  const [reason] = listUnsafe(diagnose(state, QUICK_CHECKS));
   if (reason === undefined) return;
   throw new CtlError(
     ExitCode.error,

@@ -5,7 +5,12 @@ import { applyLagByMember } from "../../diagnosis/checks/membership.ts";
 import { listEtcdMembers } from "../../diagnosis/checks/migration.ts";
 import { diagnose, isHealthy, listUnsafe, QUICK_CHECKS } from "../../diagnosis/diagnose.ts";
 import type { Check } from "../../diagnosis/finding.ts";
-import { diagnosisJson, diagnosisLines, sanitize } from "../../diagnosis/format-findings.ts";
+import {
+  diagnosisJson,
+  diagnosisLines,
+  gapLines,
+  sanitize,
+} from "../../diagnosis/format-findings.ts";
 import { type MemberRow, memberRows } from "../../diagnosis/member-rows.ts";
 import { type ClusterState, isMigrating, valueOf } from "../../diagnosis/observations.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -73,6 +78,7 @@ export const migrateStatus: Command = async (context) => {
   const { state } = await observeCluster(context);
   const diagnosis = diagnose(state, [...QUICK_CHECKS, unpromoted]);
   const isSafe = listUnsafe(diagnosis).length === 0;
+  const securityGaps = diagnosis.gaps.filter(({ check }) => check === "security");
   const lag = applyLagByMember(state);
   const { phase, text } = getPhase(state, isSafe);
   const toJson = ({ member, role, release }: MemberRow) => ({
@@ -101,7 +107,9 @@ export const migrateStatus: Command = async (context) => {
       ),
       "",
       text,
-      ...(isSafe && isHealthy(diagnosis) ? [] : diagnosisLines(diagnosis, style)),
+      ...(isSafe && isHealthy(diagnosis)
+        ? gapLines({ gaps: securityGaps }, style)
+        : diagnosisLines(diagnosis, style)),
     ],
     table: () => ({ header: HEADER, rows }),
     json: () => ({ phase, ...diagnosisJson(diagnosis), healthy: isSafe, members }),

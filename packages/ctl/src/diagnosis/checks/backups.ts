@@ -7,6 +7,7 @@ import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
 import { processStartTime } from "../metrics.ts";
 import {
   type ClusterState,
+  isMigrating,
   type MemberState,
   responsiveMembers,
   valueOf,
@@ -34,7 +35,10 @@ export const archive: Check = {
   examine: (state) => {
     const status = findBackupStatus(state);
     if (status === undefined) return [];
-    return [...examineArchive(status, state.now), ...examineMembers(state, status)];
+    const results = [...examineArchive(status, state.now), ...examineMembers(state, status)];
+    // Voters begin to archive when the migration is finalized, so this must not hold it up.
+    const awaitsFinalize = isMigrating(state) && status.state === BackupState.WAITING;
+    return awaitsFinalize ? results.map((result) => ({ ...result, isAdvisory: true })) : results;
   },
 };
 

@@ -182,8 +182,13 @@ function describeUnstarted(
     ? "--auto-join, like the other members"
     : "the settings that were printed when it was added";
   const start = `otherwise start it with ${settings}`;
+  const abandon = mayBeShadow
+    ? [`if it will never start: kvorumctl member remove ${hexId(id)}`]
+    : [];
   // A learner does not count toward the quorum, and `member replace` may be waiting for it.
-  if (isLearner) return { severity: "warning", problem, next: [...shadow, checkLog, start] };
+  if (isLearner) {
+    return { severity: "warning", problem, next: [...shadow, checkLog, start, ...abandon] };
+  }
   return {
     problem,
     next: [checkLog, `${start}, or remove it:`, `kvorumctl member remove ${hexId(id)}`],

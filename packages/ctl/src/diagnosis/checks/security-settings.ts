@@ -34,7 +34,7 @@ const usesTls = (urls: readonly string[]): boolean =>
 function simplify(name: SecuritySetting, value: string): string {
   const fallback = SECURITY_DEFAULTS[name];
   if (value === "" || value === fallback) return fallback;
-  if (fallback === "false") return String(/^(?:1|t|true)$/i.test(value));
+  if (fallback === "false") return String(/^(?:1|t|true)\b/i.test(value));
   return fallback === "none" ? "set" : value.split(",")[0]!;
 }
 
