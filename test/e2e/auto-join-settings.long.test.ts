@@ -135,6 +135,12 @@ test("a successor gets the shared flags, every member's CRL and its own audit lo
   await startAll([c]);
   await putAs(c, revoked[0]!);
   await assertAudits(cluster, c, "again");
+
+  const [d] = await cluster.list("d");
+  await startAll([d]);
+  assert.ok(
+    members.some((member) => readFileSync(auditPath(member), "utf8").includes('"member":"d"')),
+  );
 });
 
 test("saved settings apply after an initial restore, and when a volume appears under a waiting member", async (t) => {

@@ -33,6 +33,18 @@ test("members of release 0.4.0 admit this release, and the reverse", async (t) =
     cluster.client([b]).kv.put({ key: "k", value: "x".repeat(20_000) }),
     /too large/,
   );
+  // Among members of 0.4.0, it finds its settings in the data that it receives.
+  await a.stop();
+  a.command = old.command;
+  await startAll([a]);
+  await loseDisks([b]);
+  b.command = current;
+  await startAll([b]);
+  assert.ok(b.hasLogged("inheriting no settings"));
+  await assert.rejects(
+    cluster.client([b]).kv.put({ key: "k", value: "x".repeat(20_000) }),
+    /too large/,
+  );
   const listed = await cluster.client().cluster.memberList();
   assert.deepEqual(
     listed.members.map(({ isLearner }) => isLearner),

@@ -79,14 +79,21 @@ export class InheritedSettings implements LocalSettings {
     for (const flag of CRL_FLAGS) crls[flag] = await readCrls(this.#env.fs, config.flags[flag]);
     return {
       flags: Object.fromEntries(config.shared.map(({ flag, value }) => [flag, value])),
-      neededFlags: [...fileFlags(config), ...config.hostSpecificFlags],
+      neededFlags: [
+        ...fileFlags(config),
+        ...config.hostSpecificFlags.filter((flag) => !flag.endsWith("-urls")),
+      ],
+      auditLog: config.flags["audit-log"],
       crls,
     };
   }
 
   async adopt(responses: readonly [SettingsResponse, ...SettingsResponse[]]): Promise<boolean> {
     const [first] = responses;
-    const added = this.#chooseFlags(first);
+    // A member without a record must not become the only one that does not audit.
+    const allAudit = responses.length > 1 && responses.every(({ auditLog }) => auditLog);
+    const audit = allAudit && first.saved === undefined && { "audit-log": first.auditLog! };
+    const added = this.#chooseFlags({ ...first, flags: { ...first.flags, ...audit } });
     const flags = { ...added, ...this.#savedFlags };
     const copies = await this.#mergeCrls(responses, flags);
     const files = [...new Set([...(this.#joined?.files ?? []), ...copies.keys()])];

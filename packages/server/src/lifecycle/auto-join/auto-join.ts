@@ -90,8 +90,8 @@ export class AutoJoin {
   #wait: { readonly reason: string; readonly loggedMs: number } | undefined;
   /** True until a member that restarted with its data is in contact with its cluster. */
   #isResuming = false;
-  /** When this member asked for its admission. Undefined once it serves. */
-  #appliedMs: number | undefined;
+  /** Set from the admission until the member serves. `disconnectedMs` is its longest time without a leader. */
+  #joining: { readonly appliedMs: number; leaderMs: number; disconnectedMs: number } | undefined;
   #prepared: { readonly clusterId: string; readonly timeMs: number } | undefined;
   #isBootstrapping = false;
   #isRemoved = false;
@@ -139,8 +139,11 @@ export class AutoJoin {
     else this.#admission = new Admission({ ...this.#options, member });
     await this.#awaitReady(member);
     this.#isResuming = false;
-    if (this.#isBootstrapping) {
+    const isNew = this.#joining !== undefined || (member.isLearner && !member.isReadReplica);
+    if (isNew || this.#isBootstrapping) {
       await this.#retry("restoring this member's settings", () => this.#adoptRecord(member));
+    }
+    if (this.#isBootstrapping) {
       if (settings.enablesAuth) await this.#retry("enabling auth", () => enableAuth(member));
       this.#admission = new Admission({ ...this.#options, member });
       // Otherwise the loss of this one disk would lose acknowledged writes, and leave all members empty again.
@@ -156,12 +159,12 @@ export class AutoJoin {
     // The flag may have been set after the member was added as a learner.
     if (!settings.isReadReplica) await this.#awaitPromotion(member);
     await this.#hangIfStopped();
-    this.#wait = this.#appliedMs = undefined;
+    this.#wait = this.#joining = undefined;
   }
 
   /**
-   * Call once a removed member has stopped. It starts over if it was removed while it was down, or has taken so long to
-   * join that the cluster may have given up on it. Otherwise it stays out, because it is about to be shut down, and must
+   * Call once a removed member has stopped. It starts over if it was removed while it was down, or if the cluster may
+   * have given up on its join. Otherwise it stays out, because it is about to be shut down, and must
    * not exit, because its supervisor would restart it. Never rejects.
    */
   async onRemoved(): Promise<void> {
@@ -169,8 +172,7 @@ export class AutoJoin {
     const member = this.#member!;
     if (this.#hasEnded) return;
     this.#isRemoved = true;
-    const joiningMs = env.clock.monotonicMs() - (this.#appliedMs ?? Infinity);
-    if (!this.#isResuming && joiningMs < member.features.join.joining.graceMs) {
+    if (!this.#isResuming && !this.#mayHaveBeenGivenUp(member)) {
       return this.#report(
         "this member was removed from the cluster: stop it, or restart it to discard its data and join again",
       );
@@ -222,6 +224,25 @@ export class AutoJoin {
     this.#applicant?.recordContact(url);
   }
 
+  #mayHaveBeenGivenUp(member: JoinableMember): boolean {
+    const { settings, env } = this.#options;
+    if (this.#joining === undefined || settings.isReadReplica) return false;
+    this.#trackLeader(member);
+    const { appliedMs, disconnectedMs } = this.#joining;
+    return member.features.join.joining.mayHaveGivenUp(
+      env.clock.monotonicMs() - appliedMs,
+      disconnectedMs,
+    );
+  }
+
+  #trackLeader(member: Member): void {
+    const joining = this.#joining;
+    if (joining === undefined) return;
+    const nowMs = this.#options.env.clock.monotonicMs();
+    joining.disconnectedMs = Math.max(joining.disconnectedMs, nowMs - joining.leaderMs);
+    if (hasLeader(member)) joining.leaderMs = nowMs;
+  }
+
   #compare(member: Member): Promise<Probed[]> {
     return probeListed({ ...this.#options, request: createComparisonRequest(member) });
   }
@@ -250,11 +271,12 @@ export class AutoJoin {
           join.service.admissions.recordAutoJoin(memberId, this.#options.settings.name),
         );
       }
+      this.#trackLeader(this.#member!);
       await this.#pause(activity, PROMOTION_POLL_MS);
     }
   }
 
-  /** Restored data holds the settings that this member had saved. */
+  /** After a restore, or among members of release 0.4.0, a member first sees its record in its own store. */
   async #adoptRecord(member: Member): Promise<void> {
     const { settings, local } = this.#options;
     const saved = readSettingsRecord(member, settings.name);
@@ -276,6 +298,7 @@ export class AutoJoin {
     const explain = async (): Promise<void> => {
       while (isWaiting()) {
         await sleep(this.#options.env.clock, EXPLAIN_INTERVAL_MS);
+        this.#trackLeader(member);
         const isLeaderless = isWaiting() && !hasLeader(member);
         const others = isLeaderless ? await this.#compare(member) : undefined;
         if (!isWaiting()) return;
@@ -372,7 +395,7 @@ export class AutoJoin {
       backoffMs = RETRY_MS;
       const appliedMs = env.clock.monotonicMs();
       const state = await applicant.apply(step);
-      this.#appliedMs = appliedMs;
+      this.#joining = { appliedMs, leaderMs: appliedMs, disconnectedMs: 0 };
       await this.#hangIfStopped();
       return state;
     } catch (error) {

@@ -70,6 +70,8 @@ export interface SettingsResponse {
   readonly flags: Readonly<Record<string, string>>;
   /** The flags whose values belong to one host. */
   readonly neededFlags: readonly string[];
+  /** The responder's `--audit-log`. */
+  readonly auditLog?: string;
   /** PEM blocks, by flag. */
   readonly crls: Readonly<Record<string, readonly string[]>>;
   /** What the last member with the applicant's name had saved. */

@@ -62,10 +62,13 @@ export class JoiningMembers {
     this.#options = options;
   }
 
-  /** The shortest time after its admission at which a learner can be removed for not finishing its join. */
-  get graceMs(): number {
+  /**
+   * Tells a removed learner whether the cluster may have given up on it, as opposed to an operator. It may notice a lost
+   * connection later than its peers.
+   */
+  mayHaveGivenUp(joiningMs: number, disconnectedMs: number): boolean {
     const { timeoutMs } = this.#options;
-    return timeoutMs === 0 ? Infinity : Math.min(timeoutMs, ABANDONED_MS);
+    return timeoutMs > 0 && (joiningMs >= timeoutMs || disconnectedMs >= ABANDONED_MS / 2);
   }
 
   findRecord(id: bigint): Invitation | undefined {
@@ -74,11 +77,15 @@ export class JoiningMembers {
 
   /** False for a learner that an operator has added, even if it has used an invitation since. */
   isAbandoned(member: Member): boolean {
-    const { state, clock, isConnected } = this.#options;
+    const { state, clock, isConnected, timeoutMs } = this.#options;
     const [record, times] = [this.findRecord(member.id), this.#times.get(member.id)];
     if (!isPlainLearner(member) || record === undefined || times === undefined) return false;
     if (state.invitations.get(markerId(record.id, "adopted")) !== undefined) return false;
-    return !isConnected(member.id) && clock.monotonicMs() - times.connectedMs > this.graceMs;
+    return (
+      timeoutMs > 0 &&
+      !isConnected(member.id) &&
+      clock.monotonicMs() - times.connectedMs > ABANDONED_MS
+    );
   }
 
   /** Adds a learner or read replica. Removes no member unless the addition passes every check without that member. */
