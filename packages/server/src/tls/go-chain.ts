@@ -56,7 +56,7 @@ function isValidAt(
   depth: number,
   { usage, nowMs }: ChainRequirements,
 ): boolean {
-  const { validFrom, validTo, keyUsage: extendedUsages = [] } = certificate;
+  const { validFrom, validTo, keyUsage: extendedUsages } = certificate;
   const isCurrent = parseOpensslTime(validFrom) <= nowMs && nowMs <= parseOpensslTime(validTo);
   if (!isCurrent || !hasStrongKey(certificate) || (depth > 0 && !certificate.ca)) return false;
   if (certificate.serialNumber.startsWith("-")) return false;
