@@ -3,13 +3,11 @@
  * (`applicant.ts`). A running member admits others while it leads (`admission.ts`). A voter is removed only at the
  * request of its successor.
  */
-import { AuthUserAddRequest, EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
-import { ROOT } from "../../auth/auth-store.ts";
+import { EtcdError, GrpcCode } from "@kvorum/proto";
 import type { Env } from "../../env/env.ts";
 import { sleep } from "../../env/sleep.ts";
 import { toError } from "../../lib/error-code.ts";
 import { type BootstrapState, newClusterState } from "../../member/bootstrap/bootstrap.ts";
-import { MemberApi } from "../../member/member-api.ts";
 import type { Member } from "../../member/member.ts";
 import { formatId, isPlainLearner } from "../../membership/member.ts";
 import { Admission, type JoinableMember } from "./admission.ts";
@@ -23,6 +21,7 @@ import {
   withLeader,
 } from "./compare-data.ts";
 import { explainNoLeader } from "./explain-no-leader.ts";
+import { enableAuth } from "./initial-auth.ts";
 import { PendingWork } from "./pending-work.ts";
 import type {
   AdmitRequest,
@@ -494,21 +493,4 @@ function hasLeader({ core, isLeader, leaderId }: Member): boolean {
 
 function isSoleVoter({ core }: Member): boolean {
   return core.state.cluster.voters().length === 1;
-}
-
-/** Restored data, or an interrupted attempt, may have the user and the role already. */
-async function enableAuth(member: Member): Promise<void> {
-  const api = MemberApi.internal(member);
-  if (api.isAuthEnabled) return;
-  const ignoreExisting = (error: unknown): void => {
-    const { userAlreadyExists, roleAlreadyExists } = EtcdErrors;
-    const exists =
-      error instanceof EtcdError && (error.is(userAlreadyExists) || error.is(roleAlreadyExists));
-    if (!exists) throw error;
-  };
-  const user = AuthUserAddRequest.create({ name: ROOT, options: { noPassword: true } });
-  await api.changeAuth("authUserAdd", user).catch(ignoreExisting);
-  await api.changeAuth("authRoleAdd", { name: ROOT }).catch(ignoreExisting);
-  await api.changeAuth("authUserGrantRole", { user: ROOT, role: ROOT });
-  await api.changeAuth("authEnable", {});
 }
