@@ -1,6 +1,6 @@
 /** Causes each membership finding, and follows its advice. The scenarios of a group run in order on one cluster. */
 import assert from "node:assert/strict";
-import { readdirSync, rmSync } from "node:fs";
+import { readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { freePorts } from "../../harness/free-ports.ts";
@@ -58,6 +58,25 @@ const FAILURES: Scenarios = {
     operator.moveAside(output, member);
     Object.assign(member.flags, usual);
     await operator.rebuild(output, member);
+  },
+
+  async "a member leads alone beside the others"(operator) {
+    const { cluster, ctl } = operator;
+    const member = cluster.member(2);
+    for (const each of cluster.members) await each.kill();
+    await ctl.out("cluster", "rescue", member.dataDir, "--yes");
+    // Without this record, the member fences nobody.
+    rmSync(join(member.dataDir, "member/RESCUES"));
+    await Promise.all(cluster.members.slice(0, 2).map((each) => operator.start(each)));
+    await operator.start(member);
+    await ctl.withEndpoints(member.endpoint).out("put", "/alone", "only here");
+    const output = await waitForFinding(ctl.withEndpoints(cluster.endpoints), /2 leaders/);
+    await operator.follow(output, "snapshot save side1.db");
+    await operator.follow(output, "snapshot save side2.db");
+    assert.match((await operator.paste(output, "diff side1.db")).stdout, /\/alone/);
+    await member.stop();
+    renameSync(member.dataDir, `${member.dataDir}.alone`);
+    await operator.rebuild(await waitForFinding(ctl, /if its data is lost/), member);
   },
 
   async "a majority has lost its disks"(operator) {
