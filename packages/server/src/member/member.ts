@@ -382,7 +382,7 @@ export class Member<F extends Features = Features> {
       "local-member-id": formatId(this.identity.memberId),
       "data-dir": this.#opened.store.dataDirectory,
       remedy: this.#settings.flags["auto-join"]
-        ? "disable this member's service; with --auto-join, a start discards its data and rejoins"
+        ? "to retire it, disable this member's service; with --auto-join, a start discards its data and rejoins"
         : "keep the obsolete data directory until you have checked that the cluster has its writes; to rejoin, " +
           'run the command that "kvorumctl member invite" prints',
     });

@@ -67,8 +67,8 @@ export class PeerRejectionLog {
         ...fields,
         "wanted-member-id": to === undefined ? "" : formatId(to),
         remedy:
-          "if the expected member has replaced this one, this data directory is obsolete: " +
-          "delete it, and start with --initial-cluster-state=existing",
+          "if the expected member has replaced this one, move this data directory aside " +
+          "and start with --initial-cluster-state=existing; a member with --auto-join needs neither",
       });
     }
   }

@@ -191,9 +191,8 @@ function switchSteps(etcd: readonly MemberState[]): string[] {
     `To switch, save a snapshot, and then convert one member at a time: ${order.join(", ")}.`,
     "  While etcd runs, test the conversion on its host, as etcd's user and with its flags and variables:",
     "    kvorum --adopt-etcd-data --dry-run FLAGS",
-    "  If it is the leader, first run kvorumctl move-leader ID.",
+    "  If it is the leader, first run kvorumctl move-leader OTHER_NAME with its URL as the endpoint.",
     "  Stop etcd, and run kvorum with the same flags and ETCD_ADOPT_ETCD_DATA=true.",
-    "  With --config-file, add adopt-etcd-data: true to the file instead.",
     "  Continue when this succeeds: kvorumctl migrate status",
     "Once you are sure to stay: kvorumctl migrate finalize",
   ];

@@ -126,7 +126,8 @@ function describeAbsence(member: MemberState, status: Missing, state: ClusterSta
   const isHeard = isHeardByPeers(member, state);
   if (isInOtherCluster(member, state)) {
     const problem = "a member of another cluster is running at its address";
-    return { problem, next: otherClusterSteps(member, state) };
+    const report = status.kind === "waiting" ? `, and reports: ${missing}` : "";
+    return { problem: problem + report, next: otherClusterSteps(member, state) };
   }
   if (status.kind === "diskFull") return { problem: `down: ${missing}`, next: [FREE_DISK_STEP] };
   if (status.kind === "waiting") {

@@ -181,14 +181,20 @@ test("a directory that knows only itself is not converted if a listed peer count
 
 test("settings must keep the scheme and the port at which peers dial the member", () => {
   const check = (args: string, self: Member, ports: number[]): string[] => {
-    const observation = { directory: { ...etcd, user: { ports } }, members, peers: [] };
+    const listeners = ports.map((port) => ({ hostname: "127.0.0.1", port }));
+    const observation = { directory: { ...etcd, user: { listeners } }, members, peers: [] };
     return verifySettings(configure(args), self, observation).map(({ level }) => level);
   };
   const moved = "--listen-peer-urls=http://localhost:2390";
   assert.deepEqual(check("", a, [2380]), []);
-  assert.deepEqual(check(moved, a, [2390]), []);
+  assert.deepEqual(check(moved, a, [2390]), ["warning"]);
+  assert.deepEqual(check("--listen-peer-urls=http://127.0.0.9:2380", a, [2380]), ["obstacle"]);
+  assert.deepEqual(check("--listen-peer-urls=http://0.0.0.0:2380", a, [2380]), []);
+  const clients =
+    "--listen-client-urls=http://localhost:2399 --advertise-client-urls=http://localhost:2379";
+  assert.deepEqual(check(clients, a, [2379, 2380]), ["obstacle"]);
   assert.deepEqual(check(moved, a, [2380]), ["obstacle"]);
-  assert.deepEqual(check("", { ...a, peerURLs: ["https://a:2380"] }, []), ["obstacle"]);
+  assert.deepEqual(check("", { ...a, peerURLs: ["https://127.0.0.1:2380"] }, []), ["obstacle"]);
 });
 
 test("--dry-run applies beside a configuration file, as a flag or a variable", () => {

@@ -7,12 +7,14 @@ import { listenAddresses } from "../../daemon/listen-addresses.ts";
 import { tryStat } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { toError } from "../../lib/error-code.ts";
+import { joinHostPort } from "../../lib/member-url.ts";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
 import { hasLiveListener, listen, ListenError, type Listener } from "../../rpc/listener.ts";
 import { checkEngine } from "../../storage/engines.ts";
 import { type Finding, obstacle, ok, type StartupContext, warning } from "./context.ts";
 import type { DirectoryState } from "./observe-directory.ts";
 import type { StartPlan } from "./plan.ts";
+import { overlaps } from "./overlaps.ts";
 
 const MIB = 1024 * 1024;
 /** For the first WAL segments and the first checkpoint. */
@@ -134,7 +136,7 @@ export async function verifyListeners(
   const findings: Finding[] = [];
   try {
     for (const address of addresses) {
-      const { url, port, socketPath } = address;
+      const { url, socketPath } = address;
       try {
         if (socketPath !== "" && (await hasLiveListener(socketPath))) {
           throw new ListenError(address, Object.assign(new Error(), { code: "EADDRINUSE" }));
@@ -144,18 +146,20 @@ export async function verifyListeners(
         findings.push(ok(`${url} is available`));
       } catch (error) {
         const isInUse = error instanceof ListenError && error.code === "EADDRINUSE";
-        const ports = socketPath === "" ? user?.ports : undefined;
-        if (!isInUse || user === undefined || ports?.includes(port) === false) throw error;
+        const isHeld =
+          socketPath === "" ? user?.listeners?.some((held) => overlaps(held, address)) : undefined;
+        if (!isInUse || user === undefined || isHeld === false) throw error;
         const text = `${url} is held by the running member`;
-        findings.push(ports ? ok(text) : warning(`${text}, or by another process`));
+        findings.push(isHeld ? ok(text) : warning(`${text}, or by another process`));
       }
     }
   } finally {
     await Promise.all(listeners.map((listener) => listener.close()));
   }
-  for (const port of user?.ports ?? []) {
-    if (addresses.some((address) => address.port === port)) continue;
-    findings.push(warning(`the running member listens on port ${port}, but these settings do not`));
+  for (const held of user?.listeners ?? []) {
+    if (addresses.some((address) => overlaps(address, held))) continue;
+    const text = joinHostPort(held.hostname, held.port);
+    findings.push(warning(`the running member listens on ${text}, but these settings do not`));
   }
   return findings;
 }

@@ -1,4 +1,5 @@
 /** Compares a member's view of its cluster with that of its peers, and with its own settings. */
+import { isIP } from "node:net";
 import { areSameUrls } from "@kvorum/proto";
 import type { Config } from "../../config/config.ts";
 import { isSecureUrl, type MemberUrl, parseUrl } from "../../lib/member-url.ts";
@@ -9,6 +10,7 @@ import { type Finding, obstacle, ok, warning } from "./context.ts";
 import type { Observation } from "./observe.ts";
 import { describeFailure, labelPeer } from "./peer-state.ts";
 import type { StartPlan } from "./plan.ts";
+import { overlaps } from "./overlaps.ts";
 
 export function getIdentity(plan: StartPlan): Identity | undefined {
   if (plan.kind === "convert") return plan.member.identity;
@@ -22,7 +24,11 @@ function formatMembers(members: readonly Member[]): string {
     .join(", ");
 }
 
-export function verifyPeers(plan: StartPlan, { peers, members }: Observation): Finding[] {
+export function verifyPeers(
+  plan: StartPlan,
+  { peers, members }: Observation,
+  isAutoJoin = false,
+): Finding[] {
   const identity = getIdentity(plan);
   return peers.flatMap((peer): Finding[] => {
     const label = labelPeer(peer);
@@ -33,6 +39,13 @@ export function verifyPeers(plan: StartPlan, { peers, members }: Observation): F
       peer.cluster.members.some(({ id }) => id === identity.memberId);
     if (peer.id === undefined && members?.length && !isClaiming) return [];
     if (peer.kind === "absent") return [warning(`${label} was not checked: ${peer.reason}`)];
+    const isOwnCluster =
+      peer.kind === "responding" && peer.cluster.clusterId === identity?.clusterId;
+    if (isAutoJoin && isOwnCluster && !isClaiming) {
+      const outcome =
+        "a start discards its data and joins again, provided that the cluster holds its history";
+      return [warning(`${label} does not list this member: if it was removed, ${outcome}`)];
+    }
     if (peer.kind === "responding") return [compare(plan, members, peer.cluster, label)];
     return [(plan.kind === "force-new-cluster" ? warning : obstacle)(describeFailure(peer))];
   });
@@ -88,15 +101,36 @@ export function verifySettings(
     const change = `from ${self.clientURLs.join(",")} to ${clientUrls.join(",")}`;
     findings.push(warning(`--advertise-client-urls would change ${change}`));
   }
-  // A proxy may listen at the member's URL, so a missing port counts only if the running member has it.
-  const isLost = (url: MemberUrl): boolean => {
-    const atPort = flags["listen-peer-urls"].filter(({ port }) => port === url.port);
-    if (atPort.length === 0) return directory.user?.ports?.includes(Number(url.port)) === true;
-    return !atPort.some((listener) => isSecureUrl(listener) === isSecureUrl(url));
+  // A proxy may listen at a URL, so a missing listener counts only if the running member has it.
+  const isLost = (url: MemberUrl, listeners: readonly MemberUrl[]): boolean => {
+    const held = directory.user?.listeners?.filter((address) => overlaps(address, url)) ?? [];
+    const kept = listeners.filter(
+      (one) => overlaps(one, url) && (held.length === 0 || held.some((old) => overlaps(old, one))),
+    );
+    if (kept.length === 0) return held.length > 0;
+    // A name may belong to a proxy that terminates TLS.
+    return (
+      isIP(url.hostname) !== 0 &&
+      !kept.some((listener) => isSecureUrl(listener) === isSecureUrl(url))
+    );
   };
-  if (members.length > 1 && self.peerURLs.map(parseUrl).every(isLost)) {
-    const urls = self.peerURLs.join(",");
-    findings.push(obstacle(`peers dial this member at ${urls}: add that to --listen-peer-urls`));
+  for (const [side, urls] of [
+    ["peer", members.length > 1 ? self.peerURLs : []],
+    ["client", clientUrls],
+  ] as const) {
+    const flag = `listen-${side}-urls` as const;
+    if (urls.length === 0) continue;
+    const parsed = urls.map(parseUrl);
+    const text = `${side}s dial this member at ${urls.join(",")}: add that to --${flag}`;
+    if (directory.user !== undefined && parsed.every((url) => isLost(url, flags[flag]))) {
+      findings.push(obstacle(text));
+    } else if (
+      !parsed.some((url) =>
+        flags[flag].some((one) => overlaps(one, url) && one.scheme === url.scheme),
+      )
+    ) {
+      findings.push(warning(`${text}, unless a proxy forwards it`));
+    }
   }
   return findings;
 }

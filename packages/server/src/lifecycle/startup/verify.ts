@@ -66,15 +66,20 @@ function* listChecks(
   yield ["keys", () => verifyKeys(context)];
   yield ["logs", () => verifyLogs(context)];
   yield ["archive", () => verifyArchive(context, plan)];
-  // An invited member is checked again once it has its certificates and URLs. The rest could not refuse a restart.
-  if (plan.kind === "accept-invitation" || (plan.kind === "restart" && !isDryRun)) return;
+  // `prepareJoin` has made these checks. The others follow once the member has its certificates.
+  if (plan.kind === "accept-invitation") {
+    yield ["cluster", () => [ok("its ports are free, and the cluster has raised no objection")]];
+    return;
+  }
+  // The rest could not refuse a restart.
+  if (plan.kind === "restart" && !isDryRun) return;
   if (isDryRun) yield ["listeners", () => verifyListeners(context, directory)];
   const self = members?.find(({ id }) => id === getIdentity(plan)?.memberId);
   if (self !== undefined) yield ["settings", () => verifySettings(config, self, observation)];
   const peerUrls = self?.peerURLs.map(parseUrl) ?? config.flags["initial-advertise-peer-urls"];
   const hasPeers = members?.length !== 1;
   yield ["certificates", () => verifyCertificates(context, { peerUrls, hasPeers })];
-  yield ["peers", () => verifyPeers(plan, observation)];
+  yield ["peers", () => verifyPeers(plan, observation, config.flags["auto-join"])];
   yield ["cluster", () => verifyPlan(context, observation, plan)];
   if (directory.kind === "kvorum" && directory.stored?.isUnusedRestore === true) {
     yield ["restore", () => verifyRestore(context, observation, directory.identity)];

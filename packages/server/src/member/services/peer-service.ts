@@ -12,7 +12,7 @@ import { formatId, type Member as ClusterMember } from "../../membership/member.
 import { type Message, NONE, type NodeId } from "../../raft/messages.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import type { BootstrapOptions } from "../bootstrap/bootstrap.ts";
-import { HOW_TO_RESTORE, howToReplace } from "../bootstrap/recovery-hints.ts";
+import { HOW_TO_RESTORE } from "../bootstrap/recovery-hints.ts";
 import {
   EarlierRestoreFilter,
   isOtherOrigin,
@@ -73,16 +73,19 @@ function describeMismatch(
   peer: ClusterMember,
   hasSameId: boolean,
 ): { readonly msg: string; readonly remedy: string } {
+  // This member cannot tell which side has the real data, or the quorum to change the membership.
+  const remedy =
+    'keep the data of both, and run "kvorumctl status" against each for the steps that compare and reunite them';
   if (hasSameId) {
     return {
       msg: "a peer's cluster was bootstrapped again without the existing data; this member keeps its data and will not join it",
-      remedy: `to continue with this member's data, stop the peer and ${howToReplace(peer)}`,
+      remedy,
     };
   }
   if (peer.clientURLs.length > 0) {
     return {
       msg: "a peer now belongs to another cluster; this member keeps its data and continues",
-      remedy: `if this is unintended, ${howToReplace(peer)}`,
+      remedy,
     };
   }
   // A member that was added at run time has no name until it starts.
@@ -185,7 +188,7 @@ export class PeerService implements PeerHandler {
     // misconfigured one, and forcing it would split the cluster.
     const lastResort = isUnusedRestore(this.#options.stableLog)
       ? ""
-      : "; if quorum is lost, start this member once with --force-new-cluster";
+      : "; if quorum is lost and only this member has the data, stop the others and start this member once with --force-new-cluster";
     log.error(msg, {
       "remote-peer-id": formatId(id),
       "remote-peer-urls": peer.peerURLs,
