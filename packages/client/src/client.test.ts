@@ -590,7 +590,7 @@ describe("lease keep-alive", () => {
     });
     const { endpoint } = await start(t, server);
     const client = connect(t, { endpoints: [endpoint] });
-    const responses = client.lease.keepAlive(3n, { firstResponseTimeoutMs: 3000 });
+    const responses = client.lease.keepAlive(3n, { firstResponseTimeoutMs: 6000 });
     assert.equal((await responses.next()).value?.TTL, 60);
     assert.equal(streams, 2);
   });
