@@ -13,7 +13,7 @@ import { checkStoreNotStale, reconcileLog } from "../../member/continue-log.ts";
 import type { Identity } from "../../member/member-options.ts";
 import type { Member } from "../../membership/member.ts";
 import { EngineError, type Engines } from "../../storage/engine.ts";
-import { createEngines } from "../../storage/engines.ts";
+import { checkEngine, createEngines } from "../../storage/engines.ts";
 import { POINTER, readPointer, storeName } from "../../storage/store-pointer.ts";
 import { hasWal } from "../../wal/open-wal.ts";
 import { listSegments } from "../../wal/segment-files.ts";
@@ -76,6 +76,7 @@ async function observe(context: StartupContext): Promise<DirectoryState> {
   const hasMember = await has("member");
   // A failed join deletes the member's files, so it must find none, whatever they hold.
   if (config.join !== undefined && hasMember) {
+    await checkEngine(context.env, dataDir, config.storageEngine);
     const owner = (await has("member/snap/db")) ? "an etcd member" : "a member";
     throw new StartError(
       `data directory ${config.dataDir} already contains ${owner}: ` +
