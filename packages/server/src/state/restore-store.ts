@@ -47,6 +47,8 @@ export class RestoreStore {
   #record: RestoreRecord;
   /** Counts the steps applied since this object was loaded. */
   steps = 0;
+  /** The size of the uploads that have ended since the WAL's owner last reset this. Not replicated. */
+  endedBytes = 0;
 
   constructor(backend: Backend) {
     const stored = backend.get(buckets.meta, KEY);
@@ -153,6 +155,7 @@ export class RestoreStore {
     for (let number = 0; number < this.#record.chunksEnd; number++) {
       this.#backend.delete(buckets.stagedRestore, chunkKey(number));
     }
+    this.endedBytes += this.#record.chunksEnd * this.#record.chunkBytes;
     this.#save({ id: "", totalBytes: 0, chunksEnd: 0, isPreparing: false, prepared: [] });
   }
 

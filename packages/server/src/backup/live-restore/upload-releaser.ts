@@ -34,7 +34,10 @@ export class UploadReleaser {
     const { state, wal, checkpointer, bytesMin, canRelease } = this.#options;
     const { id, chunksEnd, chunkBytes } = state.restores.record;
     const index = this.#releaseIndex;
-    this.#uploadedBytes = Math.max(this.#uploadedBytes, chunksEnd * chunkBytes);
+    // An upload can begin and end between two ticks.
+    const { endedBytes } = state.restores;
+    state.restores.endedBytes = 0;
+    this.#uploadedBytes = Math.max(this.#uploadedBytes, chunksEnd * chunkBytes, endedBytes);
     if (this.#isBusy) return;
     if (id === "" && this.#uploadedBytes >= bytesMin) {
       this.#uploadedBytes = 0;
