@@ -1,4 +1,4 @@
-/** What a script can depend on after a command: its exit status, and the names and types of its JSON fields. */
+/** Extracts the outcome of a command that scripts depend on: its exit status, and the names and types of its JSON fields. */
 
 /** These list whatever the host's load and the moment's connections cause. */
 const VARYING = /^\.(?:findings|notChecked|notes|clients|prefixes|keys)$/;
@@ -31,7 +31,7 @@ function parseDocuments(text: string): unknown[] {
 export function describeOutcome(line: string, status: number, stdout: string): string[] {
   const skipped = /^(?:doctor|status|top|backup status)\b/.test(line) ? VARYING : undefined;
   const fields = parseDocuments(stdout).flatMap((document) => listFields(document, "", skipped));
-  // Whether doctor has findings depends on the host's disk and load.
+  // Doctor's findings depend on the host's disk and load.
   const isVerdict = line.startsWith("doctor") && (status === 0 || status === 7);
   return [`exit=${isVerdict ? "0|7" : status}`, ...new Set(fields.sort())];
 }

@@ -76,7 +76,7 @@ export const CHECKS: readonly Check[] = [
   access,
 ];
 
-/** Of the other checks, these include every critical finding that shows without `doctor`'s observations. */
+/** Runs the quick checks in full, and keeps the others' critical findings that need none of `doctor`'s observations. */
 export const QUICK_CHECKS: readonly Check[] = CHECKS.map((check) =>
   check.isQuick === true
     ? check

@@ -74,7 +74,7 @@ export interface SettingsResponse {
   readonly auditLog?: string;
   /** PEM blocks, by flag. */
   readonly crls: Readonly<Record<string, readonly string[]>>;
-  /** What the last member with the applicant's name had saved. */
+  /** The settings that the last member with the applicant's name had saved. */
   readonly saved?: SavedSettings | undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
  * Replicates the settings that a member takes from its data directory, so that they survive the loss of that
- * directory. The records are cluster settings under the member's name, which outlast its removal, a rescue and a
+ * directory. The records are cluster settings under the member's name, which survive its removal, a rescue and a
  * restore, and which every release applies alike.
  */
 import { SettingsChangeRequest } from "@kvorum/proto";

@@ -25,7 +25,7 @@ export class KeptFiles {
   async remove(): Promise<readonly string[]> {
     const paths = await this.refresh();
     for (const path of paths) {
-      // The directory's own guard identifies it, so it must outlast the files if the removal is interrupted.
+      // The directory's own guard identifies it, so it is deleted last, in case the removal is interrupted.
       for (const name of await this.#fs.readdir(path)) {
         const isEtcds = name === "snap" || name.endsWith(".wal");
         if (isEtcds && name !== GUARD) await this.#fs.remove(`${path}/${name}`);

@@ -51,7 +51,7 @@ export interface LiveSource {
   ) => SnapshotContents | Promise<SnapshotContents>;
 }
 
-/** What a restore would do. */
+/** Describes the effects of a restore before it runs. */
 interface LivePreview {
   readonly description: string;
   /** Absent if the backup was not read. */
