@@ -40,7 +40,7 @@ const MISTAKES: readonly (readonly [string, RegExp])[] = [
   ["limit set prefix /a --exempt --requests 1", /cannot be combined/],
   ["protect", /takes one prefix/],
   ["protect /a /b", /set, unset or list/],
-  ["protect set", /set takes one prefix/],
+  ["protect set a b", /set takes one prefix/],
   ["protect unset", /unset takes one prefix/],
   ["protect remove", /remove takes one prefix/],
   ["block set", /nothing is selected/],

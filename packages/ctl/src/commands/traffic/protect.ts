@@ -41,9 +41,11 @@ export const protect: Command = async (context) => {
 
 export const protectSet: Command = async (context) => {
   const { args, flags, io } = context;
-  const [text] = args;
-  if (text === undefined || args.length > 1) {
-    throw badArguments("protect set takes one prefix ('' for all keys)");
+  // In 0.4.0, `set` was a prefix like any other.
+  const [text = "set"] = args;
+  if (args.length > 1) throw badArguments("protect set takes one prefix ('' for all keys)");
+  if (args.length === 0) {
+    io.err('Warning: taking "set" as the prefix; for another, run kvorumctl protect set PREFIX\n');
   }
   const protection = { prefix: toBytes(text), keysMax: flags.number("max-deletes") };
   if (protection.keysMax < 1) throw badArguments("--max-deletes must be at least 1");
