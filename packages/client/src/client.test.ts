@@ -174,9 +174,10 @@ describe("unary calls", () => {
     );
     for (const balancing of ["roundRobin", "pinned"] as const) {
       const client = connect(t, { endpoints: [unresponsive.endpoint, good.endpoint], balancing });
-      // Connect first: a timeout counts against an endpoint only if the request was sent.
+      // Connect first: a timeout counts against an endpoint only if the request was sent, and a call waits only briefly
+      // for another endpoint to connect.
       isUnresponsive = false;
-      await client.kv.range({}, { endpoint: unresponsive.endpoint });
+      for (const { endpoint } of [unresponsive, good]) await client.kv.range({}, { endpoint });
       isUnresponsive = true;
       const timedOut = client.kv.range({}, { timeoutMs: 200, endpoint: unresponsive.endpoint });
       await assert.rejects(timedOut, withStatus(EtcdErrors.contextDeadlineExceeded));
