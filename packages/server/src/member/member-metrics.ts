@@ -152,7 +152,7 @@ function requestMetrics({ opened, core }: MetricSources): MetricFamily[] {
     ),
     counter(
       "etcd_server_slow_read_indexes_total",
-      "ReadIndex requests that got no response within 500 ms.",
+      "ReadIndex requests that were repeated because the response was over 500 ms late.",
       reads.slowTotal,
     ),
     counter(

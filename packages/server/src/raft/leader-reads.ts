@@ -1,9 +1,10 @@
 /**
  * The leader's side of ReadIndex (thesis §6.4): record the commit index, confirm leadership with a quorum,
  * and respond. The leader does not know the true commit index until it has committed an entry in its own
- * term, so reads first wait for that.
+ * term, so reads first wait for that. README.md has the safety argument.
  */
 import { createMessage, hex, type Message, NONE } from "./messages.ts";
+import { jointVoteResult } from "./quorum/quorum.ts";
 import type { Raft } from "./raft.ts";
 import { broadcastHeartbeat } from "./replication/send.ts";
 
@@ -31,13 +32,23 @@ export function releasePendingReads(raft: Raft): void {
 
 function startRead(raft: Raft, message: Message): void {
   const { readOnlyOption } = raft.config;
-  if (readOnlyOption === "ReadOnlyLeaseBased" || raft.tracker.isSingleton()) {
+  if (readOnlyOption === "ReadOnlyLeaseBased" || isConfirmedByRequest(raft, message)) {
     respond(raft, message, raft.log.committed);
     return;
   }
   raft.readIndexQueue.add(message, raft.log.committed);
   raft.readIndexQueue.acknowledge(raft.id, raft.readIndexQueue.heartbeatContext()!);
   broadcastHeartbeat(raft);
+}
+
+/**
+ * A request shows its sender's term after the read began, as a heartbeat response would. That holds for this read
+ * alone, because others may have begun since the request was sent.
+ */
+function isConfirmedByRequest(raft: Raft, request: Message): boolean {
+  const witnesses = new Map([[raft.id, true]]);
+  if (request.logTerm === raft.term) witnesses.set(request.from, true);
+  return jointVoteResult(raft.tracker.config.voters, witnesses) === "VoteWon";
 }
 
 /** A heartbeat response with a context confirms that its sender still follows this leader. */

@@ -103,7 +103,10 @@ export interface Message {
   from: NodeId;
   /** Zero for local messages and forwarded requests, which belong to no term. */
   term: number;
-  /** The term of the entry at `index`, or, in a rejection, of the entry at `rejectHint`. */
+  /**
+   * The term of the entry at `index`, or, in a rejection, of the entry at `rejectHint`. In MsgReadIndex, the term of
+   * `from` when it made the request, or zero if it does not state one. etcd crashes on a read with a `term`.
+   */
   logTerm: number;
   index: number;
   /** The sender's commit index. In MsgStorageAppend, it is part of the hard state. */

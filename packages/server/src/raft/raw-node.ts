@@ -131,6 +131,7 @@ export class RawNode {
    */
   readIndex(context: Uint8Array): void {
     const message = createMessage("MsgReadIndex");
+    message.logTerm = this.raft.term;
     message.context = context;
     this.raft.step(message);
   }

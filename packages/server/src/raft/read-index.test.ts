@@ -34,6 +34,71 @@ test("a read is confirmed at the commit index, on the leader, a follower and a l
   }
 });
 
+/** Reads on a member, and returns true if the leader sent heartbeats for it. */
+function needsHeartbeats(cluster: TestCluster, id: number): boolean {
+  cluster.traffic.length = 0;
+  cluster.get(id).raw.readIndex(context("x"));
+  cluster.settle();
+  assert.equal(cluster.get(id).reads.splice(0).length, 1);
+  return cluster.traffic.some(({ type }) => type === "MsgHeartbeat");
+}
+
+test("a read needs no heartbeats if its member and the leader are a quorum", () => {
+  const cases = [
+    { voters: 1, reader: 2, isQuorum: true },
+    { voters: 2, reader: 2, isQuorum: true },
+    { voters: 3, reader: 2, isQuorum: true },
+    { voters: 3, reader: 1, isQuorum: false },
+    { voters: 3, reader: 4, isQuorum: false },
+    { voters: 4, reader: 2, isQuorum: false },
+    { voters: 5, reader: 2, isQuorum: false },
+  ];
+  for (const { voters, reader, isQuorum } of cases) {
+    const cluster = new TestCluster(voters, {}, 1);
+    cluster.elect(1);
+    assert.equal(needsHeartbeats(cluster, reader), !isQuorum, `${reader} among ${voters} voters`);
+  }
+});
+
+test("in a joint configuration, they must be a quorum of both halves", () => {
+  const cluster = new TestCluster(3, {}, 1);
+  cluster.elect(1).raw.proposeConfChange({
+    transition: "ConfChangeTransitionJointExplicit",
+    changes: [
+      { type: "ConfChangeRemoveNode", nodeId: 3n },
+      { type: "ConfChangeAddNode", nodeId: 4n },
+    ],
+    context: context(""),
+  });
+  cluster.settle();
+  assert.deepEqual(
+    [2, 3, 4].map((id) => needsHeartbeats(cluster, id)),
+    [false, true, true],
+  );
+});
+
+test("a request without the leader's term, as from etcd or 0.4.0, needs heartbeats", () => {
+  const cluster = new TestCluster(3);
+  const { raw } = cluster.elect(1);
+  for (const term of [0, raw.term + 1]) {
+    cluster.drop = (message) => {
+      if (message.type === "MsgReadIndex") message.logTerm = term;
+      return false;
+    };
+    assert.ok(needsHeartbeats(cluster, 2));
+  }
+});
+
+test("a member that forwards a request does not add its own term", () => {
+  const cluster = new TestCluster(3);
+  cluster.elect(1);
+  cluster.get(2).raw.step(messageFrom(3, "MsgReadIndex", 0));
+  cluster.traffic.length = 0;
+  cluster.settle();
+  const [forwarded, next] = cluster.traffic;
+  assert.deepEqual([forwarded?.from, forwarded?.logTerm, next?.type], [3n, 0, "MsgHeartbeat"]);
+});
+
 test("a partitioned leader confirms no reads", () => {
   const cluster = new TestCluster(3);
   cluster.elect(1);

@@ -10,19 +10,31 @@ const RETRY_MS = 500;
 
 interface Fixture {
   readonly reads: LinearizableReads;
-  readonly state: { applied: number };
+  readonly state: { applied: number; wakeups: number };
+  readonly advance: (durationMs: number) => Promise<unknown>;
 }
 
 function setUp(): Fixture {
-  const state = { applied: 10 };
+  const state = { applied: 10, wakeups: 0 };
+  const time = new SimTime();
   const reads = new LinearizableReads({
-    clock: new SimTime().createClock(),
+    clock: time.createClock(),
     ids: new RequestIds(1n, 1),
     timeoutMs: TIMEOUT_MS,
-    onQueued: () => undefined,
+    onQueued: () => void state.wakeups++,
     appliedIndex: () => state.applied,
   });
-  return { reads, state };
+  return { reads, state, advance: (durationMs) => time.run(time.nowMs + durationMs) };
+}
+
+/** Completes one round for each latency. */
+async function measure({ reads, advance }: Fixture, ...latenciesMs: number[]): Promise<void> {
+  for (const latencyMs of latenciesMs) {
+    void reads.wait();
+    const round = reads.nextRound()!;
+    await advance(latencyMs);
+    reads.confirm(round, 10);
+  }
 }
 
 const hasStatus = (status: (typeof EtcdErrors)[keyof typeof EtcdErrors]) => (error: unknown) =>
@@ -33,7 +45,6 @@ test("queued reads share a ReadIndex round, and later reads wait for the next on
   const [first, second] = [reads.wait(), reads.wait()];
   const round = reads.nextRound()!;
   const later = reads.wait();
-  assert.equal(reads.nextRound(), undefined, "only one round is in flight");
   reads.confirm(round, 10);
   await Promise.all([first, second]);
   assert.ok(!later.isSettled);
@@ -54,20 +65,88 @@ test("a confirmed read waits until its read index is applied locally", async () 
   await read;
 });
 
-test("a response to an abandoned attempt is ignored", async () => {
+test("the response to any attempt confirms a read, but no read that began later", async () => {
+  for (const answered of [0, 1, 2]) {
+    const { reads, advance } = setUp();
+    const read = reads.wait();
+    const attempts = [reads.nextRound()!];
+    assert.equal(reads.retry(RETRY_MS - 1, false), undefined);
+    await advance(RETRY_MS);
+    attempts.push(reads.retry(RETRY_MS, false)!, reads.retry(RETRY_MS, true)!);
+    const later = reads.wait();
+    reads.nextRound();
+    reads.confirm(Buffer.alloc(8), 10);
+    assert.ok(!read.isSettled);
+    reads.confirm(attempts[answered]!, 10);
+    assert.ok(read.isSettled);
+    for (const attempt of attempts) reads.confirm(attempt, 10);
+    assert.ok(!later.isSettled);
+  }
+});
+
+test("a round confirms the earlier ones, whose messages may be lost", () => {
   const { reads } = setUp();
-  const read = reads.wait();
-  const first = reads.nextRound()!;
-  assert.equal(reads.retry(RETRY_MS - 1, false), undefined);
-  const second = reads.retry(RETRY_MS, false)!;
-  assert.notDeepEqual(first, second);
-  reads.confirm(first, 10);
-  assert.ok(!read.isSettled);
-  const third = reads.retry(RETRY_MS, true)!;
-  reads.confirm(second, 10);
-  assert.ok(!read.isSettled);
-  reads.confirm(third, 10);
-  await read;
+  const rounds = [0, 1, 2].map(() => ({ read: reads.wait(), context: reads.nextRound()! }));
+  reads.confirm(rounds[1]!.context, 10);
+  assert.deepEqual(
+    rounds.map(({ read }) => read.isSettled),
+    [true, true, false],
+  );
+});
+
+test("rounds overlap while their time is spent on the network", async () => {
+  const fixture = setUp();
+  const { reads, state, advance } = fixture;
+  await measure(fixture, 64, 64);
+  void reads.wait();
+  reads.nextRound();
+  void reads.wait();
+  assert.equal(reads.nextRound(), undefined);
+  state.wakeups = 0;
+  await advance(2);
+  assert.equal(state.wakeups, 1);
+  assert.notEqual(reads.nextRound(), undefined);
+});
+
+test("rounds do not overlap while their time is spent in queues", async () => {
+  const fixture = setUp();
+  const { reads, advance } = fixture;
+  await measure(fixture, 0.5, ...Array<number>(20).fill(8));
+  void reads.wait();
+  reads.nextRound();
+  void reads.wait();
+  await advance(8);
+  assert.equal(reads.nextRound(), undefined);
+});
+
+test("rounds overlap again after the route has become longer", async () => {
+  const fixture = setUp();
+  const { reads, advance } = fixture;
+  await measure(fixture, 0.5, ...Array<number>(400).fill(64));
+  void reads.wait();
+  reads.nextRound();
+  void reads.wait();
+  await advance(3);
+  assert.notEqual(reads.nextRound(), undefined);
+});
+
+test("a round that takes its usual time is not repeated", async () => {
+  const fixture = setUp();
+  const { reads } = fixture;
+  await measure(fixture, 800);
+  void reads.wait();
+  reads.nextRound();
+  assert.equal(reads.retry(1_700, false), undefined);
+  assert.notEqual(reads.retry(1_600 + RETRY_MS, false), undefined);
+});
+
+test("rounds without a response do not accumulate", () => {
+  const { reads } = setUp();
+  const started = Array.from({ length: 1_000 }, () => {
+    void reads.wait();
+    return reads.nextRound();
+  });
+  assert.equal(started.filter((context) => context !== undefined).length, 64);
 });
 
 test("reads time out while queued, in flight, or waiting for apply", async () => {

@@ -2,8 +2,8 @@
  * Linearizable reads using ReadIndex (Raft thesis §6.4). A read can be served once the leader has confirmed
  * its leadership and this member has applied everything that was committed when the read was requested.
  *
- * All reads that arrive while a round is in flight share the next round. Every round and every retry has its
- * own ID, so a late response never confirms a different round. Correctness does not depend on clocks.
+ * The reads that arrive before a round starts share it. Clocks decide only when rounds start (`read-rounds.ts`), so
+ * correctness does not depend on them.
  *
  * A round can release thousands of reads. Those of clients run within a budget per turn, and the rest queue fairly.
  */
@@ -20,6 +20,7 @@ import {
 } from "../../lib/reply.ts";
 import { TurnBudget } from "../../lib/turn-budget.ts";
 import { getShare } from "./caller-share.ts";
+import { ReadRounds } from "./read-rounds.ts";
 import type { RequestIds } from "./request-ids.ts";
 
 /** A read waiting for a ReadIndex round. */
@@ -90,12 +91,6 @@ class ReadBatch {
   }
 }
 
-interface Round {
-  readonly id: bigint;
-  readonly batch: ReadBatch;
-  readonly retryAtMs: number;
-}
-
 /** A batch whose index is confirmed, waiting for it to be applied. */
 interface ConfirmedBatch {
   readonly index: number;
@@ -111,7 +106,6 @@ export interface LinearizableReadsOptions {
   readonly appliedIndex: () => number;
 }
 
-const RETRY_MS = 500;
 /** The budget of one turn. */
 const TURN_READS = 512;
 const TURN_MS = 2;
@@ -130,7 +124,7 @@ function getShareOf(getCaller: GetCaller): Share {
 export class LinearizableReads {
   readonly #options: LinearizableReadsOptions;
   #queued: ReadBatch | undefined;
-  #round: Round | undefined;
+  readonly #rounds: ReadRounds<ReadBatch>;
   #confirmed: ConfirmedBatch[] = [];
   /** Reads that are linearizable already, and wait for the budget. */
   readonly #released = new FairQueue<PendingRead<unknown>>(CREDIT_READS);
@@ -141,6 +135,9 @@ export class LinearizableReads {
 
   constructor(options: LinearizableReadsOptions) {
     this.#options = options;
+    this.#rounds = new ReadRounds(options.clock, options.ids, () => {
+      if (this.#queued !== undefined) options.onQueued();
+    });
     this.#budget = new TurnBudget({ clock: options.clock, onRefill: () => this.#runReleased() });
   }
 
@@ -190,7 +187,7 @@ export class LinearizableReads {
   /** Rejects leader-only reads. Call when this member loses or regains leadership. */
   rejectLeaderOnly(): void {
     for (const { batch } of this.#confirmed) batch.rejectLeaderOnly();
-    this.#round?.batch.rejectLeaderOnly();
+    for (const batch of this.#rounds.batches) batch.rejectLeaderOnly();
     this.#queued?.rejectLeaderOnly();
   }
 
@@ -202,20 +199,19 @@ export class LinearizableReads {
 
   /** Starts the next round and returns its context, or returns undefined if no round is due. */
   nextRound(): Uint8Array | undefined {
-    if (this.#round !== undefined || this.#queued === undefined) return undefined;
     const batch = this.#queued;
+    if (batch === undefined || !this.#rounds.mayStart()) return undefined;
     this.#queued = undefined;
-    return this.#start(batch);
+    return this.#rounds.start(batch);
   }
 
   /** Called when Raft confirms the round with this context. Its reads can run once `index` is applied. */
   confirm(context: Uint8Array, index: number): void {
-    const round = this.#round;
-    if (round === undefined || encodeContext(round.id).compare(context) !== 0) return;
-    this.#round = undefined;
-    for (const { reply } of round.batch.indexRequests.splice(0)) reply.resolve(index);
-    if (index <= this.#options.appliedIndex()) this.#release(round.batch);
-    else this.#confirmed.push({ index, batch: round.batch });
+    for (const batch of this.#rounds.takeConfirmed(context)) {
+      for (const { reply } of batch.indexRequests.splice(0)) reply.resolve(index);
+      if (index <= this.#options.appliedIndex()) this.#release(batch);
+      else this.#confirmed.push({ index, batch });
+    }
     if (this.#queued !== undefined) this.#options.onQueued();
   }
 
@@ -231,16 +227,16 @@ export class LinearizableReads {
   }
 
   /**
-   * Rejects expired reads. Then, if the current round has timed out or `force` is set (after a leader
-   * change), restarts it under a new ID and returns its context.
+   * Rejects expired reads. Then, if the newest round is overdue or `force` is set (after a leader change), starts one
+   * that stands in for all rounds in flight, and returns its context.
    */
   retry(nowMs: number, force: boolean): Uint8Array | undefined {
     this.#expire(nowMs);
-    const round = this.#round;
-    if (round === undefined || (!force && nowMs < round.retryAtMs)) return undefined;
+    if (force) this.#rounds.resetLatency();
+    if (this.#rounds.isEmpty || (!force && !this.#rounds.isOverdue(nowMs))) return undefined;
     if (force) this.#lostTotal += 1;
     else this.#slowTotal += 1;
-    return this.#start(round.batch);
+    return this.#rounds.repeat();
   }
 
   /** Rejects all pending and future reads. */
@@ -296,12 +292,6 @@ export class LinearizableReads {
     return this.#queued;
   }
 
-  #start(batch: ReadBatch): Uint8Array {
-    const { clock, ids } = this.#options;
-    this.#round = { id: ids.next(), batch, retryAtMs: clock.monotonicMs() + RETRY_MS };
-    return encodeContext(this.#round.id);
-  }
-
   #expire(nowMs: number): void {
     const isExpired = (batch: ReadBatch): boolean => batch.deadlineMs <= nowMs;
     this.#confirmed = this.#confirmed.filter(({ batch }) => {
@@ -313,10 +303,7 @@ export class LinearizableReads {
   }
 
   #rejectAll(predicate: (batch: ReadBatch) => boolean, reason: EtcdStatus): void {
-    if (this.#round !== undefined && predicate(this.#round.batch)) {
-      this.#round.batch.reject(EtcdError.from(reason));
-      this.#round = undefined;
-    }
+    for (const batch of this.#rounds.remove(predicate)) batch.reject(EtcdError.from(reason));
     if (this.#queued !== undefined && predicate(this.#queued)) {
       this.#queued.reject(EtcdError.from(reason));
       this.#queued = undefined;
@@ -327,10 +314,4 @@ export class LinearizableReads {
       return false;
     });
   }
-}
-
-function encodeContext(id: bigint): Buffer {
-  const context = Buffer.allocUnsafe(8);
-  context.writeBigUInt64BE(id);
-  return context;
 }

@@ -60,11 +60,6 @@ export class ProgressTracker implements AckedIndexer {
     return this.#progress.get(id);
   }
 
-  isSingleton(): boolean {
-    const { incoming, outgoing } = this.#config.voters;
-    return incoming.size === 1 && outgoing.size === 0;
-  }
-
   ackedIndex(id: NodeId): number | undefined {
     return this.#progress.get(id)?.match;
   }
