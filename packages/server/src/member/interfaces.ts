@@ -312,6 +312,8 @@ export interface DiskBudget {
 
 /** Requests between members other than Raft messages, sent over the peer port. */
 export interface PeerRequests {
+  /** True if each lease request in flight occupies a connection, as with etcd and with members up to 0.4.0. */
+  needsConnectionPerLease?(): boolean;
   promoteMember(id: bigint): Promise<void>;
   leaseRenew(id: bigint): Promise<number>;
   leaseTimeToLive(request: LeaseTimeToLiveRequest): Promise<LeaseTimeToLiveResponse>;

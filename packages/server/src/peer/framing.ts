@@ -13,7 +13,7 @@ const HEADER_BYTES = 4;
 
 export const LINK_HEARTBEAT: Uint8Array = new Uint8Array(HEADER_BYTES);
 
-/** Acknowledges a link heartbeat. The reverse direction of a stream carries only heartbeats and acks. */
+/** Acknowledges a link heartbeat. The reverse direction of a stream carries only heartbeats, acks and the results of calls. */
 export const LINK_ACK: Buffer = Buffer.of(1);
 
 export function frameHeader(length: number): Uint8Array {

@@ -6,6 +6,10 @@ import type { Message } from "../raft/messages.ts";
 import { FrameReader, LINK_ACK, LINK_HEARTBEAT } from "./framing.ts";
 import { LINK_HEARTBEAT_INTERVAL_MS } from "./protocol.ts";
 import { IdleDetector } from "./idle-detector.ts";
+import { isCallFrame } from "./stream-calls.ts";
+
+/** A peer that leaves this much unread gets no more heartbeats or acks. */
+const UNSENT_BYTES_MAX = 1024 * 1024;
 
 export interface IncomingStreamOptions {
   readonly clock: Clock;
@@ -13,6 +17,8 @@ export interface IncomingStreamOptions {
   readonly idleTimeoutMs: number;
   /** Called with the messages from one socket read, in the order they were sent. */
   readonly onMessages: (messages: Message[]) => void;
+  /** Called with each frame of calls. Throws if the frame is malformed. */
+  readonly onCalls: (frame: Buffer) => void;
   /** Called when the stream closes. `reason` is empty if the peer closed it cleanly. */
   readonly onClose: (reason: string) => void;
 }
@@ -32,8 +38,8 @@ export function readIncomingStream(
   let reason = "";
   let hasAcknowledged = false;
   // Writing to an ended socket would destroy it, together with the messages that have not been read yet.
-  const writeIfIdle = (bytes: Uint8Array): void => {
-    if (socket.writable && socket.writableLength === 0) socket.write(bytes);
+  const write = (bytes: Uint8Array): void => {
+    if (socket.writable && socket.writableLength < UNSENT_BYTES_MAX) socket.write(bytes);
   };
   const onChunk = (chunk: Buffer): void => {
     idle.reset();
@@ -41,10 +47,14 @@ export function readIncomingStream(
       const { heartbeats } = reader;
       const frames = reader.push(chunk);
       if (reader.heartbeats > heartbeats) {
-        writeIfIdle(LINK_ACK);
+        write(LINK_ACK);
         hasAcknowledged = true;
       }
-      const messages = frames.map(decodeMessage);
+      const messages: Message[] = [];
+      for (const frame of frames) {
+        if (isCallFrame(frame)) handlers.onCalls(frame);
+        else messages.push(decodeMessage(frame));
+      }
       if (messages.length > 0) handlers.onMessages(messages);
     } catch (error) {
       // The next frame boundary is unknown after malformed input, so the stream must be closed.
@@ -64,7 +74,7 @@ export function readIncomingStream(
       socket.destroy();
       return;
     }
-    if (!hasAcknowledged) writeIfIdle(LINK_HEARTBEAT);
+    if (!hasAcknowledged) write(LINK_HEARTBEAT);
     hasAcknowledged = false;
     timer = clock.setTimer(LINK_HEARTBEAT_INTERVAL_MS, heartbeat);
   };

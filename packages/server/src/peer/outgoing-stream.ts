@@ -30,6 +30,7 @@ import {
   STREAM_PROTOCOL,
 } from "./protocol.ts";
 import { IdleDetector, isRecent } from "./idle-detector.ts";
+import { StreamCalls } from "./stream-calls.ts";
 import type { Traffic } from "./traffic.ts";
 
 const REDIAL_DELAY_MS = 100;
@@ -53,6 +54,8 @@ export interface OutgoingStreamOptions {
   readonly clock: Clock;
   /** The stream is considered dead if nothing is received for this long. */
   readonly idleTimeoutMs: number;
+  /** Timeout for calls on the stream. */
+  readonly requestTimeoutMs: number;
   /** Called once per outage, when the connection breaks or cannot be established. */
   readonly onDown: (reason: string) => void;
   readonly onUp: () => void;
@@ -102,6 +105,7 @@ export class OutgoingStream {
   #url: string | undefined;
   #dialRequest: ClientRequest | undefined;
   #socket: Socket | undefined;
+  #calls: StreamCalls | undefined;
   #timer: Timer | undefined;
   /** When the oldest unacknowledged heartbeat was sent. */
   #heartbeatSentMs: number | undefined;
@@ -133,6 +137,11 @@ export class OutgoingStream {
       : networkFailure("no response");
   }
 
+  /** Undefined if there is no connection, or the peer's release serves no calls on it. */
+  get calls(): StreamCalls | undefined {
+    return this.#isWritable ? this.#calls : undefined;
+  }
+
   /** True if a dial has failed since the last connection. */
   get hasDialFailed(): boolean {
     return this.#hasDialFailed;
@@ -152,12 +161,8 @@ export class OutgoingStream {
 
   /** Returns false if the messages were dropped because there is no connection or the send buffer is full. */
   send(messages: readonly Message[]): boolean {
-    const socket = this.#socket;
-    // A socket that the peer has ended discards writes until it closes.
-    if (socket?.writable !== true || socket.writableLength > STREAM_BUFFERED_BYTES_MAX) {
-      return false;
-    }
-    this.#options.traffic.sentBytes += this.#frames.write(messages, socket);
+    if (!this.#isWritable) return false;
+    this.#options.traffic.sentBytes += this.#frames.write(messages, this.#socket!);
     return true;
   }
 
@@ -166,6 +171,12 @@ export class OutgoingStream {
     this.#timer?.cancel();
     this.#dialRequest?.destroy();
     this.#socket?.destroy();
+  }
+
+  /** A socket that the peer has ended discards writes until it closes. */
+  get #isWritable(): boolean {
+    const socket = this.#socket;
+    return socket?.writable === true && socket.writableLength <= STREAM_BUFFERED_BYTES_MAX;
   }
 
   #dial(): void {
@@ -193,8 +204,8 @@ export class OutgoingStream {
     });
     this.#dialRequest = dial;
     this.#isOriginSent = identity.originId?.() !== undefined;
-    dial.once("upgrade", (_response: IncomingMessage, socket: Socket) => {
-      this.#attach(socket, url);
+    dial.once("upgrade", (response: IncomingMessage, socket: Socket) => {
+      this.#attach(socket, response, url);
     });
     dial.once("response", (response) => this.#onRejected(response));
     dial.once("timeout", () => dial.destroy(new Error("dial timed out")));
@@ -220,14 +231,16 @@ export class OutgoingStream {
     );
   }
 
-  #attach(socket: Socket, url: string): void {
+  #attach(socket: Socket, { headers }: IncomingMessage, url: string): void {
     this.#dialRequest = undefined;
     if (this.#isClosed) {
       socket.destroy();
       return;
     }
-    const { clock, idleTimeoutMs, traffic } = this.#options;
+    const { clock, idleTimeoutMs, requestTimeoutMs, traffic } = this.#options;
     this.#socket = socket;
+    this.#calls =
+      HEADERS.calls in headers ? new StreamCalls(socket, clock, requestTimeoutMs) : undefined;
     this.#idle = new IdleDetector(clock, idleTimeoutMs);
     const connectedMs = clock.monotonicMs();
     this.#confirmedMs = connectedMs;
@@ -255,6 +268,11 @@ export class OutgoingStream {
 
   #onData(chunk: Buffer): void {
     this.#idle?.reset();
+    try {
+      this.#calls?.receive(chunk);
+    } catch {
+      this.#socket?.destroy();
+    }
     if (this.#heartbeatSentMs === undefined || !chunk.includes(LINK_ACK)) return;
     const { clock, traffic } = this.#options;
     this.#confirmedMs = clock.monotonicMs();

@@ -3,10 +3,13 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { test } from "node:test";
 import { ManualClock } from "../env/testing/manual-clock.ts";
+import { nodeClock } from "../env/node-env.ts";
+import { createDeferred } from "../lib/deferred.ts";
 import type { PeerRequests } from "../member/interfaces.ts";
 import { Dialer } from "./dialer.ts";
 import type { PeerCall } from "./peer-client.ts";
 import { PeerConnections } from "./peer-connections.ts";
+import { createPeerRequests } from "./peer-requests.ts";
 import { HEADER_TIMEOUT_MS, PATHS } from "./protocol.ts";
 import { sendRaw, type PeerFixture, startPeer } from "./testing/peer-fixture.ts";
 import { Relay } from "./testing/relay.ts";
@@ -14,7 +17,7 @@ import { closeAfterTest } from "../testing/close-after-test.ts";
 
 const dialer = new Dialer();
 const call: PeerCall = { dialer, method: "GET", path: PATHS.version, timeoutMs: 5_000 };
-const IN_FLIGHT_MAX = 64;
+const IN_FLIGHT_INITIAL = 64;
 
 interface PeerPair {
   readonly one: PeerFixture;
@@ -37,38 +40,60 @@ function getPeer({ one }: PeerPair): PeerRequests {
   return peer;
 }
 
-function renewMany(pair: PeerPair, count: number): Promise<number>[] {
-  return Array.from({ length: count }, (_none, i) => getPeer(pair).leaseRenew(BigInt(i)));
+/** Renews as with a leader that serves no calls on its stream. */
+function renewMany({ one, relay }: PeerPair, count: number, connections: PeerConnections) {
+  const target = { dialer, identity: one.identity, to: 2n, urls: [relay.url], timeoutMs: 30_000 };
+  const peer = createPeerRequests({ ...target, connections, getCalls: () => undefined });
+  return Array.from({ length: count }, (_none, i) => peer.leaseRenew(BigInt(i)));
 }
 
-test("many requests share a few connections, and each gets its own response", async () => {
+function createPool(): PeerConnections {
+  const connections = new PeerConnections(nodeClock);
+  closeAfterTest(() => connections.close());
+  return connections;
+}
+
+test("sequential requests share a connection", async () => {
   const two = await pair();
-  for (let i = 0; i < 50; i++) assert.equal(await getPeer(two).leaseRenew(BigInt(i)), i);
-  // One of the connections carries the Raft stream.
-  assert.ok(two.relay.accepted <= 2, `${two.relay.accepted} connections`);
-  const responses = await Promise.all(renewMany(two, 500));
-  assert.deepEqual(
-    responses,
-    responses.map((_response, i) => i),
-  );
-  assert.ok(two.relay.accepted <= 1 + IN_FLIGHT_MAX, `${two.relay.accepted} connections`);
+  for (let i = 0; i < 50; i++) assert.equal(await getPeer(two).hasFreeSpace(), true);
+  // The others carry Raft messages.
+  assert.ok(two.relay.accepted <= 3, `${two.relay.accepted} connections`);
+});
+
+test("the pool grows while requests are queued, and each request gets its own response", async () => {
+  const two = await pair();
+  const count = 3 * IN_FLIGHT_INITIAL;
+  const allArrived = createDeferred<void>();
+  let arrived = 0;
+  // The later requests complete only if they are all in flight together.
+  two.two.host.leaseRenew = async (id) => {
+    if (++arrived === count) allArrived.resolve();
+    if (arrived > IN_FLIGHT_INITIAL) await allArrived.promise;
+    return Number(id);
+  };
+  assert.deepEqual(await Promise.all(renewMany(two, count, createPool())), [
+    ...Array(count).keys(),
+  ]);
 });
 
 test("no request fails because an idle connection was closed", async () => {
-  const two = await pair();
-  await Promise.all(renewMany(two, IN_FLIGHT_MAX));
+  const [two, pool] = [await pair(), createPool()];
+  await Promise.all(renewMany(two, IN_FLIGHT_INITIAL, pool));
   two.relay.dropConnections();
   // These requests are sent before this side can notice that the connections were closed.
-  const responses = await Promise.all(renewMany(two, IN_FLIGHT_MAX));
-  assert.equal(responses.length, IN_FLIGHT_MAX);
+  const responses = await Promise.all(renewMany(two, IN_FLIGHT_INITIAL, pool));
+  assert.equal(responses.length, IN_FLIGHT_INITIAL);
 });
 
 test("a non-idempotent request uses a dedicated connection", async () => {
   const two = await pair();
-  await getPeer(two).leaseRenew(1n);
-  const { accepted } = two.relay;
-  await getPeer(two).promoteMember(7n);
-  assert.equal(two.relay.accepted, accepted + 1);
+  const target = { dialer, identity: two.one.identity, to: 2n, timeoutMs: 30_000 };
+  const relay = await Relay.to(two.two.port);
+  const pool = { urls: [relay.url], connections: createPool(), getCalls: () => undefined };
+  const peer = createPeerRequests({ ...target, ...pool });
+  await peer.leaseRenew(1n);
+  await peer.promoteMember(7n);
+  assert.equal(relay.accepted, 2);
 });
 
 async function collectFailures(requests: readonly Promise<unknown>[]): Promise<string[]> {
@@ -87,7 +112,9 @@ for (const [name, disconnect] of Object.entries(removals)) {
     const two = await pair();
     await getPeer(two).leaseRenew(1n);
     two.relay.isBlackholed = true;
-    const requests = renewMany(two, IN_FLIGHT_MAX + 10);
+    const requests = Array.from({ length: IN_FLIGHT_INITIAL + 10 }, () =>
+      getPeer(two).hasFreeSpace(),
+    );
     await disconnect(two);
     for (const reason of await collectFailures(requests)) {
       assert.doesNotMatch(reason, /responded|no response|became free/);
@@ -102,7 +129,9 @@ test("a queued request times out, and requests fail after close", async () => {
   const clock = new ManualClock();
   const connections = new PeerConnections(clock);
   closeAfterTest(() => connections.close());
-  const inFlight = Array.from({ length: IN_FLIGHT_MAX }, () => connections.call(relay.url, call));
+  const inFlight = Array.from({ length: IN_FLIGHT_INITIAL }, () =>
+    connections.call(relay.url, call),
+  );
   const queued = connections.call(relay.url, call);
   clock.advance(call.timeoutMs);
   await assert.rejects(queued, /became free within 5000 ms/);

@@ -8,10 +8,15 @@ import type { Clock } from "../env/env.ts";
 import { type QueueItem, FifoQueue } from "../lib/fifo-queue.ts";
 import { isSecureUrl, parseUrl } from "../lib/member-url.ts";
 import { callPeer, type PeerCall, type PeerReply, StaleConnectionError } from "./peer-client.ts";
-import { IDLE_CONNECTION_MS } from "./protocol.ts";
+import { IDLE_CONNECTION_MS, PATHS } from "./protocol.ts";
 
-/** Maximum number of in-flight requests. Additional requests are queued. */
-const IN_FLIGHT_MAX = 64;
+/**
+ * This many requests start at once, and additional ones are queued. While some are queued, each response starts two, so
+ * the pool doubles with each round trip instead of stalling the event loop with hundreds of TLS handshakes.
+ */
+const IN_FLIGHT_INITIAL = 64;
+/** Leaves room for other members among the `CONNECTIONS_MAX` that the peer accepts. */
+const IN_FLIGHT_MAX = 512;
 /** Maximum number of queued requests. Additional requests are rejected. */
 const QUEUED_MAX = 10_000;
 
@@ -27,16 +32,17 @@ interface Waiter extends QueueItem {
 }
 
 export class PeerConnections {
-  readonly #clock: Clock;
   readonly #plain = new Agent(AGENT_OPTIONS);
   /** TLS sessions are not cached, because a resumed session would keep its old certificate. */
   readonly #secure = new SecureAgent({ ...AGENT_OPTIONS, maxCachedSessions: 0 });
-  readonly #waiters = new FifoQueue<Waiter>();
-  #inFlight = 0;
+  readonly #slots: Slots;
+  /** TimeToLive requests may wait for a long apply, and must not keep renewals from starting. */
+  readonly #querySlots: Slots;
   #isClosed = false;
 
   constructor(clock: Clock) {
-    this.#clock = clock;
+    this.#slots = new Slots(clock);
+    this.#querySlots = new Slots(clock);
   }
 
   /**
@@ -44,11 +50,14 @@ export class PeerConnections {
    * wait for the response. The peer may receive the request twice, so it must be idempotent.
    */
   async call(baseUrl: string, call: PeerCall): Promise<PeerReply> {
-    await this.#acquireSlot(call.timeoutMs);
+    const slots = call.path === PATHS.leasesInternal ? this.#querySlots : this.#slots;
+    await slots.acquire(call.timeoutMs);
+    let reply: PeerReply | undefined;
     try {
-      return await this.#send(baseUrl, call);
+      reply = await this.#send(baseUrl, call);
+      return reply;
     } finally {
-      this.#releaseSlot();
+      slots.release(reply !== undefined);
     }
   }
 
@@ -71,9 +80,20 @@ export class PeerConnections {
       return callPeer(baseUrl, call);
     }
   }
+}
 
-  async #acquireSlot(timeoutMs: number): Promise<void> {
-    if (this.#inFlight === IN_FLIGHT_MAX) return this.#wait(timeoutMs);
+/** Limits the requests in flight. */
+class Slots {
+  readonly #clock: Clock;
+  readonly #waiters = new FifoQueue<Waiter>();
+  #inFlight = 0;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  async acquire(timeoutMs: number): Promise<void> {
+    if (this.#inFlight >= IN_FLIGHT_INITIAL) return this.#wait(timeoutMs);
     this.#inFlight++;
   }
 
@@ -94,10 +114,11 @@ export class PeerConnections {
     });
   }
 
-  /** Passes the slot to the oldest queued request. */
-  #releaseSlot(): void {
-    const next = this.#waiters.shift();
-    if (next === undefined) this.#inFlight--;
-    else next.settle();
+  /** Starts the oldest queued requests. */
+  release(hasResponded: boolean): void {
+    const limit = Math.min(this.#inFlight + Number(hasResponded), IN_FLIGHT_MAX);
+    for (this.#inFlight--; this.#inFlight < limit && this.#waiters.size > 0; this.#inFlight++) {
+      this.#waiters.shift()!.settle();
+    }
   }
 }

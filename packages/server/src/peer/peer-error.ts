@@ -1,15 +1,29 @@
 /** Errors are sent between peers as a JSON body with a gRPC code and a message. */
 import { EtcdError, GrpcCode } from "@kvorum/proto";
 import type { PeerReply } from "./peer-client.ts";
-import { STATUS_REMOVED } from "./protocol.ts";
+import { HEADERS, STATUS_REMOVED } from "./protocol.ts";
 
 const STATUS_OK = 200;
 /** The peer runs a release that does not have this path. */
 const STATUS_NOT_FOUND = 404;
 
-export function encodePeerError(error: unknown): string {
+export function toPeerError(error: unknown): { code: number; message: string } {
   const code = error instanceof EtcdError ? error.code : GrpcCode.Unknown;
-  return JSON.stringify({ code, message: error instanceof Error ? error.message : String(error) });
+  return { code, message: error instanceof Error ? error.message : String(error) };
+}
+
+export function encodePeerError(error: unknown): string {
+  return JSON.stringify(toPeerError(error));
+}
+
+/**
+ * Throws if a proxy reports that it cannot reach the peer, or the peer is still starting. Like a refused connection, that
+ * is not an `EtcdError`, so a forwarded request waits for the next leader.
+ */
+export function checkReached({ status, headers }: PeerReply): void {
+  if (status >= 502 && status <= 504 && !(HEADERS.clusterId in headers)) {
+    throw new Error(`peer responded with status ${status}`);
+  }
 }
 
 /** Returns the body of a successful response, or throws the EtcdError in a failed one. */

@@ -15,8 +15,9 @@ import type { Dialer } from "./dialer.ts";
 import type { PeerIdentity } from "./identity.ts";
 import { callPeer, type PeerCall, type PeerReply } from "./peer-client.ts";
 import type { PeerConnections } from "./peer-connections.ts";
-import { bodyOrThrow } from "./peer-error.ts";
+import { bodyOrThrow, checkReached } from "./peer-error.ts";
 import { PATHS } from "./protocol.ts";
+import type { StreamCalls } from "./stream-calls.ts";
 
 export interface PeerRequestsOptions {
   readonly dialer: Dialer;
@@ -26,6 +27,8 @@ export interface PeerRequestsOptions {
   readonly timeoutMs: number;
   /** Pooled connections, used only for idempotent requests. */
   readonly connections: PeerConnections;
+  /** Lease requests use the Raft stream whenever it serves calls. */
+  readonly getCalls: () => StreamCalls | undefined;
 }
 
 type Send = (url: string, call: PeerCall) => Promise<PeerReply>;
@@ -43,7 +46,9 @@ async function post(
   let failure: unknown = new Error("peer has no URL");
   for (const url of options.urls) {
     try {
-      return bodyOrThrow(await send(url, call));
+      const reply = await send(url, call);
+      checkReached(reply);
+      return bodyOrThrow(reply);
     } catch (error) {
       failure = error;
     }
@@ -56,6 +61,7 @@ export function createPeerRequests(options: PeerRequestsOptions): PeerRequests {
   const postJson = (path: string, request: object): Promise<Buffer> =>
     post(options, path, pooled, Buffer.from(JSON.stringify(request)));
   return {
+    needsConnectionPerLease: () => options.getCalls() === undefined,
     promoteMember: async (id) => {
       await post(options, PATHS.promote + id.toString(), callPeer).catch((error: unknown) => {
         if (error instanceof EtcdError) throw error;
@@ -63,10 +69,14 @@ export function createPeerRequests(options: PeerRequestsOptions): PeerRequests {
       });
     },
     leaseRenew: async (id) => {
+      const calls = options.getCalls();
+      if (calls !== undefined) return calls.renew(id);
       const body = LeaseKeepAliveRequest.encode({ ID: id });
       return LeaseKeepAliveResponse.decode(await post(options, PATHS.leases, pooled, body)).TTL;
     },
     leaseTimeToLive: async (request) => {
+      const calls = options.getCalls();
+      if (calls !== undefined && !request.keys) return calls.timeToLive(request.ID);
       const body = LeaseTimeToLiveRequest.encode(request);
       return LeaseTimeToLiveResponse.decode(
         await post(options, PATHS.leasesInternal, pooled, body),

@@ -73,6 +73,7 @@ export class Peer {
       peerId: id,
       traffic: this.traffic,
       idleTimeoutMs: streamIdleTimeoutMs,
+      requestTimeoutMs: options.requestTimeoutMs,
       clock,
       onRemoved,
       onClusterMismatch,
@@ -139,6 +140,7 @@ export class Peer {
   #createRequests(): PeerRequests {
     const { dialer, identity, requestTimeoutMs: timeoutMs } = this.#options;
     const target = { dialer, identity, to: this.id, urls: this.#urls, timeoutMs };
-    return createPeerRequests({ ...target, connections: this.#connections });
+    const getCalls = () => this.#outgoing.calls;
+    return createPeerRequests({ ...target, connections: this.#connections, getCalls });
   }
 }

@@ -49,6 +49,8 @@ export const HEADERS = {
   peerUrls: "x-peerurls",
   /** Present if the sender was moved to its `peerUrls`, which then take precedence over a stale member list. */
   moved: "x-kvorum-moved",
+  /** Present if the member that accepts a stream serves calls on it. Not sent by 0.4.0 and earlier. */
+  calls: "x-kvorum-calls",
 } as const;
 
 /** The sender has been removed from the cluster. */
@@ -71,13 +73,13 @@ export const HEADER_TIMEOUT_MS = 10_000;
 export const REQUEST_TIMEOUT_MS = 60_000;
 /** Idle timeout for connections to the peer port, so that a dead snapshot sender cannot block other snapshots. */
 export const IDLE_TIMEOUT_MS = 30_000;
-/** How long the server keeps an idle keep-alive connection open. */
-export const KEEP_ALIVE_MS = 5_000;
+/** How long the server keeps an idle keep-alive connection open. A new one costs up to three round trips. */
+export const KEEP_ALIVE_MS = 30_000;
 /**
  * How long the client keeps an idle connection. Shorter than `KEEP_ALIVE_MS`, so that it never sends a
- * request on a connection that the server is closing.
+ * request on a connection that the server is closing. Node.js shortens it for a server that announces less.
  */
-export const IDLE_CONNECTION_MS = 3_000;
+export const IDLE_CONNECTION_MS = 20_000;
 /** Maximum number of connections to the peer port, provided the process has enough file descriptors. */
 export const CONNECTIONS_MAX = 1024;
 /** Maximum size of a request body on the peer port, except for snapshots. */

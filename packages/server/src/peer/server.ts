@@ -30,6 +30,7 @@ import { PeerRejectionLog } from "./peer-rejection-log.ts";
 import { isRescueExchange, type RescueResponder, serveRescueExchange } from "./rescue-exchange.ts";
 import { type CertificateHandler, handlePeerRequest } from "./server-routes.ts";
 import { parseBuild, parseLeaderPriority, parsePeerUrls } from "./peer-headers.ts";
+import { StreamCallServer } from "./stream-calls.ts";
 import type { PeerTransport } from "./transport.ts";
 import { UnlistedPeers } from "./unlisted-peers.ts";
 
@@ -113,7 +114,8 @@ function acceptStream(
     return rejectUpgrade(socket, status ?? STATUS_MISMATCH, fields);
   }
   socket.write(
-    `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${STREAM_PROTOCOL}\r\n\r\n`,
+    `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${STREAM_PROTOCOL}\r\n` +
+      `${HEADERS.calls}: 1\r\n\r\n`,
   );
   getConnectionUsage(socket).isEssential = true;
   const urls = parsePeerUrls(request);
@@ -121,6 +123,7 @@ function acceptStream(
   options.transport.recordMove(from, HEADERS.moved in request.headers ? urls : []);
   options.transport.recordBuild(from, build);
   options.transport.recordLeaderPriority(from, parseLeaderPriority(request));
+  const calls = new StreamCallServer(socket, options.clock, options.host);
   readIncomingStream(socket, head, {
     clock: options.clock,
     idleTimeoutMs: options.streamIdleTimeoutMs,
@@ -130,6 +133,11 @@ function acceptStream(
         messages.filter((message) => message.from === from),
         parseHex(request.headers[HEADERS.originId]),
       ),
+    onCalls: (frame) => {
+      // The peer may have been removed since it dialed. Its next dial tells it so.
+      if (rejectionStatus(request, options) === undefined) calls.serve(frame);
+      else socket.destroy();
+    },
     onClose: (reason) => {
       options.transport.removeIncoming(from, socket);
       if (reason !== "") {
@@ -252,7 +260,7 @@ export class PeerServer {
     }
     trackRequest(request, response, this.#env.clock.monotonicMs());
     response.once("close", () => {
-      if (!socket.destroyed) this.#sockets.set(socket, this.#startHeaderTimer(socket));
+      if (!socket.destroyed) this.#startHeaderTimer(socket, KEEP_ALIVE_MS + HEADER_TIMEOUT_MS);
     });
     if (request.url !== PATHS.snapshot && this.#extension?.isStream?.(request) !== true) {
       const timer = this.#env.clock.setTimer(REQUEST_TIMEOUT_MS, () => response.destroy());
@@ -272,8 +280,9 @@ export class PeerServer {
     return timer !== undefined;
   }
 
-  #startHeaderTimer(socket: Socket): Timer {
-    return this.#env.clock.setTimer(HEADER_TIMEOUT_MS, () => socket.destroy());
+  #startHeaderTimer(socket: Socket, timeoutMs: number): void {
+    const timer = this.#env.clock.setTimer(timeoutMs, () => socket.destroy());
+    this.#sockets.set(socket, timer);
   }
 
   /** Closes the connection and returns false if the server was closed during its handshake. */
@@ -282,7 +291,7 @@ export class PeerServer {
       socket.destroy();
       return false;
     }
-    this.#sockets.set(socket, this.#startHeaderTimer(socket));
+    this.#startHeaderTimer(socket, HEADER_TIMEOUT_MS);
     socket.once("close", () => {
       this.#sockets.get(socket)?.cancel();
       this.#sockets.delete(socket);

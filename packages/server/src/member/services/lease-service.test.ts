@@ -81,3 +81,24 @@ test("a keep-alive is resent to the next leader if the current one never respond
   assert.equal(await renewed, 60);
   assert.equal(listeners.size, 0);
 });
+
+test("a follower forwards requests without waiting for responses, unless each needs a connection", async () => {
+  const { state } = await setUp();
+  const countForwarded = (needsConnection: boolean): number[] => {
+    const counts = [0, 0];
+    const count = (kind: number) => () => new Promise(() => counts[kind]!++);
+    const needsConnectionPerLease = () => needsConnection;
+    const leader = { leaseRenew: count(0), leaseTimeToLive: count(1), needsConnectionPerLease };
+    const driver = { isLeader: false, leader: 1n, onLeaderChange: () => () => undefined };
+    const parts = { driver, transport: { peer: () => leader }, reads: {}, timeoutMs: 60_000 };
+    const options = { state, clock: new ManualClock(), ...parts };
+    const leases = new LeaseService(options as unknown as LeaseServiceOptions);
+    for (let i = 0; i < 2_000; i++) {
+      void leases.leaseTimeToLive({ ID: LEASE, keys: false }, () => MEMBER);
+      void leases.leaseRenew(LEASE, () => MEMBER);
+    }
+    return counts;
+  };
+  assert.deepEqual(countForwarded(false), [2_000, 2_000]);
+  assert.deepEqual(countForwarded(true), [512, 128]);
+});

@@ -47,19 +47,30 @@ export interface LeaseServiceOptions extends ServiceOptions {
 /** The TTL that TimeToLive returns for a lease that does not exist. */
 const NO_LEASE_TTL = -1;
 const RETRY_MS = 50;
-/**
- * Requests in flight to the leader. Together they stay below the size of the connection pool, whose queue is not fair,
- * so renewals never queue behind TimeToLive requests that wait for a long apply.
- */
-const FORWARDED_RENEWALS_MAX = 32;
-const FORWARDED_QUERIES_MAX = 16;
-const QUEUED_MAX = 10_000;
+/** Requests of each kind in flight to the leader. This only bounds memory. */
+const FORWARDED_MAX = 32_768;
+/** The limits if each request occupies a connection. They fit the connection pool, whose queue is not fair. */
+const POOLED_RENEWALS_MAX = 512;
+const POOLED_QUERIES_MAX = 128;
+const QUEUED_MAX = 32_768;
+
+interface Limiters {
+  readonly pipelined: FairLimiter;
+  readonly pooled: FairLimiter;
+}
+
+function createLimiters(pooledMax: number): Limiters {
+  return {
+    pipelined: new FairLimiter(FORWARDED_MAX, QUEUED_MAX),
+    pooled: new FairLimiter(pooledMax, QUEUED_MAX),
+  };
+}
 
 export class LeaseService {
   readonly #options: LeaseServiceOptions;
   readonly #renewals: LeaderRenewals;
-  readonly #forwardedRenewals = new FairLimiter(FORWARDED_RENEWALS_MAX, QUEUED_MAX);
-  readonly #forwardedQueries = new FairLimiter(FORWARDED_QUERIES_MAX, QUEUED_MAX);
+  readonly #forwardedRenewals = createLimiters(POOLED_RENEWALS_MAX);
+  readonly #forwardedQueries = createLimiters(POOLED_QUERIES_MAX);
 
   constructor(options: LeaseServiceOptions) {
     this.#options = options;
@@ -102,7 +113,8 @@ export class LeaseService {
     const response = await this.#runOnLeader(
       () => this.timeToLiveAsLeader(withoutKeys),
       (leader) => leader.leaseTimeToLive(withoutKeys),
-      (send) => this.#forwardedQueries.run(getShare(caller), send),
+      this.#forwardedQueries,
+      caller,
     );
     if (!request.keys || response.TTL === NO_LEASE_TTL) return response;
     if (!driver.isLeader) await reads.wait(getCaller);
@@ -174,7 +186,8 @@ export class LeaseService {
     return this.#runOnLeader(
       async () => this.renewAsLeader(id),
       (leader) => leader.leaseRenew(id),
-      (send) => this.#forwardedRenewals.run(getShare(caller), send),
+      this.#forwardedRenewals,
+      caller,
     );
   }
 
@@ -182,7 +195,8 @@ export class LeaseService {
   async #runOnLeader<T>(
     runLocally: () => Promise<T>,
     forward: (leader: PeerRequests) => Promise<T>,
-    limit: (send: () => Promise<T>) => Promise<T>,
+    { pipelined, pooled }: Limiters,
+    caller: Caller,
   ): Promise<T> {
     const { driver, transport, clock, timeoutMs, reads } = this.#options;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
@@ -196,7 +210,9 @@ export class LeaseService {
     while (!reads.isStopped) {
       try {
         if (driver.isLeader) return await runLocally();
-        if (transport.peer(driver.leader) !== undefined) return await limit(send);
+        const leader = transport.peer(driver.leader);
+        const limiter = leader?.needsConnectionPerLease?.() === true ? pooled : pipelined;
+        if (leader !== undefined) return await limiter.run(getShare(caller), send);
       } catch (error) {
         if (!isLeaderUnavailable(error)) throw error;
       }

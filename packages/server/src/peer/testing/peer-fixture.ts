@@ -1,6 +1,7 @@
 /** A peer port backed by a host that only records what it receives, for tests over real sockets. */
 import { connect, type Socket } from "node:net";
 import type { SecureContextOptions } from "node:tls";
+import type { LeaseTimeToLiveRequest, LeaseTimeToLiveResponse } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
 import { nodeClock } from "../../env/node-env.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
@@ -103,7 +104,7 @@ export class RecordingHost implements PeerHandler {
     return Promise.resolve(Number(id));
   }
 
-  leaseTimeToLive(): Promise<never> {
+  leaseTimeToLive(_request: LeaseTimeToLiveRequest): Promise<LeaseTimeToLiveResponse> {
     return Promise.reject(new Error("not implemented by the test host"));
   }
 

@@ -13,6 +13,7 @@ import {
 import { failedPrecondition } from "../../../lib/status-errors.ts";
 import type { PeerRequests } from "../../../member/interfaces.ts";
 import type { PeerCall, PeerReply } from "../../../peer/peer-client.ts";
+import { checkReached } from "../../../peer/peer-error.ts";
 import { PATHS } from "../../../peer/protocol.ts";
 import { encodeFields, Fields } from "./raftpb.ts";
 
@@ -45,7 +46,9 @@ interface HashResponse {
 /** Hashing reads the whole database. */
 const HASH_TIMEOUT_MS = 600_000;
 
-function bodyOrThrow({ status, body }: PeerReply): Buffer {
+function bodyOrThrow(reply: PeerReply): Buffer {
+  const { status, body } = reply;
+  checkReached(reply);
   if (status === 200) return body;
   const text = body.toString().trim().slice(0, 200);
   const known = PEER_ERRORS.find((row) => text.includes(row[2]));
@@ -61,6 +64,7 @@ export function createEtcdRequests(send: SendRequest, hasAuth: () => boolean): P
   const post = async (path: string, body?: Uint8Array): Promise<Buffer> =>
     bodyOrThrow(await send({ method: "POST", path, ...(body && { body }) }));
   return {
+    needsConnectionPerLease: () => true,
     async promoteMember(id) {
       // The leader wants the client's token, which a client with a certificate does not have.
       if (hasAuth()) {
