@@ -78,7 +78,8 @@ function auditMethods(
     }
   };
   return {
-    authenticate: (request) => run(Auth.authenticate, request, () => member.authenticate(request)),
+    authenticate: (request, call) =>
+      run(Auth.authenticate, request, () => member.authenticate(request, call)),
     changeAuth: (kind, request) =>
       run(AUTH_METHODS[kind], request, () => member.changeAuth(kind, request)),
     memberAdd: (peerURLs, isLearner) =>

@@ -1,4 +1,6 @@
+import { timingSafeEqual } from "node:crypto";
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import type { Clock } from "../env/env.ts";
 import { FairLimiter } from "../lib/fair-limiter.ts";
 
 /** Runs bcrypt off the event loop, because each operation takes nearly 100 ms of CPU. */
@@ -15,8 +17,15 @@ const PASSWORD_BYTES_MAX = 72;
 const TOO_LONG = `bcrypt: password length exceeds ${PASSWORD_BYTES_MAX} bytes`;
 const GRPC_UNKNOWN = 2;
 
-/** Maximum queued password operations. Beyond that, those of the client with the most are rejected. */
-const QUEUE_LENGTH_MAX = 256;
+/** The memory of waiting logins. Beyond it, those of the client with the most are rejected. */
+const QUEUED_BYTES_MAX = 64 * 1024 * 1024;
+/** What a waiting login retains besides its request. The queue is weighed in this unit. */
+const LOGIN_BYTES = 8 * 1024;
+/** The time that a login may need after its check, to commit its token and to reach a distant client. */
+const RESPONSE_MS = 1_000;
+/** Every login leaves a token in memory, so the rate of checks must still limit the rate of logins. */
+const LOGINS_PER_CHECK_MAX = 32;
+const MATCHED = Symbol("matched by the check of another login");
 const NEW_PASSWORDS = { user: Symbol("new passwords"), connection: undefined };
 const PORT = /:\d+$/;
 
@@ -24,7 +33,19 @@ const PORT = /:\d+$/;
 export interface LoginCall {
   /** All calls on a connection share this object. The address is `host:port`. */
   readonly client: { readonly address: string };
-  readonly isCanceled: boolean;
+  readonly requestBytes: number;
+  /** Monotonic milliseconds; Infinity if the client set no deadline. */
+  readonly deadlineMs: number;
+  /** Calls the listener when the client gives up, or immediately if it already has. */
+  onCancel(listener: () => void): void;
+}
+
+interface Login {
+  readonly password: Buffer;
+  readonly call: LoginCall | undefined;
+  readonly arrivedMs: number;
+  /** Takes the login out of the queue. */
+  readonly controller: AbortController;
 }
 
 /**
@@ -33,10 +54,15 @@ export interface LoginCall {
  */
 export class Passwords {
   readonly #hasher: PasswordHasher;
-  readonly #limiter = new FairLimiter(1, QUEUE_LENGTH_MAX);
+  readonly #clock: Pick<Clock, "monotonicMs">;
+  readonly #limiter = new FairLimiter(1, QUEUED_BYTES_MAX / LOGIN_BYTES);
+  /** The waiting logins by user and hash, in order of arrival. */
+  readonly #waiting = new Map<string, Set<Login>>();
+  #lastCheckMs = 0;
 
-  constructor(hasher: PasswordHasher) {
+  constructor(hasher: PasswordHasher, clock: Pick<Clock, "monotonicMs">) {
     this.#hasher = hasher;
+    this.#clock = clock;
   }
 
   /** Rejects a password that bcrypt would truncate. */
@@ -53,11 +79,63 @@ export class Passwords {
    */
   async matches(user: string, password: string, hash: string, call?: LoginCall): Promise<boolean> {
     const truncated = password.slice(0, PASSWORD_BYTES_MAX + 1);
+    const controller = new AbortController();
+    const arrivedMs = this.#clock.monotonicMs();
+    const login = { password: Buffer.from(truncated), call, arrivedMs, controller };
+    const account = `${hash} ${user}`;
+    this.#waiting.set(account, (this.#waiting.get(account) ?? new Set<Login>()).add(login));
+    call?.onCancel(() => controller.abort(EtcdError.from(EtcdErrors.contextCanceled)));
+    const check = async (): Promise<boolean> => {
+      this.#removeWaiting(account, login);
+      if (this.#isTooLate(login)) throw EtcdError.from(EtcdErrors.contextDeadlineExceeded);
+      const startMs = this.#clock.monotonicMs();
+      const matches = await this.#hasher.matches(truncated, hash);
+      this.#lastCheckMs = this.#clock.monotonicMs() - startMs;
+      if (matches) this.#admitEqual(account, login);
+      return matches;
+    };
     const host = call?.client.address.replace(PORT, "") ?? "";
-    return this.#limiter.run({ user: `${host} ${user}`, connection: call?.client }, () => {
-      // Otherwise clients that time out and retry would keep the queue full of abandoned logins.
-      if (call?.isCanceled === true) throw EtcdError.from(EtcdErrors.contextCanceled);
-      return this.#hasher.matches(truncated, hash);
-    });
+    const share = { user: `${host} ${user}`, connection: call?.client };
+    // A request is held both as bytes and decoded.
+    const weight = 1 + Math.floor((2 * (call?.requestBytes ?? password.length)) / LOGIN_BYTES);
+    try {
+      return await this.#limiter.run(share, check, { weight, signal: controller.signal });
+    } catch (error) {
+      if (error === MATCHED) return true;
+      throw error;
+    } finally {
+      this.#removeWaiting(account, login);
+    }
+  }
+
+  /**
+   * When clients time out and retry, the oldest login is always about to expire. Checking it would admit nobody, so it
+   * yields to those behind it, for at most the last fifth of its time.
+   */
+  #isTooLate({ call, arrivedMs }: Login): boolean {
+    if (call === undefined || this.#limiter.queued === 0) return false;
+    const nowMs = this.#clock.monotonicMs();
+    const neededMs = Math.min(this.#lastCheckMs + RESPONSE_MS, (nowMs - arrivedMs) / 4);
+    return call.deadlineMs - nowMs < neededMs;
+  }
+
+  /**
+   * The clients of a fleet share an account, so a successful check also admits the account's oldest waiting logins from
+   * other connections. It stops at the first other password: comparing further would test many guesses for one hash.
+   */
+  #admitEqual(account: string, { password, call }: Login): void {
+    const clients = new Set([call?.client]);
+    for (const other of this.#waiting.get(account) ?? []) {
+      const isEqual =
+        other.password.length === password.length && timingSafeEqual(other.password, password);
+      if (!isEqual || clients.has(other.call?.client)) return;
+      other.controller.abort(MATCHED);
+      if (clients.add(other.call?.client).size === LOGINS_PER_CHECK_MAX) return;
+    }
+  }
+
+  #removeWaiting(account: string, login: Login): void {
+    const logins = this.#waiting.get(account);
+    if (logins?.delete(login) === true && logins.size === 0) this.#waiting.delete(account);
   }
 }

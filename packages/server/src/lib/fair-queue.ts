@@ -83,9 +83,11 @@ class Level<F extends Flow> {
   }
 }
 
-interface Node<T> {
+/** The position of an item in the queue. */
+export interface Node<T> {
   readonly item: T;
   readonly weight: number;
+  isQueued: boolean;
   previous: Node<T> | undefined;
   next: Node<T> | undefined;
 }
@@ -98,14 +100,17 @@ class Connection<T> extends Flow {
     return this.first!.weight;
   }
 
-  append(item: T, weight: number): void {
-    const node = { item, weight, previous: this.last, next: undefined };
+  append(item: T, weight: number): Node<T> {
+    const node = { item, weight, isQueued: true, previous: this.last, next: undefined };
     if (this.last === undefined) this.first = node;
     else this.last.next = node;
     this.last = node;
+    return node;
   }
 
-  unlink({ previous, next }: Node<T>): void {
+  unlink(node: Node<T>): void {
+    const { previous, next } = node;
+    node.isQueued = false;
     if (previous === undefined) this.first = next;
     else previous.next = next;
     if (next === undefined) this.last = previous;
@@ -147,6 +152,10 @@ export class FairQueue<T> {
     return this.#size;
   }
 
+  get weight(): number {
+    return this.#weight;
+  }
+
   hasUser({ user }: Share): boolean {
     return (this.#users.flows.get(user)?.size ?? 0) > 0;
   }
@@ -156,11 +165,20 @@ export class FairQueue<T> {
   }
 
   /** `weight` is a positive integer. */
-  push(share: Share, item: T, weight: number): void {
+  push(share: Share, item: T, weight: number): Node<T> {
     const user = this.#getUser(share);
     const connection = user.getConnection(share);
-    connection.append(item, weight);
+    const node = connection.append(item, weight);
     this.#update(user, connection, 1, weight);
+    return node;
+  }
+
+  /** Removes an item that was pushed for `share`. Returns false if it has already left the queue. */
+  delete(share: Share, node: Node<T>): boolean {
+    if (!node.isQueued) return false;
+    const user = this.#getUser(share);
+    this.#remove(user, user.getConnection(share), node);
+    return true;
   }
 
   /** Counts work whose weight was not known in advance against the share's later items. */

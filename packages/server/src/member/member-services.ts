@@ -35,11 +35,14 @@ export function createLeases(parts: MemberParts, expiry: LeaseExpiry): LeaseServ
 
 export function createAuth(parts: MemberParts): AuthService {
   const { env, passwordHashing, tokenSigner } = parts.deps;
-  const passwords = new Passwords({
-    hash: (password) => passwordHashing.hash(password),
-    matches: (password, hash) =>
-      parts.hooks.checkPassword(() => passwordHashing.matches(password, hash)),
-  });
+  const passwords = new Passwords(
+    {
+      hash: (password) => passwordHashing.hash(password),
+      matches: (password, hash) =>
+        parts.hooks.checkPassword(() => passwordHashing.matches(password, hash)),
+    },
+    env.clock,
+  );
   const { usesCertificates = false } = parts.settings;
   const options = { ...parts, lookahead: parts.core.lookahead };
   const tokens =

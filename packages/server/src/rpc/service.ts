@@ -103,6 +103,8 @@ export interface Call extends ReadMemory {
   readonly exchange: Exchange | undefined;
   /** The size of the latest request message. */
   readonly requestBytes: number;
+  /** Monotonic milliseconds; Infinity if the client set no deadline. */
+  readonly deadlineMs: number;
   /** Set by an interceptor. */
   meter: CallMeter | undefined;
   /** An interceptor sets this to see each request before the handler does. */

@@ -78,20 +78,25 @@ export class AuthService {
     if (this.isEnabled) this.#options.state.permissions.range(getCaller(), range);
   }
 
-  /** Retries if users or roles change while the password is being checked. */
+  /**
+   * A login may wait long for its check, so the token gets the auth revision after that. The check is repeated only if
+   * the user's own password has changed.
+   */
   async authenticate(
     { name, password }: AuthenticateRequest,
     call?: LoginCall,
   ): Promise<AuthenticateResponse> {
     const { lookahead, state, tokens } = this.#options;
     await lookahead.waitForAuth();
-    for (;;) {
+    for (let checkedHash: string | undefined; ; ) {
       const { auth } = state;
       if (!auth.isEnabled) throw EtcdError.from(EtcdErrors.authNotEnabled);
-      const caller = { user: name, authRevision: auth.revision };
-      await this.#checkPassword(auth, name, password, call);
+      if (!auth.hasUser(name) || getHash(auth, name) !== checkedHash) {
+        checkedHash = await this.#checkPassword(auth, name, password, call);
+        continue;
+      }
       try {
-        const token = await tokens.issue(caller);
+        const token = await tokens.issue({ user: name, authRevision: auth.revision });
         return AuthenticateResponse.create({ header: this.#header(), token });
       } catch (error) {
         if (!isOldAuthRevision(error)) throw error;
@@ -181,18 +186,20 @@ export class AuthService {
   }
 
   /**
-   * Rejecting an unknown user takes as long as rejecting a wrong password, so timing does not reveal which users exist.
+   * Returns the hash that the password matches. Rejecting an unknown user takes as long as rejecting a wrong password,
+   * so timing does not reveal which users exist.
    */
   async #checkPassword(
     auth: AuthStore,
     name: string,
     password: string,
     call?: LoginCall,
-  ): Promise<void> {
+  ): Promise<string> {
     const isKnown = auth.hasUser(name);
-    const user = auth.user(isKnown ? name : ROOT);
-    if (isKnown && hasNoPassword(user)) throw EtcdError.from(EtcdErrors.authNoPasswordUser);
-    const hash = Buffer.from(user.password).toString();
+    if (isKnown && hasNoPassword(auth.user(name))) {
+      throw EtcdError.from(EtcdErrors.authNoPasswordUser);
+    }
+    const hash = getHash(auth, isKnown ? name : ROOT);
     const matches = await this.#options.passwords.matches(
       isKnown ? name : "",
       password,
@@ -200,6 +207,7 @@ export class AuthService {
       call,
     );
     if (!matches || !isKnown) throw EtcdError.from(EtcdErrors.authFailed);
+    return hash;
   }
 
   async #withHash<T extends { readonly password: string; readonly hashedPassword: string }>(
@@ -213,6 +221,10 @@ export class AuthService {
   #header(): ResponseHeader {
     return ResponseHeader.create({ revision: this.#options.state.store.currentRevision });
   }
+}
+
+function getHash(auth: AuthStore, name: string): string {
+  return Buffer.from(auth.user(name).password).toString();
 }
 
 function isNoPassword(options: unknown): boolean {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { nodeRandom } from "../../env/node-env.ts";
 import type { ClientConnection, MemberInterface } from "../../member/interfaces.ts";
 import { ROOT } from "../../auth/auth-store.ts";
-import { BasicAuthenticator } from "./basic-authenticator.ts";
+import { BasicAuthenticator, type LoginHooks } from "./basic-authenticator.ts";
 import { openMemberWithUsers } from "./testing/member-with-users.ts";
 
 const CLIENT: ClientConnection = { address: "127.0.0.1:1", certificateName: undefined };
@@ -17,8 +17,11 @@ async function open() {
   state.auth.grantRole(ROOT, ROOT);
   state.auth.enable();
   const authenticator = new BasicAuthenticator(nodeRandom);
-  const authenticate = (authorization?: string, client = CLIENT): Promise<MemberInterface> =>
-    authenticator.authenticate(member, authorization, client);
+  const authenticate = (
+    authorization?: string,
+    client = CLIENT,
+    hooks?: LoginHooks,
+  ): Promise<MemberInterface> => authenticator.authenticate(member, authorization, client, hooks);
   return { as: authenticate, state, compared: comparisons };
 }
 
@@ -33,6 +36,48 @@ test("the password is checked once, and again after the token is invalidated", a
   state.tokens.invalidateAll();
   (await authenticate(basic("root:a:b"))).checkRoot();
   assert.equal(compared(), 2);
+});
+
+test("a login is canceled when all of its requests have disconnected", async () => {
+  const { as: authenticate, compared } = await open();
+  const gone: LoginHooks = { onCancel: (listener) => listener() };
+  await assert.rejects(authenticate(basic("root:a:b"), CLIENT, gone), /context canceled/);
+  assert.equal(compared(), 0);
+  const staying = authenticate(basic("root:a:b"));
+  await Promise.all([staying, authenticate(basic("root:a:b"), CLIENT, gone)]);
+  assert.equal(compared(), 1);
+});
+
+test("a flood of guesses neither delays another host nor evicts its token", async () => {
+  const { as: authenticate, compared } = await open();
+  const flood = () =>
+    Array.from({ length: 1_100 }, (_, i) =>
+      assert.rejects(authenticate(basic(`root:${i}`)), REJECTED),
+    );
+  const guesses = flood();
+  await authenticate(basic("root:a:b"), { ...CLIENT, address: "127.0.0.2:1" });
+  assert.ok(compared() < 100, `${compared()} checks`);
+  await Promise.all(guesses);
+  await Promise.all(flood());
+  await authenticate(basic("root:a:b"));
+  assert.equal(compared(), 2_201);
+});
+
+test("a change to other users during a check does not repeat it", async () => {
+  const { as: authenticate, state, compared } = await open();
+  const login = authenticate(basic("root:a:b"));
+  while (compared() === 0) await Promise.resolve();
+  state.auth.addUser("ann", Buffer.from("hash of c"), false);
+  (await login).checkRoot();
+  assert.equal(compared(), 1);
+});
+
+test("a password that is changed during its check is rejected", async () => {
+  const { as: authenticate, state, compared } = await open();
+  const login = authenticate(basic("root:a:b"));
+  while (compared() === 0) await Promise.resolve();
+  state.auth.changePassword(ROOT, Buffer.from("hash of new"));
+  await assert.rejects(login, REJECTED);
 });
 
 test("an old password stops working when it is changed", async () => {

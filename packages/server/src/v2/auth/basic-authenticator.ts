@@ -8,6 +8,7 @@ import { AuthenticateRequest, EtcdError, EtcdErrors, type EtcdStatus } from "@kv
 import type { Random } from "../../env/env.ts";
 import type { ClientConnection, Credentials, MemberInterface } from "../../member/interfaces.ts";
 import { TreeError } from "../tree-error.ts";
+import { SharedLogin } from "./shared-login.ts";
 import { INSUFFICIENT_CREDENTIALS } from "./v2-auth-error.ts";
 
 const SCHEME = /^Basic +([\w+/=-]+) *$/i;
@@ -33,6 +34,8 @@ export interface LoginHooks {
   /** Called before a password is checked. Returns the member to check it with. */
   readonly beforeLogin?: (member: MemberInterface, name: string) => Promise<MemberInterface>;
   readonly onCredentials?: (credentials: Credentials) => void;
+  /** Calls the listener when the request's client disconnects, or immediately if it already has. */
+  readonly onCancel?: (listener: () => void) => void;
 }
 
 interface Session extends LoginHooks {
@@ -42,7 +45,9 @@ interface Session extends LoginHooks {
 export class BasicAuthenticator {
   readonly #key: Uint8Array;
   /** Tokens by the digest of name and password, in LRU order with the most recent last. */
-  readonly #tokens = new Map<string, Promise<string>>();
+  readonly #tokens = new Map<string, string>();
+  /** Logins in progress, by the same digest. They are kept apart, so that a flood of guesses evicts no tokens. */
+  readonly #logins = new Map<string, SharedLogin>();
 
   constructor(random: Random) {
     this.#key = random.bytes(DIGEST_KEY_BYTES);
@@ -79,15 +84,38 @@ export class BasicAuthenticator {
     account: Account,
     session: Session,
   ): Promise<MemberInterface> {
-    const token = this.#tokens.get(digest) ?? fetchToken(member, account, session);
-    this.#cacheToken(digest, token);
     try {
-      return await withCredentials(member, { token: await token }, session);
+      const token =
+        this.#tokens.get(digest) ?? (await this.#logIn(member, digest, account, session));
+      this.#cacheToken(digest, token);
+      return await withCredentials(member, { token }, session);
     } catch (error) {
-      if (this.#tokens.get(digest) === token) this.#tokens.delete(digest);
       const isBadCredentials =
         error instanceof EtcdError && BAD_CREDENTIALS.some((status) => error.is(status));
       throw isBadCredentials ? unauthorized() : error;
+    }
+  }
+
+  async #logIn(
+    member: MemberInterface,
+    digest: string,
+    account: Account,
+    session: Session,
+  ): Promise<string> {
+    let login = this.#logins.get(digest);
+    if (login === undefined || login.isCanceled) {
+      const requestBytes = account.name.length + account.password.length;
+      login = new SharedLogin(session.client, requestBytes, (call) =>
+        fetchToken(member, account, session, call),
+      );
+      this.#logins.set(digest, login);
+    }
+    const leave = login.join();
+    session.onCancel?.(leave);
+    try {
+      return await login.token;
+    } finally {
+      if (this.#logins.get(digest) === login) this.#logins.delete(digest);
     }
   }
 
@@ -95,7 +123,7 @@ export class BasicAuthenticator {
     return createHmac("sha256", this.#key).update(`${name}\0${password}`).digest("base64");
   }
 
-  #cacheToken(digest: string, token: Promise<string>): void {
+  #cacheToken(digest: string, token: string): void {
     this.#tokens.delete(digest);
     this.#tokens.set(digest, token);
     const [oldest] = this.#tokens.keys();
@@ -107,10 +135,11 @@ async function fetchToken(
   member: MemberInterface,
   account: Account,
   { client, beforeLogin }: Session,
+  call: SharedLogin,
 ): Promise<string> {
   const scoped = member.withClient(client);
   const authenticator = (await beforeLogin?.(scoped, account.name)) ?? scoped;
-  return (await authenticator.authenticate(AuthenticateRequest.create(account))).token;
+  return (await authenticator.authenticate(AuthenticateRequest.create(account), call)).token;
 }
 
 async function withCredentials(

@@ -154,7 +154,7 @@ export class V2Http {
     exchange: Exchange,
   ): Promise<V2Response> {
     const { method = "", url = "", headers } = request;
-    const { client, audit, meter, memory } = exchange;
+    const { client, audit, meter, memory, response } = exchange;
     const [rawPath = "", search = ""] = url.split(/\?(.*)/s);
     const path = decodePath(rawPath);
     const route = this.#findRoute(path);
@@ -166,6 +166,10 @@ export class V2Http {
         await meter?.admitLogin(name, 0);
         const metered = meter === undefined ? member : member.withMeter(meter);
         return audit?.observe(metered) ?? metered;
+      },
+      onCancel: (listener) => {
+        if (response.destroyed) listener();
+        else response.once("close", listener);
       },
       onCredentials: (credentials) => {
         exchange.credentials = credentials;

@@ -58,7 +58,7 @@ export async function openMemberWithUsers(): Promise<MemberWithUsers> {
       waitForCommit: async (proposal: PromiseLike<unknown>) => void (await proposal),
     },
     random: nodeRandom,
-    passwords: new Passwords(hashing),
+    passwords: new Passwords(hashing, nodeClock),
   };
   const tokens = new SimpleTokenProvider(parts as unknown as SimpleTokenProviderOptions);
   const auth = new AuthService({ ...parts, tokens } as unknown as AuthServiceOptions);
