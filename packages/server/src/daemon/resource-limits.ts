@@ -76,7 +76,8 @@ export class ResourceLimits {
 
   /** Returns the address with the connection limit that all ports of its kind share. */
   withConnectionLimit(port: ListenerKind, address: ListenAddress): ListenAddress {
-    return { ...address, limit: this.#limits[port], onRejection: this.onRejection };
+    const memoryBytesMax = port === "client" ? this.budgets.connections : undefined;
+    return { ...address, limit: this.#limits[port], onRejection: this.onRejection, memoryBytesMax };
   }
 
   get connections(): ConnectionCount[] {

@@ -17,7 +17,7 @@ import {
   Http2Connection,
 } from "./http2/connection.ts";
 import { PREFACE } from "./http2/frames.ts";
-import { PENDING_CONNECTIONS_MAX, PREFACE_TIMEOUT_MS, SERVER_BYTES_MAX } from "./http2/limits.ts";
+import { pendingConnectionsMax, PREFACE_TIMEOUT_MS, SERVER_BYTES_MAX } from "./http2/limits.ts";
 import { MemoryBudget } from "./http2/memory-budget.ts";
 import { createOutputSlabPool } from "./http2/output.ts";
 import type { RequestHead } from "./http2/request-head.ts";
@@ -62,6 +62,7 @@ export class Connections implements ConnectionServer {
   readonly #sockets = new Set<Socket>();
   readonly #open = new Set<Http2Connection>();
   readonly #pending = new Set<Http2Connection | Socket>();
+  readonly #pendingMax: number;
   #toFlush: Http2Connection[] = [];
   /** How many connections at the start of `#toFlush` were flushed early. */
   #flushedEarly = 0;
@@ -78,6 +79,7 @@ export class Connections implements ConnectionServer {
     this.clock = options.clock;
     this.options = options.connection;
     this.memory = new MemoryBudget(options.memoryBytesMax ?? SERVER_BYTES_MAX, options.clock);
+    this.#pendingMax = pendingConnectionsMax(options.memoryBytesMax);
     this.reads = options.reads;
     this.onRejection = options.onRejection;
     this.openStream = options.openStream;
@@ -92,7 +94,7 @@ export class Connections implements ConnectionServer {
     // The client disconnected while the socket was queued, so `close` has already been emitted.
     if (socket.destroyed) return;
     socket.on("error", () => socket.destroy());
-    if (this.#pending.size >= PENDING_CONNECTIONS_MAX) this.#closeOldestPending();
+    if (this.#pending.size >= this.#pendingMax) this.#closeOldestPending();
     this.#sockets.add(socket);
     this.#pending.add(socket);
     const timer = this.clock.setTimer(PREFACE_TIMEOUT_MS, () => socket.destroy());

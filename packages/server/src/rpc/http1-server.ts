@@ -11,7 +11,11 @@ import type { Duplex } from "node:stream";
 import type { Clock } from "../env/env.ts";
 import { trackRequest } from "./connection-limit.ts";
 import { UpgradableRequest } from "./http1-upgrade.ts";
-import { CLOSE_TIMEOUT_MS, PREFACE_TIMEOUT_MS, STALLED_WRITE_TIMEOUT_MS } from "./http2/limits.ts";
+import {
+  CLOSE_TIMEOUT_MS,
+  HEADER_BLOCK_TIMEOUT_MS,
+  STALLED_WRITE_TIMEOUT_MS,
+} from "./http2/limits.ts";
 
 /** Idle timeout for keep-alive connections. Long enough for scrapers and load balancers that poll once a minute. */
 const IDLE_TIMEOUT_MS = 5 * 60_000;
@@ -114,7 +118,7 @@ export function createHttp1Server(
   listener: RequestListener,
   {
     clock,
-    headerTimeoutMs = PREFACE_TIMEOUT_MS,
+    headerTimeoutMs = HEADER_BLOCK_TIMEOUT_MS,
     unreadTimeoutMs = STALLED_WRITE_TIMEOUT_MS,
   }: Http1ServerOptions,
 ): Server {

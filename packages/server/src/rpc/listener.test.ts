@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
@@ -38,4 +39,21 @@ test("accepted connections use TCP keep-alive", { skip }, async () => {
   const [kind, remainingMs] = readSocketTimer(listener.port, client.localPort!);
   assert.equal(kind, KEEP_ALIVE);
   assert.ok(remainingMs <= TCP_KEEP_ALIVE.keepAliveInitialDelay, `${remainingMs} ms`);
+});
+
+const BURST = 600;
+const hasBacklog = !skip && Number(readFileSync("/proc/sys/net/core/somaxconn", "utf8")) > BURST;
+
+test("the backlog holds more connections than Node's default", {
+  skip: !hasBacklog && "the kernel limits the backlog",
+}, async () => {
+  const address = { url: "", hostname: "127.0.0.1", port: 0, socketPath: "" };
+  const listener = await listen(address, (socket) => socket.destroy());
+  closeAfterTest(() => listener.close());
+  // This process accepts nothing while it waits for the child.
+  const script = `let left = ${BURST};
+      for (let i = 0; i < ${BURST}; i++) {
+        net.connect(${listener.port}, "127.0.0.1", () => --left || process.exit(0));
+      }`;
+  assert.equal(spawnSync(process.execPath, ["-e", script], { timeout: 60_000 }).status, 0);
 });

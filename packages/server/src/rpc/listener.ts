@@ -3,6 +3,7 @@ import { connect, createServer, type Server, type Socket } from "node:net";
 import { isUnspecifiedHost } from "@kvorum/proto";
 import { findLoopbackAddress } from "../env/free-ports.ts";
 import { TCP_KEEP_ALIVE } from "../lib/keep-alive.ts";
+import { LISTEN_BACKLOG } from "../lib/listen-backlog.ts";
 import { joinHostPort } from "../lib/member-url.ts";
 import type { ConnectionLimit } from "./connection-limit.ts";
 import type { OnRejection } from "./rejections.ts";
@@ -29,6 +30,8 @@ export interface ListenAddress {
   readonly reusePort?: boolean | undefined;
   readonly limit?: ConnectionLimit;
   readonly onRejection?: OnRejection;
+  /** The memory that pending TLS handshakes may use. */
+  readonly memoryBytesMax?: number | undefined;
 }
 
 /** Failure to listen on an address. `message` is a single line for the operator. */
@@ -86,8 +89,8 @@ async function bind(server: Server, address: ListenAddress): Promise<void> {
       server.off("error", fail);
       resolve();
     };
-    if (address.socketPath !== "") server.listen({ path: address.socketPath }, listening);
-    else server.listen(tcp, listening);
+    const target = address.socketPath === "" ? tcp : { path: address.socketPath };
+    server.listen({ ...target, backlog: LISTEN_BACKLOG }, listening);
   });
 }
 
@@ -125,10 +128,17 @@ function closeServer(server: Server): Promise<void> {
 }
 
 function withTls(address: ListenAddress, onSecure: (socket: Socket) => void) {
-  const { secure: port, allowsPlaintext, protocols, onRejection } = address;
+  const { secure: port, allowsPlaintext, protocols, onRejection, memoryBytesMax } = address;
   if (port === undefined) return onSecure;
   const onPlain = allowsPlaintext === true ? onSecure : undefined;
-  const acceptor = new TlsAcceptor({ port, protocols, onSecure, onPlain, onRejection });
+  const acceptor = new TlsAcceptor({
+    port,
+    protocols,
+    onSecure,
+    onPlain,
+    onRejection,
+    memoryBytesMax,
+  });
   return (socket: Socket): void => acceptor.accept(socket);
 }
 

@@ -19,7 +19,7 @@ import { createDeferred } from "../lib/deferred.ts";
 import { closeAfterTest } from "../testing/close-after-test.ts";
 import { TestCa } from "../tls/testing/test-ca.ts";
 import { getClient } from "./client.ts";
-import { FORWARDED_BYTES, PENDING_CONNECTIONS_MAX } from "./http2/limits.ts";
+import { FORWARDED_BYTES, PENDING_CONNECTIONS_MIN } from "./http2/limits.ts";
 import { listen } from "./listener.ts";
 import { type Call, unary } from "./service.ts";
 import { RpcError } from "./status.ts";
@@ -354,7 +354,7 @@ test("with too many pending handshakes, a new client evicts the oldest", () =>
     const bystander = connectHttp2(`https://127.0.0.1:${port}`, { ca });
     assert.equal(await echo(bystander), "hi");
     const silent: Socket[] = [];
-    while (silent.length < PENDING_CONNECTIONS_MAX) {
+    while (silent.length < PENDING_CONNECTIONS_MIN) {
       silent.push(connect(port, "127.0.0.1"));
       await once(silent.at(-1)!, "connect");
     }

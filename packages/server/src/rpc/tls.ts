@@ -5,7 +5,7 @@ import type { Clock } from "../env/env.ts";
 import { type CertificatePurpose, getPurpose } from "../lib/certificate-purpose.ts";
 import { toError } from "../lib/error-code.ts";
 import { clientAddress, clientHost } from "./client-address.ts";
-import { HELLO_BYTES_MAX, PENDING_CONNECTIONS_MAX, PREFACE_TIMEOUT_MS } from "./http2/limits.ts";
+import { HELLO_BYTES_MAX, pendingConnectionsMax, PREFACE_TIMEOUT_MS } from "./http2/limits.ts";
 import type { OnRejection } from "./rejections.ts";
 import { applyChainFallback, type ChainFallback } from "./chain-fallback.ts";
 
@@ -57,6 +57,8 @@ export interface TlsAcceptorOptions {
   /** Receives connections that do not start with a TLS handshake. If omitted, they are closed. */
   readonly onPlain?: ((socket: Socket) => void) | undefined;
   readonly onRejection?: OnRejection | undefined;
+  /** The memory that pending handshakes may use. */
+  readonly memoryBytesMax?: number | undefined;
 }
 
 interface RemoteAddress {
@@ -126,7 +128,7 @@ export class TlsAcceptor {
   }
 
   accept(socket: Socket): void {
-    if (this.#pending.size >= PENDING_CONNECTIONS_MAX) {
+    if (this.#pending.size >= pendingConnectionsMax(this.#options.memoryBytesMax)) {
       const oldest = this.#pending.values().next().value!;
       this.#options.onRejection?.("handshakes", clientAddress(oldest));
       this.#removePending(oldest);

@@ -9,6 +9,7 @@ import type { ServiceAddress } from "@kvorum/client";
 import { isUnspecifiedHost } from "@kvorum/proto";
 import type { Clock, Log } from "../env/env.ts";
 import { TCP_KEEP_ALIVE } from "../lib/keep-alive.ts";
+import { LISTEN_BACKLOG } from "../lib/listen-backlog.ts";
 import { joinHostPort } from "../lib/member-url.ts";
 
 const DIAL_TIMEOUT_MS = 5_000;
@@ -43,7 +44,11 @@ export class TcpProxy {
   /** Resolves with the bound port. Rejects with the system error. */
   async listen({ host, port }: ServiceAddress): Promise<number> {
     // Without a host, Node accepts IPv4 and IPv6, as Go does on a wildcard address.
-    this.#server.listen({ host: isUnspecifiedHost(host) ? undefined : host, port });
+    this.#server.listen({
+      host: isUnspecifiedHost(host) ? undefined : host,
+      port,
+      backlog: LISTEN_BACKLOG,
+    });
     await once(this.#server, "listening");
     this.#scheduleRetry();
     return (this.#server.address() as { port: number }).port;

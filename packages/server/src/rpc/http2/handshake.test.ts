@@ -4,12 +4,13 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { test } from "node:test";
 import { attack } from "../testing/attack.ts";
+import { heldSocketPair } from "../testing/held-socket.ts";
 import { RawClient } from "../testing/raw-client.ts";
 import { Http2Code } from "./error-codes.ts";
 import { FrameType, PREFACE } from "./frames.ts";
-import { PENDING_CONNECTIONS_MAX, PREFACE_TIMEOUT_MS } from "./limits.ts";
+import { PENDING_CONNECTIONS_MIN, PREFACE_TIMEOUT_MS } from "./limits.ts";
 
-test("an unresponsive client times out after ten seconds, both before and after the preface", () =>
+test("an unresponsive client times out, both before and after the preface", () =>
   attack(async ({ toy, clock }) => {
     const silent = connect(toy.port, "127.0.0.1");
     await once(silent, "connect");
@@ -26,9 +27,8 @@ test("an unresponsive client times out after ten seconds, both before and after 
 test("with too many connections awaiting a preface, a new client evicts the oldest", () =>
   attack(async ({ toy, checkBystander }) => {
     const silent: Socket[] = [];
-    // Connect in batches: the accept backlog holds only a few hundred connections, and the rest are dropped
-    // or reordered.
-    while (silent.length < PENDING_CONNECTIONS_MAX) {
+    // Connect in batches, because the kernel may limit the accept backlog to a few hundred connections.
+    while (silent.length < PENDING_CONNECTIONS_MIN) {
       const socket = connect(toy.port, "127.0.0.1");
       silent.push(socket);
       if (silent.length % 100 === 0) await once(socket, "connect");
@@ -42,3 +42,17 @@ test("with too many connections awaiting a preface, a new client evicts the olde
     await Promise.all([oldestClosed, late.close(), checkBystander()]);
     for (const socket of silent) socket.destroy();
   }));
+
+test("a larger memory budget lets more connections await their preface", () =>
+  attack(
+    async ({ toy }) => {
+      const pairs = Array.from({ length: 3000 }, () => heldSocketPair());
+      for (const [, serverSocket] of pairs) toy.server.accept(serverSocket.asSocket());
+      const oldest = RawClient.handshake(pairs[0]![0].asSocket());
+      oldest.call(1, "x");
+      assert.equal((await oldest.waitForTrailers(1))["grpc-status"], "0");
+      for (const [, serverSocket] of pairs) serverSocket.destroy();
+    },
+    undefined,
+    { memoryBytesMax: 128 * 1024 * 1024 },
+  ));

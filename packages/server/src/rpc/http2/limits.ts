@@ -7,10 +7,19 @@
 const KIB = 1024;
 const MIB = 1024 * 1024;
 
-/** Half-open connections, GHSA-6vch-q96h-7gc3: timeout for the preface and the first SETTINGS. */
-export const PREFACE_TIMEOUT_MS = 10_000;
-/** Maximum connections per server in the TLS handshake or preface. Beyond it, the oldest is closed. */
-export const PENDING_CONNECTIONS_MAX = 1024;
+/**
+ * Half-open connections, GHSA-6vch-q96h-7gc3: timeout for the TLS handshake, the preface and the first SETTINGS. It
+ * exceeds the 20 seconds for which gRPC clients try to connect.
+ */
+export const PREFACE_TIMEOUT_MS = 30_000;
+export const PENDING_CONNECTIONS_MIN = 1024;
+const PENDING_CONNECTION_BYTES = 32 * KIB;
+
+/** Maximum connections in the TLS handshake or preface, for a memory budget. Beyond it, the oldest is closed. */
+export function pendingConnectionsMax(budgetBytes = 0): number {
+  return Math.max(PENDING_CONNECTIONS_MIN, Math.floor(budgetBytes / PENDING_CONNECTION_BYTES));
+}
+
 /** Maximum size of a TLS ClientHello; 2 KiB is typical. */
 export const HELLO_BYTES_MAX: number = 16 * KIB;
 
@@ -20,7 +29,7 @@ export const FRAME_BYTES_MAX: number = 16 * KIB;
 /** CONTINUATION flood, CVE-2024-27316 and CVE-2023-45288: frames and bytes per header block. Fatal. */
 export const CONTINUATIONS_MAX = 8;
 export const HEADER_BLOCK_BYTES_MAX: number = 128 * KIB;
-/** Slow headers: time from HEADERS to END_HEADERS. Fatal. */
+/** Slow headers: time from HEADERS to END_HEADERS, or for the head of an HTTP/1 request. Fatal. */
 export const HEADER_BLOCK_TIMEOUT_MS = 10_000;
 
 /**
