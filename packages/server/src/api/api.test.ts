@@ -262,6 +262,24 @@ test("a streamed range carries its header, with the read revision, in the last m
     },
   ));
 
+test("a stream's keep-alives do not wait for one another", () => {
+  const pending = createDeferred<number>();
+  const last = createDeferred<void>();
+  const leaseRenew = (id: bigint): Promise<number> => {
+    if (id === 2000n) last.resolve();
+    return pending.promise;
+  };
+  return withApi({ leaseRenew }, async (api) => {
+    const stream = api.stream(Lease.leaseKeepAlive);
+    for (let ID = 1n; ID <= 2000n; ID++) stream.send(LeaseKeepAliveRequest.create({ ID }));
+    await last.promise;
+    pending.resolve(1);
+    for (let ID = 1n; ID <= 2000n; ID++) assert.equal((await stream.next()).ID, ID);
+    stream.duplex.end();
+    await stream.ended;
+  });
+});
+
 test("keep-alives run concurrently, respond in order, and return TTL 0 for an unknown lease", () => {
   const first = new Reply<number>();
   const requested: bigint[] = [];

@@ -12,8 +12,11 @@ import type { ResponseHeaders } from "./response-headers.ts";
 
 /** The TTL returned for a lease that does not exist. */
 const UNKNOWN_TTL = 0;
-/** Maximum concurrent renewals per stream. A client may keep thousands of leases alive on one stream. */
-const RENEWALS_MAX = 64;
+/**
+ * Maximum concurrent renewals per stream, about 4 MiB. A client may keep tens of thousands of leases alive on one
+ * stream, and each renewal takes a round trip between members.
+ */
+const RENEWALS_MAX = 8192;
 
 type Sink = ResponseSink<LeaseKeepAliveResponse>;
 

@@ -55,7 +55,10 @@ export class ForwardedRequest implements StreamOwner {
   #response: IncomingMessage | undefined;
   /** Set once the whole response is relayed, if the client is still sending. The rest of the request is discarded. */
   #linger: Timer | undefined;
+  /** Bytes of the request body that the HTTP/1 server has not read yet. */
+  #heldBytes = 0;
   readonly #fail = (): void => {
+    this.#release(this.#heldBytes);
     if (this.#linger === undefined) this.#stream.host.reset(this.#stream, Http2Code.INTERNAL_ERROR);
   };
 
@@ -77,7 +80,14 @@ export class ForwardedRequest implements StreamOwner {
   onData(bytes: Buffer, start: number, end: number, isLast: boolean): void {
     const consume = (): void => this.#stream.host.consume(this.#stream, end - start);
     if (this.#linger !== undefined) consume();
-    else this.#request.write(Buffer.from(bytes.subarray(start, end)), consume);
+    else {
+      this.#heldBytes += end - start;
+      this.#stream.host.hold(end - start);
+      this.#request.write(Buffer.from(bytes.subarray(start, end)), () => {
+        this.#release(Math.min(end - start, this.#heldBytes));
+        consume();
+      });
+    }
     if (isLast) this.onEnd();
   }
 
@@ -87,6 +97,7 @@ export class ForwardedRequest implements StreamOwner {
   }
 
   onCanceled(): void {
+    this.#release(this.#heldBytes);
     this.#linger?.cancel();
     this.#request.destroy();
   }
@@ -113,7 +124,13 @@ export class ForwardedRequest implements StreamOwner {
     });
   }
 
+  #release(bytes: number): void {
+    this.#heldBytes -= bytes;
+    if (bytes > 0) this.#stream.host.hold(-bytes);
+  }
+
   #endResponse(): void {
+    this.#release(this.#heldBytes);
     this.#linger?.cancel();
     this.#stream.host.sendTrailers(this.#stream, []);
     if (this.#linger !== undefined) this.#request.destroy();

@@ -7,6 +7,7 @@
  */
 import type { ServerCallOptions } from "./call.ts";
 import { inflate } from "./compression.ts";
+import { STREAM_WINDOW_BYTES } from "./http2/limits.ts";
 import { RpcError, StatusCode } from "./status.ts";
 
 export const PREFIX_BYTES = 5;
@@ -50,6 +51,8 @@ export class MessageReader {
       if (this.#bytes === 0 && end - offset >= this.#length) {
         const message = chunk.subarray(offset, offset + this.#length);
         offset += this.#length;
+        // The prefix may have come in an earlier frame.
+        this.#call.stream.expectedBytes = 0;
         this.#emit(message);
       } else {
         offset = this.#accumulate(chunk, offset, end);
@@ -91,14 +94,13 @@ export class MessageReader {
     const buffer = this.#ensureCapacity(needed);
     chunk.copy(buffer, this.#bytes, start, start + count);
     this.#bytes = needed;
+    const { stream } = this.#call;
+    stream.host.expect(stream, Math.min(this.#length - needed, EXPECT_BYTES_MAX));
     if (needed === this.#length) {
       const message = buffer.subarray(0, needed);
       this.#releaseBuffer();
       this.#prefixBytes = PREFIX_BYTES;
       this.#emit(message);
-    } else {
-      const { stream } = this.#call;
-      stream.host.expect(stream, Math.min(this.#length - needed, EXPECT_BYTES_MAX));
     }
     return start + count;
   }
@@ -107,7 +109,10 @@ export class MessageReader {
     const old = this.#buffer;
     if (old !== undefined && old.length >= bytes) return old;
     // Flow control limits the total of the windows it grants, so a message that fits in its window needs no more steps.
-    const isGranted = old !== undefined && this.#length - bytes <= this.#call.stream.receiveWindow;
+    // A wide window is not part of that total.
+    const { receiveWindow, extraWindow } = this.#call.stream;
+    const grantedBytes = Math.min(receiveWindow, STREAM_WINDOW_BYTES + extraWindow);
+    const isGranted = old !== undefined && this.#length - bytes <= grantedBytes;
     const doubled = Math.max(bytes, INITIAL_BUFFER_BYTES, (old?.length ?? 0) * 2);
     const buffer = Buffer.allocUnsafeSlow(
       isGranted ? this.#length : Math.min(doubled, this.#length),

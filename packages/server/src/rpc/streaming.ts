@@ -1,3 +1,4 @@
+import { FifoQueue, type QueueItem } from "../lib/fifo-queue.ts";
 import type { LongMessage } from "../lib/long-message.ts";
 import { isAsyncResult, type AsyncResult, listenTo, type ReplyListener } from "../lib/reply.ts";
 import { type ServerCallOptions, ServerCall } from "./call.ts";
@@ -13,13 +14,15 @@ import type {
 } from "./service.ts";
 import { RpcError, StatusCode } from "./status.ts";
 
-interface QueuedMessage {
+interface QueuedMessage extends QueueItem {
   readonly bytes: Buffer;
   readonly wireBytes: number;
 }
 
 /** A message on an open stream costs about half as much as a call. */
 const REQUESTS_PER_MESSAGE = 1 / 2;
+/** What a handler retains for a pending request, besides the request. */
+const PENDING_REQUEST_BYTES = 512;
 
 const CARDINALITY = "cardinality violation: received";
 const NO_REQUEST = `${CARDINALITY} no request message from non-client-streaming RPC`;
@@ -45,7 +48,7 @@ export class StreamingCall
   readonly #registration: BidiRegistration | ServerStreamRegistration;
   readonly #reader: MessageReader;
   #receiver: RequestReceiver<unknown> | undefined = undefined;
-  #queue: QueuedMessage[] = [];
+  readonly #queue = new FifoQueue<QueuedMessage>();
   /** The number of requests that the receiver is still processing. */
   #pending = 0;
   #isDelivering = false;
@@ -115,13 +118,13 @@ export class StreamingCall
 
   onMessage(bytes: Buffer, wireBytes: number): void {
     if (!this.isOpen) return;
-    const isNext = this.#queue.length === 0 && this.#registration.kind === "bidi";
+    const isNext = this.#queue.size === 0 && this.#registration.kind === "bidi";
     if (isNext && this.#isReady && this.connection.scheduler.hasRoom) {
       this.#deliverOne(bytes, wireBytes);
       return;
     }
     const detached = detach(bytes);
-    this.#queue.push({ bytes: detached, wireBytes });
+    this.#queue.push({ bytes: detached, wireBytes, queueIndex: 0 });
     this.connection.hold(detached.length + QUEUED_MESSAGE_OVERHEAD_BYTES);
     this.#deliver();
   }
@@ -150,8 +153,7 @@ export class StreamingCall
 
   protected releaseRequest(): void {
     this.#reader.stop();
-    for (const next of this.#queue) this.#release(next);
-    this.#queue = [];
+    while (this.#queue.size > 0) this.#release(this.#queue.shift()!);
   }
 
   #release(next: QueuedMessage): void {
@@ -185,13 +187,13 @@ export class StreamingCall
     if (this.#registration.kind === "server-stream" && !this.#checkSingleRequest()) return;
     // Prevent reentrancy: an immediate reply would otherwise deliver the next request from inside this one.
     if (this.#isDelivering) return;
-    while (this.#queue.length > 0 && this.#isReady) {
+    while (this.#queue.size > 0 && this.#isReady) {
       if (!this.connection.scheduler.hasRoom) return this.#deliverLater();
       const next = this.#queue.shift()!;
       this.#release(next);
       this.#deliverOne(next.bytes, next.wireBytes);
     }
-    if (!this.#isHalfClosed || this.#pending > 0 || this.#queue.length > 0 || !this.isOpen) return;
+    if (!this.#isHalfClosed || this.#pending > 0 || this.#queue.size > 0 || !this.isOpen) return;
     this.#isHalfClosed = false;
     try {
       this.#receiver?.onEnd();
@@ -220,7 +222,7 @@ export class StreamingCall
   #checkSingleRequest(): boolean {
     if (this.#isStarted) return true;
     if (!this.#isHalfClosed) return false;
-    const { length } = this.#queue;
+    const length = this.#queue.size;
     this.#isStarted = length === 1;
     if (this.#isStarted) return true;
     this.finish(new RpcError(StatusCode.Internal, length === 0 ? NO_REQUEST : MULTIPLE_REQUESTS));
@@ -254,7 +256,9 @@ export class StreamingCall
     }
   }
 
-  #awaitResult(result: AsyncResult<void>, bytes: number): void {
+  #awaitResult(result: AsyncResult<void>, requestBytes: number): void {
+    // The stream's own charge covers one request.
+    const bytes = requestBytes + (this.#pending > 0 ? PENDING_REQUEST_BYTES : 0);
     this.handlerStarted(bytes);
     this.#pending += 1;
     listenTo(result, new PendingRequest(this, bytes));

@@ -49,6 +49,7 @@ import { cancelUnread, createDelivery } from "./stream-delivery.ts";
 import { Http2Stream, type StreamHost, type StreamOwner } from "./stream.ts";
 import { StreamTable } from "./stream-table.ts";
 import { TurnScheduler } from "./turn-scheduler.ts";
+import { WideWindow } from "./wide-window.ts";
 
 export interface ConnectionServer {
   readonly clock: Clock;
@@ -91,6 +92,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
   #timer: Timer | undefined;
   #stallTimer: Timer | undefined;
   readonly #usage: ConnectionUsage;
+  readonly #wideWindow: WideWindow;
   readonly scheduler: TurnScheduler;
   readonly input: ConnectionInput;
   readonly client: Client;
@@ -117,7 +119,9 @@ export class Http2Connection implements StreamHost, FrameEvents {
       writer,
       sender,
       peer,
-      flow: new ReceiveFlow(writer, options.messageBytesMax),
+      flow: new ReceiveFlow(writer, options.messageBytesMax, (isLarge) =>
+        this.#wideWindow.onDemand(isLarge),
+      ),
       table: new StreamTable(),
       guard: new AbuseGuard(clock),
       keepalive: new Keepalive(
@@ -146,6 +150,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
       shed: (bytes) => this.#shed(bytes),
       close: () => this.onError(enhanceYourCalm("the server is out of memory")),
     });
+    this.#wideWindow = new WideWindow(this.#parts, account);
     this.load = new ConnectionLoad(
       this.#parts,
       [this.input, reader, this.#dispatcher],
@@ -267,7 +272,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
   }
 
   onRequest(id: number, head: RequestHead, isLast: boolean): void {
-    const { clock, peer, table, writer } = this.#parts;
+    const { clock, flow, peer, table, writer } = this.#parts;
     const { concurrentStreamsMax } = this.#server.options;
     const isFull = table.open.size >= concurrentStreamsMax || !this.load.canOpenStream;
     if (this.#state !== "open" || isFull || this.load.isOverBudget) {
@@ -283,6 +288,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     }
     const stream = new Http2Stream(id, this, peer.initialWindowSize, head.contentLength);
     stream.openedMs = clock.monotonicMs();
+    stream.receiveWindow = flow.initialWindow;
     stream.isRemoteClosed = isLast;
     stream.headBytes = head.bytes;
     this.load.streamOpened(stream);
@@ -313,6 +319,10 @@ export class Http2Connection implements StreamHost, FrameEvents {
     if (this.#state === "open" && DRAIN_PING.equals(payload)) this.#finishDrain();
   }
 
+  onSettingsAck(): void {
+    this.#wideWindow.onSettingsAck();
+  }
+
   /** Closes the connection with a GOAWAY. */
   onError(error: ConnectionError): void {
     if (this.#state === "closing" || this.#state === "closed") return;
@@ -337,6 +347,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     // flow-controlled, would pile up.
     if (this.load.isBlocked) this.#socket.pause();
     this.load.updateMemoryUsage();
+    this.#wideWindow.onMemoryUsage();
   }
 
   #onDrain(): void {
@@ -355,6 +366,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#cancelTimer();
     this.#stallTimer?.cancel();
     this.#parts.keepalive.stop();
+    this.#wideWindow.stop();
     this.#dispatcher.stop();
     this.input.stop();
     this.#cancelStreams();
@@ -444,6 +456,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
   /** Sends pending output and half-closes the socket. Destroys it if the client does not close in time. */
   #end(): void {
     this.#state = "closing";
+    this.#wideWindow.stop();
     this.input.stop();
     this.#dispatcher.stop();
     this.#cancelTimer();

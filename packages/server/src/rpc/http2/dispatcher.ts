@@ -44,6 +44,7 @@ export interface FrameEvents {
   /** Called on a stream error, to reset the stream. `stream` is undefined if it is not open. */
   onStreamError(id: number, stream: Http2Stream | undefined, code: number): void;
   onPingAck(payload: Uint8Array): void;
+  onSettingsAck(): void;
   /** Called on a connection error outside frame handling, such as a timeout. */
   onError(error: ConnectionError): void;
 }
@@ -296,6 +297,7 @@ export class FrameDispatcher implements FrameHandler {
     if (info.streamId !== 0) throw protocolError("SETTINGS on a stream");
     if ((info.flags & Flag.ACK) !== 0) {
       if (payload.length > 0) throw frameSizeError("SETTINGS ACK with a payload");
+      this.#events.onSettingsAck();
       return guard.recordGlitch();
     }
     guard.recordSettings();

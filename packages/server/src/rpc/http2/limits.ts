@@ -113,6 +113,9 @@ export const STALLED_WRITE_TIMEOUT_MS = 60_000;
 
 /** Receive window of a stream, unless its message is known to be larger. */
 export const STREAM_WINDOW_BYTES: number = 64 * KIB - 1;
+/** Replaces it for a distant client, until the connection's large and buffered requests exceed `WIDE_REQUEST_BYTES_MAX`. */
+export const WIDE_WINDOW_BYTES: number = 4 * MIB;
+export const WIDE_REQUEST_BYTES_MAX: number = 8 * MIB;
 /** Receive window of a connection: the total that its streams may send before a WINDOW_UPDATE. */
 export const CONNECTION_WINDOW_BYTES: number = 16 * MIB;
 /**

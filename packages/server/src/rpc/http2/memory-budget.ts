@@ -8,7 +8,12 @@
  * is bounded by the budget plus `EXEMPT_BYTES` per connection.
  */
 import type { Clock } from "../../env/env.ts";
-import { EXEMPT_BYTES, THROTTLE_FRACTION, PRESSURE_FRACTION } from "./limits.ts";
+import {
+  CONNECTION_WINDOW_BYTES,
+  EXEMPT_BYTES,
+  THROTTLE_FRACTION,
+  PRESSURE_FRACTION,
+} from "./limits.ts";
 
 export interface MemoryHolder {
   /** Resets streams until `bytes` of unsent responses have been freed. */
@@ -24,6 +29,7 @@ export class MemoryAccount {
   #responseBytes = 0;
   #extraWindowBytes = 0;
   #bytes = 0;
+  #isWide = false;
 
   constructor(budget: MemoryBudget, holder: MemoryHolder) {
     this.#budget = budget;
@@ -50,6 +56,19 @@ export class MemoryAccount {
     this.#extraWindowBytes = bytes;
   }
 
+  /** Reports whether the connection may have a wide window. It then counts as having one until `narrow`. */
+  tryWiden(): boolean {
+    if (!this.#budget.canWiden) return false;
+    this.#budget.wideConnections += 1;
+    this.#isWide = true;
+    return true;
+  }
+
+  narrow(): void {
+    if (this.#isWide) this.#budget.wideConnections -= 1;
+    this.#isWide = false;
+  }
+
   get isThrottled(): boolean {
     return this.#budget.isThrottled;
   }
@@ -74,6 +93,8 @@ export class MemoryBudget {
   responseBytes = 0;
   /** Updated by `MemoryAccount`: the extra receive window granted to clients. */
   extraWindowBytes = 0;
+  /** Updated by `MemoryAccount`. */
+  wideConnections = 0;
   #isReclaimScheduled = false;
 
   constructor(bytesMax: number, clock: Pick<Clock, "defer">) {
@@ -89,6 +110,12 @@ export class MemoryBudget {
     return (
       this.#used - this.responseBytes + this.extraWindowBytes > this.#bytesMax * THROTTLE_FRACTION
     );
+  }
+
+  /** What the connections with a wide window may have in flight must fit between throttling and the full budget. */
+  get canWiden(): boolean {
+    const inFlightBytes = (this.wideConnections + 1) * CONNECTION_WINDOW_BYTES;
+    return inFlightBytes <= this.#bytesMax * (1 - THROTTLE_FRACTION);
   }
 
   get isUnderPressure(): boolean {

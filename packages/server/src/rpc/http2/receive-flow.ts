@@ -26,7 +26,10 @@ const INITIAL_WINDOW_BYTES = 65_535;
 export class ReceiveFlow {
   readonly #writer: SocketWriter;
   readonly #messageBytesMax: number;
+  readonly #onDemand: (isLarge: boolean) => void;
   readonly #waiting = new Set<Http2Stream>();
+  #initialWindow = STREAM_WINDOW_BYTES;
+  #heldBytesMax = HELD_REQUEST_BYTES_MAX;
   #unacknowledged = 0;
   #extraWindow = 0;
   #held = 0;
@@ -35,7 +38,9 @@ export class ReceiveFlow {
   /** True while the server is low on memory. The connection then gets about one large message at a time. */
   isThrottled = false;
 
-  constructor(writer: SocketWriter, messageBytesMax: number) {
+  /** For `onDemand`, see `WideWindow`. */
+  constructor(writer: SocketWriter, messageBytesMax: number, onDemand: (isLarge: boolean) => void) {
+    this.#onDemand = onDemand;
     this.#writer = writer;
     this.#messageBytesMax = messageBytesMax;
   }
@@ -47,6 +52,33 @@ export class ReceiveFlow {
 
   get extraWindowBytes(): number {
     return this.#extraWindow;
+  }
+
+  /** Buffered bytes, and those of the large messages that are being handled. */
+  get requestBytes(): number {
+    return this.#held + this.#runningBytes;
+  }
+
+  get hasWaitingStreams(): boolean {
+    return this.#waiting.size > 0;
+  }
+
+  /** The receive window of a new stream. */
+  get initialWindow(): number {
+    return this.#initialWindow;
+  }
+
+  /** Applies our SETTINGS_INITIAL_WINDOW_SIZE. The windows of open streams may become negative. */
+  setInitialWindow(bytes: number, streams: readonly Http2Stream[]): void {
+    const delta = bytes - this.#initialWindow;
+    if (delta === 0) return;
+    this.#initialWindow = bytes;
+    // A whole connection window may now arrive unthrottled, into buffers that grow by doubling.
+    this.#heldBytesMax = HELD_REQUEST_BYTES_MAX + 2 * CONNECTION_WINDOW_BYTES;
+    for (const stream of streams) {
+      stream.receiveWindow += delta;
+      this.#requestWindow(stream);
+    }
   }
 
   /** Accounts for a request whose handler has started. `bytes` is negative when it settles. */
@@ -76,7 +108,7 @@ export class ReceiveFlow {
   /** Accounts for a DATA frame on its stream. Returns false if it exceeds the stream's window. */
   receiveOnStream(stream: Http2Stream, bytes: number): boolean {
     stream.receiveWindow -= bytes;
-    return stream.receiveWindow >= 0;
+    return stream.receiveWindow >= 0 || bytes === 0;
   }
 
   /** Called when the stream has consumed `bytes` bytes, to replenish its window by that amount. */
@@ -88,10 +120,17 @@ export class ReceiveFlow {
     if (stream.unacknowledged >= STREAM_UPDATE_BYTES) this.#grant(stream, stream.unacknowledged);
   }
 
-  /** Called when the stream's message needs `bytes` more bytes. */
+  /** Called when the stream's message needs `bytes` more bytes, and with 0 when it is complete. */
   expect(stream: Http2Stream, bytes: number): void {
-    const missing = bytes - stream.receiveWindow;
-    if (missing <= 0 || stream.isRemoteClosed) return;
+    const isNewMessage = stream.expectedBytes === 0;
+    stream.expectedBytes = bytes;
+    this.#requestWindow(stream);
+    if (isNewMessage && bytes > STREAM_UPDATE_BYTES) this.#onDemand(true);
+  }
+
+  #requestWindow(stream: Http2Stream): void {
+    const missing = stream.expectedBytes - stream.receiveWindow;
+    if (missing <= 0 || stream.expectedBytes === 0 || stream.isRemoteClosed) return;
     stream.requestedWindow = missing;
     this.#waiting.add(stream);
     this.#grantExtraWindow();
@@ -100,7 +139,7 @@ export class ReceiveFlow {
   /** Accounts for buffered request bytes. `bytes` is negative when they are freed. */
   hold(bytes: number): void {
     this.#held += bytes;
-    if (this.#held > HELD_REQUEST_BYTES_MAX + this.#messageBytesMax) {
+    if (bytes > 0 && this.#held > this.#heldBytesMax + this.#messageBytesMax) {
       throw enhanceYourCalm("too much request data without a complete request");
     }
   }
@@ -136,5 +175,6 @@ export class ReceiveFlow {
     stream.unacknowledged = 0;
     stream.receiveWindow += bytes;
     this.#writer.sendControl(encodeWindowUpdate(stream.id, bytes));
+    this.#onDemand(false);
   }
 }

@@ -2,7 +2,6 @@ import type { QueueItem } from "../../lib/fifo-queue.ts";
 import type { LongMessage } from "../../lib/long-message.ts";
 import type { Reservation } from "../read-admission.ts";
 import type { OutgoingField } from "./hpack/encoder.ts";
-import { STREAM_WINDOW_BYTES } from "./limits.ts";
 
 /** The object that serves a stream. No method is called after `onCanceled`. */
 export interface StreamOwner {
@@ -28,6 +27,7 @@ export interface StreamHost {
   reset(stream: Http2Stream, code: number): void;
   consume(stream: Http2Stream, bytes: number): void;
   expect(stream: Http2Stream, bytes: number): void;
+  hold(bytes: number): void;
 }
 
 /**
@@ -42,7 +42,9 @@ export class Http2Stream implements QueueItem {
   /** True once the client has ended its request. */
   isRemoteClosed = false;
   /** Bytes that the client may still send. */
-  receiveWindow: number = STREAM_WINDOW_BYTES;
+  receiveWindow = 0;
+  /** Bytes that the message being received still needs. */
+  expectedBytes = 0;
   /** Bytes consumed but not yet returned to the client with a WINDOW_UPDATE. */
   unacknowledged = 0;
   /** Extra receive window granted for a large message. */
