@@ -14,6 +14,7 @@ const CAMPAIGN_TRANSFER: Uint8Array = new TextEncoder().encode("CampaignTransfer
 /** Starts a campaign, unless this member is already the leader or may not campaign. */
 export function hup(raft: Raft, type: CampaignType): void {
   const { logger } = raft.config;
+  if (raft.state !== "StateLeader") commitSupersededChanges(raft);
   if (raft.state === "StateLeader") {
     logger.debug(`${hex(raft.id)} ignoring MsgHup because already leader`);
   } else if (!raft.promotable()) {
@@ -26,6 +27,24 @@ export function hup(raft: Raft, type: CampaignType): void {
   } else {
     logger.info(`${hex(raft.id)} is starting a new election at term ${raft.term}`);
     campaign(raft, type);
+  }
+}
+
+/**
+ * A leader proposes a change only after it has applied the previous one, so all changes in a log but the last are
+ * committed. A torn write can keep the entries and lose the commit index that says so. This member would then campaign in
+ * a configuration that is two changes old, whose quorums need not intersect the current ones.
+ */
+function commitSupersededChanges({ log, config }: Raft): void {
+  let lastChange = 0;
+  for (let lo = log.committed + 1; lo <= log.lastIndex(); ) {
+    const page = log.slice(lo, log.lastIndex() + 1, config.maxCommittedSizePerReady);
+    for (const { type, index } of page) {
+      if (type === "EntryNormal") continue;
+      log.commitTo(lastChange);
+      lastChange = index;
+    }
+    lo += page.length;
   }
 }
 

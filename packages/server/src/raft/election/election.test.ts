@@ -1,9 +1,11 @@
 /** Pre-vote, quorum checks, leases and leader transfer. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { encodeConfChange } from "../codec.ts";
 import { isRaftError } from "../errors.ts";
-import { exchange, messageFrom } from "../testing/direct.ts";
-import { getLeaderId, TestCluster } from "../testing/test-cluster.ts";
+import { createConfState, EMPTY_BYTES } from "../messages.ts";
+import { drain, exchange, messageFrom } from "../testing/direct.ts";
+import { getLeaderId, startMember, TestCluster } from "../testing/test-cluster.ts";
 
 const isDropped = (error: unknown): boolean => isRaftError(error, "ErrProposalDropped");
 
@@ -193,4 +195,20 @@ test("a learner responds to vote requests", () => {
     messageFrom(1, "MsgVote", 2, { to: 3n, index: 5, logTerm: 1 }),
   );
   assert.deepEqual([response?.type, response?.reject], ["MsgVoteResp", false]);
+});
+
+test("a member that has lost its commit index does not campaign two configurations behind", () => {
+  const member = startMember(1n, { ...createConfState(), voters: [1n, 2n, 3n] });
+  const entries = [4n, 5n].map((nodeId, i) => ({
+    term: 1,
+    index: 2 + i,
+    ...encodeConfChange({ type: "ConfChangeAddNode", nodeId, context: EMPTY_BYTES, id: 0n }),
+  }));
+  exchange(member, messageFrom(2, "MsgApp", 1, { index: 1, logTerm: 1, commit: 1, entries }));
+  const campaign = (): bigint[] => {
+    member.raw.campaign();
+    return drain(member).map(({ to }) => to);
+  };
+  assert.deepEqual(campaign(), []);
+  assert.deepEqual(campaign(), [2n, 3n, 4n]);
 });

@@ -1,5 +1,5 @@
 /**
- * A Raft group under random faults, all derived from one seed: messages are lost, duplicated and reordered,
+ * A Raft group under random faults, all derived from one seed: messages are lost, duplicated, reordered and partitioned,
  * disks and state machines complete late, members crash and restart from their storage, the membership
  * changes, and logs are compacted. Raft's safety properties are checked after every step. A violation throws,
  * with the seed and the step in the message.
@@ -14,6 +14,8 @@ import { RaftError } from "../errors.ts";
 import { MemoryStorage } from "./memory-storage.ts";
 import {
   CONF_CHANGE_TYPES,
+  type ConfChangeSingle,
+  type ConfState,
   createConfState,
   EMPTY_BYTES,
   type Entry,
@@ -21,6 +23,7 @@ import {
   LOCAL_APPLY_THREAD,
   type Message,
   type NodeId,
+  NONE,
 } from "../messages.ts";
 import { formatTrackerConfig } from "../tracker/tracker-config.ts";
 import { createPrng } from "./prng.ts";
@@ -42,6 +45,13 @@ interface PendingRead {
 
 const MEMBERS = 5;
 const IN_FLIGHT_MAX = 200;
+/** Random changes would rarely reach the larger configurations. */
+const INITIAL_CONFIGS: readonly Partial<ConfState>[] = [
+  { voters: [1n, 2n, 3n] },
+  { voters: [1n, 2n, 3n], learners: [4n, 5n] },
+  { voters: [1n, 2n, 3n, 4n, 5n] },
+  { voters: [1n, 2n, 3n], votersOutgoing: [1n, 4n, 5n] },
+];
 
 export class RandomCluster {
   readonly #seed: number;
@@ -52,6 +62,9 @@ export class RandomCluster {
   readonly #history = new Map<number, string>();
   readonly #leaderOfTerm = new Map<number, NodeId>();
   readonly #reads = new Map<string, PendingRead>();
+  /** One side of the partition. Messages that cross it stay in `#delayed` until it ends. */
+  #partitioned = new Set<NodeId>();
+  readonly #delayed: Uint8Array[] = [];
   #step = 0;
   #counter = 0;
   confirmedReads = 0;
@@ -60,7 +73,7 @@ export class RandomCluster {
   constructor(seed: number) {
     this.#seed = seed;
     this.#random = createPrng(seed);
-    const confState = { ...createConfState(), voters: [1n, 2n, 3n] };
+    const confState = { ...createConfState(), ...INITIAL_CONFIGS[seed % INITIAL_CONFIGS.length] };
     for (let id = 1; id <= MEMBERS; id++) {
       const storage = new MemoryStorage();
       storage.applySnapshot({ metadata: { index: 1, term: 1, confState }, data: EMPTY_BYTES });
@@ -192,6 +205,8 @@ export class RandomCluster {
       this.#compact(member);
     } else if (roll < 96) {
       this.#injectEvent(member);
+    } else if (roll < 97 && this.#chance(30)) {
+      this.#partitionAndRead();
     } else {
       this.#settleMember(member);
     }
@@ -204,12 +219,63 @@ export class RandomCluster {
       const payloads = Array.from({ length: count }, () => Buffer.from(`p${this.#counter++}`));
       member.raw.propose(payloads);
     } else if (roll < 8) {
-      const context = `r${this.#counter++}`;
-      this.#reads.set(context, { committed: Math.max(1, ...this.#history.keys()) });
-      member.raw.readIndex(Buffer.from(context));
+      this.#read(member);
     } else {
       member.raw.proposeConfChange(this.#randomChange());
     }
+  }
+
+  #read(member: RandomMember): void {
+    const context = `r${this.#counter++}`;
+    this.#reads.set(context, { committed: Math.max(1, ...this.#history.keys()) });
+    member.raw.readIndex(Buffer.from(context));
+  }
+
+  /**
+   * Gives a stale leader its chance, which single random actions rarely do. Partitions the leader, sometimes in the middle
+   * of a membership change, lets others campaign, and reads before and afterward. Some delayed messages then arrive.
+   */
+  #partitionAndRead(): void {
+    const some = (percent: number): RandomMember[] =>
+      this.#members.filter(() => this.#chance(percent));
+    const runOn = (members: readonly RandomMember[], action: (member: RandomMember) => void) => {
+      for (const member of members) {
+        action(member);
+        this.#settleMember(member);
+      }
+    };
+    this.#deliverAll();
+    const leaders = this.leaders().map((id) => this.#member(id));
+    if (this.#chance(30)) runOn(leaders, (leader) => this.#replaceVoter(leader));
+    runOn(some(50), (member) => this.#read(member));
+    this.#deliverAll(this.#random.nextInt(4));
+    this.#partitioned = new Set([...leaders, ...some(25)].map(({ id }) => id));
+    runOn(some(70), ({ id, raw }) => void (this.#partitioned.has(id) || raw.forgetLeader()));
+    runOn(some(30), ({ raw }) => raw.campaign());
+    this.#deliverAll();
+    runOn(this.#members, (member) => this.#read(member));
+    this.#deliverAll();
+    this.#partitioned.clear();
+    this.#inFlight = this.#delayed.splice(0).filter(() => this.#chance(50));
+    if (this.#chance(50)) this.#inFlight.reverse();
+    this.#deliverAll();
+  }
+
+  /** Proposes a joint change that replaces a random voter with another member. */
+  #replaceVoter({ raw }: RandomMember): void {
+    const { incoming } = raw.status().config.voters;
+    const pick = (isVoter: boolean): NodeId => {
+      const candidates = this.#members.filter(({ id }) => incoming.has(id) === isVoter);
+      return candidates[this.#random.nextInt(Math.max(1, candidates.length))]?.id ?? NONE;
+    };
+    const changes: ConfChangeSingle[] = [
+      { type: "ConfChangeAddNode", nodeId: pick(false) },
+      { type: "ConfChangeRemoveNode", nodeId: pick(true) },
+    ];
+    const transition = "ConfChangeTransitionAuto";
+    this.#ignoreRejection(() =>
+      raw.proposeConfChange({ transition, changes, context: EMPTY_BYTES }),
+    );
   }
 
   #randomChange(): AnyConfChange {
@@ -344,12 +410,17 @@ export class RandomCluster {
     }
   }
 
-  #deliverAll(): void {
-    while (this.#inFlight.length > 0) {
+  /** Delivers the messages in flight and those that they cause, for at most this many hops. */
+  #deliverAll(hops = Infinity): void {
+    for (let hop = 0; hop < hops && this.#inFlight.length > 0; hop++) {
       const batch = this.#inFlight;
       this.#inFlight = [];
       for (const bytes of batch) {
         const message = decodeMessage(bytes);
+        if (this.#partitioned.has(message.from) !== this.#partitioned.has(message.to)) {
+          this.#delayed.push(bytes);
+          continue;
+        }
         const member = this.#member(message.to);
         stepIgnoringErrors(member.raw, message);
         this.#settleMember(member);
@@ -383,7 +454,7 @@ export class RandomCluster {
   #checkRead(context: string, index: number): void {
     const read = this.#reads.get(context);
     assert.ok(read !== undefined, `read ${context} was never requested`);
-    assert.ok(index >= read.committed, `read at ${index}, committed was ${read.committed}`);
+    assert.ok(index >= read.committed, `stale read at ${index}, committed was ${read.committed}`);
     this.confirmedReads++;
   }
 
