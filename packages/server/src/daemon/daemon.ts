@@ -14,7 +14,13 @@ import { readEventLoopBusyMs } from "../env/event-loop.ts";
 import type { FilePoller } from "../env/file-poller.ts";
 import { createMonitoringHttp } from "../http/client-http.ts";
 import type { MemberUrl } from "../lib/member-url.ts";
-import { type Identity, type MemberDisks, requestTimeoutMs } from "../member/member-options.ts";
+import {
+  electionTimeoutMs,
+  type Identity,
+  type MemberDisks,
+  type MemberSettings,
+  requestTimeoutMs,
+} from "../member/member-options.ts";
 import { type KvorumDeps, type KvorumMember, startMember } from "../features.ts";
 import { createJoinConfig } from "../lifecycle/join/join-config.ts";
 import type { PeerHandler, Transport } from "../member/interfaces.ts";
@@ -23,6 +29,7 @@ import { Mover } from "../lifecycle/move/mover.ts";
 import { Dialer } from "../peer/dialer.ts";
 import { withNeededRelease } from "../peer/peer-builds.ts";
 import { fetchRemoteCluster } from "../peer/remote-cluster.ts";
+import { DIAL_TIMEOUT_MS, peerTimeoutMs } from "../peer/protocol.ts";
 import { exchangeRescueReports } from "../peer/rescue-exchange.ts";
 import { PeerServer } from "../peer/server.ts";
 import { PeerTransport } from "../peer/transport.ts";
@@ -308,9 +315,13 @@ export class Daemon {
         fetchMembership: (...call) => fetchRemoteCluster(this.#dialer, ...call),
         initialState,
       },
-      connect: (identity, host) => this.#connect(identity, host, requestTimeoutMs(settings)),
+      connect: (identity, host) => this.#connect(identity, host, settings),
       openMigration: (opened) => this.#migration.open(settings, opened),
-      exchangeRescueReports: (...call) => exchangeRescueReports(rescueDialer, ...call),
+      exchangeRescueReports: (...call) =>
+        exchangeRescueReports(
+          { dialer: rescueDialer, timeoutMs: peerTimeoutMs(electionTimeoutMs(settings)) },
+          ...call,
+        ),
       ...(await backupDeps(config.backup, env)),
       openSnapshotFile: (...snapshot) => snapshotThreads.open(...snapshot),
       onStopped: (failure) => this.#onMemberStopped(failure),
@@ -382,27 +393,29 @@ export class Daemon {
     );
   }
 
-  #connect(local: Identity, host: PeerHandler, timeoutMs: number): Transport {
+  #connect(local: Identity, host: PeerHandler, settings: MemberSettings): Transport {
     const { config, env } = this.#options;
     const identity = { ...local, originId: () => host.originId };
     const { log } = env;
     const pki = this.#tls?.pki;
     const requirements = withNeededRelease(host, () => pki?.neededRelease);
+    const silenceMs = peerTimeoutMs(electionTimeoutMs(settings));
     const transport = new PeerTransport({
       dialer: this.#dialer,
       env: { clock: env.clock, log },
       identity,
       localUrls: config.flags["initial-advertise-peer-urls"].map((url) => url.text),
       leaderPriority: config.flags["leader-priority"],
-      requestTimeoutMs: timeoutMs,
-      streamIdleTimeoutMs: config.flags["raft-write-timeout"],
+      requestTimeoutMs: requestTimeoutMs(settings),
+      dialTimeoutMs: Math.max(DIAL_TIMEOUT_MS, silenceMs),
+      streamIdleTimeoutMs: Math.max(config.flags["raft-write-timeout"], silenceMs),
       receiver: host,
       requirements,
       onRemoved: (by) => host.removedFromCluster(by),
       onClusterMismatch: (id, clusterId) => host.reportClusterMismatch(id, clusterId),
     });
     this.#transport = transport;
-    const readTimeoutMs = config.flags["raft-read-timeout"];
+    const readTimeoutMs = Math.max(config.flags["raft-read-timeout"], silenceMs);
     this.#peerHost = host;
     const certificates =
       pki && ((name: string, request: unknown) => pki.handlePeerRequest(name, request));

@@ -1,5 +1,5 @@
 /** Receives one peer's Raft messages on a connection that the peer dialed. */
-import type { Socket } from "node:net";
+import type { Duplex } from "node:stream";
 import type { Clock, Timer } from "../env/env.ts";
 import { decodeMessage } from "../raft/codec.ts";
 import type { Message } from "../raft/messages.ts";
@@ -29,7 +29,7 @@ export interface IncomingStreamOptions {
  * one, so that the peer knows the connection is alive even while it is sending us a large message.
  */
 export function readIncomingStream(
-  socket: Socket,
+  socket: Duplex,
   head: Buffer,
   { clock, idleTimeoutMs, ...handlers }: IncomingStreamOptions,
 ): void {
@@ -62,8 +62,6 @@ export function readIncomingStream(
       socket.destroy();
     }
   };
-  socket.setNoDelay(true);
-  socket.setTimeout(0);
   socket.on("error", (error) => {
     reason = error.message;
   });

@@ -4,8 +4,10 @@
  * Delivery is at most once, and in order within a connection. Messages that cannot be queued are dropped and
  * reported; Raft is responsible for retransmission.
  */
-import type { ClientRequest, IncomingMessage } from "node:http";
+import { randomUUID } from "node:crypto";
+import type { ClientRequest, IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
+import type { Duplex } from "node:stream";
 import { TLSSocket } from "node:tls";
 import { OTHER_CLUSTER_ERROR, type PeerLink } from "@kvorum/proto";
 import type { Clock, Timer } from "../env/env.ts";
@@ -18,18 +20,21 @@ import type { Dialer } from "./dialer.ts";
 import { FrameWriter, LINK_ACK, LINK_HEARTBEAT } from "./framing.ts";
 import { clusterHeaders, isOtherCluster, parseHex, type PeerIdentity } from "./identity.ts";
 import { callPeer } from "./peer-client.ts";
+import { isGatewayError } from "./peer-error.ts";
 import {
-  DIAL_TIMEOUT_MS,
   HEADERS,
   LINK_HEARTBEAT_INTERVAL_MS,
   PATHS,
   STATUS_MISMATCH,
+  STATUS_NO_CALLBACK,
+  STATUS_NOT_FOUND,
   STATUS_REMOVED,
   STATUS_TOO_OLD,
   STREAM_BUFFERED_BYTES_MAX,
   STREAM_PROTOCOL,
 } from "./protocol.ts";
 import { IdleDetector, isRecent } from "./idle-detector.ts";
+import { beginResponse, ResponsePair } from "./response-pair.ts";
 import { StreamCalls } from "./stream-calls.ts";
 import type { Traffic } from "./traffic.ts";
 
@@ -54,6 +59,7 @@ export interface OutgoingStreamOptions {
   readonly clock: Clock;
   /** The stream is considered dead if nothing is received for this long. */
   readonly idleTimeoutMs: number;
+  readonly dialTimeoutMs: number;
   /** Timeout for calls on the stream. */
   readonly requestTimeoutMs: number;
   /** Called once per outage, when the connection breaks or cannot be established. */
@@ -85,7 +91,25 @@ function dialFailure(error: Error, socket: Socket | null): LinkFailure {
   return { error: error.message, errorKind: isTls ? "tls" : "network" };
 }
 
+/** A member that is still starting knows no cluster ID. */
+function isFromMember({ headers }: IncomingMessage): boolean {
+  return HEADERS.clusterId in headers || HEADERS.version in headers;
+}
+
+function toFailure(response: IncomingMessage): LinkFailure {
+  if (isFromMember(response)) return { error: rejectionReason(response), errorKind: "refused" };
+  const { statusCode = 0 } = response;
+  const error = `peer rejected the stream with status ${statusCode}`;
+  return { error, errorKind: isGatewayError(statusCode) ? "network" : "refused" };
+}
+
 function rejectionReason({ statusCode, headers }: IncomingMessage): string {
+  if (statusCode === STATUS_NOT_FOUND && !(HEADERS.etcdVersion in headers)) {
+    return `a proxy does not pass "Upgrade: ${STREAM_PROTOCOL}", which the peer's release needs: upgrade the peer`;
+  }
+  if (statusCode === STATUS_NO_CALLBACK) {
+    return "a proxy does not pass the upgrade, and the peer cannot reach this member's peer URLs to call back";
+  }
   if (statusCode !== STATUS_TOO_OLD) return `peer rejected the stream with status ${statusCode}`;
   const missing = headers[HEADERS.missingCapabilities];
   if (missing) {
@@ -104,7 +128,11 @@ export class OutgoingStream {
   /** The URL of the current dial or connection. */
   #url: string | undefined;
   #dialRequest: ClientRequest | undefined;
-  #socket: Socket | undefined;
+  /** The token of the current dial, and the response to the peer's callback once it has arrived. */
+  #callback: { readonly token: string; response?: ServerResponse } | undefined;
+  /** Set when a proxy rejects the upgrade, until a dial fails without it too. */
+  #omitsUpgrade = false;
+  #socket: Duplex | undefined;
   #calls: StreamCalls | undefined;
   #timer: Timer | undefined;
   /** When the oldest unacknowledged heartbeat was sent. */
@@ -142,6 +170,10 @@ export class OutgoingStream {
     return this.#isWritable ? this.#calls : undefined;
   }
 
+  get isConnected(): boolean {
+    return this.#socket !== undefined;
+  }
+
   /** True if a dial has failed since the last connection. */
   get hasDialFailed(): boolean {
     return this.#hasDialFailed;
@@ -166,6 +198,15 @@ export class OutgoingStream {
     return true;
   }
 
+  /** Takes over the response to the peer's callback. Returns false if `token` is not that of the current dial. */
+  acceptCallback(token: string, response: ServerResponse): boolean {
+    const callback = this.#callback;
+    if (callback?.token !== token || callback.response !== undefined) return false;
+    callback.response = response;
+    beginResponse(response);
+    return true;
+  }
+
   close(): void {
     this.#isClosed = true;
     this.#timer?.cancel();
@@ -185,13 +226,18 @@ export class OutgoingStream {
     this.#attempt++;
     this.#url = url;
     if (url === undefined) return this.#redial(networkFailure("peer has no URL"));
+    this.#request(url);
+  }
+
+  #request(url: string): void {
+    const token = randomUUID();
     const { dialer, identity, peerId, localUrls, hasMoved, leaderPriority } = this.#options;
     const dial = dialer.request(url, PATHS.stream, {
       agent: false,
-      timeout: DIAL_TIMEOUT_MS,
+      timeout: this.#options.dialTimeoutMs,
       headers: {
-        connection: "Upgrade",
-        upgrade: STREAM_PROTOCOL,
+        ...(!this.#omitsUpgrade && { connection: "Upgrade", upgrade: STREAM_PROTOCOL }),
+        [HEADERS.callbackToken]: token,
         ...clusterHeaders(identity),
         [HEADERS.from]: formatId(identity.memberId),
         [HEADERS.to]: formatId(peerId),
@@ -203,18 +249,41 @@ export class OutgoingStream {
       },
     });
     this.#dialRequest = dial;
+    this.#callback = { token };
     this.#isOriginSent = identity.originId?.() !== undefined;
     dial.once("upgrade", (response: IncomingMessage, socket: Socket) => {
+      socket.setNoDelay(true).setTimeout(0);
       this.#attach(socket, response, url);
     });
-    dial.once("response", (response) => this.#onRejected(response));
+    dial.once("response", (response) => this.#onResponse(response, url));
     dial.once("timeout", () => dial.destroy(new Error("dial timed out")));
-    dial.on("error", (error) => this.#onDialFailed(dialFailure(error, dial.socket)));
+    dial.on("error", (error) => {
+      // The connection may also break after the response.
+      if (this.#dialRequest === dial) this.#onDialFailed(dialFailure(error, dial.socket));
+    });
     dial.end();
   }
 
+  #onResponse(response: IncomingMessage, url: string): void {
+    const outgoing = this.#callback?.response;
+    if (response.statusCode === 200 && outgoing !== undefined) {
+      return this.#attach(new ResponsePair(response, outgoing), response, url);
+    }
+    response.destroy();
+    if (isFromMember(response) || this.#omitsUpgrade || this.#isClosed)
+      return this.#onRejected(response);
+    // This says nothing about the peer yet, so it is not reported.
+    this.#omitsUpgrade = true;
+    this.#endDial();
+    this.#request(url);
+  }
+
+  #endDial(): void {
+    this.#callback?.response?.destroy();
+    this.#callback = this.#dialRequest = undefined;
+  }
+
   #onRejected(response: IncomingMessage): void {
-    response.resume();
     const { identity, onRemoved, onClusterMismatch } = this.#options;
     const clusterId = parseHex(response.headers[HEADERS.clusterId]);
     const { statusCode = 0 } = response;
@@ -224,15 +293,13 @@ export class OutgoingStream {
     else if (clusterId !== undefined && statusCode === STATUS_REMOVED) onRemoved();
     const isPermanent = PERMANENT_STATUSES.has(statusCode);
     this.#onDialFailed(
-      isMismatch
-        ? { error: OTHER_CLUSTER_ERROR, errorKind: "otherCluster" }
-        : { error: rejectionReason(response), errorKind: "refused" },
+      isMismatch ? { error: OTHER_CLUSTER_ERROR, errorKind: "otherCluster" } : toFailure(response),
       isPermanent ? REJECTED_REDIAL_DELAY_MS : REDIAL_DELAY_MS,
     );
   }
 
-  #attach(socket: Socket, { headers }: IncomingMessage, url: string): void {
-    this.#dialRequest = undefined;
+  #attach(socket: Duplex, { headers }: IncomingMessage, url: string): void {
+    this.#callback = this.#dialRequest = undefined;
     if (this.#isClosed) {
       socket.destroy();
       return;
@@ -247,8 +314,6 @@ export class OutgoingStream {
     this.#isDown = false;
     this.#hasDialFailed = false;
     traffic.isActive = true;
-    socket.setNoDelay(true);
-    socket.setTimeout(0);
     socket.on("data", (chunk: Buffer) => this.#onData(chunk));
     socket.on("error", () => socket.destroy());
     socket.once("close", () => {
@@ -290,7 +355,7 @@ export class OutgoingStream {
     this.#isOriginSent = true;
     const socket = this.#socket;
     const call = { dialer, identity, to, method: "GET", path: PATHS.version } as const;
-    callPeer(url, { ...call, timeoutMs: DIAL_TIMEOUT_MS }).then(
+    callPeer(url, { ...call, timeoutMs: this.#options.dialTimeoutMs }).then(
       ({ status }) => {
         if (status === STATUS_MISMATCH) socket?.destroy();
       },
@@ -312,6 +377,7 @@ export class OutgoingStream {
   }
 
   #onDialFailed(failure: LinkFailure, delayMs = REDIAL_DELAY_MS): void {
+    this.#omitsUpgrade = false;
     this.#redial(failure, delayMs);
     if (this.#isClosed) return;
     this.#hasDialFailed = true;
@@ -319,7 +385,7 @@ export class OutgoingStream {
   }
 
   #redial(failure: LinkFailure, delayMs = REDIAL_DELAY_MS): void {
-    this.#dialRequest = undefined;
+    this.#endDial();
     if (this.#isClosed) return;
     this.#failure = failure;
     if (!this.#isDown) {

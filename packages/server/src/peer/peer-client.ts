@@ -9,6 +9,9 @@ import { HEADERS } from "./protocol.ts";
 
 /** The largest response that a member sends. */
 const RESPONSE_BYTES_MAX = 16 * 1024 * 1024;
+/** The slowest rate at which a proxy is expected to pass on an upload that it has buffered. */
+const FORWARDED_BYTES_PER_MS_MIN = 500;
+const KEEP_ALIVE_PROBE_MS = 10_000;
 
 export interface PeerReply {
   readonly status: number;
@@ -43,7 +46,7 @@ export class StaleConnectionError extends Error {
 export class NoResponseError extends Error {}
 
 /** Opens a request. Without an agent, the request uses a dedicated connection. */
-function openRequest(baseUrl: string, call: PeerCall, agent?: Agent): ClientRequest {
+export function openRequest(baseUrl: string, call: PeerCall, agent?: Agent): ClientRequest {
   const headers: Record<string, string> = { ...call.headers };
   if (call.identity !== undefined) {
     Object.assign(headers, clusterHeaders(call.identity));
@@ -126,15 +129,27 @@ export async function uploadToPeer(
     if (result.status !== 200) request.destroy();
     return result;
   });
-  const [, settled] = await Promise.allSettled([sendAll(request, chunks), pending]);
+  const [, settled] = await Promise.allSettled([sendAll(request, chunks, call), pending]);
   if (settled.status === "rejected") throw settled.reason;
   return settled.value;
 }
 
 /** Sends all chunks and ends the request, or destroys it on error. */
-async function sendAll(request: ClientRequest, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+async function sendAll(
+  request: ClientRequest,
+  chunks: AsyncIterable<Uint8Array>,
+  { timeoutMs }: PeerCall,
+): Promise<void> {
   try {
-    for await (const chunk of chunks) await writeChunk(request, chunk);
+    let bytes = 0;
+    for await (const chunk of chunks) {
+      await writeChunk(request, chunk);
+      bytes += chunk.length;
+    }
+    // A proxy may have buffered the whole upload, and its progress from there is invisible. TCP's keep-alive probes still
+    // detect a host that is gone.
+    request.setTimeout(Math.ceil(timeoutMs + bytes / FORWARDED_BYTES_PER_MS_MIN));
+    request.setSocketKeepAlive(true, KEEP_ALIVE_PROBE_MS);
     request.end();
   } catch (error) {
     request.destroy(toError(error));

@@ -1,11 +1,9 @@
 /** Errors are sent between peers as a JSON body with a gRPC code and a message. */
 import { EtcdError, GrpcCode } from "@kvorum/proto";
 import type { PeerReply } from "./peer-client.ts";
-import { HEADERS, STATUS_REMOVED } from "./protocol.ts";
+import { HEADERS, STATUS_NOT_FOUND, STATUS_REMOVED } from "./protocol.ts";
 
 const STATUS_OK = 200;
-/** The peer runs a release that does not have this path. */
-const STATUS_NOT_FOUND = 404;
 
 export function toPeerError(error: unknown): { code: number; message: string } {
   const code = error instanceof EtcdError ? error.code : GrpcCode.Unknown;
@@ -16,12 +14,16 @@ export function encodePeerError(error: unknown): string {
   return JSON.stringify(toPeerError(error));
 }
 
+export function isGatewayError(status: number): boolean {
+  return status >= 502 && status <= 504;
+}
+
 /**
  * Throws if a proxy reports that it cannot reach the peer, or the peer is still starting. Like a refused connection, that
  * is not an `EtcdError`, so a forwarded request waits for the next leader.
  */
 export function checkReached({ status, headers }: PeerReply): void {
-  if (status >= 502 && status <= 504 && !(HEADERS.clusterId in headers)) {
+  if (isGatewayError(status) && !(HEADERS.clusterId in headers)) {
     throw new Error(`peer responded with status ${status}`);
   }
 }

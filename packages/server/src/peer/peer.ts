@@ -1,4 +1,5 @@
 /** One remote member: its URLs, our Raft stream to it, and the connection pool for requests. */
+import type { ServerResponse } from "node:http";
 import type { Clock, Log } from "../env/env.ts";
 import type { PeerRequests } from "../member/interfaces.ts";
 import { formatId } from "../membership/member.ts";
@@ -18,6 +19,7 @@ export interface PeerOptions {
   readonly hasMoved: () => boolean;
   readonly leaderPriority: number;
   readonly requestTimeoutMs: number;
+  readonly dialTimeoutMs: number;
   /** The stream is considered dead if nothing is received for this long. */
   readonly streamIdleTimeoutMs: number;
   readonly clock: Clock;
@@ -74,6 +76,7 @@ export class Peer {
       traffic: this.traffic,
       idleTimeoutMs: streamIdleTimeoutMs,
       requestTimeoutMs: options.requestTimeoutMs,
+      dialTimeoutMs: options.dialTimeoutMs,
       clock,
       onRemoved,
       onClusterMismatch,
@@ -98,6 +101,14 @@ export class Peer {
 
   get hasDialFailed(): boolean {
     return this.#outgoing.hasDialFailed;
+  }
+
+  get urls(): readonly string[] {
+    return this.#urls;
+  }
+
+  acceptCallback(token: string, response: ServerResponse): boolean {
+    return this.#outgoing.acceptCallback(token, response);
   }
 
   reconnect(): void {

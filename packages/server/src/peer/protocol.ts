@@ -1,9 +1,11 @@
 /**
- * Paths, headers, status codes and limits of the peer port. Apart from the Raft stream (an HTTP upgrade)
+ * Paths, headers, status codes and limits of the peer port. Apart from the Raft stream (an HTTP upgrade, if possible)
  * everything is ordinary HTTP, so that `curl` works.
  */
 export const PATHS = {
   stream: "/raft/stream",
+  /** The second request of a stream that a proxy did not let upgrade. */
+  callback: "/raft/callback",
   snapshot: "/raft/snapshot",
   compareLog: "/raft/compare",
   members: "/members",
@@ -51,8 +53,21 @@ export const HEADERS = {
   moved: "x-kvorum-moved",
   /** Present if the member that accepts a stream serves calls on it. Not sent by 0.4.0 and earlier. */
   calls: "x-kvorum-calls",
+  /** Pairs a request for a stream with its callback. Not sent by 0.4.0 and earlier. */
+  callbackToken: "x-kvorum-callback-token",
 } as const;
 
+/** The headers of an endless response, which ask proxies not to buffer, compress or cache it. */
+export const STREAMING_HEADERS = {
+  "content-type": "application/octet-stream",
+  "cache-control": "no-store, no-transform",
+  "x-accel-buffering": "no",
+} as const;
+
+/** The peer runs a release that does not have this path. */
+export const STATUS_NOT_FOUND = 404;
+/** The receiver's callback has failed. Not a 5xx status, for which a proxy would count the receiver as unhealthy. */
+export const STATUS_NO_CALLBACK = 424;
 /** The sender has been removed from the cluster. */
 export const STATUS_REMOVED = 410;
 /** The receiver belongs to a different cluster, or is not the intended member. */
@@ -61,7 +76,7 @@ export const STATUS_MISMATCH = 412;
 export const STATUS_TOO_OLD = 426;
 
 export const LINK_HEARTBEAT_INTERVAL_MS = 1_000;
-/** How long to wait for a peer to accept a stream. */
+/** How long to wait for a peer to accept a stream, unless `peerTimeoutMs` is longer. */
 export const DIAL_TIMEOUT_MS = 5_000;
 /** Messages are dropped once a stream has this many unsent bytes. Raft retransmits what it needs. */
 export const STREAM_BUFFERED_BYTES_MAX: number = 64 * 1024 * 1024;
@@ -84,3 +99,8 @@ export const IDLE_CONNECTION_MS = 20_000;
 export const CONNECTIONS_MAX = 1024;
 /** Maximum size of a request body on the peer port, except for snapshots. */
 export const REQUEST_BYTES_MAX: number = 1024 * 1024;
+
+/** How long a healthy peer may be silent during a handshake or an exchange. This is etcd's timeout for dialing a peer. */
+export function peerTimeoutMs(electionTimeoutMs: number): number {
+  return 1_000 + electionTimeoutMs;
+}

@@ -6,15 +6,12 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { TLSSocket } from "node:tls";
 import { getPurpose } from "../lib/certificate-purpose.ts";
 import { decodeRescueReport, type RescueReply, type RescueReport } from "../membership/rescue.ts";
-import type { Dialer } from "./dialer.ts";
 import { isOtherCluster, parseHex, type PeerIdentity } from "./identity.ts";
-import { callPeer } from "./peer-client.ts";
-import { HEADERS, STATUS_MISMATCH, STATUS_REMOVED } from "./protocol.ts";
+import { callPeer, type PeerCall } from "./peer-client.ts";
+import { HEADERS, STATUS_MISMATCH, STATUS_NOT_FOUND, STATUS_REMOVED } from "./protocol.ts";
 import { readBody } from "./server-routes.ts";
 
 const PATH = "/members/rescue";
-const TIMEOUT_MS = 2_000;
-const STATUS_NOT_FOUND = 404;
 
 export interface RescueResponder {
   respond(report: RescueReport, isRemoved: boolean): RescueReport;
@@ -22,13 +19,13 @@ export interface RescueResponder {
 
 /** Names no recipient, because a member of the other side may have taken over the URL. Never rejects. */
 export async function exchangeRescueReports(
-  dialer: Dialer,
+  { dialer, timeoutMs }: Pick<PeerCall, "dialer" | "timeoutMs">,
   identity: PeerIdentity,
   url: string,
   report: RescueReport,
 ): Promise<RescueReply> {
   const body = Buffer.from(JSON.stringify(report));
-  const call = { dialer, identity, method: "POST", path: PATH, timeoutMs: TIMEOUT_MS } as const;
+  const call = { dialer, identity, method: "POST", path: PATH, timeoutMs } as const;
   let isMember = false;
   const onVerified = (socket: TLSSocket): void => {
     isMember = getPurpose(socket.getPeerX509Certificate())?.kind === "member";

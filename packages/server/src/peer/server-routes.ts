@@ -104,6 +104,8 @@ const handlers: Record<string, Handler> = {
   },
   [`POST ${PATHS.snapshot}`]: async (host, request) => {
     const { frame, chunks } = await readSnapshotUpload(request, FRAME_HEADER);
+    // The connection is idle while the snapshot is synced.
+    request.once("end", () => request.socket.setTimeout(0));
     await host.receiveSnapshot(decodeMessage(frame), chunks);
     return "";
   },

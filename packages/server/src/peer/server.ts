@@ -1,11 +1,12 @@
 /**
- * The peer port: Raft streams (HTTP upgrade), snapshot uploads, and a few plain requests. Any cluster or
+ * The peer port: Raft streams, snapshot uploads, and a few plain requests. Any cluster or
  * member id in a request is verified first.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { UnlistedPeer } from "@kvorum/proto";
 import type { Clock, Log, Timer } from "../env/env.ts";
+import { KVORUM_VERSION } from "../lib/version.ts";
 import type { PeerHandler } from "../member/interfaces.ts";
 import { formatId } from "../membership/member.ts";
 import { trackRequest, getConnectionUsage } from "../rpc/connection-limit.ts";
@@ -21,6 +22,7 @@ import {
   REQUEST_TIMEOUT_MS,
   IDLE_TIMEOUT_MS,
   STATUS_MISMATCH,
+  STATUS_NO_CALLBACK,
   STATUS_REMOVED,
   STATUS_TOO_OLD,
   STREAM_PROTOCOL,
@@ -28,11 +30,17 @@ import {
 import { canApplyLog, type LogRequirements, missingCapabilities } from "./peer-builds.ts";
 import { PeerRejectionLog } from "./peer-rejection-log.ts";
 import { isRescueExchange, type RescueResponder, serveRescueExchange } from "./rescue-exchange.ts";
+import { beginResponse, type PeerStream, ResponsePair } from "./response-pair.ts";
 import { type CertificateHandler, handlePeerRequest } from "./server-routes.ts";
 import { parseBuild, parseLeaderPriority, parsePeerUrls } from "./peer-headers.ts";
 import { StreamCallServer } from "./stream-calls.ts";
 import type { PeerTransport } from "./transport.ts";
 import { UnlistedPeers } from "./unlisted-peers.ts";
+
+/** These end when they stop making progress. */
+const UNTIMED_PATHS = new Set<string | undefined>([PATHS.snapshot, PATHS.stream, PATHS.callback]);
+/** Tells the 503 of a member that is starting from a proxy's. */
+const STARTING_HEADERS = { [HEADERS.version]: KVORUM_VERSION };
 
 export interface PeerServerOptions {
   readonly identity: PeerIdentity;
@@ -77,7 +85,8 @@ function streamRejectionStatus(
 ): number | undefined {
   const hasClusterId = parseHex(request.headers[HEADERS.clusterId]) !== undefined;
   const isMember = hasClusterId && parseHex(request.headers[HEADERS.from]) !== undefined;
-  if (request.headers.upgrade !== STREAM_PROTOCOL || !isMember) return STATUS_MISMATCH;
+  const isStream = request.headers.upgrade === STREAM_PROTOCOL || isPlainStream(request);
+  if (!isStream || !isMember) return STATUS_MISMATCH;
   const isTooOld = !canApplyLog(parseBuild(request), options.requirements ?? options.host);
   return rejectionStatus(request, options) ?? (isTooOld ? STATUS_TOO_OLD : undefined);
 }
@@ -92,36 +101,89 @@ function rejectUpgrade(socket: Socket, status: number, fields: Record<string, st
   );
 }
 
-function acceptStream(
+/** Records and returns the rejection of a stream, or returns undefined to accept it. */
+function checkStream(
+  request: IncomingMessage,
+  options: ServerContext,
+): [status: number, fields: Record<string, string>] | undefined {
+  options.unlisted.record(request);
+  const status = streamRejectionStatus(request, options);
+  if (status === undefined) return undefined;
+  const { identity, host, rejections, requirements = host } = options;
+  const build = parseBuild(request);
+  rejections.add(request, status);
+  if (status === STATUS_TOO_OLD) options.transport.recordRejection(getSender(request), build);
+  const fields = {
+    ...clusterHeaders(identity),
+    [HEADERS.neededVersion]: requirements.neededRelease,
+    [HEADERS.missingCapabilities]: missingCapabilities(build, requirements).join(),
+  };
+  return [status, fields];
+}
+
+/** Returns 0, which is no member's ID, if the request names no sender. */
+function getSender({ headers }: IncomingMessage): bigint {
+  return parseHex(headers[HEADERS.from]) ?? 0n;
+}
+
+function getCallbackToken({ headers }: IncomingMessage): string {
+  return String(headers[HEADERS.callbackToken]);
+}
+
+/** True for a request for a stream that has lost its upgrade on the way. */
+function isPlainStream({ url, headers }: IncomingMessage): boolean {
+  return url === PATHS.stream && HEADERS.callbackToken in headers;
+}
+
+function acceptUpgrade(
   request: IncomingMessage,
   socket: Socket,
   head: Buffer,
   options: ServerContext,
 ): void {
-  const from = parseHex(request.headers[HEADERS.from]);
-  options.unlisted.record(request);
-  const status = streamRejectionStatus(request, options);
-  const build = parseBuild(request);
-  if (from === undefined || status !== undefined) {
-    const { identity, host, rejections, requirements = host } = options;
-    rejections.add(request, status ?? STATUS_MISMATCH);
-    if (status === STATUS_TOO_OLD) options.transport.recordRejection(from!, build);
-    const fields = {
-      ...clusterHeaders(identity),
-      [HEADERS.neededVersion]: requirements.neededRelease,
-      [HEADERS.missingCapabilities]: missingCapabilities(build, requirements).join(),
-    };
-    return rejectUpgrade(socket, status ?? STATUS_MISMATCH, fields);
-  }
+  const rejection = checkStream(request, options);
+  if (rejection !== undefined) return rejectUpgrade(socket, ...rejection);
   socket.write(
     `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${STREAM_PROTOCOL}\r\n` +
       `${HEADERS.calls}: 1\r\n\r\n`,
   );
   getConnectionUsage(socket).isEssential = true;
+  socket.setNoDelay(true).setTimeout(0);
+  readStream(request, socket, head, options);
+}
+
+async function acceptPlainStream(
+  request: IncomingMessage,
+  response: ServerResponse,
+  options: ServerContext,
+): Promise<void> {
+  const rejection = checkStream(request, options);
+  if (rejection !== undefined) return void response.writeHead(...rejection).end();
+  const closed = new AbortController();
+  response.once("close", () => closed.abort());
+  const sender = { advertised: parsePeerUrls(request), hasMoved: HEADERS.moved in request.headers };
+  const messages = await options.transport
+    .callBack(getSender(request), getCallbackToken(request), { ...sender, signal: closed.signal })
+    .catch(() => undefined);
+  // The sender may have been removed in the meantime.
+  if (messages === undefined || streamRejectionStatus(request, options) !== undefined) {
+    return void response.writeHead(STATUS_NO_CALLBACK).end();
+  }
+  beginResponse(response.setHeader(HEADERS.calls, 1));
+  readStream(request, new ResponsePair(messages, response), Buffer.alloc(0), options);
+}
+
+function readStream(
+  request: IncomingMessage,
+  socket: PeerStream,
+  head: Buffer,
+  options: ServerContext,
+): void {
+  const from = getSender(request);
   const urls = parsePeerUrls(request);
   options.transport.addIncoming(from, urls, socket);
   options.transport.recordMove(from, HEADERS.moved in request.headers ? urls : []);
-  options.transport.recordBuild(from, build);
+  options.transport.recordBuild(from, parseBuild(request));
   options.transport.recordLeaderPriority(from, parseLeaderPriority(request));
   const calls = new StreamCallServer(socket, options.clock, options.host);
   readIncomingStream(socket, head, {
@@ -147,10 +209,15 @@ function acceptStream(
   });
 }
 
-function respond(request: IncomingMessage, response: ServerResponse, options: ServerContext): void {
+async function respond(
+  request: IncomingMessage,
+  response: ServerResponse,
+  options: ServerContext,
+): Promise<void> {
   for (const [name, value] of Object.entries(clusterHeaders(options.identity))) {
     response.setHeader(name, value);
   }
+  if (isPlainStream(request)) return acceptPlainStream(request, response, options);
   const status = rejectionStatus(request, options);
   if (isRescueExchange(request, status)) {
     void serveRescueExchange(request, response, options.rescues?.(), status);
@@ -160,10 +227,10 @@ function respond(request: IncomingMessage, response: ServerResponse, options: Se
     response.writeHead(status).end();
     return;
   }
-  handlePeerRequest(request, response, options).catch((error: unknown) => {
-    options.log.warn("failed to serve peer request", { path: request.url, error });
-    response.destroy();
-  });
+  if (request.url !== PATHS.callback) return handlePeerRequest(request, response, options);
+  if (!options.transport.acceptCallback(getSender(request), getCallbackToken(request), response)) {
+    response.writeHead(STATUS_MISMATCH).end();
+  }
 }
 
 /** Requests that are served even before the member exists, and without its checks of cluster and member IDs. */
@@ -244,9 +311,9 @@ export class PeerServer {
     server.on("upgrade", (request: IncomingMessage, socket: Socket, head: Buffer) => {
       this.#cancelHeaderTimer(socket);
       socket.on("error", () => socket.destroy());
-      if (this.#options !== undefined) return acceptStream(request, socket, head, this.#options);
+      if (this.#options !== undefined) return acceptUpgrade(request, socket, head, this.#options);
       this.#extension?.onEarlyStream?.(request);
-      rejectUpgrade(socket, 503);
+      rejectUpgrade(socket, 503, STARTING_HEADERS);
     });
     return server;
   }
@@ -262,14 +329,22 @@ export class PeerServer {
     response.once("close", () => {
       if (!socket.destroyed) this.#startHeaderTimer(socket, KEEP_ALIVE_MS + HEADER_TIMEOUT_MS);
     });
-    if (request.url !== PATHS.snapshot && this.#extension?.isStream?.(request) !== true) {
+    if (!UNTIMED_PATHS.has(request.url) && this.#extension?.isStream?.(request) !== true) {
       const timer = this.#env.clock.setTimer(REQUEST_TIMEOUT_MS, () => response.destroy());
       response.once("close", () => timer.cancel());
     }
     if (HEADERS.etcdVersion in request.headers) this.#options?.unlisted.record(request);
-    if (this.#extension?.handles(request) === true) this.#extension.serve(request, response);
-    else if (this.#options === undefined) response.writeHead(503).end();
-    else respond(request, response, this.#options);
+    if (this.#extension?.handles(request) === true) return this.#extension.serve(request, response);
+    const options = this.#options;
+    if (options === undefined) {
+      if (isPlainStream(request)) this.#extension?.onEarlyStream?.(request);
+      response.writeHead(503, STARTING_HEADERS).end();
+      return;
+    }
+    respond(request, response, options).catch((error: unknown) => {
+      options.log.warn("failed to serve peer request", { path: request.url, error });
+      response.destroy();
+    });
   }
 
   /** Cancels the header timer. Returns false if there was none, which means that a request is already in flight. */

@@ -1,5 +1,5 @@
 /** The Raft transport: maintains one `Peer` per remote member and routes messages to it. */
-import type { Socket } from "node:net";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import type { PeerLink, RejectedMember } from "@kvorum/proto";
 import type { Clock, Env } from "../env/env.ts";
 import type { Build } from "../lib/capabilities.ts";
@@ -17,6 +17,7 @@ import { uploadToPeer } from "./peer-client.ts";
 import { bodyOrThrow } from "./peer-error.ts";
 import { Peer } from "./peer.ts";
 import { PATHS } from "./protocol.ts";
+import { callBack, type PeerStream } from "./response-pair.ts";
 import { type PeerTraffic, trafficMetrics } from "./traffic.ts";
 
 /** Maximum number of connected members that are not in the local membership yet. Normally there is at most one. */
@@ -34,6 +35,8 @@ export interface PeerTransportOptions {
   readonly leaderPriority?: number;
   /** Timeout for requests to a peer, other than snapshot uploads. */
   readonly requestTimeoutMs: number;
+  /** How long to wait for a peer to accept a stream. */
+  readonly dialTimeoutMs: number;
   /** An outgoing stream is considered dead if nothing is received for this long. */
   readonly streamIdleTimeoutMs: number;
   readonly receiver: Pick<PeerHandler, "reportUnreachable" | "reportDown"> & LogRequirements;
@@ -89,7 +92,7 @@ export class PeerTransport implements Transport {
       signal: this.#uploads.signal,
       method: "POST",
       path: PATHS.snapshot,
-      timeoutMs: SNAPSHOT_IDLE_TIMEOUT_MS,
+      timeoutMs: Math.max(SNAPSHOT_IDLE_TIMEOUT_MS, this.#options.requestTimeoutMs),
       identity: this.#options.identity,
     } as const;
     bodyOrThrow(await uploadToPeer(url, call, withMessage(message, chunks)));
@@ -99,7 +102,12 @@ export class PeerTransport implements Transport {
     this.#unknownPeers.delete(id);
     if (this.#peers.has(id)) return this.updatePeer(id, peerURLs);
     const { dialer, env, identity, localUrls, receiver, onRemoved } = this.#options;
-    const { leaderPriority = 0, requestTimeoutMs, streamIdleTimeoutMs } = this.#options;
+    const {
+      leaderPriority = 0,
+      requestTimeoutMs,
+      dialTimeoutMs,
+      streamIdleTimeoutMs,
+    } = this.#options;
     const peer = new Peer(id, peerURLs, {
       dialer,
       identity,
@@ -107,6 +115,7 @@ export class PeerTransport implements Transport {
       hasMoved: () => this.#hasMoved,
       leaderPriority,
       requestTimeoutMs,
+      dialTimeoutMs,
       streamIdleTimeoutMs,
       clock: env.clock,
       log: env.log,
@@ -153,12 +162,32 @@ export class PeerTransport implements Transport {
    * Call when a member of our cluster opens a stream to us. If the member is unknown, our membership is stale, and the
    * member may be the leader that has to catch us up, so we connect to the URLs that it advertises.
    */
-  addIncoming(id: NodeId, urls: readonly string[], socket: Socket): void {
+  addIncoming(id: NodeId, urls: readonly string[], socket: PeerStream): void {
     this.#incoming.add(id, socket);
     const isUnknown = !this.#peers.has(id) && id !== this.#options.identity.memberId;
     if (!isUnknown || urls.length === 0 || this.#unknownPeers.size >= UNKNOWN_PEERS_MAX) return;
     this.addPeer(id, urls);
     this.#unknownPeers.add(id);
+  }
+
+  /** Requests the messages of a peer whose stream was not upgraded. `advertised` applies if it is unknown or has moved. */
+  callBack(
+    id: NodeId,
+    token: string,
+    {
+      advertised,
+      hasMoved,
+      signal,
+    }: { advertised: string[]; hasMoved: boolean; signal: AbortSignal },
+  ): Promise<IncomingMessage> {
+    const { dialer, identity, dialTimeoutMs: timeoutMs } = this.#options;
+    const urls = (hasMoved ? undefined : this.#peers.get(id)?.urls) ?? advertised;
+    return callBack(urls, token, { dialer, identity, to: id, timeoutMs, signal });
+  }
+
+  /** Returns false if no dial to the peer is waiting for this callback. */
+  acceptCallback(id: NodeId, token: string, response: ServerResponse): boolean {
+    return this.#peers.get(id)?.acceptCallback(token, response) === true;
   }
 
   recordBuild(id: NodeId, build: Build): void {
@@ -195,7 +224,7 @@ export class PeerTransport implements Transport {
     return this.activeSince(id) === undefined ? undefined : this.#builds.get(id);
   }
 
-  removeIncoming(id: NodeId, socket: Socket): void {
+  removeIncoming(id: NodeId, socket: PeerStream): void {
     this.#incoming.remove(id, socket);
     const traffic = this.#peers.get(id)?.traffic;
     if (traffic !== undefined) traffic.receivedBytes += socket.bytesRead;
@@ -282,7 +311,7 @@ async function* withMessage(
 
 interface PeerStreams {
   /** Briefly holds two sockets when the peer redials. */
-  readonly sockets: Set<Socket>;
+  readonly sockets: Set<PeerStream>;
   readonly sinceMs: number;
   receivedMs: number;
 }
@@ -299,7 +328,7 @@ class IncomingStreams {
     this.#clock = clock;
   }
 
-  add(id: NodeId, socket: Socket): void {
+  add(id: NodeId, socket: PeerStream): void {
     const nowMs = this.#clock.monotonicMs();
     const streams = this.#streams.get(id) ?? { sockets: new Set(), sinceMs: nowMs, receivedMs: 0 };
     this.#streams.set(id, streams);
@@ -308,7 +337,7 @@ class IncomingStreams {
     socket.on("data", () => (streams.receivedMs = this.#clock.monotonicMs()));
   }
 
-  remove(id: NodeId, socket: Socket): void {
+  remove(id: NodeId, socket: PeerStream): void {
     const streams = this.#streams.get(id);
     streams?.sockets.delete(socket);
     if (streams?.sockets.size === 0) this.#streams.delete(id);

@@ -20,6 +20,7 @@ import {
   PATHS,
   STATUS_REMOVED,
   STREAM_BUFFERED_BYTES_MAX,
+  STREAMING_HEADERS,
 } from "../../peer/protocol.ts";
 import { createMessage, type Message } from "../../raft/messages.ts";
 import { findViolation } from "./etcd-protocol/allowlist.ts";
@@ -47,8 +48,6 @@ export interface EtcdPeerOptions {
   readonly onRemoved: () => void;
 }
 
-/** etcd sends a heartbeat three times as often. */
-const READ_TIMEOUT_MS = 5_000;
 const REDIAL_MS = 100;
 const IDLE_CHECK_MS = 500;
 const POSTS_MAX = 4;
@@ -118,6 +117,7 @@ export class EtcdPeer {
       this.#forgetIfGone();
     });
     response.socket?.setNoDelay(true);
+    response.writeHead(200, STREAMING_HEADERS);
     beat();
   }
 
@@ -291,7 +291,8 @@ export class EtcdPeer {
     const path = ETCD_PATHS[kind] + formatId(identity.memberId);
     const request = dialer.request(this.#url, path, {
       agent: false,
-      timeout: READ_TIMEOUT_MS,
+      // etcd sends a heartbeat at least three times as often.
+      timeout: this.#options.requestTimeoutMs,
       headers,
     });
     this.#dialRequests.push(request);

@@ -11,7 +11,7 @@ import type { DiskBudget, PeerHandler } from "../../member/interfaces.ts";
 import type { Message } from "../../raft/messages.ts";
 import { Dialer } from "../dialer.ts";
 import type { PeerIdentity } from "../identity.ts";
-import { HEADERS, PATHS, STREAM_PROTOCOL } from "../protocol.ts";
+import { DIAL_TIMEOUT_MS, HEADERS, PATHS, STREAM_PROTOCOL } from "../protocol.ts";
 import { PeerServer } from "../server.ts";
 import { PeerTransport } from "../transport.ts";
 import { closeAfterTest } from "../../testing/close-after-test.ts";
@@ -180,6 +180,7 @@ export async function startPeer(options: PeerFixtureOptions): Promise<PeerFixtur
     localUrls: [url],
     // Some tests send hundreds of requests at once, which is slow on a busy machine.
     requestTimeoutMs: 30_000,
+    dialTimeoutMs: DIAL_TIMEOUT_MS,
     streamIdleTimeoutMs,
     receiver: host,
     onRemoved: (reporter) => host.removedFromCluster(reporter),
