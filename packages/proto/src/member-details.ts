@@ -66,6 +66,31 @@ export interface MemberDetails {
   readonly security?: SecurityDetails;
   /** The peers that send Raft messages with this cluster's ID, but are neither listed nor removed. Absent before 0.5.0. */
   readonly unlistedPeers?: readonly UnlistedPeer[];
+  /** The connected members that lag behind this leader. Absent if there are none, and before 0.5.0. */
+  readonly catchUps?: readonly CatchUp[];
+}
+
+/** A leader's transfer to a lagging member: a Raft snapshot if it needs one, and then the log. */
+export interface CatchUp {
+  /** The lagging member, in hexadecimal. */
+  readonly id: string;
+  /** Present while a snapshot is being sent. Its total size is an estimate. */
+  readonly snapshot?: { readonly sentBytes: number; readonly totalBytes: number };
+  /** The number of snapshots that this transfer has started. */
+  readonly snapshots: number;
+  /** The log that the member has yet to receive. */
+  readonly entries: number;
+  readonly logBytes: number;
+  readonly bytesPerSecond: number;
+  /** The rate at which the log grows. */
+  readonly writeBytesPerSecond: number;
+  /** The size of the log that the leader keeps on disk for all lagging members. */
+  readonly retainedBytes: number;
+  /**
+   * Why the member is not catching up: it receives nothing, it receives less than is written, or the leader has released
+   * the log that it needs. A later release may add reasons.
+   */
+  readonly obstacle?: "stalled" | "slow" | "limit" | "lowDisk" | undefined;
 }
 
 /** The flags that decide whom a member admits and what it records, with the values that members report if they are not set. */

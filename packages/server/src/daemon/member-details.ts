@@ -12,6 +12,7 @@ export function getMemberDetails(
   refused: readonly RejectedMember[],
 ): MemberDetails {
   const { dataDirectory: dataDir, lastEntry, lastWriteMs, releases } = member;
+  const catchUps = member.core.catchUps.details;
   return {
     version: KVORUM_VERSION,
     clusterVersion: releases.lowestRelease,
@@ -24,6 +25,7 @@ export function getMemberDetails(
     divergence: member.divergence.details,
     health: member.health.details,
     ...(refused.length > 0 && { refused }),
+    ...(catchUps.length > 0 && { catchUps }),
     ...(pki !== undefined && { pki: pki.details }),
     ...member.featureDetails(),
   };

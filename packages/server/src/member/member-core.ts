@@ -7,6 +7,7 @@ import { formatDurationMs } from "@kvorum/proto/go";
 import type { Member as ClusterMember } from "../membership/member.ts";
 import { type Entry, type Message, NONE } from "../raft/messages.ts";
 import type { RawNode } from "../raft/raw-node.ts";
+import { AppendPacer } from "./log/append-pacer.ts";
 import { ApplyQueue, type LongApply } from "./log/apply-queue.ts";
 import { EntryApplier } from "./log/entry-applier.ts";
 import { Failover } from "./log/failover.ts";
@@ -29,8 +30,10 @@ import {
 import type { OpenedMember } from "./open-member.ts";
 import type { PeerHandler, Transport } from "./interfaces.ts";
 import type { RaftRequest } from "../state/raft-request.ts";
+import { CatchUpTracker } from "./snapshots/catch-up-tracker.ts";
 import { Checkpointer } from "./snapshots/checkpointer.ts";
 import { getReplicatedIndex } from "./snapshots/lagging-members.ts";
+import { RetainedLog } from "./snapshots/retained-log.ts";
 import { installSnapshot, SnapshotTransfer } from "./snapshots/snapshot-transfer.ts";
 import type { MemberHooks } from "./hooks.ts";
 
@@ -66,7 +69,10 @@ export class MemberCore {
   readonly applyQueue: ApplyQueue;
   readonly checkpointer: Checkpointer;
   readonly snapshots: SnapshotTransfer;
+  readonly retainedLog: RetainedLog;
+  readonly catchUps: CatchUpTracker;
   readonly #context: MemberContext;
+  readonly #pacer: AppendPacer;
   readonly #applier: EntryApplier;
   readonly #lostProposals: LostProposals;
 
@@ -94,6 +100,14 @@ export class MemberCore {
       campaignTermMin: campaignTermMin(stableLog, clock.wallMs()),
       env: deps.env,
     });
+    this.#pacer = new AppendPacer({
+      clock,
+      electionTicks: settings.electionTicks,
+      node: this.node,
+      run: (action) => this.driver.run(action),
+    });
+    this.retainedLog = this.#createRetainedLog();
+    this.catchUps = this.#createCatchUpTracker();
     this.lookahead = this.#createLookahead();
     this.transport = deps.connect(identity, context.host);
     this.snapshots = new SnapshotTransfer({
@@ -156,6 +170,36 @@ export class MemberCore {
     return request.kind === "leaseRevoke" ? state.lessor.keysOf(request.message.ID).size : 0;
   }
 
+  #createRetainedLog(): RetainedLog {
+    const { deps, opened } = this.#context;
+    const retained = new RetainedLog({
+      env: deps.env,
+      path: `${opened.store.dataDirectory}/member/retained-log.tmp`,
+      stableLog: opened.stableLog,
+      onRead: () => this.#pacer.resume(),
+    });
+    this.node.raft.log.backlog = {
+      term: (index) => retained.term(index),
+      entries: (index) => retained.entries(index),
+      spend: (bytes) => this.#pacer.spend(bytes),
+    };
+    return retained;
+  }
+
+  #createCatchUpTracker(): CatchUpTracker {
+    const { settings, deps, opened, storeBytes } = this.#context;
+    return new CatchUpTracker({
+      env: deps.env,
+      node: this.node,
+      stableLog: opened.stableLog,
+      retained: this.retainedLog,
+      disk: deps.disks?.data,
+      electionTimeoutMs: electionTimeoutMs(settings),
+      storeBytes,
+      isConnected: (id) => this.transport.activeSince(id) !== undefined,
+    });
+  }
+
   #createLookahead(): LogLookahead {
     const { settings, deps, opened } = this.#context;
     return new LogLookahead({
@@ -207,6 +251,7 @@ export class MemberCore {
       },
       retainedAfter: () => this.#context.hooks.retainedAfter(),
       neededAfter: () => Math.min(this.#replicatedIndex(), this.#context.hooks.unarchivedAfter()),
+      retain: (index) => this.catchUps.retain(index),
       storeBytes: this.#context.storeBytes,
       raftApplied: () => this.driver.basicStatus().applied,
       snapshotCount: settings.snapshotCount,
@@ -248,7 +293,10 @@ export class MemberCore {
       installSnapshot: (message) => this.#installSnapshot(message),
       sendSnapshot: (message) => this.#sendSnapshot(message),
       onLeaderChange: (leader, isLeader) => this.#onLeaderChange(leader, isLeader),
-      onTick,
+      onTick: (nowMs) => {
+        this.#pacer.tick();
+        onTick(nowMs);
+      },
       onFatal,
     });
   }
@@ -286,7 +334,7 @@ export class MemberCore {
     };
     const to = message.to.toString(16);
     log.info("sending database snapshot", { to });
-    this.snapshots.send(message).then(
+    this.snapshots.send(message, this.catchUps.onSnapshot(message.to)).then(
       () => {
         log.info("sent database snapshot", { to });
         report("SnapshotFinish");
@@ -344,6 +392,7 @@ export class MemberCore {
     await Promise.all([this.transport.close(), components]);
     await this.driver.waitForInstall();
     await this.checkpointer.stop();
+    await this.retainedLog.clear();
     await this.snapshots.close();
     this.state.store.close();
   }

@@ -173,6 +173,7 @@ export class Member<F extends Features = Features> {
       space,
       new SpaceReclaimer({ ...parts, maintenance: this.maintenance, log: deps.env.log }),
       { tick: () => core.checkpointer.tick() },
+      core.catchUps,
       this.#leaseExpiry,
       this.leaderTransfer,
       this.#publisher,

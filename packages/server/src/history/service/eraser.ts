@@ -3,7 +3,8 @@
  * value is written to three places, and each can hold it after its logical removal:
  *
  *     history            segments that a purge is still rewriting, or that could not be deleted
- *     write-ahead log    the segment with the put, until the log is far past it; copies of torn segments
+ *     write-ahead log    the segment with the put, until the log is far past it; copies of torn segments; the log
+ *                        that a leader retains for lagging members
  *     store              the engine's log and tables, until it compacts them; directories of other stores
  *
  * The member would eventually perform every step anyway, so a crash at any point needs no recovery.
@@ -84,7 +85,7 @@ export class Eraser {
 
   async #eraseLog(index: number): Promise<void> {
     const { wal } = this.#options.opened;
-    const { checkpointer } = this.#options.core;
+    const { checkpointer, retainedLog } = this.#options.core;
     const last = await this.#withTimeout(wal.cut(), PROGRESS_TIMEOUT_MS, DISK_REASON);
     // The old segments may end with uncommitted or unapplied entries that exist nowhere else.
     const isCovered = (): boolean => checkpointer.durableIndex >= Math.max(index, last);
@@ -93,6 +94,7 @@ export class Eraser {
     await this.#waitUntil(isArchived, PINNED_TIMEOUT_MS, "continuous backup still needs its log");
     // The archiver's latest reports hold no values, and dropping them would leave a gap.
     await checkpointer.releaseLog(Math.min(index, this.#options.hooks.retainedAfter()), last);
+    await retainedLog.clear();
     await wal.removeBroken();
   }
 

@@ -14,8 +14,8 @@ export interface RaftNodeOptions {
 
 /** Maximum payload of one message. A single larger entry is sent on its own. */
 export const MESSAGE_BYTES_MAX: number = 256 * 1024;
+/** A follower's initial in-flight window, which `AppendPacer` grows. */
 const INFLIGHT_MESSAGES_MAX = 512;
-/** Maximum bytes in flight to a lagging follower, because the leader encodes them in one event-loop iteration. */
 const INFLIGHT_BYTES_MAX = 4 * 1024 * 1024;
 const COMMITTED_BYTES_MAX = 16 * 1024 * 1024;
 const UNCOMMITTED_BYTES_MAX = 512 * 1024 * 1024;

@@ -1,6 +1,6 @@
 /**
  * The in-memory copy of the stable Raft log. All of its entries are also in the WAL. Entries older than the last
- * checkpoint are retained for slightly lagging followers; a follower that is further behind gets a snapshot.
+ * checkpoint are retained for slightly lagging followers; `RetainedLog` continues it on disk.
  */
 import { assert, fail } from "../../lib/assert.ts";
 import { RaftError } from "../../raft/errors.ts";
@@ -40,6 +40,7 @@ export class StableLog implements LogStorage {
   /** The entries after the packed ones. */
   #recent: Entry[] = [];
   #bytes = 0;
+  #appendedBytes = 0;
   #hardState: HardState;
   #checkpoint: SnapshotMetadata;
 
@@ -55,6 +56,11 @@ export class StableLog implements LogStorage {
   /** Total payload bytes of the retained entries. */
   get bytes(): number {
     return this.#bytes;
+  }
+
+  /** Total payload bytes that have ever been appended. */
+  get appendedBytes(): number {
+    return this.#appendedBytes;
   }
 
   initialState(): { hardState: HardState; confState: ConfState } {
@@ -109,6 +115,7 @@ export class StableLog implements LogStorage {
     for (const entry of entries) {
       this.#recent.push(entry);
       this.#bytes += entry.data.length;
+      this.#appendedBytes += entry.data.length;
     }
   }
 

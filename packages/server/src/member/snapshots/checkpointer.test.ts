@@ -93,7 +93,7 @@ test("applied entries are checkpointed promptly, but the log is released only pe
   state.applied = 30;
   checkpointer.onApplied();
   await time.run(2_000);
-  assert.deepEqual(events, ["checkpoint 30", "note 30", "relieved", "release 25"]);
+  assert.deepEqual(events, ["checkpoint 30", "note 30", "release 25", "relieved"]);
   assert.equal(stableLog.firstIndex(), 26);
 });
 
@@ -122,7 +122,7 @@ test("a large WAL is released before the entry count is reached", async () => {
   wal.bytes = 300 * MIB;
   checkpointer.onApplied();
   await time.run(1_000);
-  assert.equal(events.at(-1), "release 5");
+  assert.equal(events.at(-2), "release 5");
 });
 
 test("an oversized log retains its newest entries for followers", async () => {
@@ -151,7 +151,7 @@ test("entries are retained for a lagging follower, and only a few once it has ca
   checkpointer.onApplied();
   await time.run(2_000);
   assert.equal(stableLog.bytes, 6 * MIB);
-  assert.equal(events.at(-1), "release 94");
+  assert.equal(events.at(-2), "release 94");
 });
 
 test("a lagging member is left more log if the store is large", async () => {

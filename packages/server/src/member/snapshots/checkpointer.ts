@@ -28,6 +28,8 @@ export interface CheckpointerOptions {
   readonly retainedAfter?: () => number;
   /** Entries after this index may be needed by another member or by the backup. Default 0. */
   readonly neededAfter?: () => number;
+  /** See `CatchUpTracker.retain`. */
+  readonly retain?: (index: number) => Promise<void> | undefined;
   /** The size of the live data. Default Infinity. */
   readonly storeBytes?: () => number;
   /** The applied index as Raft knows it, which lags while a batch is partly applied. Default: no limit. */
@@ -54,7 +56,7 @@ const EAGER_BYTES = 4 * 1024 * 1024;
 const PENDING_BYTES_MAX = 32 * 1024 * 1024;
 /**
  * If the in-memory log exceeds this size, a checkpoint also releases entries retained for followers. The newest entries
- * are kept, so that a follower that lags slightly or is receiving a snapshot does not need another snapshot.
+ * are kept, so that a follower that returns soon does not need a snapshot.
  */
 export const LOG_BYTES_MAX: number = 256 * 1024 * 1024;
 /** The size limit for entries that nobody is known to need. */
@@ -111,11 +113,11 @@ export class Checkpointer {
     this.#timer = clock.setTimer(INTERVAL_MS, onTimer);
   }
 
-  #onDurable(checkpoint: SnapshotMetadata): void {
+  async #onDurable(checkpoint: SnapshotMetadata): Promise<void> {
     const { stableLog } = this.#options;
     if (checkpoint.index <= stableLog.snapshot().metadata.index) return;
     stableLog.setCheckpoint(checkpoint);
-    this.#compactLog(checkpoint);
+    await this.#compactLog(checkpoint);
   }
 
   /** Index of the last durable checkpoint. */
@@ -171,7 +173,7 @@ export class Checkpointer {
   async #run(): Promise<void> {
     try {
       const checkpoint = await this.#options.checkpoint();
-      if (checkpoint !== undefined && !this.#isSuspended) this.#onDurable(checkpoint);
+      if (checkpoint !== undefined && !this.#isSuspended) await this.#onDurable(checkpoint);
     } catch (error) {
       this.#isStopped = true;
       this.#options.onFatal(error);
@@ -194,7 +196,7 @@ export class Checkpointer {
     return Math.max(Math.min(spare, neededAfter?.() ?? 0), beyond(catchupBytes));
   }
 
-  #compactLog(checkpoint: SnapshotMetadata): void {
+  async #compactLog(checkpoint: SnapshotMetadata): Promise<void> {
     const { stableLog, wal, snapshotCount, catchupEntries, onFatal } = this.#options;
     const { index, term } = checkpoint;
     const { logBytesMax = LOG_BYTES_MAX } = this.#options;
@@ -213,6 +215,10 @@ export class Checkpointer {
     // Raft reads the entries after its applied index when it campaigns.
     const compactTo = Math.min(wanted, this.#options.raftApplied?.() ?? Infinity);
     if (compactTo < stableLog.firstIndex()) return;
+    // The next checkpoint waits for this, so a slow disk pauses applying instead of growing the in-memory log.
+    const retaining = this.#options.retain?.(compactTo);
+    if (retaining !== undefined) await retaining;
+    if (this.#isSuspended || compactTo < stableLog.firstIndex()) return;
     stableLog.compact(compactTo);
     wal
       .append({ checkpoint: { index, term } }, { sync: false })

@@ -52,14 +52,14 @@ export class SnapshotTransfer {
    * Sends the current state, which may be newer than the snapshot that the message describes. Rejects with
    * `CorruptRecordError` if a record is corrupt and another member can send the snapshot instead.
    */
-  async send(message: Message): Promise<void> {
+  async send(message: Message, onSent: (bytes: number) => void = () => {}): Promise<void> {
     const { state } = this.#options;
     await state.store.repairPages();
     const view = await state.freeze();
     const snapshot = { metadata: decodeApplied(view.applied), data: new Uint8Array(0) };
     const chunks = encodeSnapshot(view, (version) => this.#onCorruptRecord(version, message.to));
     try {
-      await this.#options.transport.sendSnapshot({ ...message, snapshot }, chunks);
+      await this.#options.transport.sendSnapshot({ ...message, snapshot }, counted(chunks, onSent));
     } finally {
       // Finish any interrupted read, so that the view is not in use when it is closed.
       await chunks.return(undefined);
@@ -120,6 +120,16 @@ export class SnapshotTransfer {
     const received = this.#received;
     this.#received = undefined;
     await received?.staged.discard();
+  }
+}
+
+async function* counted(
+  chunks: AsyncIterable<Uint8Array>,
+  onChunk: (bytes: number) => void,
+): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunks) {
+    onChunk(chunk.length);
+    yield chunk;
   }
 }
 

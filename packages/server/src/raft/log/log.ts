@@ -3,6 +3,7 @@ import type { RaftLogger } from "../config.ts";
 import { LostEntriesError, RaftError } from "../errors.ts";
 import type { Entry, Snapshot } from "../messages.ts";
 import type { LogStorage } from "../storage.ts";
+import { type Backlog, NO_BACKLOG } from "./backlog.ts";
 import { entriesSize, entrySize } from "./entry-size.ts";
 import { UnstableLog } from "./unstable-log.ts";
 
@@ -21,6 +22,7 @@ export class RaftLog {
   committed: number;
   applying: number;
   applied: number;
+  backlog: Backlog = NO_BACKLOG;
   readonly unstable: UnstableLog;
   readonly #storage: LogStorage;
   readonly #logger: RaftLogger;

@@ -2,7 +2,7 @@ import { releasePendingReads } from "../leader-reads.ts";
 import { createMessage, hex, type Message } from "../messages.ts";
 import type { Raft } from "../raft.ts";
 import { formatProgress, type Progress } from "../tracker/progress.ts";
-import { broadcastAppend, maybeSendAppend } from "./send.ts";
+import { broadcastAppend, maybeSendAppend, sendBacklog } from "./send.ts";
 
 /** Handles the response to an append or a snapshot, from a follower or from the leader's own storage. */
 export function handleAppendResponse(raft: Raft, progress: Progress, message: Message): void {
@@ -58,9 +58,9 @@ function handleAck(raft: Raft, progress: Progress, message: Message): void {
   } else if (progress.id !== raft.id && progress.canBumpCommit(raft.log.committed)) {
     maybeSendAppend(raft, progress, true);
   }
-  if (progress.id !== raft.id) {
-    // The acknowledgment may have freed several in-flight slots at once.
-    while (maybeSendAppend(raft, progress, false)) {}
+  // The acknowledgment may have freed several in-flight slots at once.
+  if (progress.id !== raft.id && progress.next <= raft.log.lastIndex()) {
+    sendBacklog(raft, [progress]);
   }
   if (progress.id === raft.leadTransferee && progress.match === raft.log.lastIndex()) {
     sendTimeoutNow(raft, progress);
@@ -72,7 +72,10 @@ function resumeFlow(raft: Raft, progress: Progress, message: Message): void {
     progress.becomeReplicate();
   } else if (progress.state === "StateReplicate") {
     progress.inflights.freeTo(message.index);
-  } else if (progress.match + 1 >= raft.log.firstIndex()) {
+  } else if (
+    progress.match + 1 >= raft.log.firstIndex() ||
+    raft.log.backlog.term(progress.match) !== undefined
+  ) {
     // The follower may have received a snapshot from this leader or elsewhere, and can catch up from the log.
     raft.config.logger.debug(
       `${hex(raft.id)} recovered from needing snapshot, resumed sending replication messages ` +

@@ -42,12 +42,11 @@ export function maybeSendAppend(raft: Raft, progress: Progress, sendIfEmpty: boo
   if (progress.isPaused()) return false;
   const { log } = raft;
   const prevIndex = progress.next - 1;
-  const prevTerm = log.maybeTerm(prevIndex);
+  const prevTerm = log.maybeTerm(prevIndex) ?? log.backlog.term(prevIndex);
   if (prevTerm === undefined) return maybeSendSnapshot(raft, progress);
   // If the in-flight window is full, send an append without entries. Its response restarts replication in case all
   // in-flight messages were lost.
-  const throttled = progress.state === "StateReplicate" && progress.inflights.isFull();
-  const entries = throttled ? NO_ENTRIES : log.entries(progress.next, raft.config.maxSizePerMsg);
+  const entries = progress.isThrottled() ? NO_ENTRIES : getEntries(raft, progress.next);
   if (entries.length === 0 && !sendIfEmpty) return false;
   const message = createMessage("MsgApp", progress.id);
   message.index = prevIndex;
@@ -58,6 +57,34 @@ export function maybeSendAppend(raft: Raft, progress: Progress, sendIfEmpty: boo
   progress.sentEntries(entries.length, payloadsSize(entries));
   progress.sentCommit(log.committed);
   return true;
+}
+
+function getEntries({ log, config }: Raft, index: number): Entry[] {
+  const isCompacted = index < log.firstIndex();
+  return isCompacted ? log.backlog.entries(index) : log.entries(index, config.maxSizePerMsg);
+}
+
+/** Sends the followers appends in turn, until their windows are full or `Backlog.spend` asks for a pause. */
+export function sendBacklog(raft: Raft, followers: readonly Progress[]): void {
+  const { backlog } = raft.log;
+  for (let hasSent = true; hasSent && backlog.spend(0); ) {
+    hasSent = false;
+    for (const progress of followers) {
+      const before = progress.inflights.bytes;
+      if (!maybeSendAppend(raft, progress, false)) continue;
+      backlog.spend(Math.max(0, progress.inflights.bytes - before));
+      hasSent = true;
+    }
+  }
+}
+
+/** Sends the appends that had to wait for the `Backlog`. */
+export function resumeAppends(raft: Raft): void {
+  if (raft.state !== "StateLeader") return;
+  const followers = raft.tracker.ordered.filter(
+    ({ id, state }) => id !== raft.id && state === "StateReplicate",
+  );
+  sendBacklog(raft, followers);
 }
 
 function maybeSendSnapshot(raft: Raft, progress: Progress): boolean {

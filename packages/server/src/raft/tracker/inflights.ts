@@ -3,9 +3,9 @@ import { fail } from "../../lib/assert.ts";
 /**
  * A sliding window over the in-flight MsgApps to one follower, recording each message's last index and
  * payload bytes. It has a hard limit on the count and a soft limit on bytes: the message that crosses the
- * byte limit is still admitted.
+ * byte limit is still admitted. `resize` raises both limits for a follower that keeps up with them.
  *
- * The two parallel ring buffers start small and double up to `#countMax`, because most followers never have
+ * The two parallel ring buffers start small and double as needed, because most followers never have
  * more than a few messages in flight.
  */
 export class Inflights {
@@ -16,6 +16,11 @@ export class Inflights {
   #start = 0;
   #count = 0;
   #bytes = 0;
+  /** What `resize` has added to the limits. */
+  readonly #extra = { count: 0, bytes: 0 };
+  /** What was acknowledged since the last `resize`. */
+  readonly #recent = { count: 0, bytes: 0 };
+  #ackedBytes = 0;
 
   constructor(countMax: number, bytesMax: number) {
     this.#countMax = countMax;
@@ -31,8 +36,34 @@ export class Inflights {
     return this.#bytes;
   }
 
+  /** Payload bytes that have ever been acknowledged. */
+  get ackedBytes(): number {
+    return this.#ackedBytes;
+  }
+
   isFull(): boolean {
-    return this.#count === this.#countMax || this.#bytes >= this.#bytesMax;
+    const extra = this.#extra;
+    return (
+      this.#count >= this.#countMax + extra.count || this.#bytes >= this.#bytesMax + extra.bytes
+    );
+  }
+
+  /**
+   * Multiplies the window's earlier growth by `decay`, and adds what has been acknowledged since the last call. The
+   * window stays within `growthMax` times its initial size.
+   */
+  resize(decay: number, growthMax: number): void {
+    const [extra, recent] = [this.#extra, this.#recent];
+    extra.count = Math.min(
+      (growthMax - 1) * this.#countMax,
+      Math.floor(extra.count * decay) + recent.count,
+    );
+    extra.bytes = Math.min(
+      (growthMax - 1) * this.#bytesMax,
+      Math.floor(extra.bytes * decay) + recent.bytes,
+    );
+    recent.count = 0;
+    recent.bytes = 0;
   }
 
   /** Records a sent message. The window must not be full, and indexes must increase. */
@@ -52,7 +83,11 @@ export class Inflights {
   freeTo(index: number): void {
     const capacity = this.#indexes.length;
     while (this.#count > 0 && this.#indexes[this.#start]! <= index) {
-      this.#bytes -= this.#sizes[this.#start]!;
+      const bytes = this.#sizes[this.#start]!;
+      this.#bytes -= bytes;
+      this.#ackedBytes += bytes;
+      this.#recent.bytes += bytes;
+      this.#recent.count++;
       this.#count--;
       this.#start = this.#start + 1 === capacity ? 0 : this.#start + 1;
     }
@@ -65,7 +100,7 @@ export class Inflights {
   }
 
   #grow(): void {
-    const capacity = Math.min(Math.max(1, this.#indexes.length * 2), this.#countMax);
+    const capacity = Math.max(1, this.#indexes.length * 2);
     this.#indexes = this.#copyInOrder(this.#indexes, capacity);
     this.#sizes = this.#copyInOrder(this.#sizes, capacity);
     this.#start = 0;

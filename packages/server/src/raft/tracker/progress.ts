@@ -14,6 +14,12 @@ import type { Inflights } from "./inflights.ts";
  */
 export type ProgressState = "StateProbe" | "StateReplicate" | "StateSnapshot";
 
+/**
+ * A probe is repeated on every heartbeat response. One of more than this size may still be in transit on a thin link, or
+ * waiting for a snapshot to be installed, so it is repeated without its entries.
+ */
+const REPEATED_PROBE_BYTES_MAX = 4096;
+
 /** The leader's record of one member's log. The leader has one for itself too. Invariant: match < next. */
 export class Progress {
   readonly id: NodeId;
@@ -32,6 +38,8 @@ export class Progress {
   isLearner: boolean;
   /** The highest commit index sent. It is only a hint to avoid redundant messages. */
   #sentCommit = 0;
+  /** The payload size of the unanswered probe. */
+  #probeBytes = 0;
 
   constructor(id: NodeId, next: number, inflights: Inflights, isLearner: boolean) {
     this.id = id;
@@ -49,6 +57,7 @@ export class Progress {
     copy.recentActive = this.recentActive;
     copy.appendFlowPaused = this.appendFlowPaused;
     copy.#sentCommit = this.#sentCommit;
+    copy.#probeBytes = this.#probeBytes;
     return copy;
   }
 
@@ -94,7 +103,8 @@ export class Progress {
       // Once the in-flight window is full, the next append must wait for a response.
       this.appendFlowPaused = this.inflights.isFull();
     } else if (this.state === "StateProbe") {
-      this.appendFlowPaused ||= count > 0;
+      this.appendFlowPaused ||= count > 0 || this.isThrottled();
+      this.#probeBytes ||= bytes;
     } else {
       fail(`sending append in unhandled state ${this.state} [next(${this.next})]`);
     }
@@ -134,7 +144,13 @@ export class Progress {
     this.next = Math.max(Math.min(rejected, hint + 1), this.match + 1);
     this.#sentCommit = Math.min(this.#sentCommit, this.next - 1);
     this.appendFlowPaused = false;
+    this.#probeBytes = 0;
     return true;
+  }
+
+  /** True if the next append must carry no entries. */
+  isThrottled(): boolean {
+    return this.inflights.isFull() || this.#probeBytes > REPEATED_PROBE_BYTES_MAX;
   }
 
   isPaused(): boolean {
@@ -144,6 +160,7 @@ export class Progress {
   #resetState(state: ProgressState): void {
     this.appendFlowPaused = false;
     this.pendingSnapshot = 0;
+    this.#probeBytes = 0;
     this.state = state;
     this.inflights.reset();
   }

@@ -1,0 +1,81 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { createDeferred } from "../../lib/deferred.ts";
+import { get, put, SimWorld } from "../../testing/sim/sim-cluster.ts";
+
+const SETTINGS = { settings: { snapshotCount: 5, catchupEntries: 2 } };
+
+/** Restarts a follower that needs a snapshot, and holds that snapshot back until `deliver` is called. */
+async function startTransfer(world: SimWorld) {
+  const cluster = await world.startCluster(SETTINGS, SETTINGS, SETTINGS);
+  const leader = cluster.machines.find(({ member }) => member!.isLeader)!;
+  const follower = cluster.machines.find((machine) => machine !== leader)!;
+  const { core } = leader.member!;
+  let count = 0;
+  const write = async (puts: number): Promise<void> => {
+    for (let i = 0; i < puts; i++) await put(leader.api!, "k", String(++count));
+    await world.clock.sleep(500);
+  };
+  follower.crash();
+  await world.clock.sleep(20_000);
+  await write(20);
+  assert.equal(core.retainedLog.bytes, 0, "a member that is down pins nothing");
+  const gate = createDeferred<void>();
+  const send = core.transport.sendSnapshot.bind(core.transport);
+  const snapshots: number[] = [];
+  core.transport.sendSnapshot = async (message, chunks) => {
+    snapshots.push(message.snapshot!.metadata.index);
+    await gate.promise;
+    await send(message, chunks);
+  };
+  follower.start();
+  await world.waitFor("a snapshot", () => snapshots.length > 0);
+  await write(20);
+  await write(20);
+  assert.ok(core.retainedLog.bytes > 0);
+  const deliver = async (): Promise<number> => {
+    gate.resolve();
+    await world.whenReady(follower);
+    assert.equal(await get(follower.api!, "k"), String(count));
+    return snapshots.length;
+  };
+  return { leader, follower, core, write, deliver };
+}
+
+test("a follower needs one snapshot, although the log is compacted while it is sent", () =>
+  SimWorld.run(async (world) => {
+    const { core, deliver } = await startTransfer(world);
+    const [{ snapshot, snapshots, entries }] = core.catchUps.details as [
+      (typeof core.catchUps.details)[number],
+    ];
+    assert.deepEqual([snapshot?.sentBytes, snapshots, entries >= 40], [0, 1, true]);
+    assert.equal(await deliver(), 1);
+    await world.clock.sleep(1_000);
+    assert.deepEqual([core.retainedLog.bytes, core.catchUps.details], [0, []]);
+  }));
+
+test("a follower that makes no progress does not pin the log", () =>
+  SimWorld.run(async (world) => {
+    const { follower, core, write, deliver } = await startTransfer(world);
+    assert.equal(core.catchUps.isGaining(follower.member!.identity.memberId), true);
+    await world.clock.sleep(61_000);
+    await write(20);
+    assert.deepEqual([core.retainedLog.bytes, core.catchUps.details[0]?.obstacle], [0, "stalled"]);
+    assert.equal(await deliver(), 2);
+  }));
+
+test("a follower that receives less than is written is reported", () =>
+  SimWorld.run(async (world) => {
+    const { follower, core, write } = await startTransfer(world);
+    for (let i = 0; i < 30; i++) await write(1);
+    assert.equal(core.catchUps.details[0]?.obstacle, "slow");
+    assert.equal(core.catchUps.isGaining(follower.member!.identity.memberId), false);
+  }));
+
+test("the log is not retained for a follower that has stopped", () =>
+  SimWorld.run(async (world) => {
+    const { follower, core } = await startTransfer(world);
+    follower.crash();
+    await world.clock.sleep(11_000);
+    assert.deepEqual([core.retainedLog.bytes, core.catchUps.details], [0, []]);
+  }));
