@@ -36,6 +36,8 @@ spec:
       port: 2379
     - name: peer
       port: 2380
+      # A service mesh relays this port without parsing HTTP.
+      appProtocol: tcp
     - name: metrics
       port: 2381
 ---

@@ -19,7 +19,7 @@ spec:
     {{- include "kvorum.selector" . | nindent 4 }}
   ports:
     - {name: client, port: 2379}
-    - {name: peer, port: 2380}
+    - {name: peer, port: 2380, appProtocol: tcp}
     - {name: metrics, port: 2381}
 {{- if .Values.serviceAccount.create }}
 ---

@@ -365,7 +365,7 @@ export interface PeerHandler extends PeerRequests, TransportReceiver {
 export type SnapshotSource = AsyncIterable<Uint8Array> | ((backend: Backend) => Promise<void>);
 
 export interface TransportReceiver {
-  /** Receives one peer's Raft messages, in send order, with the origin ID that the peer reported. */
+  /** Receives the Raft messages of one connection, in send order, with the origin ID that the peer reported. */
   receive(messages: Message[], originId?: bigint): void;
   /**
    * Receives a peer's snapshot. The chunks must not be modified afterward. Resolves once the snapshot is
@@ -378,7 +378,10 @@ export interface TransportReceiver {
   reportDown(id: NodeId): void;
 }
 
-/** The peer network: unreliable, but ordered per peer within a connection. */
+/**
+ * The peer network: unreliable, but ordered per peer within a connection. Appends, proposals and MsgTimeoutNow share one
+ * connection. All other messages share a second one, and may overtake them.
+ */
 export interface Transport {
   /**
    * Never blocks or throws. Returns the messages that were definitely not sent, because the peer is

@@ -64,7 +64,7 @@ export interface OutgoingStreamOptions {
   readonly requestTimeoutMs: number;
   /** Called once per outage, when the connection breaks or cannot be established. */
   readonly onDown: (reason: string) => void;
-  readonly onUp: () => void;
+  readonly onUp: (url: string) => void;
   /** Called for each dial that fails or is rejected. */
   readonly onDialFailed: () => void;
   /** Called when the peer reports that this member was removed from the cluster. */
@@ -191,11 +191,9 @@ export class OutgoingStream {
     this.#socket?.destroy();
   }
 
-  /** Returns false if the messages were dropped because there is no connection or the send buffer is full. */
-  send(messages: readonly Message[]): boolean {
-    if (!this.#isWritable) return false;
-    this.#options.traffic.sentBytes += this.#frames.write(messages, this.#socket!);
-    return true;
+  /** Returns the size of the messages, or undefined if there is no connection or the send buffer is full. */
+  send(messages: readonly Message[]): number | undefined {
+    return this.#isWritable ? this.#frames.write(messages, this.#socket!) : undefined;
   }
 
   /** Takes over the response to the peer's callback. Returns false if `token` is not that of the current dial. */
@@ -327,7 +325,7 @@ export class OutgoingStream {
       const delayMs = Math.max(0, connectedMs + REDIAL_DELAY_MS - clock.monotonicMs());
       this.#redial(networkFailure(reason), delayMs);
     });
-    this.#options.onUp();
+    this.#options.onUp(url);
     this.#scheduleHeartbeat(url);
   }
 

@@ -1,4 +1,4 @@
-/** One remote member: its URLs, our Raft stream to it, and the connection pool for requests. */
+/** One remote member: its URLs, our Raft streams to it, and the connection pool for requests. */
 import type { ServerResponse } from "node:http";
 import type { Clock, Log } from "../env/env.ts";
 import type { PeerRequests } from "../member/interfaces.ts";
@@ -6,7 +6,8 @@ import { formatId } from "../membership/member.ts";
 import type { Message } from "../raft/messages.ts";
 import type { Dialer } from "./dialer.ts";
 import type { PeerIdentity } from "./identity.ts";
-import { type LinkFailure, OutgoingStream } from "./outgoing-stream.ts";
+import { MessageLanes } from "./message-lanes.ts";
+import type { LinkFailure } from "./outgoing-stream.ts";
 import { PeerConnections } from "./peer-connections.ts";
 import { createPeerRequests } from "./peer-requests.ts";
 import { Traffic } from "./traffic.ts";
@@ -48,7 +49,7 @@ export class Peer {
   readonly id: bigint;
   readonly traffic: Traffic = new Traffic();
   readonly #options: PeerOptions;
-  readonly #outgoing: OutgoingStream;
+  readonly #lanes: MessageLanes;
   #known: PeerUrls;
   #urls: readonly string[];
   #connections: PeerConnections;
@@ -66,7 +67,7 @@ export class Peer {
     const { dialer, identity, localUrls, leaderPriority, streamIdleTimeoutMs, clock, log } =
       options;
     const { onRemoved, onClusterMismatch, onUp } = options;
-    this.#outgoing = new OutgoingStream(urls, {
+    this.#lanes = new MessageLanes(urls, {
       dialer,
       identity,
       localUrls,
@@ -96,11 +97,11 @@ export class Peer {
 
   /** Why messages do not reach the peer; undefined if they do. */
   get sendFailure(): LinkFailure | undefined {
-    return this.#outgoing.failure;
+    return this.#lanes.control.failure;
   }
 
   get hasDialFailed(): boolean {
-    return this.#outgoing.hasDialFailed;
+    return this.#lanes.control.hasDialFailed;
   }
 
   get urls(): readonly string[] {
@@ -108,11 +109,11 @@ export class Peer {
   }
 
   acceptCallback(token: string, response: ServerResponse): boolean {
-    return this.#outgoing.acceptCallback(token, response);
+    return this.#lanes.acceptCallback(token, response);
   }
 
   reconnect(): void {
-    this.#outgoing.reconnect();
+    this.#lanes.control.reconnect();
   }
 
   setUrls(changes: Partial<PeerUrls>): void {
@@ -121,7 +122,7 @@ export class Peer {
     const urls = announced.length > 0 ? announced : [...new Set([...listed, ...planned])];
     if (urls.join() === this.#urls.join()) return;
     this.#urls = urls;
-    this.#outgoing.setUrls(urls);
+    this.#lanes.control.setUrls(urls);
     this.#connections.close();
     this.#connections = new PeerConnections(this.#options.clock);
     this.#requests = this.#createRequests();
@@ -132,26 +133,27 @@ export class Peer {
     return this.#urls[this.#uploads++ % this.#urls.length];
   }
 
-  /** Returns false if the messages were dropped. */
-  send(messages: readonly Message[]): boolean {
-    const sent = this.#outgoing.send(messages);
-    if (sent) this.traffic.sent += messages.length;
-    else this.traffic.unsent += messages.length;
+  /** Returns the messages that were dropped. */
+  send(messages: readonly Message[]): readonly Message[] {
+    const unsent = this.#lanes.send(messages);
+    const sent = unsent.length === 0;
+    this.traffic.sent += messages.length - unsent.length;
+    this.traffic.unsent += unsent.length;
     // Report an outage to Raft once, not for every dropped message.
     if (!sent && !this.#unreachableReported) this.#options.onUnreachable();
     this.#unreachableReported = !sent;
-    return sent;
+    return unsent;
   }
 
   close(): void {
-    this.#outgoing.close();
+    this.#lanes.close();
     this.#connections.close();
   }
 
   #createRequests(): PeerRequests {
     const { dialer, identity, requestTimeoutMs: timeoutMs } = this.#options;
     const target = { dialer, identity, to: this.id, urls: this.#urls, timeoutMs };
-    const getCalls = () => this.#outgoing.calls;
+    const getCalls = () => this.#lanes.control.calls;
     return createPeerRequests({ ...target, connections: this.#connections, getCalls });
   }
 }

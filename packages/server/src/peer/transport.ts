@@ -75,7 +75,7 @@ export class PeerTransport implements Transport {
       const sendable =
         withheld.length === 0 ? batch : batch.filter(({ type }) => type !== "MsgApp");
       unsent.push(...withheld);
-      if (this.#peers.get(to)?.send(sendable) !== true) unsent.push(...sendable);
+      unsent.push(...(this.#peers.get(to)?.send(sendable) ?? sendable));
     }
     return unsent;
   }
@@ -310,7 +310,7 @@ async function* withMessage(
 }
 
 interface PeerStreams {
-  /** Briefly holds two sockets when the peer redials. */
+  /** The control stream and the bulk stream, and briefly their predecessors when the peer redials. */
   readonly sockets: Set<PeerStream>;
   readonly sinceMs: number;
   receivedMs: number;

@@ -12,6 +12,7 @@ import type { Identity } from "../../member/member-options.ts";
 import { formatId } from "../../membership/member.ts";
 import type { Dialer } from "../../peer/dialer.ts";
 import { parseHex } from "../../peer/identity.ts";
+import { isBulk } from "../../peer/message-lanes.ts";
 import { type PeerCall, uploadToPeer } from "../../peer/peer-client.ts";
 import { PeerConnections } from "../../peer/peer-connections.ts";
 import {
@@ -28,7 +29,7 @@ import { entryFromEtcd, entryToEtcd } from "./etcd-protocol/entries.ts";
 import { ETCD_PATHS, etcdHeaders, parseEtcdVersion, toFrame } from "./etcd-protocol/http.ts";
 import { createEtcdRequests, type SendRequest } from "./etcd-protocol/peer-requests.ts";
 import { encodeEtcdMessage } from "./etcd-protocol/raftpb.ts";
-import { readEtcdStream, type StreamKind } from "./etcd-protocol/streams.ts";
+import { APPEND, readEtcdStream, type StreamKind } from "./etcd-protocol/streams.ts";
 
 export interface EtcdPeerOptions {
   readonly env: Pick<Env, "clock" | "log">;
@@ -53,7 +54,8 @@ const IDLE_CHECK_MS = 500;
 const POSTS_MAX = 4;
 const STATUS_ACCEPTED = 204;
 const HEARTBEAT = Buffer.concat(toFrame(encodeEtcdMessage(createMessage("MsgHeartbeat"))));
-const APPEND_HEARTBEAT = Buffer.of(0);
+const APPEND_HEARTBEAT = Buffer.of(APPEND.heartbeat);
+const WHOLE_MESSAGE = Buffer.of(APPEND.message);
 
 export class EtcdPeer {
   readonly id: bigint;
@@ -67,7 +69,7 @@ export class EtcdPeer {
   readonly requests: PeerRequests;
   readonly #options: EtcdPeerOptions;
   readonly #connections: PeerConnections;
-  /** The peer's streams. Appends go on the first too, but the peer counts as inactive unless it can open both. */
+  /** The peer's streams. Entries go on the one for appends if it is open, so that heartbeats do not wait behind them. */
   readonly #outgoing = new Map<StreamKind, ServerResponse>();
   readonly #closed = new AbortController();
   readonly #dialRequests: ClientRequest[] = [];
@@ -126,7 +128,8 @@ export class EtcdPeer {
     const violation = findViolation(message, getEtcdMinor(this.version) ?? 0);
     if (violation !== undefined || message.entries.length > 0) this.#setWithheld(violation);
     if (violation !== undefined) return false;
-    const stream = this.#outgoing.get("messages");
+    const appends = isBulk(message) ? this.#outgoing.get("appends") : undefined;
+    const stream = appends ?? this.#outgoing.get("messages");
     const isFull = stream
       ? stream.writableLength > STREAM_BUFFERED_BYTES_MAX
       : this.#posts >= POSTS_MAX;
@@ -134,7 +137,7 @@ export class EtcdPeer {
     if (isFull || (stream === undefined && message.type === "MsgProp")) return false;
     const body = encodeEtcdMessage({ ...message, entries: message.entries.map(entryToEtcd) });
     if (stream !== undefined) {
-      stream.write(Buffer.concat(toFrame(body)));
+      stream.write(Buffer.concat([...(appends ? [WHOLE_MESSAGE] : []), ...toFrame(body)]));
       return true;
     }
     // etcd does not dial a member that its log has not reached yet.

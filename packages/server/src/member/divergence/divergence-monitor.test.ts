@@ -17,6 +17,7 @@ interface Disk {
 
 /** Members 1, 2 and 3 with the given logs, which call each other directly. */
 function createCluster(...disks: Disk[]) {
+  const link = { sinceMs: 0 };
   const clock = new ManualClock();
   const voters = disks.map((_disk, offset) => ({ id: BigInt(offset + 1), name: `m${offset + 1}` }));
   const cluster = {
@@ -51,7 +52,7 @@ function createCluster(...disks: Disk[]) {
         termAt: (index: number) => entries[index - 1]?.term,
       },
       transport: {
-        activeSince: () => 0,
+        activeSince: () => link.sinceMs,
         build: () => LOCAL_BUILD,
         peer: (id: bigint) => ({
           compareLog: (report: never) =>
@@ -63,7 +64,7 @@ function createCluster(...disks: Disk[]) {
       clock,
       log: silentLog,
     } as unknown as DivergenceMonitorOptions);
-    return { monitor, delivered };
+    return { monitor, delivered, link, clock };
   });
   return members;
 }
@@ -108,6 +109,17 @@ for (const [name, [majority, third]] of Object.entries(HARMLESS)) {
     );
   });
 }
+
+test("the proposals of several round trips are held, also past a late verdict on an earlier connection", async () => {
+  const { monitor, delivered, link, clock } = createCluster({ log: BASE }, { log: BASE })[0]!;
+  const proposal = Object.assign(createMessage("MsgProp", 1n), { from: 2n });
+  monitor.tick(0);
+  link.sinceMs = 1;
+  clock.advance(1_000);
+  for (let i = 0; i < 1_000; i++) monitor.receive([proposal]);
+  await runEventLoop(2);
+  assert.equal(delivered.length, 1_000);
+});
 
 const DIVERGENT: Record<string, [Disk, Disk]> = {
   "applied other entries in the same term": [

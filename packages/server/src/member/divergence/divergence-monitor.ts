@@ -17,6 +17,7 @@ import type { Clock, Log } from "../../env/env.ts";
 import { supports } from "../../lib/capabilities.ts";
 import { createDeferred } from "../../lib/deferred.ts";
 import { formatId } from "../../membership/member.ts";
+import { payloadsSize } from "../../raft/log/entry-size.ts";
 import type { Message, NodeId } from "../../raft/messages.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import type { LogReport, Transport } from "../interfaces.ts";
@@ -49,6 +50,7 @@ interface PeerState {
   /** The applied index at which both members were last equal. */
   settledIndex: number | undefined;
   held: Message[];
+  heldBytes: number;
   requestedMs: number;
   /** When the peer last sent a request that showed no conflict. One exchange informs both members. */
   agreedMs: number;
@@ -62,7 +64,10 @@ const COMPARE_INTERVAL_MS = 2_000;
 const AGREED_INTERVAL_MS = 3_000;
 /** While messages are held, a request that gets no response is repeated after this time. */
 const RETRY_MS = 300;
-const HELD_MESSAGES_MAX = 64;
+/** A comparison takes a few round trips on a new connection. Raft resends what is dropped, except forwarded proposals. */
+const HELD_BYTES_MAX = 16 * 1024 * 1024;
+/** The approximate size of a message in memory, without its entries. */
+const MESSAGE_BYTES = 1024;
 /** A member that cannot finish its replay, for example on a full disk, must still be able to vote. */
 const REPLAY_STALL_MS = 1_000;
 
@@ -114,7 +119,11 @@ export class DivergenceMonitor {
       if (peer.conflict === undefined) deliver(messages);
       return;
     }
-    peer.held = [...peer.held, ...messages].slice(-HELD_MESSAGES_MAX);
+    if (peer.heldBytes > HELD_BYTES_MAX) takeHeld(peer);
+    for (const message of messages) {
+      peer.held.push(message);
+      peer.heldBytes += MESSAGE_BYTES + payloadsSize(message.entries);
+    }
     this.#compareIfDue(id, peer, this.#options.clock.monotonicMs());
   }
 
@@ -165,6 +174,7 @@ export class DivergenceMonitor {
         ...unknown,
         lacksEntries: false,
         held: [],
+        heldBytes: 0,
         requestedMs: -Infinity,
         agreedMs: -Infinity,
         hasResponded: false,
@@ -217,17 +227,18 @@ export class DivergenceMonitor {
     peer.requests += 1;
     const report = await requests.compareLog(own).finally(() => (peer.requests -= 1));
     const isConflict = report.isConflict || contradicts(report, this.#options);
-    const held = peer.held;
-    const isSettled = !isConflict && report.applied.index === own.applied.index;
     peer.hasResponded = true;
-    peer.held = [];
+    // The verdict on an earlier connection must not undo that on the current one, or drop its messages.
+    if (!isConflict && connection !== transport.activeSince(id)) return;
+    const held = takeHeld(peer);
+    const isSettled = !isConflict && report.applied.index === own.applied.index;
     peer.comparedOn = connection;
     peer.lacksEntries = !isConflict && report.lastIndex < own.applied.index;
     peer.settledIndex = isSettled ? own.applied.index : undefined;
     if (isConflict) return this.#setConflict(id, peer, report);
     if (this.#isHalted) return;
     peer.conflict = undefined;
-    if (connection === transport.activeSince(id)) deliver(held);
+    deliver(held);
   }
 
   #report(isConflict: boolean): LogReport {
@@ -265,6 +276,11 @@ export class DivergenceMonitor {
     halt();
     this.#halted.resolve();
   }
+}
+
+function takeHeld(peer: PeerState): Message[] {
+  peer.heldBytes = 0;
+  return peer.held.splice(0);
 }
 
 function isFromLeader({ type }: Message): boolean {

@@ -5,12 +5,12 @@ import { closeAfterTest } from "../../testing/close-after-test.ts";
 export class Relay {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
-  #accepted = 0;
+  readonly #clients: Socket[] = [];
   isBlackholed = false;
 
   private constructor(target: number) {
     this.#server = createServer((client) => {
-      this.#accepted++;
+      this.#clients.push(client);
       const upstream = connect(target, "127.0.0.1");
       this.#pipe(client, upstream);
       this.#pipe(upstream, client);
@@ -31,7 +31,13 @@ export class Relay {
   }
 
   get accepted(): number {
-    return this.#accepted;
+    return this.#clients.length;
+  }
+
+  /** Stops reading the connection that was accepted at this position, like a link that is full. Returns its undo. */
+  stall(position: number): () => void {
+    const socket = this.#clients[position]!.pause();
+    return () => void socket.resume();
   }
 
   dropConnections(): void {

@@ -15,7 +15,7 @@ export type StreamKind = "messages" | "appends";
 /** Yields how many bytes it needs, and is resumed with them. */
 type Parser<T> = Generator<number, T, Buffer>;
 
-const APPEND = { heartbeat: 0, entries: 1, message: 2 } as const;
+export const APPEND = { heartbeat: 0, entries: 1, message: 2 } as const;
 
 function* parseNumber(): Parser<number> {
   return FRAME_HEADER.readLength(yield FRAME_HEADER.bytes);

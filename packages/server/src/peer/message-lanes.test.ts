@@ -1,0 +1,39 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setImmediate as nextIteration } from "node:timers/promises";
+import { createMessage, type Message, type MessageType } from "../raft/messages.ts";
+import { startPeer } from "./testing/peer-fixture.ts";
+import { Relay } from "./testing/relay.ts";
+
+function message(type: MessageType, bytes = 0): Message {
+  const entry = { term: 1, index: 1, type: "EntryNormal", data: Buffer.alloc(bytes) } as const;
+  return { ...createMessage(type, 2n), from: 1n, entries: bytes === 0 ? [] : [entry] };
+}
+
+test("heartbeats, votes, reads and renewals overtake entries, which stay in order", async () => {
+  const options = { streamIdleTimeoutMs: Infinity };
+  const [one, two] = [
+    await startPeer({ id: 1n, ...options }),
+    await startPeer({ id: 2n, ...options }),
+  ];
+  const relay = await Relay.to(two.port);
+  one.transport.addPeer(2n, [relay.url]);
+  const large = message("MsgApp", 1_500_000);
+  while (one.transport.send([large]).length > 0) await nextIteration();
+  await two.host.messages.next();
+  const assertReceived = async (expected: Message[]): Promise<void> => {
+    for (const { type } of expected) assert.equal((await two.host.messages.next()).type, type);
+  };
+
+  const resume = relay.stall(1);
+  const bulk = [large, message("MsgProp", 1_500_000), message("MsgApp"), message("MsgTimeoutNow")];
+  const urgent = (["MsgHeartbeat", "MsgVote", "MsgReadIndex", "MsgAppResp"] as const).map((type) =>
+    message(type),
+  );
+  assert.deepEqual(one.transport.send([...bulk, ...urgent]), []);
+  await assertReceived(urgent);
+  assert.equal(await one.transport.peer(2n)!.leaseRenew(7n), 7);
+  resume();
+  await assertReceived(bulk);
+  assert.equal(relay.accepted, 2);
+});

@@ -1,0 +1,149 @@
+/** Real members whose peer ports are behind nginx or a thin link. */
+import assert from "node:assert/strict";
+import { spawn, spawnSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test, type TestContext } from "node:test";
+import { createClient } from "@kvorum/client";
+import { makeTempDir, trackChild } from "../harness/cleanup.ts";
+import { Cluster } from "../harness/cluster.ts";
+import { freePorts } from "../harness/free-ports.ts";
+import { startLinkRelay } from "../harness/link-relay.ts";
+import { Writer } from "../harness/writer.ts";
+import { findSkipReason, withCluster } from "../migration/mixed-cluster.ts";
+import { releasedBuild } from "../upgrade/released-build.ts";
+import { RELEASES } from "../upgrade/releases.ts";
+
+const nginxSkip = spawnSync("nginx", ["-v"]).status !== 0 && "nginx is not installed";
+
+/** Makes the members advertise these ports in place of their own. */
+function advertise({ members }: Cluster, ports: readonly number[]): void {
+  const urls = ports.map((port) => `http://127.0.0.1:${port}`);
+  const initial = members.map(({ name }, i) => `${name}=${urls[i]}`).join();
+  for (const [i, { flags }] of members.entries()) {
+    Object.assign(flags, { "initial-advertise-peer-urls": urls[i], "initial-cluster": initial });
+  }
+}
+
+/** By default, nginx strips the upgrade, speaks HTTP/1.0 to the member, and buffers requests and responses. */
+async function startNginx(t: TestContext, cluster: Cluster, directives = ""): Promise<void> {
+  const dir = makeTempDir("nginx");
+  const ports = await freePorts(cluster.members.length);
+  const servers = cluster.members.map(
+    ({ peerUrl }, i) =>
+      `server { listen 127.0.0.1:${ports[i]}; location / { proxy_pass ${peerUrl}; ${directives} } }`,
+  );
+  const paths = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(
+    (name) => `${name}_temp_path tmp;`,
+  );
+  const http = ["access_log off; client_max_body_size 0;", ...paths, ...servers].join("\n");
+  const config = `daemon off; master_process off; pid pid; events {} http { ${http} }`;
+  writeFileSync(join(dir, "nginx.conf"), config);
+  const nginx = spawn("nginx", ["-p", dir, "-e", "log", "-c", "nginx.conf"], { stdio: "ignore" });
+  trackChild(nginx);
+  t.after(() => nginx.kill("SIGKILL"));
+  advertise(cluster, ports);
+}
+
+async function startRelays(
+  t: TestContext,
+  cluster: Cluster,
+  roundTripMs: number,
+  bitsPerSecond = Infinity,
+): Promise<void> {
+  const relays = await Promise.all(
+    cluster.members.map(({ peerPort: port }) =>
+      startLinkRelay({ host: "127.0.0.1", port }, { roundTripMs, bitsPerSecond }),
+    ),
+  );
+  t.after(() => Promise.all(relays.map((relay) => relay.close())));
+  advertise(
+    cluster,
+    relays.map(({ port }) => port),
+  );
+}
+
+test("behind nginx, a killed leader is replaced and catches up from a snapshot", {
+  skip: nginxSkip,
+}, async (t) => {
+  const flags = { "snapshot-count": "10", "snapshot-catchup-entries": "10" };
+  const cluster = await Cluster.create({ size: 3, flags });
+  t.after(() => cluster.dispose());
+  await startNginx(t, cluster);
+  await cluster.startAll();
+  const leader = await cluster.leader();
+  await leader.kill();
+  const writer = Writer.to(cluster, { concurrency: 8, valueBytes: 10_000 });
+  await writer.waitForPuts(1_000);
+  await writer.stop();
+  assert.ok(cluster.members.some((member) => member.hasLogged("suspects that leader")));
+  // A restart drops the log that the other members have kept.
+  for (const member of cluster.members) if (member.running) await member.stop();
+  await cluster.startAll();
+  assert.equal(new Set((await cluster.hashes()).values()).size, 1);
+  assert.ok(leader.hasLogged("restored snapshot"));
+});
+
+test("a takeover of etcd behind nginx keeps writing", {
+  skip: nginxSkip || (await findSkipReason("3.7")),
+}, (t) => {
+  const directives =
+    "proxy_http_version 1.1; proxy_buffering off; if ($http_upgrade) { return 403; }";
+  return withCluster(
+    { prepare: (cluster) => startNginx(t, cluster, directives) },
+    async (mixed) => {
+      const writer = Writer.to(mixed.cluster, { intervalMs: 5 });
+      try {
+        for (const member of mixed.members) {
+          await mixed.adopt(member);
+          await writer.waitForPuts(20, `with ${member.name} converted`);
+          await mixed.moveLeader(member);
+          await writer.waitForPuts(20, `with ${member.name} as the leader`);
+          await mixed.checkHashes();
+        }
+      } finally {
+        await writer.stop();
+      }
+    },
+  );
+});
+
+test("entries that take longer than an election timeout to send depose no leader", async (t) => {
+  const cluster = await Cluster.create({ size: 3, flags: { "election-timeout": "2000" } });
+  t.after(() => cluster.dispose());
+  await startRelays(t, cluster, 60, 4_000_000);
+  await cluster.startAll();
+  const leader = await cluster.leader();
+  const { endpoint } = cluster.members.find((member) => member !== leader)!;
+  const client = createClient({ endpoints: [endpoint], commandTimeoutMs: 60_000 });
+  t.after(() => client.close());
+  const { header: before } = await client.kv.put({ key: "small", value: "" });
+  for (const key of ["a", "b"]) await client.kv.put({ key, value: Buffer.alloc(1_500_000) });
+  const { header: after } = await client.kv.put({ key: "small", value: "" });
+  assert.equal(after!.raftTerm, before!.raftTerm);
+});
+
+test("this release and 0.4.0 forward lease requests to each other over a distant link", async (t) => {
+  const old = await releasedBuild(RELEASES.find(({ version }) => version === "0.4.0")!);
+  if (old.skip !== false) return t.skip(old.skip);
+  const cluster = await Cluster.create({ size: 2 });
+  t.after(() => cluster.dispose());
+  cluster.member(0).command = old.command;
+  await startRelays(t, cluster, 150);
+  await cluster.startAll();
+  for (let turn = 0; turn < 2; turn++) {
+    const leader = await cluster.leader();
+    const follower = cluster.members.find((member) => member !== leader)!;
+    const client = createClient({ endpoints: [follower.endpoint], commandTimeoutMs: 60_000 });
+    t.after(() => client.close());
+    const { ID } = await client.lease.grant({ TTL: 600 });
+    const count = follower === cluster.member(0) ? 10 : 1_000;
+    const responses = await Promise.all(
+      Array.from({ length: count }, () => client.lease.keepAliveOnce(ID)),
+    );
+    assert.ok(responses.every(({ TTL }) => TTL === 600));
+    assert.equal((await client.lease.timeToLive({ ID })).grantedTTL, 600);
+    const { id } = await cluster.statusOf(follower);
+    await client.maintenance.moveLeader(leader.endpoint, BigInt(id));
+  }
+});
