@@ -47,7 +47,7 @@ import { openTokenSigner } from "./jwt.ts";
 import { listenAddresses } from "./listen-addresses.ts";
 import { bootstrapOptions, getWalDirectory, memberSettings } from "./member-settings.ts";
 import { MetricsPorts } from "./client-ports.ts";
-import { ResourceLimits } from "./resource-limits.ts";
+import { pooledConnectionsMax, ResourceLimits } from "./resource-limits.ts";
 import { getSecurityDetails } from "./security-details.ts";
 import { loadTlsConfigs, type TlsConfigs } from "./tls-configs.ts";
 import { serveRootPasswordResets } from "./root-password-reset.ts";
@@ -117,7 +117,11 @@ export class Daemon {
     this.#clients = new ClientServers(options, this.#limits, isDiskFull, this.#getWaitReason);
     this.#metricsPorts = new MetricsPorts(options.env.clock);
     this.#localAddress = getLocalAddress(options.config);
-    this.#dialer = new Dialer(() => this.#tls?.peers?.dialOptions() ?? {}, this.#localAddress);
+    this.#dialer = new Dialer(
+      () => this.#tls?.peers?.dialOptions() ?? {},
+      this.#localAddress,
+      pooledConnectionsMax(),
+    );
     this.#migration = new EtcdMigration({ ...options, dialer: this.#dialer, server: this.#peers });
   }
 
@@ -402,7 +406,7 @@ export class Daemon {
     const silenceMs = peerTimeoutMs(electionTimeoutMs(settings));
     const transport = new PeerTransport({
       dialer: this.#dialer,
-      env: { clock: env.clock, log },
+      env,
       identity,
       localUrls: config.flags["initial-advertise-peer-urls"].map((url) => url.text),
       leaderPriority: config.flags["leader-priority"],

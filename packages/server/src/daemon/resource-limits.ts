@@ -5,7 +5,10 @@ import { memoryBytesMax, openFilesMax } from "../env/process-usage.ts";
 import { LOG_BYTES_MAX } from "../member/snapshots/checkpointer.ts";
 import { CACHE_BYTES_MAX } from "../mvcc/store-state.ts";
 import { counter, type MetricFamily, gauge, labels } from "../metrics/metric-family.ts";
-import { CONNECTIONS_MAX as PEER_CONNECTIONS_MAX } from "../peer/protocol.ts";
+import {
+  CONNECTIONS_MAX as PEER_CONNECTIONS_MAX,
+  POOLED_CONNECTIONS_MAX,
+} from "../peer/protocol.ts";
 import { ConnectionLimit } from "../rpc/connection-limit.ts";
 import { SERVER_BYTES_MAX } from "../rpc/http2/limits.ts";
 import type { ListenAddress } from "../rpc/listener.ts";
@@ -34,6 +37,15 @@ function connectionLimits(openFiles: number): Record<ListenerKind, number> {
   const peer = clamp(openFiles / 8, 16, PEER_CONNECTIONS_MAX);
   const metrics = clamp(openFiles / 32, 4, 128);
   return { client: Math.max(8, openFiles - storage - internal - peer - metrics), peer, metrics };
+}
+
+function getOpenFilesMax(): number {
+  return Math.min(openFilesMax(UNREPORTED_OPEN_FILES), OPEN_FILES_MAX);
+}
+
+/** Half of the descriptors that are reserved for internal use. Only the pool of connections to the leader gets large. */
+export function pooledConnectionsMax(): number {
+  return clamp(getOpenFilesMax() / 16, 32, POOLED_CONNECTIONS_MAX);
 }
 
 /** The budgets leave most of the memory to the index, the caches, and buffers awaiting garbage collection. */
@@ -68,7 +80,7 @@ export class ResourceLimits {
       clock,
       onRejection,
     });
-    const max = connectionLimits(Math.min(openFilesMax(UNREPORTED_OPEN_FILES), OPEN_FILES_MAX));
+    const max = connectionLimits(getOpenFilesMax());
     const limit = (port: ListenerKind): ConnectionLimit =>
       new ConnectionLimit(max[port], (address) => onRejection(`${port}_connections`, address));
     this.#limits = { client: limit("client"), peer: limit("peer"), metrics: limit("metrics") };

@@ -4,16 +4,24 @@ import { request as httpsRequest } from "node:https";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
 import { isSecureUrl, isSocketUrl, parseUrl } from "../lib/member-url.ts";
 import { applyChainFallback, type ChainFallback } from "../rpc/chain-fallback.ts";
+import { POOLED_CONNECTIONS_MAX } from "./protocol.ts";
 
 /** Returns Node's TLS options. Called for each connection, so that renewed certificates take effect. */
 export type SecureOptions = () => ConnectionOptions & ChainFallback;
 
 export class Dialer {
+  /** How many pooled connections to one peer the process has descriptors for. */
+  readonly pooledMax: number;
   readonly #secureOptions: SecureOptions;
   readonly #localAddress: string | undefined;
 
   /** `localAddress` is the source address of outgoing connections. By default the OS chooses it. */
-  constructor(secureOptions: SecureOptions = () => ({}), localAddress?: string) {
+  constructor(
+    secureOptions: SecureOptions = () => ({}),
+    localAddress?: string,
+    pooledMax: number = POOLED_CONNECTIONS_MAX,
+  ) {
+    this.pooledMax = pooledMax;
     this.#secureOptions = secureOptions;
     this.#localAddress = localAddress;
   }

@@ -4,13 +4,12 @@
  * Delivery is at most once, and in order within a connection. Messages that cannot be queued are dropped and
  * reported; Raft is responsible for retransmission.
  */
-import { randomUUID } from "node:crypto";
 import type { ClientRequest, IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { TLSSocket } from "node:tls";
 import { OTHER_CLUSTER_ERROR, type PeerLink } from "@kvorum/proto";
-import type { Clock, Timer } from "../env/env.ts";
+import type { Clock, Random, Timer } from "../env/env.ts";
 import { LOCAL_BUILD } from "../lib/capabilities.ts";
 import { errorCode } from "../lib/error-code.ts";
 import { KVORUM_VERSION } from "../lib/version.ts";
@@ -57,6 +56,7 @@ export interface OutgoingStreamOptions {
   readonly peerId: bigint;
   readonly traffic: Traffic;
   readonly clock: Clock;
+  readonly random: Random;
   /** The stream is considered dead if nothing is received for this long. */
   readonly idleTimeoutMs: number;
   readonly dialTimeoutMs: number;
@@ -228,7 +228,7 @@ export class OutgoingStream {
   }
 
   #request(url: string): void {
-    const token = randomUUID();
+    const token = Buffer.from(this.#options.random.bytes(16)).toString("hex");
     const { dialer, identity, peerId, localUrls, hasMoved, leaderPriority } = this.#options;
     const dial = dialer.request(url, PATHS.stream, {
       agent: false,
@@ -268,8 +268,9 @@ export class OutgoingStream {
       return this.#attach(new ResponsePair(response, outgoing), response, url);
     }
     response.destroy();
-    if (isFromMember(response) || this.#omitsUpgrade || this.#isClosed)
+    if (isFromMember(response) || this.#omitsUpgrade || this.#isClosed) {
       return this.#onRejected(response);
+    }
     // This says nothing about the peer yet, so it is not reported.
     this.#omitsUpgrade = true;
     this.#endDial();

@@ -47,8 +47,8 @@ function renewMany({ one, relay }: PeerPair, count: number, connections: PeerCon
   return Array.from({ length: count }, (_none, i) => peer.leaseRenew(BigInt(i)));
 }
 
-function createPool(): PeerConnections {
-  const connections = new PeerConnections(nodeClock);
+function createPool(inFlightMax?: number): PeerConnections {
+  const connections = new PeerConnections(nodeClock, inFlightMax);
   closeAfterTest(() => connections.close());
   return connections;
 }
@@ -74,6 +74,13 @@ test("the pool grows while requests are queued, and each request gets its own re
   assert.deepEqual(await Promise.all(renewMany(two, count, createPool())), [
     ...Array(count).keys(),
   ]);
+});
+
+test("the pool stays within its share of the file descriptors", async () => {
+  const two = await pair();
+  await Promise.all(renewMany(two, 200, createPool(8)));
+  // Two connections carry Raft messages.
+  assert.ok(two.relay.accepted <= 8 + 2, `${two.relay.accepted} connections`);
 });
 
 test("no request fails because an idle connection was closed", async () => {

@@ -8,21 +8,19 @@ import type { Clock } from "../env/env.ts";
 import { type QueueItem, FifoQueue } from "../lib/fifo-queue.ts";
 import { isSecureUrl, parseUrl } from "../lib/member-url.ts";
 import { callPeer, type PeerCall, type PeerReply, StaleConnectionError } from "./peer-client.ts";
-import { IDLE_CONNECTION_MS, PATHS } from "./protocol.ts";
+import { IDLE_CONNECTION_MS, PATHS, POOLED_CONNECTIONS_MAX } from "./protocol.ts";
 
 /**
  * This many requests start at once, and additional ones are queued. While some are queued, each response starts two, so
  * the pool doubles with each round trip instead of stalling the event loop with hundreds of TLS handshakes.
  */
 const IN_FLIGHT_INITIAL = 64;
-/** Leaves room for other members among the `CONNECTIONS_MAX` that the peer accepts. */
-const IN_FLIGHT_MAX = 512;
 /** Maximum number of queued requests. Additional requests are rejected. */
 const QUEUED_MAX = 10_000;
 
 const AGENT_OPTIONS: AgentOptions = {
   keepAlive: true,
-  maxFreeSockets: IN_FLIGHT_MAX,
+  maxFreeSockets: POOLED_CONNECTIONS_MAX,
   timeout: IDLE_CONNECTION_MS,
 };
 
@@ -40,9 +38,9 @@ export class PeerConnections {
   readonly #querySlots: Slots;
   #isClosed = false;
 
-  constructor(clock: Clock) {
-    this.#slots = new Slots(clock);
-    this.#querySlots = new Slots(clock);
+  constructor(clock: Clock, inFlightMax: number = POOLED_CONNECTIONS_MAX) {
+    this.#slots = new Slots(clock, inFlightMax);
+    this.#querySlots = new Slots(clock, Math.ceil(inFlightMax / 4));
   }
 
   /**
@@ -85,15 +83,17 @@ export class PeerConnections {
 /** Limits the requests in flight. */
 class Slots {
   readonly #clock: Clock;
+  readonly #max: number;
   readonly #waiters = new FifoQueue<Waiter>();
   #inFlight = 0;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, max: number) {
     this.#clock = clock;
+    this.#max = max;
   }
 
   async acquire(timeoutMs: number): Promise<void> {
-    if (this.#inFlight >= IN_FLIGHT_INITIAL) return this.#wait(timeoutMs);
+    if (this.#inFlight >= Math.min(IN_FLIGHT_INITIAL, this.#max)) return this.#wait(timeoutMs);
     this.#inFlight++;
   }
 
@@ -116,7 +116,7 @@ class Slots {
 
   /** Starts the oldest queued requests. */
   release(hasResponded: boolean): void {
-    const limit = Math.min(this.#inFlight + Number(hasResponded), IN_FLIGHT_MAX);
+    const limit = Math.min(this.#inFlight + Number(hasResponded), this.#max);
     for (this.#inFlight--; this.#inFlight < limit && this.#waiters.size > 0; this.#inFlight++) {
       this.#waiters.shift()!.settle();
     }

@@ -1,6 +1,6 @@
 /** One remote member: its URLs, our Raft streams to it, and the connection pool for requests. */
 import type { ServerResponse } from "node:http";
-import type { Clock, Log } from "../env/env.ts";
+import type { Clock, Log, Random } from "../env/env.ts";
 import type { PeerRequests } from "../member/interfaces.ts";
 import { formatId } from "../membership/member.ts";
 import type { Message } from "../raft/messages.ts";
@@ -24,6 +24,7 @@ export interface PeerOptions {
   /** The stream is considered dead if nothing is received for this long. */
   readonly streamIdleTimeoutMs: number;
   readonly clock: Clock;
+  readonly random: Random;
   readonly log: Log;
   /** Called when messages to this peer were dropped. */
   readonly onUnreachable: () => void;
@@ -62,7 +63,7 @@ export class Peer {
     this.#known = { listed: urls, planned: [], announced: [] };
     this.#urls = urls;
     this.#options = options;
-    this.#connections = new PeerConnections(options.clock);
+    this.#connections = new PeerConnections(options.clock, options.dialer.pooledMax);
     this.#requests = this.#createRequests();
     const { dialer, identity, localUrls, leaderPriority, streamIdleTimeoutMs, clock, log } =
       options;
@@ -79,6 +80,7 @@ export class Peer {
       requestTimeoutMs: options.requestTimeoutMs,
       dialTimeoutMs: options.dialTimeoutMs,
       clock,
+      random: options.random,
       onRemoved,
       onClusterMismatch,
       onDialFailed: options.onDialFailed,
@@ -124,7 +126,7 @@ export class Peer {
     this.#urls = urls;
     this.#lanes.control.setUrls(urls);
     this.#connections.close();
-    this.#connections = new PeerConnections(this.#options.clock);
+    this.#connections = new PeerConnections(this.#options.clock, this.#options.dialer.pooledMax);
     this.#requests = this.#createRequests();
   }
 

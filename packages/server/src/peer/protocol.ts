@@ -97,6 +97,8 @@ export const KEEP_ALIVE_MS = 30_000;
 export const IDLE_CONNECTION_MS = 20_000;
 /** Maximum number of connections to the peer port, provided the process has enough file descriptors. */
 export const CONNECTIONS_MAX = 1024;
+/** Maximum number of pooled connections to one peer, which leaves room for the other members among its own. */
+export const POOLED_CONNECTIONS_MAX = 512;
 /** Maximum size of a request body on the peer port, except for snapshots. */
 export const REQUEST_BYTES_MAX: number = 1024 * 1024;
 

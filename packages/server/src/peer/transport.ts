@@ -26,7 +26,7 @@ const UNKNOWN_PEERS_MAX = 8;
 const SNAPSHOT_IDLE_TIMEOUT_MS = 30_000;
 
 export interface PeerTransportOptions {
-  readonly env: Pick<Env, "clock" | "log">;
+  readonly env: Pick<Env, "clock" | "log" | "random">;
   readonly dialer: Dialer;
   readonly identity: PeerIdentity;
   /** This member's peer URLs, sent to peers that may not know it yet. */
@@ -119,6 +119,7 @@ export class PeerTransport implements Transport {
       streamIdleTimeoutMs,
       clock: env.clock,
       log: env.log,
+      random: env.random,
       onRemoved: () => onRemoved(id),
       onUp: () => this.#mismatchedClusters.delete(id),
       onClusterMismatch: (clusterId) => this.#reportClusterMismatch(id, clusterId),

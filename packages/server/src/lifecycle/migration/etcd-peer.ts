@@ -84,7 +84,7 @@ export class EtcdPeer {
     this.id = id;
     this.urls = urls;
     this.#options = options;
-    this.#connections = new PeerConnections(options.env.clock);
+    this.#connections = new PeerConnections(options.env.clock, options.dialer.pooledMax);
     this.requests = createEtcdRequests(this.#request, options.hasAuth);
     this.#schedule(0);
   }

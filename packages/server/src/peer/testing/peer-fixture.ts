@@ -3,7 +3,7 @@ import { connect, type Socket } from "node:net";
 import type { SecureContextOptions } from "node:tls";
 import type { LeaseTimeToLiveRequest, LeaseTimeToLiveResponse } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
-import { nodeClock } from "../../env/node-env.ts";
+import { nodeClock, nodeRandom } from "../../env/node-env.ts";
 import { silentLog } from "../../env/testing/silent-log.ts";
 import { createDeferred } from "../../lib/deferred.ts";
 import { FIRST_VERSION } from "../../lib/version.ts";
@@ -175,7 +175,7 @@ export async function startPeer(options: PeerFixtureOptions): Promise<PeerFixtur
   const identity = { memberId: id, clusterId, originId: () => host.originId };
   const transport = new PeerTransport({
     dialer: new Dialer(() => tls ?? {}),
-    env: { clock, log: silentLog },
+    env: { clock, log: silentLog, random: nodeRandom },
     identity,
     localUrls: [url],
     // Some tests send hundreds of requests at once, which is slow on a busy machine.
