@@ -170,7 +170,8 @@ auto-compaction-retention: "1h"
 # Like --join, but read the invitation from this file, or from standard input if '-'. Ignored once joined.
 #join-file: ""
 
-# Remove a joining member that has not caught up within this time. 0 disables the timeout.
+# Remove a joining member that has neither caught up nor gained on the leader for this long. 0 disables the
+# timeout.
 #join-timeout: 1h
 
 # Join as a read replica, which serves clients but never votes.

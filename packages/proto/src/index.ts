@@ -2,6 +2,7 @@
 export * from "./address.ts";
 export * from "./backoff.ts";
 export * from "./member-details.ts";
+export * from "./pipeline-window.ts";
 export * from "./pki-details.ts";
 export * from "./cluster-settings.ts";
 export * from "./contexts-file.ts";

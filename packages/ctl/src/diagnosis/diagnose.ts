@@ -6,6 +6,7 @@ import { securitySettings } from "./checks/security-settings.ts";
 import { certificates, goClients } from "./checks/certificates.ts";
 import { access } from "./checks/security.ts";
 import { archive, backups } from "./checks/backups.ts";
+import { catchUp } from "./checks/catch-up.ts";
 import { divergence } from "./checks/divergence.ts";
 import { alarms, corruption, hashes } from "./checks/integrity.ts";
 import {
@@ -49,6 +50,7 @@ export const CHECKS: readonly Check[] = [
   hashes,
   corruption,
   endpoints,
+  catchUp,
   applyLag,
   diskSpace,
   space,

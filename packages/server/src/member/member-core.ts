@@ -116,6 +116,7 @@ export class MemberCore {
       clock,
       stageStore: () => opened.store.stageStore(),
       delegateSnapshots: context.delegateSnapshots,
+      storeBytes: context.storeBytes,
       log,
     });
     this.#applier = new EntryApplier({

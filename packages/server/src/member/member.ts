@@ -58,6 +58,7 @@ import type { MaintenanceService } from "./services/maintenance-service.ts";
 import type { MembershipService } from "./services/membership-service.ts";
 import { PeerService } from "./services/peer-service.ts";
 import { ComponentTicker } from "./component-ticker.ts";
+import { CatchUpLog } from "./snapshots/catch-up-log.ts";
 import { SpaceReclaimer } from "./space/space-reclaimer.ts";
 import { LowDiskMonitor } from "./space/low-disk-monitor.ts";
 import { SpaceGuard } from "./space/space-guard.ts";
@@ -174,6 +175,7 @@ export class Member<F extends Features = Features> {
       new SpaceReclaimer({ ...parts, maintenance: this.maintenance, log: deps.env.log }),
       { tick: () => core.checkpointer.tick() },
       core.catchUps,
+      this.#createCatchUpLog(),
       this.#leaseExpiry,
       this.leaderTransfer,
       this.#publisher,
@@ -427,6 +429,16 @@ export class Member<F extends Features = Features> {
       delegateSnapshots: () => !this.#hasFailed && this.leaderTransfer.delegateSnapshots(),
       onRemoved,
       onFatal,
+    });
+  }
+
+  #createCatchUpLog(): CatchUpLog {
+    const { snapshots, node, state } = this.core;
+    return new CatchUpLog({
+      log: this.#deps.env.log,
+      snapshot: () => snapshots.progress,
+      appliedIndex: () => state.applied.index,
+      leaderCommit: () => node.raft.log.announcedCommit,
     });
   }
 

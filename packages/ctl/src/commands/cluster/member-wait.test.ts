@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { HEALTHY } from "../../diagnosis/testing/observations.ts";
-import { MemberWaiter } from "./member-wait.ts";
+import { CATCH_UP, HEALTHY } from "../../diagnosis/testing/observations.ts";
+import { MemberWaiter, WaitReporter } from "./member-wait.ts";
 import type { MemberInfo } from "./replacement/cluster-view.ts";
 import { reply, voter } from "./testing/members.ts";
 
@@ -46,4 +46,17 @@ test("an older member that only its peers reach is ready once it has stayed conn
   const views = [hidden, { ...hidden, isRunning: false }, hidden, voter(2), hidden, hidden];
   const results = views.map((member) => waiter.check([at(1, 100), member]) === member);
   assert.deepEqual(results, [false, false, false, false, false, true]);
+});
+
+test("progress is printed at intervals, and counts only while the member gains", () => {
+  const lines: string[] = [];
+  const reporter = new WaitReporter((line) => lines.push(line));
+  for (const nowMs of [0, 1_000, 5_000]) reporter.update("it is a learner", CATCH_UP, nowMs);
+  reporter.update("it is a learner", { ...CATCH_UP, obstacle: "slow" }, 6_000);
+  reporter.update("its disk is full", { ...CATCH_UP, bytesPerSecond: 0 }, 7_000);
+  assert.deepEqual(
+    lines.map((line) => line.split(/[:,]/)[0]),
+    ["it is catching up", "it is catching up", "it cannot catch up", "its disk is full"],
+  );
+  assert.equal(reporter.progressMs, 5_000);
 });

@@ -1,9 +1,10 @@
 /** `member wait`: waits until a member is a running voter or read replica that has caught up. */
 import { setTimeout as pause } from "node:timers/promises";
-import { classifyError } from "@kvorum/proto";
+import { type CatchUp, classifyError } from "@kvorum/proto";
 import { formatDuration, MILLISECOND } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
+import { describeCatchUp, findCatchUp } from "../../diagnosis/checks/catch-up.ts";
 import { LAG_ENTRIES_MAX } from "../../diagnosis/checks/membership.ts";
 import { formatFault } from "../../diagnosis/checks/faults.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
@@ -15,6 +16,7 @@ import { ClusterView, type MemberInfo } from "./replacement/cluster-view.ts";
 import { displayName, findMembers } from "./replacement/next-step.ts";
 
 const POLL_MS = 500;
+const PROGRESS_INTERVAL_MS = 5_000;
 /** The longest delay of a Node.js timer. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 
@@ -63,6 +65,12 @@ export class MemberWaiter {
     return status.raftAppliedIndex < targetIndex || isFarBehind ? "it is catching up" : member;
   }
 
+  /** Returns the leader's transfer to the member that the last `check` has found. */
+  findTransfer(members: readonly MemberInfo[]): CatchUp | undefined {
+    const reports = members.map(({ response }) => response?.details);
+    return this.#seenId === undefined ? undefined : findCatchUp(this.#seenId, reports);
+  }
+
   #find(members: readonly MemberInfo[]): MemberInfo | undefined {
     const matches = findMembers(members, this.#argument);
     const label = sanitize(this.#argument);
@@ -91,24 +99,53 @@ async function poll(
   view: ClusterView,
   argument: string,
   signal: AbortSignal,
-  onWait: (reason: string) => void,
+  onWait: (reason: string, transfer: CatchUp | undefined) => void,
 ): Promise<MemberInfo> {
   const waiter = new MemberWaiter(argument);
   for (;;) {
     const reading = view
       .read()
       .then((members) => view.withRelayed(members, findMembers(members, argument)));
-    const result = await reading.then(
-      (members) => waiter.check(members),
+    const [result, transfer] = await reading.then(
+      (members) => [waiter.check(members), waiter.findTransfer(members)] as const,
       (error: unknown) => {
         if (classifyError(error) === "permanent") throw error;
-        return `the cluster is unavailable: ${summarizeError(error)}`;
+        return [`the cluster is unavailable: ${summarizeError(error)}`, undefined] as const;
       },
     );
     if (typeof result !== "string") return result;
     signal.throwIfAborted();
-    onWait(result);
+    onWait(result, transfer);
     await pause(POLL_MS, undefined, { signal });
+  }
+}
+
+/** Prints each new reason to wait, and a transfer's progress at intervals. */
+export class WaitReporter {
+  reason = "the cluster has not responded";
+  /** When the member last gained on the leader. */
+  progressMs: number = -Infinity;
+  readonly #print: (reason: string) => void;
+  #printed = { topic: "", atMs: 0 };
+
+  constructor(print: (reason: string) => void) {
+    this.#print = print;
+  }
+
+  update(reason: string, transfer: CatchUp | undefined, nowMs: number): void {
+    // If nothing arrives, the member's own state says more about the cause.
+    const isMoving = transfer !== undefined && transfer.bytesPerSecond > 0;
+    this.reason = reason;
+    if (isMoving) {
+      const { text, remedy } = describeCatchUp(transfer);
+      this.reason = remedy === undefined ? `it ${text}` : `it ${text}; ${remedy}`;
+      if (remedy === undefined) this.progressMs = nowMs;
+    }
+    const topic = isMoving ? `${transfer.snapshot === undefined} ${transfer.obstacle}` : reason;
+    const isDue = isMoving && nowMs >= this.#printed.atMs + PROGRESS_INTERVAL_MS;
+    if (topic === this.#printed.topic && !isDue) return;
+    this.#printed = { topic, atMs: nowMs };
+    this.#print(this.reason);
   }
 }
 
@@ -121,18 +158,21 @@ export const memberWait: Command = async ({ args, flags, io, session }) => {
   if (timeout < 0) throw badArguments("--timeout must not be negative");
   const view = new ClusterView(await session());
   const label = sanitize(argument);
-  let reason = "the cluster has not responded";
+  const reporter = new WaitReporter((reason) => io.err(`Waiting for ${label}: ${reason}\n`));
   const stop = new AbortController();
   const { signal } = stop;
   const expire = async (): Promise<never> => {
-    await pause(Math.min(timeout / MILLISECOND, TIMEOUT_MS_MAX), undefined, { signal });
-    const text = `${label} is not ready after ${formatDuration(timeout)}: ${reason}`;
+    const timeoutMs = Math.min(timeout / MILLISECOND, TIMEOUT_MS_MAX);
+    for (let leftMs = timeoutMs; leftMs > 0; ) {
+      await pause(leftMs, undefined, { signal });
+      leftMs = flags.changed("timeout") ? 0 : reporter.progressMs + timeoutMs - performance.now();
+    }
+    const text = `${label} is not ready after ${formatDuration(timeout)}: ${reporter.reason}`;
     throw new CtlError(ExitCode.error, text);
   };
-  const ready = poll(view, argument, signal, (latest) => {
-    if (latest !== reason) io.err(`Waiting for ${label}: ${latest}\n`);
-    reason = latest;
-  });
+  const ready = poll(view, argument, signal, (reason, transfer) =>
+    reporter.update(reason, transfer, performance.now()),
+  );
   const member = await Promise.race(timeout === 0 ? [ready] : [ready, expire()]).finally(() =>
     stop.abort(),
   );

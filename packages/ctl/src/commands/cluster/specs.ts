@@ -76,7 +76,10 @@ const wait: CommandSpec = {
   short: "Wait until a member is a running voter or read replica that has caught up",
   long: `Wait until a member, given by name or ID, has started, is a voter or a read replica, is connected to the leader and
 has caught up. The member does not have to exist yet. If the timeout expires, the command reports what it was waiting
-for and exits with code 1.`,
+for and exits with code 1.
+
+The command shows the progress of a member that is catching up. The default timeout restarts while the member gains on
+the leader. An explicit --timeout does not.`,
   example: `  # Wait up to ten minutes for an invited member
   kvorumctl member wait m4 --timeout 10m`,
   extension: true,

@@ -1,5 +1,5 @@
 /** Test fixtures: observations of a healthy three-member cluster, with overrides. */
-import { type MemberHealth, ResponseHeader, StatusResponse } from "@kvorum/proto";
+import { type CatchUp, type MemberHealth, ResponseHeader, StatusResponse } from "@kvorum/proto";
 import {
   type ClusterState,
   type DeepObservations,
@@ -13,6 +13,18 @@ export const NOW: number = Date.parse("2026-12-21T12:00:00Z");
 const [MIB, GIB] = [1 << 20, 2 ** 30];
 
 export const HEALTHY: MemberHealth = { faults: [], alarms: [], corruptRecords: 0 };
+
+/** A leader's transfer to m2, which is halfway through its snapshot. */
+export const CATCH_UP: CatchUp = {
+  id: "2",
+  snapshot: { sentBytes: 50e6, totalBytes: 100e6 },
+  snapshots: 1,
+  entries: 12_000,
+  logBytes: 10e6,
+  bytesPerSecond: 4e6,
+  writeBytesPerSecond: 1e6,
+  retainedBytes: 5e6,
+};
 
 export function memberStatus(id: number, overrides: Partial<StatusResponse> = {}): StatusResponse {
   return StatusResponse.create({

@@ -17,7 +17,7 @@ import type { DiskSpace, FileSystem } from "../../env/file-system.ts";
 import { formatId } from "../../membership/member.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import type { DiskBudget, Transport } from "../../member/interfaces.ts";
-import type { MemberSettings } from "../../member/member-options.ts";
+import { electionTimeoutMs, type MemberSettings } from "../../member/member-options.ts";
 import { LOG_BYTES_MAX } from "../../member/snapshots/checkpointer.ts";
 
 type WalSettings = Pick<MemberSettings, "walDirectory" | "walSegmentBytes" | "logBytesMax">;
@@ -28,7 +28,7 @@ export interface RestoreSpaceOptions {
   readonly transport: Pick<Transport, "activeSince" | "peer">;
   readonly fs: Pick<FileSystem, "space">;
   readonly dataDirectory: string;
-  readonly settings: WalSettings;
+  readonly settings: MemberSettings;
   /** True while one of this member's disks is nearly full. */
   readonly isLow: () => boolean;
 }
@@ -51,8 +51,12 @@ type Evidence = "measured" | "unmeasured" | "unreachable";
 const MIB = 1024 * 1024;
 /** The engine keeps the inputs of a compaction until its outputs are complete. */
 const ENGINE_OVERHEAD = 1.25;
-/** Well below a client's timeout, so that a frozen member does not block the restore. */
-const ANSWER_TIMEOUT_MS = 1_000;
+/**
+ * The time for a peer's response, in election timeouts. It covers a new TLS connection, and is well below a client's
+ * timeout, so that a frozen member does not block the restore.
+ */
+const ANSWER_TIMEOUTS = 2;
+const ANSWER_TIMEOUT_MS_MIN = 1_000;
 const PEER_POLL_MS = 500;
 
 export function walSegmentBytes(settings: WalSettings): number {
@@ -161,12 +165,15 @@ export class RestoreSpace {
   async #checkMember(id: bigint, totalBytes: number): Promise<Evidence> {
     const { memberId, transport, isLow } = this.#options;
     const peer = transport.activeSince(id) === undefined ? undefined : transport.peer(id);
-    const disks = await (id === memberId
-      ? this.budget(totalBytes)
-      : this.#answer(peer?.restoreSpace(totalBytes)));
+    const [disks, hasSpace] =
+      id === memberId
+        ? [await this.budget(totalBytes), !isLow()]
+        : await Promise.all([
+            this.#answer(peer?.restoreSpace(totalBytes)),
+            this.#answer(peer?.hasFreeSpace()),
+          ]);
     const short = disks?.find(isShort);
     if (short !== undefined) throw new SpaceShortageError(this.#formatShortage(id, short));
-    const hasSpace = id === memberId ? !isLow() : await this.#answer(peer?.hasFreeSpace());
     if (hasSpace === false) throw new SpaceShortageError(this.#formatLow(id, totalBytes));
     if (disks !== undefined && disks.length > 0) return "measured";
     return hasSpace === undefined ? "unreachable" : "unmeasured";
@@ -200,8 +207,13 @@ export class RestoreSpace {
   /** Resolves to undefined if the request fails or takes too long. */
   #answer<T>(request: Promise<T> | undefined): Promise<T | undefined> {
     if (request === undefined) return Promise.resolve(undefined);
+    const { state, settings } = this.#options;
+    const timeoutMs = Math.max(
+      ANSWER_TIMEOUT_MS_MIN,
+      ANSWER_TIMEOUTS * electionTimeoutMs(settings),
+    );
     return new Promise((resolve) => {
-      const timer = this.#options.state.clock.setTimer(ANSWER_TIMEOUT_MS, () => resolve(undefined));
+      const timer = state.clock.setTimer(timeoutMs, () => resolve(undefined));
       void request.then(resolve, () => resolve(undefined)).finally(() => timer.cancel());
     });
   }

@@ -93,7 +93,7 @@ export const JOINING = {
     default: "1h",
     scope: "shared",
     extension: true,
-    help: "Remove a joining member that has not caught up within this time. 0 disables the timeout.",
+    help: "Remove a joining member that has neither caught up nor gained on the leader for this long. 0 disables the timeout.",
   },
   "read-replica": {
     kind: "bool",

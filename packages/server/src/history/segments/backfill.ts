@@ -7,6 +7,7 @@
  * Members compact at the same revisions, but merge their segments independently, so the fetched one may overlap our
  * own. It is downloaded to a temporary file and renamed once verified. Leftovers are removed at startup.
  */
+import { PipelineWindow } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
 import { OVERWRITE, withFile, writeFully } from "../../env/file-io.ts";
 import { sleep } from "../../env/sleep.ts";
@@ -20,6 +21,8 @@ import { type Segment, SegmentReader } from "./segment-reader.ts";
 export const CHUNK_BYTES: number = 512 * 1024;
 /** Leaves most of the network and disk bandwidth on both members to Raft. */
 const BYTES_PER_SECOND = 16 * 1024 * 1024;
+/** Enough for that rate at a round trip of a second. */
+const REQUESTS_MAX = 32;
 
 /** A peer's segment. A purge on the peer changes its size and checksums. */
 export interface OfferedSegment extends SegmentSpan {
@@ -65,9 +68,25 @@ export async function fetchSegment(
 
 async function download(offered: OfferedSegment, path: string, transfer: Transfer): Promise<void> {
   const { files, source, clock, signal } = transfer;
+  const window = new PipelineWindow(1, REQUESTS_MAX);
+  const request = (offset: number): Promise<Uint8Array> => {
+    const startMs = clock.monotonicMs();
+    const response = source.read(offered, offset);
+    // A failure is thrown when its chunk is the next one.
+    response.then(
+      () => window.onResponse(clock.monotonicMs() - startMs),
+      () => undefined,
+    );
+    return response;
+  };
   await withFile(files.fs, path, OVERWRITE, async (file) => {
+    const pending: Promise<Uint8Array>[] = [];
     for (let offset = 0; offset < offered.bytes; ) {
-      const chunk = await raceAbort(source.read(offered, offset), signal);
+      const count = Math.min(window.size, Math.ceil((offered.bytes - offset) / CHUNK_BYTES));
+      while (pending.length < count) pending.push(request(offset + pending.length * CHUNK_BYTES));
+      const chunk = await raceAbort(pending.shift()!, signal);
+      // The peer decides the size of a chunk, and the later requests have assumed another one.
+      if (chunk.length !== CHUNK_BYTES) pending.length = 0;
       if (chunk.length === 0) throw new Error(`the segment is truncated at ${offset} bytes`);
       await writeFully(file, chunk, offset);
       await file.datasync();

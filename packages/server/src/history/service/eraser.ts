@@ -55,7 +55,17 @@ export class Eraser {
     const { state } = opened;
     const isApplied = (): boolean =>
       core.driver.basicStatus().applied >= index && !core.driver.isInstalling;
-    await this.#waitUntil(isApplied, PROGRESS_TIMEOUT_MS, "it has not caught up with the cluster");
+    const getProgress = (): number => state.applied.index + (core.snapshots.progress?.bytes ?? 0);
+    // The timeout restarts with each step that a lagging member makes.
+    while (!isApplied()) {
+      const before = getProgress();
+      const hasAdvanced = (): boolean => isApplied() || getProgress() !== before;
+      await this.#waitUntil(
+        hasAdvanced,
+        PROGRESS_TIMEOUT_MS,
+        "it has not caught up with the cluster",
+      );
+    }
     await this.#withTimeout(
       state.store.compacted,
       PROGRESS_TIMEOUT_MS,

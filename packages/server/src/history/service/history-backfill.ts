@@ -16,8 +16,10 @@ import type {
   SegmentChunkRequest,
   Transport,
 } from "../../member/interfaces.ts";
+import { electionTimeoutMs, type MemberSettings } from "../../member/member-options.ts";
 
 export interface HistoryBackfillOptions {
+  readonly settings: MemberSettings;
   readonly state: StateMachine;
   readonly transport: Pick<Transport, "activeSince" | "peer">;
   readonly log: Log;
@@ -26,11 +28,7 @@ export interface HistoryBackfillOptions {
 /** The backoff between rounds doubles while peers have nothing to offer, which is the usual case. */
 const BACKOFF_MS_MIN = 500;
 const BACKOFF_MS_MAX = 60_000;
-/**
- * How long to wait for this member to catch up with the requester. Under load, a follower typically lags by a few
- * entries for about this long.
- */
-const LAG_MS = 200;
+const LAG_POLL_MS = 100;
 
 export class HistoryBackfill {
   readonly #options: HistoryBackfillOptions;
@@ -67,8 +65,15 @@ export class HistoryBackfill {
 
   /** See `PeerRequests.historySegments`. */
   async offer(index: number): Promise<OfferedSegment[]> {
-    const { state } = this.#options;
-    if (state.applied.index < index) await sleep(state.clock, LAG_MS);
+    const { state, settings } = this.#options;
+    // Under load, this member may apply an entry some round trips later than the requester.
+    for (
+      let ms = 0;
+      state.applied.index < index && ms < electionTimeoutMs(settings);
+      ms += LAG_POLL_MS
+    ) {
+      await sleep(state.clock, LAG_POLL_MS);
+    }
     return (await this.#historyAt(index)?.listOffered()) ?? [];
   }
 

@@ -24,12 +24,13 @@ export function joinFeature({ joinConfig, auditMembership }: JoinDeps): Feature<
   return {
     attach(host) {
       const { env } = host.deps;
-      const { driver, transport } = host.core;
+      const { driver, transport, catchUps } = host.core;
       const { identity } = host.opened;
       const joining = new JoiningMembers({
         ...host,
         ...env,
         driver,
+        catchUps,
         audit,
         isConnected: (id) => id === identity.memberId || transport.activeSince(id) !== undefined,
         timeoutMs: host.settings.flags["join-timeout"],

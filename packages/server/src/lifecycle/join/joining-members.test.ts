@@ -20,6 +20,8 @@ function fixture(name: string) {
   const stub = {
     isConnected: true,
     lag: 10_000,
+    isGaining: false,
+    keepsUp: false,
     rejection: undefined as EtcdError | undefined,
     leaderMs: clock.monotonicMs(),
   };
@@ -39,6 +41,7 @@ function fixture(name: string) {
   const learners = new JoiningMembers({
     state: { cluster: { members: () => [...members.values()] }, invitations },
     driver,
+    catchUps: { isGaining: () => stub.isGaining, keepsUp: () => stub.keepsUp },
     membership: { promoteAsLeader: change("promote"), memberRemove: change("remove") },
     isConnected: () => stub.isConnected,
     audit: () => () => {},
@@ -72,6 +75,18 @@ test("an invited learner that never starts is removed after the timeout", async 
   clock.advance(1);
   await learners.check();
   assert.deepEqual(actions, ["remove 1"]);
+});
+
+test("a learner is not removed while it gains, and is promoted with many entries in flight", async () => {
+  const { clock, done: actions, known: stub, learners } = fixture("m2");
+  await learners.check();
+  stub.isGaining = true;
+  clock.advance(2 * HOUR_MS);
+  await learners.check();
+  assert.deepEqual(actions, []);
+  stub.keepsUp = true;
+  await learners.check();
+  assert.deepEqual(actions, ["promote 1"]);
 });
 
 test("neither a wall clock jump nor a leader change removes a learner", async () => {

@@ -13,11 +13,13 @@ import type { Invitation } from "../../state/invitations.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import type { RaftDriver } from "../../member/log/raft-driver.ts";
 import type { MembershipService } from "../../member/services/membership-service.ts";
+import type { CatchUpTracker } from "../../member/snapshots/catch-up-tracker.ts";
 import { markerId } from "./invitation-status.ts";
 
 /**
  * The maximum lag for promotion, in entries. The new voter may be needed for quorum immediately, which would block
- * writes until it catches up. It can replicate this many entries within milliseconds.
+ * writes until it catches up. It can replicate this many entries within milliseconds. A distant learner always has
+ * more in flight under load, so it also qualifies by `CatchUpTracker.keepsUp`.
  */
 const LAG_MAX = 500;
 /** A learner that has been disconnected for this long loses its place to a member that wants to join. */
@@ -34,11 +36,12 @@ const REMOVAL_MESSAGES: Readonly<Record<RemovalReason, string>> = {
 export interface JoiningMembersOptions {
   readonly state: Pick<StateMachine, "cluster" | "invitations">;
   readonly driver: Pick<RaftDriver, "isLeader" | "lagOf" | "leaderKnownMs">;
+  readonly catchUps: Pick<CatchUpTracker, "isGaining" | "keepsUp">;
   readonly membership: MembershipService;
   /** Also true for the local member. */
   readonly isConnected: (id: bigint) => boolean;
   readonly audit: MembershipAudit;
-  /** A learner that has not caught up within this time is removed. 0 disables all removals of learners. */
+  /** A learner that has not gained on the leader for this long is removed. 0 disables all removals of learners. */
   readonly timeoutMs: number;
   readonly clock: Clock;
   readonly log: Log;
@@ -55,8 +58,8 @@ export interface Addition {
 
 export class JoiningMembers {
   readonly #options: JoiningMembersOptions;
-  /** When this member first saw each learner, and last saw it connected. Monotonic, because wall time can jump. */
-  readonly #times = new Map<bigint, { readonly seenMs: number; connectedMs: number }>();
+  /** When each learner appeared or last gained, and was last connected. Monotonic, because wall time can jump. */
+  readonly #times = new Map<bigint, { progressMs: number; connectedMs: number }>();
 
   constructor(options: JoiningMembersOptions) {
     this.#options = options;
@@ -106,7 +109,7 @@ export class JoiningMembers {
 
   /** Call periodically on every member, because any of them may receive a join. Only the leader changes anything. */
   async check(): Promise<void> {
-    const { state, driver, clock, isConnected } = this.#options;
+    const { state, driver, catchUps, clock, isConnected } = this.#options;
     const nowMs = clock.monotonicMs();
     const learners = state.cluster.members().filter(isPlainLearner);
     for (const id of this.#times.keys()) {
@@ -114,14 +117,16 @@ export class JoiningMembers {
     }
     for (const learner of learners.filter(({ id }) => this.findRecord(id) !== undefined)) {
       const { id, name } = learner;
-      const times = this.#times.get(id) ?? { seenMs: nowMs, connectedMs: nowMs };
+      const times = this.#times.get(id) ?? { progressMs: nowMs, connectedMs: nowMs };
       this.#times.set(id, times);
       if (isConnected(id)) times.connectedMs = nowMs;
       if (!driver.isLeader) continue;
+      if (catchUps.isGaining(id)) times.progressMs = nowMs;
+      const isCaughtUp = driver.lagOf(id) <= LAG_MAX || catchUps.keepsUp(id);
       // A member publishes its name once it has started. One that has stopped since would be a voter that is down.
-      if (name !== "" && isConnected(id) && driver.lagOf(id) <= LAG_MAX) {
+      if (name !== "" && isConnected(id) && isCaughtUp) {
         await this.#promote(learner);
-      } else if (this.#hasTimedOut(times.seenMs, nowMs))
+      } else if (this.#hasTimedOut(times.progressMs, nowMs))
         await this.#remove(learner, "join-timeout");
     }
   }
@@ -162,9 +167,9 @@ export class JoiningMembers {
   }
 
   /** A new leader does not know the learners' progress yet, so the timeout restarts on a leader change. */
-  #hasTimedOut(seenMs: number, nowMs: number): boolean {
+  #hasTimedOut(progressMs: number, nowMs: number): boolean {
     const { driver, timeoutMs } = this.#options;
-    const sinceMs = Math.max(seenMs, driver.leaderKnownMs ?? nowMs);
+    const sinceMs = Math.max(progressMs, driver.leaderKnownMs ?? nowMs);
     return timeoutMs > 0 && nowMs - sinceMs > timeoutMs;
   }
 

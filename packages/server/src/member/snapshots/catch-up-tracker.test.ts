@@ -44,20 +44,22 @@ async function startTransfer(world: SimWorld) {
 
 test("a follower needs one snapshot, although the log is compacted while it is sent", () =>
   SimWorld.run(async (world) => {
-    const { core, deliver } = await startTransfer(world);
+    const { follower, core, deliver } = await startTransfer(world);
+    const { memberId } = follower.member!.identity;
+    assert.equal(core.catchUps.keepsUp(memberId), false);
     const [{ snapshot, snapshots, entries }] = core.catchUps.details as [
       (typeof core.catchUps.details)[number],
     ];
     assert.deepEqual([snapshot?.sentBytes, snapshots, entries >= 40], [0, 1, true]);
     assert.equal(await deliver(), 1);
     await world.clock.sleep(1_000);
+    assert.equal(core.catchUps.keepsUp(memberId), true);
     assert.deepEqual([core.retainedLog.bytes, core.catchUps.details], [0, []]);
   }));
 
 test("a follower that makes no progress does not pin the log", () =>
   SimWorld.run(async (world) => {
-    const { follower, core, write, deliver } = await startTransfer(world);
-    assert.equal(core.catchUps.isGaining(follower.member!.identity.memberId), true);
+    const { core, write, deliver } = await startTransfer(world);
     await world.clock.sleep(61_000);
     await write(20);
     assert.deepEqual([core.retainedLog.bytes, core.catchUps.details[0]?.obstacle], [0, "stalled"]);

@@ -35,7 +35,9 @@ interface Follower {
   snapshotsBytes: number;
   /** When it last received something, or lacked nothing. */
   progressMs: number;
-  /** When it last had everything that was committed at an earlier moment, and the commit index at that time. */
+  /** It has everything that was committed at this time. */
+  currentAsOfMs: number;
+  /** The next commit index for it to reach, and when that was recorded. */
   level: { readonly atMs: number; readonly commit: number };
   transfer: Transfer | undefined;
 }
@@ -76,7 +78,14 @@ export class CatchUpTracker {
   isGaining(id: NodeId): boolean {
     const progress = this.#peers().find((peer) => peer.id === id);
     const catchUp = progress && this.#describe(progress);
-    return catchUp !== undefined && catchUp.obstacle === undefined;
+    return catchUp !== undefined && catchUp.obstacle === undefined && catchUp.bytesPerSecond > 0;
+  }
+
+  /** True if the follower lacks nothing that was committed an election timeout ago. */
+  keepsUp(id: NodeId): boolean {
+    const { env, electionTimeoutMs } = this.#options;
+    const asOfMs = this.#followers.get(id)?.currentAsOfMs ?? -Infinity;
+    return env.clock.monotonicMs() - asOfMs <= electionTimeoutMs;
   }
 
   /** Call when a snapshot starts. Returns the function to call with the size of each chunk that is sent. */
@@ -125,6 +134,7 @@ export class CatchUpTracker {
       follower.match = match;
       const isRecent = nowMs - follower.level.atMs < LAG_TIMEOUTS * this.#unitMs;
       if (match >= follower.level.commit) {
+        follower.currentAsOfMs = follower.level.atMs;
         follower.level = { atMs: nowMs, commit };
         if (isRecent || match >= commit) follower.transfer = undefined;
       } else if (!this.#options.isConnected(id) && this.#isStalled(id))
@@ -154,6 +164,7 @@ export class CatchUpTracker {
         match: 0,
         snapshotsBytes: 0,
         progressMs: level.atMs,
+        currentAsOfMs: -Infinity,
         level,
         transfer: undefined,
       };

@@ -26,6 +26,8 @@ export interface SnapshotTransferOptions {
   readonly stageStore: () => Promise<StagedStore>;
   /** Transfers leadership to another member, whose data may be intact. Returns false if there is none. */
   readonly delegateSnapshots: () => boolean;
+  /** An estimate of a snapshot's size, for the receiver's log. Default 0. */
+  readonly storeBytes?: () => number;
   readonly log: Log;
 }
 
@@ -41,7 +43,7 @@ export class SnapshotTransfer {
   readonly #options: SnapshotTransferOptions;
   /** A locally durable snapshot that Raft has not yet accepted or rejected. */
   #received: ReceivedSnapshot | undefined;
-  #isReceiving = false;
+  #progress: { bytes: number; readonly totalBytes: number } | undefined;
   #isClosed = false;
 
   constructor(options: SnapshotTransferOptions) {
@@ -57,9 +59,14 @@ export class SnapshotTransfer {
     await state.store.repairPages();
     const view = await state.freeze();
     const snapshot = { metadata: decodeApplied(view.applied), data: new Uint8Array(0) };
+    // Raft and older releases ignore the context of a snapshot.
+    const context = Buffer.from(String(this.#options.storeBytes?.() ?? 0));
     const chunks = encodeSnapshot(view, (version) => this.#onCorruptRecord(version, message.to));
     try {
-      await this.#options.transport.sendSnapshot({ ...message, snapshot }, counted(chunks, onSent));
+      await this.#options.transport.sendSnapshot(
+        { ...message, snapshot, context },
+        counted(chunks, onSent),
+      );
     } finally {
       // Finish any interrupted read, so that the view is not in use when it is closed.
       await chunks.return(undefined);
@@ -79,18 +86,21 @@ export class SnapshotTransfer {
   async receive(message: Message, source: SnapshotSource): Promise<void> {
     const metadata = message.snapshot?.metadata;
     if (metadata === undefined) throw new Error("message carries no snapshot");
-    if (this.#isReceiving) throw new Error("another snapshot is being received");
-    this.#isReceiving = true;
+    if (this.isReceiving) throw new Error("another snapshot is being received");
+    const progress = { bytes: 0, totalBytes: Number(Buffer.from(message.context).toString()) || 0 };
+    const count = (bytes: number): void => void (progress.bytes += bytes);
+    const input = typeof source === "function" ? source : counted(source, count);
+    this.#progress = progress;
     try {
       // By the next event-loop iteration, the previous snapshot is either being installed or was rejected and
       // can be discarded.
       await new Promise<void>((resolve) => this.#options.clock.defer(resolve));
       await this.#discardReceived();
-      const staged = await writeStagedStore(await this.#options.stageStore(), metadata, source);
+      const staged = await writeStagedStore(await this.#options.stageStore(), metadata, input);
       this.#received = { metadata, staged };
       if (this.#isClosed) await this.#discardReceived();
     } finally {
-      this.#isReceiving = false;
+      this.#progress = undefined;
     }
   }
 
@@ -103,7 +113,12 @@ export class SnapshotTransfer {
   }
 
   get isReceiving(): boolean {
-    return this.#isReceiving;
+    return this.#progress !== undefined;
+  }
+
+  /** The snapshot that is being received. `totalBytes` is the sender's estimate, or 0. */
+  get progress(): { readonly bytes: number; readonly totalBytes: number } | undefined {
+    return this.#progress;
   }
 
   /** Deletes a received snapshot that Raft rejected. Must not be called while one is being received or installed. */

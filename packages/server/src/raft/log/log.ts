@@ -22,6 +22,8 @@ export class RaftLog {
   committed: number;
   applying: number;
   applied: number;
+  /** The highest commit index in any append. It exceeds `committed` while this member lags, and is only reported. */
+  announcedCommit = 0;
   backlog: Backlog = NO_BACKLOG;
   readonly unstable: UnstableLog;
   readonly #storage: LogStorage;
@@ -89,6 +91,7 @@ export class RaftLog {
     entries: readonly Entry[],
     committed: number,
   ): number | undefined {
+    this.announcedCommit = Math.max(this.announcedCommit, committed);
     if (!this.matchTerm(prevIndex, prevTerm)) return undefined;
     const last = prevIndex + entries.length;
     const conflict = this.#findConflict(entries);

@@ -191,14 +191,16 @@ async function stage(live: LiveRestore, source: LiveSource, run: Run): Promise<n
   await steps.upload(upload, (bytes) =>
     show("uploading", formatTransfer(bytes, upload.totalBytes)),
   );
-  await steps.prepare(
-    (id) => nameOf(live, id),
-    (names) => show("preparing the members", `waiting for ${names.join(", ")}`),
-  );
-  if (path === undefined) return undefined;
-  const onProgress = (bytes: number, total: number): void =>
-    show("saving the previous state", formatTransfer(bytes, total));
-  return savePrevious(session, { path, signal, onProgress });
+  return steps.renewDuring(async () => {
+    await steps.prepare(
+      (id) => nameOf(live, id),
+      (names) => show("preparing the members", `waiting for ${names.join(", ")}`),
+    );
+    if (path === undefined) return undefined;
+    const onProgress = (bytes: number, total: number): void =>
+      show("saving the previous state", formatTransfer(bytes, total));
+    return savePrevious(session, { path, signal, onProgress });
+  });
 }
 
 async function stageAndCommit(

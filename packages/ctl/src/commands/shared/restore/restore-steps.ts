@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type CallOptions, type RetryLimits, retryTransient } from "@kvorum/client";
 import {
+  PipelineWindow,
   type RestoreCommit,
   type RestoreRequest,
   type RestoreResponse,
@@ -26,7 +27,9 @@ export type SendStep = (
 export const STEP_LIMIT_MS = 300_000;
 /** The user is waiting for the command to exit, and the members discard an abandoned restore anyway. */
 const ABORT_LIMIT_MS = 10_000;
-const CHUNKS_IN_FLIGHT = 4;
+const CHUNKS_IN_FLIGHT = { min: 4, max: 128 };
+/** The cluster aborts a prepared restore after an hour without a step. */
+const RENEW_MS = 10 * 60_000;
 const POLL_MS = 100;
 /** A member that cannot report its free space notices a low disk only once a second, with as little as 16 MiB left. */
 const UNMEASURED_BYTES_PER_MS = (4 * 1024 * 1024) / 1000;
@@ -71,18 +74,29 @@ export class RestoreSteps {
     const { chunkBytes, space } = await this.#step({ begin: { totalBytes, chunkBytes: 0 } });
     const isPaced = space === undefined || space.unmeasuredMemberIds.length > 0;
     const inFlight: Promise<void>[] = [];
+    const window = new PipelineWindow(CHUNKS_IN_FLIGHT.min, CHUNKS_IN_FLIGHT.max);
     let [number, sentBytes] = [0, 0];
     for await (const data of rechunk(chunks, chunkBytes)) {
-      const sending = this.#step({ chunk: { number: number++, data } }).then(() =>
-        onProgress((sentBytes += data.length)),
-      );
+      const startMs = performance.now();
+      const sending = this.#step({ chunk: { number: number++, data } }).then(() => {
+        window.onResponse(performance.now() - startMs);
+        onProgress((sentBytes += data.length));
+      });
       // A failure is thrown when its chunk is the oldest, unless an earlier one has ended the upload.
       sending.catch(() => undefined);
       inFlight.push(sending);
-      if (inFlight.length >= CHUNKS_IN_FLIGHT) await inFlight.shift();
+      while (inFlight.length >= window.size) await inFlight.shift();
       if (isPaced) await sleep(data.length / UNMEASURED_BYTES_PER_MS);
     }
     await Promise.all(inFlight);
+  }
+
+  /** Keeps the cluster from discarding the uploaded restore as abandoned, however long `work` takes. */
+  async renewDuring<T>(work: () => Promise<T>): Promise<T> {
+    // The next step reports a failure.
+    const renew = (): void => void this.#step({ prepare: true }).catch(() => undefined);
+    const timer = setInterval(renew, RENEW_MS);
+    return work().finally(() => clearInterval(timer));
   }
 
   /**
