@@ -596,6 +596,19 @@ describe("lease keep-alive", () => {
     assert.equal(streams, 2);
   });
 
+  test("a slow response is awaited without a second request, whose response would be misattributed", async (t) => {
+    let requests = 0;
+    const server = new ScriptedServer().bidi(rpc.Lease.leaseKeepAlive, (stream) => {
+      stream.on("data", ({ ID }: rpc.LeaseKeepAliveRequest) => {
+        requests++;
+        setTimeout(() => stream.write(rpc.LeaseKeepAliveResponse.create({ ID, TTL: 600 })), 1500);
+      });
+    });
+    const client = connect(t, { endpoints: [(await start(t, server)).endpoint] });
+    await client.lease.keepAlive(3n, { firstResponseTimeoutMs: 600_000 }).next();
+    assert.equal(requests, 1);
+  });
+
   test("a lease without keep-alive responses is lost after its TTL", async (t) => {
     const client = await startLeaseServer(t, 1);
     const responses = client.lease.keepAlive(3n);

@@ -1,9 +1,9 @@
 /**
  * Keeps any number of leases alive over one stream, which is reopened when it breaks.
  *
- * Each lease is renewed after a third of its TTL. The request is resent every second until a response arrives. If none
- * arrives within another third of the TTL, the member is assumed to be stalled or partitioned, and the stream is
- * reopened on another member. A lease is lost when the server reports a TTL of 0, or when a full TTL has elapsed since
+ * Each lease is renewed after a third of its TTL. It has one request in flight, so a response is never taken for that of a
+ * later request. If none arrives within another third of the TTL, or 1.5 times the last latency if that is longer, the
+ * member is assumed to be stalled or partitioned, and the stream is reopened on another member. A lease is lost when the server reports a TTL of 0, or when a full TTL has elapsed since
  * the last acknowledged request was sent.
  */
 import type { ClientDuplexStream } from "@grpc/grpc-js";
@@ -18,7 +18,6 @@ import type { CallScope } from "../transport/call-scope.ts";
 import type { Invoker } from "../transport/invoker.ts";
 
 const TICK_MS = 250;
-const RESEND_MS = 1000;
 const REOPEN_MS = 500;
 /** The timeout for the first response, while the TTL is unknown. */
 const FIRST_RESPONSE_TIMEOUT_MS = 10_000;
@@ -39,8 +38,10 @@ interface LeaseState {
   ttlMs: number;
   graceMs: number;
   nextSendAt: number;
-  /** The send time of the oldest unacknowledged request, or of the latest request if all are acknowledged. */
+  /** The send time of the latest request. */
   sentAt: number;
+  /** How long the last response took. */
+  latencyMs: number;
   isAcked: boolean;
   expiresAt: number;
   readonly queues: Set<ResponseQueue<LeaseKeepAliveResponse>>;
@@ -112,6 +113,7 @@ export class KeepAliveLoop {
         graceMs,
         nextSendAt: now,
         sentAt: now,
+        latencyMs: 0,
         isAcked: true,
         expiresAt: now + firstResponseTimeoutMs,
         queues: new Set(),
@@ -205,6 +207,7 @@ export class KeepAliveLoop {
     lease.ttlMs = ttlMs;
     lease.nextSendAt = lease.sentAt + ttlMs / 3;
     lease.expiresAt = lease.sentAt + ttlMs;
+    lease.latencyMs = performance.now() - lease.sentAt;
     lease.isAcked = true;
     for (const queue of lease.queues) {
       queue.push(response);
@@ -225,7 +228,8 @@ export class KeepAliveLoop {
 
   #cancelIfUnresponsive(now: number): void {
     const isUnresponsive = [...this.#leases.values()].some(
-      (lease) => !lease.isAcked && now - lease.sentAt > lease.ttlMs / 3,
+      (lease) =>
+        !lease.isAcked && now - lease.sentAt > Math.max(lease.ttlMs / 3, 1.5 * lease.latencyMs),
     );
     if (isUnresponsive) {
       this.#stream?.cancel();
@@ -246,10 +250,9 @@ export class KeepAliveLoop {
     if (stream === undefined) return;
     for (const [ID, lease] of this.#leases) {
       if (stream.writableNeedDrain) return;
-      if (now >= lease.nextSendAt) {
-        lease.sentAt = lease.isAcked ? now : lease.sentAt;
+      if (lease.isAcked && now >= lease.nextSendAt) {
+        lease.sentAt = now;
         lease.isAcked = false;
-        lease.nextSendAt = now + RESEND_MS;
         stream.write(LeaseKeepAliveRequest.create({ ID }));
       }
     }

@@ -16,10 +16,14 @@ import { type GrpcJs, loadGrpcJs } from "./grpc-js.ts";
 import type { TransportOptions } from "./options.ts";
 
 const ATTEMPT_DELAY_MS = 200;
+/** How long another endpoint may take to connect before an avoided one is used. TLS takes three round trips. */
+const ALTERNATIVE_CONNECT_MS = 2000;
 /** Extra time after a call's timeout for diagnosing why there is no connection. */
 const DIAGNOSIS_TIMEOUT_MS = 200;
 /** The diagnosis timeout with `failFast`, where a user is waiting for the reason. */
 const FAIL_FAST_DIAGNOSIS_TIMEOUT_MS = 1000;
+
+type PickReady = (candidates: readonly Connection[]) => Connection | undefined;
 
 export class ConnectionPool {
   readonly #options: TransportOptions;
@@ -53,10 +57,12 @@ export class ConnectionPool {
     const grpc = await this.grpc();
     if (this.#isClosed) throw EtcdError.from(EtcdErrors.contextCanceled);
     const now = performance.now();
+    const { dialTimeoutMs = Infinity } = this.#options;
     const names = endpoint === undefined ? this.#balancer.order(now) : [endpoint];
     const connections = names.map((name) => this.#getConnection(grpc, name));
-    const ready =
-      this.#pickReady(connections, now) ?? (await this.#waitForReady(connections, scope));
+    const patienceMs = Math.min(ALTERNATIVE_CONNECT_MS, scope.remainingMs / 2, dialTimeoutMs / 2);
+    const pick: PickReady = (candidates) => this.#pickReady(candidates, patienceMs);
+    const ready = pick(connections) ?? (await this.#waitForReady(connections, scope, pick));
     if (endpoint === undefined) this.#balancer.markUsed(ready.endpoint.text);
     return ready;
   }
@@ -107,23 +113,29 @@ export class ConnectionPool {
 
   /**
    * Returns the first ready connection and starts connecting the ones before it. Returns an avoided connection
-   * only if there is no alternative.
+   * only if no alternative has connected within `patienceMs`.
    */
-  #pickReady(connections: readonly Connection[], now: number): Connection | undefined {
+  #pickReady(connections: readonly Connection[], patienceMs: number): Connection | undefined {
     const isAvoided = ({ endpoint }: Connection): boolean =>
-      this.#balancer.isAvoided(endpoint.text, now);
+      this.#balancer.isAvoided(endpoint.text, performance.now());
     const ready = connections.find((connection) => connection.isReady);
     if (ready === undefined) return undefined;
     const preferred = connections.slice(0, connections.indexOf(ready));
     for (const connection of preferred) {
       connection.connect();
     }
-    const hasAlternative = preferred.some((other) => !isAvoided(other) && !other.hasFailed);
+    const hasAlternative = preferred.some(
+      (other) => !isAvoided(other) && !other.hasFailed && other.connectingMs < patienceMs,
+    );
     return isAvoided(ready) && hasAlternative ? undefined : ready;
   }
 
-  async #waitForReady(connections: readonly Connection[], scope: CallScope): Promise<Connection> {
-    const winner = await waitForFirstReady(connections, scope, this.#options);
+  async #waitForReady(
+    connections: readonly Connection[],
+    scope: CallScope,
+    pick: PickReady,
+  ): Promise<Connection> {
+    const winner = await waitForFirstReady(connections, scope, pick, this.#options);
     if (winner !== undefined) return winner;
     if (scope.isAborted || this.#isClosed) throw EtcdError.from(EtcdErrors.contextCanceled);
     const timeoutMs =
@@ -163,6 +175,7 @@ async function diagnoseAllFailed(
 function waitForFirstReady(
   connections: readonly Connection[],
   scope: CallScope,
+  pick: PickReady,
   { dialTimeoutMs = Infinity, failFast = false, onWait }: TransportOptions,
 ): Promise<Connection | undefined> {
   return new Promise((resolve) => {
@@ -182,7 +195,7 @@ function waitForFirstReady(
     };
     const check = (): void => {
       connect();
-      const ready = connections.slice(0, tried).find((connection) => connection.isReady);
+      const ready = pick(connections.slice(0, tried));
       if (ready !== undefined) {
         finish(ready);
       } else if (failFast) {

@@ -41,6 +41,7 @@ export class Connection {
   readonly #listeners = new Set<() => void>();
   #failure: Promise<EndpointFailure | undefined> | undefined;
   #failureAt = 0;
+  #connectingSince: number | undefined;
   #loggedFailure = "";
   #isClosed = false;
 
@@ -65,7 +66,13 @@ export class Connection {
     return this.#state() === this.#grpc.connectivityState.TRANSIENT_FAILURE;
   }
 
+  /** The time since the first call of `connect` after the connection was last ready. */
+  get connectingMs(): number {
+    return this.#connectingSince === undefined ? 0 : performance.now() - this.#connectingSince;
+  }
+
   connect(): void {
+    if (!this.isReady) this.#connectingSince ??= performance.now();
     if (!this.#isClosed) this.#client.getChannel().getConnectivityState(true);
   }
 
@@ -150,7 +157,9 @@ export class Connection {
       timer = setTimeout(resolve, timeoutMs, toFailure(this.endpoint, NO_RESPONSE));
     });
     try {
-      return await Promise.race([this.#failure, timeout]);
+      const failure = await Promise.race([this.#failure, timeout]);
+      // The channel has a head start, so it may connect to a distant endpoint before the probe does.
+      return this.isReady ? undefined : failure;
     } finally {
       clearTimeout(timer);
     }
@@ -180,6 +189,7 @@ export class Connection {
 
   #watchState(): void {
     this.#client.getChannel().watchConnectivityState(this.#state(), Infinity, () => {
+      if (this.isReady) this.#connectingSince = undefined;
       for (const listener of this.#listeners) {
         listener();
       }

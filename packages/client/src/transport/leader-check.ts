@@ -1,18 +1,22 @@
 import {
   Cluster,
   EtcdError,
+  EtcdErrors,
+  GrpcCode,
   Maintenance,
   type Member,
   type MethodDefinition,
   type StatusResponse,
 } from "@kvorum/proto";
-import { NoLeaderError } from "../diagnostics/errors.ts";
+import { NoLeaderError, UnreachableError } from "../diagnostics/errors.ts";
 import type { CallOptions, TransportOptions } from "./options.ts";
 import { suggestsNoLeader } from "./retry.ts";
 
 /** A response slower than this triggers a check for a missing leader. */
 const SLOW_RESPONSE_MS = 1500;
 const STATUS_TIMEOUT_MS = 500;
+/** The timeout once a member has accepted a connection, so that a distant member is not reported as down. */
+const CONNECTED_TIMEOUT_MS = 1500;
 
 export type Invoke = <Request, Response>(
   method: MethodDefinition<Request, Response>,
@@ -78,8 +82,15 @@ export class LeaderCheck {
 
 /** Resolves to undefined if the member does not respond. */
 function fetchStatus(endpoint: string, invoke: Invoke): Promise<StatusResponse | undefined> {
-  const status = invoke(Maintenance.status, {}, { endpoint, timeoutMs: STATUS_TIMEOUT_MS });
-  return status.catch(() => undefined);
+  const request = (timeoutMs: number) => invoke(Maintenance.status, {}, { endpoint, timeoutMs });
+  return request(STATUS_TIMEOUT_MS)
+    .catch((error: unknown) => (isSlow(error) ? request(CONNECTED_TIMEOUT_MS) : undefined))
+    .catch(() => undefined);
+}
+
+function isSlow(error: unknown): boolean {
+  if (!(error instanceof EtcdError) || error.cause instanceof UnreachableError) return false;
+  return error.code === GrpcCode.DeadlineExceeded || error.is(EtcdErrors.contextDeadlineExceeded);
 }
 
 async function fetchStatuses(
@@ -96,7 +107,11 @@ async function fetchVoters(
   invoke: Invoke,
 ): Promise<readonly Member[]> {
   const lists = endpoints.map((endpoint) =>
-    invoke(Cluster.memberList, { linearizable: false }, { endpoint, timeoutMs: STATUS_TIMEOUT_MS }),
+    invoke(
+      Cluster.memberList,
+      { linearizable: false },
+      { endpoint, timeoutMs: CONNECTED_TIMEOUT_MS },
+    ),
   );
   const { members } = await Promise.any(lists);
   return members.filter(({ isLearner }) => !isLearner);
