@@ -189,11 +189,12 @@ export interface Rescue {
 
 /**
  * Reads the data directories of stopped members without modifying them. Rejects like `findSurvivors`.
- * `certificate` is presented to members that might still be running.
+ * `certificate` is presented to members that might still be running, which may be silent for `probeTimeoutMs`.
  */
 export async function openRescue(
   locations: readonly DataLocation[],
   certificate: { readonly cert?: Buffer | undefined; readonly key?: Buffer | undefined } = {},
+  probeTimeoutMs?: number,
 ): Promise<Rescue> {
   const { createRescueProbe } = await import(
     "../lifecycle/rescue/offline/require-members-stopped.ts"
@@ -201,7 +202,7 @@ export async function openRescue(
   const { findSurvivors } = await import("../lifecycle/rescue/offline/find-survivors.ts");
   const { rescueNewest } = await import("../lifecycle/rescue/offline/rescue.ts");
   const deps = await createDeps("error");
-  const probe = await createRescueProbe(deps.env.fs, locations, certificate);
+  const probe = await createRescueProbe(deps.env.fs, locations, certificate, probeTimeoutMs);
   const recoverable = addDeprecatedFields(await findSurvivors(deps, locations, probe));
   let archived: ArchivedWrites | undefined;
   const compareArchive: Rescue["compareArchive"] = async (url, options) => {

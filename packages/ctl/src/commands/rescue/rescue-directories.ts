@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { ArchiveComparison, RecoverableData, Rescue, Survivor } from "@kvorum/server/offline";
+import { MILLISECOND } from "@kvorum/proto/go";
 import type { CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
@@ -150,6 +151,25 @@ async function readCertificate({ path, flags, io }: CommandContext): ReturnType<
   }
 }
 
+/** Warns about the members that have neither responded nor refused the connection. */
+async function openRescue(
+  context: CommandContext,
+  paths: readonly { readonly dataDir: string; readonly walDir: string }[],
+): Promise<Rescue> {
+  const tls = await readCertificate(context);
+  const timeoutMs = Math.max(1, context.flags.number("dial-timeout") / MILLISECOND);
+  const rescue: Rescue = await withOffline((offline) => offline.openRescue(paths, tls, timeoutMs));
+  const { silent } = rescue.recoverable;
+  if (silent.length > 0) {
+    const names = sanitize(silent.map(displayName).sort().join(", "));
+    context.io.err(
+      `Warning: no response from ${names} within --dial-timeout (${timeoutMs / 1000}s); ` +
+        "a timeout does not show that a member has stopped, so verify that it has\n",
+    );
+  }
+  return rescue;
+}
+
 export interface RescuePaths {
   readonly directories: readonly string[];
   /** The WAL directory, if a single data directory is given. If empty, the WAL is inside the data directory. */
@@ -166,8 +186,7 @@ export async function rescueDirectories(
     dataDir,
     walDir: walDir || `${dataDir}/member/wal`,
   }));
-  const tls = await readCertificate(context);
-  const rescue: Rescue = await withOffline((offline) => offline.openRescue(paths, tls));
+  const rescue = await openRescue(context, paths);
   const { recoverable, execute } = rescue;
   const archive = await compareStopped(context, rescue);
   const recoveredWrites = archive.state === "recoverable" ? (archive.missingWrites ?? 0) : 0;

@@ -117,6 +117,8 @@ function isSameCluster(a: Survivor, b: Survivor): boolean {
 export interface RecoverableData extends SurvivorRanking {
   /** Corrupt directories that no member can start from. They are left untouched. */
   readonly damaged: readonly CorruptDirectory[];
+  /** The members whose probe timed out, so that they may still be running. */
+  readonly silent: readonly Member[];
 }
 
 /**
@@ -141,6 +143,6 @@ export async function findSurvivors(
     throw new ValueError(`no member can start from ${reasons.join(", or from ")}`);
   }
   const ranking = rankSurvivors([first, ...others]);
-  await requireMembersStopped(ranking.survivors, probe);
-  return { ...ranking, damaged: corrupt };
+  const silent = await requireMembersStopped(ranking.survivors, probe);
+  return { ...ranking, damaged: corrupt, silent };
 }

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
 import { test } from "node:test";
 import { startPeer } from "../../../peer/testing/peer-fixture.ts";
 import { TestCa } from "../../../tls/testing/test-ca.ts";
@@ -11,6 +13,14 @@ test("a probe detects a member that requires a certificate, and gets its cluster
   assert.equal(await createPeerProbe(() => ({}))(peer.url), "unknown");
   const result = await createPeerProbe(() => ({ cert, key }))(peer.url);
   assert.equal(typeof result === "object" && typeof result.clusterId, "bigint");
+});
+
+test("a probe that times out does not report a stopped member", async (t) => {
+  const server = createServer((socket) => socket.resume());
+  t.after(() => server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const { port } = server.address() as AddressInfo;
+  assert.equal(await createPeerProbe(() => ({}), 20)(`http://127.0.0.1:${port}`), "silent");
 });
 
 test("a closed port or a plaintext server at a TLS URL is not a member", async () => {

@@ -9,6 +9,7 @@ import { isSecureUrl, parseUrl } from "../../../lib/member-url.ts";
 import { ValueError } from "../../../lib/value-error.ts";
 import type { Member } from "../../../membership/member.ts";
 import { Dialer, type SecureOptions } from "../../../peer/dialer.ts";
+import { NoResponseError } from "../../../peer/peer-client.ts";
 import { queryRemoteCluster } from "../../../peer/remote-cluster.ts";
 import { readAutoJoinRecord } from "../auto-join-record.ts";
 import type { DataLocation } from "./opened-directory.ts";
@@ -16,35 +17,40 @@ import type { Survivor } from "./survivor.ts";
 
 /**
  * The result of probing a peer URL. Undefined if no member is listening. `unknown` means a TLS server that
- * requires a client certificate.
+ * requires a client certificate. `silent` means a timeout: the host may be down, hanging, distant or partitioned.
  */
-export type ProbeResult = { readonly clusterId: bigint } | "unknown" | undefined;
+export type ProbeResult = { readonly clusterId: bigint } | "unknown" | "silent" | undefined;
 
 export type ProbePeer = (url: string) => Promise<ProbeResult>;
 
-/** Rejects with `ValueError` if any member known to the surviving members is still running. */
+/**
+ * Rejects with `ValueError` if any member known to the surviving members is still running. Resolves to the members whose
+ * probe timed out, which the operator must verify to be down.
+ */
 export async function requireMembersStopped(
   survivors: readonly Survivor[],
   probe: ProbePeer,
-): Promise<void> {
+): Promise<readonly Member[]> {
   const members = new Map(
     survivors.flatMap((survivor) => survivor.members.map((member) => [member.id, member])),
   );
   const clusterId = survivors[0]?.clusterId;
+  const silent = new Set<Member>();
   const results = await Promise.all(
     [...members.values()].map(async (member) => {
       const urls = await Promise.all(
         member.peerURLs.map(async (url) => ({ url, result: await probe(url) })),
       );
+      if (urls.some(({ result }) => result === "silent")) silent.add(member);
       const mayBeOurs = ({ result }: { result: ProbeResult }): boolean =>
-        result === "unknown" || result?.clusterId === clusterId;
+        result === "unknown" || (typeof result === "object" && result.clusterId === clusterId);
       const match = urls.find(mayBeOurs);
       return match === undefined ? [] : [{ member, ...match }];
     }),
   );
   const running = results.flat();
   const [first] = running;
-  if (first === undefined) return;
+  if (first === undefined) return [...members.values()].filter((member) => silent.has(member));
   const unidentified = running.find(({ result }) => result === "unknown");
   if (unidentified !== undefined) throw new ValueError(unidentifiedPeerMessage(unidentified));
   const names = running.map(({ member, url }) => `${member.name || "a member"} at ${url}`);
@@ -64,18 +70,23 @@ function unidentifiedPeerMessage({ member, url }: { member: Member; url: string 
   );
 }
 
-const PROBE_TIMEOUT_MS = 1_000;
+/** The default for each step of a probe. It outlasts one retransmission of a SYN between continents. */
+const PROBE_TIMEOUT_MS = 2_000;
 
 /**
  * Skips server verification, because nothing secret is sent and a false response can only prevent a recovery.
  * Members that use TLS may require a client certificate.
  */
-export function createPeerProbe(secureOptions: SecureOptions): ProbePeer {
+export function createPeerProbe(
+  secureOptions: SecureOptions,
+  timeoutMs: number = PROBE_TIMEOUT_MS,
+): ProbePeer {
   const dialer = new Dialer(() => ({ ...secureOptions(), rejectUnauthorized: false }));
   return async (url) => {
     try {
-      return await queryRemoteCluster(dialer, url, PROBE_TIMEOUT_MS);
+      return await queryRemoteCluster(dialer, url, timeoutMs);
     } catch (error) {
+      if (error instanceof NoResponseError) return "silent";
       return isSecureUrl(parseUrl(url)) && isAbortedByServer(error) ? "unknown" : undefined;
     }
   };
@@ -91,10 +102,11 @@ export async function createRescueProbe(
   fs: FileSystem,
   locations: readonly DataLocation[],
   { cert, key }: KeyPair,
+  timeoutMs?: number,
 ): Promise<ProbePeer> {
   const recorded = await Promise.all(locations.map(({ dataDir }) => readKeyPair(fs, dataDir)));
   const probes = [{ cert, key }, ...recorded.flatMap((pair) => pair ?? [])].map((pair) =>
-    createPeerProbe(() => pair),
+    createPeerProbe(() => pair, timeoutMs),
   );
   return async (url) => {
     for (const probe of probes) {
