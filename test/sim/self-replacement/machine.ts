@@ -258,6 +258,7 @@ export class Machine {
       restores: false,
       enablesAuth: false,
       isOpen: true,
+      electionTimeoutMs: 1000,
       dataDir: "/data",
       walDir: this.#world.settings.walDirectory,
     };

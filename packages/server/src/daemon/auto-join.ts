@@ -46,7 +46,13 @@ export function createAutoJoin(context: AutoJoinContext): AutoJoin {
   };
   const settings = getSettings(config);
   const local = new InheritedSettings(config, input, env);
-  return new AutoJoin({ ...context, settings, peers: connectToPeers(dialer), initialData, local });
+  return new AutoJoin({
+    ...context,
+    settings,
+    peers: connectToPeers(dialer, config.flags["election-timeout"]),
+    initialData,
+    local,
+  });
 }
 
 /** Returns the input of `chooseAutoJoinStep`. Changes nothing, needs no listener, and never rejects. */
@@ -57,7 +63,7 @@ export async function observeAutoJoin(
 ): Promise<AutoJoinObservation> {
   const settings = getSettings(config);
   const [peers, initialData] = await Promise.all([
-    probeListed({ settings, peers: connectToPeers(dialer) }),
+    probeListed({ settings, peers: connectToPeers(dialer, config.flags["election-timeout"]) }),
     observeInitialData(config, env),
   ]);
   return { settings, peers, ...initialData };
@@ -68,6 +74,7 @@ function getSettings(config: Config): AutoJoinSettings {
   const isReadReplica = flags["read-replica"];
   return {
     name,
+    electionTimeoutMs: flags["election-timeout"],
     token: flags["initial-cluster-token"],
     peerUrls: flags["initial-advertise-peer-urls"].map(({ text }) => text),
     listed: parseInitialCluster(flags["initial-cluster"]),

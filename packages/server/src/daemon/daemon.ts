@@ -316,7 +316,8 @@ export class Daemon {
       tokenSigner,
       bootstrap: {
         ...bootstrapOptions(config, env),
-        fetchMembership: (...call) => fetchRemoteCluster(this.#dialer, ...call),
+        fetchMembership: (url, marginMs) =>
+          fetchRemoteCluster(this.#dialer, url, marginMs + config.flags["election-timeout"]),
         initialState,
       },
       connect: (identity, host) => this.#connect(identity, host, settings),
@@ -380,6 +381,7 @@ export class Daemon {
       identity: { ...member.identity, originId: () => host.originId },
       tls: this.#options.config.peerTls.trustedCaFile === "" ? undefined : peers,
       localAddress: this.#localAddress,
+      electionTimeoutMs: this.#options.config.flags["election-timeout"],
     };
     const cluster: PkiCluster = {
       localId: member.identity.memberId,

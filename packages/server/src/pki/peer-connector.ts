@@ -13,7 +13,8 @@ import { PATHS, STATUS_MISMATCH } from "../peer/protocol.ts";
 import type { TlsConfig } from "../tls/tls-config.ts";
 import type { PeerOperations, PkiCluster, PkiMember } from "./peer-protocol.ts";
 
-const TIMEOUT_MS = 3_000;
+/** The time for the peer's own work, in addition to an election timeout for the network. */
+const MARGIN_MS = 2_000;
 
 /** These requests hold nothing secret, and are all that a renewal needs. */
 const RENEWAL_OPERATIONS: ReadonlySet<keyof PeerOperations> = new Set([
@@ -35,6 +36,7 @@ export interface ConnectorOptions {
   /** Undefined without peer mTLS. */
   readonly tls: TlsConfig | undefined;
   readonly localAddress: string | undefined;
+  readonly electionTimeoutMs: number;
 }
 
 type CheckOutdated = (certificate: X509Certificate, host: string) => Error | undefined;
@@ -92,7 +94,7 @@ export function connectToPeer(
 async function callMember(
   member: PkiMember,
   { name, request }: { readonly name: keyof PeerOperations; readonly request: unknown },
-  { dialer, identity, tls, localAddress }: ConnectorOptions,
+  { dialer, identity, tls, localAddress, electionTimeoutMs }: ConnectorOptions,
 ): Promise<unknown> {
   const urls = member.peerURLs.filter((url) => isSecureUrl(parseUrl(url)));
   if (tls === undefined || urls.length === 0) {
@@ -102,7 +104,7 @@ async function callMember(
     method: "POST",
     path: PATHS.certificates + name,
     body: Buffer.from(JSON.stringify(request)),
-    timeoutMs: TIMEOUT_MS,
+    timeoutMs: MARGIN_MS + electionTimeoutMs,
     to: member.id,
     identity,
   } as const;

@@ -33,14 +33,8 @@ import { checkArchive } from "./check-archive.ts";
 import { LagTracker } from "./lag-tracker.ts";
 import { FIXED_TIMING, reportTiming } from "./report-timing.ts";
 import { RetryingTask } from "./retrying-task.ts";
+import { takeoverTiming } from "./takeover-timing.ts";
 
-const PROPOSAL_WAIT_MS = 1_000;
-/** How late a report must be before another member takes over. */
-const TAKEOVER_MS = 2_000;
-/** A follower has more spare capacity than the leader, so it gets to claim first. */
-const LEADER_DELAY_MS = 500;
-/** A member whose location has failed its checks lets the others claim first. */
-const UNFIT_DELAY_MS = 2_000;
 /** A member that lacks entries waits this long for one that has them. */
 const GIVE_UP_MS = 8_000;
 /** After the archiver has failed for this long, the others try the archive themselves. */
@@ -404,8 +398,9 @@ export class BackupService {
     const isVoter = opened.state.cluster.member(opened.identity.memberId)?.isLearner === false;
     const isReady = this.#standby.unarchived?.isReady === true;
     if (!(isVoter || this.isShadow) || !isReady || this.#objection !== undefined) return;
-    const delayMs = core.driver.isLeader && !this.#isAlone ? LEADER_DELAY_MS : 0;
-    const unfitMs = this.#standby.checks?.hasFailed === true && !this.#isAlone ? UNFIT_DELAY_MS : 0;
+    const { leaderDelayMs, unfitDelayMs } = takeoverTiming(this.#options.settings);
+    const delayMs = core.driver.isLeader && !this.#isAlone ? leaderDelayMs : 0;
+    const unfitMs = this.#standby.checks?.hasFailed === true && !this.#isAlone ? unfitDelayMs : 0;
     const sinceMs = nowMs - delayMs - unfitMs - (isLacking ? GIVE_UP_MS : 0);
     const isVacant = record.archiverId === NONE || timeline === undefined;
     const isDue = isVacant ? sinceMs >= this.#since.report : this.#isReportLate(sinceMs);
@@ -447,7 +442,8 @@ export class BackupService {
   #isReportLate(nowMs: number): boolean {
     const { report, work } = this.#since;
     const { busyMs, idleMs } = reportTiming(this.#backup.progress.uploadIntervalMs);
-    return nowMs > Math.min(work + busyMs, report + idleMs) + TAKEOVER_MS;
+    const { takeoverMs } = takeoverTiming(this.#options.settings);
+    return nowMs > Math.min(work + busyMs, report + idleMs) + takeoverMs;
   }
 
   /** Ends continuous backup if the archiver has lost its location, or is gone and no other member takes over. */
@@ -490,8 +486,9 @@ export class BackupService {
       ({ index, isAccepted }) => (isAccepted ? index : undefined),
       () => undefined,
     );
+    const { proposalWaitMs } = takeoverTiming(this.#options.settings);
     // A proposal that was lost in a leader change would time out only after another member has taken over.
-    return Promise.race([submitted, sleep(deps.env.clock, PROPOSAL_WAIT_MS).then(() => undefined)]);
+    return Promise.race([submitted, sleep(deps.env.clock, proposalWaitMs).then(() => undefined)]);
   }
 }
 

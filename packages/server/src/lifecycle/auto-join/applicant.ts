@@ -32,8 +32,11 @@ import type {
   SettingsResponse,
 } from "./protocol.ts";
 
-/** A cluster that has this member dials it about every second, even if `--initial-cluster` omits all of that cluster. */
-const LISTEN_MS = 3_000;
+/**
+ * A cluster that has this member dials it about every second, even if `--initial-cluster` omits all of that cluster. An
+ * election timeout is added for the dial itself.
+ */
+const LISTEN_MS = 2_000;
 const CONTACT_TTL_MS = 30_000;
 const CONTACTS_MAX = 16;
 
@@ -89,7 +92,8 @@ export class Applicant {
     const observation = { settings, removedFrom, peers: first };
     let step = chooseAutoJoinStep(observation);
     if (step.kind === "bootstrap" || step.kind === "restore") {
-      const hasListened = env.clock.monotonicMs() - this.#startMs >= LISTEN_MS;
+      const listenedMs = env.clock.monotonicMs() - this.#startMs;
+      const hasListened = listenedMs >= LISTEN_MS + settings.electionTimeoutMs;
       if (!hasListened) return wait("checking that no cluster has this member");
       // Only the member that would bootstrap reads the archive, because requests to it may be slow or billed.
       step = chooseAutoJoinStep({ ...observation, ...(await initialData.observe()) });

@@ -15,6 +15,7 @@ const settings: AutoJoinSettings = {
   restores: false,
   enablesAuth: false,
   isOpen: true,
+  electionTimeoutMs: 1000,
   dataDir: "/data",
   walDir: "/data/member/wal",
 };

@@ -26,16 +26,18 @@ const PROBE_PATH = "/members/auto-join/probe";
 const ADMIT_PATH = "/members/auto-join/admit";
 const SETTINGS_PATH = "/members/auto-join/settings";
 const PATHS = [PROBE_PATH, SETTINGS_PATH, ADMIT_PATH];
-const PROBE_TIMEOUT_MS = 2_000;
+/** The margins are for the peer's own work, in addition to an election timeout for the network. */
+const PROBE_MARGIN_MS = 1_000;
 /** Covers a read, a probe of the applicant and two membership changes. */
-const ADMIT_TIMEOUT_MS = 30_000;
+const ADMIT_MARGIN_MS = 30_000;
 const URLS_MAX = 16;
 
-export function connectToPeers(dialer: Dialer): AutoJoinPeers {
-  const call = async <T>(url: string, path: string, timeoutMs: number, value: unknown) => {
+export function connectToPeers(dialer: Dialer, electionTimeoutMs: number): AutoJoinPeers {
+  const call = async <T>(url: string, path: string, marginMs: number, value: unknown) => {
+    const timeoutMs = marginMs + electionTimeoutMs;
     const body = Buffer.from(JSON.stringify(value));
     // `timeoutMs` alone applies only to an idle connection, not to a slow name lookup.
-    const signal = AbortSignal.timeout(timeoutMs + 1_000);
+    const signal = AbortSignal.timeout(timeoutMs + electionTimeoutMs);
     const reply = await callPeer(url, { dialer, method: "POST", path, timeoutMs, body, signal });
     if (reply.status === 404 && path === SETTINGS_PATH) return undefined as T;
     if (reply.status === 404) throw new Error(NO_AUTO_JOIN);
@@ -43,10 +45,10 @@ export function connectToPeers(dialer: Dialer): AutoJoinPeers {
     return JSON.parse(bodyOrThrow(reply).toString()) as T;
   };
   return {
-    probe: (url, request = {}) => call(url, PROBE_PATH, PROBE_TIMEOUT_MS, request),
+    probe: (url, request = {}) => call(url, PROBE_PATH, PROBE_MARGIN_MS, request),
     getSettings: (url, request) =>
-      call<SettingsResponse | undefined>(url, SETTINGS_PATH, ADMIT_TIMEOUT_MS, request),
-    admit: (url, request) => call(url, ADMIT_PATH, ADMIT_TIMEOUT_MS, request),
+      call<SettingsResponse | undefined>(url, SETTINGS_PATH, ADMIT_MARGIN_MS, request),
+    admit: (url, request) => call(url, ADMIT_PATH, ADMIT_MARGIN_MS, request),
   };
 }
 

@@ -144,6 +144,7 @@ export interface AutoJoinSettings {
   readonly enablesAuth: boolean;
   /** True if neither clients nor members need a certificate. If auth is also disabled, joining needs none either. */
   readonly isOpen: boolean;
+  readonly electionTimeoutMs: number;
   readonly dataDir: string;
   readonly walDir: string;
 }

@@ -1,7 +1,12 @@
 /** A member's part in a rescue: `--force-new-cluster`, and the fence that stops the side that a rescue left behind. */
 import type { BackupDeps } from "../../backup/archiver/backup-target.ts";
 import type { Feature, FeatureHost, RunningFeature } from "../../member/feature.ts";
-import type { Identity, MemberDeps, MemberSettings } from "../../member/member-options.ts";
+import {
+  electionTimeoutMs,
+  type Identity,
+  type MemberDeps,
+  type MemberSettings,
+} from "../../member/member-options.ts";
 import type { RescueReply, RescueReport } from "../../membership/rescue.ts";
 import { NONE } from "../../raft/messages.ts";
 import { saveAutoJoinRecord } from "./auto-join-record.ts";
@@ -94,6 +99,7 @@ function createMonitor(
     name: settings.name,
     dataDir: opened.store.dataDirectory,
     record,
+    electionTimeoutMs: electionTimeoutMs(settings),
     cluster: () => opened.state.cluster,
     leaving: () => removals.after(opened.state.applied.index),
     transport,

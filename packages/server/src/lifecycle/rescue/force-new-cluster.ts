@@ -20,7 +20,11 @@ import type { Wal } from "../../wal/wal.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import type { StableLog } from "../../member/log/stable-log.ts";
 import type { Identity } from "../../member/member-options.ts";
-import { type BootstrapOptions, StartError } from "../../member/bootstrap/bootstrap.ts";
+import {
+  type BootstrapOptions,
+  PROBE_MARGIN_MS,
+  StartError,
+} from "../../member/bootstrap/bootstrap.ts";
 import {
   applyChanges,
   committedMembers,
@@ -32,8 +36,6 @@ import {
 import { findRecordedArchive, readArchiveFlag } from "./recorded-archive.ts";
 import { readRescueRecord, type RescueRecord, writeRescueRecord } from "./rescue-record.ts";
 import { revokeInvitations } from "./revoke-invitations.ts";
-
-const PROBE_TIMEOUT_MS = 1_000;
 
 export interface LoadedLog {
   readonly wal: Wal;
@@ -215,7 +217,7 @@ async function checkOthersAreDown(
   const urls = others.flatMap(({ peerURLs }) => peerURLs);
   const responses = await Promise.all(
     urls.map(async (url) => {
-      const response = await fetchMembership(url, PROBE_TIMEOUT_MS);
+      const response = await fetchMembership(url, PROBE_MARGIN_MS);
       return response?.clusterId === identity.clusterId ? url : undefined;
     }),
   );

@@ -64,6 +64,7 @@ class Network {
       name: `m${id}`,
       dataDir: `/${url}`,
       record: { rescues, dismissed },
+      electionTimeoutMs: 1000,
       cluster: () => ({
         members: () => members.map(createMember),
         isRemoved: (other) => removed.includes(Number(other)),

@@ -28,14 +28,15 @@ import {
 } from "./verdict.ts";
 
 const POLL_MS = 1_000;
-/** After a start, the original of a rescued copy gets this long to appear, in case all members are starting. */
-const START_GRACE_MS = 5_000;
+/** After a start, the original of a rescued copy gets this long and an election timeout to appear, in case all members are starting. */
+const START_GRACE_MS = 4_000;
 
 export interface RescueMonitorOptions {
   readonly memberId: bigint;
   readonly name: string;
   readonly dataDir: string;
   readonly record: RescueRecord;
+  readonly electionTimeoutMs: number;
   readonly cluster: () => Pick<Cluster, "members" | "isRemoved" | "originId">;
   /** The members whose removal is in the log but not applied. */
   readonly leaving: () => readonly bigint[];
@@ -279,7 +280,8 @@ export class RescueMonitor {
     );
     const witnesses = [...reports, sender];
     if (mayBeRemoved(rescue, this.#report(), witnesses, { voters, replicas })) return;
-    const isStarting = this.#options.env.clock.monotonicMs() - this.#startMs < START_GRACE_MS;
+    const { env, electionTimeoutMs } = this.#options;
+    const isStarting = env.clock.monotonicMs() - this.#startMs < START_GRACE_MS + electionTimeoutMs;
     const isSettled =
       fromOriginal !== undefined ||
       reports.some(({ id, fencedBy }) => fencedBy && !replicas.includes(id));

@@ -61,10 +61,13 @@ export interface BootstrapOptions extends BootstrapSettings {
   readonly initialState?:
     | ((hasLog: boolean) => BootstrapState | Promise<BootstrapState>)
     | undefined;
-  /** Fetches the cluster membership from a peer URL. Resolves to undefined if there is no valid response. */
+  /**
+   * Fetches the cluster membership from a peer URL. Resolves to undefined if there is no valid response. The peer may be
+   * silent for an election timeout, which covers the network, plus `marginMs`.
+   */
   readonly fetchMembership: (
     peerURL: string,
-    timeoutMs: number,
+    marginMs: number,
   ) => Promise<RemoteMembership | undefined>;
 }
 
@@ -81,7 +84,7 @@ export interface BootstrapState {
   readonly joinsEtcd?: boolean;
 }
 
-export const PROBE_TIMEOUT_MS = 1_000;
+export const PROBE_MARGIN_MS = 1_000;
 export const JOIN_TIMEOUT_MS = 10_000;
 export const BOOTSTRAP_TERM = 1;
 
@@ -94,10 +97,10 @@ export async function bootstrap(
   hasLog = false,
 ): Promise<BootstrapState> {
   if (options.initialState !== undefined) return options.initialState(hasLog);
-  const timeoutMs = options.initialClusterState === "new" ? PROBE_TIMEOUT_MS : JOIN_TIMEOUT_MS;
+  const marginMs = options.initialClusterState === "new" ? PROBE_MARGIN_MS : JOIN_TIMEOUT_MS;
   const observation = await observeBootstrap(options, async (others) => {
     const urls = others.flatMap(({ peerURLs }) => peerURLs);
-    const responses = await Promise.all(urls.map((url) => options.fetchMembership(url, timeoutMs)));
+    const responses = await Promise.all(urls.map((url) => options.fetchMembership(url, marginMs)));
     return responses.filter((response) => response !== undefined);
   });
   return planBootstrap(options, observation, hasLog);

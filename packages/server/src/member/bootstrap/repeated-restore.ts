@@ -11,7 +11,7 @@ import {
   BOOTSTRAP_TERM,
   type BootstrapOptions,
   hasStarted,
-  PROBE_TIMEOUT_MS,
+  PROBE_MARGIN_MS,
   type RemoteMembership,
   StartError,
 } from "./bootstrap.ts";
@@ -67,7 +67,7 @@ export async function checkNoEarlierRestore(
   fetchMembership: BootstrapOptions["fetchMembership"],
 ): Promise<void> {
   const probe = async (url: string): Promise<void> => {
-    const self = findSelfInEarlierRestore(identity, await fetchMembership(url, PROBE_TIMEOUT_MS));
+    const self = findSelfInEarlierRestore(identity, await fetchMembership(url, PROBE_MARGIN_MS));
     if (self !== undefined) throw new StartError(formatEarlierRestoreError(self, url));
   };
   const peers = members.filter(({ id }) => id !== identity.memberId);
@@ -108,7 +108,7 @@ export class EarlierRestoreFilter {
     const { fetchMembership, identity, isUnused, log } = this.#options;
     this.#origins.set(originId, "checking");
     for (const url of peerURLs) {
-      const remote = await fetchMembership(url, PROBE_TIMEOUT_MS);
+      const remote = await fetchMembership(url, PROBE_MARGIN_MS);
       // If this member has followed a leader in the meantime, the peer may know it from the current run.
       if (remote === undefined || !isUnused()) continue;
       const self = findSelfInEarlierRestore(identity, remote);

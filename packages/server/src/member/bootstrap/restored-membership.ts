@@ -6,7 +6,7 @@ import { sharesUrl } from "@kvorum/proto";
 import type { Log } from "../../env/env.ts";
 import type { InitialMember } from "../../lib/initial-cluster.ts";
 import type { Member } from "../../membership/member.ts";
-import { type BootstrapOptions, PROBE_TIMEOUT_MS, StartError } from "./bootstrap.ts";
+import { type BootstrapOptions, PROBE_MARGIN_MS, StartError } from "./bootstrap.ts";
 import { HOW_TO_RESTORE } from "./recovery-hints.ts";
 
 /**
@@ -27,7 +27,7 @@ export async function checkRestoredMembership(
   if (missing.length === 0) return;
   const problem = `the snapshot was restored without ${missing.map((member) => member.name).join(", ")} of --initial-cluster`;
   const probe = async (url: string): Promise<void> => {
-    const remote = await fetchMembership(url, PROBE_TIMEOUT_MS);
+    const remote = await fetchMembership(url, PROBE_MARGIN_MS);
     if (remote === undefined) return;
     // Members restored with the default flags share a cluster ID, but each forms a single-member cluster.
     if (remote.clusterId === restored.clusterId && remote.members.length > 1) return;

@@ -4,7 +4,8 @@
  * it first confirms its leadership with a quorum.
  *
  * Revocations go in small batches, one at a time. A mass expiry thus proceeds as fast as the cluster commits, and a
- * client's write has at most one batch ahead of it in the log.
+ * client's write has at most one batch ahead of it in the log. Batches grow with the round-trip time to a quorum, which
+ * would otherwise limit the rate.
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { MEMBER } from "../../auth/caller.ts";
@@ -26,6 +27,9 @@ const CHECK_INTERVAL_MS = 500;
 /** A batch ends when it has this many leases, or this many keys. */
 const BATCH_LEASES = 128;
 const BATCH_KEYS = 1024;
+/** Both limits are multiplied by the number of these periods that the confirmation of leadership takes. */
+const BATCH_PERIOD_MS = 20;
+const BATCH_SCALE_MAX = 32;
 
 export class LeaseExpiry {
   readonly #options: LeaseExpiryOptions;
@@ -61,21 +65,34 @@ export class LeaseExpiry {
 
   async #run(): Promise<void> {
     const { lessor, lookahead, clock, log } = this.#options;
+    // The minimum excludes the time that a busy member adds.
+    let roundTripMs = Infinity;
     for (;;) {
       while (lessor.findExpired()) await yieldToEventLoop(clock);
       if (!lessor.hasExpired) return;
-      const failures = await Promise.all(await lookahead.run(() => this.#revokeBatch(), true));
+      const startMs = clock.monotonicMs();
+      const revoke = (): Promise<Failure | undefined>[] | undefined => {
+        const isFirst = roundTripMs === Infinity;
+        roundTripMs = Math.min(roundTripMs, clock.monotonicMs() - startMs);
+        const scale = Math.min(Math.max(1, roundTripMs / BATCH_PERIOD_MS), BATCH_SCALE_MAX);
+        return this.#revokeBatch(isFirst ? 1 : scale);
+      };
+      const failures = await Promise.all(await lookahead.run(revoke, true));
       const failure = failures.find((found) => found !== undefined);
       if (failure !== undefined) return log.warn("failed to revoke an expired lease", failure);
     }
   }
 
   /** Returns undefined while a live restore is about to replace the leases. */
-  #revokeBatch(): Promise<Failure | undefined>[] | undefined {
+  #revokeBatch(scale: number): Promise<Failure | undefined>[] | undefined {
     const { lessor, lookahead } = this.#options;
     if (lookahead.isRestorePending) return undefined;
     const revocations: Promise<Failure | undefined>[] = [];
-    for (let count = 0, keys = 0; count < BATCH_LEASES && keys < BATCH_KEYS; count++) {
+    for (
+      let count = 0, keys = 0;
+      count < BATCH_LEASES * scale && keys < BATCH_KEYS * scale;
+      count++
+    ) {
       const lease = lessor.takeExpired((id) => this.#isRenewedInLog(id));
       if (lease === undefined) break;
       keys += lease.keys.size;

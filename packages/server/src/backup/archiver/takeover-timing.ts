@@ -1,0 +1,25 @@
+/** The waits by which members agree on an archiver. Each must outlast a commit, so they follow the election timeout. */
+import { electionTimeoutMs, type MemberSettings } from "../../member/member-options.ts";
+
+/** A shorter election timeout does not make the archive respond sooner. */
+const UNIT_MS_MIN = 1_000;
+
+export interface TakeoverTiming {
+  readonly proposalWaitMs: number;
+  /** How late a report must be before another member takes over. */
+  readonly takeoverMs: number;
+  /** A follower has more spare capacity than the leader, so it gets to claim first. */
+  readonly leaderDelayMs: number;
+  /** A member whose location has failed its checks lets the others claim first. */
+  readonly unfitDelayMs: number;
+}
+
+export function takeoverTiming(settings: MemberSettings): TakeoverTiming {
+  const unitMs = Math.max(UNIT_MS_MIN, electionTimeoutMs(settings));
+  return {
+    proposalWaitMs: unitMs,
+    takeoverMs: 2 * unitMs,
+    leaderDelayMs: unitMs / 2,
+    unfitDelayMs: 2 * unitMs,
+  };
+}
