@@ -34,7 +34,8 @@ for (const kind of ["kvorum", "etcd"] as const) {
 
     test("a healthy cluster has no findings", async () => {
       const { stdout, stderr, code } = await kvorumctl(cluster.member(0).endpoint).run(["doctor"]);
-      assert.deepEqual([stdout, stderr, code], [HEALTHY[kind], "", 0]);
+      const [verdict] = stdout.split("Round trips: ");
+      assert.deepEqual([verdict, stderr, code], [HEALTHY[kind], "", 0]);
     });
 
     test("doctor reports a member that is down", async (t) => {

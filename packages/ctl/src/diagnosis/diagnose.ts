@@ -20,7 +20,8 @@ import {
   voters,
 } from "./checks/membership.ts";
 import { faults, revisions } from "./checks/faults.ts";
-import { clocks, diskSpace, diskLatency, fileLimit, memory, peers } from "./checks/host.ts";
+import { clocks, diskSpace, diskLatency, fileLimit, memory } from "./checks/host.ts";
+import { peers, timeouts } from "./checks/latency.ts";
 import { connections, links, reads } from "./checks/network.ts";
 import { compaction, fragmentation, growth, space } from "./checks/storage.ts";
 import { splitBrain } from "./checks/split-brain.ts";
@@ -66,6 +67,7 @@ export const CHECKS: readonly Check[] = [
   memory,
   diskLatency,
   peers,
+  timeouts,
   clocks,
   versions,
   etcdFiles,

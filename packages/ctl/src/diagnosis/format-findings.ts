@@ -6,6 +6,7 @@ import { displayWidth } from "../printers/display-width.ts";
 import { type Finding, TOO_EARLY } from "./finding.ts";
 import { groupBy } from "./group-by.ts";
 import { type Diagnosis, isHealthy } from "./diagnose.ts";
+import { formatRoundTrip, formatTimeouts, type RoundTripReport } from "./round-trips.ts";
 
 const COLUMNS = 80;
 const STEP_INDENT = "    ";
@@ -75,6 +76,17 @@ export function diagnosisLines(diagnosis: Diagnosis, style: Style): readonly str
     ? style.good(notes.length === 0 ? "All is well." : "No problems found.")
     : style.strong("No problems found, but not everything was checked.");
   return [...(found.length === 0 ? [verdict] : found), ...notes, ...gapLines(diagnosis, style)];
+}
+
+export function roundTripLines({ links, suitable }: RoundTripReport): readonly string[] {
+  const times = links.map(({ between, ms }, position) => {
+    const separator = position < links.length - 1 ? "," : "";
+    return `${sanitize(between.join(" <-> "))} ${formatRoundTrip(ms)}${separator}`;
+  });
+  return [
+    ...wrapWords(["Round trips:", ...times], "  "),
+    `Suitable timeouts: ${formatTimeouts(suitable)}`,
+  ];
 }
 
 export function diagnosisJson(diagnosis: Diagnosis): Readonly<Record<string, unknown>> {

@@ -2,9 +2,10 @@
 import type { Command } from "../../command.ts";
 import { SilentExit } from "../../ctl-error.ts";
 import type { ClusterState } from "../../diagnosis/observations.ts";
-import { diagnosisJson, diagnosisLines } from "../../diagnosis/format-findings.ts";
+import { diagnosisJson, diagnosisLines, roundTripLines } from "../../diagnosis/format-findings.ts";
 import { CHECKS, diagnose, type Diagnosis, isHealthy } from "../../diagnosis/diagnose.ts";
 import { withNotes } from "../../diagnosis/notes.ts";
+import { reportRoundTrips } from "../../diagnosis/round-trips.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { openSpinner } from "../../io/progress.ts";
 import { badArguments } from "../shared/arguments.ts";
@@ -35,9 +36,13 @@ export const doctor: Command = async (context) => {
     spinner.end();
   }
   const diagnosis = addUnresponsiveGaps(withNotes(diagnose(state, checks), state), state);
+  const roundTrips = reportRoundTrips(state);
   await context.print({
     kind: "listing",
-    lines: (style) => diagnosisLines(diagnosis, style),
+    lines: (style) => [
+      ...diagnosisLines(diagnosis, style),
+      ...(roundTrips === undefined ? [] : roundTripLines(roundTrips)),
+    ],
     table: () => ({
       header: ["where", "severity", "check", "problem"],
       rows: diagnosis.findings.map((finding) => [
@@ -47,7 +52,7 @@ export const doctor: Command = async (context) => {
         finding.problem,
       ]),
     }),
-    json: () => diagnosisJson(diagnosis),
+    json: () => ({ ...diagnosisJson(diagnosis), ...(roundTrips && { roundTrips }) }),
   });
   if (!isHealthy(diagnosis)) throw new SilentExit(ExitCode.attention);
   return undefined;

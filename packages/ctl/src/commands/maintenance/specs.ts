@@ -39,6 +39,8 @@ export const doctor: CommandSpec = {
   long: `Run deeper checks than status on every member, and report each problem with its location, severity and
 fix. The command is read-only. The consistency check makes each member read all of its data once.
 
+It also prints the round-trip times between the members, and the --heartbeat-interval and --election-timeout that suit them.
+
 Checks that cannot run are listed with the reason. If authentication is enabled, use a user with the root role.
 
 The exit status is 7 if a problem was found or a member could not be queried. Other checks that cannot run do not

@@ -1,9 +1,8 @@
-/** Checks of each member's disk, limits, memory, network and clock. */
+/** Checks of each member's disk, limits, memory and clock. */
 import { valueOf, type Observation, type MemberState, type ClusterState } from "../observations.ts";
 import { type Check, checkEachMember, type Finding, kvorumMetric } from "../finding.ts";
-import { slowSeries, processStartTime, type Metrics } from "../metrics.ts";
+import { slowSeries, processStartTime } from "../metrics.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
-import { hexId } from "../../printers/table-data.ts";
 import { connectionStep } from "../traffic/advice.ts";
 
 /** Releases before 0.4.0 report low disk space only as text. */
@@ -118,39 +117,6 @@ export const memory: Check = {
       },
     ),
 };
-
-/** Matches the threshold of the KvorumSlowPeer alert. */
-const SLOW_ROUND_TRIP_SECONDS = 0.15;
-
-/** Detects high latency between members, from the round-trip times that they report. */
-export const peers: Check = {
-  name: "peers",
-  examine: (state) =>
-    checkEachMember(
-      state,
-      ({ metrics }) => metrics,
-      (metrics, member) => slowPeers(metrics, member, state),
-    ),
-};
-
-function slowPeers(
-  metrics: Metrics,
-  { name }: MemberState,
-  { members }: ClusterState,
-): readonly Finding[] {
-  const series = "etcd_network_peer_round_trip_time_seconds";
-  return slowSeries(metrics, series, SLOW_ROUND_TRIP_SECONDS).flatMap(
-    ({ labels, slow, total, seconds }) => {
-      const peer = members.find(({ id }) => hexId(id) === labels["To"]);
-      // The metrics of removed members are still reported.
-      if (peer === undefined) return [];
-      const problem = `${slow} of ${total} round trips to ${peer.name} took over ${seconds} s`;
-      const since = processStartTime(metrics);
-      const next = [`check the network between ${name} and ${peer.name}, and the load of both`];
-      return [{ where: name, severity: "warning", problem, since, next }];
-    },
-  );
-}
 
 const MAX_SKEW_MS = 2_000;
 
