@@ -9,6 +9,7 @@ import { ExitCode } from "../exit-codes.ts";
 import { formatKey } from "../printers/format-key.ts";
 import type { Store } from "../keyspace/pages.ts";
 import { readKeys } from "./read-keys.ts";
+import { RequestWindow } from "./request-window.ts";
 import { BYTES_MAX, sendWithSplitting, OPERATIONS_MAX } from "./txn-size.ts";
 
 /** A key and its mod revision when it was read, or 0 if it did not exist. */
@@ -63,16 +64,15 @@ function areApplied(operations: readonly RequestOp[], kvs: readonly KeyValue[]):
   });
 }
 
-const MAX_IN_FLIGHT = 4;
+const IN_FLIGHT_MIN = 4;
 
 /** `S` may extend `Step` with caller data, which is passed back to `onWritten`. */
 export class GuardedWriter<S extends Step> {
   readonly #store: Store;
   readonly #onWritten: (steps: readonly S[]) => void;
-  readonly #inFlight = new Set<Promise<void>>();
+  readonly #window = new RequestWindow(IN_FLIGHT_MIN);
   #steps: S[] = [];
   #size = { guards: 0, operations: 0, bytes: 0 };
-  #failure: { readonly error: unknown } | undefined;
   /** The revision of the newest transaction; 0 before the first. */
   revision = 0;
 
@@ -98,30 +98,20 @@ export class GuardedWriter<S extends Step> {
   /** Sends the remaining steps and waits for all transactions. Throws the first failure. */
   async finish(): Promise<void> {
     await this.#send();
-    await this.#drain();
+    await this.#window.finish();
   }
 
   /** Waits for in-flight transactions and drops unsent steps. Never rejects. */
-  async abort(): Promise<void> {
-    await Promise.all(this.#inFlight);
-  }
-
-  async #drain(): Promise<void> {
-    await Promise.all(this.#inFlight);
-    if (this.#failure !== undefined) throw this.#failure.error;
+  abort(): Promise<void> {
+    return this.#window.settle();
   }
 
   async #send(): Promise<void> {
-    while (this.#inFlight.size >= MAX_IN_FLIGHT) await Promise.race(this.#inFlight);
-    if (this.#failure !== undefined) await this.#drain();
-    const steps = this.#steps;
+    const [steps, { bytes }] = [this.#steps, this.#size];
     this.#steps = [];
     this.#size = { guards: 0, operations: 0, bytes: 0 };
     if (steps.length === 0) return;
-    const writing = sendWithSplitting(steps, (part) => this.#write(part))
-      .catch((error: unknown) => void (this.#failure ??= { error }))
-      .finally(() => this.#inFlight.delete(writing));
-    this.#inFlight.add(writing);
+    await this.#window.start(bytes, () => sendWithSplitting(steps, (part) => this.#write(part)));
   }
 
   async #write(steps: readonly S[]): Promise<void> {

@@ -2,6 +2,7 @@ import { getOp } from "@kvorum/client";
 import { type KeyValue, EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { KeyRange } from "../input/key-range.ts";
 import { PinnedReader, type Store } from "../keyspace/pages.ts";
+import { RequestWindow } from "./request-window.ts";
 import { sendWithSplitting, OPERATIONS_MAX } from "./txn-size.ts";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
@@ -12,15 +13,26 @@ export async function readKeys(
   { client, call }: Store,
   keys: readonly Uint8Array[],
 ): Promise<readonly (KeyValue | undefined)[]> {
-  const kvs: (KeyValue | undefined)[] = [];
+  const window = new RequestWindow(1);
+  const batches: (KeyValue | undefined)[][] = [];
+  // The size of a response is unknown in advance, so the largest so far stands in for it.
+  let bytesMax = 0;
   for (let start = 0; start < keys.length; start += OPERATIONS_MAX) {
-    await sendWithSplitting(keys.slice(start, start + OPERATIONS_MAX), async (part) => {
+    const kvs: (KeyValue | undefined)[] = [];
+    batches.push(kvs);
+    const read = async (part: readonly Uint8Array[]): Promise<void> => {
       const success = part.map((key) => getOp(key));
       const { responses } = await call((options) => client.kv.txn({ success }, options));
       for (const { responseRange } of responses) kvs.push(responseRange?.kvs[0]);
-    });
+      const bytes = kvs.reduce((sum, kv) => sum + (kv?.value.length ?? 0), 0);
+      bytesMax = Math.max(bytesMax, bytes);
+    };
+    const batch = keys.slice(start, start + OPERATIONS_MAX);
+    await window.start(bytesMax, () => sendWithSplitting(batch, read));
+    if (start === 0) await window.finish();
   }
-  return kvs;
+  await window.finish();
+  return batches.flat();
 }
 
 /** Like `readKeys`, for use before any write. A permission error names a key that the user cannot read. */

@@ -3,6 +3,7 @@
  * Probes send its certificate only to the endpoints it lists, and never send its password.
  */
 import type { Identity } from "@kvorum/client";
+import { MILLISECOND } from "@kvorum/proto/go";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
 import { clientOptions } from "../connection/client-options.ts";
@@ -14,6 +15,7 @@ import { Probe } from "./probe.ts";
 
 /**
  * Timeout for probing the context's cluster. The probe delays the user's write, which may target a different cluster.
+ * It runs from the target's response, because the two are equally far away if they are the same cluster.
  */
 const PROBE_TIMEOUT_MS = 2000;
 /** The timeout if the cluster ID is cached. It is shorter, because a cached ID is stale only after a restore. */
@@ -114,10 +116,12 @@ export class ContextCluster {
   async matches(target: Target): Promise<ClusterMatch> {
     if (this.hasEndpoint(target.probe.endpoint)) return "yes";
     const cachedId = readCachedId(this.#io.env, this.context);
-    const [identity, live] = await Promise.all([
-      target.identity(),
-      this.fetchLiveId(cachedId === undefined ? PROBE_TIMEOUT_MS : CACHED_ID_PROBE_TIMEOUT_MS),
-    ]);
+    const timeoutMs = cachedId === undefined ? PROBE_TIMEOUT_MS : CACHED_ID_PROBE_TIMEOUT_MS;
+    const liveId = this.fetchLiveId(
+      this.#flags.number("command-timeout") / MILLISECOND + timeoutMs,
+    );
+    const identity = await target.identity();
+    const live = await withTimeout(timeoutMs, liveId);
     if (live !== undefined) {
       return live === identity.clusterId ? this.#compare(target.probe, identity) : "no";
     }

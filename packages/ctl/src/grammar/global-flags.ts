@@ -16,7 +16,7 @@ const connection: readonly FlagSpec[] = [
     kind: "duration",
     default: 2 * SECOND,
     usage:
-      "connection timeout; applies only when authenticating or checking a context's cluster ID",
+      "timeout for probes of members, and for a login if specified; a login otherwise gets --command-timeout",
   },
   {
     name: "command-timeout",

@@ -12,7 +12,7 @@ export interface HistorySource {
   readonly endpoint: string | undefined;
 }
 
-/** Keeps a member that is down from delaying every command by the full timeout. */
+/** Keeps a member that is down from delaying every command by the full timeout. Twice the latency of the first probe is added, for new connections. */
 const PROBE_TIMEOUT_MS = 2000;
 
 /** Probes with `key`, because the user may not have permission to read any other key. */
@@ -30,10 +30,15 @@ export async function findLongestHistory(
     );
     return { reach: reach ?? { revision: 0, time: 0 }, endpoint };
   };
-  const first = await backOff(() => probe(undefined));
+  let startMs = 0;
+  const first = await backOff(() => {
+    startMs = performance.now();
+    return probe(undefined);
+  });
   if (client.endpoints.length === 1) return first;
   const controller = new AbortController();
-  const timer = setTimeout(() => controller.abort(), PROBE_TIMEOUT_MS);
+  const timeoutMs = PROBE_TIMEOUT_MS + 2 * (performance.now() - startMs);
+  const timer = setTimeout(() => controller.abort(), timeoutMs);
   const responses = await Promise.all(
     client.endpoints.map(async (endpoint) => {
       const response = await probe(endpoint, controller.signal).catch(() => undefined);

@@ -47,6 +47,15 @@ test("a large page that times out is retried with smaller pages", async () => {
   assert.deepEqual(await readAll(store), keys);
 });
 
+test("a first page that times out on a thin link is retried down to one key", async () => {
+  const keys = numberedKeys(50);
+  const store = new MemoryStore(keys);
+  store.maxLimit = 1;
+  assert.deepEqual(await readAll(store), keys);
+  store.maxLimit = 0;
+  await assert.rejects(readAll(store), /deadline/i);
+});
+
 test("pages grow while throughput improves, and shrink when they are large or slow", () => {
   const size = new PageSizer();
   size.observe(1000, 50_000, 500);

@@ -2,6 +2,7 @@
  * Paginates a range of any size at a single revision. All bulk reads build on this module. It reads no key
  * outside the range, so permission for the range is sufficient.
  */
+import { NoLeaderError } from "@kvorum/client";
 import {
   EtcdError,
   EtcdErrors,
@@ -66,15 +67,16 @@ export class PinnedReader {
 
   async page(range: KeyRange, keysOnly: boolean): Promise<Page> {
     const start = performance.now();
-    const request = (): Promise<RangeResult> =>
-      this.#range({ ...range, keysOnly, limit: this.#pageSizer.keys });
-    const { kvs, more } = await request().catch((error: unknown) => {
+    try {
+      const { kvs, more } = await this.#range({ ...range, keysOnly, limit: this.#pageSizer.keys });
+      this.#pageSizer.observe(kvs.length, totalBytes(kvs), performance.now() - start);
+      return { revision: this.revision, kvs, more: more && kvs.length > 0 };
+    } catch (error) {
       const isTimeout = error instanceof EtcdError && error.is(EtcdErrors.deadlineExceeded);
-      if (isTimeout && this.#pageSizer.shrink()) return request();
+      const isSlow = isTimeout && !(error.cause instanceof NoLeaderError);
+      if (isSlow && this.#pageSizer.shrink()) return this.page(range, keysOnly);
       throw error;
-    });
-    this.#pageSizer.observe(kvs.length, totalBytes(kvs), performance.now() - start);
-    return { revision: this.revision, kvs, more: more && kvs.length > 0 };
+    }
   }
 
   async count(range: KeyRange): Promise<number> {
@@ -138,6 +140,8 @@ const INITIAL_KEYS = 1000;
 const KEYS_MAX = 50_000;
 const TARGET_BYTES = 4 * 1024 * 1024;
 const MAX_GROWTH_FACTOR = 4;
+/** On a thin link, even the first page of large values times out. Two steps reach one key. */
+const SHRINK_FACTOR = 32;
 const FAST_MS = 100;
 /** Half the default request timeout. */
 const SLOW_MS = 2500;
@@ -164,10 +168,10 @@ export class PageSizer {
     this.#keys = Math.max(1, Math.floor(Math.min(maxKeysBySize, this.#keys * factor, KEYS_MAX)));
   }
 
-  /** Resets the page size after a timeout. Returns false if it was already at or below the initial size. */
+  /** Reduces the page size after a timeout. Returns false if it was already one key. */
   shrink(): boolean {
-    const wasLarge = this.#keys > INITIAL_KEYS;
-    this.#keys = Math.min(this.#keys, INITIAL_KEYS);
-    return wasLarge;
+    if (this.#keys === 1) return false;
+    this.#keys = this.#keys > INITIAL_KEYS ? INITIAL_KEYS : Math.ceil(this.#keys / SHRINK_FACTOR);
+    return true;
   }
 }

@@ -2,6 +2,7 @@
  * Opens a session: the cluster client and the printer for the output format. Flags and environment variables
  * are validated in the same order as in etcdctl.
  */
+import { setTimeout as sleep } from "node:timers/promises";
 import { type CallOptions, type Client, type ClientOptions, createClient } from "@kvorum/client";
 import { EtcdError, EtcdErrors, isTransient } from "@kvorum/proto";
 import { MILLISECOND } from "@kvorum/proto/go";
@@ -121,34 +122,47 @@ function printFlags(path: CommandPath, flags: FlagValues, io: Io): void {
   for (const line of lines.toSorted()) io.err(line);
 }
 
+interface AuthenticatedClient {
+  readonly client: Client;
+  /** Creates a further client, which starts with the same token instead of logging in. */
+  readonly createExtra: (overrides?: Partial<ClientOptions>) => Client;
+}
+
 /**
  * Creates a client and authenticates before the first RPC, so that a wrong password exits with
- * `ExitCode.badConnection`. The client requests a new token when a server rejects the old one. With `toleratesOutage`,
- * only a rejection is an error.
+ * `ExitCode.badConnection`. The client requests a new token when a server rejects the old one. With `patienceMs`, only a
+ * rejection within that time is an error, and a slower login continues in the background.
  */
 async function createAuthenticatedClient(
   options: ClientOptions,
-  toleratesOutage = false,
-): Promise<Client> {
+  patienceMs?: number,
+): Promise<AuthenticatedClient> {
   const { authToken: tokenSource } = options;
-  if (tokenSource === undefined) return createClient(options);
   let initialToken: Promise<string | undefined> | undefined;
-  const authToken = (client: Client): Promise<string | undefined> => {
-    const token = initialToken ?? tokenSource(client);
-    initialToken = undefined;
-    return token;
+  const createExtra: AuthenticatedClient["createExtra"] = (overrides) => {
+    let isFirst = true;
+    const authToken: ClientOptions["authToken"] =
+      tokenSource &&
+      ((own, endpoint) => {
+        const token = isFirst ? initialToken : undefined;
+        isFirst = false;
+        return token ?? tokenSource(own, endpoint);
+      });
+    return createClient({ ...options, authToken, ...overrides });
   };
-  const client = createClient({ ...options, authToken });
+  const client = createExtra();
+  initialToken = tokenSource?.(client);
+  initialToken?.catch(() => (initialToken = undefined));
   try {
-    initialToken = tokenSource(client);
-    await initialToken;
-    return client;
+    const patience = patienceMs === undefined ? [] : [sleep(patienceMs, undefined, { ref: false })];
+    await Promise.race([initialToken, ...patience]);
   } catch (error) {
-    initialToken = undefined;
-    if (toleratesOutage && !isRejection(error)) return client;
-    client.close();
-    throw new CtlError(ExitCode.badConnection, formatError(error), { cause: error });
+    if (patienceMs === undefined || isRejection(error)) {
+      client.close();
+      throw new CtlError(ExitCode.badConnection, formatError(error), { cause: error });
+    }
   }
+  return { client, createExtra };
 }
 
 function explainLoginFailure(error: unknown, commandName: string, io: Io): never {
@@ -169,7 +183,7 @@ function isRejection(error: unknown): boolean {
 /** Opens a client for another cluster. The caller must close it. `prompt` is shown if the password is missing. */
 export async function openClient(flags: FlagValues, io: Io, prompt: string): Promise<Client> {
   const authToken = await authTokenSource(flags, io, prompt);
-  return createAuthenticatedClient(await clientOptions(flags, io, authToken));
+  return (await createAuthenticatedClient(await clientOptions(flags, io, authToken))).client;
 }
 
 /**
@@ -191,7 +205,7 @@ export async function withDestination<T>(
     flags,
     io,
   );
-  const client = await createAuthenticatedClient({ ...options, guard: writeGuard.guard });
+  const { client } = await createAuthenticatedClient({ ...options, guard: writeGuard.guard });
   try {
     await writeGuard.checkWritable(client).catch((error: unknown) => {
       // Ignore connection errors: `work` may wait for the cluster to come up, and the guard then checks its first
@@ -239,9 +253,11 @@ export async function openSession(
     .slice(1)
     .map(({ name }) => name)
     .join(" ");
-  const client = await createAuthenticatedClient(
+  const { client, createExtra } = await createAuthenticatedClient(
     options,
-    DIAGNOSTIC_COMMANDS.includes(commandName),
+    DIAGNOSTIC_COMMANDS.includes(commandName)
+      ? flags.number("dial-timeout") / MILLISECOND
+      : undefined,
   ).catch((error: unknown) => explainLoginFailure(error, commandName, io));
   if (context?.isReadOnly === true && !hasEndpointOverride) {
     await recordClusterId(context, client, io);
@@ -256,7 +272,7 @@ export async function openSession(
     login,
     client,
     createExtraClient: (overrides) => {
-      const extraClient = createClient({ ...options, ...overrides });
+      const extraClient = createExtra(overrides);
       others.push(extraClient);
       return extraClient;
     },

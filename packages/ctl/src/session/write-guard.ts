@@ -51,15 +51,13 @@ export async function guardSession(
   return (await import("../contexts/read-only.ts")).rejectAllWrites(applied.name);
 }
 
-const IDENTIFY_TIMEOUT_MS = 1000;
-
 /**
- * Records the cluster ID of a read-only context in the background. The saved ID may be missing or stale: the cluster
- * may have been down when the context was added, or restored from a snapshot since.
+ * Records the cluster ID of a read-only context in the background, until the client closes. The saved ID may be missing or
+ * stale: the cluster may have been down when the context was added, or restored from a snapshot since.
  */
 export async function recordClusterId(context: Context, client: Client, io: Io): Promise<void> {
   const { cacheClusterId } = await import("../contexts/cluster-id-cache.ts");
-  void client.cluster.identify({ timeoutMs: IDENTIFY_TIMEOUT_MS }).then(
+  void client.cluster.identify().then(
     ({ clusterId }) => cacheClusterId(io.env, context, clusterId),
     () => undefined, // The command itself reports an unreachable cluster.
   );

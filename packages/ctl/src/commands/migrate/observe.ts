@@ -1,5 +1,6 @@
 /** Reads a cluster for the `migrate` commands. */
 import { Auth, EtcdError, EtcdErrors } from "@kvorum/proto";
+import { MILLISECOND } from "@kvorum/proto/go";
 import type { CommandContext } from "../../command.ts";
 import { tlsOptions } from "../../connection/client-options.ts";
 import { CtlError } from "../../ctl-error.ts";
@@ -27,8 +28,6 @@ export interface ObservedCluster {
   ) => Promise<Observation<{ readonly text: string }>>;
 }
 
-const PAGE_TIMEOUT_MS = 5_000;
-
 /** Rejects unless the member list can be read. `isDeep` adds the observations of `doctor`. */
 export async function observeCluster(
   context: CommandContext,
@@ -54,7 +53,8 @@ export async function observeCluster(
       `cannot list the members: ${reason}; ${failure?.advice ?? "check --endpoints and the credentials"}`,
     );
   }
-  const options = { tls: await tlsOptions(session.flags), timeoutMs: PAGE_TIMEOUT_MS };
+  const timeoutMs = session.flags.number("command-timeout") / MILLISECOND;
+  const options = { tls: await tlsOptions(session.flags), timeoutMs };
   const read: ObservedCluster["read"] = ({ endpoint }, path) => readPage(endpoint, path, options);
   return { session, state, read };
 }

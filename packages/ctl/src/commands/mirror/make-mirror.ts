@@ -22,6 +22,7 @@ import type { FlagValues } from "../../grammar/flag-values.ts";
 import { prefixRange, startsWith } from "../../input/key-range.ts";
 import { formatKeyCount } from "../../printers/format-key.ts";
 import { GuardedWriter, type Step } from "../../bulk/guarded-writer.ts";
+import { RequestWindow } from "../../bulk/request-window.ts";
 import {
   CompactedDuringReadError,
   retryOnCompaction,
@@ -118,15 +119,19 @@ class Mirror {
       source.kv.range({ key: toBytes(this.#prefix || "foo") }),
     );
     const revision = header?.revision ?? 0;
+    const window = new RequestWindow(1);
     let range = prefixRange(this.#prefix);
     for (;;) {
       const request = RangeRequest.create({ ...range, revision, limit: PAGE_SIZE });
       const { kvs, more } = await persist(() => source.kv.range(request));
       for (const { key, value } of kvs) {
         const put = PutRequest.create({ key: this.#destinationKey(key), value });
-        await persist(() => destination.kv.put(put));
-        this.total++;
+        await window.start(key.length + value.length, async () => {
+          await persist(() => destination.kv.put(put));
+          this.total++;
+        });
       }
+      await window.finish();
       const last = kvs.at(-1);
       if (!more || last === undefined) return revision;
       range = { ...range, key: Buffer.concat([last.key, ZERO_BYTE]) };

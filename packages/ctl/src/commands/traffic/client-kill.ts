@@ -33,7 +33,7 @@ import {
   toFilter,
 } from "./connections.ts";
 import { prepareChange } from "./prepare-change.ts";
-import { isUnknownUser, LOOKUP_OPTIONS, unknownUserWarning } from "./rules.ts";
+import { isUnknownUser, lookupOptions, unknownUserWarning } from "./rules.ts";
 
 const BLOCK_MS_MAX = 3_600_000;
 const NO_MATCH = "no connection matches; to list them: kvorumctl client list";
@@ -124,7 +124,7 @@ async function toBlockedClient(
 
 /** A block succeeds even if it names the wrong client. A lookup that fails only omits its warning. */
 async function warnAboutBlock(
-  { io }: CommandContext,
+  { io, flags }: CommandContext,
   members: readonly FoundMember[],
   selection: ClientSelection,
   answers: Answers,
@@ -133,12 +133,13 @@ async function warnAboutBlock(
   const blocking = members.filter(({ name }) => responses.some(({ member }) => member === name));
   const mayBeUnknown =
     selection.user !== "" && responses.every(({ response }) => response.count === 0);
+  const lookup = lookupOptions(flags);
   const [unknown, lists] = await Promise.all([
     askEach(mayBeUnknown ? blocking : [], (client, options) =>
-      isUnknownUser(client, selection.user, options),
+      isUnknownUser(client, selection.user, { ...options, ...lookup }),
     ),
     askEach(blocking, (client, options) =>
-      client.traffic.clientList(toFilter(selection), { ...options, ...LOOKUP_OPTIONS }),
+      client.traffic.clientList(toFilter(selection), { ...options, ...lookup }),
     ),
   ]);
   if (responsesOf(unknown).some(({ response }) => response)) {

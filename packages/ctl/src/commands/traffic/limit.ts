@@ -8,7 +8,7 @@ import { badArguments } from "../shared/arguments.ts";
 import { type Invocation, parseByteRate, parseLimitTarget, parseRequestRate } from "./arguments.ts";
 import { formatExactSize, formatTarget, limitJson, targetJson } from "./format-limit.ts";
 import { prepareChange } from "./prepare-change.ts";
-import { awaitRuleResponse, isUnknownUser, LOOKUP_OPTIONS, unknownUserWarning } from "./rules.ts";
+import { awaitRuleResponse, isUnknownUser, lookupOptions, unknownUserWarning } from "./rules.ts";
 
 function parseLimit(context: Invocation): Limit & { readonly target: LimitTarget } {
   const { flags } = context;
@@ -46,8 +46,11 @@ function describeLimit({ target, requestsPerSecond, bytesPerSecond, mode }: Limi
 }
 
 /** Undefined if the target has no limit, or if the lookup fails. */
-async function findLimit({ client }: Session, target: LimitTarget): Promise<Limit | undefined> {
-  const list = await client.traffic.limitList(LOOKUP_OPTIONS).catch(() => undefined);
+async function findLimit(
+  { client, flags }: Session,
+  target: LimitTarget,
+): Promise<Limit | undefined> {
+  const list = await client.traffic.limitList(lookupOptions(flags)).catch(() => undefined);
   const name = formatTarget(target);
   return list?.limits.find(({ limit }) => formatTarget(limit?.target) === name)?.limit;
 }
@@ -68,7 +71,7 @@ export const limitSet: Command = async (context) => {
     context.io.err(`Replaced the previous limit: ${describeLimit(previous)}\n`);
   }
   const user = limit.target.user;
-  if (user !== "" && (await isUnknownUser(session.client, user))) {
+  if (user !== "" && (await isUnknownUser(session.client, user, lookupOptions(session.flags)))) {
     context.io.err(unknownUserWarning(user));
   }
   return report;

@@ -9,7 +9,7 @@ import type { Listing } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { tableLines } from "./answers.ts";
 import { prepareChange } from "./prepare-change.ts";
-import { awaitRuleResponse, LOOKUP_OPTIONS } from "./rules.ts";
+import { awaitRuleResponse, lookupOptions } from "./rules.ts";
 
 /** Words that are more likely a mistyped subcommand than a prefix. */
 const MISTYPED: ReadonlyMap<string, string> = new Map([
@@ -56,11 +56,14 @@ export const protectSet: Command = async (context) => {
     lines: () => [`${name} is protected: one request may delete at most ${allowed} there`],
     json: () => protectionJson(protection),
   };
-  const { client, call } = await prepareChange(context, report);
+  const session = await prepareChange(context, report);
+  const { client, call } = session;
   await awaitRuleResponse(call((options) => client.traffic.protectionSet(protection, options)));
   // A mistyped prefix protects nothing.
   const request = { ...prefixRange(text), limit: 1, keysOnly: true };
-  const sample = await client.kv.range(request, LOOKUP_OPTIONS).catch(() => undefined);
+  const sample = await client.kv
+    .range(request, lookupOptions(session.flags))
+    .catch(() => undefined);
   if (sample?.kvs.length === 0) io.err(`Warning: there are no keys under ${name} yet\n`);
   return report;
 };

@@ -1,13 +1,17 @@
 /** Provides the helpers that the `limit` and `protect` commands share. */
 import type { CallOptions, Client } from "@kvorum/client";
 import { Auth, EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
+import { MILLISECOND } from "@kvorum/proto/go";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
+import type { FlagValues } from "../../grammar/flag-values.ts";
 import { formatKey } from "../../printers/format-key.ts";
 import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
 
 /** A lookup that only serves a warning must not hold up the command on a busy cluster. */
-export const LOOKUP_OPTIONS = { timeoutMs: 1_000 } as const;
+export function lookupOptions(flags: FlagValues): CallOptions {
+  return { timeoutMs: flags.number("dial-timeout") / MILLISECOND };
+}
 
 const UNSUPPORTED =
   "this server does not support limits and protected prefixes; Kvorum supports them since 0.4.0";
@@ -26,10 +30,10 @@ export async function awaitRuleResponse<T>(response: Promise<T>, notFound?: stri
 export async function isUnknownUser(
   client: Client,
   name: string,
-  options?: CallOptions,
+  options: CallOptions,
 ): Promise<boolean> {
   try {
-    await client.call(Auth.userGet, { name }, { ...options, ...LOOKUP_OPTIONS });
+    await client.call(Auth.userGet, { name }, options);
     return false;
   } catch (error) {
     return error instanceof EtcdError && error.is(EtcdErrors.userNotFound);
