@@ -70,11 +70,12 @@ test("no branch page has a single child, which would make bbolt panic", () => {
   }
 });
 
-test("only an element too large for a page makes a leaf overflow", () => {
+test("every leaf but the last is nearly full", () => {
   fc.assert(
     fc.property(lengths, (elements) => {
-      for (const page of layOut(elements).pages) {
-        assert.ok(page.level > 0 || page.pages === 1 || page.count === 1);
+      const leaves = layOut(elements).pages.filter(({ level }) => level === 0);
+      for (const { contentBytes, pages } of leaves.slice(0, -1)) {
+        assert.ok(contentBytes >= (pages * PAGE_SIZE * 15) / 16);
       }
     }),
     { numRuns: 30 },

@@ -7,7 +7,7 @@
  *
  *     file order:  L1 L2 L3 B1 L4 L5 B2 R        R -> B1 B2,  B1 -> L1 L2 L3,  B2 -> L4 L5
  *
- * Pages are filled completely. An element larger than a page gets its own page with overflow. A branch page has at
+ * Pages are filled completely. A leaf takes overflow pages until little of it is unused. A branch page has at
  * least two children, regardless of their key lengths: bbolt asserts this of every page whose child it rebalances, and
  * would panic in the first compaction after a restore. A full branch page stays open until the next page has two
  * children, so that the last page can borrow children from it.
@@ -16,6 +16,8 @@ import { ELEMENT_BYTES, PAGE_HEADER_BYTES, type PageAllocator, pagesFor } from "
 
 const LEAF_ELEMENTS_MIN = 1;
 const BRANCH_ELEMENTS_MIN = 2;
+/** The fraction of a leaf that may stay unused. With one leaf each, values of a few KiB would waste up to half of the file. */
+const LEAF_UNUSED_MAX = 1 / 16;
 
 /** As in bbolt, a bucket that fits in a quarter of a page is inlined in its parent's leaf. */
 const INLINE_PAGE_DIVISOR = 4;
@@ -146,7 +148,7 @@ class Level {
 
   add(keyLength: number, valueLength: number, pageSize: number): void {
     const bytes = ELEMENT_BYTES + keyLength + valueLength;
-    const isFull = this.openCount >= this.#elementsMin && this.#bytes + bytes > pageSize;
+    const isFull = this.openCount >= this.#elementsMin && this.#endsBefore(bytes, pageSize);
     if (isFull && this.#fullCount === 0) {
       this.#fullCount = this.openCount;
       this.#bytes = PAGE_HEADER_BYTES;
@@ -154,6 +156,14 @@ class Level {
     this.#keyLengths.push(keyLength);
     this.#valueLengths.push(valueLength);
     this.#bytes += bytes;
+  }
+
+  #endsBefore(elementBytes: number, pageSize: number): boolean {
+    if (this.#bytes + elementBytes <= pageSize) return false;
+    if (this.#elementsMin !== LEAF_ELEMENTS_MIN) return true;
+    const capacity = pagesFor(this.#bytes, pageSize) * pageSize;
+    const unused = capacity - this.#bytes;
+    return elementBytes > unused && unused <= capacity * LEAF_UNUSED_MAX;
   }
 
   /** Returns the element counts of the level's final pages, once all elements have been added. */
