@@ -3,6 +3,7 @@
  * them, and never retries.
  */
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from "node:http2";
+import type { SecureContextOptions } from "node:tls";
 
 const PREFIX_BYTES = 5;
 /** Larger than any response, so that flow control does not affect when events arrive. */
@@ -105,9 +106,11 @@ export class RawCall {
 
 export class RawChannel {
   readonly #authority: string;
+  readonly #tls: SecureContextOptions | undefined;
   readonly #connections: ClientHttp2Session[] = [];
 
-  constructor(authority: string) {
+  constructor(authority: string, tls?: SecureContextOptions) {
+    this.#tls = tls;
     this.#authority = authority;
   }
 
@@ -131,7 +134,8 @@ export class RawChannel {
     const last = this.#connections.at(-1);
     if (last !== undefined && !last.closed && !last.destroyed) return last;
     const settings = { initialWindowSize: WINDOW_BYTES };
-    const connection = connect(`http://${this.#authority}`, { settings });
+    const scheme = this.#tls === undefined ? "http" : "https";
+    const connection = connect(`${scheme}://${this.#authority}`, { settings, ...this.#tls });
     connection.on("connect", () => connection.setLocalWindowSize(WINDOW_BYTES));
     connection.on("error", () => undefined); // The connection's calls report the error.
     this.#connections.push(connection);

@@ -7,6 +7,8 @@
  * - `status` names each fault, and exits 0 only if all members agree and serve.
  * - A read replica never returns a stale linearizable read, and is never promoted.
  * - A lock never has two holders, and only signers hold the CA key.
+ *
+ * The seed also draws the links between the hosts. The run ends with the checks of progress.ts.
  */
 import assert from "node:assert/strict";
 import { setTimeout as pause } from "node:timers/promises";
@@ -15,7 +17,10 @@ import { launcher } from "../harness/server-kind.ts";
 import { ArchiveChecks, waitUntilArchived } from "./archive-checks.ts";
 import { CALLERS, createMachines, FaultCluster, type Machines } from "./fault-cluster.ts";
 import { type Fault, unblock } from "./fault-kinds.ts";
+import { describeProfiles, type LinkProfile } from "./link-profile.ts";
+import { Links } from "./links.ts";
 import type { Host } from "./network.ts";
+import { checkProgress, drawLinks } from "./progress.ts";
 import { addReplica, disturbReplica, removeReplica } from "./read-replica.ts";
 import { holdsCaKey } from "./repairs.ts";
 import type { Log, Round } from "./round.ts";
@@ -34,6 +39,8 @@ export interface FaultOptions {
   readonly minutes: number;
   /** The daemon of the last release. Required if an upgrade is drawn. */
   readonly released: readonly string[] | undefined;
+  /** The profile of all links, instead of drawn ones. */
+  readonly link: LinkProfile | undefined;
   /** Prints every output of `status`. */
   readonly isVerbose: boolean;
 }
@@ -191,15 +198,21 @@ function summarize(passed: readonly Draw[], deployments: readonly Deployment[]):
 }
 
 export async function runFaults(options: FaultOptions, log: Log): Promise<void> {
-  const { seed, draws, minutes, released, isVerbose } = options;
+  const { seed, draws, minutes, released, link, isVerbose } = options;
   const deadlineMs = performance.now() + minutes * 60_000;
   const machines = await createMachines();
+  const links = await Links.create(allHosts(machines));
+  const profiles = drawLinks(machines, { seed, fixed: link, members: machines.disks.size });
+  await links.shape(profiles, seed);
+  log([`seed ${seed}:`, ...describeProfiles(profiles, machines.disks.size)].join("\n"));
   const deployments: Deployment[] = [];
   const passed: Draw[] = [];
+  let step = "";
   try {
     for (const draw of draws) {
       if (performance.now() > deadlineMs) break;
       log(`seed ${seed}, round ${passed.length + 1}: ${describeDraw(draw)}`);
+      step = `round ${passed.length + 1} (${describeDraw(draw)})`;
       const isUpgrade = draw.action === "upgrade";
       if (isUpgrade || deployments.length === 0) {
         await deployments.at(-1)?.workload.stop();
@@ -209,14 +222,18 @@ export async function runFaults(options: FaultOptions, log: Log): Promise<void> 
       await monitor(deployment, runRound(deployment, draw, isVerbose, log));
       passed.push(draw);
     }
+    const last = deployments.at(-1);
+    await last?.workload.stop();
+    step = "the progress check";
+    log(`seed ${seed}: progress`);
+    if (last !== undefined) await checkProgress(last.cluster, links, log);
   } catch (error) {
     for (const { name, member } of allHosts(machines)) {
       const lines = member?.log.filter((line) => !line.includes('"msg":"request stats"')) ?? [];
       const shown = isVerbose ? lines : lines.slice(-40);
       if (shown.length > 0) log([`--- ${name}`, ...shown].join("\n"));
     }
-    const round = `round ${passed.length + 1} (${describeDraw(draws[passed.length]!)})`;
-    throw new Error(`seed ${seed}, ${round} failed`, { cause: error });
+    throw new Error(`seed ${seed}, ${step} failed`, { cause: error });
   } finally {
     await deployments.at(-1)?.workload.stop();
     log(`seed ${seed}: ${passed.length} of ${draws.length} rounds passed`);

@@ -1,12 +1,15 @@
 /**
  * Runs a scenario on hosts in network namespaces. Needs Linux, root and iproute2. `faults` also needs nftables, and
- * libfaketime for clock jumps.
+ * libfaketime for clock jumps. `faults` and `progress` need /dev/net/tun.
  *
- * Usage: `pnpm test hosts lifecycle`, or
+ * Usage: `pnpm test hosts lifecycle`, `pnpm test hosts progress [--seed N] [--rounds N]`, or
  * `pnpm test hosts faults [--seed N] [--rounds N] [--minutes N] [--action NAME,...] [--fault NAME,...] [--verbose]`
  *
  * By default there are enough rounds to draw every selected action and fault. No round starts after
  * `--minutes`, and `--dry-run` only prints the rounds.
+ *
+ * In `faults` and `progress`, the seed draws each link between two hosts. `--link MS,MBITS[,JITTER_MS[,LOSS_PERCENT]]`
+ * gives all links that round-trip time, bandwidth, jitter and loss instead.
  */
 import { spawnSync } from "node:child_process";
 import { parseArgs } from "node:util";
@@ -17,7 +20,9 @@ import { LAST_RELEASE } from "../upgrade/releases.ts";
 import { CLOCK_JUMPS, findFaketime } from "./clock-jumps.ts";
 import { runFaults } from "./faults.ts";
 import { runLifecycle } from "./lifecycle.ts";
+import { type LinkProfile, parseProfile } from "./link-profile.ts";
 import { createBridge } from "./network.ts";
+import { runProgress } from "./progress.ts";
 import { ACTIONS, describeDraw, drawRounds, FAULTS } from "./schedule.ts";
 
 const { values, positionals } = parseArgs({
@@ -29,6 +34,7 @@ const { values, positionals } = parseArgs({
     minutes: { type: "string", default: "Infinity" },
     action: { type: "string", multiple: true },
     fault: { type: "string", multiple: true },
+    link: { type: "string" },
     "dry-run": { type: "boolean", default: false },
     verbose: { type: "boolean", default: false },
   },
@@ -60,13 +66,31 @@ async function isolate(): Promise<void> {
   process.exit(spawnSync("unshare", [...UNSHARE_FLAGS, ...self], { stdio: "inherit" }).status ?? 1);
 }
 
-async function faults(): Promise<void> {
-  const [actions, faults] = [select("action", ACTIONS), select("fault", FAULTS)];
+function readRun(defaultRounds: number): {
+  seed: number;
+  rounds: number;
+  link: LinkProfile | undefined;
+} {
   const seed = Number(values.seed);
-  const rounds = Number(values.rounds ?? Math.max(actions.length, faults.length));
+  const rounds = Number(values.rounds ?? defaultRounds);
   if (!Number.isInteger(seed) || !Number.isInteger(rounds) || rounds < 1) {
     fail("--seed must be an integer, and --rounds a positive integer");
   }
+  if (values.link === undefined) return { seed, rounds, link: undefined };
+  const link =
+    parseProfile(values.link) ?? fail("--link must be MS,MBITS[,JITTER_MS[,LOSS_PERCENT]]");
+  return { seed, rounds, link };
+}
+
+async function progress(): Promise<void> {
+  const options = readRun(1);
+  await isolate();
+  await runProgress(options, log);
+}
+
+async function faults(): Promise<void> {
+  const [actions, faults] = [select("action", ACTIONS), select("fault", FAULTS)];
+  const { seed, rounds, link } = readRun(Math.max(actions.length, faults.length));
   const minutes = Number(values.minutes);
   if (!(minutes > 0)) fail("--minutes must be a positive number");
   const drawn = drawRounds({ seed, rounds, actions, faults });
@@ -87,7 +111,7 @@ async function faults(): Promise<void> {
   if (draws.length === 0) fail(skipped.join("\n"));
   const released = build?.skip === false ? build.command : undefined;
   try {
-    await runFaults({ seed, draws, minutes, released, isVerbose: values.verbose }, log);
+    await runFaults({ seed, draws, minutes, released, link, isVerbose: values.verbose }, log);
   } finally {
     skipped.forEach(log);
   }
@@ -96,6 +120,7 @@ async function faults(): Promise<void> {
 const scenarios = new Map([
   ["lifecycle", () => isolate().then(() => runLifecycle(log))],
   ["faults", faults],
+  ["progress", progress],
 ]);
 const scenario = scenarios.get(positionals[0] ?? "");
 if (scenario === undefined) fail(`name a scenario: ${[...scenarios.keys()].join(", ")}`);

@@ -50,6 +50,9 @@ export class Host {
   mayExit = true;
   /** Makes the current release write `auditLog`. A start from a configuration file needs it set there instead. */
   isAudited = false;
+  /** The values of `--heartbeat-interval` and `--election-timeout`, if not the defaults. They are set like `auditLog`. */
+  timeouts: Readonly<Record<string, number>> = {};
+  readonly #pid: number;
   readonly #enter: readonly string[];
 
   private constructor(number: number, pid: number, dir: string) {
@@ -58,6 +61,7 @@ export class Host {
     this.dir = dir;
     this.dataDir = join(dir, "data");
     this.contextsFile = join(dir, "kvorumctl/contexts.json");
+    this.#pid = pid;
     this.#enter = ["nsenter", `--net=/proc/${pid}/ns/net`];
   }
 
@@ -100,6 +104,11 @@ export class Host {
     this.address = next;
   }
 
+  /** Moves a network device of the operator to this host. */
+  takeDevice(name: string): Promise<void> {
+    return shell(`ip link set ${name} netns ${this.#pid}`);
+  }
+
   shell(script: string): Promise<void> {
     return shell(script, this.#enter);
   }
@@ -117,6 +126,8 @@ export class Host {
     const command = [...this.#enter, ...this.daemon, ...args];
     const usesFlags = !args.some((arg) => arg.startsWith("--config-file"));
     if (this.isAudited && this.isCurrent && usesFlags) command.push(`--audit-log=${this.auditLog}`);
+    const timeouts = Object.entries(this.timeouts).map(([flag, ms]) => `--${flag}=${ms}`);
+    if (usesFlags) command.push(...timeouts);
     this.member = new Member({
       name,
       command,

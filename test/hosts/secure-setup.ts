@@ -29,7 +29,8 @@ export async function initMember(
     `--config-file=${file}`,
   ];
   succeeded(await host.run("kvorum", [...args, ...flags]), "kvorum init");
-  for (const line of settings) appendFileSync(file, `${line}\n`);
+  const timeouts = Object.entries(host.timeouts).map(([flag, ms]) => `${flag}: ${ms}`);
+  for (const line of [...settings, ...timeouts]) appendFileSync(file, `${line}\n`);
   await host.start([`--config-file=${file}`]).ready(LONG_WAIT.timeoutMs);
 }
 
