@@ -213,7 +213,7 @@ function channelOptions(
     "grpc.enable_channelz": 0,
     // The default of 64 KiB per round trip limits the throughput of snapshots and large ranges on a busy member
     // or a high-latency link.
-    "grpc-node.flow_control_window": 4 * 1024 * 1024,
+    "grpc-node.flow_control_window": options.receiveWindowBytes ?? 4 * 1024 * 1024,
   };
   const { keepaliveTimeMs = KEEPALIVE_MS, keepaliveTimeoutMs = KEEPALIVE_TIMEOUT_MS } = options;
   if (keepaliveTimeMs > 0) {

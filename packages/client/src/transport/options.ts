@@ -44,6 +44,8 @@ export interface TransportOptions {
   readonly maxRecvBytes?: number | undefined;
   /** Maximum request size. Default: 2 MiB. */
   readonly maxSendBytes?: number | undefined;
+  /** The HTTP/2 flow control window, which limits a stream's bytes per round trip and its unread bytes. Default: 4 MiB. */
+  readonly receiveWindowBytes?: number | undefined;
   readonly log?: ClientLog | undefined;
   /**
    * Called before each request is sent, with the method path, such as "/etcdserverpb.KV/Put". If it throws, the call

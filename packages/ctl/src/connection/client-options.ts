@@ -81,6 +81,8 @@ export async function clientOptions(
     keepaliveTimeMs: flags.number("keepalive-time") / MILLISECOND,
     keepaliveTimeoutMs: flags.number("keepalive-timeout") / MILLISECOND,
     maxSendBytes: flags.number("max-request-bytes") || undefined,
+    // Node.js renews the window when half of it is used, so this matches the 16 MiB of Go's client.
+    receiveWindowBytes: 32 * 1024 * 1024,
     maxRecvBytes: flags.number("max-recv-bytes") || undefined,
     authToken,
     failFast: true,

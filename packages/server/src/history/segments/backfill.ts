@@ -66,7 +66,11 @@ export async function fetchSegment(
   }
 }
 
-async function download(offered: OfferedSegment, path: string, transfer: Transfer): Promise<void> {
+export async function download(
+  offered: OfferedSegment,
+  path: string,
+  transfer: Omit<Transfer, "slicer">,
+): Promise<void> {
   const { files, source, clock, signal } = transfer;
   const window = new PipelineWindow(1, REQUESTS_MAX);
   const request = (offset: number): Promise<Uint8Array> => {

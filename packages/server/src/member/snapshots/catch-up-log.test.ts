@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { silentLog } from "../../env/silent-log.ts";
 import { CatchUpLog } from "./catch-up-log.ts";
 
 test("a member logs its progress through a snapshot and the log, and warns if it loses ground", () => {
@@ -12,7 +13,7 @@ test("a member logs its progress through a snapshot and the log, and warns if it
     );
   const state = { applied: 0, commit: 0, bytes: 0 };
   const log = new CatchUpLog({
-    log: { debug: write, info: write, warn: write, error: write },
+    log: { ...silentLog, info: write, warn: write },
     snapshot: () => (state.bytes === 0 ? undefined : { bytes: state.bytes, totalBytes: 20e6 }),
     appliedIndex: () => state.applied,
     leaderCommit: () => state.commit,

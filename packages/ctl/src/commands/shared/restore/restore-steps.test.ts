@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import {
   EtcdError,
   GrpcCode,
@@ -45,6 +46,21 @@ test("the upload has the cluster's chunk size, and repeats a chunk that fails", 
   const chunks = Readable.from(["a", "bcdefgh", "ijklmnop"].map((text) => Buffer.from(text)));
   await steps.upload({ totalBytes: 16, chunks }, () => undefined);
   assert.deepEqual(received, ["abc", "def", "ghi", "jkl", "mno", "p"]);
+});
+
+test("the upload keeps more chunks in flight while their latency does not rise", async (t) => {
+  t.mock.method(performance, "now", () => 0);
+  let [inFlight, peak] = [0, 0];
+  const space = { unmeasuredMemberIds: [], unreachableMemberIds: [] };
+  const send = async (): Promise<RestoreResponse> => {
+    peak = Math.max(peak, ++inFlight);
+    await setImmediate();
+    inFlight--;
+    return RestoreResponse.create({ phase: Phase.STAGING, chunkBytes: 1, space });
+  };
+  const upload = { totalBytes: 500, chunks: Readable.from([Buffer.alloc(500)]) };
+  await new RestoreSteps(send, new AbortController().signal).upload(upload, () => undefined);
+  assert.equal(peak, 128);
 });
 
 test("preparing stops waiting for a member that may not support restores, but for no other", async () => {
