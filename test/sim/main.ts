@@ -5,6 +5,7 @@
  *   pnpm test sim --seed 17       run one seed and print every event
  *   pnpm test sim --plant         inject bugs, which the checks must detect
  *   pnpm test sim --backup        give every seed continuous backup and live restores
+ *   pnpm test sim --links         give every seed slow links, and check progress under load
  *
  * The last line is `N passed, N failed`.
  */
@@ -22,11 +23,12 @@ const { values } = parseArgs({
     from: { type: "string", default: "1" },
     seed: { type: "string" },
     plant: { type: "boolean", default: false },
+    links: { type: "boolean", default: false },
     backup: { type: "boolean", default: false },
   },
 });
 
-const forcesBackup = values.backup;
+const forced = { forcesBackup: values.backup, forcesLinks: values.links };
 
 /** Every twentieth seed runs twice, and both runs must be identical. */
 const REPEAT_EVERY = 20;
@@ -39,7 +41,7 @@ function formatResult(result: SeedResult): string {
 
 async function runOne(seed: number): Promise<boolean> {
   const plant = values.plant ? PLANTED_BUGS[0] : undefined;
-  const result = await runSeed({ seed, plant, forcesBackup, print: console.log });
+  const result = await runSeed({ seed, plant, ...forced, print: console.log });
   console.log(formatResult(result));
   if (result.violation !== undefined) console.log(result.violation.stack);
   return result.violation === undefined;
@@ -47,10 +49,10 @@ async function runOne(seed: number): Promise<boolean> {
 
 /** Returns the first violation for a seed, or undefined. */
 async function findViolation(seed: number): Promise<string | undefined> {
-  const result = await runSeed({ seed, forcesBackup });
+  const result = await runSeed({ seed, ...forced });
   if (result.violation !== undefined) return result.violation.message;
   if (seed % REPEAT_EVERY !== 0) return undefined;
-  const rerun = await runSeed({ seed, forcesBackup });
+  const rerun = await runSeed({ seed, ...forced });
   return rerun.digest === result.digest ? undefined : "two runs of this seed differ";
 }
 
@@ -72,7 +74,7 @@ async function detectInjectedFault(
   count: number,
 ): Promise<number> {
   for (let seed = first; seed < first + count; seed++) {
-    const { violation } = await runSeed({ seed, plant, forcesBackup });
+    const { violation } = await runSeed({ seed, plant, ...forced });
     if (violation === undefined) continue;
     console.log(`seed ${seed} detects ${plant}: ${violation.message}`);
     return 0;

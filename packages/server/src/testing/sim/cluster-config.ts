@@ -7,6 +7,7 @@ import type { MemberSettings } from "../../member/member-options.ts";
 import { computeMemberId } from "../../membership/member.ts";
 
 export const CLUSTER_TOKEN = "sim";
+export const TICK_MS = 100;
 /** A threshold that makes even the few keys of a run take the sliced paths. */
 export const SLICED_KEYS_MIN = 2;
 
@@ -19,7 +20,7 @@ export function randomSettings(prng: Prng): MemberSettings {
     flags: SIM_FLAGS,
     name: "",
     clientURLs: [],
-    tickMs: 100,
+    tickMs: TICK_MS,
     electionTicks: 10,
     preVote: prng.chance(0.8),
     strictReconfigCheck: prng.chance(0.5),

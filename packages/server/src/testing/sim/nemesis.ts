@@ -19,7 +19,7 @@ export interface NemesisOptions {
   readonly intervalMsMax?: number;
 }
 
-const FAULT_INTERVAL_MS_MAX = 1_500;
+export const FAULT_INTERVAL_MS_MAX = 1_500;
 const STRIKE_WRITES = 12;
 const FLAPS_MAX = 12;
 const FLAP_MS_MAX = 300;

@@ -26,21 +26,24 @@ import {
   initialMemberId,
   randomSettings,
   SLICED_KEYS_MIN,
+  TICK_MS,
 } from "./cluster-config.ts";
 import { CommitRecorder, Violation } from "./commit-record.ts";
 import { ContinuousBackup } from "./continuous-backup.ts";
 import { EventLog } from "./event-log.ts";
 import { History } from "./history.ts";
-import { Nemesis } from "./nemesis.ts";
+import { FAULT_INTERVAL_MS_MAX, Nemesis } from "./nemesis.ts";
 import { Reconfiguration } from "./reconfiguration.ts";
 import { ReferenceModel } from "./reference-model.ts";
 import { type JoinCluster, Replacement } from "./replacement.ts";
 import { ReplicaOperator } from "./replica-operator.ts";
 import { RestoreOperator } from "./restore-operator.ts";
 import { type SimClock, SimTime } from "./sim-clock.ts";
+import { describeLinkProfile, type LinkProfile, randomLinkProfile } from "./sim-link.ts";
 import { SimMember } from "./sim-member.ts";
 import { SimNetwork } from "./sim-network.ts";
 import { StalledLeader } from "./stalled-leader.ts";
+import { SteadyLoad } from "./steady-load.ts";
 import { Workload } from "./workload.ts";
 
 /**
@@ -56,6 +59,8 @@ export interface SeedOptions {
   readonly plant?: PlantedBug | undefined;
   /** Enables continuous backup and live restores, which otherwise only some seeds have. */
   readonly forcesBackup?: boolean;
+  /** Gives each link a profile, and checks progress under load. Otherwise only some seeds do. */
+  readonly forcesLinks?: boolean;
 }
 
 export interface SeedResult {
@@ -77,11 +82,17 @@ const SETTLE_MS = 60_000;
 /** A check may read hundreds of times from a disk that takes a quarter of a second for each read. */
 const CHECK_MS = 4 * SETTLE_MS;
 const POLL_MS = 100;
+const READ_MS = 2_000;
 const CLIENTS = 4;
 const BACKUP_SHARE = 0.3;
 const BUSY_SHARE = 0.3;
 const REPLICA_SHARE = 0.4;
 const RESTORE_SHARE = 0.25;
+const LINKS_SHARE = 0.15;
+/** Enough for the members that join during a run. Further links reuse them. */
+const LINK_PROFILES = 6;
+/** In a run with link profiles, the links are the bottleneck. */
+const FAST_DISK_MS = 8;
 /** A snapshot of a run then has several chunks. */
 const RESTORE_REQUEST_BYTES = 32 * 1024;
 
@@ -104,6 +115,7 @@ class Simulation {
   readonly #backup: ContinuousBackup | undefined;
   readonly #restores: RestoreOperator | undefined;
   readonly #hasReplicas: boolean;
+  readonly #profiles: readonly LinkProfile[] | undefined;
   #replacement: Replacement | undefined;
   #violation: Error | undefined;
 
@@ -126,12 +138,29 @@ class Simulation {
       this.#restores = new RestoreOperator({ ...parts, members: () => this.#liveMembers() });
     }
     this.#hasReplicas = new Prng(options.seed + 2 ** 30).chance(REPLICA_SHARE);
+    const linkPrng = new Prng(options.seed + 2 ** 29);
+    if (linkPrng.chance(LINKS_SHARE) || options.forcesLinks === true) {
+      const profiles = Array.from({ length: LINK_PROFILES }, () => randomLinkProfile(linkPrng));
+      let links = 0;
+      this.#profiles = profiles;
+      this.#network.drawProfile = (a, b) => {
+        const profile = profiles[links++ % LINK_PROFILES]!;
+        report(`link ${a.toString(16)}-${b.toString(16)}: ${describeLinkProfile(profile)}`);
+        return profile;
+      };
+    }
+  }
+
+  /** Follows etcd's advice: the heartbeat interval is about the longest round trip, and the election timeout ten of them. */
+  #tune(settings: MemberSettings): MemberSettings {
+    const roundTrips = this.#profiles?.map(({ roundTripMs }) => Math.ceil(roundTripMs)) ?? [];
+    return { ...settings, tickMs: Math.max(settings.tickMs, ...roundTrips) };
   }
 
   async run(): Promise<SeedResult> {
     const size = [1, 3, 3, 3, 5][this.#prng.nextInt(5)] ?? 3;
     const chunked = this.#restores && { requestBytesMax: RESTORE_REQUEST_BYTES };
-    const settings = { ...randomSettings(this.#prng), ...chunked };
+    const settings = this.#tune({ ...randomSettings(this.#prng), ...chunked });
     const initialCluster = Array.from({ length: size }, (_, i) => initialMember(i));
     for (let i = 0; i < size; i++) {
       this.#addMember(settings, { initialCluster, name: initialMember(i).name, state: "new" });
@@ -139,9 +168,12 @@ class Simulation {
     for (const member of this.#members) member.start();
     await this.#runWithFaults(settings, size);
     await this.#waitForConvergence();
-    await (this.#prng.chance(BUSY_SHARE) ? this.#keepBusy() : this.#stallLeader());
-    await this.#waitForConvergence();
+    if (this.#profiles === undefined) {
+      await (this.#prng.chance(BUSY_SHARE) ? this.#keepBusy() : this.#stallLeader());
+      await this.#waitForConvergence();
+    }
     await this.#check(await this.#waitForArchive());
+    if (this.#profiles !== undefined) await this.#checkProgress(settings);
     const { writes, reads, txns, watches } = this.#history;
     return {
       seed: this.#options.seed,
@@ -172,7 +204,10 @@ class Simulation {
     const changesMembership = size >= 3 && prng.chance(0.5);
     const replacesMember = changesMembership && prng.chance(0.5);
     if (replacesMember) this.#replacement = new Replacement({ members, clock, prng, report, join });
+    // Faults come at the same pace relative to the election timeout, or the cluster would never have a leader.
+    const slowdown = settings.tickMs / TICK_MS;
     const nemesis = new Nemesis({
+      intervalMsMax: slowdown * FAULT_INTERVAL_MS_MAX,
       members,
       network: this.#network,
       clock,
@@ -189,14 +224,18 @@ class Simulation {
     if (this.#backup !== undefined) all.push(this.#backup.injectFaults());
     if (this.#restores !== undefined) all.push(this.#restores.run(() => nemesis.strikeSoon()));
     const done = Promise.all(all).catch((error: unknown) => this.#recordViolation(error as Error));
-    await this.#time.run(FAULT_PHASE_MS, () => this.#violation !== undefined);
+    await this.#time.run(
+      Math.min(slowdown, 2) * FAULT_PHASE_MS,
+      () => this.#violation !== undefined,
+    );
     nemesis.stop();
     workload.stop();
     replicas.stop();
     this.#backup?.stop();
     this.#restores?.stop();
     this.#report("peace");
-    if (!changesMembership && prng.chance(0.5)) this.#failMinority(this.#members.slice(0, size));
+    const keepsMembers = changesMembership || this.#profiles !== undefined;
+    if (!keepsMembers && prng.chance(0.5)) this.#failMinority(this.#members.slice(0, size));
     void done;
   }
 
@@ -237,7 +276,9 @@ class Simulation {
       while (!served && this.#violation === undefined) {
         const leader = this.#healthyMembers().find(({ member }) => member?.isLeader === true)?.api;
         const read = leader?.range(RangeRequest.create({ key: Buffer.from("k0") }));
-        const outcome = await Promise.race([read, this.#clock.sleep(1_000)]).catch(() => undefined);
+        const outcome = await Promise.race([read, this.#clock.sleep(READ_MS)]).catch(
+          () => undefined,
+        );
         served = outcome !== undefined;
         await this.#clock.sleep(50);
       }
@@ -310,6 +351,26 @@ class Simulation {
     await this.#runUntilSettled(scenario.run()).catch((error: Error) =>
       this.#recordViolation(error),
     );
+  }
+
+  /** Runs after the other checks, whose reference model would take long to replay this load. */
+  async #checkProgress(settings: MemberSettings): Promise<void> {
+    if (this.#violation !== undefined) return;
+    const scenario = new SteadyLoad({
+      members: this.#healthyMembers(),
+      settings,
+      clock: this.#clock,
+      prng: this.#prng,
+      history: this.#history,
+      report: (event) => this.#report(event),
+    });
+    try {
+      await this.#time.settle(scenario.run(), SteadyLoad.DURATION_MS_MAX);
+      // Otherwise the leader may have compacted the revision that a distant member has reached.
+      if (settings.autoCompaction.mode === "off") await this.#checkHashes();
+    } catch (error) {
+      this.#recordViolation(error as Error);
+    }
   }
 
   #isConverged(): boolean {
@@ -437,6 +498,7 @@ class Simulation {
   ): SimMember {
     const { initialCluster, name, state } = bootstrap;
     const leaderPriority = this.#prng.nextInt(3);
+    const isDiskSlow = (): boolean => this.#prng.chance(0.2) && this.#profiles === undefined;
     const self = initialCluster.find((member) => member.name === name);
     const member = new SimMember({
       name,
@@ -453,7 +515,7 @@ class Simulation {
         initialClusterToken: CLUSTER_TOKEN,
         fetchMembership: (url) => this.#fetchMembership(url),
       },
-      diskLatencyMs: this.#prng.nextFloat() * (this.#prng.chance(0.2) ? 250 : 8),
+      diskLatencyMs: this.#prng.nextFloat() * (isDiskSlow() ? 250 : FAST_DISK_MS),
       applyMs: this.#prng.chance(0.25) ? this.#prng.nextFloat() * 8 : 0,
       clockReadMs: this.#prng.chance(0.3) ? this.#prng.nextFloat() : 0,
       skipsWalSync: this.#options.plant === "skips-wal-sync",

@@ -1,6 +1,7 @@
 /**
  * A network that drops, delays, duplicates and reorders messages, and disconnects links in one direction or
  * both, silently or with a reset. In-flight messages to a member that dies are lost. Every message is encoded and decoded in transit.
+ * Links may also have a profile, whose delay and bandwidth apply before those faults.
  */
 import type {
   LeaseTimeToLiveRequest,
@@ -11,9 +12,11 @@ import type {
 import { type Build, LOCAL_BUILD } from "../../lib/capabilities.ts";
 import type { Prng } from "../../lib/testing/prng.ts";
 import type { PeerHandler, PeerRequests, Transport } from "../../member/interfaces.ts";
+import { isBulk } from "../../peer/message-lanes.ts";
 import { decodeMessage, encodeMessage } from "../../raft/codec.ts";
 import type { Message, NodeId } from "../../raft/messages.ts";
 import type { SimClock } from "./sim-clock.ts";
+import { type Connection, type LinkProfile, SimLink } from "./sim-link.ts";
 
 export interface NetworkFaults {
   /** The fractions of messages that are dropped and that are delivered twice. */
@@ -43,8 +46,18 @@ const PEER_TIMEOUT_MS = 5_000;
 const SNAPSHOT_TIMEOUT_MS = 30_000;
 const REDIAL_DELAY_MS = 100;
 
+interface Packet {
+  readonly connection: Connection;
+  readonly bytes: number;
+  readonly isAtMostOnce: boolean;
+}
+
+const REQUEST: Packet = { connection: "control", bytes: 200, isAtMostOnce: false };
+
 export class SimNetwork {
   faults: NetworkFaults = NO_NETWORK_FAULTS;
+  /** Called once for each pair of members. By default, links have no delay of their own and unlimited bandwidth. */
+  drawProfile: ((a: NodeId, b: NodeId) => LinkProfile) | undefined;
   /** The members that claim to run another release. */
   readonly releases: Map<NodeId, string> = new Map();
   readonly #prng: Prng;
@@ -52,6 +65,7 @@ export class SimNetwork {
   readonly #nodes = new Map<NodeId, SimNode>();
   /** The disconnected links, one per direction: "from>to". */
   readonly #disconnected = new Set<string>();
+  readonly #links = new Map<string, SimLink>();
   /** The streams that were reset and cannot be dialed again yet, with the number of faults that hold each. */
   readonly #resets = new Map<string, number>();
 
@@ -130,20 +144,39 @@ export class SimNetwork {
     return new SimTransport(this, id, clock);
   }
 
-  /**
-   * Runs `deliver` at the receiver after a delay. The message may be dropped, or duplicated unless `atMostOnce` is set.
-   */
+  #link(from: NodeId, to: NodeId): SimLink | undefined {
+    if (this.drawProfile === undefined) return undefined;
+    if (!this.#links.has(`${from}>${to}`)) {
+      const profile = this.drawProfile(from, to);
+      this.#links.set(`${from}>${to}`, new SimLink(profile, this.#prng));
+      this.#links.set(`${to}>${from}`, new SimLink(profile, this.#prng));
+    }
+    return this.#links.get(`${from}>${to}`);
+  }
+
+  /** Resolves when the link has taken a chunk of a snapshot. Chunks are streamed, so none waits for a round trip. */
+  async writeChunk(from: NodeId, to: NodeId, bytes: number): Promise<void> {
+    const nowMs = this.#clock.monotonicMs();
+    const sentMs = this.#link(from, to)?.reserve("snapshot", bytes, nowMs);
+    if (sentMs !== undefined) await this.sleepOn(from, sentMs - nowMs);
+  }
+
+  /** Runs `deliver` at the receiver after a delay. The message may be dropped or duplicated. */
   transmit(
     from: NodeId,
     to: NodeId,
     deliver: (host: PeerHandler) => void,
-    atMostOnce = false,
+    { connection, bytes, isAtMostOnce }: Packet = REQUEST,
   ): void {
     const { loss, duplicate } = this.faults;
     if (this.isDisconnected(from, to) || this.#prng.nextFloat() < loss) return;
-    const copies = !atMostOnce && this.#prng.nextFloat() < duplicate ? 2 : 1;
+    const copies = !isAtMostOnce && this.#prng.nextFloat() < duplicate ? 2 : 1;
+    const nowMs = this.#clock.monotonicMs();
+    const link = this.#link(from, to);
+    const linkMs = (link?.send(connection, bytes, nowMs) ?? nowMs) - nowMs;
+    const isOrdered = link !== undefined && this.faults === NO_NETWORK_FAULTS;
     for (let copy = 0; copy < copies; copy++) {
-      this.#clock.setTimer(this.delayMs(), () => {
+      this.#clock.setTimer(linkMs + (isOrdered ? 0 : this.delayMs()), () => {
         const node = this.#nodes.get(to);
         if (node?.clock.isAlive !== true || this.isDisconnected(from, to)) return;
         // A process that is paused or busy receives the message later.
@@ -216,20 +249,22 @@ export class SimTransport implements Transport {
       const bytes = Buffer.from(encodeMessage(message));
       // A real stream delivers at most once. Raft tolerates duplicates, but a duplicate proposal would be
       // applied twice.
-      const atMostOnce = message.type === "MsgProp";
-      this.#network.transmit(
-        this.#id,
-        message.to,
-        (host) => host.receive([decodeMessage(bytes)]),
-        atMostOnce,
-      );
+      const isAtMostOnce = message.type === "MsgProp";
+      this.#network.transmit(this.#id, to, (host) => host.receive([decodeMessage(bytes)]), {
+        connection: isBulk(message) ? "bulk" : "control",
+        bytes: bytes.length,
+        isAtMostOnce,
+      });
     }
     return unsent;
   }
 
   async sendSnapshot(message: Message, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const copies: Buffer[] = [];
-    for await (const chunk of chunks) copies.push(Buffer.from(chunk));
+    for await (const chunk of chunks) {
+      copies.push(Buffer.from(chunk));
+      await this.#network.writeChunk(this.#id, message.to, chunk.length);
+    }
     const bytes = Buffer.from(encodeMessage(message));
     const { to } = message;
     const receive = (host: PeerHandler): Promise<void> =>
