@@ -73,9 +73,15 @@ const test: Tasks = {
     programs: [["test/unit.ts"]],
   },
   sim: {
-    usage: "[--seeds N] [--from N] [--seed N] [--backup] [--plant]",
+    usage: "[--seeds N] [--from N] [--seed N] [--backup] [--links] [--plant]",
     summary: "deterministic cluster simulation",
     programs: [["test/sim/main.ts"]],
+  },
+  "sim-mutations": {
+    usage: "[PART-OF-A-NAME ...]",
+    summary: "bugs planted in reads, renewals and catch-up, which the simulations must find",
+    needs: "compile",
+    programs: [["test/sim/mutations/main.ts"]],
   },
   "sim-recovery": {
     usage: "[--seeds N] [--from N] [--seed N]",
@@ -154,7 +160,8 @@ const test: Tasks = {
     programs: [["test/soak/small-member.ts"]],
   },
   hosts: {
-    usage: "lifecycle | faults [--seed N] [--rounds N] [--minutes N]",
+    usage:
+      "lifecycle | progress | faults [--seed N] [--rounds N] [--minutes N] [--link MS,MBITS[,JITTER_MS[,LOSS_PERCENT]]]",
     summary: "secure clusters in network namespaces; needs root, iproute2, nftables, libfaketime",
     needs: "bundle",
     programs: [["test/hosts/main.ts"]],
@@ -181,7 +188,7 @@ const test: Tasks = {
 const bench: Tasks = {
   "": {
     usage:
-      "[--quick] [--list] [--row NAME] [--runs N] [--seconds N] [--fresh] [--publish] [--report]",
+      "[--quick] [--list] [--row NAME] [--runs N] [--seconds N] [--delay MS] [--mbit N] [--fresh] [--publish] [--report]",
     summary: "Kvorum against etcd on this host",
     needs: "bundle",
     programs: [["bench/main.ts"]],

@@ -1,0 +1,31 @@
+/** The entry point of a mutated bundle. */
+import { RandomCluster } from "../../../packages/server/src/raft/testing/random-cluster.ts";
+import { runSeed } from "../../../packages/server/src/testing/sim/run-seed.ts";
+import type { Mutation } from "./mutations.ts";
+
+const SEEDS_MAX = { raft: 5_000, links: 60 };
+const RAFT_STEPS = 2_500;
+
+async function findViolation(kind: Mutation["simulation"], seed: number): Promise<unknown> {
+  if (kind === "links") return (await runSeed({ seed, forcesLinks: true })).violation;
+  try {
+    new RandomCluster(seed).run(RAFT_STEPS);
+    return undefined;
+  } catch (error) {
+    return error;
+  }
+}
+
+/** Resolves to the first violation that has the mutation's symptom, or to undefined if no seed has one. */
+export async function firstViolation({
+  simulation,
+  symptom,
+}: Mutation): Promise<string | undefined> {
+  for (let seed = 1; seed <= SEEDS_MAX[simulation]; seed++) {
+    const violation = await findViolation(simulation, seed);
+    if (violation instanceof Error && symptom.test(violation.message)) {
+      return `seed ${seed}: ${violation.message.replace(/^seed \d+, /, "")}`;
+    }
+  }
+  return undefined;
+}
