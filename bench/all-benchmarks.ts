@@ -1,7 +1,9 @@
 import { backupBenchmarks } from "./rows/backup.ts";
 import { bulkCommandsBenchmark } from "./rows/bulk-commands.ts";
+import { distanceBenchmark } from "./rows/distance.ts";
 import { disturbancesBenchmark } from "./rows/disturbances.ts";
 import { failoverBenchmark } from "./rows/failover.ts";
+import { fleetBenchmark } from "./rows/fleet.ts";
 import { migrationBenchmark } from "./rows/migration.ts";
 import { storeSizeBenchmark } from "./rows/growth.ts";
 import { historyDayBenchmark } from "./rows/history-day.ts";
@@ -23,6 +25,8 @@ export const benchmarks: readonly Benchmark[] = [
   ...lightLoadBenchmarks,
   failoverBenchmark,
   migrationBenchmark,
+  distanceBenchmark,
+  fleetBenchmark,
   ...secureRequestBenchmarks,
   ...steadyStateBenchmarks,
   kubeApiserverBenchmark,

@@ -71,6 +71,9 @@ export interface RunConfig {
   readonly runs: number;
   /** Target duration of one run. */
   readonly seconds: number;
+  /** Replace the default round-trip times and bandwidth of the benchmarks that emulate a link. */
+  readonly delaysMs?: readonly number[] | undefined;
+  readonly megabits?: number | undefined;
 }
 
 export interface Benchmark {

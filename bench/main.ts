@@ -5,9 +5,11 @@
  *   --row     run only this benchmark, even if it has a saved result (repeatable)
  *   --runs    the number of runs per server, instead of each benchmark's default
  *   --seconds the duration of a run, instead of each benchmark's default
+ *   --delay   a round-trip time in milliseconds for the `distance` benchmark, instead of 2 and 60 (repeatable)
+ *   --mbit    the bandwidth of its links in Mbit/s, instead of no limit
  *   --fresh   discard the saved results of this mode (quick or full)
  *   --publish publish the benchmarks of `--row` after measuring them, and keep the other published results
- *   --report  publish the saved full-length results without measuring
+ *   --report  publish the saved full-length results without measuring; with `--row`, only those
  *   --list    list the benchmarks
  *
  * Without `--row`, benchmarks that have a saved result for the same mode are skipped. Results are saved in
@@ -31,6 +33,8 @@ const { values: options } = parseArgs({
     row: { type: "string", multiple: true, default: [] },
     runs: { type: "string" },
     seconds: { type: "string" },
+    delay: { type: "string", multiple: true },
+    mbit: { type: "string" },
     fresh: { type: "boolean", default: false },
     publish: { type: "boolean", default: false },
     report: { type: "boolean", default: false },
@@ -42,10 +46,12 @@ if (options.quick && options.publish) throw new Error("--quick runs are too shor
 const mode = options.quick ? "quick" : "full";
 const runs = parseCount("runs", options.runs);
 const seconds = parseCount("seconds", options.seconds);
+const delaysMs = options.delay?.flatMap((delay) => parseCount("delay", delay) ?? []);
+const megabits = parseCount("mbit", options.mbit);
 
 function configOf(benchmark: Benchmark): RunConfig {
   const defaults = options.quick ? QUICK : (benchmark.fullConfig ?? FULL);
-  return { runs: runs ?? defaults.runs, seconds: seconds ?? defaults.seconds };
+  return { runs: runs ?? defaults.runs, seconds: seconds ?? defaults.seconds, delaysMs, megabits };
 }
 
 function selectBenchmarks(): readonly Benchmark[] {
@@ -71,7 +77,11 @@ function openResults(name: "quick" | "full"): Results {
 
 function writeReport(): void {
   const full = openResults("full");
-  publish(benchmarks.map((benchmark) => full.get(benchmark.name)).filter(isPresent));
+  publish(
+    selectBenchmarks()
+      .map((benchmark) => full.get(benchmark.name))
+      .filter(isPresent),
+  );
 }
 
 function isPresent(result: BenchmarkResult | undefined): result is BenchmarkResult {

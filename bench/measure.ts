@@ -38,7 +38,7 @@ export function loadWorkload({ cluster, tlsFlags, selectEndpoints }: Target, loa
 
 /** Waits until the cluster has finished its background work, such as compaction and space reclamation. */
 export async function settle(cluster: Cluster): Promise<void> {
-  const pids = cluster.members.map((member) => member.pid);
+  const pids = cluster.members.filter(({ running }) => running).map(({ pid }) => pid);
   const isIdle = async (): Promise<boolean> => {
     const before = cpuSeconds(pids);
     await pause(IDLE_WINDOW_MS);

@@ -13,6 +13,8 @@ export interface Target {
   readonly tlsFlags?: readonly string[];
   /** Selects the endpoints before each run. Default: all members. */
   readonly selectEndpoints?: () => Promise<string>;
+  /** Stops what runs beside the cluster. */
+  readonly close?: () => Promise<void>;
 }
 
 export interface SecureTarget extends Target {
@@ -99,7 +101,8 @@ export async function withTargets<T extends Target, R>(
   }
 }
 
-export async function disposeTarget({ cluster }: Target): Promise<void> {
+export async function disposeTarget({ cluster, close }: Target): Promise<void> {
   await cluster.dispose();
+  await close?.();
   for (const member of cluster.members) member.wipe();
 }

@@ -12,8 +12,13 @@
 //	load sorted      reads the first ten of them in some order
 //	load stall       puts at a fixed rate until its standard input ends, and reports the longest stall
 //	load scatter     puts new keys in no order, a hundred a transaction
+//	load connect     connects all clients at once, and reads a key with each
+//	load watch       creates watchers of many keys, and puts the keys until all have had their events
+//	load leases      grants leases with a key each, renews them five times, and revokes them
+//	load mutex       queues waiters on one lock with concurrency.Mutex, and passes it through all of them
+//	load lock        does the same with the Lock service
 //
-// The TLS flags apply to fan-out, hold, fill, list, mix, overwrite, sorted and stall.
+// The TLS flags apply to connect, watch, fan-out, hold, fill, list, mix, overwrite, sorted and stall.
 package main
 
 import (
@@ -36,7 +41,7 @@ import (
 
 func main() {
 	if len(os.Args) < 2 {
-		fatal(fmt.Errorf("usage: load grant|first-read|steady|fan-out|hold|fill|list|mix|overwrite|sorted|stall|scatter"))
+		fatal(fmt.Errorf("usage: load grant|first-read|steady|fan-out|hold|fill|list|mix|overwrite|sorted|stall|scatter|connect|watch|leases|mutex|lock"))
 	}
 	flags := flag.NewFlagSet("load", flag.ExitOnError)
 	endpoints := flags.String("endpoints", "", "of the cluster, separated by commas")
@@ -96,6 +101,16 @@ func main() {
 		fatal(stall(targets, *rate))
 	case "scatter":
 		fatal(scatter(targets[0], *clients, *keys))
+	case "connect":
+		fatal(connectAll(targets[0], *total))
+	case "watch":
+		fatal(watchMany(targets[0], *conns, *clients, *total, *keys))
+	case "leases":
+		fatal(renewMany(targets[0], *conns, *clients, *total))
+	case "mutex":
+		fatal(contend(targets[0], *conns, *total, lockWithMutex))
+	case "lock":
+		fatal(contend(targets[0], *conns, *total, lockWithService))
 	default:
 		fatal(fmt.Errorf("unknown load %q", os.Args[1]))
 	}
