@@ -12,6 +12,7 @@ import { assert } from "../../lib/assert.ts";
 import { getBigUint64, putBigUint64 } from "../../lib/bytes.ts";
 import { VARINT_BYTES_MAX, writeVarint } from "../../lib/varint.ts";
 import { KeyIndex, type KeyVersion } from "./key-index.ts";
+import type { KeyRevisions } from "./key-revisions.ts";
 
 /** Numbers per revision in a history: main, sub, created, version. */
 const REVISION_NUMBERS = 4;
@@ -160,6 +161,22 @@ export class EntryReader {
       this.varint();
       this.isLive = this.varint() % 2 === 0;
     }
+  }
+
+  /** Appends the history that follows the key to `keys`. */
+  readInto(keys: KeyRevisions): void {
+    const laterCount = this.#readHeader(undefined);
+    const oldest = this.varint();
+    this.varint();
+    const age = this.varint();
+    let created = this.varint() > 0 ? oldest - age : 0;
+    let main = oldest;
+    for (let remaining = laterCount; remaining > 0; remaining--) {
+      main += this.varint();
+      const isTombstone = this.varint() % 2 === 1;
+      created = isTombstone ? 0 : created || main;
+    }
+    keys.push(oldest, main, created);
   }
 
   /** Returns the number of revisions after the first. */

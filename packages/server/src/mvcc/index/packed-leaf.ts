@@ -17,6 +17,7 @@ import {
 } from "./frozen-block.ts";
 import { ImageError } from "./image-header.ts";
 import { KeyIndex } from "./key-index.ts";
+import { KeyRevisions } from "./key-revisions.ts";
 import type { Region, LeafAllocator } from "./leaf-allocator.ts";
 import { EntryReader, entryBytesMax, writeEntry } from "./packed-entry.ts";
 
@@ -36,6 +37,7 @@ export const PACKED_REVISIONS_MAX = 64;
 
 /** Shared by all leaves, which is safe because they are only used synchronously. */
 const reader = new EntryReader();
+const revisions = new KeyRevisions(BLOCK_KEYS_MAX);
 let scratch = Buffer.allocUnsafeSlow(4096);
 
 export class PackedLeaf implements BlockStats {
@@ -149,6 +151,22 @@ export class PackedLeaf implements BlockStats {
     const keyIndex = reader.keyIndex();
     keyIndex.cacheHandle = cacheHandle;
     return keyIndex;
+  }
+
+  /** Returns the revisions of the keys in the slots [`first`, `end`). Valid until the next call on any leaf. */
+  revisionsAt(first: number, end: number): KeyRevisions {
+    revisions.size = 0;
+    for (let slot = first; slot < end; slot++) {
+      if (this.isLoadedAt(slot)) {
+        const keyIndex = this.historyAt(slot);
+        revisions.push(keyIndex.mainAt(0), keyIndex.main, keyIndex.created);
+      } else {
+        this.#seek(slot);
+        reader.skipKey();
+        reader.readInto(revisions);
+      }
+    }
+    return revisions;
   }
 
   hasRevision(slot: number, main: number, sub: number): boolean {

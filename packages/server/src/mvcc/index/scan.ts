@@ -2,6 +2,7 @@
 import type { Meter, Steps } from "../../lib/steps.ts";
 import type { KeyInterval } from "../key-interval.ts";
 import type { KeyIndex } from "./key-index.ts";
+import type { PickKeys } from "./key-revisions.ts";
 import type { KeyGroup } from "./packed-leaf.ts";
 import type { TreeIndex } from "./tree-index.ts";
 
@@ -9,12 +10,16 @@ const STEP_KEYS = 256;
 const STEP_BYTES = 256 * 1024;
 /** A long history is decoded on the first visit only, so its full weight would make every read of a hot key queue. */
 const WEIGHT_MAX = 4;
+/** `Visitor.pick` handles this many keys in the time of one visit. */
+const PICKED_FROM_PER_VISIT = 4;
 
 export interface Visitor {
   /** Returns false to end the scan. Work beyond the visit itself, such as reading a record, is counted in `step`. */
   visit(key: string, keyIndex: KeyIndex, step: Meter): boolean;
   /** Returns true if it has handled a group of keys, all in range, which then need no visits. */
   trySkip?(keys: KeyGroup): boolean;
+  /** Handles the keys that need no visit, judging by their revisions. The others are visited in the same step. */
+  readonly pick?: PickKeys | undefined;
 }
 
 class Step implements Meter {
@@ -44,8 +49,10 @@ export function scanStep(
     const keyIndex = index.get(range.start);
     if (keyIndex !== undefined) visitor.visit(range.start, keyIndex, step);
   } else {
+    let pickedLeft = 0;
     const visit = (key: string, keyIndex: KeyIndex): boolean => {
-      if (step.isFull) {
+      if (pickedLeft > 0) pickedLeft--;
+      else if (step.isFull) {
         next = key;
         return false;
       }
@@ -55,7 +62,16 @@ export function scanStep(
     // A step can only end at a key, so the group in which it ends must be visited.
     const trySkip = (keys: KeyGroup): boolean =>
       ++step.keys < STEP_KEYS && visitor.trySkip?.(keys) === true;
-    index.visit(range.start, range.end, visit, trySkip);
+    const pick: PickKeys | undefined =
+      visitor.pick &&
+      ((keys) => {
+        if (step.isFull) return undefined;
+        step.count(Math.ceil(keys.size / PICKED_FROM_PER_VISIT));
+        const picked = visitor.pick!(keys);
+        pickedLeft = picked?.length ?? 0;
+        return picked;
+      });
+    index.visit(range.start, range.end, visit, trySkip, pick);
   }
   meter.count(step.keys + 1, step.bytes);
   return next;

@@ -14,6 +14,7 @@ import { BPlusTree } from "../../lib/b-plus-tree.ts";
 import type { MaybeYield } from "../../lib/key-order.ts";
 import { type BlockWriter, FrozenBlock } from "./frozen-block.ts";
 import { KeyIndex } from "./key-index.ts";
+import type { PickKeys } from "./key-revisions.ts";
 import { KeyShards } from "./key-shards.ts";
 import { LeafAllocator } from "./leaf-allocator.ts";
 import { getFirstKey, type IndexLeaf } from "./leaf-writer.ts";
@@ -128,13 +129,15 @@ export class TreeIndex {
 
   /**
    * Visits keys in order until `visit` returns false. Neither the index nor any history may change during the
-   * visit. A group of keys that is entirely in range is skipped if `trySkip` returns true for it.
+   * visit. A group of keys that is entirely in range is skipped if `trySkip` returns true for it. Of the other groups,
+   * only the keys that `pick` returns are visited.
    */
   visit(
     key: string,
     end: string | undefined,
     visit: Visit,
     trySkip?: (keys: KeyGroup) => boolean,
+    pick?: PickKeys,
   ): void {
     this.#insertPendingKey();
     this.#activeVisits++;
@@ -147,7 +150,7 @@ export class TreeIndex {
           start <= leaf.lowerBound &&
           (end === undefined || (next !== undefined && next.lowerBound <= end));
         const isSkipped = isInRange && leaf.size > 0 && trySkip?.(leaf.group) === true;
-        if (!isSkipped && !this.#visitLeaf(leaf, start, end, visit)) return;
+        if (!isSkipped && !this.#visitLeaf(leaf, { start, end }, visit, pick)) return;
         leaf = next;
         start = next?.lowerBound ?? start;
       }
@@ -321,10 +324,15 @@ export class TreeIndex {
     }
   }
 
-  #visitLeaf(leaf: PackedLeaf, start: string, end: string | undefined, visit: Visit): boolean {
+  #visitLeaf(leaf: PackedLeaf, { start, end }: Bounds, visit: Visit, pick?: PickKeys): boolean {
     if (leaf.frozen !== undefined) return this.#visitFrozen(leaf.frozen, start, end, visit);
-    const first = start <= leaf.lowerBound ? 0 : leaf.find(start);
-    for (let slot = first < 0 ? -1 - first : first; slot < leaf.size; slot++) {
+    const first = start <= leaf.lowerBound ? 0 : lowerBoundSlot(leaf, start);
+    const picked = pick?.(
+      leaf.revisionsAt(first, end === undefined ? leaf.size : lowerBoundSlot(leaf, end)),
+    );
+    const count = picked?.length ?? leaf.size - first;
+    for (let i = 0; i < count; i++) {
+      const slot = first + (picked === undefined ? i : picked[i]!);
       const key = leaf.keyAt(slot);
       if (end !== undefined && key >= end) return false;
       let keyIndex = leaf.historyAt(slot);
@@ -358,9 +366,20 @@ export class TreeIndex {
   }
 }
 
+/** The slot of the first key that is not below `key`. */
+function lowerBoundSlot(leaf: PackedLeaf, key: string): number {
+  const slot = leaf.find(key);
+  return slot < 0 ? -1 - slot : slot;
+}
+
 /** The relative cost of a visit. A long key is copied, so it counts as several. */
 function weigh(key: string, keyIndex: KeyIndex): number {
   return keyIndex.weight + Math.floor(key.length / KEY_BYTES_PER_WEIGHT);
+}
+
+interface Bounds {
+  readonly start: string;
+  readonly end: string | undefined;
 }
 
 interface PendingKey {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { mock, test } from "node:test";
 import {
+  DeleteRangeRequest,
   type RangeRequest,
   RangeRequest_SortOrder,
   RangeRequest_SortTarget,
@@ -9,7 +10,7 @@ import {
   TxnRequest,
 } from "@kvorum/proto";
 import type { ReadMemory } from "../../lib/read-memory.ts";
-import { type Meter, runToEnd } from "../../lib/steps.ts";
+import { type Meter, runToEnd, UNMETERED } from "../../lib/steps.ts";
 import { Prng } from "../../lib/testing/prng.ts";
 import { scan } from "../index/scan.ts";
 import { putRequest, rangeRequest, TestStore } from "../testing/test-store.ts";
@@ -70,6 +71,54 @@ test("sorted and filtered ranges over many leaves equal the model, including tie
       assert.deepEqual(actual, RangeResponse.encode(model.range(request)), JSON.stringify(options));
     }
   }
+  await t.close();
+});
+
+test("the first keys by revision equal the model when keys are deleted and created again", async () => {
+  const prng = new Prng(2);
+  const t = await TestStore.open();
+  const model = new TxnModel();
+  const { CREATE, MOD } = RangeRequest_SortTarget;
+  for (let round = 0; round < 12; round++) {
+    writeRuns(t, model, prng, 4);
+    const first = prng.nextInt(KEYS);
+    const [key, rangeEnd] = [keyAt(first), keyAt(first + prng.nextInt(150))];
+    t.delete(key, rangeEnd);
+    const requestDeleteRange = DeleteRangeRequest.create({
+      key: Buffer.from(key),
+      rangeEnd: Buffer.from(rangeEnd),
+    });
+    model.txn(TxnRequest.create({ success: [RequestOp.create({ requestDeleteRange })] }));
+    for (let i = 0; i < 25; i++) {
+      const options = {
+        ...randomOptions(prng, model.revision),
+        limit: 1 + prng.nextInt(3),
+        sortTarget: prng.chance(0.5) ? CREATE : MOD,
+      };
+      // Reading a key loads its history, which takes another path than a packed one.
+      await t.store.range(rangeRequest(keyAt(prng.nextInt(KEYS)), ""));
+      const request = rangeRequest(keyAt(prng.nextInt(100)), keyAt(prng.nextInt(KEYS)), options);
+      const { header, kvs, more, count } = await t.store.range(request);
+      const actual = RangeResponse.encode({ header, kvs, more, count });
+      assert.deepEqual(actual, RangeResponse.encode(model.range(request)), JSON.stringify(options));
+    }
+  }
+  await t.close();
+});
+
+test("finding a waiter's predecessor decodes one key of each leaf", async () => {
+  const t = await TestStore.open();
+  for (let i = 0; i < KEYS; i++) t.put(keyAt((i * 7) % KEYS), "v");
+  const { state } = t.store;
+  const sortTarget = RangeRequest_SortTarget.CREATE;
+  const options = { limit: 1, sortTarget, sortOrder: DESCEND, maxCreateRevision: 500 };
+  const plan = planRange(state, rangeRequest("k", "l", options), state.currentRevision, true);
+  const selection = new Selection(plan, state.cache);
+  const visit = mock.method(selection, "visit");
+  runToEnd(scan(state.index, plan.range, selection, UNMETERED));
+  assert.equal(runToEnd(selection.ranking!.sort(UNMETERED))[0]!.created, 500);
+  assert.equal(selection.total, KEYS);
+  assert.ok(visit.mock.callCount() < KEYS / 20, `${visit.mock.callCount()} keys visited`);
   await t.close();
 });
 

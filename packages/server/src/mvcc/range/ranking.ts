@@ -43,10 +43,15 @@ function isDescending({ sortOrder }: RangeRequest): boolean {
   return sortOrder === RangeRequest_SortOrder.DESCEND;
 }
 
+export function sortsByRevision({ sortTarget }: RangeRequest): boolean {
+  return (
+    sortTarget === RangeRequest_SortTarget.MOD || sortTarget === RangeRequest_SortTarget.CREATE
+  );
+}
+
 /** True if the revision by which the request sorts decreases along the result. */
 export function isNewestFirst(request: RangeRequest): boolean {
-  const { MOD, CREATE } = RangeRequest_SortTarget;
-  return isDescending(request) && (request.sortTarget === MOD || request.sortTarget === CREATE);
+  return isDescending(request) && sortsByRevision(request);
 }
 
 /** Key order decides ties. A `Row` has no position, so those must be added in key order. */
@@ -97,6 +102,11 @@ export class Ranking<T> {
   /** A row that every further one must precede to be retained. Undefined until the limit has been exceeded. */
   get cutoff(): T | undefined {
     return this.isTruncated ? this.#last : undefined;
+  }
+
+  /** Counts rows that are known to be beyond the limit. */
+  omit(rows: number): void {
+    this.#added += rows;
   }
 
   /** If the row is retained, it first passes through `copy`. */

@@ -5,19 +5,30 @@ import type { SlabArena } from "../../lib/slab-arena.ts";
 import type { SlabPool } from "../../lib/slab-pool.ts";
 import type { Meter } from "../../lib/steps.ts";
 import type { KeyIndex } from "../index/key-index.ts";
+import type { KeyRevisions, PickKeys } from "../index/key-revisions.ts";
 import type { KeyGroup } from "../index/packed-leaf.ts";
 import type { Visitor } from "../index/scan.ts";
 import { RecordBuffer } from "../records/record-buffer.ts";
 import type { RecordCache } from "../records/record-cache.ts";
 import { LargeRangeResponse } from "./large-range.ts";
 import { passesFilters, type RangePlan, visiblePosition } from "./range.ts";
-import { isNewestFirst, Ranking, type Row, toValueRow, type ValueRow } from "./ranking.ts";
+import {
+  isNewestFirst,
+  Ranking,
+  type Row,
+  sortsByRevision,
+  toValueRow,
+  type ValueRow,
+} from "./ranking.ts";
 
 /** Larger results are sent as stored, which is cheaper than decoding and re-encoding them. */
 const DECODED_KEYS_MAX = 8;
 
 /** Copying only the best records pays if the range has this many keys for each one within the limit. */
 const KEYS_PER_RANKED_MIN = 4;
+
+/** With a higher limit, too many keys of each group are visited anyway. */
+const PICKED_KEYS_MAX = 16;
 
 /** Memory overhead per key, excluding the record: in a buffer, and as a decoded message or a row to sort. */
 export const STORED_KEY_BYTES = 32;
@@ -38,6 +49,8 @@ export class Selection implements Visitor {
   readonly ranking: Ranking<Row> | undefined;
   /** Defined if the values determine the order. */
   readonly valueRanking: Ranking<ValueRow> | undefined;
+  /** Defined for the first few keys by revision, which every waiter on a lock requests several times. */
+  readonly pick: PickKeys | undefined;
   /** Number of keys found, including those beyond the limit. */
   total = 0;
   hasMore = false;
@@ -55,6 +68,10 @@ export class Selection implements Visitor {
     this.#slabs = slabs;
     this.ranking = plan.order === "index" ? Ranking.byIndex(plan.request) : undefined;
     this.valueRanking = plan.order === "values" ? Ranking.byValue(plan.request) : undefined;
+    const { limit } = plan.request;
+    const isFew =
+      plan.order === "index" && plan.limit === 0 && limit > 0 && limit <= PICKED_KEYS_MAX;
+    this.pick = isFew && sortsByRevision(plan.request) ? (keys) => this.#pick(keys) : undefined;
   }
 
   get size(): number {
@@ -107,6 +124,36 @@ export class Selection implements Visitor {
     this.total += live;
     if (isFull && live > 0) this.hasMore = true;
     return true;
+  }
+
+  /** Picks the keys that rank within the limit in this group, and those of which the plan sees an older version. */
+  #pick({ size, oldest, newest, created }: KeyRevisions): number[] {
+    const { atRevision, beforeSub, request, hasFilters } = this.#plan;
+    const settledRevision = beforeSub === Infinity ? atRevision : atRevision - 1;
+    const ranks = request.sortTarget === RangeRequest_SortTarget.MOD ? newest : created;
+    const sign = isNewestFirst(request) ? -1 : 1;
+    const unsettled: number[] = [];
+    const best: number[] = [];
+    let [live, wanted] = [0, 0];
+    for (let key = 0; key < size; key++) {
+      if (newest[key]! > settledRevision) {
+        if (oldest[key]! <= atRevision) unsettled.push(key);
+        continue;
+      }
+      if (created[key] === 0) continue;
+      live++;
+      if (hasFilters && !passesFilters(request, newest[key]!, created[key]!)) continue;
+      wanted++;
+      // An insertion sort, which leaves ties in key order.
+      let place = best.length;
+      for (; place > 0 && sign * (ranks[key]! - ranks[best[place - 1]!]!) < 0; place--) {
+        if (place < request.limit) best[place] = best[place - 1]!;
+      }
+      if (place < request.limit) best[place] = key;
+    }
+    this.total += live - best.length;
+    this.ranking!.omit(wanted - best.length);
+    return best.concat(unsettled).sort((a, b) => a - b);
   }
 
   /** True if no key whose revisions are at most `maxRevision` can be in the result. */
