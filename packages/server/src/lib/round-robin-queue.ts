@@ -2,6 +2,8 @@
 interface Lane<T> {
   first: Node<T>;
   last: Node<T>;
+  /** Items taken in the lane's current turn. */
+  taken: number;
 }
 
 interface Node<T> {
@@ -16,7 +18,13 @@ interface Node<T> {
 export class RoundRobinQueue<T> {
   /** Maps iterate in insertion order, so reinserting an entry moves it to the back. */
   readonly #groups = new Map<string, Map<number, Lane<T>>>();
+  readonly #turnItems: number;
   #size = 0;
+
+  /** A lane keeps its group's turn for `turnItems` items. */
+  constructor(turnItems = 1) {
+    this.#turnItems = turnItems;
+  }
 
   get size(): number {
     return this.#size;
@@ -31,7 +39,7 @@ export class RoundRobinQueue<T> {
     }
     const existing = lanes.get(lane);
     if (existing === undefined) {
-      lanes.set(lane, { first: node, last: node });
+      lanes.set(lane, { first: node, last: node, taken: 0 });
     } else {
       existing.last.next = node;
       existing.last = node;
@@ -45,7 +53,8 @@ export class RoundRobinQueue<T> {
     const [group, lanes] = first;
     const [key, lane] = lanes.entries().next().value!;
     const { item, next } = lane.first;
-    lanes.delete(key);
+    lane.taken = (lane.taken + 1) % this.#turnItems;
+    if (next === undefined || lane.taken === 0) lanes.delete(key);
     if (next !== undefined) {
       lane.first = next;
       lanes.set(key, lane);

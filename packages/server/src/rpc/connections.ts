@@ -47,6 +47,11 @@ export interface ConnectionsOptions {
  * responses are written consecutively, and its client should not wait for all the others.
  */
 const UNFLUSHED_MAX = 8;
+/**
+ * Watch events are written by key, not by connection, so flushing those early would take a write for each. Every
+ * connection that waits holds a slab, which limits their number.
+ */
+const UNFLUSHED_STREAMING_MAX = 1024;
 /** Flush delay for non-urgent frames, such as PING acks. Roughly the response time of a busy server. */
 const LAZY_FLUSH_DELAY_MS = 50;
 
@@ -64,7 +69,7 @@ export class Connections implements ConnectionServer {
   readonly #pending = new Set<Http2Connection | Socket>();
   readonly #pendingMax: number;
   #toFlush: Http2Connection[] = [];
-  /** How many connections at the start of `#toFlush` were flushed early. */
+  /** How many connections at the start of `#toFlush` have had their chance of an early flush. */
   #flushedEarly = 0;
   readonly #flushAll = (): void => this.#flush();
   #toFlushSoon: Http2Connection[] = [];
@@ -139,7 +144,9 @@ export class Connections implements ConnectionServer {
     if (this.#toFlush.length === 0) this.clock.defer(this.#flushAll);
     this.#toFlush.push(connection);
     if (this.#toFlush.length - this.#flushedEarly > UNFLUSHED_MAX) {
-      this.#toFlush[this.#flushedEarly++]!.flushEarly();
+      const oldest = this.#toFlush[this.#flushedEarly++]!;
+      const waits = oldest.hasStreamOutput && this.#flushedEarly <= UNFLUSHED_STREAMING_MAX;
+      if (!waits) oldest.flushEarly();
     }
   }
 

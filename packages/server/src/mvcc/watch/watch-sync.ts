@@ -24,6 +24,8 @@ import type { WatchThrottle } from "./watch-throttle.ts";
 import type { Watcher } from "./watcher.ts";
 
 const WATCHERS_PER_ROUND = 256;
+/** The responses to one connection in a round share a write, which costs more than all the rest of a small response. */
+const WATCHERS_PER_TURN = 32;
 /** Concurrent reads of the history. Each holds the positions of many changes, and one batch of records. */
 const HISTORY_READS_MAX = 8;
 /** A response that spans several revisions ends when it reaches either limit. */
@@ -48,7 +50,7 @@ export interface WatchSyncOptions {
 
 export class WatchSync {
   readonly #options: WatchSyncOptions;
-  readonly #unsynced = new RoundRobinQueue<Watcher>();
+  readonly #unsynced = new RoundRobinQueue<Watcher>(WATCHERS_PER_TURN);
   /** Watchers that will share a read of the history that has not started yet, by user and range. */
   readonly #waitingReaders = new Map<string, Watcher[]>();
   readonly #historyReads = new FairLimiter(HISTORY_READS_MAX, Infinity);

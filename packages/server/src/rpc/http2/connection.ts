@@ -198,6 +198,10 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#afterFlush();
   }
 
+  get hasStreamOutput(): boolean {
+    return this.#parts.sender.hasStreamOutput;
+  }
+
   /** Writes pending output in the middle of an event-loop iteration. `flush` still runs at its end. */
   flushEarly(): void {
     this.#parts.writer.flushEarly();
