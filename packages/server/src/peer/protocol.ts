@@ -84,7 +84,7 @@ export const STREAM_BUFFERED_BYTES_MAX: number = 64 * 1024 * 1024;
 export const SNAPSHOT_MESSAGE_BYTES_MAX: number = 1024 * 1024;
 /** Timeout for receiving the headers of a request. */
 export const HEADER_TIMEOUT_MS = 10_000;
-/** Timeout for receiving and responding to any request other than a snapshot upload. */
+/** Timeout for receiving any request other than a snapshot upload. Its response only has to make progress. */
 export const REQUEST_TIMEOUT_MS = 60_000;
 /** Idle timeout for connections to the peer port, so that a dead snapshot sender cannot block other snapshots. */
 export const IDLE_TIMEOUT_MS = 30_000;

@@ -320,7 +320,7 @@ export class PeerServer {
 
   #handleRequest(request: IncomingMessage, response: ServerResponse): void {
     const { socket } = request;
-    // Pipelining is not supported: with one request at a time, the request deadline also bounds the connection.
+    // Pipelining is not supported: with one request at a time, the request's timeouts also bound the connection.
     if (!this.#cancelHeaderTimer(socket)) {
       socket.destroy();
       return;
@@ -330,7 +330,9 @@ export class PeerServer {
       if (!socket.destroyed) this.#startHeaderTimer(socket, KEEP_ALIVE_MS + HEADER_TIMEOUT_MS);
     });
     if (!UNTIMED_PATHS.has(request.url) && this.#extension?.isStream?.(request) !== true) {
-      const timer = this.#env.clock.setTimer(REQUEST_TIMEOUT_MS, () => response.destroy());
+      const timer = this.#env.clock.setTimer(REQUEST_TIMEOUT_MS, () => {
+        if (!request.complete) response.destroy();
+      });
       response.once("close", () => timer.cancel());
     }
     if (HEADERS.etcdVersion in request.headers) this.#options?.unlisted.record(request);
