@@ -177,6 +177,7 @@ function createCall(path: string, isStream: boolean, caller: Caller, headers: Me
     reserve: () => {},
     exchange: undefined,
     requestBytes: 0,
+    deadlineMs: Infinity,
     meter: undefined,
     onRequest: undefined,
   };
