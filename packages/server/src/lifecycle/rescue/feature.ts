@@ -11,7 +11,12 @@ import type { RescueReply, RescueReport } from "../../membership/rescue.ts";
 import { NONE } from "../../raft/messages.ts";
 import { saveAutoJoinRecord } from "./auto-join-record.ts";
 import { checkNotFenced, FENCED } from "./fence.ts";
-import { forceNewCluster, forceOnce, loadRescueRecord } from "./force-new-cluster.ts";
+import {
+  checkRescueIsWhole,
+  forceNewCluster,
+  forceOnce,
+  loadRescueRecord,
+} from "./force-new-cluster.ts";
 import { PendingRemovals } from "./pending-removals.ts";
 import { saveArchiveFlag } from "./recorded-archive.ts";
 import { RescueMonitor } from "./rescue-monitor.ts";
@@ -51,7 +56,10 @@ export function rescueFeature(
           if (!wasLogEmpty) await forceNewCluster({ ...member, fetchMembership });
         },
       });
-      if (!isFirstStart) record = await loadRescueRecord(member);
+      if (!isFirstStart) {
+        await checkRescueIsWhole(member);
+        record = await loadRescueRecord(member);
+      }
       await saveAutoJoinRecord(env.fs, dataDir, settings);
       await saveArchiveFlag(env.fs, dataDir, deps.backupSource?.flags.url?.text ?? "");
     },

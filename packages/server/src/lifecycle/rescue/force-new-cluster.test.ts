@@ -22,7 +22,12 @@ import { BackupStore } from "../../state/backup-store.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import { StableLog } from "../../member/log/stable-log.ts";
 import { decodeRaftRequest, encodeRaftRequest } from "../../state/raft-request.ts";
-import { forceNewCluster, loadRescueRecord, recordRescue } from "./force-new-cluster.ts";
+import {
+  checkRescueIsWhole,
+  forceNewCluster,
+  loadRescueRecord,
+  recordRescue,
+} from "./force-new-cluster.ts";
 import { saveArchiveFlag } from "./recorded-archive.ts";
 
 const log = { warn() {} } as unknown as Log;
@@ -200,4 +205,15 @@ test("a rescue is recorded once, and only if it removed the other members", asyn
     rescues.map(({ name, isForced, excluded }) => [name, isForced, excluded]),
     [["m1", true, [{ id: "2", name: "m2", peerURLs: ["http://m2"] }]]],
   );
+});
+
+test("a member does not start on a torn rescue until the rescue is repeated", async () => {
+  const { member, force, stableLog } = await setUp([]);
+  const { hardState } = stableLog.initialState();
+  await force();
+  await checkRescueIsWhole(member);
+  stableLog.setHardState(hardState);
+  await assert.rejects(checkRescueIsWhole(member), /a rescue of this member was interrupted/);
+  await force();
+  await checkRescueIsWhole(member);
 });

@@ -139,6 +139,24 @@ export async function loadRescueRecord(member: RescuedMember): Promise<RescueRec
   return { ...record, rescues };
 }
 
+/**
+ * Rejects with StartError if a crash has torn the write of `removeOthers`. Raft would take the removals for a leader's, and
+ * might commit them without fencing the other members.
+ */
+export async function checkRescueIsWhole(member: RescuedMember): Promise<void> {
+  const { identity, log, env, dataDir } = member;
+  const isRescueRemoval = (entry: Entry): boolean =>
+    removedBy(entry) !== undefined && !isRequestedRemoval(entry);
+  if (!uncommittedEntries(log.stableLog).some(isRescueRemoval)) return;
+  // A member that joined later may be receiving these entries from its leader.
+  const { rescues } = await readRescueRecord(env.fs, dataDir);
+  if (!rescues.some(({ memberId }) => memberId === formatId(identity.memberId))) return;
+  throw new StartError(
+    'a rescue of this member was interrupted: repeat "kvorumctl cluster rescue" or --force-new-cluster; ' +
+      "if the other members have a quorum again, replace this member instead",
+  );
+}
+
 /** Committed requests that the member lacks. They replace its log from index `first` on, and may be empty. */
 export interface RecoveredEntries {
   readonly first: number;
