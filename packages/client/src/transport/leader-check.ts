@@ -1,7 +1,6 @@
 import {
   Cluster,
   EtcdError,
-  EtcdErrors,
   GrpcCode,
   Maintenance,
   type Member,
@@ -90,7 +89,7 @@ function fetchStatus(endpoint: string, invoke: Invoke): Promise<StatusResponse |
 
 function isSlow(error: unknown): boolean {
   if (!(error instanceof EtcdError) || error.cause instanceof UnreachableError) return false;
-  return error.code === GrpcCode.DeadlineExceeded || error.is(EtcdErrors.contextDeadlineExceeded);
+  return error.code === GrpcCode.DeadlineExceeded;
 }
 
 async function fetchStatuses(

@@ -2,10 +2,11 @@
  * Paginates a range of any size at a single revision. All bulk reads build on this module. It reads no key
  * outside the range, so permission for the range is sufficient.
  */
-import { NoLeaderError } from "@kvorum/client";
+import { NoLeaderError, UnreachableError } from "@kvorum/client";
 import {
   EtcdError,
   EtcdErrors,
+  GrpcCode,
   type KeyValue,
   type RangeRequest,
   type RangeResponse,
@@ -72,9 +73,10 @@ export class PinnedReader {
       this.#pageSizer.observe(kvs.length, totalBytes(kvs), performance.now() - start);
       return { revision: this.revision, kvs, more: more && kvs.length > 0 };
     } catch (error) {
-      const isTimeout = error instanceof EtcdError && error.is(EtcdErrors.deadlineExceeded);
-      const isSlow = isTimeout && !(error.cause instanceof NoLeaderError);
-      if (isSlow && this.#pageSizer.shrink()) return this.page(range, keysOnly);
+      const isTimeout = error instanceof EtcdError && error.code === GrpcCode.DeadlineExceeded;
+      const cause = isTimeout ? error.cause : undefined;
+      const isDown = cause instanceof NoLeaderError || cause instanceof UnreachableError;
+      if (isTimeout && !isDown && this.#pageSizer.shrink()) return this.page(range, keysOnly);
       throw error;
     }
   }

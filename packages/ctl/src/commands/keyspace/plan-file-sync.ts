@@ -21,6 +21,24 @@ export interface FileSyncRequest {
   readonly prune?: Uint8Array | undefined;
 }
 
+/** The keys of one batch are read concurrently, so its size bounds what a round trip achieves. */
+const BATCH_BYTES = 4 * 1024 * 1024;
+const BATCH_KEYS = 32_768;
+
+async function* mergeBatches(
+  batches: AsyncIterable<readonly KeyRecord[]>,
+): AsyncGenerator<readonly KeyRecord[], void, void> {
+  let [merged, bytes]: [KeyRecord[], number] = [[], 0];
+  for await (const batch of batches) {
+    merged = merged.concat(batch);
+    bytes += batch.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
+    if (bytes < BATCH_BYTES && merged.length < BATCH_KEYS) continue;
+    yield merged;
+    [merged, bytes] = [[], 0];
+  }
+  if (merged.length > 0) yield merged;
+}
+
 export async function planFileSync(
   plan: Plan,
   store: Store,
@@ -36,7 +54,7 @@ export async function planFileSync(
   const isSame = (desired: KeyRecord, existing: KeyValue): boolean =>
     Buffer.compare(desired.value, existing.value) === 0 &&
     (ignoresLeases || desired.lease === existing.lease);
-  for await (const records of file.records()) {
+  for await (const records of mergeBatches(file.records())) {
     const keys = records.map(({ key }) => key);
     const existingKvs = isPrefixEmpty ? [] : await readKeysForPlan(store, keys);
     for (const [i, desired] of records.entries()) {

@@ -34,7 +34,9 @@ export class MemoryStore {
     if (revision !== 0 && revision < this.compactRevision) {
       return Promise.reject(EtcdError.from(EtcdErrors.compacted));
     }
-    if (limit > this.maxLimit) return Promise.reject(EtcdError.from(EtcdErrors.deadlineExceeded));
+    if (limit > this.maxLimit) {
+      return Promise.reject(EtcdError.from(EtcdErrors.contextDeadlineExceeded));
+    }
     const isOpenEnded = rangeEnd.length === 1 && rangeEnd[0] === 0;
     const matching = this.keys
       .map((text) => Buffer.from(text))
