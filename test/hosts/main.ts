@@ -2,7 +2,7 @@
  * Runs a scenario on hosts in network namespaces. Needs Linux, root and iproute2. `faults` also needs nftables, and
  * libfaketime for clock jumps. `faults` and `progress` need /dev/net/tun.
  *
- * Usage: `pnpm test hosts lifecycle`, `pnpm test hosts progress [--seed N] [--rounds N]`, or
+ * Usage: `pnpm test hosts lifecycle`, `pnpm test hosts progress [--seed N] [--rounds N] [--leases N]`, or
  * `pnpm test hosts faults [--seed N] [--rounds N] [--minutes N] [--action NAME,...] [--fault NAME,...] [--verbose]`
  *
  * By default there are enough rounds to draw every selected action and fault. No round starts after
@@ -34,6 +34,7 @@ const { values, positionals } = parseArgs({
     minutes: { type: "string", default: "Infinity" },
     action: { type: "string", multiple: true },
     fault: { type: "string", multiple: true },
+    leases: { type: "string" },
     link: { type: "string" },
     "dry-run": { type: "boolean", default: false },
     verbose: { type: "boolean", default: false },
@@ -84,8 +85,10 @@ function readRun(defaultRounds: number): {
 
 async function progress(): Promise<void> {
   const options = readRun(1);
+  if (!/^\d+$/.test(values.leases ?? "0")) fail("--leases must be a non-negative integer");
+  const leases = values.leases === undefined ? undefined : Number(values.leases);
   await isolate();
-  await runProgress(options, log);
+  await runProgress({ ...options, leases }, log);
 }
 
 async function faults(): Promise<void> {

@@ -4,7 +4,7 @@
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { KV, Lease, type MethodDefinition } from "@kvorum/proto";
-import { RawChannel } from "../diff/raw-grpc.ts";
+import { type RawCall, RawChannel } from "../diff/raw-grpc.ts";
 import type { FaultCluster } from "./fault-cluster.ts";
 import type { Host } from "./network.ts";
 
@@ -15,7 +15,6 @@ const PUT_KEYS = 1000;
 const PUTS_PENDING_MAX = 1000;
 const TICK_MS = 20;
 const READ_INTERVAL_MS = 200;
-const LEASES = 1200;
 const LEASE_CONNECTIONS = 12;
 /** A connected member that completes no request for this long makes no progress. It allows for an election. */
 const STALL_MS = 30_000;
@@ -29,11 +28,9 @@ async function call<Request, Response>(
   let response: Response | undefined;
   const stream = channel.open(path, { "grpc-timeout": `${STALL_MS / 2}m` }, (message) => {
     response = responseType.decode(message);
-    stream.halfClose();
   });
   stream.send(requestType.encode(requestType.create(request)));
-  // A keep-alive stream stays open until its response, as with a real client.
-  if (path !== Lease.leaseKeepAlive.path) stream.halfClose();
+  stream.halfClose();
   const { code, text } = await stream.finished;
   if (response === undefined) throw new Error(`${code}: ${text}`);
   return response;
@@ -81,7 +78,8 @@ export class ProgressLoad {
     this.#succeededMs.set(what, lastMs);
     void this.#repeat(TICK_MS, () => {
       const nowMs = performance.now();
-      const due = Math.round(((nowMs - lastMs) * PUTS_PER_SECOND) / 1000);
+      // A host that is short of CPU writes less, so that renewals and reads are still sent on time.
+      const due = Math.round((Math.min(nowMs - lastMs, 2 * TICK_MS) * PUTS_PER_SECOND) / 1000);
       lastMs = nowMs;
       for (let count = Math.min(due, PUTS_PENDING_MAX - pending); count > 0; count--) {
         pending++;
@@ -111,27 +109,42 @@ export class ProgressLoad {
     });
   }
 
-  /** Each renewal has a stream of its own, as with separate clients. `TTL` is in seconds. */
-  renew(host: Host, TTL: number): void {
+  /** Each lease has a stream of its own, as with separate clients. `TTL` is in seconds. */
+  renew(host: Host, leases: number, TTL: number): void {
+    if (leases === 0) return;
     const channels = Array.from({ length: LEASE_CONNECTIONS }, () => this.#connect(host));
     const [intervalMs, what] = [(TTL * 1000) / 3, `renewal through ${host.name}`];
     this.#succeededMs.set(what, performance.now());
+    const { path, requestType, responseType } = Lease.leaseKeepAlive;
     const hold = async (channel: RawChannel, delayMs: number): Promise<void> => {
       let ID: bigint | undefined;
+      let stream: RawCall | undefined;
+      let onSettled = (): void => undefined;
+      const open = (): RawCall => {
+        const opened = channel.open(path, {}, (message) => {
+          if (responseType.decode(message).TTL > 0) this.counts.renewals++;
+          else this.#violations.push(`a lease expired despite its ${what}`);
+          this.#succeededMs.set(what, performance.now());
+          onSettled();
+        });
+        void opened.finished.then(() => {
+          stream = undefined;
+          onSettled();
+        });
+        return opened;
+      };
       await pause(delayMs);
       await this.#repeat(intervalMs, async () => {
         if (ID === undefined) {
           ({ ID } = await call(channel, Lease.leaseGrant, { TTL }));
-        } else if ((await call(channel, Lease.leaseKeepAlive, { ID })).TTL > 0) {
-          this.#succeededMs.set(what, performance.now());
-          this.counts.renewals++;
-        } else {
-          this.#violations.push(`a lease expired despite its ${what}`);
+          return;
         }
+        (stream ??= open()).send(requestType.encode(requestType.create({ ID })));
+        await new Promise<void>((resolve) => (onSettled = resolve));
       });
     };
-    for (let n = 0; n < LEASES; n++) {
-      void hold(channels[n % channels.length]!, (n * intervalMs) / LEASES);
+    for (let n = 0; n < leases; n++) {
+      void hold(channels[n % channels.length]!, (n * TTL * 1000) / leases);
     }
   }
 

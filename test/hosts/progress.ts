@@ -24,13 +24,13 @@ import type { Host } from "./network.ts";
 import { PROGRESS_PREFIX, ProgressLoad } from "./progress-load.ts";
 import type { Log } from "./round.ts";
 
-/** The data that a stopped member misses takes this long to transfer, if the disks can hold it. */
-const TRANSFER_SECONDS = 25;
+/** The data that a stopped member misses takes as long to transfer as this many puts, if the disks can hold it. */
+const PUTS_PER_TRANSFER = 25_000;
 const DATA_BYTES_MAX = 60e6;
 const VALUE_BYTES = 100_000;
 /** It also misses more entries than a leader keeps in memory. */
 const MISSED_PUTS = 12_000;
-const CATCH_UP_SECONDS = 60 + 4 * TRANSFER_SECONDS;
+const LEASES = 1200;
 /** These limits only turn a hang into a failure. */
 const STEP_SECONDS = 300;
 
@@ -48,8 +48,12 @@ export function drawLinks(
 }
 
 /** Keeps half a second of the link's bandwidth in flight, so that other requests wait no longer than that. */
-async function writeData(cluster: FaultCluster, leader: Host, mbits: number): Promise<void> {
-  const bytes = Math.min(DATA_BYTES_MAX, (TRANSFER_SECONDS * mbits * 1e6) / 8);
+async function writeData(
+  cluster: FaultCluster,
+  leader: Host,
+  bytes: number,
+  mbits: number,
+): Promise<void> {
   let left = Math.ceil(bytes / VALUE_BYTES);
   const writers = Math.min(16, Math.ceil((mbits * 1e6) / 8 / 2 / VALUE_BYTES));
   const client = cluster.connect([leader]);
@@ -64,7 +68,12 @@ async function writeData(cluster: FaultCluster, leader: Host, mbits: number): Pr
   await Promise.all(Array.from({ length: writers }, write)).finally(() => client.close());
 }
 
-export async function checkProgress(cluster: FaultCluster, links: Links, log: Log): Promise<void> {
+export async function checkProgress(
+  cluster: FaultCluster,
+  links: Links,
+  log: Log,
+  leases: number = LEASES,
+): Promise<void> {
   const leader = await cluster.leader();
   const distance = (host: Host): number => links.between(leader, host).roundTripMs;
   const [far, lagging] = cluster.others(leader).toSorted((a, b) => distance(b) - distance(a)) as [
@@ -92,24 +101,29 @@ export async function checkProgress(cluster: FaultCluster, links: Links, log: Lo
     await work;
   };
   const ttlSeconds = Math.max(10, Math.ceil((3 * leader.timeouts["election-timeout"]!) / 1000));
-  log(`  leader ${leader.name}, leases of ${ttlSeconds} s through ${far.name}`);
+  log(`  leader ${leader.name}, ${leases} leases of ${ttlSeconds} s through ${far.name}`);
   try {
+    const startMs = performance.now();
     load.write(leader);
     await during(
       "reads are served",
       STEP_SECONDS,
       Promise.all([load.read(leader), load.read(far)]),
     );
-    load.renew(far, ttlSeconds);
+    load.renew(far, leases, ttlSeconds);
     await during("the leases have outlived their TTL", STEP_SECONDS, pause(2500 * ttlSeconds));
 
     await lagging.stop("SIGTERM");
     const target = load.counts.puts + MISSED_PUTS;
     const mbits = Math.min(...[far, lagging].map((to) => usableMbits(links.between(leader, to))));
-    await during("the data is written", STEP_SECONDS, writeData(cluster, leader, mbits));
+    const bytesPerSecond = (mbits * 1e6) / 8;
+    const secondsPerPut = (performance.now() - startMs) / 1000 / load.counts.puts;
+    const bytes = Math.min(DATA_BYTES_MAX, PUTS_PER_TRANSFER * secondsPerPut * bytesPerSecond);
+    await during("the data is written", STEP_SECONDS, writeData(cluster, leader, bytes, mbits));
     await until(`${lagging.name} lags`, STEP_SECONDS, () => load.counts.puts >= target);
     cluster.start(lagging);
-    await during(`${lagging.name} serves again`, CATCH_UP_SECONDS, load.read(lagging, true));
+    const catchUpSeconds = Math.ceil(60 + (4 * bytes) / bytesPerSecond);
+    await during(`${lagging.name} serves again`, catchUpSeconds, load.read(lagging, true));
     await during("it has kept up", STEP_SECONDS, pause(1000 * ttlSeconds));
     load.check();
   } finally {
@@ -127,11 +141,12 @@ export interface ProgressOptions {
   readonly seed: number;
   readonly rounds: number;
   readonly link: LinkProfile | undefined;
+  readonly leases: number | undefined;
 }
 
 /** Runs only the progress check, on a new cluster in each round. */
 export async function runProgress(
-  { seed, rounds, link }: ProgressOptions,
+  { seed, rounds, link, leases }: ProgressOptions,
   log: Log,
 ): Promise<void> {
   const machines = await createMachines();
@@ -145,7 +160,7 @@ export async function runProgress(
       await links.shape(drawProfiles(new Random(next), hosts.length, LAN), next);
       const cluster = await FaultCluster.create(machines, launcher("kvorum"));
       await links.shape(profiles, next);
-      await checkProgress(cluster, links, log);
+      await checkProgress(cluster, links, log, leases);
     } catch (error) {
       for (const { name, member } of hosts) if (member) log(`--- ${name}\n${member.logTail()}`);
       throw new Error(`seed ${next} failed`, { cause: error });
