@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect } from "node:net";
 import { test } from "node:test";
 import { DIAGNOSIS_PATH, STARTUP_DISK_FULL } from "@kvorum/proto";
+import { createDeferred } from "../lib/deferred.ts";
 import { ClientPorts } from "./client-ports.ts";
 
 test("a member that a full disk keeps from opening its data says so when asked for the diagnosis", async (t) => {
@@ -10,4 +13,28 @@ test("a member that a full disk keeps from opening its data says so when asked f
   const signal = AbortSignal.timeout(30_000);
   const response = await fetch(`http://127.0.0.1:${port}${DIAGNOSIS_PATH}`, { signal });
   assert.deepEqual([response.status, await response.text()], [503, STARTUP_DISK_FULL]);
+});
+
+test("connections that waited for the member are served over several iterations", async (t) => {
+  const count = 100;
+  const [allHeld, allServed] = [createDeferred<void>(), createDeferred<void>()];
+  let [held, served] = [0, 0];
+  // This is asked once for each connection that is held.
+  const isDiskFull = (): boolean => {
+    if (++held === count) allHeld.resolve();
+    return false;
+  };
+  const ports = new ClientPorts(isDiskFull);
+  t.after(() => ports.close());
+  const { port } = await ports.listen({ url: "", hostname: "127.0.0.1", port: 0, socketPath: "" });
+  const closed = Array.from({ length: count }, () =>
+    once(connect(port, "127.0.0.1").resume(), "close"),
+  );
+  await allHeld.promise;
+  ports.serve((socket) => {
+    socket.destroy();
+    if (++served === count) allServed.resolve();
+  });
+  assert.ok(served < count / 2, `${served} served at once`);
+  await Promise.all([allServed.promise, ...closed]);
 });

@@ -2,6 +2,7 @@
 import type { RequestListener, Server } from "node:http";
 import type { Socket } from "node:net";
 import type { Clock } from "../env/env.ts";
+import { nodeClock } from "../env/node-env.ts";
 import { createHttp1Server } from "../rpc/http1-server.ts";
 import { listen, type ListenAddress, type Listener } from "../rpc/listener.ts";
 import { getClientPurpose } from "../rpc/tls.ts";
@@ -11,6 +12,12 @@ import {
   MONITORING_PATHS,
   reportFullDisk,
 } from "./diagnosis.ts";
+
+/**
+ * A fleet reconnects while its member restarts. Taking over a TLS connection costs up to a millisecond, so taking all at
+ * once would block the event loop for an election timeout.
+ */
+const RELEASED_PER_ITERATION = 16;
 
 export class ClientPorts {
   readonly #listeners: Listener[] = [];
@@ -53,14 +60,21 @@ export class ClientPorts {
     if (this.#prepared !== undefined) this.serve(this.#prepared);
   }
 
-  /** Passes every connection to `handler`, starting with those that are already waiting. */
+  /** Passes every connection to `handler`, including those that are already waiting. */
   serve(handler: (socket: Socket) => void): void {
     this.#serve = handler;
+    this.#serveWaiting();
+  }
+
+  #serveWaiting(): void {
+    let left = RELEASED_PER_ITERATION;
     for (const [socket, stopWaiting] of this.#waiting) {
+      if (this.#serve === undefined) return;
+      if (left-- === 0) return nodeClock.defer(() => this.#serveWaiting());
+      this.#waiting.delete(socket);
       stopWaiting?.();
-      if (!socket.destroyed) handler(socket);
+      if (!socket.destroyed) this.#serve(socket);
     }
-    this.#waiting.clear();
   }
 
   /** Closes all connections, and holds new ones as before `release`, except for health checks. */
