@@ -21,7 +21,7 @@ function settle(roundTripMs: number, transmitMs: number): { min: number; max: nu
 
 test("the window fills a long link, and stays small on a thin one", () => {
   const long = settle(400, 10);
-  assert.ok(long.min >= 30 && long.max <= 100, JSON.stringify(long));
-  assert.ok(settle(50, 500).max <= 2);
+  assert.ok(long.min >= 41, JSON.stringify(long));
+  assert.ok(settle(50, 500).max <= 5);
   assert.equal(settle(400, 0).max, 128);
 });

@@ -1,5 +1,10 @@
-/** Responses may take this many times as long as the fastest one before the requests count as queued. */
-const QUEUED_FACTOR = 1.5;
+/**
+ * Responses may take this many times as long as the fastest one before the requests count as queued. A lower factor would
+ * mistake jitter, or a window further along that has yet to grow, for a full link.
+ */
+const QUEUED_FACTOR = 3;
+/** Keeps the responses on a thin link well within a request timeout. */
+const QUEUED_MS_MAX = 1_000;
 
 /**
  * The number of requests of similar size to keep in flight. It grows until their latency shows that they queue, so it
@@ -23,7 +28,8 @@ export class PipelineWindow {
 
   onResponse(latencyMs: number): void {
     this.#fastestMs = Math.min(this.#fastestMs, latencyMs);
-    const change = latencyMs <= QUEUED_FACTOR * this.#fastestMs ? 1 / 2 : -1 / 2;
+    const limitMs = Math.min(QUEUED_FACTOR * this.#fastestMs, this.#fastestMs + QUEUED_MS_MAX);
+    const change = latencyMs <= limitMs ? 1 / 2 : -1 / 2;
     this.#size = Math.max(this.#sizeMin, Math.min(this.#sizeMax, this.#size + change));
   }
 }

@@ -183,6 +183,7 @@ export class MemberCore {
       term: (index) => retained.term(index),
       entries: (index) => retained.entries(index),
       spend: (bytes) => this.#pacer.spend(bytes),
+      resume: () => this.#pacer.resume(),
     };
     return retained;
   }

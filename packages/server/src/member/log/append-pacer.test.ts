@@ -18,13 +18,19 @@ function startLeader() {
   const deferred: (() => void)[] = [];
   const clock = { defer: (action: () => void) => void deferred.push(action) };
   const pacer = new AppendPacer({ clock, electionTicks: 10, node, run: (action) => action(node) });
-  node.raft.log.backlog = { ...NO_BACKLOG, spend: (bytes) => pacer.spend(bytes) };
+  node.raft.log.backlog = {
+    ...NO_BACKLOG,
+    spend: (bytes) => pacer.spend(bytes),
+    resume: () => pacer.resume(),
+  };
   node.campaign();
   drain(leader);
   exchange(leader, messageFrom(2, "MsgVoteResp", 1));
   exchange(leader, messageFrom(2, "MsgAppResp", 1, { index: 2 }));
   node.propose(Array.from({ length: 4096 }, () => ENTRY));
   const inFlight = drain(leader).filter(({ entries }) => entries.length > 0);
+  deferred.shift()!();
+  inFlight.push(...drain(leader));
   /** Acknowledges the oldest appends, and returns the MiB that each following event-loop iteration sends. */
   const acknowledge = (count: number): number[] => {
     const index = inFlight.splice(0, count).at(-1)!.entries.at(-1)!.index;
@@ -35,6 +41,10 @@ function startLeader() {
   };
   return { leader, pacer, inFlight, acknowledge };
 }
+
+test("a batch of several messages is sent without waiting for an acknowledgment", () => {
+  assert.equal(startLeader().inFlight.length, 16);
+});
 
 test("the window grows on a long link, but one iteration sends a bounded amount", () => {
   const { pacer, inFlight, acknowledge } = startLeader();

@@ -39,13 +39,22 @@ async function startTransfer(world: SimWorld) {
     assert.equal(await get(follower.api!, "k"), String(count));
     return snapshots.length;
   };
-  return { leader, follower, core, write, deliver };
+  /** Delivers the snapshot, but no entries. */
+  const block = (): void => {
+    const sendMessages = core.transport.send.bind(core.transport);
+    const { memberId } = follower.member!.identity;
+    core.transport.send = (messages) =>
+      sendMessages(messages.filter(({ type, to }) => type !== "MsgApp" || to !== memberId));
+    gate.resolve();
+  };
+  return { follower, core, write, deliver, block };
 }
 
 test("a follower needs one snapshot, although the log is compacted while it is sent", () =>
   SimWorld.run(async (world) => {
     const { follower, core, deliver } = await startTransfer(world);
     const { memberId } = follower.member!.identity;
+    await world.clock.sleep(120_000);
     assert.equal(core.catchUps.keepsUp(memberId), false);
     const [{ snapshot, snapshots, entries }] = core.catchUps.details as [
       (typeof core.catchUps.details)[number],
@@ -59,17 +68,17 @@ test("a follower needs one snapshot, although the log is compacted while it is s
 
 test("a follower that makes no progress does not pin the log", () =>
   SimWorld.run(async (world) => {
-    const { core, write, deliver } = await startTransfer(world);
-    await world.clock.sleep(61_000);
-    await write(20);
+    const { core, block } = await startTransfer(world);
+    block();
+    await world.clock.sleep(62_000);
     assert.deepEqual([core.retainedLog.bytes, core.catchUps.details[0]?.obstacle], [0, "stalled"]);
-    assert.equal(await deliver(), 2);
   }));
 
 test("a follower that receives less than is written is reported", () =>
   SimWorld.run(async (world) => {
-    const { follower, core, write } = await startTransfer(world);
-    for (let i = 0; i < 30; i++) await write(1);
+    const { follower, core, write, block } = await startTransfer(world);
+    block();
+    for (let i = 0; i < 40; i++) await write(1);
     assert.equal(core.catchUps.details[0]?.obstacle, "slow");
     assert.equal(core.catchUps.isGaining(follower.member!.identity.memberId), false);
   }));
@@ -78,6 +87,6 @@ test("the log is not retained for a follower that has stopped", () =>
   SimWorld.run(async (world) => {
     const { follower, core } = await startTransfer(world);
     follower.crash();
-    await world.clock.sleep(11_000);
+    await world.clock.sleep(16_000);
     assert.deepEqual([core.retainedLog.bytes, core.catchUps.details], [0, []]);
   }));

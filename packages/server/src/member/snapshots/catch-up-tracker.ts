@@ -130,7 +130,9 @@ export class CatchUpTracker {
     for (const progress of peers) {
       const { id, match, inflights } = progress;
       const follower = this.#follower(id);
-      if (match > follower.match || match >= commit) follower.progressMs = nowMs;
+      // A proxy may buffer a snapshot, so its progress can be invisible. The transport ends one that stalls.
+      const isUploading = progress.state === "StateSnapshot" && this.#options.isConnected(id);
+      if (isUploading || match > follower.match || match >= commit) follower.progressMs = nowMs;
       follower.match = match;
       const isRecent = nowMs - follower.level.atMs < LAG_TIMEOUTS * this.#unitMs;
       if (match >= follower.level.commit) {
@@ -243,7 +245,8 @@ export class CatchUpTracker {
     const position = Math.min(getPosition(progress), stableLog.lastIndex());
     const inMemory = Math.max(position + 1, stableLog.firstIndex());
     const lostLog = this.#served().includes(progress) ? undefined : transfer.lostLog;
-    const isSlow = received.isSettled && received.perSecond < written.perSecond;
+    const isBuffered = progress.state === "StateSnapshot" && received.perSecond === 0;
+    const isSlow = received.isSettled && !isBuffered && received.perSecond < written.perSecond;
     const isStalled = received.isSettled && this.#isStalled(progress.id);
     return {
       id: formatId(progress.id),

@@ -11,6 +11,13 @@ export interface Backlog {
   entries(index: number): Entry[];
   /** Records sent bytes. Returns false if further appends must wait until the owner calls `resumeAppends`. */
   spend(bytes: number): boolean;
+  /** Asks the owner to call `resumeAppends` soon. */
+  resume(): void;
 }
 
-export const NO_BACKLOG: Backlog = { term: () => undefined, entries: () => [], spend: () => true };
+export const NO_BACKLOG: Backlog = {
+  term: () => undefined,
+  entries: () => [],
+  spend: () => true,
+  resume() {},
+};

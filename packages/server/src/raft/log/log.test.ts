@@ -5,6 +5,7 @@ import { isRaftError } from "../errors.ts";
 import { MemoryStorage } from "../testing/memory-storage.ts";
 import { createConfState, NO_LIMIT } from "../messages.ts";
 import { createEntries } from "../testing/direct.ts";
+import { NO_BACKLOG } from "./backlog.ts";
 import { entriesSize, entrySize } from "./entry-size.ts";
 import { RaftLog } from "./log.ts";
 
@@ -86,4 +87,10 @@ test("applied <= applying <= committed always holds", () => {
   assert.throws(() => log.commitTo(31), /Was the raft log corrupted, truncated, or lost\?/);
   log.commitTo(3);
   assert.equal(log.committed, 25, "committed never decreases");
+});
+
+test("the search for a conflict continues in the backlog", () => {
+  const log = createLog();
+  log.backlog = { ...NO_BACKLOG, term: (index) => (index > 3 ? 1 : undefined) };
+  assert.deepEqual(log.findConflictByTerm(8, 0), { index: 3, term: 0 });
 });

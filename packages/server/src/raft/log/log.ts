@@ -139,7 +139,7 @@ export class RaftLog {
    */
   findConflictByTerm(index: number, term: number): { index: number; term: number } {
     for (let i = index; i > 0; i--) {
-      const localTerm = this.maybeTerm(i);
+      const localTerm = this.maybeTerm(i) ?? this.backlog.term(i);
       if (localTerm === undefined) return { index: i, term: 0 };
       if (localTerm <= term) return { index: i, term: localTerm };
     }

@@ -11,7 +11,10 @@ const NO_ENTRIES: Entry[] = [];
 export function broadcastAppend(raft: Raft): void {
   const { ordered } = raft.tracker;
   for (let i = 0; i < ordered.length; i++) {
-    if (ordered[i]!.id !== raft.id) maybeSendAppend(raft, ordered[i]!, true);
+    const progress = ordered[i]!;
+    if (progress.id === raft.id || !maybeSendAppend(raft, progress, true)) continue;
+    // The rest of a batch that exceeds one message must not wait a round trip for the acknowledgment.
+    if (progress.next <= raft.log.lastIndex() && !progress.isPaused()) raft.log.backlog.resume();
   }
 }
 
