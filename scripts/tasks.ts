@@ -166,6 +166,13 @@ const test: Tasks = {
     needs: "bundle",
     programs: [["test/hosts/main.ts"]],
   },
+  distant: {
+    usage: "[--mib N] [--link MS,MBITS]",
+    summary:
+      "joins, a replacement, a snapshot and a live restore over slow links; needs root, iproute2",
+    needs: "bundle",
+    programs: [["test/distant/main.ts"]],
+  },
   package: {
     usage: "[METHOD]",
     summary: "installation with npm and pnpm, from a tarball and from a URL",
