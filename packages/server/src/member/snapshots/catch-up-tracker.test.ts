@@ -17,7 +17,7 @@ async function startTransfer(world: SimWorld) {
     await world.clock.sleep(500);
   };
   follower.crash();
-  await world.clock.sleep(20_000);
+  await world.clock.sleep(6_000);
   await write(20);
   assert.equal(core.retainedLog.bytes, 0, "a member that is down pins nothing");
   const gate = createDeferred<void>();

@@ -52,7 +52,10 @@ interface Transfer {
 }
 
 const RETAINED_BYTES_MIN = 256 * 1024 * 1024;
-/** The time for which a follower may make no progress. A connected one may be loading its snapshot. */
+/**
+ * The time for which a follower may make no progress, in election timeouts. A connected one may be loading its snapshot.
+ * A disconnected one is given time only if that interrupts a transfer.
+ */
 const STALL_TIMEOUTS = { connected: 60, disconnected: 10 };
 /** A follower lags once it has needed this many election timeouts for the entries that were committed at one moment. */
 const LAG_TIMEOUTS = 3;
@@ -139,9 +142,9 @@ export class CatchUpTracker {
         follower.currentAsOfMs = follower.level.atMs;
         follower.level = { atMs: nowMs, commit };
         if (isRecent || match >= commit) follower.transfer = undefined;
-      } else if (!this.#options.isConnected(id) && this.#isStalled(id))
-        follower.transfer = undefined;
-      else if (!isRecent) follower.transfer ??= this.#createTransfer();
+      } else if (!this.#options.isConnected(id)) {
+        if (this.#isStalled(id)) follower.transfer = undefined;
+      } else if (!isRecent) follower.transfer ??= this.#createTransfer();
       follower.transfer?.received.record(nowMs, follower.snapshotsBytes + inflights.ackedBytes);
       follower.transfer?.written.record(nowMs, stableLog.appendedBytes);
     }
@@ -183,8 +186,12 @@ export class CatchUpTracker {
 
   #isStalled(id: NodeId): boolean {
     const { env, isConnected } = this.#options;
+    const { transfer, progressMs } = this.#follower(id);
+    const hasBegun =
+      transfer !== undefined && (transfer.snapshots > 0 || transfer.received.perSecond > 0);
+    if (!isConnected(id) && !hasBegun) return true;
     const timeouts = STALL_TIMEOUTS[isConnected(id) ? "connected" : "disconnected"];
-    return env.clock.monotonicMs() - this.#follower(id).progressMs > timeouts * this.#unitMs;
+    return env.clock.monotonicMs() - progressMs > timeouts * this.#unitMs;
   }
 
   /** The followers that make progress, and whose next entry still exists. */
