@@ -273,6 +273,8 @@ export class CatchUpTracker {
 }
 
 /** Returns the index after which the leader may have to send entries. */
-function getPosition({ state, match, next }: Progress): number {
+function getPosition({ state, match, next, pendingSnapshot }: Progress): number {
+  // A late rejection of a probe can lower `next` during a snapshot.
+  if (state === "StateSnapshot") return pendingSnapshot;
   return state === "StateReplicate" ? match : next - 1;
 }
