@@ -1,8 +1,9 @@
 /** The revisions of adjacent keys, in columns. Reading them costs a fraction of decoding the keys and their histories. */
 export class KeyRevisions {
   size = 0;
-  /** The main revisions of each key's oldest and newest version. */
+  /** A lower bound on each key's main revisions. */
   readonly oldest: Float64Array;
+  /** The main revision of its newest version. */
   readonly newest: Float64Array;
   /** The create revision of the newest version; 0 if the key is deleted. */
   readonly created: Float64Array;

@@ -159,7 +159,9 @@ export class PackedLeaf implements BlockStats {
     for (let slot = first; slot < end; slot++) {
       if (this.isLoadedAt(slot)) {
         const keyIndex = this.historyAt(slot);
-        revisions.push(keyIndex.mainAt(0), keyIndex.main, keyIndex.created);
+        // Former waiters stay in a lock's range until a compaction, and reading each history costs a cache miss.
+        const oldest = keyIndex.isDeleted ? 0 : keyIndex.mainAt(0);
+        revisions.push(oldest, keyIndex.main, keyIndex.created);
       } else {
         this.#seek(slot);
         reader.skipKey();

@@ -150,7 +150,8 @@ export class TreeIndex {
           start <= leaf.lowerBound &&
           (end === undefined || (next !== undefined && next.lowerBound <= end));
         const isSkipped = isInRange && leaf.size > 0 && trySkip?.(leaf.group) === true;
-        if (!isSkipped && !this.#visitLeaf(leaf, { start, end }, visit, pick)) return;
+        const bounds = { start, end: isInRange ? undefined : end };
+        if (!isSkipped && !this.#visitLeaf(leaf, bounds, visit, pick)) return;
         leaf = next;
         start = next?.lowerBound ?? start;
       }

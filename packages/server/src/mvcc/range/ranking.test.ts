@@ -15,6 +15,7 @@ import { Prng } from "../../lib/testing/prng.ts";
 import { scan } from "../index/scan.ts";
 import { putRequest, rangeRequest, TestStore } from "../testing/test-store.ts";
 import { TxnModel } from "../testing/txn-model.ts";
+import { sizeResponse } from "../txn/txn-size.ts";
 import { planRange } from "./range.ts";
 import { Selection } from "./selection.ts";
 
@@ -119,6 +120,21 @@ test("finding a waiter's predecessor decodes one key of each leaf", async () => 
   assert.equal(runToEnd(selection.ranking!.sort(UNMETERED))[0]!.created, 500);
   assert.equal(selection.total, KEYS);
   assert.ok(visit.mock.callCount() < KEYS / 20, `${visit.mock.callCount()} keys visited`);
+  await t.close();
+});
+
+test("sizing a waiter's response skips the keys of former waiters", async () => {
+  const t = await TestStore.open();
+  for (let i = 0; i < KEYS; i++) t.put(keyAt(i), "v");
+  t.delete("k", "l");
+  const { state, currentRevision: revision, compactRevision } = t.store;
+  let visited = 0;
+  const meter: Meter = { count: (keys) => void (visited += keys) };
+  const success = [RequestOp.create({ requestRange: rangeRequest("k", "l", { limit: 1 }) })];
+  const view = { state, revision, compactRevision, meter };
+  const sizing = { isExact: false, bytesMax: Infinity };
+  assert.equal(runToEnd(sizeResponse(view, TxnRequest.create({ success }), sizing)), 0);
+  assert.ok(visited < KEYS / 4, `${visited} keys visited`);
   await t.close();
 });
 

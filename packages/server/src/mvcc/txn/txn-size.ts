@@ -180,7 +180,8 @@ function* sizePlan(
       return ++count < keysMax && sampleBytes <= bytesMax;
     },
     trySkip: ({ live, maxRevision }) => {
-      if (isExact || count < SAMPLED_KEYS || maxRevision > plan.atRevision) return false;
+      if (maxRevision > plan.atRevision) return false;
+      if (live > 0 && (isExact || count < SAMPLED_KEYS)) return false;
       count += live;
       return true;
     },
