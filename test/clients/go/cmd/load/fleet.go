@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/backoff"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
@@ -33,17 +32,17 @@ func timeEach(goroutines, total int, do func(int) error) ([]time.Duration, error
 	})
 }
 
-// connectAll fails if a single connection attempt does, because a call without WaitForReady is not retried.
+// connectAll retries failed connection attempts, as etcd's client does, so they show in the latencies.
 func connectAll(endpoint string, total int) error {
-	// On a busy host, the handshakes can take longer than gRPC's default of 20 seconds.
-	patient := grpc.WithConnectParams(grpc.ConnectParams{Backoff: backoff.DefaultConfig, MinConnectTimeout: 2 * time.Minute})
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
+	defer cancel()
 	start := time.Now()
 	took, err := timeEach(total, total, func(int) error {
-		conn, err := grpc.NewClient(endpoint, grpc.WithTransportCredentials(userCredentials), patient)
+		conn, err := dial(endpoint)
 		if err != nil {
 			return err
 		}
-		_, err = pb.NewKVClient(conn).Range(context.Background(), &pb.RangeRequest{Key: watchedKey(0)})
+		_, err = pb.NewKVClient(conn).Range(ctx, &pb.RangeRequest{Key: watchedKey(0)}, grpc.WaitForReady(true))
 		return err
 	})
 	if err != nil {
