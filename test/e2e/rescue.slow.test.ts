@@ -161,7 +161,7 @@ test("rescue compares running members without a quorum, and prints the command f
   const copy = join(cluster.dir, "copy");
   await others[0].start();
   cpSync(others[1].dataDir, copy, { recursive: true });
-  const copied = await rescue([copy, "--yes"]);
+  const copied = await rescue([copy, "--yes", "--dial-timeout=0"]);
   assert.equal(copied.code, 1);
   assert.match(copied.stderr, /^Error: the cluster still has a quorum \(m\d at /);
 });

@@ -1,9 +1,10 @@
 /**
- * Limits the requests in flight. The limit grows with the lowest latency seen, so that a distant cluster gets as many
- * requests per second as a near one, and a near one no more at once than it needs.
+ * Limits the requests in flight. The limit grows until they queue, on a thin link or behind a rate limit, so that a distant
+ * cluster gets as many requests per second as a near one.
  */
+import { PipelineWindow } from "@kvorum/proto";
 
-/** One request may be in flight for each such period of latency. */
+/** At most one request is in flight for each such period of the lowest latency, because a near cluster needs no more. */
 const PERIOD_MS = 5;
 const REQUESTS_MAX = 256;
 /** A link of 8 Mbit/s transfers this within the default request timeout. */
@@ -12,6 +13,7 @@ const BYTES_MAX = 4 * 1024 * 1024;
 export class RequestWindow {
   readonly #requestsMin: number;
   readonly #now: () => number;
+  readonly #pipeline: PipelineWindow;
   readonly #inFlight = new Set<Promise<void>>();
   #bytes = 0;
   #latencyMs: number | undefined;
@@ -20,6 +22,7 @@ export class RequestWindow {
   constructor(requestsMin: number, now: () => number = () => performance.now()) {
     this.#requestsMin = requestsMin;
     this.#now = now;
+    this.#pipeline = new PipelineWindow(requestsMin, REQUESTS_MAX);
   }
 
   /** Waits for room and starts `send`, which transfers about `bytes`. Throws instead if an earlier request has failed. */
@@ -30,7 +33,7 @@ export class RequestWindow {
     this.#bytes += bytes;
     const request = send()
       .then(
-        () => void (this.#latencyMs = Math.min(this.#latencyMs ?? Infinity, this.#now() - startMs)),
+        () => this.#onResponse(this.#now() - startMs),
         (error: unknown) => void (this.#failure ??= { error }),
       )
       .finally(() => {
@@ -51,10 +54,15 @@ export class RequestWindow {
     if (this.#failure !== undefined) throw this.#failure.error;
   }
 
+  #onResponse(latencyMs: number): void {
+    this.#latencyMs = Math.min(this.#latencyMs ?? Infinity, latencyMs);
+    this.#pipeline.onResponse(latencyMs);
+  }
+
   #hasRoom(bytes: number): boolean {
     const { size } = this.#inFlight;
     if (size < this.#requestsMin) return true;
-    const limit = Math.min(Math.floor((this.#latencyMs ?? 0) / PERIOD_MS), REQUESTS_MAX);
+    const limit = Math.min(Math.floor((this.#latencyMs ?? 0) / PERIOD_MS), this.#pipeline.size);
     return size < limit && this.#bytes + bytes <= BYTES_MAX;
   }
 }

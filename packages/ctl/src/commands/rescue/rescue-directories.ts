@@ -151,19 +151,25 @@ async function readCertificate({ path, flags, io }: CommandContext): ReturnType<
   }
 }
 
+/** A shorter `--dial-timeout` would let the rescue proceed beside members that are running. */
+const PROBE_TIMEOUT_MS_MIN = 2_000;
+
 /** Warns about the members that have neither responded nor refused the connection. */
 async function openRescue(
   context: CommandContext,
   paths: readonly { readonly dataDir: string; readonly walDir: string }[],
 ): Promise<Rescue> {
   const tls = await readCertificate(context);
-  const timeoutMs = Math.max(1, context.flags.number("dial-timeout") / MILLISECOND);
+  const timeoutMs = Math.max(
+    PROBE_TIMEOUT_MS_MIN,
+    context.flags.number("dial-timeout") / MILLISECOND,
+  );
   const rescue: Rescue = await withOffline((offline) => offline.openRescue(paths, tls, timeoutMs));
   const { silent } = rescue.recoverable;
   if (silent.length > 0) {
     const names = sanitize(silent.map(displayName).sort().join(", "));
     context.io.err(
-      `Warning: no response from ${names} within --dial-timeout (${timeoutMs / 1000}s); ` +
+      `Warning: no response from ${names} within ${timeoutMs / 1000}s (--dial-timeout); ` +
         "a timeout does not show that a member has stopped, so verify that it has\n",
     );
   }
