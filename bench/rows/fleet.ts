@@ -9,7 +9,14 @@ import {
 } from "../benchmark.ts";
 import type { Load } from "../load.ts";
 import { loadWorkload, measure } from "../measure.ts";
-import { pinTo, type SecureTarget, startPlain, startSecure, type Target, withTargets } from "../target.ts";
+import {
+  pinTo,
+  type SecureTarget,
+  startPlain,
+  startSecure,
+  type Target,
+  withTargets,
+} from "../target.ts";
 
 interface Row {
   readonly title: string;
