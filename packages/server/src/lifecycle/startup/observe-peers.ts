@@ -2,6 +2,7 @@
 import { sleep } from "../../env/sleep.ts";
 import { errorCode, toError } from "../../lib/error-code.ts";
 import { callPeer, NoResponseError } from "../../peer/peer-client.ts";
+import { isGatewayError } from "../../peer/peer-error.ts";
 import { PATHS } from "../../peer/protocol.ts";
 import { toRemoteCluster } from "../../peer/remote-cluster.ts";
 import { isSecureUrl, parseUrl } from "../../lib/member-url.ts";
@@ -10,6 +11,7 @@ import type { StartupContext } from "./context.ts";
 import type { PeerAddress, PeerResponse, PeerState } from "./peer-state.ts";
 
 const STATUS_STARTING = 503;
+const STATUS_GATEWAY_TIMEOUT = 504;
 const RESET_CODES: readonly string[] = ["ECONNRESET", "EPIPE"];
 
 type ProbeContext = Pick<StartupContext, "config" | "dialer" | "env" | "timeoutMs">;
@@ -45,6 +47,10 @@ async function probe(context: ProbeContext, url: string, isRetry = false): Promi
     if (reply.status === STATUS_STARTING) return { kind: "absent", reason: "it is starting" };
     const cluster = toRemoteCluster(reply);
     if (cluster !== undefined) return { kind: "responding", cluster };
+    if (isGatewayError(reply.status)) {
+      const isUnreachable = reply.status === STATUS_GATEWAY_TIMEOUT;
+      return { kind: "absent", reason: `its proxy reports status ${reply.status}`, isUnreachable };
+    }
     const reason = `it responded with HTTP status ${reply.status} and no member list`;
     return { kind: "failed", reason, isTls: false };
   } catch (thrown) {
