@@ -65,3 +65,9 @@ test("reports spikes on a distant link", () => {
   const state = withThird([...steady(300), ...steady(1500).slice(90)], suitableTimeouts(450));
   assert.match(findingsOf(state).join(), /^10 of 110 round trips to m3 took over 0\.8192 s/);
 });
+
+test("does not pass timeouts that the first few round trips put in doubt", () => {
+  const early = (ms: number) => diagnose(withThird([ms, ms]), [timeouts]);
+  assert.deepEqual([early(250).findings.length, early(250).gaps.length], [0, 1]);
+  assert.deepEqual(early(1), { findings: [], gaps: [] });
+});

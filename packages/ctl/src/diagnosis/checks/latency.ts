@@ -52,8 +52,7 @@ const ROUND_TRIPS_MIN = { "heartbeat-interval": 0.5, "election-timeout": 8 } as 
 export const timeouts: Check = {
   name: "timeouts",
   examine: (state) => {
-    const measured = listRoundTrips(state).filter(({ samples }) => samples >= SAMPLES_MIN);
-    const longest = findLongestBetweenVoters(measured);
+    const longest = findLongestBetweenVoters(listRoundTrips(state));
     if (longest === undefined) return [];
     const tooShort = Object.entries(ROUND_TRIPS_MIN).flatMap(([flag, roundTrips]) => {
       // An unknown value is NaN, which is never too short. The check `settings` reports that gap.
@@ -63,10 +62,16 @@ export const timeouts: Check = {
       return names.length === 0 ? [] : `--${flag} is too short on ${names.join(", ")}`;
     });
     if (tooShort.length === 0) return [];
+    if (longest.samples < SAMPLES_MIN) {
+      return [
+        { where: CLUSTER, reason: "too few round trips are measured; retry in five seconds" },
+      ];
+    }
     const [a, b] = longest.members;
     const problem = `a round trip between ${a.name} and ${b.name} takes ${formatRoundTrip(longest.ms)}, for which ${tooShort.join(", and ")}`;
     const next = [
       `restart the members one by one with ${formatTimeouts(suitableTimeouts(longest.ms))}`,
+      "with --config-file, set both in that file, because flags beside it are ignored",
     ];
     return [{ where: CLUSTER, severity: "warning", problem, next }];
   },
