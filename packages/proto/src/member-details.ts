@@ -87,10 +87,12 @@ export interface CatchUp {
   /** The size of the log that the leader keeps on disk for all lagging members. */
   readonly retainedBytes: number;
   /**
-   * Why the member is not catching up: it receives nothing, it receives less than is written, or the leader has released
-   * the log that it needs. A later release may add reasons.
+   * Why the member is not catching up: it receives nothing, it receives less than is written, the leader has released
+   * the log that it needs, or its snapshots fail. A later release may add reasons.
    */
-  readonly obstacle?: "stalled" | "slow" | "limit" | "lowDisk" | undefined;
+  readonly obstacle?: "stalled" | "slow" | "limit" | "lowDisk" | "failing" | undefined;
+  /** Why the last snapshot failed. Present if `obstacle` is "failing". */
+  readonly error?: string;
 }
 
 /** The flags that decide whom a member admits and what it records, with the values that members report if they are not set. */

@@ -4,6 +4,7 @@
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { formatDurationMs } from "@kvorum/proto/go";
+import { toError } from "../lib/error-code.ts";
 import type { Member as ClusterMember } from "../membership/member.ts";
 import { type Entry, type Message, NONE } from "../raft/messages.ts";
 import type { RawNode } from "../raft/raw-node.ts";
@@ -330,7 +331,7 @@ export class MemberCore {
   }
 
   #sendSnapshot(message: Message): void {
-    const { log } = this.#context.deps.env;
+    const { log, clock } = this.#context.deps.env;
     const report = (status: "SnapshotFinish" | "SnapshotFailure"): void => {
       this.driver.run((node) => node.reportSnapshot(message.to, status));
     };
@@ -339,12 +340,19 @@ export class MemberCore {
     this.snapshots.send(message, this.catchUps.onSnapshot(message.to)).then(
       () => {
         log.info("sent database snapshot", { to });
+        this.catchUps.onSnapshotEnd(message.to);
         report("SnapshotFinish");
       },
       (error: unknown) => {
         log.warn("failed to send database snapshot", { to, error });
         this.driver.run((node) => node.reportUnreachable(message.to));
-        report("SnapshotFailure");
+        const delayMs = this.catchUps.onSnapshotEnd(message.to, toError(error).message);
+        if (delayMs === 0) return report("SnapshotFailure");
+        // Raft sends the next snapshot as soon as it learns of the failure.
+        const { term } = this.node;
+        clock.setTimer(delayMs, () => {
+          if (this.node.term === term) report("SnapshotFailure");
+        });
       },
     );
   }

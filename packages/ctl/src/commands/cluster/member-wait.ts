@@ -134,11 +134,12 @@ export class WaitReporter {
 
   update(reason: string, transfer: CatchUp | undefined, nowMs: number): void {
     // If nothing arrives, the member's own state says more about the cause.
-    const isMoving = transfer !== undefined && transfer.bytesPerSecond > 0;
+    const isMoving =
+      transfer !== undefined && (transfer.bytesPerSecond > 0 || transfer.obstacle === "failing");
     this.reason = reason;
     if (isMoving) {
       const { text, remedy } = describeCatchUp(transfer);
-      this.reason = remedy === undefined ? `it ${text}` : `it ${text}; ${remedy}`;
+      this.reason = sanitize(remedy === undefined ? `it ${text}` : `it ${text}; ${remedy}`);
       if (remedy === undefined) this.progressMs = nowMs;
     }
     const topic = isMoving ? `${transfer.snapshot === undefined} ${transfer.obstacle}` : reason;

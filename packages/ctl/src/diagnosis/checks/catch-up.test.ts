@@ -24,5 +24,10 @@ test("status shows a transfer's progress, and why it cannot converge", () => {
     findings({ ...CATCH_UP, obstacle: "lowDisk" }).join(),
     /space on the leader's disk$/,
   );
+  assert.match(findings({ ...fromLog, writeBytesPerSecond: 5e6 }).join(), /^m2 has not gained/);
+  assert.match(
+    findings({ ...fromLog, bytesPerSecond: 0, obstacle: "failing", error: "status 413" }).join(),
+    /^m2 cannot catch up, because its snapshots fail: status 413 \| .* proxy/,
+  );
   assert.deepEqual(findings({ ...fromLog, bytesPerSecond: 0, obstacle: "stalled" }), []);
 });

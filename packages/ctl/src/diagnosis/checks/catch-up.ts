@@ -41,7 +41,17 @@ export function describeCatchUp(catchUp: CatchUp): { text: string; remedy?: stri
   });
   switch (catchUp.obstacle) {
     case undefined:
+      // The leader calls a transfer slow only after it has measured the rates for a while.
+      if (catchUp.bytesPerSecond < catchUp.writeBytesPerSecond) {
+        return { text: `has not gained on the leader yet: ${progress}` };
+      }
       return { text: `is catching up: ${progress}${formatTimeLeft(catchUp)}` };
+    case "failing":
+      return {
+        text: `cannot catch up, because its snapshots fail: ${catchUp.error}`,
+        remedy:
+          "check its log and its disk, and remove any proxy's limits on the size and duration of requests to its peer port",
+      };
     case "slow":
       return failing(
         `the cluster writes ${humanizeBytes(catchUp.writeBytesPerSecond)}/s`,
@@ -68,7 +78,8 @@ export const catchUp: Check = {
       const reports = members.map(({ about }) => about);
       const found = findCatchUp(id, reports);
       if (found === undefined) return [];
-      if (found.bytesPerSecond === 0 && found.snapshot === undefined) return [];
+      const isIdle = found.bytesPerSecond === 0 && found.snapshot === undefined;
+      if (isIdle && found.obstacle !== "failing") return [];
       const { text, remedy = "wait until it has caught up: kvorumctl status --watch" } =
         describeCatchUp(found);
       return [{ where: name, severity: "warning", problem: text, next: [remedy] }];

@@ -90,3 +90,24 @@ test("the log is not retained for a follower that has stopped", () =>
     await world.clock.sleep(16_000);
     assert.deepEqual([core.retainedLog.bytes, core.catchUps.details], [0, []]);
   }));
+
+test("snapshots that keep failing are reported, and repeated with a backoff", () =>
+  SimWorld.run(async (world) => {
+    const cluster = await world.startCluster(SETTINGS, SETTINGS, SETTINGS);
+    const { core } = cluster.leader;
+    const follower = cluster.machines.find(({ member }) => !member!.isLeader)!;
+    const { api } = cluster.machines.find(({ member }) => member!.isLeader)!;
+    follower.crash();
+    await world.clock.sleep(6_000);
+    for (let i = 0; i < 20; i++) await put(api!, "k", String(i));
+    await world.clock.sleep(500);
+    const send = core.transport.sendSnapshot.bind(core.transport);
+    core.transport.sendSnapshot = () => Promise.reject(new Error("status 413"));
+    follower.start();
+    await world.clock.sleep(20_000);
+    const { obstacle, error, snapshots } = core.catchUps.details[0]!;
+    assert.deepEqual([obstacle, error, snapshots < 20], ["failing", "status 413", true]);
+    core.transport.sendSnapshot = send;
+    await world.whenReady(follower);
+    assert.equal(await get(follower.api!, "k"), "19");
+  }));

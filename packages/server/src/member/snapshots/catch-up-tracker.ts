@@ -4,7 +4,7 @@
  * A follower on a link that is faster than the write rate falls behind by less than the size of its snapshot while it
  * receives that, and gains from then on. Twice that size is therefore the limit for the retained log.
  */
-import type { CatchUp } from "@kvorum/proto";
+import { Backoff, type CatchUp } from "@kvorum/proto";
 import { type DiskSpaceMonitor, lowDiskClearBytes } from "../../env/disk-space-monitor.ts";
 import type { Env } from "../../env/env.ts";
 import { formatId } from "../../membership/member.ts";
@@ -47,6 +47,8 @@ interface Transfer {
   snapshots: number;
   snapshotBytes: number;
   lostLog: LostLog | undefined;
+  /** The snapshots that have failed in a row, and the most that one of them had sent. */
+  failures: { readonly count: number; readonly bytes: number; readonly error: string } | undefined;
   readonly received: RateMeter;
   readonly written: RateMeter;
 }
@@ -60,6 +62,9 @@ const STALL_TIMEOUTS = { connected: 60, disconnected: 10 };
 /** A follower lags once it has needed this many election timeouts for the entries that were committed at one moment. */
 const LAG_TIMEOUTS = 3;
 const RATE_TIMEOUTS = 15;
+/** A follower that is restarting, or still installing a snapshot, fails one or two. */
+const TRANSIENT_FAILURES = 2;
+const SNAPSHOT_BACKOFF = new Backoff(100, 2_000);
 
 export class CatchUpTracker {
   readonly #options: CatchUpTrackerOptions;
@@ -104,6 +109,18 @@ export class CatchUpTracker {
       follower.snapshotsBytes += bytes;
       follower.progressMs = clock.monotonicMs();
     };
+  }
+
+  /** Call when a snapshot has been sent, or has failed with `error`. Returns the delay before the next may start. */
+  onSnapshotEnd(id: NodeId, error?: string): number {
+    const transfer = this.#followers.get(id)?.transfer;
+    if (transfer === undefined) return 0;
+    const { count = 0, bytes = 0 } = transfer.failures ?? {};
+    transfer.failures =
+      error === undefined
+        ? undefined
+        : { count: count + 1, bytes: Math.max(bytes, transfer.snapshotBytes), error };
+    return count < TRANSIENT_FAILURES ? 0 : SNAPSHOT_BACKOFF.delayMs(count - TRANSIENT_FAILURES);
   }
 
   /**
@@ -181,7 +198,7 @@ export class CatchUpTracker {
   #createTransfer(): Transfer {
     const createMeter = (): RateMeter => new RateMeter(RATE_TIMEOUTS * this.#unitMs);
     const meters = { received: createMeter(), written: createMeter() };
-    return { snapshots: 0, snapshotBytes: 0, lostLog: undefined, ...meters };
+    return { snapshots: 0, snapshotBytes: 0, lostLog: undefined, failures: undefined, ...meters };
   }
 
   #isStalled(id: NodeId): boolean {
@@ -248,13 +265,17 @@ export class CatchUpTracker {
     const { stableLog, retained, storeBytes, isConnected } = this.#options;
     const transfer = this.#followers.get(progress.id)?.transfer;
     if (transfer === undefined || !isConnected(progress.id)) return undefined;
-    const { snapshots, snapshotBytes, received, written } = transfer;
+    const { snapshots, snapshotBytes, received, written, failures } = transfer;
     const position = Math.min(getPosition(progress), stableLog.lastIndex());
     const inMemory = Math.max(position + 1, stableLog.firstIndex());
     const lostLog = this.#served().includes(progress) ? undefined : transfer.lostLog;
     const isBuffered = progress.state === "StateSnapshot" && received.perSecond === 0;
     const isSlow = received.isSettled && !isBuffered && received.perSecond < written.perSecond;
     const isStalled = received.isSettled && this.#isStalled(progress.id);
+    const isFailing =
+      failures !== undefined &&
+      failures.count > TRANSIENT_FAILURES &&
+      snapshotBytes <= failures.bytes;
     return {
       id: formatId(progress.id),
       ...(progress.state === "StateSnapshot" && {
@@ -268,6 +289,7 @@ export class CatchUpTracker {
       writeBytesPerSecond: written.perSecond,
       retainedBytes: retained.bytes,
       obstacle: isStalled ? "stalled" : (lostLog ?? (isSlow ? "slow" : undefined)),
+      ...(isFailing && { obstacle: "failing", error: failures.error }),
     };
   }
 }

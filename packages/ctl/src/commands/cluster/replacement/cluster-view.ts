@@ -3,6 +3,7 @@ import type { Client } from "@kvorum/client";
 import type { KeyHolder, Member, MemberDetails, StatusResponse } from "@kvorum/proto";
 import { MILLISECOND } from "@kvorum/proto/go";
 import { tlsOptions } from "../../../connection/client-options.ts";
+import { findCatchUp } from "../../../diagnosis/checks/catch-up.ts";
 import { EndpointProber } from "../../../diagnosis/endpoint-prober.ts";
 import { canRelayReports } from "../../../diagnosis/liveness.ts";
 import { parseMetrics, readPage, requestPage } from "../../../diagnosis/member-http.ts";
@@ -92,9 +93,11 @@ export class ClusterView {
     const replies = hasLeader ? first : await probeAll();
     const witnesses = await Promise.all(replies.map((reply) => this.#toWitness(reply)));
     const infos = members.map((member) => toMemberInfo(member, replies, witnesses));
-    const voterEndpoints = infos.flatMap((member) =>
-      !member.isLearner && member.isRunning === true ? (member.response?.endpoint ?? []) : [],
-    );
+    // A voter that lags would let the next linearizable read time out.
+    const reports = replies.map(({ details }) => details);
+    const voterEndpoints = infos
+      .filter(({ id, isLearner }) => !isLearner && findCatchUp(id, reports) === undefined)
+      .flatMap((member) => (member.isRunning === true ? (member.response?.endpoint ?? []) : []));
     if (voterEndpoints.length > 0) this.client.setEndpoints(voterEndpoints);
     return infos;
   }
