@@ -23,7 +23,7 @@ const LOSS_MAX = 0.01;
 /** The constant of the Mathis equation, times the megabits of a segment. */
 const MATHIS_MBITS = (1.22 * 1448 * 8) / 1e6;
 
-/** What one TCP connection achieves. Loss limits that on a long link, whatever its bandwidth. */
+/** Returns the throughput of one TCP connection. Loss limits it on a long link, whatever the bandwidth. */
 export function usableMbits({ roundTripMs, mbits, loss }: LinkProfile): number {
   return Math.min(mbits, MATHIS_MBITS / (roundTripMs / 1000) / Math.sqrt(loss));
 }

@@ -19,7 +19,7 @@ const GRPC_UNKNOWN = 2;
 
 /** The memory of waiting logins. Beyond it, those of the client with the most are rejected. */
 const QUEUED_BYTES_MAX = 64 * 1024 * 1024;
-/** What a waiting login retains besides its request. The queue is weighed in this unit. */
+/** A waiting login retains this much memory besides its request. The queue is weighed in this unit. */
 const LOGIN_BYTES = 8 * 1024;
 /** The time that a login may need after its check, to commit its token and to reach a distant client. */
 const RESPONSE_MS = 1_000;

@@ -3,7 +3,7 @@ import { createDeferred, type Deferred } from "./deferred.ts";
 import { FairQueue, type Share } from "./fair-queue.ts";
 
 export interface TaskOptions {
-  /** What the task counts for while it is queued. Defaults to 1. */
+  /** The task takes this much of the queue's capacity. Defaults to 1. */
   readonly weight?: number;
   /** Removes the task from the queue, and rejects it with the signal's reason. A running task is not affected. */
   readonly signal?: AbortSignal;

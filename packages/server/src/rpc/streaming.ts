@@ -21,7 +21,7 @@ interface QueuedMessage extends QueueItem {
 
 /** A message on an open stream costs about half as much as a call. */
 const REQUESTS_PER_MESSAGE = 1 / 2;
-/** What a handler retains for a pending request, besides the request. */
+/** A handler retains this much memory for a pending request, besides the request. */
 const PENDING_REQUEST_BYTES = 512;
 
 const CARDINALITY = "cardinality violation: received";

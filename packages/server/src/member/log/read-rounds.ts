@@ -116,7 +116,7 @@ export class ReadRounds<Batch> {
     this.#measuredFromMs = this.#clock.monotonicMs();
   }
 
-  /** What a round takes beyond the lowest latency is time in queues. Rounds no longer overlap once that is half of it. */
+  /** Latency above the lowest is queueing delay. Rounds stop overlapping once that delay is half of their latency. */
   #spacingMs(): number {
     if (this.#smoothedMs === undefined) return 0;
     return Math.max(2 * (this.#smoothedMs - this.#lowestMs), this.#lowestMs / ROUNDS_PER_TRIP);

@@ -16,9 +16,9 @@ export class Inflights {
   #start = 0;
   #count = 0;
   #bytes = 0;
-  /** What `resize` has added to the limits. */
+  /** `resize` has raised the limits by these amounts. */
   readonly #extra = { count: 0, bytes: 0 };
-  /** What was acknowledged since the last `resize`. */
+  /** The follower has acknowledged these amounts since the last `resize`. */
   readonly #recent = { count: 0, bytes: 0 };
   #ackedBytes = 0;
 

@@ -112,7 +112,7 @@ export class MemoryBudget {
     );
   }
 
-  /** What the connections with a wide window may have in flight must fit between throttling and the full budget. */
+  /** The in-flight bytes of all wide windows must fit between the throttling threshold and the full budget. */
   get canWiden(): boolean {
     const inFlightBytes = (this.wideConnections + 1) * CONNECTION_WINDOW_BYTES;
     return inFlightBytes <= this.#bytesMax * (1 - THROTTLE_FRACTION);
