@@ -136,7 +136,7 @@ test("a corrupt member delegates snapshots, or logs the omitted records if no ot
   const sent: string[] = [];
   const createTransfer = (hasOthers: boolean): SnapshotTransfer => {
     return new SnapshotTransfer({
-      state: { freeze: () => freeze(t), store: t.store },
+      state: { freeze: () => freeze(t), store: t.store, backend: t.backend },
       transport: {
         async sendSnapshot(_message: Message, chunks: AsyncIterable<Uint8Array>) {
           const reader = new SnapshotReader((_bucket, _key, value) => {

@@ -5,6 +5,7 @@
  * accepts it. A crash at any point leaves either the old state or the new one intact.
  */
 import type { Clock, Log } from "../../env/env.ts";
+import { useNativeChecksums } from "../../env/native-checksums.ts";
 import { assert } from "../../lib/assert.ts";
 import { formatVersions, type VersionId } from "../../mvcc/records/corrupt-records.ts";
 import type { Message, SnapshotMetadata } from "../../raft/messages.ts";
@@ -36,6 +37,14 @@ interface ReceivedSnapshot {
   readonly staged: StagedStore;
 }
 
+/** The sender passes these in the message's context, which Raft and older releases ignore. */
+interface SnapshotHints {
+  /** An estimate, or 0. */
+  readonly totalBytes: number;
+  /** The receiver cannot tell, because its own member list is outdated or empty. */
+  readonly mayUseBlobFiles: boolean;
+}
+
 /** Received records are flushed in batches of this size. Larger batches are slow to assemble. */
 const FLUSH_BYTES = 4 * 1024 * 1024;
 
@@ -59,8 +68,8 @@ export class SnapshotTransfer {
     await state.store.repairPages();
     const view = await state.freeze();
     const snapshot = { metadata: decodeApplied(view.applied), data: new Uint8Array(0) };
-    // Raft and older releases ignore the context of a snapshot.
-    const context = Buffer.from(String(this.#options.storeBytes?.() ?? 0));
+    const totalBytes = this.#options.storeBytes?.() ?? 0;
+    const context = encodeHints({ totalBytes, mayUseBlobFiles: state.backend.mayUseBlobFiles });
     const chunks = encodeSnapshot(view, (version) => this.#onCorruptRecord(version, message.to));
     try {
       await this.#options.transport.sendSnapshot(
@@ -87,7 +96,8 @@ export class SnapshotTransfer {
     const metadata = message.snapshot?.metadata;
     if (metadata === undefined) throw new Error("message carries no snapshot");
     if (this.isReceiving) throw new Error("another snapshot is being received");
-    const progress = { bytes: 0, totalBytes: Number(Buffer.from(message.context).toString()) || 0 };
+    const { totalBytes, mayUseBlobFiles } = decodeHints(message.context);
+    const progress = { bytes: 0, totalBytes };
     const count = (bytes: number): void => void (progress.bytes += bytes);
     const input = typeof source === "function" ? source : counted(source, count);
     this.#progress = progress;
@@ -96,7 +106,9 @@ export class SnapshotTransfer {
       // can be discarded.
       await new Promise<void>((resolve) => this.#options.clock.defer(resolve));
       await this.#discardReceived();
-      const staged = await writeStagedStore(await this.#options.stageStore(), metadata, input);
+      const staged = await this.#options.stageStore();
+      staged.backend.mayUseBlobFiles = mayUseBlobFiles;
+      await writeStagedStore(staged, metadata, input);
       this.#received = { metadata, staged };
       if (this.#isClosed) await this.#discardReceived();
     } finally {
@@ -138,6 +150,15 @@ export class SnapshotTransfer {
   }
 }
 
+function encodeHints({ totalBytes, mayUseBlobFiles }: SnapshotHints): Uint8Array {
+  return Buffer.from(`${totalBytes}${mayUseBlobFiles ? " blob-files" : ""}`);
+}
+
+function decodeHints(context: Uint8Array): SnapshotHints {
+  const [size, ...formats] = Buffer.from(context).toString().split(" ");
+  return { totalBytes: Number(size) || 0, mayUseBlobFiles: formats.includes("blob-files") };
+}
+
 async function* counted(
   chunks: AsyncIterable<Uint8Array>,
   onChunk: (bytes: number) => void,
@@ -152,12 +173,11 @@ async function writeStagedStore(
   staged: StagedStore,
   metadata: SnapshotMetadata,
   source: SnapshotSource,
-): Promise<StagedStore> {
+): Promise<void> {
   const { backend } = staged;
   try {
     await (typeof source === "function" ? source(backend) : readStream(backend, metadata, source));
     await backend.checkpoint(() => encodeApplied(metadata));
-    return staged;
   } catch (error) {
     await staged.discard();
     throw error;
@@ -173,12 +193,18 @@ async function readStream(
     if (bucket === buckets.keyValue) backend.append(key, value);
     else backend.put(bucket, key, value);
   });
+  useNativeChecksums();
+  let flushed = Promise.resolve();
   for await (const chunk of chunks) {
     reader.push(chunk);
-    if (backend.pendingBytes >= FLUSH_BYTES) {
-      await backend.checkpoint(() => encodeApplied(metadata));
-    }
+    // The next batch is received while the disk writes this one.
+    if (backend.pendingBytes >= 2 * FLUSH_BYTES) await flushed;
+    if (backend.isCheckpointing || backend.pendingBytes < FLUSH_BYTES) continue;
+    await flushed;
+    flushed = backend.checkpoint(() => encodeApplied(metadata));
+    flushed.catch(() => undefined);
   }
+  await flushed;
   reader.finish();
 }
 
