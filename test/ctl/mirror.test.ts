@@ -58,3 +58,23 @@ test("mirroring to another cluster with the same ID is allowed", async (t) => {
   await ctl.out("make-mirror", "--once", "--prefix=a/key", sameIdCluster.endpoints);
   assert.equal(await destination.out("get", "a/key", "--print-value-only"), "value\n");
 });
+
+test("a backlog is replayed in few transactions, up to the revision that a protection rejects", async () => {
+  const client = cluster.clientOf(cluster.member(0));
+  const getRevision = async (): Promise<number> =>
+    (await cluster.statusOf(cluster.member(0))).revision;
+  const start = (await getRevision()) + 1;
+  await Promise.all(
+    Array.from({ length: 300 }, (_, i) => client.put(`from/${i}`).value("v").exec()),
+  );
+  // The protection allows each of these deletions, but not all of them in one transaction.
+  for (let i = 0; i < 5; i++) await client.delete().key(`from/${i}`);
+  await client.delete().prefix("from/");
+  await ctl.out("protect", "set", "to/", "--max-deletes=2");
+  const before = await getRevision();
+  const flags = ["--prefix=from/", "--dest-prefix=to/", `--rev=${start}`];
+  const { stderr } = await ctl.run(["make-mirror", ...flags, cluster.endpoints]);
+  assert.match(stderr, /this deletes 295 keys under the protected prefix/);
+  assert.equal(await ctl.out("count", "to/"), "295\n");
+  assert.ok((await getRevision()) - before < 20);
+});

@@ -1,6 +1,6 @@
 /**
  * `make-mirror`: replicates keys to another cluster. It first copies all keys at one revision, then replays every later
- * change. The changes of one revision form one transaction, or several if they exceed `--max-txn-ops`.
+ * change. A transaction holds whole revisions, unless a single one exceeds `--max-txn-ops`.
  */
 import { randomBytes } from "node:crypto";
 import {
@@ -10,7 +10,6 @@ import {
   RangeRequest,
   RequestOp,
   TxnRequest,
-  type WatchResponse,
 } from "@kvorum/proto";
 import { type Client, putOp } from "@kvorum/client";
 import { toBytes } from "@kvorum/proto/go";
@@ -33,8 +32,9 @@ import type { Report } from "../../report.ts";
 import { withDestination } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { checkDeletions } from "../../bulk/protections.ts";
-import { groupBy } from "../../diagnosis/group-by.ts";
 import { backOff, withBackoff } from "../../keyspace/back-off.ts";
+import { replayRevisions } from "./replay-revisions.ts";
+import type { Change } from "./revision-backlog.ts";
 
 const PAGE_SIZE = 1000;
 const REPORT_INTERVAL_MS = 30_000;
@@ -95,7 +95,7 @@ class Mirror {
   constructor(clusters: Clusters, flags: FlagValues) {
     this.#clusters = clusters;
     this.#prefix = flags.string("prefix");
-    this.#maxTxnOps = Number(flags.bigint("max-txn-ops"));
+    this.#maxTxnOps = Number(flags.bigint("max-txn-ops")) || Infinity;
     const destPrefixFlag = flags.string("dest-prefix");
     // As in etcdctl, with `--rev` above 1 the prefix is stripped unless `--dest-prefix` supplies one.
     const keepsPrefix =
@@ -170,36 +170,22 @@ class Mirror {
   /** Replicates changes from a revision onward, until an error occurs. */
   async follow(startRevision: number): Promise<void> {
     const watcher = this.#clusters.source.watch({ ...prefixRange(this.#prefix), startRevision });
-    for await (const response of watcher) await this.#replay(response);
+    await replayRevisions(watcher, this.#maxTxnOps, (changes) => this.#write(changes));
   }
 
-  async #replay({ events }: WatchResponse): Promise<void> {
-    let operations: RequestOp[] = [];
-    let revision = 0;
-    const deletions = groupBy(
-      events.flatMap(({ type, kv }) => (type === 0 ? [] : (kv ?? []))),
-      ({ modRevision }) => String(modRevision),
-    );
-    for (const { type, kv } of events) {
-      if (kv === undefined) continue;
-      const isNewRevision = revision !== 0 && kv.modRevision > revision;
-      if (isNewRevision || operations.length === this.#maxTxnOps) {
-        await this.#commit(operations);
-        operations = [];
-      }
-      if (kv.modRevision > revision) {
-        await this.#checkProtections(deletions.get(String(kv.modRevision)) ?? []);
-      }
-      revision = kv.modRevision;
+  async #write(changes: readonly Change[]): Promise<void> {
+    await this.#checkProtections(changes.flatMap(({ kv, isDeletion }) => (isDeletion ? kv : [])));
+    const operations = changes.map(({ kv, isDeletion }) => {
       const key = this.#destinationKey(kv.key);
-      const operation =
-        type === 0
-          ? { requestPut: PutRequest.create({ key, value: kv.value }) }
-          : { requestDeleteRange: DeleteRangeRequest.create({ key }) };
-      operations.push(RequestOp.create(operation));
-      this.total++;
+      return isDeletion
+        ? RequestOp.create({ requestDeleteRange: DeleteRangeRequest.create({ key }) })
+        : putOp(key, kv.value);
+    });
+    for (let start = 0; start < operations.length; start += this.#maxTxnOps) {
+      const success = operations.slice(start, start + this.#maxTxnOps);
+      await persist(() => this.#clusters.destination.kv.txn(TxnRequest.create({ success })));
+      this.total += success.length;
     }
-    await this.#commit(operations);
   }
 
   /** The destination checks each transaction, but the deletions of one revision may take several. */
@@ -209,11 +195,6 @@ class Mirror {
     const store: Store = { client: this.#clusters.destination, call: (send) => send({}) };
     const keys = deletions.map(({ key }) => this.#destinationKey(key));
     await checkDeletions(store, [keys], `the mirror stopped before revision ${first.modRevision}`);
-  }
-
-  async #commit(success: RequestOp[]): Promise<void> {
-    if (success.length === 0) return;
-    await persist(() => this.#clusters.destination.kv.txn(TxnRequest.create({ success })));
   }
 }
 
