@@ -31,7 +31,7 @@ test("a long password matches only if all hashed bytes match", async () => {
 const CHECK_MS = 100;
 
 /** A password matches the hash that equals it. */
-function openQueue() {
+function openQueue(concurrency = 1) {
   const clock = new ManualClock();
   const checked: string[] = [];
   const matches = async (password: string, hash: string): Promise<boolean> => {
@@ -40,7 +40,7 @@ function openQueue() {
     clock.advance(CHECK_MS);
     return password === hash;
   };
-  const queue = new Passwords({ hash: async (password) => password, matches }, clock);
+  const queue = new Passwords({ hash: async (password) => password, matches, concurrency }, clock);
   return { queue, checked, clock };
 }
 
@@ -56,6 +56,20 @@ function repeat<T>(length: number, create: (index: number) => T): T[] {
 test("thousands of logins wait for their checks", async () => {
   const { queue } = openQueue();
   const logins = repeat(3000, (i) => queue.matches(`user${i}`, "a", "a", from(`10.0.0.1:${i}`)));
+  assert.ok((await Promise.all(logins)).every(Boolean));
+});
+
+test("passwords are checked concurrently on the cores and threads that a member can spare", async () => {
+  const on = (cores: number, threads: number): number =>
+    new Bcrypt(COST_MIN, cores, threads).concurrency;
+  assert.deepEqual(
+    [0.5, 2, 3.5, 4, 8, 64].map((cores) => on(cores, 16)),
+    [1, 1, 1, 2, 6, 6],
+  );
+  assert.deepEqual([on(64, 4), on(64, 64)], [1, 30]);
+  const { queue, checked } = openQueue(3);
+  const logins = repeat(10, (i) => queue.matches(`user${i}`, "a", "a"));
+  assert.equal(checked.length, 3);
   assert.ok((await Promise.all(logins)).every(Boolean));
 });
 

@@ -5,6 +5,8 @@ import { FairLimiter } from "../lib/fair-limiter.ts";
 
 /** Runs bcrypt off the event loop, because each operation takes nearly 100 ms of CPU. */
 export interface PasswordHasher {
+  /** The number of operations that may run at once. Defaults to 1. */
+  readonly concurrency?: number;
   hash(password: string): Promise<string>;
   matches(password: string, hash: string): Promise<boolean>;
 }
@@ -49,13 +51,13 @@ interface Login {
 }
 
 /**
- * Processes one password at a time, so that logins cannot occupy all CPUs or the threads that write the log. Each user
+ * Limits concurrent hashing, so that logins cannot occupy all CPUs or the threads that write the log. Each user
  * at each host gets an equal share, which its connections divide, so a flood of logins delays mostly itself.
  */
 export class Passwords {
   readonly #hasher: PasswordHasher;
   readonly #clock: Pick<Clock, "monotonicMs">;
-  readonly #limiter = new FairLimiter(1, QUEUED_BYTES_MAX / LOGIN_BYTES);
+  readonly #limiter: FairLimiter;
   /** The waiting logins by user and hash, in order of arrival. */
   readonly #waiting = new Map<string, Set<Login>>();
   #lastCheckMs = 0;
@@ -63,6 +65,7 @@ export class Passwords {
   constructor(hasher: PasswordHasher, clock: Pick<Clock, "monotonicMs">) {
     this.#hasher = hasher;
     this.#clock = clock;
+    this.#limiter = new FairLimiter(hasher.concurrency ?? 1, QUEUED_BYTES_MAX / LOGIN_BYTES);
   }
 
   /** Rejects a password that bcrypt would truncate. */

@@ -1,10 +1,12 @@
 import type { PasswordHasher } from "../auth/passwords.ts";
 import { nodeClock } from "../env/node-env.ts";
-import { coresMax } from "../env/process-usage.ts";
+import { coresMax, threadPoolSize } from "../env/process-usage.ts";
 import { sleep } from "../env/sleep.ts";
 
 /** The event loop and the log need this many cores. With no more, sustained hashing gets only a part of one. */
 const RESERVED_CORES = 2;
+/** Hashing takes at most half of the pool's threads beyond these, so that WAL writes do not queue behind it. */
+const RESERVED_THREADS = 4;
 const CORE_SHARE = 1 / 2;
 /** The hashing time beyond that share that a burst of logins may use. */
 const BURST_MS = 1_000;
@@ -13,14 +15,19 @@ const BURST_MS = 1_000;
  * Hashes passwords on the libuv thread pool. The library is loaded on first use, so that it does not slow down startup.
  */
 export class Bcrypt implements PasswordHasher {
+  readonly concurrency: number;
   readonly #cost: number;
-  readonly #share = coresMax() > RESERVED_CORES ? 1 : CORE_SHARE * Math.min(1, coresMax());
+  /** The number of cores that sustained hashing may use. */
+  readonly #share: number;
   /** The time at which the hashing so far would have ended if it had kept to its share. */
   #pacedUntilMs = 0;
 
   /** `cost` is log2 of the number of rounds, from 4 to 31. */
-  constructor(cost: number) {
+  constructor(cost: number, cores: number = coresMax(), threads: number = threadPoolSize()) {
     this.#cost = cost;
+    const spare = Math.min(cores - RESERVED_CORES, (threads - RESERVED_THREADS) / 2);
+    this.concurrency = Math.max(1, Math.floor(spare));
+    this.#share = cores > RESERVED_CORES ? this.concurrency : CORE_SHARE * Math.min(1, cores);
   }
 
   /** Uses the same bcrypt variant as etcd, so that etcd can restore a backup. */

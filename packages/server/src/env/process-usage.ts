@@ -110,6 +110,11 @@ export function coresMax(): number {
   return Math.min(availableParallelism(), cgroup.coresMax());
 }
 
+/** The number of threads that libuv shares between disk I/O and hashing. */
+export function threadPoolSize(): number {
+  return Number(process.env["UV_THREADPOOL_SIZE"]) || 4;
+}
+
 /** Bytes of memory that the process may use. */
 export function memoryBytesMax(): number {
   // If there is no limit, Node.js returns 0 or a number larger than the total memory.
