@@ -40,6 +40,19 @@ test("a dry run changes nothing before, beside or after a member's run", async (
   assert.deepEqual(fingerprint(cluster.dir), before);
 });
 
+test("a dry run names an invalid setting, and the flags that a configuration file overrides", async (t) => {
+  const cluster = await Cluster.create({ size: 1, kind: "kvorum" });
+  t.after(() => cluster.dispose());
+  const file = join(cluster.dir, "kvorum.yml");
+  writeFileSync(file, "name: a\nelection-timeout: 1\n");
+  await expectDryRun(
+    cluster.member(0),
+    { "config-file": file },
+    1,
+    /^warning +settings +ignored beside --config-file: .*--data-dir.*\nFAILED +settings +--election-timeout.*\n\nThe member would refuse/,
+  );
+});
+
 test("an embedded member joins a cluster, and refuses an unfinished init", async (t) => {
   const first = await startMember();
   t.after(() => first.stop());

@@ -114,10 +114,15 @@ async function run(args: readonly string[]): Promise<void> {
   const input = await loadConfigInput(args, process.env);
   const result = parseConfig(input);
   if (result.kind === "exit") {
+    process.exitCode = result.code;
+    if (result.isDryRun === true && result.notices.length > 0) {
+      const { formatInvalidConfig } = await import("./lifecycle/startup/dry-run.ts");
+      process.stdout.write(formatInvalidConfig(result.notices));
+      return;
+    }
     process.stdout.write(result.stdout);
     process.stderr.write(result.stderr);
     logNotices(createNodeEnv({ logLevel: "info" }), result.notices);
-    process.exitCode = result.code;
     return;
   }
   if (result.config.flags["dry-run"]) return runDry(result.config, input, result.notices);

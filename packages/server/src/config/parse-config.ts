@@ -50,6 +50,8 @@ export type ConfigResult =
       readonly code: number;
       readonly stdout: string;
       readonly stderr: string;
+      /** True if the notices describe why the configuration of a dry run is invalid. */
+      readonly isDryRun?: boolean;
       readonly notices: readonly ConfigNotice[];
     };
 
@@ -57,6 +59,17 @@ type Exit = Extract<ConfigResult, { kind: "exit" }>;
 
 const LARGE_QUOTA_BYTES = 8 * 1024 ** 3;
 const LARGE_REQUEST_BYTES = 10 * 1024 ** 2;
+/** `version` is here because images keep a release number in its variable. */
+const READ_BESIDE_FILE: ReadonlySet<string> = new Set([
+  "config-file",
+  "version",
+  "dry-run",
+  "adopt-etcd-data",
+  "storage-engine",
+  "audit-log",
+  "join",
+  "join-file",
+]);
 
 function exit(code: ExitCode, parts: Partial<Exit> = {}): Exit {
   return {
@@ -115,7 +128,10 @@ export function parseConfig(input: ConfigInput): ConfigResult {
   const rest = parseCommandLine(flags, input);
   if ("kind" in rest) return rest;
   const stray = redactArguments(input.argv)[input.argv.length - rest.length];
-  if (stray !== undefined) return verifyFailure(input, `${quote(stray)} is not a valid flag`);
+  if (stray !== undefined) {
+    const failure = verifyFailure(input, `${quote(stray)} is not a valid flag`);
+    return { ...failure, isDryRun: asksForDryRun(input, flags) };
+  }
   if (flags.get("version", "bool")) {
     return exit(ExitCode.success, { stdout: formatVersion(input.versions) });
   }
@@ -133,12 +149,13 @@ export function requireConfig(input: ConfigInput): Config {
 function resolve(commandLine: FlagSet, input: ConfigInput): ConfigResult {
   const path = commandLine.get("config-file", "string") || (input.env["ETCD_CONFIG_FILE"] ?? "");
   const notices: ConfigNotice[] = [];
+  const flags = path === "" ? commandLine : new FlagSet(FLAGS);
   try {
-    const flags = path === "" ? commandLine : new FlagSet(FLAGS);
     const hasConfigFile = path !== "";
     if (hasConfigFile) {
       notices.push(...loadFile(flags, path, input));
       applyBesideFile(flags, commandLine, input.env);
+      if (flags.get("dry-run", "bool")) notices.push(...ignoredBesideFile(commandLine, input.env));
     }
     const source = findJoinSource(commandLine, input.env, flags);
     const onCommandLine = hasConfigFile ? new Set<string>() : commandLine.setNames;
@@ -157,8 +174,17 @@ function resolve(commandLine: FlagSet, input: ConfigInput): ConfigResult {
       notices: [runningNotice(input), ...notices, ...configWarnings(config, flags)],
     };
   } catch (error) {
-    return exitForError(error, input, notices);
+    return { ...exitForError(error, input, notices), isDryRun: asksForDryRun(input, flags) };
   }
+}
+
+/** An error may have ended parsing before the flag or its variable was reached. */
+function asksForDryRun({ argv, env }: ConfigInput, flags: FlagSet): boolean {
+  return (
+    flags.get("dry-run", "bool") ||
+    argv.some((argument) => /^--?dry-run(=(1|t|true))?$/i.test(argument)) ||
+    /^(1|t|true)$/i.test(env[environmentName("dry-run")] ?? "")
+  );
 }
 
 function loadFile(flags: FlagSet, path: string, input: ConfigInput): ConfigNotice[] {
@@ -199,6 +225,16 @@ function applyBesideFile(file: FlagSet, commandLine: FlagSet, env: Environment):
     }
     file.set(name, given);
   }
+}
+
+function ignoredBesideFile(commandLine: FlagSet, env: Environment): ConfigNotice[] {
+  const names = [...FLAGS.keys()].filter((name) => !READ_BESIDE_FILE.has(name)).sort();
+  const ignored = [
+    ...names.filter((name) => commandLine.setNames.has(name)).map((name) => `--${name}`),
+    ...names.map(environmentName).filter((variable) => env[variable]),
+  ];
+  if (ignored.length === 0) return [];
+  return [warn(`ignored beside --config-file: ${ignored.join(", ")}; use the file instead`)];
 }
 
 function exitForError(

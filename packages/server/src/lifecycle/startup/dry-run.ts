@@ -43,7 +43,24 @@ export async function dryRun(
     "",
     `${verdict} Nothing was changed.`,
   ];
-  return { text: lines.map((line) => `${escapeInvisible(redact(line))}\n`).join(""), isOk };
+  return { text: joinLines(lines), isOk };
+}
+
+/** The last notice is the error. */
+export function formatInvalidConfig(notices: readonly ConfigNotice[]): string {
+  const warnings = notices.slice(0, -1).filter(({ level }) => level === "warn");
+  const { msg, fields } = notices.at(-1)!;
+  const reason = fields["error"] ?? [...Object.values(fields), msg].join(": ");
+  return joinLines([
+    ...warnings.map(toResult).map(formatResult),
+    formatResult({ subject: "settings", level: "refusal", error: toError(reason) }),
+    "",
+    "The member would refuse to start. Nothing was changed.",
+  ]);
+}
+
+function joinLines(lines: readonly string[]): string {
+  return lines.map((line) => `${escapeInvisible(redact(line))}\n`).join("");
 }
 
 function toResult({ msg, fields }: ConfigNotice): CheckResult {
