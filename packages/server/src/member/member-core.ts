@@ -4,6 +4,7 @@
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { formatDurationMs } from "@kvorum/proto/go";
+import type { Timer } from "../env/env.ts";
 import { toError } from "../lib/error-code.ts";
 import type { Member as ClusterMember } from "../membership/member.ts";
 import { type Entry, type Message, NONE } from "../raft/messages.ts";
@@ -76,6 +77,7 @@ export class MemberCore {
   readonly #pacer: AppendPacer;
   readonly #applier: EntryApplier;
   readonly #lostProposals: LostProposals;
+  readonly #snapshotRetries = new Set<Timer>();
 
   constructor(context: MemberContext) {
     this.#context = context;
@@ -345,14 +347,17 @@ export class MemberCore {
       },
       (error: unknown) => {
         log.warn("failed to send database snapshot", { to, error });
+        if (this.reads.isStopped) return;
         this.driver.run((node) => node.reportUnreachable(message.to));
         const delayMs = this.catchUps.onSnapshotEnd(message.to, toError(error).message);
         if (delayMs === 0) return report("SnapshotFailure");
         // Raft sends the next snapshot as soon as it learns of the failure.
         const { term } = this.node;
-        clock.setTimer(delayMs, () => {
+        const timer = clock.setTimer(delayMs, () => {
+          this.#snapshotRetries.delete(timer);
           if (this.node.term === term) report("SnapshotFailure");
         });
+        this.#snapshotRetries.add(timer);
       },
     );
   }
@@ -399,6 +404,7 @@ export class MemberCore {
     this.applyQueue.stop();
     this.proposals.stop();
     this.reads.stop();
+    for (const timer of this.#snapshotRetries) timer.cancel();
     await Promise.all([this.transport.close(), components]);
     await this.driver.waitForInstall();
     await this.checkpointer.stop();
