@@ -3,23 +3,11 @@
  * watch code on a simulated clock, network and disk. Clients send requests while faults are injected. Then
  * the faults stop and the checks run. The same seed produces the same run.
  */
-import { AlarmRequest, AlarmType, type BackupStatus, RangeRequest } from "@kvorum/proto";
+import { type BackupStatus, RangeRequest } from "@kvorum/proto";
 import { Prng } from "../../lib/testing/prng.ts";
 import type { BootstrapOptions } from "../../member/bootstrap/bootstrap.ts";
 import type { MemberSettings } from "../../member/member-options.ts";
 import { BusyLeases } from "./busy-leases.ts";
-import { checkArchive } from "./check-archive.ts";
-import { checkConfiguration } from "./check-configuration.ts";
-import { checkHistory, isPurge } from "./check-history.ts";
-import { checkRestores, findLeftovers } from "./check-restores.ts";
-import { checkRevocations, checkTxns } from "./check-txns.ts";
-import {
-  checkLeases,
-  checkReads,
-  checkUnappliedWrites,
-  checkWatches,
-  checkWrites,
-} from "./checkers.ts";
 import {
   CLUSTER_TOKEN,
   initialMember,
@@ -31,10 +19,10 @@ import {
 import { CommitRecorder, Violation } from "./commit-record.ts";
 import { ContinuousBackup } from "./continuous-backup.ts";
 import { EventLog } from "./event-log.ts";
+import { CHECK_MS, FinalChecks, POLL_MS, SETTLE_MS } from "./final-checks.ts";
 import { History } from "./history.ts";
 import { FAULT_INTERVAL_MS_MAX, Nemesis } from "./nemesis.ts";
 import { Reconfiguration } from "./reconfiguration.ts";
-import { ReferenceModel } from "./reference-model.ts";
 import { type JoinCluster, Replacement } from "./replacement.ts";
 import { ReplicaOperator } from "./replica-operator.ts";
 import { RestoreOperator } from "./restore-operator.ts";
@@ -78,10 +66,6 @@ export interface SeedResult {
 }
 
 const FAULT_PHASE_MS = 20_000;
-const SETTLE_MS = 60_000;
-/** A check may read hundreds of times from a disk that takes a quarter of a second for each read. */
-const CHECK_MS = 4 * SETTLE_MS;
-const POLL_MS = 100;
 const READ_MS = 2_000;
 const CLIENTS = 4;
 const BACKUP_SHARE = 0.3;
@@ -114,6 +98,7 @@ class Simulation {
   readonly #partitioned = new Set<SimMember>();
   readonly #backup: ContinuousBackup | undefined;
   readonly #restores: RestoreOperator | undefined;
+  readonly #checks: FinalChecks;
   readonly #hasReplicas: boolean;
   readonly #profiles: readonly LinkProfile[] | undefined;
   #replacement: Replacement | undefined;
@@ -124,6 +109,15 @@ class Simulation {
     this.#prng = new Prng(options.seed);
     this.#network = new SimNetwork(this.#prng, this.#clock);
     this.#log = new EventLog(options.print);
+    this.#checks = new FinalChecks({
+      time: this.#time,
+      clock: this.#clock,
+      prng: this.#prng,
+      record: this.#record,
+      history: this.#history,
+      members: this.#members,
+      healthyMembers: () => this.#healthyMembers(),
+    });
     // A separate generator keeps these choices from changing the runs that have neither feature.
     const prng = new Prng(-options.seed);
     const report = (event: string): void => this.#report(event);
@@ -367,7 +361,7 @@ class Simulation {
     try {
       await this.#time.settle(scenario.run(), SteadyLoad.DURATION_MS_MAX);
       // Otherwise the leader may have compacted the revision that a distant member has reached.
-      if (settings.autoCompaction.mode === "off") await this.#checkHashes();
+      if (settings.autoCompaction.mode === "off") await this.#checks.checkHashes();
     } catch (error) {
       this.#recordViolation(error as Error);
     }
@@ -409,81 +403,12 @@ class Simulation {
   async #check(status: BackupStatus | undefined): Promise<void> {
     if (this.#violation !== undefined) return;
     try {
-      const entries = [...this.#record.entries];
-      // The cluster must not advance beyond the model before the archive is checked.
-      const time = new SimTime();
-      const model = await time.settle(ReferenceModel.build(entries, time.createClock()), CHECK_MS);
-      checkWrites(this.#history, model);
-      checkUnappliedWrites(this.#history, model);
-      checkReads(this.#history, model);
-      checkTxns(this.#history, model);
-      checkRevocations(model);
-      checkWatches(this.#history, model);
-      checkLeases(this.#history, model);
-      checkRestores(this.#history, model);
-      if (this.#backup !== undefined) {
-        const { archive } = this.#backup;
-        const mayHaveGap = !this.#backup.isLogKeptBy(this.#members);
-        await checkArchive({ archive, entries, model, prng: this.#prng, status, mayHaveGap });
-      }
-      for (const member of this.#healthyMembers()) checkConfiguration(member);
-      await this.#checkHashes();
-      await this.#checkAlarms();
-      await this.#checkHistories(model, entries.length);
-      if (this.#restores !== undefined) await this.#runUntilSettled(this.#checkLeftovers());
+      await this.#checks.run(status, {
+        backup: this.#backup,
+        hasRestores: this.#restores !== undefined,
+      });
     } catch (error) {
       this.#recordViolation(error as Error);
-    }
-  }
-
-  /** `replayedCount` is the number of entries that the reference model has applied. */
-  async #checkHistories(model: ReferenceModel, replayedCount: number): Promise<void> {
-    try {
-      for (const { api, name } of this.#healthyMembers()) {
-        if (api !== undefined) await this.#runUntilSettled(checkHistory(name, api, model));
-      }
-    } catch (error) {
-      // A purge that was in flight when the clients stopped may be committed during the checks.
-      if (!this.#record.entries.slice(replayedCount).some(isPurge)) throw error;
-    }
-  }
-
-  async #checkLeftovers(): Promise<void> {
-    for (const member of this.#healthyMembers()) {
-      const endMs = this.#time.nowMs + SETTLE_MS;
-      for (let left; (left = await findLeftovers(member)).length > 0; ) {
-        if (this.#time.nowMs > endMs) throw new Violation(`${member.name} keeps ${left.join()}`);
-        await this.#clock.sleep(POLL_MS);
-      }
-    }
-  }
-
-  async #checkHashes(): Promise<void> {
-    // Query all members at the same revision, because leases may still expire in the meantime.
-    const revision = Math.min(
-      ...this.#healthyMembers().map(({ api }) => api?.currentRevision ?? Infinity),
-    );
-    const hashes = new Map<number, number>();
-    for (const { api, name } of this.#healthyMembers()) {
-      if (api === undefined) continue;
-      const { hash, compactRevision } = await this.#runUntilSettled(api.hashKV({ revision }));
-      // A stored hash also depends on the previous compaction, which may differ after a snapshot, so compare only
-      // hashes with the same compacted revision.
-      const expected = hashes.get(compactRevision) ?? hash;
-      hashes.set(compactRevision, expected);
-      if (hash !== expected) {
-        throw new Violation(`${name} has hash ${hash} at ${revision}, others have ${expected}`);
-      }
-    }
-  }
-
-  /** Checks that the members' own corruption checks found no difference during the run. */
-  async #checkAlarms(): Promise<void> {
-    for (const { api, name } of this.#healthyMembers()) {
-      if (api === undefined) continue;
-      const request = AlarmRequest.create({ alarm: AlarmType.CORRUPT });
-      const { alarms } = await this.#runUntilSettled(api.alarm(request));
-      if (alarms.length > 0) throw new Violation(`${name} reports a CORRUPT alarm`);
     }
   }
 
