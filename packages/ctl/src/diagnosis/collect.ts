@@ -21,6 +21,7 @@ import {
 } from "./observations.ts";
 import { type CallerCertificate, parseCallerCertificate } from "./caller-certificate.ts";
 import { agreement } from "./checks/agreement.ts";
+import { abortIfCatchingUp } from "./abort-if-catching-up.ts";
 import { compareRecords } from "./compare-records.ts";
 import { EndpointProber, type EndpointView } from "./endpoint-prober.ts";
 import { parseMetrics, type Page, readPage } from "./member-http.ts";
@@ -46,6 +47,13 @@ interface ProbedMember {
   readonly traffic?: MemberState["traffic"];
   readonly memberList?: MemberState["memberList"];
   readonly vars?: Observation<Page>;
+}
+
+interface ObserveOptions {
+  readonly isListed: boolean;
+  readonly isDeep: boolean;
+  /** Ends the wait for linearizable reads. */
+  readonly giveUp?: AbortSignal;
 }
 
 const SAMPLES_MAX = 3;
@@ -91,14 +99,7 @@ export class Collector {
         ? configured.map((view) =>
             this.#observe(placeholderMember(view), view, { isListed: false, isDeep }),
           )
-        : known.members
-            .toSorted((a, b) => (a.name < b.name ? -1 : 1))
-            .map(async (member) =>
-              this.#observe(member, await this.#locate(member, known, configured), {
-                isListed: true,
-                isDeep,
-              }),
-            ),
+        : this.#observeListed(known, configured, isDeep),
     );
     const ids = probed.map(({ member }) => member.ID);
     const refreshed = await this.#refreshAfterFailure(probed);
@@ -154,6 +155,20 @@ export class Collector {
     return failure;
   }
 
+  #observeListed(
+    list: MemberList,
+    configured: readonly EndpointView[],
+    isDeep: boolean,
+  ): Promise<ProbedMember>[] {
+    const members = list.members.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+    const views = members.map((member) => this.#locate(member, list, configured));
+    return members.map(async (member, i) => {
+      const view = await views[i]!;
+      const giveUp = abortIfCatchingUp(member.ID, views);
+      return this.#observe(member, view, { isListed: true, isDeep, giveUp });
+    });
+  }
+
   /** A member that none of the configured endpoints reaches is probed at its advertised client URLs. */
   async #locate(
     member: Member,
@@ -175,7 +190,7 @@ export class Collector {
   async #observe(
     member: Member,
     view: EndpointView,
-    { isListed, isDeep }: { readonly isListed: boolean; readonly isDeep: boolean },
+    { isListed, isDeep, giveUp }: ObserveOptions,
   ): Promise<ProbedMember> {
     const { endpoint, status, about, local } = view;
     if ("missing" in status) return { member, view, page: status, readError: undefined };
@@ -185,8 +200,8 @@ export class Collector {
     const [page, vars, read, traffic] = await Promise.all([
       fetchPage("/metrics"),
       needsSettings ? fetchPage("/debug/vars") : NOT_COLLECTED,
-      this.#read(view, isListed),
-      observeTraffic(this.#prober, view, isDeep),
+      this.#read(view, isListed, giveUp),
+      observeTraffic(this.#prober, view, isDeep, giveUp),
     ]);
     return { member, view, page, vars, traffic, ...read };
   }
@@ -194,8 +209,9 @@ export class Collector {
   async #read(
     view: EndpointView,
     isListed: boolean,
+    giveUp: AbortSignal | undefined,
   ): Promise<Pick<ProbedMember, "readError" | "memberList">> {
-    const readError = await this.#endpoints.read(view, !isListed);
+    const readError = await this.#endpoints.read(view, !isListed, giveUp);
     const { isLearner, isReadReplica } = valueOf(view.status)!;
     const isCurrent = isListed && readError === undefined && (!isLearner || isReadReplica);
     return {

@@ -105,7 +105,11 @@ export class EndpointProber {
   }
 
   /** Resolves to the reason why a linearizable read fails, or to undefined. Needs no permissions on keys. */
-  async read(view: EndpointView, isProxyPossible: boolean): Promise<string | undefined> {
+  async read(
+    view: EndpointView,
+    isProxyPossible: boolean,
+    giveUp?: AbortSignal,
+  ): Promise<string | undefined> {
     const { endpoint, local } = view;
     const status = valueOf(view.status);
     if (status === undefined || (status.isLearner && !status.isReadReplica)) return undefined;
@@ -113,16 +117,21 @@ export class EndpointProber {
     if (status.leader === 0n) return EtcdErrors.noLeader.message;
     // MemberList keeps the probe out of the KV metrics, but proxies and etcd before 3.5 serve it locally.
     const needsRange = isProxyPossible || /^3\.[0-4]\./.test(status.version);
-    const result = await this.#prober.probe(endpoint, async (client, options) => {
-      try {
-        if (needsRange) await client.kv.range({ key: "health", countOnly: true }, options);
-        else await client.cluster.memberList({ ...options, linearizable: true });
-      } catch (error) {
-        // Permissions are checked after the quorum has confirmed the read.
-        if (!(error instanceof EtcdError && error.is(EtcdErrors.permissionDenied))) throw error;
-      }
-    });
-    return "missing" in result ? result.missing : undefined;
+    const result = await this.#prober.probe(
+      endpoint,
+      async (client, options) => {
+        try {
+          if (needsRange) await client.kv.range({ key: "health", countOnly: true }, options);
+          else await client.cluster.memberList({ ...options, linearizable: true });
+        } catch (error) {
+          // Permissions are checked after the quorum has confirmed the read.
+          if (!(error instanceof EtcdError && error.is(EtcdErrors.permissionDenied))) throw error;
+        }
+      },
+      giveUp,
+    );
+    if ("value" in result) return undefined;
+    return giveUp?.aborted === true ? String(giveUp.reason) : result.missing;
   }
 
   async #fallBack(endpoint: string, rpc: Promise<EndpointView>): Promise<EndpointView> {

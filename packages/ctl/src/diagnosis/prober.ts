@@ -45,6 +45,7 @@ export class Prober {
     // One observation may take many RPCs, which all listen to this signal.
     setMaxListeners(0, call.abort.signal);
     cancel?.addEventListener("abort", () => call.abort.abort(), { once: true });
+    if (cancel?.aborted === true) call.abort.abort();
     this.#pending.add(call);
     try {
       const { signal } = call.abort;

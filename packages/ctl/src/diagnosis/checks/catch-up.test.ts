@@ -2,11 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { CatchUp } from "@kvorum/proto";
 import { diagnose, QUICK_CHECKS } from "../diagnose.ts";
-import { CATCH_UP, cluster, member } from "../testing/observations.ts";
+import { CATCH_UP, cluster, member, memberStatus } from "../testing/observations.ts";
 
 function findings(transfer: CatchUp): string[] {
   const leader = member(1, { about: { ...member(1).about!, catchUps: [transfer] } });
-  const diagnosis = diagnose(cluster([leader, member(2), member(3)]), QUICK_CHECKS);
+  const status = { value: memberStatus(2, { raftAppliedIndex: 200 }) };
+  const diagnosis = diagnose(cluster([leader, member(2, { status }), member(3)]), QUICK_CHECKS);
   return diagnosis.findings.map(({ where, problem, next }) => `${where} ${problem} | ${next[0]}`);
 }
 
@@ -18,7 +19,7 @@ test("status shows a transfer's progress, and why it cannot converge", () => {
   ]);
   assert.match(
     findings({ ...fromLog, writeBytesPerSecond: 5e6, obstacle: "slow" }).join(),
-    /^m2 cannot catch up, because the cluster writes 5.0 MB\/s: .* 12,000 entries \(10 MB\) behind \| give it a faster link/,
+    /^m2 cannot catch up, because the cluster writes 5.0 MB\/s: .* 900 entries \(10 MB\) behind \| give it a faster link/,
   );
   assert.match(
     findings({ ...CATCH_UP, obstacle: "lowDisk" }).join(),

@@ -2,6 +2,7 @@ import type { CatchUp, MemberDetails } from "@kvorum/proto";
 import { humanizeBytes } from "../../go/humanize.ts";
 import { hexId } from "../../printers/table-data.ts";
 import type { Check, Finding } from "../finding.ts";
+import { applyLagByMember } from "./membership.ts";
 
 const SLOW_REMEDY =
   "give it a faster link to the leader or a faster disk, or write less; to find the writers: kvorumctl top";
@@ -73,15 +74,17 @@ export function describeCatchUp(catchUp: CatchUp): { text: string; remedy?: stri
 export const catchUp: Check = {
   name: "catch-up",
   isQuick: true,
-  examine: ({ members }) =>
-    members.flatMap(({ id, name }): Finding[] => {
-      const reports = members.map(({ about }) => about);
+  examine: (state) =>
+    state.members.flatMap(({ id, name }): Finding[] => {
+      const reports = state.members.map(({ about }) => about);
       const found = findCatchUp(id, reports);
       if (found === undefined) return [];
       const isIdle = found.bytesPerSecond === 0 && found.snapshot === undefined;
       if (isIdle && found.obstacle !== "failing") return [];
+      // The leader counts unacknowledged entries, at another moment, which would contradict the table.
+      const entries = applyLagByMember(state).get(id) ?? found.entries;
       const { text, remedy = "wait until it has caught up: kvorumctl status --watch" } =
-        describeCatchUp(found);
+        describeCatchUp({ ...found, entries });
       return [{ where: name, severity: "warning", problem: text, next: [remedy] }];
     }),
 };

@@ -5,7 +5,7 @@ import { isNearConnectionLimit } from "../checks/network.ts";
 import type { EndpointView } from "../endpoint-prober.ts";
 import { groupBy } from "../group-by.ts";
 import { type MemberTraffic, type Observation, valueOf } from "../observations.ts";
-import type { Prober } from "../prober.ts";
+import { NO_RESPONSE, type Prober } from "../prober.ts";
 import type { ClientName } from "./client-name.ts";
 import { toLoad } from "./load.ts";
 
@@ -18,6 +18,7 @@ export async function observeTraffic(
   prober: Prober,
   { endpoint, about, local }: EndpointView,
   isDeep: boolean,
+  giveUp?: AbortSignal,
 ): Promise<Observation<MemberTraffic> | undefined> {
   if (about?.health === undefined || local?.isReady === false) return undefined;
   const cancel = local === undefined ? undefined : AbortSignal.timeout(FALLBACK_TIMEOUT_MS);
@@ -52,7 +53,7 @@ export async function observeTraffic(
   const isComplete = !byTime.value.partial;
   // Another user's request would be denied, and audited as such.
   const rules = isComplete
-    ? await prober.probe(endpoint, (client, options) => client.traffic.limitList(options), cancel)
+    ? await listLimits(prober, endpoint, cancel ?? giveUp)
     : { value: { limits: [] } };
   // Release 0.4.0 does not say when a limit last rejected a request.
   const isThrottling = about.version.startsWith("0.4.") && Boolean(byTime.value.total?.throttled);
@@ -75,6 +76,16 @@ export async function observeTraffic(
       ...(isComplete && { mostConnections }),
     },
   };
+}
+
+/** This is a linearizable read, so it waits for a lagging member. */
+async function listLimits(prober: Prober, endpoint: string, cancel: AbortSignal | undefined) {
+  const list = await prober.probe(
+    endpoint,
+    (client, options) => client.traffic.limitList(options),
+    cancel,
+  );
+  return "missing" in list && cancel?.aborted === true ? { missing: NO_RESPONSE } : list;
 }
 
 function toClient(
