@@ -19,8 +19,9 @@ export function abortIfCatchingUp(
     view.then(
       ({ about }) => {
         // Without progress, the full wait gives a broken link the time to show.
-        if ((findCatchUp(id, [about])?.bytesPerSecond ?? 0) > 0)
+        if ((findCatchUp(id, [about])?.bytesPerSecond ?? 0) > 0) {
           setTimeout(abort, PATIENCE_MS).unref();
+        }
       },
       () => undefined,
     );

@@ -90,8 +90,9 @@ export class FinalChecks {
     for (const member of this.#parts.healthyMembers()) {
       const endMs = this.#parts.time.nowMs + SETTLE_MS;
       for (let left; (left = await findLeftovers(member)).length > 0; ) {
-        if (this.#parts.time.nowMs > endMs)
+        if (this.#parts.time.nowMs > endMs) {
           throw new Violation(`${member.name} keeps ${left.join()}`);
+        }
         await this.#parts.clock.sleep(POLL_MS);
       }
     }
