@@ -86,9 +86,8 @@ test("a batch whose outcome is unknown is not repeated", async () => {
   await assert.rejects(replay, /deadline exceeded/);
 });
 
-test("a batch holds whole revisions, and skips a change only when the mirror falls behind", () => {
-  let nowMs = 0;
-  const backlog = new RevisionBacklog(() => nowMs);
+test("a batch holds whole revisions, and skips no change", () => {
+  const backlog = new RevisionBacklog();
   const take = (): string => {
     const batch = backlog.peek(3, Infinity);
     backlog.remove(batch);
@@ -97,9 +96,5 @@ test("a batch holds whole revisions, and skips a change only when the mirror fal
   const keys = ["a", "b", "a", "b c d", "a b c d", "a", "b", "a", "c a", "d"];
   backlog.add(keys.flatMap((names, i) => revision(i + 1, names)));
   assert.deepEqual([take(), take(), take(), take()], ["a1 b2", "a3", "b4 c4 d4", "a5 b5 c5 d5"]);
-  nowMs += 2_000;
-  assert.deepEqual([take(), take()], ["b7 c9 a9", "d10"]);
-  nowMs += 2_000;
-  backlog.add([...revision(11, "a"), ...revision(12, "a")]);
-  assert.deepEqual([take(), take()], ["a11", "a12"]);
+  assert.deepEqual([take(), take(), take()], ["a6 b7", "a8", "c9 a9 d10"]);
 });

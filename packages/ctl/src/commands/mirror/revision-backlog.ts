@@ -6,8 +6,6 @@ import { BYTES_MAX } from "../../bulk/txn-size.ts";
 const BACKLOG_BYTES_MAX = 8 * BYTES_MAX;
 /** A change takes about this much besides its key and value. */
 const CHANGE_BYTES = 64;
-/** A mirror that has not caught up for this long skips superseded changes. */
-const PATIENCE_MS = 1_000;
 
 export interface Change {
   readonly kv: KeyValue;
@@ -29,14 +27,8 @@ interface Revision {
 const getBytes = ({ kv }: Change): number => CHANGE_BYTES + kv.key.length + kv.value.length;
 
 export class RevisionBacklog {
-  readonly #now: () => number;
   readonly #revisions: Revision[] = [];
   #bytes = 0;
-  #caughtUpMs = 0;
-
-  constructor(now: () => number = () => performance.now()) {
-    this.#now = now;
-  }
 
   get isEmpty(): boolean {
     return this.#revisions.length === 0;
@@ -48,7 +40,6 @@ export class RevisionBacklog {
 
   /** `events` must consist of whole revisions. */
   add(events: readonly Event[]): void {
-    if (this.isEmpty) this.#caughtUpMs = this.#now();
     for (const { type, kv } of events) {
       if (kv === undefined) continue;
       let revision = this.#revisions.at(-1);
@@ -65,29 +56,22 @@ export class RevisionBacklog {
 
   /**
    * Merges the oldest revisions, and always includes the first, whatever its size. A transaction can change a key only
-   * once, so a key's second change ends the batch, or replaces the first if the mirror is falling behind.
+   * once, and the destination's watchers must see every change, so a key's second change ends the batch.
    */
   peek(changesMax: number, revisionsMax: number): Batch {
-    const maySkip = this.#now() - this.#caughtUpMs > PATIENCE_MS;
     const merged = new Map<string, Change>();
     let [revisions, bytes] = [0, 0];
     for (const next of this.#revisions) {
-      const superseded = [...next.changes.keys()].flatMap((key) => merged.get(key) ?? []);
-      bytes += superseded.reduce((sum, change) => sum - getBytes(change), next.bytes);
+      bytes += next.bytes;
       const fits =
         revisions < revisionsMax &&
         bytes <= BYTES_MAX &&
-        merged.size + next.changes.size - superseded.length <= changesMax &&
-        (maySkip || superseded.length === 0);
+        merged.size + next.changes.size <= changesMax &&
+        ![...next.changes.keys()].some((key) => merged.has(key));
       if (!fits && revisions > 0) break;
-      for (const [key, change] of next.changes) {
-        merged.delete(key);
-        merged.set(key, change);
-      }
+      for (const [key, change] of next.changes) merged.set(key, change);
       revisions++;
     }
-    // The batch leaves nothing behind, so later revisions have waited only from now on.
-    if (revisions === this.#revisions.length) this.#caughtUpMs = this.#now();
     return { revisions, changes: [...merged.values()] };
   }
 
