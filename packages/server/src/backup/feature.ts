@@ -75,6 +75,7 @@ function createLiveRestore(host: FeatureHost) {
     electionTimeoutMs: electionTimeoutMs(settings),
     stageStore: () => opened.store.stageStore(),
     isLeader: () => driver.isLeader,
+    onFatal: host.stop,
   });
   const restores = new RestoreService({
     ...parts,

@@ -39,7 +39,7 @@ import {
 import { repairPages, needsRepair } from "./records/repair-pages.ts";
 import { planRange } from "./range/range.ts";
 import { readRange, recordAt } from "./range/range-reader.ts";
-import { type RestoredState, restoreState } from "./index/restore.ts";
+import { type IndexLoader, type RestoredState, restoreState } from "./index/restore.ts";
 import { type ImageContext, PeriodicImages } from "./index/periodic-images.ts";
 import { CACHE_BYTES_MAX, StoreCounts, type StoreState } from "./store-state.ts";
 import { type Requester, Scheduler, UNKNOWN_REQUESTER } from "./scheduler.ts";
@@ -303,8 +303,14 @@ export class Store {
    * serves reads until the new one is loaded, and nothing may be applied meanwhile. The new keys are attached to
    * `leases`. `onSwitch` is called synchronously with the switch.
    */
-  async restore(backend: Backend, leases?: LeaseHooks, onSwitch?: () => void): Promise<void> {
-    const restored = await load({ ...this.#options, ...(leases && { leases }) }, backend);
+  async restore(
+    backend: Backend,
+    leases?: LeaseHooks,
+    onSwitch?: () => void,
+    preloaded?: IndexLoader,
+  ): Promise<void> {
+    const options = { ...this.#options, ...(leases && { leases }) };
+    const restored = await load(options, backend, undefined, preloaded);
     this.#state = restored.state;
     this.#hashes.length = 0;
     onSwitch?.();
@@ -469,7 +475,8 @@ function load(
   options: StoreOptions,
   backend: Backend,
   images?: IndexImageOptions,
+  preloaded?: IndexLoader,
 ): ReturnType<typeof restoreState> {
   const { leases, clock, log, cacheBytesMax = CACHE_BYTES_MAX } = options;
-  return restoreState({ backend, cacheBytesMax, leases, clock, log, images });
+  return restoreState({ backend, cacheBytesMax, leases, clock, log, images, preloaded });
 }

@@ -28,6 +28,7 @@ import {
   scheduledCompactKey,
 } from "../mvcc/compaction/compact-marks.ts";
 import type { IndexImageOptions } from "../mvcc/index/image-policy.ts";
+import type { IndexLoader } from "../mvcc/index/restore.ts";
 import { LONG_WRITE_KEYS_MIN } from "../mvcc/txn/long-write.ts";
 import { ReplaceableBackend, StoreReplacedError } from "../mvcc/replaceable-backend.ts";
 import { Store } from "../mvcc/store.ts";
@@ -65,6 +66,13 @@ export interface StateMachineOptions {
 }
 
 export type HistorySettings = Pick<HistoryStoreOptions, "fs" | "directory"> & HistoryLimits;
+
+interface SwitchOptions {
+  /** The new store's key index, if it has been loaded ahead of time. */
+  readonly index?: IndexLoader;
+  /** Called as soon as the new state is in use. */
+  readonly onReplaced?: () => void;
+}
 
 const TOKEN_TTL_MS = 5 * 60 * 1000;
 
@@ -303,19 +311,25 @@ export class StateMachine {
   }
 
   /**
-   * Replaces the state with the contents of a staged store, and removes the old store. No entries may be applied in the
-   * meantime. `onReplaced` is called as soon as the new state is in use.
+   * Replaces the state with the contents of a staged store, and removes the old store. No entries may be applied
+   * until `activated` resolves.
    */
-  switchTo(staged: Pick<StagedStore, "activate">, onReplaced?: () => void): Promise<void> {
-    this.#activation = staged.activate((backend) => this.replace(backend, onReplaced));
-    return this.#activation;
+  switchTo(staged: Pick<StagedStore, "activate">, options: SwitchOptions = {}): Promise<void> {
+    let switching!: Promise<void>;
+    this.#activation = new Promise((resolve, reject) => {
+      switching = staged.activate((backend) => this.replace(backend, options), resolve);
+      switching.then(resolve, reject);
+    });
+    // The caller handles the same error.
+    this.#activation.catch(() => undefined);
+    return switching;
   }
 
   /**
    * The in-memory part of `switchTo`. Readers see the old state until everything is loaded. Resolves when the old
    * backend has no readers, and leaves it open.
    */
-  async replace(replacement: Backend, onReplaced?: () => void): Promise<void> {
+  async replace(replacement: Backend, { index, onReplaced }: SwitchOptions = {}): Promise<void> {
     const backend = new ReplaceableBackend(replacement);
     const cluster = await Cluster.load(backend);
     const alarms = await AlarmStore.load(backend);
@@ -323,7 +337,7 @@ export class StateMachine {
     const revisionMeta = await RevisionMetaStore.load(backend);
     const leases = await this.lessor.load(backend);
     let retired: Promise<void> | undefined;
-    await this.#store.restore(backend, leases, () => {
+    const onSwitch = (): void => {
       retired = this.#live.backend.retire();
       this.#live = this.#attachBackend(backend);
       leases.adopt();
@@ -338,7 +352,8 @@ export class StateMachine {
       // The entries covered by the snapshot may have deleted users or changed passwords.
       this.tokens.invalidateAll();
       onReplaced?.();
-    });
+    };
+    await this.#store.restore(backend, leases, onSwitch, index);
     await retired;
   }
 

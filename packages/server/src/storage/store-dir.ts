@@ -74,9 +74,10 @@ export interface StagedStore {
   readonly backend: Backend;
   /**
    * Calls `adopt`, which moves the users of the old backend to this one. Then durably makes this the live store, closes
-   * the old store and removes its files. The contents must already be in a durable checkpoint.
+   * the old store and removes its files. The contents must already be in a durable checkpoint. `onDurable` is called
+   * before the old store is closed.
    */
-  activate(adopt?: (backend: Backend) => Promise<void>): Promise<void>;
+  activate(adopt?: (backend: Backend) => Promise<void>, onDurable?: () => void): Promise<void>;
   /** Closes the store and removes its files. */
   discard(): Promise<void>;
 }
@@ -185,11 +186,11 @@ export class StoreDir {
     }
     return {
       backend: store.backend,
-      activate: async (adopt) => {
+      activate: async (adopt, onDurable) => {
         // From here on the member depends on this store, so a full disk must delay its writes instead of failing them.
         handle.status = "activating";
         await adopt?.(store.backend);
-        await this.#activate(store);
+        await this.#activate(store, onDurable);
       },
       discard: async () => {
         await store.backend.close();
@@ -235,11 +236,12 @@ export class StoreDir {
     return `${this.#memberDir}/${storeName(handle.number)}`;
   }
 
-  async #activate(store: OpenedStore): Promise<void> {
+  async #activate(store: OpenedStore, onDurable?: () => void): Promise<void> {
     const { fs } = this.#options.env;
     await this.#pointer.pointTo(store.handle);
     const old = this.#store;
     this.#store = store;
+    onDurable?.();
     await old.backend.close();
     await this.#remove(this.#storePath(old));
     await fs.syncDirectory(this.#memberDir);

@@ -10,6 +10,7 @@ import {
   WatchCreateRequest,
   Backup,
 } from "@kvorum/proto";
+import { buckets } from "../../storage/buckets.ts";
 import { findLeftovers } from "../../testing/sim/check-restores.ts";
 import { saveSnapshot } from "../../testing/sim/restore-operator.ts";
 import { addAdmin, get, logIn, put, SimWorld } from "../../testing/sim/sim-cluster.ts";
@@ -112,6 +113,44 @@ test("a live restore cancels an idle watcher as compacted", () =>
     const { revision } = await cluster.restore(file);
     await world.waitFor("the cancellation", () => compactRevision > 0);
     assert.equal(compactRevision, revision);
+  }));
+
+test("writes pause neither for the new key index nor for the removal of the old store", () =>
+  SimWorld.run(async (world) => {
+    const cluster = await world.startCluster({});
+    const { api, machines } = cluster;
+    const machine = machines[0]!;
+    const store = machine.store!;
+    const stage = store.stageStore.bind(store);
+    let indexScans = 0;
+    let release!: () => void;
+    const released = new Promise<void>((resolve) => (release = resolve));
+    store.stageStore = async () => {
+      const staged = await stage();
+      const iterate = staged.backend.iterate.bind(staged.backend);
+      staged.backend.iterate = (bucket, range) => {
+        if (bucket === buckets.keyMeta && !machine.member!.core.state.restores.record.committedId) {
+          indexScans++;
+        }
+        return iterate(bucket, range);
+      };
+      return staged;
+    };
+    const close = store.backend.close.bind(store.backend);
+    store.backend.close = () => released.then(close);
+    await put(api, "a", "saved");
+    const id = await cluster.prepareRestore(await saveSnapshot(api));
+    await put(api, "a", "later");
+    indexScans = 0;
+    const commit = RestoreCommit.create({ bump: 2 });
+    await api.features.backup.restores.step(RestoreRequest.create({ id, commit }), api.getCaller);
+    assert.equal(indexScans, 0);
+    await put(api, "b", "new");
+    assert.equal(await get(api, "a"), "saved");
+    assert.equal((await findLeftovers(machine)).length, 1);
+    release();
+    await world.clock.sleep(1_000);
+    assert.deepEqual(await findLeftovers(machine), []);
   }));
 
 test("a restored lease is not renewed if its revocation follows the restore in the log", () =>

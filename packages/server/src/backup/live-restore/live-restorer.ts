@@ -9,6 +9,7 @@ import type { Log } from "../../env/env.ts";
 import { isOutOfSpace } from "../../env/out-of-space.ts";
 import { sleep } from "../../env/sleep.ts";
 import { toError } from "../../lib/error-code.ts";
+import { type IndexLoader, preloadIndex } from "../../mvcc/index/restore.ts";
 import type { SnapshotMetadata } from "../../raft/messages.ts";
 import type { Backend } from "../../storage/backend.ts";
 import type { StagedStore } from "../../storage/store-dir.ts";
@@ -29,10 +30,12 @@ export interface LiveRestorerOptions {
   readonly isLeader: () => boolean;
   readonly electionTimeoutMs: number;
   readonly log: Log;
+  readonly onFatal: (error: Error) => void;
 }
 
 interface BuiltStore {
   readonly staged: StagedStore;
+  readonly index: IndexLoader;
   readonly revision: number;
   readonly sizeBytes: number;
 }
@@ -58,6 +61,8 @@ export class LiveRestorer {
   /** Settles when the discarded stores are gone and no switch is running. */
   #settled: Promise<unknown> = Promise.resolve();
   #isSwitching = false;
+  /** The number of replaced stores whose files are still being removed. */
+  #removals = 0;
   #isReporting = false;
   #isStopped = false;
   #isChecking = false;
@@ -71,7 +76,7 @@ export class LiveRestorer {
 
   /** True while a second store exists. */
   get isStaging(): boolean {
-    return this.#build !== undefined || this.#isSwitching;
+    return this.#build !== undefined || this.#isSwitching || this.#removals > 0;
   }
 
   /** Why this member is aborting the restore in progress, if it is. */
@@ -82,7 +87,7 @@ export class LiveRestorer {
 
   /** Call on every tick. A quota of 0 means none. */
   tick(nowMs: number, quotaBytes: number): void {
-    if (this.#isSwitching || this.#isStopped) return;
+    if (this.#isSwitching || this.#removals > 0 || this.#isStopped) return;
     const { state, memberId } = this.#options;
     const { id, isPreparing, prepared } = state.restores.record;
     const isAborting = this.abortReason !== undefined;
@@ -123,7 +128,8 @@ export class LiveRestorer {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#discardStale("");
-    await this.#settled;
+    // A switch adds the removal of the old store.
+    for (let awaited; awaited !== this.#settled; ) await (awaited = this.#settled);
   }
 
   async #switchWhenSpaceAllows(
@@ -133,20 +139,28 @@ export class LiveRestorer {
   ): Promise<void> {
     const { state, electionTimeoutMs, log } = this.#options;
     const previousRevision = state.store.currentRevision;
-    let staged: StagedStore | undefined;
-    while (staged === undefined) {
+    let built: BuiltStore | undefined;
+    while (built === undefined) {
       try {
-        staged = await this.#complete(accepted, request, applied);
+        built = await this.#complete(accepted, request, applied);
       } catch (error) {
         if (!isOutOfSpace(error) || this.#isStopped) throw error;
         log.warn("a live restore is waiting for free disk space", { error });
         await sleep(state.clock, RETRY_MS);
       }
     }
-    await state.switchTo(staged, () => {
+    const onReplaced = (): void => {
       // The restored leases could not be renewed until now.
       if (state.lessor.isPrimary) state.lessor.promote(electionTimeoutMs);
-    });
+    };
+    const switching = state.switchTo(built.staged, { index: built.index, onReplaced });
+    await state.activated;
+    // Applying resumes meanwhile, because removing the old store takes time in proportion to its size.
+    this.#removals++;
+    const removal = switching
+      .catch((error: unknown) => this.#options.onFatal(toError(error)))
+      .finally(() => this.#removals--);
+    this.#settled = Promise.all([this.#settled, removal]);
     log.warn("replaced the cluster's contents with a restored snapshot", {
       user: request.caller.user,
       "previous-revision": previousRevision,
@@ -158,14 +172,15 @@ export class LiveRestorer {
     { id, commit }: AcceptedCommit,
     { caller, timeMs = 0 }: RaftRequest,
     applied: SnapshotMetadata,
-  ): Promise<StagedStore> {
+  ): Promise<BuiltStore> {
     const { state } = this.#options;
     this.#discardStale(id);
     const earlier = this.#build;
     this.#build = undefined;
     // An earlier failure may have been transient.
-    const built = await earlier?.result.catch(() => undefined);
-    const { staged, revision } = built ?? (await this.#startBuild(id).result);
+    const prepared = await earlier?.result.catch(() => undefined);
+    const built = prepared ?? (await this.#startBuild(id).result);
+    const { staged, revision } = built;
     try {
       const running = await state.freeze();
       const revisions = {
@@ -178,7 +193,7 @@ export class LiveRestorer {
       } finally {
         await running.close();
       }
-      return staged;
+      return built;
     } catch (error) {
       await staged.discard().catch(() => undefined);
       throw error;
@@ -196,10 +211,11 @@ export class LiveRestorer {
 
   async #buildStore(signal: AbortSignal): Promise<BuiltStore> {
     const { state, stageStore, space } = this.#options;
-    const source = state.restores.openFile(() => {
+    const checkCanceled = (): void => {
       signal.throwIfAborted();
       if (this.#isStopped) throw EtcdError.from(EtcdErrors.stopped);
-    });
+    };
+    const source = state.restores.openFile(checkCanceled);
     const applied = encodeApplied(state.applied);
     const staged = await stageStore();
     try {
@@ -208,7 +224,8 @@ export class LiveRestorer {
         // A committed restore cannot be aborted.
         if (!this.#isSwitching) await space.requireFree(bytes);
       });
-      return { staged, revision, sizeBytes: staged.backend.appendedBytes };
+      const index = await preloadIndex(staged.backend, state.clock, checkCanceled);
+      return { staged, index, revision, sizeBytes: staged.backend.appendedBytes };
     } catch (error) {
       await staged.discard().catch(() => undefined);
       throw error;

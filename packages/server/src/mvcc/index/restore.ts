@@ -48,6 +48,24 @@ export interface RestoreOptions {
   readonly log: Log | undefined;
   /** The location of the index image, if any. */
   readonly images: IndexImageOptions | undefined;
+  /** The result of `preloadIndex` for this backend. It can be used once. */
+  readonly preloaded?: IndexLoader | undefined;
+}
+
+/** Does most of `restoreState`'s work ahead of time. No version may be added to the backend or removed afterward. */
+export async function preloadIndex(
+  backend: Backend,
+  clock: Clock,
+  checkCanceled: () => void,
+): Promise<IndexLoader> {
+  const slicer = new TimeSlicer(clock);
+  const pause: MaybeYield = () => {
+    checkCanceled();
+    return slicer.pause();
+  };
+  const loader = await readIndexWithRepair(backend, pause);
+  await loader.mergePending(pause);
+  return loader;
 }
 
 export async function restoreState(options: RestoreOptions): Promise<RestoredState> {
@@ -58,7 +76,10 @@ export async function restoreState(options: RestoreOptions): Promise<RestoredSta
   const storedImage = images && (await findImage(backend, images, pause));
   const loaded = storedImage && (await tryLoadFromImage(create(), storedImage, options, pause));
   const state = loaded ?? create();
-  if (loaded === undefined) await loadIndexWithRepair(state, leases, pause);
+  if (loaded === undefined) {
+    const loader = options.preloaded ?? (await readIndexWithRepair(backend, pause));
+    await installIndex(state, loader, 0, leases, pause);
+  }
   const finished = readCompactRevision(backend, finishedCompactKey) ?? -1;
   const scheduled = readCompactRevision(backend, scheduledCompactKey) ?? -1;
   state.compactRevision = finished;
@@ -106,12 +127,7 @@ async function findPagesAfter(backend: Backend, revision: number): Promise<Bucke
   return last === undefined ? {} : { gte: last[0] };
 }
 
-async function loadIndexWithRepair(
-  state: StoreState,
-  leases: LeaseHooks,
-  pause: MaybeYield,
-): Promise<void> {
-  const { backend } = state;
+async function readIndexWithRepair(backend: Backend, pause: MaybeYield): Promise<IndexLoader> {
   let loader = new IndexLoader();
   try {
     await readPages(loader, {}, backend, pause);
@@ -121,7 +137,7 @@ async function loadIndexWithRepair(
     loader = new IndexLoader();
     await readPages(loader, {}, backend, pause);
   }
-  await installIndex(state, loader, 0, leases, pause);
+  return loader;
 }
 
 /** Prefetches the next pages while the loader processes the current ones. */
