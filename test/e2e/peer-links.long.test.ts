@@ -1,4 +1,4 @@
-/** Real members whose peer ports are behind nginx or a thin link. */
+/** Real members whose peer ports are behind nginx, HAProxy or a thin link. */
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
@@ -7,6 +7,7 @@ import { test, type TestContext } from "node:test";
 import { createClient } from "@kvorum/client";
 import { makeTempDir, trackChild } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
+import { ClusterCertificates } from "../harness/cluster-certificates.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { startLinkRelay } from "../harness/link-relay.ts";
 import { Writer } from "../harness/writer.ts";
@@ -15,10 +16,11 @@ import { releasedBuild } from "../upgrade/released-build.ts";
 import { RELEASES } from "../upgrade/releases.ts";
 
 const nginxSkip = spawnSync("nginx", ["-v"]).status !== 0 && "nginx is not installed";
+const haproxySkip = spawnSync("haproxy", ["-v"]).status !== 0 && "HAProxy is not installed";
 
 /** Makes the members advertise these ports in place of their own. */
-function advertise({ members }: Cluster, ports: readonly number[]): void {
-  const urls = ports.map((port) => `http://127.0.0.1:${port}`);
+function advertise({ members }: Cluster, ports: readonly number[], scheme = "http"): void {
+  const urls = ports.map((port) => `${scheme}://127.0.0.1:${port}`);
   const initial = members.map(({ name }, i) => `${name}=${urls[i]}`).join();
   for (const [i, { flags }] of members.entries()) {
     Object.assign(flags, { "initial-advertise-peer-urls": urls[i], "initial-cluster": initial });
@@ -26,12 +28,18 @@ function advertise({ members }: Cluster, ports: readonly number[]): void {
 }
 
 /** By default, nginx strips the upgrade, speaks HTTP/1.0 to the member, and buffers requests and responses. */
-async function startNginx(t: TestContext, cluster: Cluster, directives = ""): Promise<void> {
+async function startNginx(
+  t: TestContext,
+  cluster: Cluster,
+  directives = "",
+  tls = "",
+): Promise<void> {
   const dir = makeTempDir("nginx");
   const ports = await freePorts(cluster.members.length);
   const servers = cluster.members.map(
-    ({ peerUrl }, i) =>
-      `server { listen 127.0.0.1:${ports[i]}; location / { proxy_pass ${peerUrl}; ${directives} } }`,
+    ({ flags }, i) =>
+      `server { listen 127.0.0.1:${ports[i]} ${tls && "ssl"}; ${tls}
+        location / { proxy_pass ${flags["listen-peer-urls"]}; ${directives} } }`,
   );
   const paths = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(
     (name) => `${name}_temp_path tmp;`,
@@ -42,6 +50,44 @@ async function startNginx(t: TestContext, cluster: Cluster, directives = ""): Pr
   const nginx = spawn("nginx", ["-p", dir, "-e", "log", "-c", "nginx.conf"], { stdio: "ignore" });
   trackChild(nginx);
   t.after(() => nginx.kill("SIGKILL"));
+  advertise(cluster, ports, tls ? "https" : "http");
+}
+
+/** nginx verifies the members' certificates, and presents its own in both directions. */
+function startTlsNginx(t: TestContext, cluster: Cluster, reencrypts: boolean): Promise<void> {
+  const { ca, caFile, root } = new ClusterCertificates(cluster.dir);
+  for (const { flags, name, peerPort } of cluster.members) {
+    const { certFile, keyFile } = ca.issueFiles(cluster.dir, name, { commonName: name });
+    Object.assign(flags, {
+      "peer-cert-file": certFile,
+      "peer-key-file": keyFile,
+      "peer-trusted-ca-file": caFile,
+      "peer-client-cert-auth": "true",
+    });
+    if (reencrypts) flags["listen-peer-urls"] = `https://127.0.0.1:${peerPort}`;
+  }
+  const identity = (prefix: string): string =>
+    `${prefix}_certificate ${root.certFile}; ${prefix}_certificate_key ${root.keyFile};`;
+  const tls = `${identity("ssl")} ssl_client_certificate ${caFile}; ssl_verify_client on;`;
+  return startNginx(t, cluster, identity("proxy_ssl"), tls);
+}
+
+/** HAProxy relays the upgrade, unless a directive removes it. */
+async function startHaproxy(t: TestContext, cluster: Cluster, directives = ""): Promise<void> {
+  const file = join(makeTempDir("haproxy"), "haproxy.cfg");
+  const ports = await freePorts(cluster.members.length);
+  const timeouts = ["connect 5s", "client 50s", "server 50s"].map((rest) => `timeout ${rest}`);
+  const sections = cluster.members.flatMap(({ name, peerPort }, i) => [
+    `listen ${name}`,
+    `bind 127.0.0.1:${ports[i]}`,
+    directives,
+    `server member 127.0.0.1:${peerPort}`,
+  ]);
+  const lines = ["global", "maxconn 500", "defaults", "mode http", ...timeouts, ...sections];
+  writeFileSync(file, `${lines.join("\n")}\n`);
+  const haproxy = spawn("haproxy", ["-db", "-f", file], { stdio: "ignore" });
+  trackChild(haproxy);
+  t.after(() => haproxy.kill("SIGKILL"));
   advertise(cluster, ports);
 }
 
@@ -63,13 +109,13 @@ async function startRelays(
   );
 }
 
-test("behind nginx, a killed leader is replaced and catches up from a snapshot", {
-  skip: nginxSkip,
-}, async (t) => {
+type StartProxy = (t: TestContext, cluster: Cluster) => Promise<void>;
+
+async function replaceLeader(t: TestContext, startProxy: StartProxy): Promise<void> {
   const flags = { "snapshot-count": "10", "snapshot-catchup-entries": "10" };
   const cluster = await Cluster.create({ size: 3, flags });
   t.after(() => cluster.dispose());
-  await startNginx(t, cluster);
+  await startProxy(t, cluster);
   await cluster.startAll();
   const leader = await cluster.leader();
   await leader.kill();
@@ -82,7 +128,27 @@ test("behind nginx, a killed leader is replaced and catches up from a snapshot",
   await cluster.startAll();
   assert.equal(new Set((await cluster.hashes()).values()).size, 1);
   assert.ok(leader.hasLogged("restored snapshot"));
-});
+}
+
+const PROXIES: readonly (readonly [name: string, skip: string | false, start: StartProxy])[] = [
+  ["nginx", nginxSkip, startNginx],
+  ["nginx that terminates TLS", nginxSkip, (t, cluster) => startTlsNginx(t, cluster, false)],
+  ["nginx that re-encrypts", nginxSkip, (t, cluster) => startTlsNginx(t, cluster, true)],
+  ["HAProxy", haproxySkip, startHaproxy],
+  [
+    "HAProxy that rejects upgrades like Envoy",
+    haproxySkip,
+    (t, cluster) => startHaproxy(t, cluster, "http-request deny if { hdr(upgrade) -m found }"),
+  ],
+];
+
+for (const [name, skip, start] of PROXIES) {
+  test(
+    `behind ${name}, a killed leader is replaced and catches up from a snapshot`,
+    { skip },
+    (t) => replaceLeader(t, start),
+  );
+}
 
 test("a takeover of etcd behind nginx keeps writing", {
   skip: nginxSkip || (await findSkipReason("3.7")),

@@ -4,6 +4,8 @@ import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { waitFor } from "../harness/wait-for.ts";
+import { type LinkProfile, tuneTimeouts } from "./link-profile.ts";
+import { Links } from "./links.ts";
 import { Host, type Workstation } from "./network.ts";
 import { PutLoad } from "./put-load.ts";
 import { addApplication, addMember, initCluster, joinWith, useEndpoints } from "./secure-setup.ts";
@@ -67,9 +69,14 @@ async function replace(scenario: Scenario, old: Host, next: Host): Promise<void>
   await useHosts(scenario, [...scenario.hosts.filter((host) => host !== old), next]);
 }
 
-export async function runLifecycle(log: (line: string) => void): Promise<void> {
+export async function runLifecycle(log: (line: string) => void, link?: LinkProfile): Promise<void> {
   const all: Host[] = [];
   for (let number = 1; number <= 6; number++) all.push(await Host.create(number));
+  if (link !== undefined) {
+    const profiles = all.map(() => all.map(() => link));
+    await (await Links.create(all)).shape(profiles, 1);
+    for (const host of all) host.timeouts = tuneTimeouts(profiles, all.length);
+  }
   const [m1, m2, m3] = all as [Host, Host, Host];
   const operator = await initCluster(m1, [`--member-cert-ttl=${CERTIFICATE_TTL}`]);
   await addApplication(operator);

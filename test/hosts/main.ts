@@ -9,7 +9,7 @@
  * `--minutes`, and `--dry-run` only prints the rounds.
  *
  * In `faults` and `progress`, the seed draws each link between two hosts. `--link MS,MBITS[,JITTER_MS[,LOSS_PERCENT]]`
- * gives all links that round-trip time, bandwidth, jitter and loss instead.
+ * gives all links that round-trip time, bandwidth, jitter and loss instead, also in `lifecycle`.
  */
 import { spawnSync } from "node:child_process";
 import { parseArgs } from "node:util";
@@ -77,10 +77,12 @@ function readRun(defaultRounds: number): {
   if (!Number.isInteger(seed) || !Number.isInteger(rounds) || rounds < 1) {
     fail("--seed must be an integer, and --rounds a positive integer");
   }
-  if (values.link === undefined) return { seed, rounds, link: undefined };
-  const link =
-    parseProfile(values.link) ?? fail("--link must be MS,MBITS[,JITTER_MS[,LOSS_PERCENT]]");
-  return { seed, rounds, link };
+  return { seed, rounds, link: readLink() };
+}
+
+function readLink(): LinkProfile | undefined {
+  if (values.link === undefined) return undefined;
+  return parseProfile(values.link) ?? fail("--link must be MS,MBITS[,JITTER_MS[,LOSS_PERCENT]]");
 }
 
 async function progress(): Promise<void> {
@@ -121,7 +123,7 @@ async function faults(): Promise<void> {
 }
 
 const scenarios = new Map([
-  ["lifecycle", () => isolate().then(() => runLifecycle(log))],
+  ["lifecycle", () => isolate().then(() => runLifecycle(log, readLink()))],
   ["faults", faults],
   ["progress", progress],
 ]);

@@ -73,7 +73,12 @@ export class MixedCluster {
     const { version = "3.7", isSecure = false, size = 3, flags = {}, prepare } = options;
     const command = options.command ?? (await findCommand(version));
     if (isSecure) {
-      const deployment = await deploy(flags, { kind: "etcd", command, appPrefix: "/app/" });
+      const deployment = await deploy(flags, {
+        kind: "etcd",
+        command,
+        appPrefix: "/app/",
+        ...(prepare && { prepare }),
+      });
       return new MixedCluster(deployment.cluster, command, deployment);
     }
     const cluster = await Cluster.create({ size, kind: "etcd", command, flags });

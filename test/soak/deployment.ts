@@ -27,7 +27,7 @@ export interface DeploymentOptions {
   /** As in `ClusterOptions`. */
   readonly command?: readonly string[];
   /** Called before the members start. */
-  readonly prepare?: (cluster: Cluster) => void;
+  readonly prepare?: (cluster: Cluster) => void | Promise<void>;
 }
 
 export function readTls(
@@ -54,7 +54,7 @@ export async function deploy(
   // The secure cluster has switched every URL to https, which an S3 server's endpoint does not follow.
   const archive = flags["backup-to"];
   if (archive !== undefined) for (const each of cluster.members) each.flags["backup-to"] = archive;
-  prepare?.(cluster);
+  await prepare?.(cluster);
   await cluster.startAll();
   const endpoints = cluster.members.map(({ endpoint }) => `https://${endpoint}`);
   const rootFiles = issue("root");
