@@ -72,7 +72,7 @@ function startTlsNginx(t: TestContext, cluster: Cluster, reencrypts: boolean): P
   return startNginx(t, cluster, identity("proxy_ssl"), tls);
 }
 
-/** HAProxy relays the upgrade, unless a directive removes it. */
+/** HAProxy relays the upgrade, unless a directive rejects it. The options are those of docs/network.md. */
 async function startHaproxy(t: TestContext, cluster: Cluster, directives = ""): Promise<void> {
   const file = join(makeTempDir("haproxy"), "haproxy.cfg");
   const ports = await freePorts(cluster.members.length);
@@ -83,7 +83,16 @@ async function startHaproxy(t: TestContext, cluster: Cluster, directives = ""): 
     directives,
     `server member 127.0.0.1:${peerPort}`,
   ]);
-  const lines = ["global", "maxconn 500", "defaults", "mode http", ...timeouts, ...sections];
+  const lines = [
+    "global",
+    "maxconn 500",
+    "defaults",
+    "mode http",
+    "option http-no-delay",
+    "retries 0",
+    ...timeouts,
+    ...sections,
+  ];
   writeFileSync(file, `${lines.join("\n")}\n`);
   const haproxy = spawn("haproxy", ["-db", "-f", file], { stdio: "ignore" });
   trackChild(haproxy);
