@@ -65,6 +65,8 @@ const READ_BESIDE_FILE: ReadonlySet<string> = new Set([
   "version",
   "dry-run",
   "adopt-etcd-data",
+  "adopt-all-at-once",
+  "revert-to-etcd",
   "storage-engine",
   "audit-log",
   "join",
@@ -205,7 +207,7 @@ function loadFile(flags: FlagSet, path: string, input: ConfigInput): ConfigNotic
  * were not audited cannot be recorded later, and a dry run or a conversion must not turn into an ordinary start.
  */
 function applyBesideFile(file: FlagSet, commandLine: FlagSet, env: Environment): void {
-  for (const name of ["dry-run", "adopt-etcd-data"]) {
+  for (const name of ["dry-run", "adopt-etcd-data", "adopt-all-at-once", "revert-to-etcd"]) {
     const given = commandLine.getRaw(name) ?? env[environmentName(name)];
     if (given) file.set(name, given);
   }

@@ -110,6 +110,18 @@ export const MIGRATION = {
     extension: true,
     help: "Convert a data directory that etcd wrote, and continue as that member. A converted member restarts as usual, and an empty one may join a cluster but never bootstraps one.",
   },
+  "adopt-all-at-once": {
+    kind: "bool",
+    scope: "run",
+    extension: true,
+    help: "With --adopt-etcd-data, convert only once no peer runs etcd. Use it on all members together if Kvorum cannot share a cluster with their release of etcd.",
+  },
+  "revert-to-etcd": {
+    kind: "bool",
+    scope: "run",
+    extension: true,
+    help: "Convert the data directory of a stopped member back to etcd's format, and exit. The migration must not be finalized.",
+  },
   shadow: {
     kind: "string",
     scope: "run",
