@@ -15,23 +15,40 @@ export interface MigrationDetails {
   readonly emptyPasswords?: number;
   /** Present if the member has seen etcd store v2 keys since it started. Absent before 0.5.0. */
   readonly hasV2Keys?: true;
+  /** As of the member's applied index. Absent before 0.5.0. */
+  readonly usage?: EtcdUsage;
+  /** The IDs, in hexadecimal, of the etcd members with which it exchanges no Raft messages. Absent if there are none. */
+  readonly ignoredPeers?: readonly string[];
+}
+
+/** The state of a cluster under which the patch releases of etcd apply requests differently. */
+export interface EtcdUsage {
+  readonly hasAuth: boolean;
+  readonly hasAlarm: boolean;
 }
 
 /** A voter must apply every request as etcd does. A shadow member only stops itself if it does not. */
 export type MigrationRole = "shadow" | "voter";
 
 /**
- * The earliest patch release of each minor version of etcd 3. Those before the shadow's differ in compaction or learner
- * promotion. Those before the voter's differ in the permissions of transactions, or in what a NOSPACE alarm rejects.
+ * The earliest patch release of each minor version of etcd 3 that behaves as Kvorum does:
+ *
+ *   plain          in applying all requests, without auth and alarms
+ *   auth           in authorizing nested transactions, and the `prev_kv` and the lease of a transaction's puts
+ *   alarm          in rejecting nested puts under NOSPACE, and in checking permissions under any alarm
+ *   learnerUpdate  in keeping a learner's role when its peer URLs change
  */
-const FIRST_PATCHES: ReadonlyMap<number, Readonly<Record<MigrationRole, number>>> = new Map([
-  [5, { shadow: 21, voter: 36 }],
-  [6, { shadow: 0, voter: 14 }],
-  [7, { shadow: 0, voter: 1 }],
+const FIRST_PATCHES: ReadonlyMap<number, Readonly<Record<EtcdBehavior, number>>> = new Map([
+  [5, { plain: 15, auth: 30, alarm: 36, learnerUpdate: 31 }],
+  [6, { plain: 0, auth: 11, alarm: 14, learnerUpdate: 12 }],
+  [7, { plain: 0, auth: 0, alarm: 1, learnerUpdate: 0 }],
 ]);
+
+export type EtcdBehavior = "plain" | "auth" | "alarm" | "learnerUpdate";
 
 const SNAPSHOT_ROUTE =
   'save a snapshot, and restore it on every member with "kvorumctl snapshot restore"';
+const STOPPED_ROUTE = "convert all etcd members together, with --adopt-all-at-once";
 
 /** Returns 5 for `3.5.21`, or undefined unless Kvorum can share a cluster with that minor version. */
 export function getEtcdMinor(version: string | undefined): number | undefined {
@@ -39,21 +56,63 @@ export function getEtcdMinor(version: string | undefined): number | undefined {
   return FIRST_PATCHES.has(minor) ? minor : undefined;
 }
 
+/** Like `getEtcdMinor`, but includes 3.4, whose members convert only together. */
+export function getConvertibleMinor(version: string | undefined): number | undefined {
+  return /^3\.4(?:\.|$)/.test(version ?? "") ? 4 : getEtcdMinor(version);
+}
+
+/** True if the release has the behavior. A prerelease has none. */
+export function hasEtcdBehavior(version: string, behavior: EtcdBehavior): boolean {
+  const first = FIRST_PATCHES.get(getEtcdMinor(version) ?? 0)?.[behavior] ?? Infinity;
+  return Number(/^3\.\d+\.(\d+)$/.exec(version)?.[1]) >= first;
+}
+
 /** Returns why Kvorum cannot share a cluster with this minor version, with a remedy, or undefined if it can. */
 export function findEtcdMinorProblem(version: string): string | undefined {
   if (getEtcdMinor(version) !== undefined) return undefined;
-  return `Kvorum can share a cluster with etcd 3.5, 3.6 and 3.7, but not with ${version}: ${SNAPSHOT_ROUTE}`;
+  const remedy = getConvertibleMinor(version) === undefined ? SNAPSHOT_ROUTE : STOPPED_ROUTE;
+  return `Kvorum can share a cluster with etcd 3.5, 3.6 and 3.7, but not with ${version}: ${remedy}`;
 }
 
-/** Like `findEtcdMinorProblem`, but also checks the patch release. */
-export function findEtcdVersionProblem(version: string, role: MigrationRole): string | undefined {
+/** Returns why several members of this release cannot be converted even together, with a remedy, or undefined. */
+export function findEtcdConversionProblem(version: string): string | undefined {
+  if (getConvertibleMinor(version) === undefined) {
+    return `Kvorum can convert etcd 3.4 to 3.7, but not ${version}: ${SNAPSHOT_ROUTE}`;
+  }
+  if (!/^3\.5\.[0-2](?!\d)/.test(version)) return undefined;
+  return `etcd ${version} can lose writes in a crash, so its members may hold different data: ${SNAPSHOT_ROUTE}`;
+}
+
+/** Returns the earliest release of this version's minor that qualifies, or undefined if none does. */
+export function findFirstEtcdRelease(
+  version: string,
+  role: MigrationRole,
+  usage: EtcdUsage,
+): string | undefined {
   const minor = getEtcdMinor(version);
-  if (minor === undefined) return findEtcdMinorProblem(version);
-  const first = FIRST_PATCHES.get(minor)!;
-  const patch = /^3\.\d+\.(\d+)$/.exec(version)?.[1];
-  if (Number(patch) >= first[role]) return undefined;
+  if (minor === undefined) return undefined;
+  return `3.${minor}.${FIRST_PATCHES.get(minor)![getNeededBehavior(role, usage)]}`;
+}
+
+function getNeededBehavior(role: MigrationRole, { hasAuth, hasAlarm }: EtcdUsage): EtcdBehavior {
+  if (role === "shadow") return "plain";
+  return hasAlarm ? "alarm" : hasAuth ? "auth" : "plain";
+}
+
+/** Like `findEtcdMinorProblem`, but also checks the patch release. Without `usage`, it must suit any cluster. */
+export function findEtcdVersionProblem(
+  version: string,
+  role: MigrationRole,
+  usage?: EtcdUsage,
+): string | undefined {
+  if (getEtcdMinor(version) === undefined) return findEtcdMinorProblem(version);
+  const assumed = usage ?? { hasAuth: true, hasAlarm: true };
+  if (hasEtcdBehavior(version, getNeededBehavior(role, assumed))) return undefined;
+  const cause = usage?.hasAlarm ? " while an alarm is active" : " while auth is enabled";
+  const condition = usage !== undefined && hasEtcdBehavior(version, "plain") ? cause : "";
   return (
-    `etcd ${version} applies some requests differently, so Kvorum cannot ${role === "voter" ? "vote beside" : "follow"} it: ` +
-    `upgrade etcd to 3.${minor}.${first.voter} or later; or ${SNAPSHOT_ROUTE}`
+    findEtcdConversionProblem(version) ??
+    `etcd ${version} applies some requests differently${condition}, so Kvorum cannot ${role === "voter" ? "vote beside" : "follow"} it: ` +
+      `upgrade etcd to ${findFirstEtcdRelease(version, role, assumed)} or later; or ${STOPPED_ROUTE}`
   );
 }

@@ -27,8 +27,14 @@ export interface MemberHooks
   isShadow(): boolean;
   /** Resolves to the directories that hold etcd's files from before the member was converted. */
   findEtcdFiles(): Promise<readonly string[]>;
-  /** Throws an `EtcdError` if the request, or a membership change with these new URLs, must not reach etcd. */
-  checkForEtcd(proposal: RaftRequest | { readonly peerURLs: readonly string[] }): void;
+  /** Throws an `EtcdError` if the request, or the membership change, must not reach etcd. */
+  checkForEtcd(proposal: RaftRequest | ProposedChange): void;
+}
+
+export interface ProposedChange {
+  /** The new URLs, if the change has any. */
+  readonly peerURLs: readonly string[];
+  readonly isLearnerUpdate?: boolean;
 }
 
 function unavailable(): Promise<never> {

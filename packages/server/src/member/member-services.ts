@@ -8,6 +8,7 @@ import { AuthService } from "./services/auth-service.ts";
 import { KvService } from "./services/kv-service.ts";
 import { LeaseService } from "./services/lease-service.ts";
 import { MaintenanceService } from "./services/maintenance-service.ts";
+import type { ProposedChange } from "./hooks.ts";
 import { MembershipService } from "./services/membership-service.ts";
 import { ReconfigurationGuard } from "./services/reconfiguration-guard.ts";
 import { SimpleTokenProvider } from "./services/simple-token-provider.ts";
@@ -68,8 +69,7 @@ export function createMembership(
   const cluster = () => opened.state.cluster;
   const guard = new ReconfigurationGuard({ localId, clock, transport, cluster, strict });
   const parts = { clock, ids, cluster, driver, proposals, reads, transport, guard, releases };
-  const checkForEtcd = (peerURLs: readonly string[]): void =>
-    components.hooks.checkForEtcd({ peerURLs });
+  const checkForEtcd = (change: ProposedChange): void => components.hooks.checkForEtcd(change);
   return new MembershipService({ ...parts, checkForEtcd, learnersMax: flags["max-learners"] });
 }
 

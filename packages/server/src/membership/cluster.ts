@@ -5,7 +5,7 @@
  * Raft derives its voters solely from the same entries. The state is held in memory, and every change is also
  * written to the backend in etcd's format.
  */
-import { EtcdError, EtcdErrors, getEtcdMinor } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, getConvertibleMinor } from "@kvorum/proto";
 import { assert } from "../lib/assert.ts";
 import { type Capability, CAPABILITY_SINCE, supports } from "../lib/capabilities.ts";
 import { CLUSTER_VERSION, FIRST_VERSION, isReleaseBefore } from "../lib/version.ts";
@@ -160,7 +160,7 @@ export class Cluster {
   /** The minor version of etcd whose rules new entries follow. Undefined unless the cluster is migrating. */
   get etcdMinor(): number | undefined {
     if (!this.#isMigrating) return undefined;
-    return getEtcdMinor(this.#version) ?? getEtcdMinor(CLUSTER_VERSION);
+    return getConvertibleMinor(this.#version) ?? getConvertibleMinor(CLUSTER_VERSION);
   }
 
   /** etcd's log cannot record this, so each member does when it first meets etcd or its data. */

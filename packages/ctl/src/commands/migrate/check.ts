@@ -1,5 +1,5 @@
 /** `migrate check`: reports whether Kvorum can take over a running etcd cluster. */
-import { findEtcdMinorProblem, getEtcdMinor, SECURITY_DEFAULTS } from "@kvorum/proto";
+import { getConvertibleMinor, getEtcdMinor, SECURITY_DEFAULTS } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { CtlError, SilentExit } from "../../ctl-error.ts";
 import {
@@ -35,6 +35,7 @@ import { ExitCode } from "../../exit-codes.ts";
 import { shellQuote } from "../../io/shell-quote.ts";
 import type { Style } from "../../io/style.ts";
 import { resultReport } from "../shared/result.ts";
+import { chooseRoute, routeSteps } from "./route.ts";
 import { isAuthEnabled, observeCluster, type ObservedCluster } from "./observe.ts";
 
 const versionOf = ({ status }: MemberState): string => valueOf(status)?.version ?? "";
@@ -84,15 +85,14 @@ function findMemberProblems(state: ClusterState, { findings, gaps }: Diagnosis):
   return [
     ...hidden,
     ...listUnsafe({ findings: [], gaps }),
-    ...findVersionProblems(state, "shadow"),
     ...(isUpgrading ? ["an upgrade or downgrade of etcd is in progress: complete it"] : []),
   ];
 }
 
-/** etcd 3.5 keeps its v2 keys when it stops serving them. Later releases refuse to start with any. */
+/** etcd 3.4 and 3.5 keep their v2 keys when they stop serving them. Later releases refuse to start with any. */
 function mayHideV2Keys(member: MemberState): boolean {
   const stage = valueOf(member.deep.settings)?.get("v2-deprecation");
-  return getEtcdMinor(versionOf(member)) === 5
+  return (getConvertibleMinor(versionOf(member)) ?? 0) <= 5
     ? stage !== "write-only"
     : stage === "write-only-skip-check";
 }
@@ -179,43 +179,25 @@ function shadowCommand(
 function trialSteps(state: ClusterState, hasAuth: boolean, flags: readonly string[]): string[] {
   if (state.members.some(isUnnamedLearner) || isMigrating(state)) return [];
   return [
-    "To try Kvorum, start a shadow member on another host. Replace the words in capitals:",
+    "To try Kvorum first, start a shadow member on another host. Replace the words in capitals:",
     ...shadowCommand(listEtcdMembers(state), hasAuth, flags).map((line) => `  ${line}`),
   ];
 }
 
-function switchSteps(etcd: readonly MemberState[]): string[] {
-  const isLeader = ({ id, status }: MemberState): number => Number(valueOf(status)?.leader === id);
-  const order = etcd.toSorted((a, b) => isLeader(a) - isLeader(b)).map(({ name }) => name);
-  return [
-    `To switch, save a snapshot, and then convert one member at a time: ${order.join(", ")}.`,
-    "  While etcd runs, test the conversion on its host, as etcd's user and with its flags and variables:",
-    "    kvorum --adopt-etcd-data --dry-run FLAGS",
-    "  If it is the leader, first run kvorumctl move-leader OTHER_NAME with its URL as the endpoint.",
-    "  Stop etcd, and run kvorum with the same flags and ETCD_ADOPT_ETCD_DATA=true.",
-    "  Continue when this succeeds: kvorumctl migrate status",
-    "Once you are sure to stay: kvorumctl migrate finalize",
-  ];
-}
-
-function describeMembership(state: ClusterState): string[] {
+function describeMembership(state: ClusterState, canShadow: boolean): string[] {
   const learners = state.members.filter(({ isLearner }) => isLearner);
   return [
-    ...learners.map(
+    ...(canShadow ? learners : []).map(
       ({ name }) =>
         `${name} is a learner, and etcd allows one by default: a shadow member may have to wait for its slot`,
     ),
     ...(learners.some(isUnnamedLearner)
       ? ["before you switch, remove a shadow member: kvorumctl migrate remove-shadow"]
       : []),
-    ...(state.members.length - learners.length < 3
-      ? ["with fewer than three voters, the cluster is unavailable while one converts"]
-      : []),
   ];
 }
 
-function verdictLines(etcd: readonly MemberState[], isReady: boolean): string[] {
-  if (!isReady) return ["Until that is fixed, Kvorum can only follow this cluster."];
+function verdictLines(etcd: readonly MemberState[]): string[] {
   return etcd.some(mayHideV2Keys)
     ? [
         "Kvorum can take over this cluster, unless it still stores v2 keys.",
@@ -238,23 +220,27 @@ export const migrateCheck: Command = async (context) => {
   }
   const diagnosis = diagnoseCluster(state);
   const unsafe = diagnosis.findings.filter(isUnsafe);
-  const isSupported = etcd.every((member) => findEtcdMinorProblem(versionOf(member)) === undefined);
-  // The request needs a quorum, and its timeout would hide the findings.
+  // etcd 3.4 lacks the request. It also needs a quorum, and its timeout would hide the findings.
+  const canAsk = etcd.every((member) => getEtcdMinor(versionOf(member)) !== undefined);
   const hasAuth =
-    isSupported && unsafe.length === 0
-      ? await isAuthEnabled(session)
-      : valueOf(state.isAuthEnabled);
-  const problems = [...findMemberProblems(state, diagnosis), ...(await findV2Api(cluster))];
-  const { flags, notes } = describeFlags(etcd);
-  notes.push(
-    ...describeMembership(state),
+    canAsk && unsafe.length === 0 ? await isAuthEnabled(session) : valueOf(state.isAuthEnabled);
+  // An alarm is a finding of its own, and must end before any route.
+  const route = chooseRoute(state, { hasAuth: hasAuth !== false, hasAlarm: false });
+  const problems = [
+    ...findMemberProblems(state, diagnosis),
+    ...route.problems,
+    ...(await findV2Api(cluster)),
+  ];
+  const canShadow = findVersionProblems(state, "shadow").length === 0;
+  const { flags, notes: flagNotes } = describeFlags(etcd);
+  const notes = [
+    ...(canShadow ? flagNotes : []),
+    ...describeMembership(state, canShadow),
     ...diagnosis.findings.filter((finding) => !isUnsafe(finding)).map(formatFinding),
-  );
-  const canShadow = problems.length + unsafe.length === 0;
-  if (canShadow) problems.push(...findVersionProblems(state, "voter"));
-  const isReady = canShadow && problems.length === 0;
-  const trial = trialSteps(state, hasAuth === true, flags);
-  const next = canShadow ? [...trial, ...(isReady ? switchSteps(etcd) : [])] : [];
+  ];
+  const isReady = problems.length + unsafe.length === 0;
+  const trial = canShadow ? trialSteps(state, hasAuth === true, flags) : [];
+  const next = isReady ? [...routeSteps(route), ...trial] : [];
   const members = responsiveMembers(state).map(
     ([member]) => `${member.name} (${formatRelease(member)})`,
   );
@@ -269,13 +255,14 @@ export const migrateCheck: Command = async (context) => {
     ),
     ...problems.map((problem) => `Problem: ${problem}`),
     ...gapLines(diagnosis, style),
-    ...(canShadow
-      ? [...notes.map((note) => `Note: ${note}`), "", ...verdictLines(etcd, isReady), ...next]
+    ...(isReady
+      ? [...notes.map((note) => `Note: ${note}`), "", ...verdictLines(etcd), ...next]
       : []),
   ];
   const { findings, notChecked } = diagnosisJson(withV2Gaps(diagnosis, etcd));
   const fields = {
     ready: isReady,
+    route: route.kind,
     members,
     auth: hasAuth === true,
     flags,
@@ -286,7 +273,7 @@ export const migrateCheck: Command = async (context) => {
   await context.print({
     ...resultReport([], fields),
     lines,
-    json: () => ({ ...fields, findings, notChecked }),
+    json: () => ({ ...fields, downtimeSeconds: route.downtimeSeconds, findings, notChecked }),
   });
   if (!isReady) throw new SilentExit(ExitCode.attention);
   return undefined;

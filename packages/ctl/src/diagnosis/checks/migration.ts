@@ -1,5 +1,12 @@
 /** Checks of a cluster that is migrating from etcd. */
-import { findEtcdVersionProblem, type MigrationRole } from "@kvorum/proto";
+import {
+  type EtcdUsage,
+  findEtcdVersionProblem,
+  findFirstEtcdRelease,
+  hasEtcdBehavior,
+  type MigrationRole,
+} from "@kvorum/proto";
+import { hexId } from "../../printers/table-data.ts";
 import { findLostRecords } from "../compare-records.ts";
 import { compareSteps, KEEP_BOTH_STEP, rebuildStep } from "../data-advice.ts";
 import { type Check, CLUSTER, type Finding, type Gap } from "../finding.ts";
@@ -42,9 +49,20 @@ export function listEtcdMembers(state: ClusterState): MemberState[] {
   );
 }
 
-export function findVersionProblems(state: ClusterState, role: MigrationRole): string[] {
+/** Returns what the Kvorum members report, or undefined if none does. One that ignores its peers can be outdated. */
+function readUsage({ members }: ClusterState): EtcdUsage | undefined {
+  const all = members.flatMap(({ about }) => about?.migration?.usage ?? []);
+  if (all.length === 0) return undefined;
+  return { hasAuth: all.some((one) => one.hasAuth), hasAlarm: all.some((one) => one.hasAlarm) };
+}
+
+export function findVersionProblems(
+  state: ClusterState,
+  role: MigrationRole,
+  usage: EtcdUsage | undefined = readUsage(state),
+): string[] {
   const versions = new Set(listEtcdMembers(state).map(({ status }) => valueOf(status)!.version));
-  return [...versions].flatMap((version) => findEtcdVersionProblem(version, role) ?? []);
+  return [...versions].flatMap((version) => findEtcdVersionProblem(version, role, usage) ?? []);
 }
 
 /** Returns the flags, in command-line syntax, that every etcd member sets and this member lacks. */
@@ -86,16 +104,48 @@ function examineRecords({ recordFindings, members }: ClusterState): (Finding | G
   });
 }
 
-/** A member that has replaced a Kvorum member may run an older etcd than the cluster began with. */
+/** Detects etcd members that were down during a conversion or added later, or that auth or an alarm has disqualified. */
 function examineVersions(state: ClusterState): Finding[] {
-  if (!state.members.some(({ about }) => about?.migration?.isShadow === false)) return [];
-  const next = ["upgrade or convert the members that run it"];
-  return findVersionProblems(state, "voter").map((problem) => ({
-    where: CLUSTER,
-    severity: "critical",
-    problem,
-    next,
+  const details = state.members.flatMap(({ about }) => about?.migration ?? []);
+  const role = details.some(({ isShadow }) => !isShadow) ? "voter" : "shadow";
+  const ignored = details.flatMap(({ ignoredPeers = [] }) => ignoredPeers);
+  if (role === "shadow" && ignored.length === 0) return [];
+  const usage = readUsage(state);
+  const etcd = listEtcdMembers(state).map(({ id, name, status }) => ({
+    name,
+    version: valueOf(status)!.version,
+    isIgnored: ignored.includes(hexId(id)),
   }));
+  const older = etcd.filter(
+    ({ version, isIgnored }) => isIgnored || findEtcdVersionProblem(version, role, usage),
+  );
+  if (older.length === 0) return [];
+  const list = (members: typeof etcd): string => members.map(({ name }) => name).join(", ");
+  const { hasAuth, hasAlarm } = usage ?? { hasAuth: true, hasAlarm: true };
+  const isIgnored = older.some((member) => member.isIgnored);
+  const versions = [...new Set(older.map(({ version }) => version))];
+  const suit = (behavior: "plain" | "auth"): boolean =>
+    usage !== undefined && versions.every((version) => hasEtcdBehavior(version, behavior));
+  const isAuthCause = hasAuth && !suit("auth");
+  const causes = [isAuthCause && "auth is enabled", hasAlarm && "an alarm is active"];
+  const cause = suit("plain") && causes.filter(Boolean).join(" and ");
+  const undo = [isAuthCause && "kvorumctl auth disable", hasAlarm && "kvorumctl alarm disarm"];
+  const first = findFirstEtcdRelease(versions[0]!, role, { hasAuth, hasAlarm });
+  const next = [
+    // A member that ignores its peers would never learn of the change.
+    cause && !isIgnored && `end that: ${undo.filter(Boolean).join("; ")}`,
+    role === "voter" &&
+      `convert ${list(etcd)} together: on each, stop etcd, and start kvorum with --adopt-etcd-data ` +
+        "--adopt-all-at-once; under systemd, run sudo kvorumctl migrate switch --all-at-once",
+    first !== undefined &&
+      !versions.includes(first) &&
+      `upgrade ${list(older)} to etcd ${first} or later`,
+  ].flatMap((step) => step || []);
+  const problem =
+    `etcd ${versions.join(", ")} on ${list(older)} applies some requests differently${cause ? ` while ${cause}` : ""}, so ` +
+    (isIgnored ? "Kvorum exchanges no Raft messages with it" : "the members' data can diverge");
+  const alternatives = next.map((step, i) => (i === 0 ? step : `or ${step}`));
+  return [{ where: CLUSTER, severity: "critical", problem, next: alternatives }];
 }
 
 function examineMember(member: MemberState, state: ClusterState): Finding[] {
@@ -128,6 +178,7 @@ function examineMember(member: MemberState, state: ClusterState): Finding[] {
 function examineReadiness(member: MemberState, state: ClusterState): Finding[] {
   const { name: where, about } = member;
   if (about?.migration === undefined || listEtcdMembers(state).length === 0) return [];
+  if (about.migration.ignoredPeers !== undefined) return [];
   const flags = findMissingFlags(member, state);
   const { verifiedRevision, mismatchRevision } = about.migration;
   const findings = [

@@ -1,5 +1,6 @@
 /** Converts between a store and the database of an etcd member. Unlike a snapshot file, both belong to the same cluster. */
 
+import type { EtcdUsage } from "@kvorum/proto";
 import type { RandomAccessSource } from "../../env/random-access-source.ts";
 import { Cluster, CLUSTER_VERSION_KEY, isMigratingStore } from "../../membership/cluster.ts";
 import { decodeMember, encodeMember } from "../../membership/member-codec.ts";
@@ -35,6 +36,7 @@ export interface DatabaseHeader extends Membership {
   readonly term: number;
   /** Undefined until the cluster has decided it. */
   readonly version: string | undefined;
+  readonly usage: EtcdUsage;
 }
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
@@ -69,6 +71,10 @@ export async function readDatabaseHeader(source: RandomAccessSource): Promise<Da
     ),
     removed: [...(await read(BUCKET_NAME.membersRemoved)).keys()],
     version: (await read(BUCKET_NAME.cluster)).get(text(CLUSTER_VERSION_KEY))?.toString(),
+    usage: {
+      hasAuth: (await read(BUCKET_NAME.auth)).get("authEnabled")?.[0] === 1,
+      hasAlarm: (await read(BUCKET_NAME.alarm)).size > 0,
+    },
   };
 }
 

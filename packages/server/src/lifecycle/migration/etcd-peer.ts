@@ -4,7 +4,7 @@
  * a stream receives on it.
  */
 import type { ClientRequest, IncomingMessage, ServerResponse } from "node:http";
-import { findEtcdMinorProblem, getEtcdMinor, type PeerLink } from "@kvorum/proto";
+import { getEtcdMinor, type PeerLink } from "@kvorum/proto";
 import type { Env, Timer } from "../../env/env.ts";
 import { toError } from "../../lib/error-code.ts";
 import type { PeerRequests } from "../../member/interfaces.ts";
@@ -30,6 +30,7 @@ import { ETCD_PATHS, etcdHeaders, parseEtcdVersion, toFrame } from "./etcd-proto
 import { createEtcdRequests, type SendRequest } from "./etcd-protocol/peer-requests.ts";
 import { encodeEtcdMessage } from "./etcd-protocol/raftpb.ts";
 import { APPEND, readEtcdStream, type StreamKind } from "./etcd-protocol/streams.ts";
+import { fetchVersions } from "./start-checks.ts";
 
 export interface EtcdPeerOptions {
   readonly env: Pick<Env, "clock" | "log">;
@@ -38,6 +39,8 @@ export interface EtcdPeerOptions {
   readonly localUrls: readonly string[];
   /** The version that this member claims to be. */
   readonly localVersion: () => string;
+  /** Returns why a peer of this release must be ignored, or undefined. */
+  readonly findProblem: (version: string) => string | undefined;
   readonly hasAuth: () => boolean;
   readonly requestTimeoutMs: number;
   readonly isKvorum: () => boolean;
@@ -62,6 +65,8 @@ export class EtcdPeer {
   urls: readonly string[];
   /** The peer's etcd version. Undefined if it runs Kvorum, or cannot be reached. */
   version: string | undefined;
+  /** Why no Raft messages are exchanged with the peer, if its release is the reason. */
+  problem: string | undefined;
   /** When the stream from the peer was opened, in monotonic ms. */
   activeSince: number | undefined;
   /** Why entries are not sent to the peer, if the allowlist has stopped the latest ones. */
@@ -76,6 +81,7 @@ export class EtcdPeer {
   #timer: Timer | undefined;
   #dials = 0;
   #posts = 0;
+  #loggedProblem: string | undefined;
   #error = "not connected yet";
   /** The leader's commit index in the stream's first append. Later entries arrive about when they are proposed. */
   #liveAfter: number | undefined;
@@ -92,8 +98,8 @@ export class EtcdPeer {
   get link(): PeerLink {
     const canSend = this.#outgoing.has("messages");
     const failure = {
-      error: `etcd has not dialed this member (${this.#error})`,
-      errorKind: "network",
+      error: this.problem ?? `etcd has not dialed this member (${this.#error})`,
+      errorKind: this.problem === undefined ? "network" : "refused",
     } as const;
     return {
       id: formatId(this.id),
@@ -125,6 +131,7 @@ export class EtcdPeer {
 
   /** Returns false if the message was certainly not sent. All messages but snapshots reach etcd through here. */
   send(message: Message): boolean {
+    if (this.problem !== undefined) return false;
     const violation = findViolation(message, getEtcdMinor(this.version) ?? 0);
     if (violation !== undefined || message.entries.length > 0) this.#setWithheld(violation);
     if (violation !== undefined) return false;
@@ -135,7 +142,8 @@ export class EtcdPeer {
       : this.#posts >= POSTS_MAX;
     // Proposals wait for a stream, because they time out if a request loses them.
     if (isFull || (stream === undefined && message.type === "MsgProp")) return false;
-    const body = encodeEtcdMessage({ ...message, entries: message.entries.map(entryToEtcd) });
+    const entries = message.entries.map((entry) => entryToEtcd(entry));
+    const body = encodeEtcdMessage({ ...message, entries });
     if (stream !== undefined) {
       stream.write(Buffer.concat([...(appends ? [WHOLE_MESSAGE] : []), ...toFrame(body)]));
       return true;
@@ -149,7 +157,7 @@ export class EtcdPeer {
   }
 
   async sendSnapshot(message: Message, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    if (getEtcdMinor(this.version) === undefined) {
+    if (this.version === undefined || this.problem !== undefined) {
       throw new Error("the peer's etcd version is not supported");
     }
     const upload = (async function* () {
@@ -167,7 +175,7 @@ export class EtcdPeer {
   receive(received: readonly Message[]): void {
     const { env, identity, onMessages, inspect } = this.#options;
     const etcdMinor = getEtcdMinor(this.version);
-    if (etcdMinor === undefined) return;
+    if (etcdMinor === undefined || this.problem !== undefined) return;
     const nowMs = Math.floor(env.clock.wallMs());
     // This also drops the link's heartbeats, which have no sender.
     const messages = received.filter(
@@ -191,11 +199,24 @@ export class EtcdPeer {
     const previous = this.version;
     this.version = version;
     if ((previous === undefined) !== (version === undefined)) onKindChange();
+    this.checkVersion();
+    if (version === undefined || this.problem !== undefined) return;
+    env.log.info("the peer runs etcd", { "remote-peer-id": formatId(this.id), version });
+  }
+
+  /** Call when the result of `findProblem` may have changed. */
+  checkVersion(): void {
+    const { version } = this;
+    this.problem = version === undefined ? undefined : this.#options.findProblem(version);
     if (version === undefined) return;
-    const fields = { "remote-peer-id": formatId(this.id), version };
-    const problem = findEtcdMinorProblem(version);
-    if (problem === undefined) env.log.info("the peer runs etcd", fields);
-    else env.log.error("ignoring a peer", { ...fields, error: problem });
+    const isLogged = this.problem === this.#loggedProblem;
+    this.#loggedProblem = this.problem;
+    if (this.problem === undefined) return;
+    this.#closeStreams();
+    for (const stream of this.#outgoing.values()) stream.destroy();
+    if (isLogged) return;
+    const fields = { "remote-peer-id": formatId(this.id), version, error: this.problem };
+    this.#options.env.log.error("ignoring a peer", fields);
   }
 
   close(): void {
@@ -246,8 +267,18 @@ export class EtcdPeer {
     if (this.#closed.signal.aborted) return;
     this.#timer = this.#options.env.clock.setTimer(delayMs, () => {
       if (this.#options.isKvorum()) return this.#schedule(IDLE_CHECK_MS);
-      void this.#dial().then(() => this.#schedule(REDIAL_MS));
+      if (this.problem === undefined) void this.#dial().then(() => this.#schedule(REDIAL_MS));
+      else void this.#pollVersion().then(() => this.#schedule(IDLE_CHECK_MS));
     });
+  }
+
+  /** Notices when an ignored peer is stopped or replaced. A stream would make etcd count this member as connected. */
+  async #pollVersion(): Promise<void> {
+    const { dialer, requestTimeoutMs } = this.#options;
+    const peer = { name: "", peerURLs: this.urls };
+    const versions = await fetchVersions(dialer, peer, requestTimeoutMs).catch(() => undefined);
+    const isSame = versions?.kvorum === undefined && versions?.etcdserver === this.version;
+    if (!isSame && this.problem !== undefined) this.setVersion(undefined);
   }
 
   /** Resolves when the stream has ended. Never rejects. */
@@ -260,6 +291,7 @@ export class EtcdPeer {
       const version = isOwnCluster ? parseEtcdVersion(headers) : undefined;
       this.setVersion(version);
       if (version !== undefined && statusCode === STATUS_REMOVED) this.#options.onRemoved();
+      if (this.problem !== undefined) return;
       if (version !== undefined && statusCode === 200) return await this.#read(response);
       this.#error = `the peer responded with status ${statusCode}`;
       // The URL may lead to another member.
@@ -280,9 +312,8 @@ export class EtcdPeer {
   }
 
   #forgetIfGone(): void {
-    if (this.activeSince === undefined && !this.#outgoing.has("messages")) {
-      this.setVersion(undefined);
-    }
+    const isConnected = this.activeSince !== undefined || this.#outgoing.has("messages");
+    if (!isConnected && this.problem === undefined) this.setVersion(undefined);
   }
 
   #openStream(kind: StreamKind): Promise<IncomingMessage> {

@@ -136,6 +136,7 @@ export class EtcdRoutes implements PeerExtension {
     const peer =
       from && version && this.#options.transport.admit(from, parsePeerUrls(request), version);
     if (!peer) throw new Refusal(404, "error sender not found");
+    if (peer.problem !== undefined) throw new Refusal(503, peer.problem);
     return peer;
   }
 

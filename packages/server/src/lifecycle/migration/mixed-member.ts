@@ -23,9 +23,11 @@ import { importDatabase, readDatabaseHeader } from "./database.ts";
 import { checkPeerUrls, checkProposal } from "./etcd-protocol/allowlist.ts";
 import { getSnapshotMembership } from "./etcd-membership.ts";
 import { EtcdRoutes } from "./etcd-routes.ts";
+import type { EtcdPeer } from "./etcd-peer.ts";
 import { HashVerifier } from "./hash-verifier.ts";
 import { MixedTransport } from "./mixed-transport.ts";
 import { V2KeyTracker } from "./v2-key-tracker.ts";
+import { GATE_KEY, VersionGate } from "./version-gate.ts";
 
 export interface MigrationOptions {
   readonly env: Env;
@@ -41,6 +43,7 @@ const FALLBACK_VERSION = "3.5.0";
 export class MixedMember {
   readonly #options: MigrationOptions;
   readonly #opened: OpenedMember;
+  readonly #gate: VersionGate;
   #transport!: MixedTransport;
   #host: FeatureHost | undefined;
   #isStopping = false;
@@ -55,6 +58,12 @@ export class MixedMember {
   private constructor(options: MigrationOptions, opened: OpenedMember) {
     this.#options = options;
     this.#opened = opened;
+    this.#gate = new VersionGate({
+      state: opened.state,
+      memberId: opened.identity.memberId,
+      isShadow: () => this.#isShadow,
+      findPeer: (id) => this.#transport.findPeer(id),
+    });
   }
 
   /** Rejects with StartError if the member must not take part. */
@@ -64,11 +73,11 @@ export class MixedMember {
     const memberDir = `${store.dataDirectory}/member`;
     checkRestartFlags(settings.flags, state.cluster.version);
     await env.fs.remove(`${memberDir}/${SNAPSHOT_FILE}`);
-    if (!state.cluster.isMigrating) {
-      state.cluster.beginMigration();
-      await state.checkpoint();
-    }
-    return new MixedMember(options, opened);
+    const isNew = !state.cluster.isMigrating || !state.backend.get(buckets.meta, GATE_KEY);
+    if (!state.cluster.isMigrating) state.cluster.beginMigration();
+    const member = new MixedMember(options, opened);
+    if (isNew) await state.checkpoint();
+    return member;
   }
 
   /** The links to etcd members. */
@@ -91,6 +100,7 @@ export class MixedMember {
       native,
       state,
       isShadow: () => this.#isShadow,
+      findProblem: (version) => this.#gate.findProblem(version),
       localUrls: settings.flags["initial-advertise-peer-urls"].map(({ text }) => text),
       requestTimeoutMs: requestTimeoutMs(settings),
       inspect: (message) => this.#v2Keys.receive(message),
@@ -120,7 +130,7 @@ export class MixedMember {
       env: this.#options.env,
       currentRevision: () => state.store.currentRevision,
       hashLocally: (revision) => maintenance.hashKV({ revision }),
-      peers: () => this.#transport.etcdPeers.sort((a, b) => isLeader(a) - isLeader(b)),
+      peers: () => this.#admittedPeers.sort((a, b) => isLeader(a) - isLeader(b)),
       onMismatch: (revision, ids) => this.#onMismatch(revision, ids),
     });
     let isReady = false;
@@ -136,6 +146,8 @@ export class MixedMember {
     return {
       tick: (nowMs) => {
         if (!state.cluster.isMigrating) return this.#transport.closeEtcd();
+        this.#gate.update();
+        for (const peer of this.#transport.etcdPeers) peer.checkVersion();
         if (!isReady) return;
         this.#checkV2Keys();
         verifier.tick(nowMs);
@@ -154,16 +166,23 @@ export class MixedMember {
           }
           if ("kind" in proposal) checkProposal(proposal, state);
           else checkPeerUrls(proposal.peerURLs);
+          this.#gate.checkProposal(proposal);
         },
       },
     };
   }
 
+  get #admittedPeers(): EtcdPeer[] {
+    return this.#transport.etcdPeers.filter(({ problem }) => problem === undefined);
+  }
+
   /** A restored cluster has no version until its leader decides one. Until then, that of the etcd members applies. */
   get #version(): string | undefined {
-    const minors = this.#transport.etcdPeers.flatMap(({ version }) => getEtcdMinor(version) ?? []);
-    const minor = getEtcdMinor(this.#opened.state.cluster.version) ?? Math.min(...minors);
-    return Number.isFinite(minor) ? `3.${minor}.0` : undefined;
+    const minors = this.#admittedPeers.flatMap(({ version }) => getEtcdMinor(version) ?? []);
+    const { version, etcdMinor } = this.#opened.state.cluster;
+    const minor = getEtcdMinor(version) ?? Math.min(...minors);
+    if (Number.isFinite(minor)) return `3.${minor}.0`;
+    return etcdMinor === 4 ? version : undefined;
   }
 
   /** Setting the same version again changes nothing, so it also serves as the entry after a snapshot. */
@@ -191,10 +210,15 @@ export class MixedMember {
       (peer) => peer.withheld !== undefined,
     )?.withheld;
     const emptyPasswords = this.#findEmptyPasswords().length;
+    const ignoredPeers = this.#transport.etcdPeers
+      .filter(({ problem }) => problem !== undefined)
+      .map(({ id }) => formatId(id));
     return {
       name: this.#options.settings.name,
       isShadow: this.#isShadow,
       verifiedRevision,
+      usage: this.#gate.usage,
+      ...(ignoredPeers.length > 0 && { ignoredPeers }),
       ...(mismatchRevision !== undefined && { mismatchRevision }),
       ...(withheld !== undefined && { withheld }),
       ...(emptyPasswords > 0 && { emptyPasswords }),
@@ -240,6 +264,7 @@ export class MixedMember {
     }
     // A shadow member's backup continues, after a gap.
     for (const [bucket, key] of [
+      [buckets.meta, GATE_KEY],
       [buckets.meta, backupRecordKey],
       [buckets.cluster, backupOriginKey],
     ] as const) {

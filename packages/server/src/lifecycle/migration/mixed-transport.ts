@@ -10,7 +10,14 @@ import { EtcdPeer, type EtcdPeerOptions } from "./etcd-peer.ts";
 export interface MixedTransportOptions
   extends Pick<
     EtcdPeerOptions,
-    "env" | "dialer" | "identity" | "localUrls" | "localVersion" | "requestTimeoutMs" | "inspect"
+    | "env"
+    | "dialer"
+    | "identity"
+    | "localUrls"
+    | "localVersion"
+    | "findProblem"
+    | "requestTimeoutMs"
+    | "inspect"
   > {
   readonly native: Transport;
   readonly host: PeerHandler;
@@ -38,6 +45,13 @@ export class MixedTransport implements Transport {
     return [...this.#peers.values()].filter(
       ({ id, version }) => version !== undefined && !this.#removed.has(id),
     );
+  }
+
+  /** Undefined for a member that is not connected. */
+  findPeer(id: NodeId): "kvorum" | { readonly version: string } | undefined {
+    if (this.#options.native.activeSince(id) !== undefined) return "kvorum";
+    const version = this.#peers.get(id)?.version;
+    return version === undefined ? undefined : { version };
   }
 
   get links(): PeerLink[] {

@@ -1,10 +1,5 @@
 /** Checks etcd's versions and this member's flags before it takes part in a migrating cluster. */
-import {
-  findEtcdMinorProblem,
-  findEtcdVersionProblem,
-  getEtcdMinor,
-  type MigrationRole,
-} from "@kvorum/proto";
+import { findEtcdConversionProblem, getConvertibleMinor } from "@kvorum/proto";
 import { StartError } from "../../member/bootstrap/bootstrap.ts";
 import type { Member } from "../../membership/member.ts";
 import type { Dialer } from "../../peer/dialer.ts";
@@ -34,25 +29,39 @@ export function fetchVersions(dialer: Dialer, peer: Peer, timeoutMs: number): Pr
   });
 }
 
-/** Rejects with StartError unless each of these running peers reports a supported release. */
+/** Resolves to the peer's release, or to undefined if it runs Kvorum. Rejects with StartError. */
+export async function fetchEtcdVersion(
+  dialer: Dialer,
+  peer: Peer,
+  timeoutMs: number,
+): Promise<string | undefined> {
+  const { etcdserver, kvorum } = await fetchVersions(dialer, peer, timeoutMs);
+  return kvorum ? undefined : etcdserver;
+}
+
+/** Rejects with StartError if `findProblem` objects to the etcd release of one of these running peers. */
 export async function checkPeers(
   dialer: Dialer,
   peers: readonly Peer[],
-  role: MigrationRole,
+  findProblem: (version: string) => string | undefined,
   timeoutMs: number,
 ): Promise<void> {
-  const versions = await Promise.all(peers.map((peer) => fetchVersions(dialer, peer, timeoutMs)));
+  const versions = await Promise.all(
+    peers.map((peer) => fetchEtcdVersion(dialer, peer, timeoutMs)),
+  );
   for (const [position, { name, peerURLs }] of peers.entries()) {
-    const { etcdserver, kvorum } = versions[position]!;
-    const problem = !kvorum && etcdserver && findEtcdVersionProblem(etcdserver, role);
+    const version = versions[position];
+    const problem = version && findProblem(version);
     if (problem) throw new StartError(`member ${name || peerURLs.join(",")}: ${problem}`);
   }
 }
 
-/** Throws StartError. */
+/** `version` is the cluster's. Throws StartError. */
 export function checkFlags(flags: MemberSettings["flags"], version: string | undefined): void {
-  const problem = version && version !== UNDECIDED_VERSION && findEtcdMinorProblem(version);
-  if (problem) throw new StartError(problem);
+  const minor = getConvertibleMinor(version);
+  if (version && version !== UNDECIDED_VERSION && minor === undefined) {
+    throw new StartError(findEtcdConversionProblem(version)!);
+  }
   for (const flag of ["auto-join", "read-replica"] as const) {
     if (flags[flag]) {
       throw new StartError(
@@ -61,9 +70,9 @@ export function checkFlags(flags: MemberSettings["flags"], version: string | und
     }
   }
   // Members check the limit when they apply a membership change, so they would disagree.
-  if (getEtcdMinor(version) === 5 && flags["max-learners"] !== 1) {
+  if (minor !== undefined && minor <= 5 && flags["max-learners"] !== 1) {
     throw new StartError(
-      "etcd 3.5 allows one learner: remove --max-learners until the migration is finalized",
+      `etcd 3.${minor} allows one learner: remove --max-learners until the migration is finalized`,
     );
   }
 }
@@ -73,7 +82,7 @@ export function checkRestartFlags(
   flags: MemberSettings["flags"],
   version: string | undefined,
 ): void {
-  checkFlags(flags, /^3\.[0-4]\./.test(version ?? "") ? undefined : version);
+  checkFlags(flags, /^3\.[0-3]\./.test(version ?? "") ? undefined : version);
 }
 
 /** Rejects with StartError if the member has stopped because its data differed from etcd's. */

@@ -16,6 +16,7 @@ import type { StartupContext } from "./context.ts";
 import type { DirectoryState } from "./observe-directory.ts";
 import { observePeers } from "./observe-peers.ts";
 import type { PeerAddress, PeerState } from "./peer-state.ts";
+import { waitForEtcdToStop } from "./wait-for-etcd.ts";
 
 /** The place from which the flags tell a member without data to get it. */
 export type Source =
@@ -43,7 +44,10 @@ export async function observe(
   if (directory.kind === "empty") return { directory, ...(await observeSource(context)) };
   if (directory.kind === "etcd" && directory.member !== undefined) {
     const { identity, members } = directory.member;
-    return { directory, members, peers: await observeOthers(context, members, identity.memberId) };
+    const ask = () => observeOthers(context, members, identity.memberId);
+    const isWaiting = context.config.flags["adopt-all-at-once"] && !context.isDryRun;
+    const peers = await (isWaiting ? waitForEtcdToStop(context, directory.member, ask) : ask());
+    return { directory, members, peers };
   }
   if (directory.kind !== "kvorum" || (!context.isDryRun && directory.stored === undefined)) {
     return { directory, peers: [] };

@@ -1,5 +1,5 @@
 /** Step 2 of a start: decides what to do, as a pure function of the settings and the observation. */
-import { areSameUrls, quorumSize } from "@kvorum/proto";
+import { areSameUrls, findEtcdMinorProblem, quorumSize } from "@kvorum/proto";
 import type { Config } from "../../config/config.ts";
 import { assert } from "../../lib/assert.ts";
 import {
@@ -173,6 +173,8 @@ function planShadow(config: Config, target: ShadowTarget, peers: readonly PeerSt
       "the cluster runs Kvorum, not etcd: use --join, with --read-replica for a member that never votes",
     );
   }
+  const problem = findEtcdMinorProblem(target.version);
+  if (problem !== undefined) throw new StartError(problem);
   checkFlags(config.flags, target.version);
   return { kind: "shadow", target };
 }

@@ -24,10 +24,12 @@ function formatMembers(members: readonly Member[]): string {
     .join(", ");
 }
 
+/** `mayLag` means that etcd was stopped on all members, wherever each was in the log. */
 export function verifyPeers(
   plan: StartPlan,
   { peers, members }: Observation,
   isAutoJoin = false,
+  mayLag = false,
 ): Finding[] {
   const identity = getIdentity(plan);
   return peers.flatMap((peer): Finding[] => {
@@ -46,7 +48,7 @@ export function verifyPeers(
         "a start discards its data and joins again, provided that the cluster holds its history";
       return [warning(`${label} does not list this member: if it was removed, ${outcome}`)];
     }
-    if (peer.kind === "responding") return [compare(plan, members, peer.cluster, label)];
+    if (peer.kind === "responding") return [compare(plan, members, peer.cluster, label, mayLag)];
     return [(plan.kind === "force-new-cluster" ? warning : obstacle)(describeFailure(peer))];
   });
 }
@@ -56,6 +58,7 @@ function compare(
   members: readonly Member[] | undefined,
   remote: RemoteMembership,
   label: string,
+  mayLag: boolean,
 ): Finding {
   const identity = getIdentity(plan);
   if (identity !== undefined && remote.clusterId !== identity.clusterId) {
@@ -81,7 +84,7 @@ function compare(
   const [own, theirs] = [formatMembers(members), formatMembers(remote.members)];
   if (own === theirs) return ok(`${label} agrees on the members`);
   const text = `${label} lists the members ${theirs}, but this member has ${own}`;
-  return plan.kind === "convert"
+  return plan.kind === "convert" && !mayLag
     ? obstacle(`${text}: run etcd here until all members list the same, then convert it`)
     : warning(`${text}; one of them has yet to catch up`);
 }

@@ -1,4 +1,11 @@
 /** Step 3 of a start: checks all that the member needs in order to serve. */
+import {
+  findEtcdConversionProblem,
+  findEtcdMinorProblem,
+  findEtcdVersionProblem,
+  getConvertibleMinor,
+} from "@kvorum/proto";
+import type { Config } from "../../config/config.ts";
 import { bootstrapOptions } from "../../daemon/member-settings.ts";
 import { toError } from "../../lib/error-code.ts";
 import { parseUrl } from "../../lib/member-url.ts";
@@ -79,7 +86,8 @@ function* listChecks(
   const peerUrls = self?.peerURLs.map(parseUrl) ?? config.flags["initial-advertise-peer-urls"];
   const hasPeers = members?.length !== 1;
   yield ["certificates", () => verifyCertificates(context, { peerUrls, hasPeers })];
-  yield ["peers", () => verifyPeers(plan, observation, config.flags["auto-join"])];
+  const mayLag = config.flags["adopt-all-at-once"] && directory.user === undefined;
+  yield ["peers", () => verifyPeers(plan, observation, config.flags["auto-join"], mayLag)];
   yield ["cluster", () => verifyPlan(context, observation, plan)];
   if (directory.kind === "kvorum" && directory.stored?.isUnusedRestore === true) {
     yield ["restore", () => verifyRestore(context, observation, directory.identity)];
@@ -147,6 +155,21 @@ async function verifyRestart(
   return [obstacle(`the running member cannot be queried with these settings: ${remedy}`)];
 }
 
+/** A member that joins learns only from the log what the cluster uses, and `VersionGate` judges its peers then. */
+function findPeerProblem({ flags }: Config, plan: StartPlan, version: string): string | undefined {
+  if (plan.kind !== "convert") {
+    const role = plan.kind === "shadow" ? "shadow" : "voter";
+    return findEtcdVersionProblem(version, role, { hasAuth: false, hasAlarm: false });
+  }
+  // Only a dry run finds etcd running here.
+  if (flags["adopt-all-at-once"]) return findEtcdConversionProblem(version);
+  const { usage, version: clusterVersion } = plan.member.header;
+  const problem = findEtcdVersionProblem(version, "voter", usage);
+  return (
+    problem ?? (getConvertibleMinor(clusterVersion) === 4 ? findEtcdMinorProblem("3.4") : undefined)
+  );
+}
+
 async function verifyPlan(
   { config, dialer, env, isDryRun, timeoutMs }: StartupContext,
   { peers }: Observation,
@@ -160,7 +183,7 @@ async function verifyPlan(
         peer.cluster.speaksEtcd &&
         (clusterId ?? peer.cluster.clusterId) === peer.cluster.clusterId,
     );
-    await checkPeers(dialer, etcd, plan.kind === "shadow" ? "shadow" : "voter", timeoutMs);
+    await checkPeers(dialer, etcd, (version) => findPeerProblem(config, plan, version), timeoutMs);
   }
   if (isDryRun && plan.kind === "discover" && config.discovery?.kind === "service") {
     const { checkService } = await import("../discovery/discover-initial-members.ts");

@@ -11,6 +11,7 @@ import {
 import { computeMemberId, isPlainLearner, type Member, toVoter } from "../../membership/member.ts";
 import type { ConfChangeType } from "../../raft/messages.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";
+import type { ProposedChange } from "../hooks.ts";
 import type { Proposals } from "../log/proposals.ts";
 import type { RaftDriver } from "../log/raft-driver.ts";
 import type { RequestIds } from "../log/request-ids.ts";
@@ -33,7 +34,7 @@ export interface MembershipServiceOptions {
   readonly releases: Pick<ReleaseTracker, "list">;
   readonly learnersMax: number;
   /** See `MemberHooks.checkForEtcd`. */
-  readonly checkForEtcd: (peerURLs: readonly string[]) => void;
+  readonly checkForEtcd: (change: ProposedChange) => void;
 }
 
 export class MembershipService implements ClusterInterface {
@@ -124,7 +125,7 @@ export class MembershipService implements ClusterInterface {
   /** Only the leader knows a learner's progress, so other members forward the request to it. */
   async memberPromote(id: bigint): Promise<MemberMessage[]> {
     const { driver, cluster, transport, reads } = this.#options;
-    this.#options.checkForEtcd([]);
+    this.#options.checkForEtcd({ peerURLs: [] });
     if (driver.isLeader) return this.promoteAsLeader(id);
     const leader = transport.peer(driver.leader);
     if (leader === undefined) throw EtcdError.from(EtcdErrors.noLeader);
@@ -168,7 +169,11 @@ export class MembershipService implements ClusterInterface {
     isPromote: boolean,
   ): Promise<MemberMessage[]> {
     const { ids, cluster, driver, proposals, learnersMax } = this.#options;
-    this.#options.checkForEtcd(isPromote || type === "ConfChangeRemoveNode" ? [] : member.peerURLs);
+    this.#options.checkForEtcd({
+      peerURLs: isPromote || type === "ConfChangeRemoveNode" ? [] : member.peerURLs,
+      isLearnerUpdate:
+        type === "ConfChangeUpdateNode" && cluster().member(member.id)?.isLearner === true,
+    });
     const change: MemberChange = { requestId: ids.next(), isPromote, member };
     cluster().validate(toChangeKind(type), change, learnersMax);
     const applied = proposals.register(change.requestId);

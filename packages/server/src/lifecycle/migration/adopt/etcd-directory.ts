@@ -1,5 +1,5 @@
 /** Reads the state of an etcd member: its database, and the log that continues it. Changes nothing. */
-import { DecodeError, getEtcdMinor } from "@kvorum/proto";
+import { DecodeError, getConvertibleMinor, getEtcdMinor } from "@kvorum/proto";
 import { readFile, tryStat } from "../../../env/file-io.ts";
 import type { FileSystem } from "../../../env/file-system.ts";
 import { FileSource } from "../../../env/random-access-source.ts";
@@ -233,7 +233,7 @@ async function readOnce(
   }
   // etcd 3.6 has no v2 keys, although an old part of its log may.
   if (start !== undefined && (getEtcdMinor(header.version) ?? 5) === 5) rejectV2Keys(start, log);
-  const mark = { timeMs: 0, etcdMinor: getEtcdMinor(header.version) ?? 7 };
+  const mark = { timeMs: 0, etcdMinor: getConvertibleMinor(header.version) ?? 7 };
   return {
     identity,
     hardState,

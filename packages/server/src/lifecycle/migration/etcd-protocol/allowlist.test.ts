@@ -48,7 +48,7 @@ test("no entry that Kvorum has added leaves for etcd", () => {
 });
 
 test("nothing is sent to an unknown version, and no message that etcd keeps to itself", () => {
-  for (const minor of [0, 4, 8]) assert.ok(findViolation(createMessage("MsgHeartbeat"), minor));
+  for (const minor of [0, 3, 8]) assert.ok(findViolation(createMessage("MsgHeartbeat"), minor));
   for (const type of ["MsgSnap", "MsgHup", "MsgTransferLeader"] as const) {
     assert.ok(findViolation(createMessage(type), 7));
   }

@@ -81,6 +81,7 @@ interface Allowlist {
 const V2_MEMBERSHIP = ["clusterMemberAttrSet", "clusterVersionSet"] as const;
 
 const ALLOWLISTS: ReadonlyMap<number, Allowlist> = new Map([
+  [4, { kinds: KINDS, v2Kinds: [...V2_MEMBERSHIP, "noop"] }],
   [5, { kinds: KINDS, v2Kinds: [...V2_MEMBERSHIP, "noop"] }],
   [6, { kinds: KINDS, v2Kinds: V2_MEMBERSHIP }],
   [7, { kinds: KINDS, v2Kinds: [] }],
@@ -120,6 +121,10 @@ export function checkProposal(request: RaftRequest, state: StateMachine): void {
     state.cluster.checkFinalized("this request");
   }
   if (kind === "authUserAdd" || kind === "authRoleAdd") checkNameLength(message.name);
+  // etcd 3.4 ignores the hash, so after a revert it would store an empty password.
+  const hasPassword =
+    kind === "authUserChangePassword" || (kind === "authUserAdd" && !message.options?.noPassword);
+  if (hasPassword && etcdMinor === 4) state.cluster.checkFinalized("hashed passwords before 3.5");
   if (kind === "txn") {
     checkNoDeletedReuse(message);
     const error = findIgnoredRangeError(state, message, caller, etcdMinor);

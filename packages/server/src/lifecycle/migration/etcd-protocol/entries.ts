@@ -6,10 +6,12 @@ import { BinaryReader, ClusterMemberAttrSetRequest } from "@kvorum/proto";
 import { ANONYMOUS } from "../../../auth/caller.ts";
 import { decodeMemberChange, encodeMemberChange } from "../../../membership/member-change.ts";
 import { decodeMember, encodeMember } from "../../../membership/member-codec.ts";
+import { formatId } from "../../../membership/member.ts";
 import { decodeConfChangeV1, encodeConfChange } from "../../../raft/codec.ts";
 import type { Entry } from "../../../raft/messages.ts";
 import { type EtcdMark, withEtcdMark, withoutEtcdMark } from "../../../state/etcd-mark.ts";
 import {
+  decodeRaftRequest,
   encodeRaftRequest,
   peekRequestKind,
   type RaftRequest,
@@ -133,9 +135,28 @@ export function entryFromEtcd(entry: Entry, mark: EtcdMark): Entry {
   return data.length === 0 ? entry : { ...entry, data: requestFromEtcd(data, mark) };
 }
 
+/** etcd 3.4 knows a member's attributes and the cluster version only as v2 requests. */
+function toV2(data: Uint8Array): Uint8Array | undefined {
+  if (data.length === 0) return undefined;
+  const { id, request } = decodeRaftRequest(data);
+  const put = (path: string, value: string): Uint8Array =>
+    encodeFields([
+      [1, id],
+      [2, Buffer.from("PUT")],
+      [3, Buffer.from(path)],
+      [4, Buffer.from(value)],
+    ]);
+  if (request?.kind === "clusterVersionSet") return put(V2_VERSION, request.message.ver);
+  if (request?.kind !== "clusterMemberAttrSet") return undefined;
+  const { memberID, memberAttributes } = request.message;
+  const { name, clientUrls: clientURLs } = memberAttributes!;
+  return put(`/0/members/${formatId(memberID)}/attributes`, JSON.stringify({ name, clientURLs }));
+}
+
 /** The entry must have passed the allowlist. */
-export function entryToEtcd(entry: Entry): Entry {
+export function entryToEtcd(entry: Entry, etcdMinor?: number): Entry {
   const { type, data } = entry;
   if (type === "EntryConfChange") return { ...entry, data: memberChangeToEtcd(data) };
-  return { ...entry, data: findOriginal(data) ?? withoutEtcdMark(data) };
+  const original = findOriginal(data) ?? (etcdMinor === 4 ? toV2(data) : undefined);
+  return { ...entry, data: original ?? withoutEtcdMark(data) };
 }
