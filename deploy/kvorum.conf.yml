@@ -204,6 +204,14 @@ auto-compaction-retention: "1h"
 # and an empty one may join a cluster but never bootstraps one.
 #adopt-etcd-data: false
 
+# With --adopt-etcd-data, convert only once no peer runs etcd. Use it on all members together if Kvorum cannot
+# share a cluster with their release of etcd.
+#adopt-all-at-once: false
+
+# Convert the data directory of a stopped member back to etcd's format, and exit. The migration must not be
+# finalized.
+#revert-to-etcd: false
+
 # Follow the etcd cluster at these client URLs as a learner that proposes nothing and verifies its data.
 #shadow: ""
 

@@ -28,10 +28,10 @@ export const EXIT_CODE_DESCRIPTIONS: Readonly<Record<ExitCode, string>> = {
     "An unsupported flag value or output format, or a feature that the server or terminal does not support.",
   [ExitCode.interrupted]:
     "The operation was interrupted: the server canceled a watch, a snapshot transfer failed, a signal stopped a " +
-    "bulk change or a live restore, or a confirmation prompt was declined. As in etcdctl, `snapshot save` also uses this code if it " +
+    "bulk change, a live restore or a roll, or a confirmation prompt was declined. As in etcdctl, `snapshot save` also uses this code if it " +
     "is given several endpoints.",
   [ExitCode.io]: "A local file could not be read or written, or writing to stdout failed.",
   [ExitCode.attention]:
-    "`status`, `doctor`, `backup status`, `cert status` or `cluster rescue` found something that needs attention, or the output of `top`, `client list` or `limit list` lacks a member. etcdctl does not have this code.",
+    "`status`, `doctor`, `backup status`, `cert status` or `cluster rescue` found something that needs attention, `member ok-to-stop` found an obstacle, or the output of `top`, `client list` or `limit list` lacks a member. etcdctl does not have this code.",
   [ExitCode.badArgs]: "Missing, extra or invalid arguments, or conflicting flags.",
 };

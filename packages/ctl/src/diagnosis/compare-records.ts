@@ -164,5 +164,6 @@ export async function compareRecords(session: Session, state: ClusterState): Pro
     ).flat();
     if (findings.length <= migrating.length / 2) break;
   }
+  for (const client of clients.values()) client.close();
   return [...migrating.flatMap(findLostRecords), ...findings];
 }

@@ -24,6 +24,8 @@ export interface StartOptions {
   readonly input?: Uint8Array | undefined;
   /** Starts a new process group, which can be signaled as a whole. */
   readonly detached?: boolean;
+  /** Redirects the child's stdout to stderr. */
+  readonly printsToStderr?: boolean;
 }
 
 /** Resolves to undefined when the program exits with status 0. */
@@ -36,10 +38,11 @@ export function runProgram(
 
 export function startProgram(
   [program = "", ...args]: readonly string[],
-  { env, input, detached = false }: StartOptions,
+  { env, input, detached = false, printsToStderr = false }: StartOptions,
 ): ChildProcess {
   const stdin = input === undefined ? "ignore" : "pipe";
-  const child = spawn(program, args, { env, stdio: [stdin, "inherit", "inherit"], detached });
+  const stdout = printsToStderr ? process.stderr : "inherit";
+  const child = spawn(program, args, { env, stdio: [stdin, stdout, "inherit"], detached });
   child.stdin?.on("error", () => undefined); // The child may exit without reading its input.
   child.stdin?.end(input);
   return child;

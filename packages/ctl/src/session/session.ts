@@ -38,7 +38,14 @@ import { guardExplicitEndpoints, guardSession, recordClusterId } from "./write-g
 const WATCH_VARIABLES = ["ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END"];
 
 /** These commands diagnose a cluster that may be unable to issue a token, which takes a quorum. */
-const DIAGNOSTIC_COMMANDS = ["status", "doctor", "ui", "cluster rescue"];
+const DIAGNOSTIC_COMMANDS = [
+  "status",
+  "doctor",
+  "ui",
+  "cluster rescue",
+  "cluster exec",
+  "member ok-to-stop",
+];
 
 /** These commands need a quorum only for a password login. */
 const MEMBER_LOCAL_COMMANDS = [

@@ -3,6 +3,7 @@ import { CONSISTENCY_FLAG } from "../shared/flags.ts";
 import { move } from "./move-spec.ts";
 import { invitation, invite } from "./join/specs.ts";
 import { prune } from "./prune-spec.ts";
+import { okToStop } from "./roll/specs.ts";
 
 const group = "Cluster maintenance commands";
 export const moveLeader: CommandSpec = {
@@ -184,6 +185,7 @@ whether the member is a learner. A read replica counts as a learner; -o json and
       load: async () => (await import("./member.ts")).memberPromote,
     },
     move,
+    okToStop,
     prune,
     replace,
     wait,

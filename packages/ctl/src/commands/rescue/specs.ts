@@ -1,4 +1,5 @@
 import type { CommandSpec } from "../../grammar/command-spec.ts";
+import { exec, roll } from "../cluster/roll/specs.ts";
 
 const rescue: CommandSpec = {
   name: "rescue",
@@ -59,9 +60,10 @@ rehearse on a copy without affecting them, delete member/RESCUES in the rescued 
 export const cluster: CommandSpec = {
   name: "cluster",
   use: "cluster <subcommand>",
-  short: "Recover a cluster that has lost its quorum",
-  example: "  kvorumctl cluster rescue --dry-run /var/lib/kvorum/m1 /mnt/old-disk/m2",
+  short: "Restart all members, or recover a lost quorum",
+  example: `  kvorumctl cluster roll -- ssh {host} sudo systemctl restart kvorum
+  kvorumctl cluster rescue --dry-run /var/lib/kvorum/m1 /mnt/old-disk/m2`,
   group: "Cluster maintenance commands",
   extension: true,
-  commands: [rescue],
+  commands: [exec, rescue, roll],
 };

@@ -1,0 +1,89 @@
+/** `member ok-to-stop`: tells whether the cluster keeps its quorum without the given members. */
+import { MILLISECOND, parseUint64 } from "@kvorum/proto/go";
+import type { Command } from "../../command.ts";
+import { CtlError, SilentExit } from "../../ctl-error.ts";
+import { QUICK_CHECKS } from "../../diagnosis/diagnose.ts";
+import type { ClusterState, MemberState } from "../../diagnosis/observations.ts";
+import { judgeStop, type StopVerdict } from "../../diagnosis/stop-safety.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { hexId } from "../../printers/table-data.ts";
+import type { Listing } from "../../report.ts";
+import { skipChecks } from "../maintenance/skip-checks.ts";
+import { badArguments } from "../shared/arguments.ts";
+import { checkOutputFormat } from "../shared/result.ts";
+import {
+  ClusterObserver,
+  formatObstacles,
+  pausePolling,
+  type Sample,
+} from "./roll/cluster-observer.ts";
+
+/** Looks up a member by ID, falling back to the name. */
+function findMember({ members }: ClusterState, argument: string): MemberState {
+  const id = parseUint64(argument, 16).value;
+  const byId = members.filter((member) => member.id === id);
+  const matches = byId.length > 0 ? byId : members.filter(({ name }) => name === argument);
+  if (matches.length === 1) return matches[0]!;
+  if (matches.length > 1) {
+    const ids = matches.map((member) => hexId(member.id)).join(" or ");
+    throw badArguments(
+      `${matches.length} members are named ${argument}: specify one by ID, ${ids}`,
+    );
+  }
+  const names = members.map(({ name }) => name).join(", ");
+  throw new CtlError(ExitCode.error, `no member is named ${argument}; the members are ${names}`);
+}
+
+function toReport(names: readonly string[], verdict: StopVerdict): Listing {
+  const { obstacles, quorum } = verdict;
+  const remaining = verdict.remaining.map(({ name }) => name);
+  const isOk = obstacles.length === 0;
+  const subject = names.join(", ");
+  return {
+    kind: "listing",
+    lines: () =>
+      isOk
+        ? [`${subject} can be stopped: the quorum of ${quorum} is met by ${remaining.join(", ")}.`]
+        : [
+            `Do not stop ${subject} now.`,
+            ...obstacles.map(({ where, problem }) => `${where}: ${problem}`),
+          ],
+    table: () => ({
+      header: ["members", "ok to stop", "obstacles"],
+      rows: [[subject, String(isOk), formatObstacles(obstacles)]],
+    }),
+    json: () => ({ okToStop: isOk, members: names, quorum, remainingVoters: remaining, obstacles }),
+  };
+}
+
+export const memberOkToStop: Command = async (context) => {
+  const { args, flags, io } = context;
+  if (args.length === 0 || args.includes("")) {
+    throw badArguments("member ok-to-stop takes the names or IDs of the members to stop");
+  }
+  const timeoutMs = flags.number("timeout") / MILLISECOND;
+  if (timeoutMs < 0) throw badArguments("--timeout must not be negative");
+  if (flags.changed("timeout") && !flags.bool("wait")) throw badArguments("--timeout needs --wait");
+  const checks = skipChecks(context, QUICK_CHECKS);
+  await checkOutputFormat(context);
+  const observer = new ClusterObserver(await context.session(), checks);
+  const judge = ({ state, diagnosis }: Sample): StopVerdict => {
+    const listed = state.memberListError === undefined ? args : [];
+    const stopping = new Set(listed.map((argument) => findMember(state, argument)));
+    return judgeStop(state, diagnosis, [...stopping]);
+  };
+  const deadlineMs = performance.now() + (timeoutMs || Infinity);
+  for (let printed = ""; ; await pausePolling()) {
+    const verdict = judge(await observer.sampleFor((next) => judge(next).obstacles.length === 0));
+    const [obstacle] = verdict.obstacles;
+    if (obstacle === undefined) return toReport(args, verdict);
+    if (!flags.bool("wait") || performance.now() >= deadlineMs) {
+      await context.print(toReport(args, verdict));
+      throw new SilentExit(ExitCode.attention);
+    }
+    // Counts change with every sample, and are no news.
+    const topic = obstacle.where + obstacle.problem.replaceAll(/[\d,.]+/g, "");
+    if (topic !== printed) io.err(`Waiting: ${formatObstacles([obstacle])}\n`);
+    printed = topic;
+  }
+};

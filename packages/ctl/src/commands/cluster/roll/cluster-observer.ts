@@ -1,0 +1,103 @@
+/** Observes a cluster repeatedly while its members restart. */
+import { setTimeout as pause } from "node:timers/promises";
+import { parseEndpoint } from "@kvorum/client";
+import { CtlError } from "../../../ctl-error.ts";
+import { type Collector, openCollector } from "../../../diagnosis/collect.ts";
+import { diagnose, type Diagnosis } from "../../../diagnosis/diagnose.ts";
+import type { Check } from "../../../diagnosis/finding.ts";
+import {
+  type ClusterState,
+  isMigrating,
+  type MemberState,
+  responsiveMembers,
+} from "../../../diagnosis/observations.ts";
+import { describeUnlisted, type Obstacle } from "../../../diagnosis/stop-safety.ts";
+import { ExitCode } from "../../../exit-codes.ts";
+import type { Session } from "../../../session/session.ts";
+
+export interface Sample {
+  readonly state: ClusterState;
+  readonly diagnosis: Diagnosis;
+}
+
+const POLL_MS = 500;
+
+export const pausePolling = (signal?: AbortSignal): Promise<void> =>
+  pause(POLL_MS, undefined, { signal });
+
+export const formatObstacles = (obstacles: readonly Obstacle[]): string =>
+  obstacles.map(({ where, problem }) => `${where}: ${problem}`).join("; ");
+
+export function requireMemberList(state: ClusterState): void {
+  if (state.memberListError === undefined) return;
+  throw new CtlError(ExitCode.error, describeUnlisted(state));
+}
+
+function isAdvertised({ endpoint, clientUrls }: MemberState): boolean {
+  const toAddress = (url: string): string => parseEndpoint(url, false).target;
+  return clientUrls.some((url) => toAddress(url) === toAddress(endpoint));
+}
+
+export class ClusterObserver {
+  #session: Session;
+  #collector: Promise<Collector>;
+  readonly #checks: readonly Check[];
+
+  constructor(session: Session, checks: readonly Check[]) {
+    this.#session = session;
+    this.#collector = openCollector(session);
+    this.#checks = checks;
+  }
+
+  /** The endpoints that `discover` has chosen. */
+  get endpoints(): readonly string[] {
+    return this.#session.endpoints;
+  }
+
+  /**
+   * Switches to the members' own addresses, because the given endpoint may be the member that restarts, or a load
+   * balancer.
+   */
+  async discover(): Promise<ClusterState> {
+    const session = this.#session;
+    const state = await (await this.#collector).collect();
+    requireMemberList(state);
+    const foreign = state.unknownEndpoints.find(({ responds }) => responds);
+    if (foreign !== undefined) {
+      const text = `${foreign.endpoint} ${foreign.problem}; correct --endpoints`;
+      throw new CtlError(ExitCode.error, text);
+    }
+    const found = responsiveMembers(state).map(([member]) => member);
+    const use = (endpoints: readonly string[]): Promise<Collector> => {
+      this.#session = {
+        ...session,
+        endpoints,
+        createExtraClient: (overrides) => session.createExtraClient({ endpoints, ...overrides }),
+      };
+      return (this.#collector = openCollector(this.#session));
+    };
+    const voters = found.filter(({ isLearner }) => !isLearner);
+    const own = voters.filter(isAdvertised).map(({ endpoint }) => endpoint);
+    if (own.length > 0 && own.length < voters.length) {
+      const direct = await (await use(own)).collect();
+      if (responsiveMembers(direct).length === state.members.length) {
+        await use(direct.members.flatMap(({ isLearner, endpoint }) => (isLearner ? [] : endpoint)));
+        return direct;
+      }
+    }
+    await use([...new Set([...voters.map(({ endpoint }) => endpoint), ...session.endpoints])]);
+    return state;
+  }
+
+  async sample(withRecords = false): Promise<Sample> {
+    const collector = await this.#collector;
+    const state = await (withRecords ? collector.collectWithRecords() : collector.collect());
+    return { state, diagnosis: diagnose(state, this.#checks) };
+  }
+
+  /** During a migration, a sample that passes is taken again with the records, whose reads etcd logs. */
+  async sampleFor(passes: (sample: Sample) => boolean): Promise<Sample> {
+    const sample = await this.sample();
+    return isMigrating(sample.state) && passes(sample) ? this.sample(true) : sample;
+  }
+}

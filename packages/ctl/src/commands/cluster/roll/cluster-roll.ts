@@ -1,0 +1,204 @@
+/** `cluster roll`: restarts the members with the operator's command, one at a time or all at once. */
+import { MILLISECOND } from "@kvorum/proto/go";
+import type { Command, CommandContext } from "../../../command.ts";
+import { CtlError } from "../../../ctl-error.ts";
+import { QUICK_CHECKS } from "../../../diagnosis/diagnose.ts";
+import { type ClusterState, responsiveMembers } from "../../../diagnosis/observations.ts";
+import {
+  countTolerated,
+  describeUnlisted,
+  findMemberProblem,
+  formatTolerance,
+} from "../../../diagnosis/stop-safety.ts";
+import { ExitCode } from "../../../exit-codes.ts";
+import { isInteractive, promptYesNo } from "../../../io/confirm.ts";
+import { trapSignals } from "../../../io/signals.ts";
+import type { Listing } from "../../../report.ts";
+import { skipChecks } from "../../maintenance/skip-checks.ts";
+import { badArguments } from "../../shared/arguments.ts";
+import { checkOutputFormat } from "../../shared/result.ts";
+import { listNames, type Outcome, reportOutcomes, reportPlan } from "./cluster-exec.ts";
+import { ClusterObserver, formatObstacles, type Sample } from "./cluster-observer.ts";
+import {
+  expandForMembers,
+  formatArgv,
+  type MemberCommand,
+  readTemplate,
+  STOP_SIGNALS,
+} from "./member-command.ts";
+import { RollJournal } from "./roll-journal.ts";
+import { RollLock } from "./roll-lock.ts";
+import {
+  findMissingEvidence,
+  findRemainingWork,
+  hasSpareVoter,
+  listObstacles,
+  orderMembers,
+} from "./roll-plan.ts";
+import { Roller } from "./roller.ts";
+
+function checkMembers(
+  template: readonly string[],
+  commands: readonly MemberCommand[],
+  state: ClusterState,
+): void {
+  for (const member of state.members.filter(({ hasStarted }) => hasStarted)) {
+    const problem = findMissingEvidence(member, state);
+    if (problem === undefined) continue;
+    throw new CtlError(ExitCode.error, `${member.name}: ${problem}; nothing was run`);
+  }
+  // A command that cannot tell two members apart may stop both.
+  const text = template.join(" ");
+  if (!/\{(?:host|name)\}/.test(text) || text.includes("KVORUM_MEMBER_")) return;
+  for (const command of commands) {
+    const twin = commands.find((other) => formatArgv(other) === formatArgv(command))!;
+    if (twin === command) continue;
+    throw badArguments(
+      `the command is the same for ${twin.name} and ${command.name}: tell them apart with {name} or {id}`,
+    );
+  }
+}
+
+function describeDowntime(state: ClusterState, isAllAtOnce: boolean): string | undefined {
+  if (isAllAtOnce) return "the cluster is unavailable while all members restart";
+  if (hasSpareVoter(state)) return undefined;
+  return "with fewer than three voters, the cluster is unavailable while one restarts";
+}
+
+async function requireConsent({ flags, io }: CommandContext, downtime: string): Promise<void> {
+  if (flags.bool("allow-downtime")) return;
+  if (!isInteractive(io)) throw badArguments(`${downtime}; to accept that, pass --allow-downtime`);
+  if (await promptYesNo(io, `Warning: ${downtime}. Continue?`)) return;
+  throw new CtlError(ExitCode.interrupted, "nothing was run");
+}
+
+/** Throws after printing the plan if its first step would have to wait. */
+async function showPlan(
+  { flags, print }: CommandContext,
+  sample: Sample,
+  commands: readonly MemberCommand[],
+  journal: RollJournal,
+): Promise<undefined> {
+  const isAllAtOnce = flags.bool("all-at-once");
+  const downtime = describeDowntime(sample.state, isAllAtOnce);
+  const pending = orderMembers(sample.state.members, sample).filter(
+    (member) => member.hasStarted && findRemainingWork(member, journal.get(member.id)) === "run",
+  );
+  const plan = pending.flatMap(({ id }) => commands.filter((command) => command.id === id));
+  const notes = [
+    ...(plan.length < commands.length ? ["An interrupted roll has restarted the others."] : []),
+    ...(downtime === undefined ? [] : [`Note: ${downtime}.`]),
+  ];
+  await print(reportPlan(plan, ...notes));
+  const batch = isAllAtOnce ? pending : pending.slice(0, 1);
+  const obstacles = listObstacles(sample, batch, downtime !== undefined);
+  if (obstacles.length === 0) return undefined;
+  throw new CtlError(ExitCode.error, `the roll could not begin now: ${formatObstacles(obstacles)}`);
+}
+
+function describeCluster({ state, diagnosis }: Sample): string[] {
+  if (state.memberListError !== undefined) return [`cluster: ${describeUnlisted(state)}`];
+  const problems = state.members.flatMap((member) => {
+    const problem = findMemberProblem(member, state, diagnosis);
+    return problem === undefined ? [] : `${member.name}: ${problem}`;
+  });
+  return [...problems, formatTolerance(countTolerated(state, diagnosis))];
+}
+
+function reportFailure(outcomes: readonly Outcome[], sample: Sample | undefined): Listing {
+  const groups = [
+    ["Done", listNames(outcomes, "done")],
+    ["Failed", listNames(outcomes, "failed")],
+    ["Not done", listNames(outcomes, "pending")],
+  ];
+  return reportOutcomes(outcomes, [
+    groups.flatMap(([label, names]) => (names === "" ? [] : `${label}: ${names}.`)).join(" "),
+    ...(sample === undefined ? [] : describeCluster(sample)),
+    "To resume, run the same command again within an hour.",
+  ]);
+}
+
+interface Preparation {
+  readonly observer: ClusterObserver;
+  readonly commands: readonly MemberCommand[];
+  readonly journal: RollJournal;
+  readonly allowsDowntime: boolean;
+}
+
+function readTimes({ flags }: CommandContext) {
+  const timeoutMs = flags.number("timeout") / MILLISECOND || Infinity;
+  const settleMs = flags.number("settle") / MILLISECOND;
+  if (settleMs < 0 || timeoutMs <= settleMs) {
+    throw badArguments("--timeout must be longer than --settle, and neither may be negative");
+  }
+  return { timeoutMs, settleMs, isTimeoutExplicit: flags.changed("timeout") };
+}
+
+async function rollUnderLock(context: CommandContext, prepared: Preparation): Promise<Listing> {
+  const { flags, io } = context;
+  const { observer, journal } = prepared;
+  const { createExtraClient, call, printer } = await context.session();
+  const client = createExtraClient({ endpoints: observer.endpoints, onWait: undefined });
+  const lock = new RollLock(client.lease, call);
+  const trap = trapSignals(STOP_SIGNALS);
+  const { signal } = trap;
+  io.ignoreClosedPipes?.();
+  const roller = new Roller({
+    ...prepared,
+    ...readTimes(context),
+    io,
+    signal,
+    isStructured: printer.format !== "simple",
+    lock,
+    client,
+    call,
+    isAllAtOnce: flags.bool("all-at-once"),
+  });
+  let hasBegun = false;
+  try {
+    await lock.acquire(signal, (seconds) =>
+      io.err(`Another roll holds the lock. If it was killed, the lock expires in ${seconds}s.\n`),
+    );
+    hasBegun = true;
+    if (!flags.bool("start-over")) await journal.load(Date.now());
+    await roller.run();
+    await journal.remove();
+  } catch (error) {
+    if (hasBegun) {
+      await journal.save();
+      const sample = await observer.sample().catch(() => undefined);
+      await context.print(reportFailure(roller.outcomes, sample));
+    }
+    if (!signal.aborted) throw error;
+    throw new CtlError(ExitCode.interrupted, `interrupted by ${String(signal.reason)}`);
+  } finally {
+    trap.release();
+    if (!(await lock.release())) io.err("Warning: the roll's lock was lost before its end\n");
+  }
+  const { outcomes } = roller;
+  return reportOutcomes(outcomes, [`Restarted and healthy: ${listNames(outcomes, "done")}.`]);
+}
+
+export const clusterRoll: Command = async (context) => {
+  const { flags, io } = context;
+  const template = readTemplate(context);
+  readTimes(context);
+  const checks = skipChecks(context, QUICK_CHECKS);
+  await checkOutputFormat(context);
+  const session = await context.session();
+  if (!flags.bool("dry-run")) await session.checkWritable();
+  const observer = new ClusterObserver(session, checks);
+  const state = await observer.discover();
+  const commands = expandForMembers(template, state, io);
+  checkMembers(template, commands, state);
+  const clusterIds = responsiveMembers(state).map(([, { header }]) => header?.clusterId ?? 0n);
+  const journal = new RollJournal(io, clusterIds.find((id) => id !== 0n) ?? 0n, template);
+  if (flags.bool("dry-run")) {
+    if (!flags.bool("start-over")) await journal.load(Date.now());
+    return showPlan(context, await observer.sample(true), commands, journal);
+  }
+  const downtime = describeDowntime(state, flags.bool("all-at-once"));
+  const allowsDowntime = downtime !== undefined;
+  if (allowsDowntime) await requireConsent(context, downtime);
+  return rollUnderLock(context, { observer, commands, journal, allowsDowntime });
+};

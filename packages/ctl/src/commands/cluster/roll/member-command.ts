@@ -1,0 +1,117 @@
+/** The operator's command, with the values of one member filled in. */
+import { canonicalHost } from "@kvorum/proto";
+import type { CommandContext } from "../../../command.ts";
+import { CtlError } from "../../../ctl-error.ts";
+import type { ClusterState, MemberState } from "../../../diagnosis/observations.ts";
+import { ExitCode } from "../../../exit-codes.ts";
+import type { Io } from "../../../io/io.ts";
+import { type ProgramFailure, startProgram, waitForExit } from "../../../io/run-program.ts";
+import { runUntilAborted } from "../../../io/run-until-aborted.ts";
+import { shellQuote } from "../../../io/shell-quote.ts";
+import { hexId } from "../../../printers/table-data.ts";
+import { badArguments } from "../../shared/arguments.ts";
+
+export interface MemberCommand {
+  readonly id: bigint;
+  readonly name: string;
+  readonly argv: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
+}
+
+export const STOP_SIGNALS: readonly NodeJS.Signals[] = ["SIGINT", "SIGTERM", "SIGHUP"];
+
+const PLACEHOLDER = /\{(name|host|id)\}/g;
+/** ssh passes its arguments to a remote shell, and reads a leading dash as an option. */
+const SAFE_VALUE = /^[\w:][\w.:-]*$/;
+const GRACE_MS = 10_000;
+
+export function readTemplate({ args, dashIndex, path }: CommandContext): readonly string[] {
+  if (dashIndex === 0 && (args[0] ?? "") !== "") return args;
+  const name = `cluster ${path.at(-1)!.name}`;
+  throw badArguments(`${name} takes a command after --, as in: ${name} -- ssh {host} COMMAND`);
+}
+
+/** Peer URLs are unique to a member, whereas client URLs may name a load balancer or localhost. */
+function getHost({ peerUrls: [url = ""] }: MemberState): string {
+  return URL.canParse(url) ? canonicalHost(new URL(url).hostname) : url;
+}
+
+/** Throws if a value is unsafe, even one that only the variables carry. */
+export function expandCommand(template: readonly string[], member: MemberState): MemberCommand {
+  const values = { name: member.name, host: getHost(member), id: hexId(member.id) };
+  for (const [key, value] of Object.entries(values)) {
+    if (SAFE_VALUE.test(value)) continue;
+    throw new CtlError(
+      ExitCode.error,
+      `the ${key} of member ${values.id} is ${JSON.stringify(value)}, which ssh could read as an option or as shell ` +
+        `syntax; change its ${key === "name" ? "--name" : "peer URL"}; nothing was run`,
+    );
+  }
+  return {
+    id: member.id,
+    name: member.name,
+    argv: template.map((word) =>
+      word.replaceAll(PLACEHOLDER, (_, key: keyof typeof values) => values[key]),
+    ),
+    env: {
+      KVORUM_MEMBER_NAME: values.name,
+      KVORUM_MEMBER_HOST: values.host,
+      KVORUM_MEMBER_ID: values.id,
+    },
+  };
+}
+
+/** Leaves out the members that have published no name: those that have never started, and shadow members. */
+export function expandForMembers(
+  template: readonly string[],
+  { members }: ClusterState,
+  io: Io,
+): MemberCommand[] {
+  return members.flatMap((member) => {
+    if (member.hasStarted) return expandCommand(template, member);
+    const id = hexId(member.id);
+    if (!member.isLearner) {
+      const text = `the voter ${id} was added and has not started; start or remove it first; nothing was run`;
+      throw new CtlError(ExitCode.error, text);
+    }
+    io.err(`Warning: leaving out the learner ${id}, which has not started or is a shadow member\n`);
+    return [];
+  });
+}
+
+export const formatArgv = ({ argv }: MemberCommand): string => argv.map(shellQuote).join(" ");
+
+export interface RunOptions {
+  readonly io: Io;
+  /** Its reason is the name of the signal that this process has received. */
+  readonly signal: AbortSignal;
+  /** True if stdout is reserved for the report. */
+  readonly isStructured: boolean;
+}
+
+/** The command gets no stdin, so that ssh cannot consume the rest of a script. */
+export async function runMemberCommand(
+  command: MemberCommand,
+  { io, signal, isStructured }: RunOptions,
+): Promise<ProgramFailure | undefined> {
+  const { name, argv } = command;
+  io.err(`${name}: running ${formatArgv(command)}\n`);
+  await io.flush();
+  if (signal.aborted) return { message: "interrupted", exitCode: ExitCode.interrupted };
+  const options = { env: { ...io.env, ...command.env }, printsToStderr: isStructured };
+  if (!io.stdinIsTerminal && !io.stderrIsTTY) {
+    return runUntilAborted({ signal, graceMs: GRACE_MS }, argv, options);
+  }
+  // A process group of its own would cost the command the terminal, on which ssh and sudo prompt.
+  const child = startProgram(argv, options);
+  let timer: NodeJS.Timeout | undefined;
+  const forward = (): void => {
+    child.kill(signal.reason as NodeJS.Signals);
+    timer = setTimeout(() => child.kill("SIGKILL"), GRACE_MS);
+  };
+  signal.addEventListener("abort", forward, { once: true });
+  const failure = await waitForExit(argv, child);
+  signal.removeEventListener("abort", forward);
+  clearTimeout(timer);
+  return failure;
+}

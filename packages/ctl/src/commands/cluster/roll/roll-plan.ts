@@ -1,0 +1,110 @@
+/** The decisions of a roll: what is left to do, in which order, and when a member has recovered. */
+import { listUnsafe } from "../../../diagnosis/diagnose.ts";
+import { isConnected } from "../../../diagnosis/liveness.ts";
+import { type ClusterState, type MemberState, valueOf } from "../../../diagnosis/observations.ts";
+import {
+  findMemberProblem,
+  judgeStop,
+  listLinkProblems,
+  type Obstacle,
+} from "../../../diagnosis/stop-safety.ts";
+import { formatObstacles, type Sample } from "./cluster-observer.ts";
+import { findProcess, hasRestarted } from "./member-process.ts";
+import type { Attempt } from "./roll-journal.ts";
+
+export const isLeader = ({ id, status }: MemberState): boolean => valueOf(status)?.leader === id;
+
+/** Fewer voters have no quorum without one of them. */
+export const hasSpareVoter = ({ members }: ClusterState): boolean =>
+  members.filter(({ isLearner }) => !isLearner).length >= 3;
+
+/** Returns what an earlier run has left to do for the member: nothing, waiting for its recovery, or the command. */
+export function findRemainingWork(
+  member: MemberState,
+  attempt: Attempt | undefined,
+): "none" | "wait" | "run" {
+  if (attempt?.hasSucceeded !== true) return "run";
+  if (attempt.after === undefined) {
+    return hasRestarted(member, attempt.before, attempt.sinceMs) ? "wait" : "run";
+  }
+  // Whoever has restarted the member since may have undone the command.
+  return findProcess(member)?.startMs === attempt.after.startMs ? "none" : "run";
+}
+
+/** A command that has already changed the member's release may find nothing to restart when it is repeated. */
+export function beginAttempt(
+  member: MemberState,
+  earlier: Attempt | undefined,
+  nowMs: number,
+): Attempt {
+  const current = findProcess(member);
+  const hasChanged = current && earlier?.before && current.release !== earlier.before.release;
+  return { before: hasChanged ? earlier.before : current, sinceMs: nowMs };
+}
+
+/** Puts first the members that the quorum already lacks, then those without a vote, and the leader last. */
+export function orderMembers(members: readonly MemberState[], sample: Sample): MemberState[] {
+  const rank = (member: MemberState): number => {
+    if (isLeader(member)) return 3;
+    if (findMemberProblem(member, sample.state, sample.diagnosis) !== undefined) return 0;
+    return member.isLearner ? 1 : 2;
+  };
+  return members.toSorted((a, b) => rank(a) - rank(b));
+}
+
+/** Returns why a restart of the member could not be recognized. One that is down shows it by coming back. */
+export function findMissingEvidence(member: MemberState, state: ClusterState): string | undefined {
+  if (findProcess(member) !== undefined) return undefined;
+  const { status, metrics } = member;
+  const remedy = "add an address that reaches only this member to --endpoints";
+  if ("missing" in status) {
+    if (!isConnected(member, state) && status.advice === undefined) return undefined;
+    return `its restart could not be verified: ${status.missing}; ${status.advice ?? remedy}`;
+  }
+  if (!member.isReady) return undefined;
+  return "missing" in metrics
+    ? `its restart could not be verified: ${metrics.missing} at ${member.endpoint}`
+    : `its restart could not be verified: ${member.endpoint} does not report its process_start_time_seconds; ${remedy}`;
+}
+
+/** With accepted downtime, no quorum remains, so every member must be healthy beforehand instead. */
+export function listObstacles(
+  { state, diagnosis }: Sample,
+  stopping: readonly MemberState[],
+  isDowntime: boolean,
+): readonly Obstacle[] {
+  const describe = (
+    members: readonly MemberState[],
+    find: (member: MemberState) => string | undefined,
+  ) =>
+    members.flatMap((member) => {
+      const problem = find(member);
+      return problem === undefined ? [] : { where: member.name, problem };
+    });
+  const { obstacles } = judgeStop(state, diagnosis, isDowntime ? [] : stopping);
+  if (obstacles.length > 0) return obstacles;
+  const voters = isDowntime ? state.members.filter(({ isLearner }) => !isLearner) : [];
+  return [
+    ...describe(voters, (member) => findMemberProblem(member, state, diagnosis)),
+    ...describe(stopping, (member) => findMissingEvidence(member, state)),
+  ];
+}
+
+/** Returns why a restarted member is not healthy yet. It must have applied the log up to `targetIndex`. */
+export function findRecoveryProblem(
+  member: MemberState,
+  { state, diagnosis }: Sample,
+  { before }: Attempt,
+  targetIndex: number,
+): string | undefined {
+  const problem = findMemberProblem(member, state, diagnosis);
+  if (problem !== undefined) return problem;
+  if ((valueOf(member.status)?.raftAppliedIndex ?? 0) < targetIndex) return "is catching up";
+  const leader = state.members.find(isLeader);
+  if (leader === undefined) return "its leader does not respond";
+  const links = leader === member ? [] : listLinkProblems(member, leader);
+  if (links.length > 0) return formatObstacles(links);
+  const isConverted =
+    member.about?.migration !== undefined && before?.release.startsWith("kvorum") !== true;
+  return isConverted ? listUnsafe(diagnosis)[0] : undefined;
+}
