@@ -110,6 +110,14 @@ async function runDry(
   process.stdout.write(text, () => process.exit(isOk ? ExitCode.success : ExitCode.failure));
 }
 
+async function runRevert(config: Config): Promise<void> {
+  const env = createNodeEnv({ logLevel: "error", logFormat: "console" });
+  const { runReversion } = await import("./lifecycle/migration/revert/run-reversion.ts");
+  await runReversion(config, env, (line) => process.stdout.write(`${line}\n`)).catch(
+    reportSubcommandError,
+  );
+}
+
 async function run(args: readonly string[]): Promise<void> {
   const input = await loadConfigInput(args, process.env);
   const result = parseConfig(input);
@@ -125,6 +133,7 @@ async function run(args: readonly string[]): Promise<void> {
     logNotices(createNodeEnv({ logLevel: "info" }), result.notices);
     return;
   }
+  if (result.config.flags["revert-to-etcd"]) return runRevert(result.config);
   if (result.config.flags["dry-run"]) return runDry(result.config, input, result.notices);
   const env = createLoggingEnv(result.config);
   if (env === undefined) {

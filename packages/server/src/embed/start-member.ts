@@ -107,7 +107,9 @@ async function start(plan: MemberPlan, initialCluster: string): Promise<RunningM
   try {
     const input = await createInput(plan, initialCluster);
     const config = requireConfig(input);
-    if (config.flags["dry-run"]) throw new ValueError("dry-run starts no member: remove that flag");
+    for (const flag of ["dry-run", "revert-to-etcd"] as const) {
+      if (config.flags[flag]) throw new ValueError(`${flag} starts no member: remove that flag`);
+    }
     const env = createNodeEnv({
       logLevel: config.flags["log-level"] as LogLevel,
       logFormat: config.flags["log-format"] as LogFormat,

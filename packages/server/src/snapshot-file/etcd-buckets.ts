@@ -87,11 +87,11 @@ function intactRevisions(view: FrozenView, omitted: VersionId[]): BucketSource {
   };
 }
 
-/** During a migration, the cluster's own version of etcd must be able to open the file. etcd 3.5 has no storage version. */
+/** During a migration, the cluster's own version of etcd must be able to open the file. Before 3.6, etcd has no storage version. */
 function getStorageVersion(view: FrozenView): string {
   if (!isMigratingStore(view)) return STORAGE_VERSION;
   const version = Buffer.from(view.get(buckets.cluster, CLUSTER_VERSION_KEY) ?? []).toString();
-  return version.startsWith("3.5.") ? "" : version;
+  return /^3\.[0-5]\./.test(version) ? "" : version;
 }
 
 function metaEntries(view: FrozenView, storageVersion: string): BucketEntry[] {

@@ -39,7 +39,9 @@ import {
   type StoreHandle,
   POINTER,
   readPointer,
+  readReversion,
   removeStore,
+  REVERTING,
   storeName,
   writePointer,
 } from "./store-pointer.ts";
@@ -219,6 +221,7 @@ export class StoreDir {
     await this.#store.backend.close();
     if (this.#isAccepted || !this.#isClone) return;
     const { fs } = this.#options.env;
+    if ((await readReversion(fs, this.#memberDir)) !== undefined) return;
     // A failed `accept` may already have replaced `STORE`.
     const pointedTo = await readPointer(fs, this.#memberDir);
     if (pointedTo !== this.#store.handle.number) await this.#remove(this.directory);
@@ -420,7 +423,8 @@ async function removeLeftovers(
 ): Promise<void> {
   for (const name of await fs.readdir(memberDir)) {
     const number = parseStoreName(name);
-    if ((number !== undefined && number !== live) || name === `${POINTER}.tmp`) {
+    const isTemporary = name === `${POINTER}.tmp` || name === REVERTING;
+    if ((number !== undefined && number !== live) || isTemporary) {
       await removeStore(fs, engines, `${memberDir}/${name}`);
     }
   }

@@ -4,9 +4,34 @@ import type { FileSystem } from "../env/file-system.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
 import { errorCode } from "../lib/error-code.ts";
 import { Mutex } from "../lib/mutex.ts";
+import { ValueError } from "../lib/value-error.ts";
 import type { Engines } from "./engine.ts";
 
 export const POINTER = "STORE";
+/** Names the directory in which `--revert-to-etcd` writes etcd's files, and begins the note that it leaves in `STORE`. */
+export const REVERTING = "reverting";
+
+export interface Reversion {
+  readonly version: string;
+  /** Relative to the data directory. */
+  readonly walDir: string;
+}
+
+export function writeReversion(fs: FileSystem, memberDir: string, note: Reversion): Promise<void> {
+  return replaceFile(fs, memberDir, POINTER, Buffer.from(`${REVERTING} ${JSON.stringify(note)}\n`));
+}
+
+/** Returns undefined unless a conversion back to etcd has given up the store. */
+export async function readReversion(
+  fs: FileSystem,
+  memberDir: string,
+): Promise<Reversion | undefined> {
+  const path = `${memberDir}/${POINTER}`;
+  const text = (await tryStat(fs, path)) && Buffer.from(await readFile(fs, path)).toString();
+  return text?.startsWith(`${REVERTING} `)
+    ? (JSON.parse(text.slice(REVERTING.length)) as Reversion)
+    : undefined;
+}
 
 /** Returns the live store's number, or undefined if the directory has never held a store. */
 export async function readPointer(fs: FileSystem, memberDir: string): Promise<number | undefined> {
@@ -16,6 +41,11 @@ export async function readPointer(fs: FileSystem, memberDir: string): Promise<nu
     return undefined;
   }
   const text = Buffer.from(await readFile(fs, path)).toString("latin1");
+  if (text.startsWith(`${REVERTING} `)) {
+    throw new ValueError(
+      `${memberDir} is being converted back to etcd: run kvorum --revert-to-etcd to finish that`,
+    );
+  }
   const number = parseStoreName(text.replace(/\n$/, ""));
   if (
     number === undefined ||

@@ -33,7 +33,8 @@ export interface ConversionTarget {
 
 const GUARD_TEXT =
   "Kvorum has taken over this member. This directory keeps etcd from starting on the member's old state, with which it " +
-  "would have forgotten votes and writes. To go back to etcd, remove the member from the cluster and add a new one.\n";
+  "would have forgotten votes and writes. To go back to etcd, stop the member, and run kvorum --revert-to-etcd with etcd's " +
+  "flags. That works until the migration is finalized.\n";
 const APPEND_ENTRIES = 256;
 
 const exists = async (fs: FileSystem, path: string): Promise<boolean> =>
@@ -106,7 +107,7 @@ async function writeLog(
   }
 }
 
-async function createGuard(fs: FileSystem, directory: string): Promise<void> {
+export async function createGuard(fs: FileSystem, directory: string): Promise<void> {
   await createPrivateDirectory(fs, `${directory}/${GUARD}`);
   await replaceFile(fs, `${directory}/${GUARD}`, "README", Buffer.from(GUARD_TEXT));
 }

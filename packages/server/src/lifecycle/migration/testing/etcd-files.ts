@@ -2,31 +2,16 @@
 import { replaceFile } from "../../../env/file-io.ts";
 import { nodeClock } from "../../../env/node-env.ts";
 import { MemoryFileSystem } from "../../../env/testing/memory-file-system.ts";
-import { crc32c } from "../../../lib/crc32c.ts";
-import { encodeFields, type FieldValue } from "../etcd-protocol/fields.ts";
+import { encodeFrames, type WalRecord } from "../revert/etcd-files.ts";
 import { createEtcdDatabase } from "./etcd-database.ts";
+
+export type { WalRecord };
 
 export const WAL = "/data/member/wal";
 export const SEGMENT = "0000000000000000-0000000000000000.wal";
 
-export type WalRecord = readonly [type: number, fields: FieldValue[]];
-
-export function encodeWal(records: readonly WalRecord[]): Buffer {
-  let crc = 0;
-  const frames = records.map(([type, fields]) => {
-    const data = encodeFields(fields);
-    crc = crc32c(data, crc);
-    const record = encodeFields([
-      [1, type],
-      [2, crc],
-      [3, data],
-    ]);
-    const header = Buffer.alloc(8);
-    header.writeUInt32LE(record.length);
-    return Buffer.concat([header, record]);
-  });
-  return Buffer.concat(frames);
-}
+export const encodeWal = (records: readonly WalRecord[]): Buffer =>
+  Buffer.concat([...encodeFrames(records)]);
 
 export async function createDirectory(log: Buffer, version = "3.6.0"): Promise<MemoryFileSystem> {
   const fs = new MemoryFileSystem({ clock: nodeClock });
