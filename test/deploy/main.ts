@@ -22,6 +22,7 @@ import { checkImage } from "./image.ts";
 import { dockerfileImage, hostAsImage } from "./images.ts";
 import { KUBEADM_SCENARIOS, kubeadmSkipReason } from "./kubeadm/clusters.ts";
 import { checkKubernetes, kubernetesFile } from "./kubernetes.ts";
+import { checkRollingSwitch, checkStoppedSwitch, switchSkipReason } from "./migrate-switch.ts";
 import { checkAlerts, checkDashboard } from "./monitoring.ts";
 import { checkSecureService } from "./secure-service.ts";
 
@@ -85,6 +86,8 @@ const CHECKS: readonly Check[] = [
     },
   },
   { name: "ansible", skipReason: ansibleSkipReason, run: checkPlaybook },
+  { name: "migrate rolling", skipReason: () => switchSkipReason(7), run: checkRollingSwitch },
+  { name: "migrate stopped", skipReason: () => switchSkipReason(4), run: checkStoppedSwitch },
   {
     name: "image",
     skipReason: imageSkipReason,

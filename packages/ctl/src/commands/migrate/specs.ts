@@ -1,5 +1,5 @@
 /** The commands that take over an etcd cluster. */
-import type { CommandSpec } from "../../grammar/command-spec.ts";
+import type { ArgumentRule, CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
 
 const SHADOW_HELP =
   "A shadow member publishes no address, so its client URL must be in --endpoints.";
@@ -52,6 +52,54 @@ ${SHADOW_HELP}`,
   load: async () => (await import("./shadow.ts")).migrateRemoveShadow,
 };
 
+const noArguments: ArgumentRule = (args) =>
+  args.length === 0 ? undefined : "accepts no arguments; name the service with --unit";
+
+const HOST_FLAGS: readonly FlagSpec[] = [
+  { name: "unit", kind: "string", default: "etcd", usage: "etcd's systemd service" },
+  { name: "dry-run", kind: "bool", usage: "run the checks, and change nothing" },
+  {
+    name: "timeout",
+    kind: "duration",
+    unit: "seconds",
+    default: 600e9,
+    usage: "maximum time to wait for the start, or 0 for no limit; a plain number means seconds",
+  },
+];
+
+const switchUnit: CommandSpec = {
+  name: "switch",
+  use: "switch [options]",
+  short: "Replace etcd with Kvorum in this host's systemd service",
+  long: `Test the conversion with the service's own flags, variables, user and sandbox. Then add a drop-in that runs Kvorum,
+and restart the service. If Kvorum exits before it has converted the data, etcd is started again.
+It requires root, and does not check the quorum: run it through cluster roll.`,
+  example: `  kvorumctl cluster exec -- ssh {host} sudo kvorumctl migrate switch --dry-run
+  kvorumctl cluster roll -- ssh {host} sudo kvorumctl migrate switch`,
+  flags: [
+    ...HOST_FLAGS,
+    {
+      name: "all-at-once",
+      kind: "bool",
+      usage: "convert only once etcd has stopped on all members; for cluster roll --all-at-once",
+    },
+  ],
+  argumentRule: noArguments,
+  load: async () => (await import("./systemd/switch.ts")).migrateSwitch,
+};
+
+const revert: CommandSpec = {
+  name: "revert",
+  use: "revert [options]",
+  short: "Put etcd back in this host's systemd service",
+  long: `Stop the member, convert its data back, remove Kvorum's drop-in, and start etcd as the same member. The migration
+must not be finalized. It requires root, and does not check the quorum: run it through cluster roll.`,
+  example: `  kvorumctl cluster roll -- ssh {host} sudo kvorumctl migrate revert`,
+  flags: HOST_FLAGS,
+  argumentRule: noArguments,
+  load: async () => (await import("./systemd/switch.ts")).migrateRevert,
+};
+
 const finalize: CommandSpec = {
   name: "finalize",
   use: "finalize [options]",
@@ -78,12 +126,12 @@ export const migrate: CommandSpec = {
   name: "migrate",
   use: "migrate <subcommand>",
   short: "Take over a running etcd cluster",
-  long: `Take over a running etcd 3.5, 3.6 or 3.7 cluster, one member at a time. Until the migration is finalized, etcd
-members can replace Kvorum members again.`,
+  long: `Take over an etcd cluster of release 3.4 or later in place. Until the migration is finalized, its members can go
+back to etcd.`,
   example: `  kvorumctl migrate check
   kvorumctl migrate status
   kvorumctl migrate finalize`,
   group: "Cluster maintenance commands",
   extension: true,
-  commands: [check, status, promote, removeShadow, finalize, cleanup],
+  commands: [check, switchUnit, revert, status, promote, removeShadow, finalize, cleanup],
 };
