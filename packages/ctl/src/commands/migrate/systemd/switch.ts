@@ -71,7 +71,7 @@ function requireOk({ context }: Host, { isOk, lines }: Outcome, message: string)
 
 async function dryRun(host: Host, command: string): Promise<readonly string[]> {
   const outcome = await host.service.runOnce(withKvorumFlags(command, "--dry-run"));
-  const remedy = outcome.lines.some((line) => line.startsWith("Directory: "))
+  const remedy = outcome.lines.some((line) => /^(?:Directory:|Error:|FAILED) /.test(line))
     ? "fix what it reports"
     : "check that the service's user can run kvorum and node from systemd's PATH";
   requireOk(host, outcome, `the dry run failed: ${remedy}; nothing was changed`);
