@@ -282,6 +282,7 @@ export async function openStoreDir(given: StoreDirOptions): Promise<StoreDir> {
   await prepareDirectories(given, memberDir);
   const live = await readPointer(env.fs, memberDir);
   if (live !== undefined) await warnAboutEtcdFiles(given, memberDir);
+  await warnAboutKubeadmCopies(given);
   const recorded =
     live === undefined
       ? undefined
@@ -386,6 +387,17 @@ async function warnAboutEtcdFiles({ env }: StoreDirOptions, memberDir: string): 
     "etcd was started on this data directory; ignoring its files and any writes that it accepted",
     { path },
   );
+}
+
+/** The rollback of `kubeadm upgrade` nests its copy in the data directory, where nothing reads or erases it. */
+async function warnAboutKubeadmCopies({ env, dataDir }: StoreDirOptions): Promise<void> {
+  for (const name of await env.fs.readdir(dataDir).catch(() => [])) {
+    if (!name.startsWith("kubeadm-backup-etcd-")) continue;
+    env.log.warn("ignoring an outdated copy of the data that kubeadm has left", {
+      path: `${dataDir}/${name}`,
+      remedy: "delete it, because it holds old values",
+    });
+  }
 }
 
 async function hasLegacyRecords(engine: Engine): Promise<boolean> {

@@ -29,7 +29,7 @@ import {
   withDirectory,
 } from "../../rescue/offline/opened-directory.ts";
 import { finishConversion } from "../adopt/adopt.ts";
-import { hasUnfinishedConversion, KEPT, STAGED } from "../adopt/layout.ts";
+import { checkNoMixedLogs, hasUnfinishedConversion, KEPT, STAGED } from "../adopt/layout.ts";
 import { type DatabaseHeader, readDatabaseHeader } from "../database.ts";
 import { checkNoMismatch } from "../start-checks.ts";
 import { isFinalization, notMigrating, readRaftState } from "./raft-state.ts";
@@ -129,6 +129,7 @@ async function revertStore(context: Context): Promise<void> {
   const store = `${memberDir}/${storeName((await readPointer(fs, memberDir))!)}`;
   await checkNotFenced(fs, dataDir);
   await checkNoMismatch(fs, dataDir);
+  await checkNoMixedLogs(fs, context);
   await requireWal(context);
   // A failed start of etcd leaves an empty database, which can be replaced.
   const stray = `${memberDir}/snap/db`;
