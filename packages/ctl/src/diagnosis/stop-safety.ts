@@ -191,13 +191,14 @@ export function describeUnlisted(state: ClusterState): string {
   return `cannot list the members: ${reason}; ${failure?.advice ?? "check --endpoints and the credentials"}`;
 }
 
-/** Returns how many voters may fail now, or undefined if no quorum is known to be healthy and connected. */
+/** Returns how many voters may fail now, or undefined if the cluster is not known to be sound with all of them. */
 export function countTolerated(state: ClusterState, diagnosis: Diagnosis): number | undefined {
-  const { remaining, quorum } = judgeStop(state, diagnosis, []);
-  return quorum === 0 || remaining.length < quorum ? undefined : remaining.length - quorum;
+  const { obstacles, remaining, quorum } = judgeStop(state, diagnosis, []);
+  return obstacles.length > 0 ? undefined : remaining.length - quorum;
 }
 
 export function formatTolerance(count: number | undefined): string {
-  if (count === undefined) return "No quorum is known to be healthy and connected.";
+  if (count === undefined)
+    return "The cluster is not known to have a healthy quorum; see kvorumctl status.";
   return `The cluster tolerates ${count === 0 ? "no" : count} failure${count > 1 ? "s" : ""} now.`;
 }

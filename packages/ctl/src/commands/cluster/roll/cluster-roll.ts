@@ -18,7 +18,7 @@ import { skipChecks } from "../../maintenance/skip-checks.ts";
 import { badArguments } from "../../shared/arguments.ts";
 import { checkOutputFormat } from "../../shared/result.ts";
 import { listNames, type Outcome, reportOutcomes, reportPlan } from "./cluster-exec.ts";
-import { ClusterObserver, formatObstacles, type Sample } from "./cluster-observer.ts";
+import { ClusterObserver, formatObstacles, pausePolling, type Sample } from "./cluster-observer.ts";
 import {
   expandForMembers,
   formatArgv,
@@ -37,17 +37,24 @@ import {
 } from "./roll-plan.ts";
 import { Roller } from "./roller.ts";
 
-function checkMembers(
-  template: readonly string[],
-  commands: readonly MemberCommand[],
-  state: ClusterState,
-): void {
-  for (const member of state.members.filter(({ hasStarted }) => hasStarted)) {
-    const problem = findMissingEvidence(member, state);
-    if (problem === undefined) continue;
-    throw new CtlError(ExitCode.error, `${member.name}: ${problem}; nothing was run`);
+/** Peers report a link to a member that has just stopped for a few seconds, which makes it look hidden instead of down. */
+const EVIDENCE_PATIENCE_MS = 5_000;
+
+async function requireEvidence(observer: ClusterObserver, first: ClusterState): Promise<void> {
+  const deadlineMs = performance.now() + EVIDENCE_PATIENCE_MS;
+  for (let state = first; ; { state } = await observer.sample()) {
+    const [problem] = state.members.flatMap((member) => {
+      const missing = member.hasStarted ? findMissingEvidence(member, state) : undefined;
+      return missing === undefined ? [] : `${member.name}: ${missing}; nothing was run`;
+    });
+    if (problem === undefined) return;
+    if (performance.now() >= deadlineMs) throw new CtlError(ExitCode.error, problem);
+    await pausePolling();
   }
-  // A command that cannot tell two members apart may stop both.
+}
+
+/** A command that cannot tell two members apart may stop both. */
+function requireDistinct(template: readonly string[], commands: readonly MemberCommand[]): void {
   const text = template.join(" ");
   if (!/\{(?:host|name)\}/.test(text) || text.includes("KVORUM_MEMBER_")) return;
   for (const command of commands) {
@@ -190,7 +197,8 @@ export const clusterRoll: Command = async (context) => {
   const observer = new ClusterObserver(session, checks);
   const state = await observer.discover();
   const commands = expandForMembers(template, state, io);
-  checkMembers(template, commands, state);
+  requireDistinct(template, commands);
+  await requireEvidence(observer, state);
   const clusterIds = responsiveMembers(state).map(([, { header }]) => header?.clusterId ?? 0n);
   const journal = new RollJournal(io, clusterIds.find((id) => id !== 0n) ?? 0n, template);
   if (flags.bool("dry-run")) {

@@ -10,6 +10,8 @@ import type { MemberProcess } from "./member-process.ts";
 export interface Attempt {
   /** The process that the command is to replace; absent if the member was down. */
   readonly before?: MemberProcess | undefined;
+  /** The release before the first attempt, if the command has been run for the member more than once. */
+  readonly firstRelease?: string | undefined;
   /** When the command was started, by this host's clock. */
   readonly sinceMs: number;
   readonly hasSucceeded?: boolean;

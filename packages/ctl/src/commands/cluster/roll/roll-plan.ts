@@ -31,23 +31,33 @@ export function findRemainingWork(
   return findProcess(member)?.startMs === attempt.after.startMs ? "none" : "run";
 }
 
-/** A command that has already changed the member's release may find nothing to restart when it is repeated. */
 export function beginAttempt(
   member: MemberState,
   earlier: Attempt | undefined,
   nowMs: number,
 ): Attempt {
-  const current = findProcess(member);
-  const hasChanged = current && earlier?.before && current.release !== earlier.before.release;
-  return { before: hasChanged ? earlier.before : current, sinceMs: nowMs };
+  const firstRelease = earlier?.firstRelease ?? earlier?.before?.release;
+  return { before: findProcess(member), firstRelease, sinceMs: nowMs };
 }
 
-/** Puts first the members that the quorum already lacks, then those without a vote, and the leader last. */
-export function orderMembers(members: readonly MemberState[], sample: Sample): MemberState[] {
+/** A command that has already changed the member's release may find nothing to restart when it is repeated. */
+export function mayKeepProcess({ before, firstRelease }: Attempt): boolean {
+  return before !== undefined && (firstRelease ?? before.release) !== before.release;
+}
+
+/**
+ * Puts first the members that the quorum already lacks, then those without a vote, then the followers that can be spared,
+ * and the leader last.
+ */
+export function orderMembers(
+  members: readonly MemberState[],
+  { state, diagnosis }: Sample,
+): MemberState[] {
   const rank = (member: MemberState): number => {
-    if (isLeader(member)) return 3;
-    if (findMemberProblem(member, sample.state, sample.diagnosis) !== undefined) return 0;
-    return member.isLearner ? 1 : 2;
+    if (findMemberProblem(member, state, diagnosis) !== undefined) return 0;
+    if (isLeader(member)) return 4;
+    if (member.isLearner) return 1;
+    return judgeStop(state, diagnosis, [member]).obstacles.length === 0 ? 2 : 3;
   };
   return members.toSorted((a, b) => rank(a) - rank(b));
 }
@@ -71,7 +81,7 @@ export function findMissingEvidence(member: MemberState, state: ClusterState): s
 export function listObstacles(
   { state, diagnosis }: Sample,
   stopping: readonly MemberState[],
-  isDowntime: boolean,
+  allowsDowntime: boolean,
 ): readonly Obstacle[] {
   const describe = (
     members: readonly MemberState[],
@@ -81,6 +91,7 @@ export function listObstacles(
       const problem = find(member);
       return problem === undefined ? [] : { where: member.name, problem };
     });
+  const isDowntime = allowsDowntime && judgeStop(state, diagnosis, stopping).obstacles.length > 0;
   const { obstacles } = judgeStop(state, diagnosis, isDowntime ? [] : stopping);
   if (obstacles.length > 0) return obstacles;
   const voters = isDowntime ? state.members.filter(({ isLearner }) => !isLearner) : [];
@@ -94,7 +105,7 @@ export function listObstacles(
 export function findRecoveryProblem(
   member: MemberState,
   { state, diagnosis }: Sample,
-  { before }: Attempt,
+  { before, firstRelease = before?.release }: Attempt,
   targetIndex: number,
 ): string | undefined {
   const problem = findMemberProblem(member, state, diagnosis);
@@ -105,6 +116,11 @@ export function findRecoveryProblem(
   const links = leader === member ? [] : listLinkProblems(member, leader);
   if (links.length > 0) return formatObstacles(links);
   const isConverted =
-    member.about?.migration !== undefined && before?.release.startsWith("kvorum") !== true;
-  return isConverted ? listUnsafe(diagnosis)[0] : undefined;
+    member.about?.migration !== undefined && firstRelease?.startsWith("kvorum") !== true;
+  if (!isConverted) return undefined;
+  // These are the conditions of `migrate status`.
+  const learner = state.members.find(
+    ({ isLearner, isReadReplica, hasStarted }) => isLearner && !isReadReplica && hasStarted,
+  );
+  return listUnsafe(diagnosis)[0] ?? (learner && `${learner.name} is still a learner; promote it`);
 }

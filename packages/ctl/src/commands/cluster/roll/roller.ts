@@ -28,6 +28,7 @@ import {
   hasSpareVoter,
   isLeader,
   listObstacles,
+  mayKeepProcess,
   orderMembers,
 } from "./roll-plan.ts";
 
@@ -268,7 +269,9 @@ export class Roller {
     if (member === undefined) throw fail(`${name} was removed from the cluster`);
     const attempt = journal.get(id)!;
     const isRunning = findProcess(member) !== undefined;
-    if (isRunning && !hasRestarted(member, attempt.before, attempt.sinceMs)) {
+    const isExcused =
+      mayKeepProcess(attempt) && waitedMs >= Math.min(RESTART_DELAY_MS_MAX, timeoutMs / 2);
+    if (isRunning && !isExcused && !hasRestarted(member, attempt.before, attempt.sinceMs)) {
       const limitMs = isTimeoutExplicit ? timeoutMs : RESTART_DELAY_MS_MAX;
       if (waitedMs < limitMs) return "has not restarted yet";
       await journal.set(id, { ...attempt, hasSucceeded: false });
