@@ -37,6 +37,7 @@ test("a healthy cluster is shown as a table of its members", async () => {
       "MEMBER  ROLE  HEALTH  BEHIND  SIZE  VERSION  UP  ENGINE",
       ...["m0", "m1", "m2"].map((name) => `${name}  ROLE  ok  0  SIZE  RELEASE  AGE  ENGINE`),
       "",
+      "The cluster tolerates 1 failure now.",
       ...VERDICT,
       "",
     ].join("\n"),
@@ -51,6 +52,7 @@ test("a stopped member is shown with a suggested next step", async (t) => {
   await cluster.leader();
   const result = await ctl.run(["status"]);
   assert.match(result.stdout, /^m2 +- +down +- +- +- +- +-$/m);
+  assert.match(result.stdout, /^The cluster tolerates no failure now\.$/m);
   assert.match(result.stdout, /^m2: down: connection refused[^]*if one more\n? +fails/m);
   assert.match(result.stdout, /^ {4}on its host: systemctl restart \w+$/m);
   assert.deepEqual([result.code, result.stderr], [7, ""]);

@@ -17,6 +17,7 @@ import { historyCommands } from "./scenarios/history.ts";
 import { queueBarrierRwlock } from "./scenarios/queue-barrier-rwlock.ts";
 import { state } from "./scenarios/state.ts";
 import { rescue } from "./scenarios/rescue.ts";
+import { roll } from "./scenarios/roll.ts";
 import { semaphoreGroupLead } from "./scenarios/semaphore-group-lead.ts";
 import { transactions } from "./scenarios/txn.ts";
 import { unreachable } from "./scenarios/unreachable.ts";
@@ -46,6 +47,7 @@ export const SCENARIOS: readonly Scenario[] = [
   files,
   historyCommands,
   rescue,
+  roll,
   output,
   contexts,
   config,

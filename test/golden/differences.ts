@@ -60,14 +60,14 @@ export const DIFFERENCES: readonly Difference[] = [
     title: "$ status",
     program: "kvorum",
     output:
-      "| MEMBER ROLE HEALTH BEHIND SIZE VERSION UP ENGINE\n| {name} leader ok 0 <size> <release> <age> <engine>\n|\n| All is well.\n",
+      "| MEMBER ROLE HEALTH BEHIND SIZE VERSION UP ENGINE\n| {name} leader ok 0 <size> <release> <age> <engine>\n|\n| The cluster tolerates no failure now.\n| All is well.\n",
   },
   {
     scenario: "state",
     title: "$ status -w json",
     program: "kvorum",
     output:
-      '| {"healthy":true,"findings":[],"notChecked":[],"members":[{"name":"{name}","id":"{member}","endpoint":"{endpoint}","role":"leader","health":"ok","behind":0,"size":<n>,"sizeInUse":<n>,"revision":1,"version":"<release>","upSince":<time>}]}\n',
+      '| {"healthy":true,"findings":[],"notChecked":[],"members":[{"name":"{name}","id":"{member}","endpoint":"{endpoint}","role":"leader","health":"ok","behind":0,"size":<n>,"sizeInUse":<n>,"revision":1,"version":"<release>","upSince":<time>}],"failureTolerance":0}\n',
   },
 ];
 

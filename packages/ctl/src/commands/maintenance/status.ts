@@ -18,6 +18,7 @@ import {
 import { QUICK_CHECKS, diagnose, type Diagnosis, isHealthy } from "../../diagnosis/diagnose.ts";
 import type { Check } from "../../diagnosis/finding.ts";
 import { withNotes } from "../../diagnosis/notes.ts";
+import { countTolerated, formatTolerance } from "../../diagnosis/stop-safety.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import type { Listing } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
@@ -27,6 +28,7 @@ function statusReport(state: ClusterState, checked: Diagnosis): Listing {
   const diagnosis = withNotes(checked, state);
   const rows = memberRows(state, diagnosis);
   const backup = findBackupStatus(state);
+  const tolerated = countTolerated(state, checked);
   const otherFindings = diagnosis.findings.filter(({ where }) =>
     state.members.every(({ name }) => name !== where),
   );
@@ -37,6 +39,7 @@ function statusReport(state: ClusterState, checked: Diagnosis): Listing {
       ...memberLines(rows, state.now, style),
       "",
       ...(backup === undefined ? [] : [backupLine(backup, state.now)]),
+      ...(tolerated === undefined ? [] : [formatTolerance(tolerated)]),
       ...diagnosisLines(diagnosis, style),
     ],
     table: () => ({
@@ -64,6 +67,7 @@ function statusReport(state: ClusterState, checked: Diagnosis): Listing {
       ...diagnosisJson(diagnosis),
       members: rows.map(memberJson),
       backup: backup && backupJson(backup),
+      failureTolerance: tolerated ?? null,
     }),
   };
 }
