@@ -22,13 +22,18 @@ function socketAddress(name: string): Buffer {
   return Buffer.concat([family, Buffer.from(name.replace(/^@/, "\0"))]);
 }
 
+/** Throws if this installation cannot send datagrams. */
+export function loadKoffi(): typeof Koffi {
+  if (process.platform !== "linux") throw new Error("unix datagrams are supported only on Linux");
+  return createRequire(import.meta.url)("koffi") as typeof Koffi;
+}
+
 /**
  * Opens a socket for the lifetime of the process. `name` is a path, or `@` and a name in the abstract namespace.
  * Throws if nothing listens there.
  */
 export function connectUnixDatagram(name: string): SendDatagram {
-  if (process.platform !== "linux") throw new Error("unix datagrams are supported only on Linux");
-  const koffi = createRequire(import.meta.url)("koffi") as typeof Koffi;
+  const koffi = loadKoffi();
   // Load symbols from the process itself, because glibc and musl have different file names.
   const libc = koffi.load(null);
   const socket = libc.func("int socket(int, int, int)");

@@ -20,7 +20,7 @@ import { listSegments } from "../../wal/segment-files.ts";
 import { decodeHeader, HEADER_BYTES } from "../../wal/segment-header.ts";
 import { readWal } from "../../wal/wal-reader.ts";
 import { checkNoUnfinishedInit } from "../init/init-journal.ts";
-import { hasUnfinishedConversion } from "../migration/adopt/layout.ts";
+import { checkNoMixedLogs, hasUnfinishedConversion } from "../migration/adopt/layout.ts";
 import type { EtcdMember } from "../migration/adopt/etcd-directory.ts";
 import { checkNoMismatch } from "../migration/start-checks.ts";
 import { checkNotFenced } from "../rescue/fence.ts";
@@ -138,6 +138,7 @@ async function observeStore(context: StartupContext, store: string): Promise<Dir
   const { fs } = context.env;
   await checkNotFenced(fs, dataDir);
   await checkNoMismatch(fs, dataDir);
+  await checkNoMixedLogs(fs, context);
   const hasLog = await hasWal(fs, walDir);
   const forced = await wasForced(fs, `${dataDir}/member`);
   const isRead = isDryRun || !hasLog || (config.flags["force-new-cluster"] && !forced);

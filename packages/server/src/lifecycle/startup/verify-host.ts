@@ -163,3 +163,16 @@ export async function verifyListeners(
   }
   return findings;
 }
+
+/** A unit with `Type=notify` would never become active. */
+export async function verifyNotification({ input }: StartupContext): Promise<Finding[]> {
+  if (!input.env["NOTIFY_SOCKET"]) return [];
+  try {
+    (await import("../../env/unix-datagram.ts")).loadKoffi();
+    return [ok("the member can report its readiness")];
+  } catch (error) {
+    const [reason] = toError(error).message.split("\n");
+    const remedy = "install Kvorum with its optional dependencies, or set Type=simple";
+    return [obstacle(`the member cannot report its readiness (${reason}): ${remedy}`)];
+  }
+}

@@ -29,6 +29,7 @@ import {
   verifyKeys,
   verifyListeners,
   verifyLogs,
+  verifyNotification,
 } from "./verify-host.ts";
 import { getIdentity, verifyPeers, verifySettings } from "./verify-peers.ts";
 
@@ -72,6 +73,7 @@ function* listChecks(
   yield ["disk", () => verifyDisk(context, plan)];
   yield ["keys", () => verifyKeys(context)];
   yield ["logs", () => verifyLogs(context)];
+  if (isDryRun) yield ["systemd", () => verifyNotification(context)];
   yield ["archive", () => verifyArchive(context, plan)];
   // `prepareJoin` has made these checks. The others follow once the member has its certificates.
   if (plan.kind === "accept-invitation") {
