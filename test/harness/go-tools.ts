@@ -5,8 +5,9 @@
  * a file in the module changes.
  */
 import { existsSync } from "node:fs";
-import { mkdir, readdir, rename, stat } from "node:fs/promises";
-import { join } from "node:path";
+import { mkdir, readdir, rename, stat, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { makeTempDir } from "./cleanup.ts";
 import { runCommand } from "./run-command.ts";
 
 const clients = join(import.meta.dirname, "../clients");
@@ -71,7 +72,7 @@ export type GoTools<T extends GoTool> =
 const GO_MINOR_MIN = 26;
 
 async function go(module: string, args: readonly string[]): Promise<string> {
-  const options = { cwd: module, env: process.env, timeoutMs: 240_000 };
+  const options = { cwd: module, env: process.env, timeoutMs: 600_000 };
   const result = await runCommand("go", args, options);
   if (result.code !== 0) throw new Error(`go ${args.join(" ")} failed:\n${result.stderr}`);
   return result.stdout.trim();
@@ -105,6 +106,13 @@ async function newestSourceMtime(module: string): Promise<number> {
   return newest;
 }
 
+async function build(module: string, name: string, target: string): Promise<void> {
+  await mkdir(dirname(target), { recursive: true });
+  const tempPath = `${target}.${process.pid}`;
+  await go(module, ["build", "-buildvcs=false", "-ldflags=-s -w", "-o", tempPath, name]);
+  await rename(tempPath, target);
+}
+
 /**
  * Builds missing and outdated binaries. Returns a skip reason if Go is unavailable, and throws on a compile
  * error. Safe to call from several processes at once.
@@ -120,18 +128,29 @@ export async function goTools<T extends GoTool>(...tools: readonly T[]): Promise
     if (existsSync(target) && (await stat(target)).mtimeMs >= sourceMtime) continue;
     const reason = await skipReason(module);
     if (reason !== undefined) return { skip: reason };
-    await mkdir(join(module, "bin"), { recursive: true });
-    const tempPath = `${target}.${process.pid}`;
-    await go(module, [
-      "build",
-      "-buildvcs=false",
-      "-ldflags=-s -w",
-      "-o",
-      tempPath,
-      PACKAGES[tool],
-    ]);
-    await rename(tempPath, target);
+    await build(module, PACKAGES[tool], target);
   }
   const path = Object.fromEntries(tools.map((tool) => [tool, binaryPath(tool)]));
   return { skip: false, path: path as Record<T, string> };
+}
+
+const ETCD_CACHE =
+  process.env["KVORUM_ETCD_CACHE"] ?? join(import.meta.dirname, "../../node_modules/.cache/etcd");
+
+/** Builds any release of etcd from 3.5 on, such as `3.6.8`, unless the cache has `VERSION/etcd`. */
+export async function etcdRelease(version: string): Promise<GoTools<"etcd">> {
+  const target = join(ETCD_CACHE, version, "etcd");
+  if (!existsSync(target)) {
+    const module = makeTempDir("etcd-release");
+    await writeFile(join(module, "go.mod"), `module release\n\ngo 1.${GO_MINOR_MIN}.0\n`);
+    const reason = await skipReason(module);
+    if (reason !== undefined) return { skip: reason };
+    try {
+      await go(module, ["get", "-tool", `${PACKAGES.etcd}@v${version}`]);
+    } catch {
+      return { skip: `the Go modules of etcd ${version} cannot be downloaded` };
+    }
+    await build(module, PACKAGES.etcd, target);
+  }
+  return { skip: false, path: { etcd: target } };
 }

@@ -1,6 +1,8 @@
 /**
- * The long runs of a migration, against every supported version of etcd unless --etcd names one.
+ * The long runs of a migration, against every supported version of etcd unless --etcd names a minor version or any
+ * release, such as 3.6.8. A release is built on demand, and has auth only if Kvorum can vote beside it then.
  *
+ *   pnpm test migration trip                                          the round trip: to Kvorum, back to etcd, and on
  *   pnpm test migration faults [--seed N] [--seeds N] [--rounds N]    linearizability under faults
  *   pnpm test migration requests [--seed N] [--seeds N] [--calls N]   random requests leave equal states
  *   pnpm test migration past [--seed N] [--seeds N]                   clusters with a past; the seed picks the versions
@@ -11,11 +13,11 @@
  */
 import { parseArgs } from "node:util";
 import { runFaults } from "./faults.ts";
-import { ETCD_VERSIONS } from "./mixed-cluster.ts";
+import { ETCD_VERSIONS, type EtcdVersion } from "./mixed-cluster.ts";
 import { Unavailable } from "./past/releases.ts";
 import { runPast } from "./past/take-over.ts";
 import { runRequests } from "./requests.ts";
-import { runLargeRoundTrip, runRoundTripUnderKubernetes } from "./round-trip.ts";
+import { runLargeRoundTrip, runRoundTripOn, runRoundTripUnderKubernetes } from "./round-trip.ts";
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -30,10 +32,8 @@ const { values, positionals } = parseArgs({
 });
 
 const log = (line: string): void => console.log(`  ${line}`);
-const runs: Record<
-  string,
-  (version: (typeof ETCD_VERSIONS)[number], seed: number) => Promise<void>
-> = {
+const runs: Record<string, (version: EtcdVersion, seed: number) => Promise<void>> = {
+  trip: (version) => runRoundTripOn(version, log),
   faults: (version, seed) => runFaults(version, seed, Number(values.rounds), log),
   requests: (version, seed) => runRequests(version, seed, Number(values.calls), log),
   past: (_version, seed) => runPast(seed, log),
@@ -42,10 +42,10 @@ const runs: Record<
 };
 
 const names = positionals.length > 0 ? positionals : Object.keys(runs);
-const versions = ETCD_VERSIONS.filter((version) => version === (values.etcd ?? version));
-if (versions.length === 0 || names.some((name) => !(name in runs))) {
+const versions = values.etcd === undefined ? ETCD_VERSIONS : [values.etcd as EtcdVersion];
+if (!/^3\.[5-7](\.\d+)?$/.test(versions[0]) || names.some((name) => !(name in runs))) {
   throw new Error(
-    `expected ${Object.keys(runs).join(", ")}, and --etcd ${ETCD_VERSIONS.join(", ")}`,
+    `expected ${Object.keys(runs).join(", ")}, and --etcd ${ETCD_VERSIONS.join(", ")} or a release of these`,
   );
 }
 const counts = { passed: 0, failed: 0, skipped: 0 };

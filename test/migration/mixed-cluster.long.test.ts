@@ -74,26 +74,3 @@ test(
       await mixed.checkHashes();
     }),
 );
-
-test(
-  "an early patch release gets a shadow member, but no voter",
-  { skip: await findSkipReason("3.5.21") },
-  () =>
-    withCluster({ version: "3.5.21" }, async (mixed) => {
-      const reason = /cannot vote beside it: upgrade etcd to 3\.5\.36/;
-      const check = await mixed.ctl().run(["migrate", "check"]);
-      assert.deepEqual(
-        [check.code, reason.test(check.stdout), check.stdout.includes("--shadow=")],
-        [7, true, true],
-      );
-      const shadow = await mixed.startShadow();
-      assert.equal(await mixed.waitUntilHealthy(), "shadow");
-      assert.match((await mixed.ctl(shadow).run(["migrate", "promote"])).stderr, reason);
-      const member = mixed.members[0]!;
-      await assert.rejects(mixed.adopt(member), reason);
-      mixed.setKind(member, "etcd");
-      await member.start();
-
-      await mixed.checkHashes();
-    }),
-);

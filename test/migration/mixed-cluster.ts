@@ -8,33 +8,48 @@ import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import { finished } from "node:stream/promises";
 import { type Client, createClient } from "@kvorum/client";
+import { type EtcdBehavior, hasEtcdBehavior } from "@kvorum/proto";
 
 import { Cluster } from "../harness/cluster.ts";
 import { type Ctl, kvorumctl } from "../harness/ctl.ts";
-import { goTools } from "../harness/go-tools.ts";
+import { etcdRelease, goTools } from "../harness/go-tools.ts";
 import type { Member } from "../harness/member.ts";
 import { launcher, type ServerKind } from "../harness/server-kind.ts";
 import { PermanentError, waitFor } from "../harness/wait-for.ts";
 import { deploy, type Deployment, readTls } from "../soak/deployment.ts";
+import { Unavailable } from "./past/releases.ts";
 
 const TOOLS = { "3.5.21": "etcd35", "3.5": "etcd-3.5", "3.6": "etcd-3.6", "3.7": "etcd" } as const;
-export type EtcdVersion = keyof typeof TOOLS;
-/** The releases that Kvorum can vote beside. */
+/** A minor version stands for the recent patch release in `test/clients`. Other releases are built on demand. */
+export type EtcdVersion = keyof typeof TOOLS | `3.${number}.${number}`;
+/** The releases that Kvorum can vote beside, whatever the cluster uses. */
 export const ETCD_VERSIONS = ["3.5", "3.6", "3.7"] as const;
 
 export const LONG_WAIT = { timeoutMs: 60_000, intervalMs: 200 };
 /** Kvorum's refusal to start is fatal too, so that level counts only with a Go file as the caller. */
 const CRASH = /^panic: |^\{"level":"(panic|fatal)","ts":"[^"]*","caller":"[^"]*\.go:/;
 
+export function behaves(version: EtcdVersion, behavior: EtcdBehavior): boolean {
+  return ETCD_VERSIONS.some((minor) => minor === version) || hasEtcdBehavior(version, behavior);
+}
+
+async function build(
+  version: EtcdVersion,
+): Promise<{ skip: string } | { skip: false; path: string }> {
+  const tool = version in TOOLS ? TOOLS[version as keyof typeof TOOLS] : undefined;
+  const tools = await (tool === undefined ? etcdRelease(version) : goTools(tool));
+  return tools.skip === false ? { skip: false, path: Object.values(tools.path)[0]! } : tools;
+}
+
 /** Builds the release. Returns why it is unavailable, or false. */
 export async function findSkipReason(version: EtcdVersion): Promise<string | false> {
-  return (await goTools(TOOLS[version])).skip;
+  return (await build(version)).skip;
 }
 
 async function findCommand(version: EtcdVersion): Promise<string[]> {
-  const tools = await goTools(TOOLS[version]);
-  if (tools.skip !== false) throw new Error(tools.skip);
-  return [tools.path[TOOLS[version]]];
+  const built = await build(version);
+  if (built.skip !== false) throw new Unavailable(built.skip);
+  return [built.path];
 }
 
 export interface MixedClusterOptions {
@@ -43,6 +58,8 @@ export interface MixedClusterOptions {
   readonly version?: EtcdVersion;
   /** Three members with mTLS and auth. */
   readonly isSecure?: boolean;
+  /** False disables auth again in a secure cluster. */
+  readonly hasAuth?: boolean;
   readonly size?: number;
   readonly flags?: Readonly<Record<string, string>>;
   /** How long any step may take. */
@@ -79,6 +96,7 @@ export class MixedCluster {
         appPrefix: "/app/",
         ...(prepare && { prepare }),
       });
+      if (options.hasAuth === false) await deployment.ctl.out("auth", "disable");
       return new MixedCluster(deployment.cluster, command, deployment);
     }
     const cluster = await Cluster.create({ size, kind: "etcd", command, flags });
@@ -166,6 +184,7 @@ export class MixedCluster {
   /** Selects the product for the member's next start. Its flags stay the same. */
   setKind(member: Member, kind: ServerKind): void {
     member.command = kind === "etcd" ? this.etcd : launcher("kvorum");
+    delete member.env["ETCD_ADOPT_ALL_AT_ONCE"];
     if (kind === "etcd") delete member.env["ETCD_ADOPT_ETCD_DATA"];
     else member.env["ETCD_ADOPT_ETCD_DATA"] = "true";
   }
@@ -177,6 +196,21 @@ export class MixedCluster {
     this.setKind(member, "kvorum");
     member.spawn();
     await member.ready(this.wait.timeoutMs);
+  }
+
+  /** Restarts an etcd member as Kvorum with `--adopt-all-at-once`, and does not wait for it. */
+  async beginAdoption(member: Member): Promise<void> {
+    if (member.running) await member.stop();
+    this.setKind(member, "kvorum");
+    member.env["ETCD_ADOPT_ALL_AT_ONCE"] = "true";
+    member.spawn();
+  }
+
+  /** Takes the stopped route. */
+  async adoptTogether(members: readonly Member[]): Promise<void> {
+    await Promise.all(members.map((member) => this.beginAdoption(member)));
+    await Promise.all(this.running.map((member) => member.ready(this.wait.timeoutMs)));
+    this.closeClients();
   }
 
   /** Removes the member, and adds an empty one at its addresses. */

@@ -12,7 +12,7 @@ import { type CallStep, fieldsOf, formatStep, type Step } from "../diff/sequence
 import type { Fields } from "../diff/value.ts";
 import { decodeTree, encodeTree, type Tree } from "../diff/wire-tree.ts";
 import type { Member } from "../harness/member.ts";
-import { type EtcdVersion, type MixedCluster, withCluster } from "./mixed-cluster.ts";
+import { behaves, type EtcdVersion, type MixedCluster, withCluster } from "./mixed-cluster.ts";
 
 const USERS = ["ann", "bob"];
 const ROLES = ["some", "other"];
@@ -165,7 +165,8 @@ class Requests {
     const hasRange = /request_range|\$bytes/.test(JSON.stringify(step.request));
     const isUnsafe =
       /etcd cannot apply|unknown alarm|invalid sort option/.test(text) ||
-      (code !== 0 && hasRange && this.#version !== "3.7");
+      (code !== 0 && hasRange && !this.#version.startsWith("3.7")) ||
+      (/space exceeded/.test(text) && !behaves(this.#version, "alarm"));
     if (!isRisky || isUnsafe) return;
     await this.compareHashes();
     await this.send(pick("etcd"), step, user);
@@ -217,7 +218,7 @@ class Requests {
   }
 }
 
-/** Even seeds enable auth. */
+/** Even seeds enable auth, if Kvorum can vote beside the release with it. */
 export function runRequests(
   version: EtcdVersion,
   seed: number,
@@ -228,7 +229,9 @@ export function runRequests(
   const flags = { ...sequence.flags, "bcrypt-cost": "4" };
   return withCluster({ version, flags }, async (mixed) => {
     const random = new Random(seed);
-    const hasAuth = seed % 2 === 0;
+    const hasAuth = seed % 2 === 0 && behaves(version, "auth");
+    // These releases stop checking permissions under an alarm.
+    const isAlarmUnsafe = hasAuth && version.startsWith("3.5") && !behaves(version, "alarm");
     const requests = new Requests(mixed, version, random);
     const asRoot = (step: CallStep) => requests.send(random.pick(mixed.members), step, "root");
     try {
@@ -242,7 +245,8 @@ export function runRequests(
       }
       const steps = sequence.steps
         .flatMap(toCalls)
-        .filter(({ path, request }) => findMethod(path) && !("$frames" in request));
+        .filter(({ path, request }) => findMethod(path) && !("$frames" in request))
+        .filter(({ path }) => !isAlarmUnsafe || path !== methodPath("Alarm"));
       for (const [i, step] of steps.entries()) {
         const user = hasAuth
           ? random.weighted([

@@ -6,7 +6,7 @@ import { putOp } from "@kvorum/client";
 import { waitFor } from "../harness/wait-for.ts";
 import { findKubeApiserver, KubeApiserver } from "../soak/kube-apiserver.ts";
 import { Application } from "./application.ts";
-import { type EtcdVersion, type MixedCluster, withCluster } from "./mixed-cluster.ts";
+import { behaves, type EtcdVersion, type MixedCluster, withCluster } from "./mixed-cluster.ts";
 
 /** `log` is told each stage that has been completed. */
 export async function runRoundTrip(
@@ -56,22 +56,32 @@ export async function runRoundTrip(
   }
 }
 
+/** Has mTLS, and auth if Kvorum can vote beside the release with it. */
+export function runRoundTripOn(version: EtcdVersion, log: (stage: string) => void): Promise<void> {
+  const hasAuth = behaves(version, "auth");
+  return withCluster({ version, isSecure: true, hasAuth }, (mixed) => runRoundTrip(mixed, log));
+}
+
 export function runLargeRoundTrip(
   version: EtcdVersion,
   megabytes: number,
   log: (stage: string) => void,
 ): Promise<void> {
   const flags = { "quota-backend-bytes": String(8 * 1024 ** 3) };
-  return withCluster({ version, isSecure: true, flags, timeoutMs: 600_000 }, async (mixed) => {
-    for (let batch = 0; batch < megabytes; batch++) {
-      const success = Array.from({ length: 100 }, (_, i) =>
-        putOp(`/large/${batch}/${i}`, randomBytes(10_000)),
-      );
-      await mixed.deployment!.root.kv.txn({ success });
-    }
-    log(`${(await mixed.status(mixed.members[0]!)).dbSize} bytes in etcd`);
-    await runRoundTrip(mixed, log);
-  });
+  const hasAuth = behaves(version, "auth");
+  return withCluster(
+    { version, isSecure: true, hasAuth, flags, timeoutMs: 600_000 },
+    async (mixed) => {
+      for (let batch = 0; batch < megabytes; batch++) {
+        const success = Array.from({ length: 100 }, (_, i) =>
+          putOp(`/large/${batch}/${i}`, randomBytes(10_000)),
+        );
+        await mixed.deployment!.root.kv.txn({ success });
+      }
+      log(`${(await mixed.status(mixed.members[0]!)).dbSize} bytes in etcd`);
+      await runRoundTrip(mixed, log);
+    },
+  );
 }
 
 /** Sums how often the watch cache has listed a resource again, which it does whenever its watch fails. */
@@ -92,14 +102,14 @@ export async function runRoundTripUnderKubernetes(
   const program = await findKubeApiserver();
   assert.ok(program !== undefined, "needs micromamba, or KUBE_APISERVER");
   // As kubeadm configures etcd. Without progress notifications, a quiet watch resumes from a compacted revision.
-  const flags: Record<string, string> =
-    version === "3.5"
-      ? {
-          "experimental-watch-progress-notify-interval": "5s",
-          "experimental-initial-corrupt-check": "true",
-        }
-      : { "watch-progress-notify-interval": "5s", "feature-gates": "InitialCorruptCheck=true" };
-  await withCluster({ version, isSecure: true, flags }, async (mixed) => {
+  const flags: Record<string, string> = version.startsWith("3.5")
+    ? {
+        "experimental-watch-progress-notify-interval": "5s",
+        "experimental-initial-corrupt-check": "true",
+      }
+    : { "watch-progress-notify-interval": "5s", "feature-gates": "InitialCorruptCheck=true" };
+  const hasAuth = behaves(version, "auth");
+  await withCluster({ version, isSecure: true, hasAuth, flags }, async (mixed) => {
     const apiserver = new KubeApiserver(mixed.deployment!);
     try {
       await apiserver.start(program, 30_000);

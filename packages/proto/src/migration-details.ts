@@ -17,8 +17,8 @@ export interface MigrationDetails {
   readonly hasV2Keys?: true;
   /** As of the member's applied index. Absent before 0.5.0. */
   readonly usage?: EtcdUsage;
-  /** The IDs, in hexadecimal, of the etcd members with which it exchanges no Raft messages. Absent if there are none. */
-  readonly ignoredPeers?: readonly string[];
+  /** The etcd members with which it exchanges no Raft messages, with their IDs in hexadecimal. Absent if there are none. */
+  readonly ignoredPeers?: readonly { readonly id: string; readonly version: string }[];
 }
 
 /** The state of a cluster under which the patch releases of etcd apply requests differently. */

@@ -54,11 +54,11 @@ async function readState(mixed: MixedCluster, member: Member) {
 }
 
 /** Retries, because the cluster may be electing a leader. */
-const waitForState = (mixed: MixedCluster, member: Member) =>
+export const waitForState = (mixed: MixedCluster, member: Member) =>
   waitFor(() => readState(mixed, member), `the state of ${member.name}`, mixed.wait);
 
 /** Runs `--dry-run` while etcd writes to the directory. */
-async function dryRun(mixed: MixedCluster, member: Member) {
+export async function dryRun(mixed: MixedCluster, member: Member, ...flags: string[]) {
   const [program, ...args] = [...launcher("kvorum"), ...member.argv.slice(member.command.length)];
   const done = new AbortController();
   const writer = (async () => {
@@ -73,7 +73,7 @@ async function dryRun(mixed: MixedCluster, member: Member) {
   try {
     const { code, stdout, stderr } = await runCommand(
       program!,
-      [...args, "--adopt-etcd-data", "--dry-run"],
+      [...args, "--adopt-etcd-data", "--dry-run", ...flags],
       mixed.wait,
     );
     return { code, output: stdout + stderr };
@@ -113,6 +113,29 @@ async function convert(mixed: MixedCluster, member: Member, isKilled: boolean): 
   }
 }
 
+/** Members stop one after another, so that those which stop last have more of the log. */
+async function convertTogether(mixed: MixedCluster, past: Past, random: Prng): Promise<void> {
+  for (const member of mixed.members) {
+    const { code, output } = await dryRun(mixed, member, "--adopt-all-at-once");
+    assert.equal(code, 0, output);
+  }
+  const [first, ...others] = mixed.members as [Member, ...Member[]];
+  if (others.length === 2 && random.chance(0.6)) {
+    await mixed.moveLeader(first);
+    await mixed.beginAdoption(others.pop()!);
+    if ((await mixed.client(first).maintenance.alarm({})).alarms.length === 0) {
+      await past.write();
+      await past.users();
+    }
+  }
+  const before = await waitForState(mixed, first);
+  for (const member of [first, ...others]) if (random.chance(0.4)) await member.kill();
+  await mixed.adoptTogether([first, ...others]);
+  for (const each of mixed.members) {
+    assert.deepEqual(await waitForState(mixed, each), before, each.name);
+  }
+}
+
 async function promoteShadow(mixed: MixedCluster): Promise<void> {
   const shadow = await mixed.startShadow();
   await waitFor(() => mixed.ctl().out("migrate", "promote"), "the promotion", mixed.wait);
@@ -141,19 +164,24 @@ async function checkLogins(mixed: MixedCluster, { passwords }: Past): Promise<vo
 }
 
 /** Resolves to the causes of the refusals, each of which has been remedied. */
-async function createPast(mixed: MixedCluster, past: Past, random: Prng): Promise<string[]> {
+async function createPast(
+  mixed: MixedCluster,
+  past: Past,
+  random: Prng,
+  isStopped: boolean,
+): Promise<string[]> {
   const refusals: string[] = [];
   await past.users();
   await past.runEvents(3 + random.nextInt(3));
-  if (past.minor === 4) {
-    if (past.v2Paths.size === 0 && random.chance(0.25)) {
+  if (past.minor === 4 && !(isStopped && random.chance(0.7))) {
+    if (past.v2Paths.size === 0 && mixed.members.length > 1 && random.chance(0.25)) {
       await expectRefusal(mixed, mixed.members[0]!, /but not with 3\.4/);
       refusals.push("etcd 3.4");
     }
     await past.upgrade();
     await past.runEvents(random.nextInt(3));
   }
-  while (past.canLeave35 && past.minor < 7 && random.chance(0.4)) {
+  while (past.canLeave35 && past.minor > 4 && past.minor < 7 && random.chance(0.4)) {
     await past.upgrade();
     await past.runEvents(random.nextInt(3));
   }
@@ -171,15 +199,19 @@ async function takeOver(
   mixed: MixedCluster,
   past: Past,
   random: Prng,
+  isStopped: boolean,
   log: (line: string) => void,
 ): Promise<void> {
   const members = [...mixed.members];
-  const [hasShadow, hasLearner, hasAlarm] = [0.4, 0.3, 0.2].map((chance) => random.chance(chance));
-  log(`taking over ${members.length}: ${JSON.stringify({ hasShadow, hasLearner, hasAlarm })}`);
+  const chances = [isStopped ? 0 : 0.4, 0.3, 0.2];
+  const [hasShadow, hasLearner, hasAlarm] = chances.map((chance) => random.chance(chance));
+  const drawn = JSON.stringify({ isStopped, hasShadow, hasLearner, hasAlarm });
+  log(`taking over ${members.length} on 3.${past.minor}: ${drawn}`);
   if (hasShadow) await promoteShadow(mixed);
   const learner = hasLearner ? await past.addLearner() : undefined;
   if (hasAlarm) await past.setAlarm("ACTIVATE");
-  while (members.length > 0) {
+  if (isStopped) await convertTogether(mixed, past, random);
+  while (!isStopped && members.length > 0) {
     await convert(mixed, members.splice(random.nextInt(members.length), 1)[0]!, random.chance(0.4));
     if (!hasAlarm) await past.write();
   }
@@ -199,12 +231,13 @@ export async function runPast(seed: number, log: (line: string) => void): Promis
     random.chance(0.25),
     1 + random.nextInt(3),
   ];
+  const isStopped = random.chance(0.4);
   const command = [(await findRelease(minor)).server];
   log(isSecure ? "3 members with mTLS and auth" : `${size} of at most 3 members`);
   await withCluster({ command, isSecure, size, flags: FAST_FLAGS }, async (mixed) => {
     const past = new Past(mixed, minor, random, log);
-    const refusals = await createPast(mixed, past, random);
-    await takeOver(mixed, past, random, log);
+    const refusals = await createPast(mixed, past, random, isStopped);
+    await takeOver(mixed, past, random, isStopped, log);
     log(
       refusals.length === 0
         ? "converted"

@@ -111,11 +111,12 @@ function examineVersions(state: ClusterState): Finding[] {
   const ignored = details.flatMap(({ ignoredPeers = [] }) => ignoredPeers);
   if (role === "shadow" && ignored.length === 0) return [];
   const usage = readUsage(state);
-  const etcd = listEtcdMembers(state).map(({ id, name, status }) => ({
-    name,
-    version: valueOf(status)!.version,
-    isIgnored: ignored.includes(hexId(id)),
-  }));
+  // An ignored member may serve no clients, because it has no quorum.
+  const etcd = state.members.flatMap(({ id, name, about, status }) => {
+    const peer = ignored.find((one) => one.id === hexId(id));
+    const version = about === undefined ? (valueOf(status)?.version ?? peer?.version) : undefined;
+    return version === undefined ? [] : [{ name, version, isIgnored: peer !== undefined }];
+  });
   const older = etcd.filter(
     ({ version, isIgnored }) => isIgnored || findEtcdVersionProblem(version, role, usage),
   );
@@ -146,6 +147,23 @@ function examineVersions(state: ClusterState): Finding[] {
     (isIgnored ? "Kvorum exchanges no Raft messages with it" : "the members' data can diverge");
   const alternatives = next.map((step, i) => (i === 0 ? step : `or ${step}`));
   return [{ where: CLUSTER, severity: "critical", problem, next: alternatives }];
+}
+
+/** Drops the findings that only follow from an ignored peer, because their advice concerns the network. */
+export function withoutIgnoredPeerSymptoms<F extends Finding & { readonly check: string }>(
+  findings: readonly F[],
+  { members }: ClusterState,
+): F[] {
+  const affected = members.flatMap(({ name, about }) =>
+    (about?.migration?.ignoredPeers ?? []).flatMap(({ id }) => {
+      const peer = members.find((member) => hexId(member.id) === id);
+      return peer === undefined || peer.about !== undefined ? [] : [name, peer.name];
+    }),
+  );
+  return findings.filter(
+    ({ check, where }) =>
+      !affected.includes(where) || !["leader", "links", "reads"].includes(check),
+  );
 }
 
 function examineMember(member: MemberState, state: ClusterState): Finding[] {

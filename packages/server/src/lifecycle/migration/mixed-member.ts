@@ -212,7 +212,7 @@ export class MixedMember {
     const emptyPasswords = this.#findEmptyPasswords().length;
     const ignoredPeers = this.#transport.etcdPeers
       .filter(({ problem }) => problem !== undefined)
-      .map(({ id }) => formatId(id));
+      .map(({ id, version }) => ({ id: formatId(id), version: version! }));
     return {
       name: this.#options.settings.name,
       isShadow: this.#isShadow,

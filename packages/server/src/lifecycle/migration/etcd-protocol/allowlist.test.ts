@@ -18,7 +18,7 @@ import { withEtcdMark } from "../../../state/etcd-mark.ts";
 import { encodeRaftRequest, type RaftRequest } from "../../../state/raft-request.ts";
 import { openMigratingReplica, put } from "../testing/etcd-database.ts";
 import { checkPeerUrls, checkProposal, findViolation } from "./allowlist.ts";
-import { entryFromEtcd } from "./entries.ts";
+import { decodeV2Request, entryFromEtcd, entryToEtcd } from "./entries.ts";
 import { encodeFields } from "./raftpb.ts";
 
 const toEntry = (data: Uint8Array): Entry => ({ type: "EntryNormal", term: 1, index: 9, data });
@@ -121,4 +121,16 @@ test("peer URLs that Go may reject are not proposed", () => {
   ]) {
     assert.throws(() => checkPeerUrls([url]), /etcd may not accept the peer URL/, url);
   }
+});
+
+test("etcd 3.4 gets a member's attributes as a v2 request", () => {
+  const memberAttributes = { name: "m1", clientUrls: ["http://m1:2379"] };
+  const message = ClusterMemberAttrSetRequest.create({ memberID: 0xabn, memberAttributes });
+  const entry = marked({ kind: "clusterMemberAttrSet", message, caller: MEMBER });
+  const { method, path, value } = decodeV2Request(entryToEtcd(entry, 4).data)!;
+  assert.deepEqual(
+    [method, path, value],
+    ["PUT", "/0/members/ab/attributes", '{"name":"m1","clientURLs":["http://m1:2379"]}'],
+  );
+  assert.equal(decodeV2Request(entryToEtcd(entry, 5).data), undefined);
 });

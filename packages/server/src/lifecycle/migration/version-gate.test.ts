@@ -1,0 +1,96 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { AlarmType, EtcdError, putOp, txnOp, TxnRequest } from "@kvorum/proto";
+import { ANONYMOUS } from "../../auth/caller.ts";
+import type { RaftRequest } from "../../state/raft-request.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
+import { openMigratingReplica } from "./testing/etcd-database.ts";
+import { VersionGate, type VersionGateOptions } from "./version-gate.ts";
+
+type Peer = ReturnType<VersionGateOptions["findPeer"]>;
+
+const openGate = (state: StateMachine, peer?: Peer): VersionGate =>
+  new VersionGate({ state, memberId: 1n, isShadow: () => false, findPeer: () => peer });
+
+function publish({ cluster }: StateMachine): void {
+  cluster.setAttributes(1n, { name: "m1", clientURLs: ["http://m1:2379"] });
+}
+
+function enableAuth({ auth }: StateMachine): void {
+  auth.addUser("root", Buffer.of(), true);
+  auth.addRole("root");
+  auth.grantRole("root", "root");
+  auth.enable();
+}
+
+test("auth that is enabled at the conversion excludes older peers until it is disabled", async (t) => {
+  const replica = await openMigratingReplica("3.6.0");
+  t.after(() => replica.close());
+  const { state } = replica;
+  publish(state);
+  enableAuth(state);
+  const gate = openGate(state);
+  assert.match(gate.findProblem("3.6.10")!, /while auth is enabled/);
+  assert.equal(gate.findProblem("3.6.11"), undefined);
+  assert.notEqual(openGate(state).findProblem("3.6.10"), undefined);
+  state.auth.disable();
+  gate.update();
+  state.auth.enable();
+  gate.update();
+  assert.equal(gate.findProblem("3.6.10"), undefined);
+});
+
+test("auth and alarms that appear later exclude no peer, even after a restart", async (t) => {
+  const replica = await openMigratingReplica("3.5.0");
+  t.after(() => replica.close());
+  publish(replica.state);
+  const gate = openGate(replica.state);
+  enableAuth(replica.state);
+  replica.state.alarms.activate(1n, AlarmType.NOSPACE);
+  gate.update();
+  for (const each of [gate, openGate(replica.state)]) {
+    assert.equal(each.findProblem("3.5.15"), undefined);
+    assert.match(each.findProblem("3.5.14")!, /upgrade etcd to 3\.5\.15/);
+  }
+});
+
+test("a new member judges its peers by the cluster's present, not its past", async (t) => {
+  const replica = await openMigratingReplica("3.4.0");
+  t.after(() => replica.close());
+  const { state } = replica;
+  const gate = openGate(state);
+  enableAuth(state);
+  gate.update();
+  assert.equal(gate.findProblem("3.5.15"), undefined);
+  publish(state);
+  gate.update();
+  assert.match(gate.findProblem("3.5.37")!, /but not with 3\.4/);
+  state.cluster.setVersion("3.5.0");
+  assert.match(gate.findProblem("3.5.15")!, /while auth is enabled/);
+});
+
+test("requests that an older or unknown peer would apply differently are refused", async (t) => {
+  const replica = await openMigratingReplica("3.6.0");
+  t.after(() => replica.close());
+  const message = TxnRequest.create({
+    success: [txnOp(TxnRequest.create({ success: [putOp("a", "")] }))],
+  });
+  const nested: RaftRequest = { kind: "txn", message, caller: ANONYMOUS };
+  const enable: RaftRequest = { kind: "authEnable", message: {}, caller: ANONYMOUS };
+  const listRefused = (peer: Peer): boolean[] =>
+    [enable, { peerURLs: [], isLearnerUpdate: true }, nested].map((proposal) => {
+      try {
+        openGate(replica.state, peer).checkProposal(proposal);
+        return false;
+      } catch (error) {
+        if (!(error instanceof EtcdError)) throw error;
+        return true;
+      }
+    });
+  assert.deepEqual(listRefused({ version: "3.6.8" }), [true, true, false]);
+  replica.state.alarms.activate(1n, AlarmType.NOSPACE);
+  assert.deepEqual(listRefused(undefined), [true, true, true]);
+  assert.deepEqual(listRefused({ version: "3.6.11" }), [false, true, true]);
+  assert.deepEqual(listRefused({ version: "3.6.14" }), [false, false, false]);
+  assert.deepEqual(listRefused("kvorum"), [false, false, false]);
+});
