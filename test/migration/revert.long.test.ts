@@ -2,8 +2,12 @@ import assert from "node:assert/strict";
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { Auth } from "@kvorum/proto";
+import type { Member } from "../harness/member.ts";
 import { Application } from "./application.ts";
 import { findSkipReason, type MixedCluster, withCluster } from "./mixed-cluster.ts";
+import { findRelease, Unavailable } from "./past/releases.ts";
+import { waitForState } from "./past/take-over.ts";
 import { revert, revertDirectory, runKvorum } from "./revert.ts";
 
 async function rollBackAndForth(mixed: MixedCluster): Promise<void> {
@@ -42,13 +46,80 @@ async function rollBackAndForth(mixed: MixedCluster): Promise<void> {
   }
 }
 
-for (const version of ["3.5", "3.6", "3.7"] as const) {
+for (const [version, hasAuth] of [
+  ["3.5.15", false],
+  ["3.6.8", false],
+  ["3.6", true],
+  ["3.7", true],
+] as const) {
   test(
     `members go back to etcd ${version} in place under writes, and are converted again`,
     { skip: await findSkipReason(version) },
-    () => withCluster({ version, isSecure: true }, rollBackAndForth),
+    () => withCluster({ version, isSecure: true, hasAuth }, rollBackAndForth),
   );
 }
+
+/** One member is behind, and the others are killed, so that their logs hold entries that their stores lack. */
+async function goBackTogether(mixed: MixedCluster): Promise<void> {
+  const [first, second, behind] = mixed.members as [Member, Member, Member];
+  await mixed.client(first).call(Auth.userAdd, { name: "ann", password: "of ann" });
+  await mixed.adoptTogether(mixed.members);
+  await mixed.moveLeader(first);
+  await behind.stop();
+  const client = mixed.client(first);
+  const { ID } = await client.lease.grant({ TTL: 3600 });
+  const { header } = await client.kv.put({ key: "/app/leased", lease: ID });
+  await client.kv.compact({ revision: header!.revision });
+  await client.call(Auth.roleAdd, { name: "new" });
+  await client.call(Auth.userGrantRole, { user: "ann", role: "new" });
+  await client.kv.put({ key: "/app/last" });
+  const before = await waitForState(mixed, first);
+  await Promise.all([first.kill(), second.kill()]);
+  await revert(mixed, ...mixed.members);
+  mixed.closeClients();
+  for (const member of mixed.members) {
+    assert.deepEqual(await waitForState(mixed, member), before, member.name);
+    await mixed.client(member).call(Auth.authenticate, { name: "ann", password: "of ann" });
+  }
+  await mixed.client(behind).lease.revoke(ID);
+  assert.equal((await mixed.client(first).kv.range({ key: "/app/leased" })).count, 0);
+  await mixed.checkHashes();
+  await mixed.adoptTogether(mixed.members);
+  assert.equal(await mixed.waitUntilHealthy(), "converted");
+}
+
+const etcd34 = await findRelease(4).catch((error: unknown) => {
+  if (error instanceof Unavailable) return error;
+  throw error;
+});
+
+test("all go back to etcd 3.4 together", { skip: etcd34 instanceof Error && etcd34.message }, () =>
+  withCluster(
+    { command: etcd34 instanceof Error ? [] : [etcd34.server], isSecure: true },
+    goBackTogether,
+  ),
+);
+
+for (const version of ["3.5.15", "3.6.8"] as const) {
+  test(
+    `all go back to etcd ${version} with auth together`,
+    { skip: await findSkipReason(version) },
+    () => withCluster({ version, isSecure: true }, goBackTogether),
+  );
+}
+
+test("a member that never ran etcd goes back too", { skip: await findSkipReason("3.5") }, () =>
+  withCluster({ version: "3.5" }, async (mixed) => {
+    const member = mixed.members[0]!;
+    await mixed.replace(member, "kvorum");
+    await mixed.ctl().out("put", "key", "value");
+    await mixed.checkHashes();
+    await member.stop();
+    await revert(mixed, member);
+    await mixed.moveLeader(member);
+    await mixed.checkHashes();
+  }),
+);
 
 for (const engine of ["leveldb", "rocksdb"]) {
   test(
