@@ -45,7 +45,9 @@ export async function observe(
   if (directory.kind === "etcd" && directory.member !== undefined) {
     const { identity, members } = directory.member;
     const ask = () => observeOthers(context, members, identity.memberId);
-    const isWaiting = context.config.flags["adopt-all-at-once"] && !context.isDryRun;
+    const { flags } = context.config;
+    const isWaiting =
+      flags["adopt-all-at-once"] && !flags["force-new-cluster"] && !context.isDryRun;
     const peers = await (isWaiting ? waitForEtcdToStop(context, directory.member, ask) : ask());
     return { directory, members, peers };
   }

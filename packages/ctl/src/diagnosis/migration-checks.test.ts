@@ -1,0 +1,40 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { MigrationDetails } from "@kvorum/proto";
+import { migration, withoutIgnoredPeerSymptoms } from "./checks/migration.ts";
+import type { ClusterState, MemberState } from "./observations.ts";
+import { cluster, down, member, memberStatus } from "./testing/observations.ts";
+
+const etcd = member(2, {
+  about: undefined,
+  status: { value: memberStatus(2, { version: "3.6.8" }) },
+});
+const usage = { hasAuth: true, hasAlarm: false };
+const ignoredPeers = [{ id: "2", version: "3.6.8" }];
+
+function mixed(details: Partial<MigrationDetails>, peer: MemberState): ClusterState {
+  const own = { name: "m1", isShadow: false, verifiedRevision: 1, ...details };
+  const kvorum = member(1, { about: { ...member(1).about!, migration: own } });
+  return { ...cluster(), members: [kvorum, peer] };
+}
+
+const advise = (state: ClusterState): string =>
+  migration
+    .examine(state)
+    .flatMap((result) => ("next" in result ? result.next : []))
+    .join("; ");
+
+test("an older etcd member is reported only once auth is enabled", () => {
+  assert.equal(advise(mixed({ usage: { ...usage, hasAuth: false } }, etcd)), "");
+  assert.match(advise(mixed({ usage }, etcd)), /auth disable; or convert m2 .* to etcd 3\.6\.11/);
+});
+
+test("an ignored member is reported even if it serves no clients, and the network is not blamed", () => {
+  for (const peer of [etcd, { ...down(2), about: undefined }]) {
+    const state = mixed({ usage, ignoredPeers }, peer);
+    assert.match(advise(state), /^convert m2 .* to etcd 3\.6\.11/);
+    const finding = { where: "m2", severity: "critical", problem: "", next: [] } as const;
+    const findings = ["links", "alarms"].map((check) => ({ ...finding, check }));
+    assert.deepEqual(withoutIgnoredPeerSymptoms(findings, state), findings.slice(1));
+  }
+});
