@@ -15,6 +15,8 @@ export interface MigrationDetails {
   readonly emptyPasswords?: number;
   /** Present if the member has seen etcd store v2 keys since it started. Absent before 0.5.0. */
   readonly hasV2Keys?: true;
+  /** The cluster version, such as `3.5.0`. Absent until it is decided, and before 0.5.0. */
+  readonly etcdVersion?: string;
   /** As of the member's applied index. Absent before 0.5.0. */
   readonly usage?: EtcdUsage;
   /** The etcd members with which it exchanges no Raft messages, with their IDs in hexadecimal. Absent if there are none. */

@@ -38,3 +38,8 @@ test("an ignored member is reported even if it serves no clients, and the networ
     assert.deepEqual(withoutIgnoredPeerSymptoms(findings, state), findings.slice(1));
   }
 });
+
+test("no upgrade is advised while the cluster version is 3.4", () => {
+  const advice = advise(mixed({ usage, ignoredPeers, etcdVersion: "3.4.0" }, etcd));
+  assert.match(advice, /^convert m2 .* migrate switch --all-at-once$/);
+});

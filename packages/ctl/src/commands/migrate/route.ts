@@ -66,7 +66,7 @@ export function routeSteps({ kind, downtimeSeconds, reason }: Route): string[] {
     "On systemd hosts, run these commands, and the last one once you are sure to stay:",
     "  kvorumctl snapshot save before.db",
     `  kvorumctl cluster exec -- ${command} --dry-run`,
-    `  kvorumctl cluster roll${together} -- ${command}`,
+    `  kvorumctl cluster roll${together}${hasDowntime ? " --allow-downtime" : ""} -- ${command}`,
     "  kvorumctl migrate finalize",
     "Elsewhere, run this with etcd's flags on each host, and then without --dry-run in place of etcd:",
     `  kvorum --adopt-etcd-data${together && " --adopt-all-at-once"} --dry-run`,

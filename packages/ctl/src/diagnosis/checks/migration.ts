@@ -3,6 +3,7 @@ import {
   type EtcdUsage,
   findEtcdVersionProblem,
   findFirstEtcdRelease,
+  getConvertibleMinor,
   hasEtcdBehavior,
   type MigrationRole,
 } from "@kvorum/proto";
@@ -131,7 +132,14 @@ function examineVersions(state: ClusterState): Finding[] {
   const causes = [isAuthCause && "auth is enabled", hasAlarm && "an alarm is active"];
   const cause = suit("plain") && causes.filter(Boolean).join(" and ");
   const undo = [isAuthCause && "kvorumctl auth disable", hasAlarm && "kvorumctl alarm disarm"];
-  const first = findFirstEtcdRelease(versions[0]!, role, { hasAuth, hasAlarm });
+  // With cluster version 3.4, Kvorum ignores every release.
+  const isOn34 = details.some(({ etcdVersion }) => getConvertibleMinor(etcdVersion) === 4);
+  const first = isOn34
+    ? undefined
+    : findFirstEtcdRelease(versions[0]!, role, { hasAuth, hasAlarm });
+  const reason = isOn34
+    ? "belongs to a cluster of version 3.4"
+    : `applies some requests differently${cause ? ` while ${cause}` : ""}`;
   const next = [
     // A member that ignores its peers would never learn of the change.
     cause && !isIgnored && `end that: ${undo.filter(Boolean).join("; ")}`,
@@ -143,7 +151,7 @@ function examineVersions(state: ClusterState): Finding[] {
       `upgrade ${list(older)} to etcd ${first} or later`,
   ].flatMap((step) => step || []);
   const problem =
-    `etcd ${versions.join(", ")} on ${list(older)} applies some requests differently${cause ? ` while ${cause}` : ""}, so ` +
+    `etcd ${versions.join(", ")} on ${list(older)} ${reason}, so ` +
     (isIgnored ? "Kvorum exchanges no Raft messages with it" : "the members' data can diverge");
   const alternatives = next.map((step, i) => (i === 0 ? step : `or ${step}`));
   return [{ where: CLUSTER, severity: "critical", problem, next: alternatives }];

@@ -210,13 +210,15 @@ export class MixedMember {
       (peer) => peer.withheld !== undefined,
     )?.withheld;
     const emptyPasswords = this.#findEmptyPasswords().length;
+    const { version } = this.#opened.state.cluster;
     const ignoredPeers = this.#transport.etcdPeers
       .filter(({ problem }) => problem !== undefined)
-      .map(({ id, version }) => ({ id: formatId(id), version: version! }));
+      .map((peer) => ({ id: formatId(peer.id), version: peer.version! }));
     return {
       name: this.#options.settings.name,
       isShadow: this.#isShadow,
       verifiedRevision,
+      ...(version !== undefined && { etcdVersion: version }),
       usage: this.#gate.usage,
       ...(ignoredPeers.length > 0 && { ignoredPeers }),
       ...(mismatchRevision !== undefined && { mismatchRevision }),

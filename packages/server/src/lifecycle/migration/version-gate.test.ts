@@ -16,6 +16,20 @@ function publish({ cluster }: StateMachine): void {
   cluster.setAttributes(1n, { name: "m1", clientURLs: ["http://m1:2379"] });
 }
 
+/** Makes three voters. */
+function addVoters({ cluster }: StateMachine): void {
+  for (const id of [4n, 5n]) {
+    const member = {
+      id,
+      name: "",
+      peerURLs: [`http://m${id}:2380`],
+      clientURLs: [],
+      isLearner: false,
+    };
+    cluster.apply("add", { requestId: id, isPromote: false, member });
+  }
+}
+
 function enableAuth({ auth }: StateMachine): void {
   auth.addUser("root", Buffer.of(), true);
   auth.addRole("root");
@@ -58,8 +72,9 @@ test("a new member judges its peers by the cluster's present, not its past", asy
   const replica = await openMigratingReplica("3.4.0");
   t.after(() => replica.close());
   const { state } = replica;
-  const gate = openGate(state);
   enableAuth(state);
+  addVoters(state);
+  const gate = openGate(state, { version: "3.5.15" });
   gate.update();
   assert.equal(gate.findProblem("3.5.15"), undefined);
   publish(state);
@@ -67,6 +82,28 @@ test("a new member judges its peers by the cluster's present, not its past", asy
   assert.match(gate.findProblem("3.5.37")!, /but not with 3\.4/);
   state.cluster.setVersion("3.5.0");
   assert.match(gate.findProblem("3.5.15")!, /while auth is enabled/);
+});
+
+test("a new member excludes no peer if neither side would have a quorum", async (t) => {
+  const replica = await openMigratingReplica("3.6.0");
+  t.after(() => replica.close());
+  const { state } = replica;
+  enableAuth(state);
+  const findPeer = (): Peer => ({ version: "3.6.8" });
+  const learner = new VersionGate({ state, memberId: 2n, isShadow: () => false, findPeer });
+  state.cluster.setAttributes(2n, { name: "m2", clientURLs: ["http://m2:2379"] });
+  learner.update();
+  assert.equal(learner.findProblem("3.6.8"), undefined);
+});
+
+test("auth that is enabled once all members qualify excludes an older one that comes later", async (t) => {
+  const replica = await openMigratingReplica("3.6.0");
+  t.after(() => replica.close());
+  publish(replica.state);
+  const gate = openGate(replica.state, "kvorum");
+  enableAuth(replica.state);
+  gate.update();
+  assert.match(openGate(replica.state).findProblem("3.6.8")!, /while auth is enabled/);
 });
 
 test("requests that an older or unknown peer would apply differently are refused", async (t) => {

@@ -2,8 +2,9 @@
  * Decides which etcd releases this member exchanges Raft messages with, and refuses the requests that an admitted one
  * would apply differently.
  *
- * Auth and alarms exclude a peer only if they have been in use ever since this member began to vote. If a client enables
- * auth later, or a disk fills up, excluding the peer could cost the quorum and with it the means to undo that.
+ * Auth and alarms exclude a peer only if they were in use when this member began to vote, or for auth, at any time when all
+ * members qualified. If a client enables auth beside an older member, or a disk fills up, excluding that member could cost
+ * the quorum and with it the means to undo that.
  */
 import {
   AlarmType,
@@ -14,6 +15,7 @@ import {
   findEtcdMinorProblem,
   findEtcdVersionProblem,
   hasEtcdBehavior,
+  quorumSize,
 } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
 import { failedPrecondition } from "../../lib/status-errors.ts";
@@ -35,6 +37,8 @@ export interface VersionGateOptions {
 /** Holds the usage that excludes peers, as one byte each for auth and alarms. */
 export const GATE_KEY: Buffer = Buffer.from("etcdGate");
 
+const UNUSED: EtcdUsage = { hasAuth: false, hasAlarm: false };
+
 const encode = ({ hasAuth, hasAlarm }: EtcdUsage): Buffer => Buffer.of(+hasAuth, +hasAlarm);
 
 export class VersionGate {
@@ -46,9 +50,11 @@ export class VersionGate {
   constructor(options: VersionGateOptions) {
     this.#options = options;
     const stored = options.state.backend.get(buckets.meta, GATE_KEY);
-    this.#isRecorded = stored !== undefined;
-    this.#enforced = stored ? { hasAuth: stored[0] === 1, hasAlarm: stored[1] === 1 } : this.usage;
-    this.update();
+    this.#isRecorded = stored !== undefined || this.#isPublished;
+    if (stored !== undefined)
+      this.#enforced = { hasAuth: stored[0] === 1, hasAlarm: stored[1] === 1 };
+    else this.#enforced = this.#isRecorded ? this.usage : UNUSED;
+    if (this.#isRecorded) this.#record();
   }
 
   get usage(): EtcdUsage {
@@ -58,16 +64,42 @@ export class VersionGate {
 
   /** Call on every tick. */
   update(): void {
+    if (!this.#isRecorded) {
+      if (!this.#isPublished) return;
+      this.#isRecorded = true;
+      if (this.#keepsQuorum(this.usage)) this.#enforced = this.usage;
+    }
+    if (this.usage.hasAuth && !this.#enforced.hasAuth && this.#findOlder("auth") === undefined) {
+      this.#enforced = { ...this.#enforced, hasAuth: true };
+    }
+    this.#record();
+  }
+
+  /** A converted member has its URLs in the store. A new one publishes them once it has caught up and is no shadow. */
+  get #isPublished(): boolean {
     const { state, memberId } = this.#options;
+    return Boolean(state.cluster.member(memberId)?.clientURLs.length);
+  }
+
+  /** True if either the excluded voters or the others are a quorum. This member counts, as a learner may be promoted. */
+  #keepsQuorum(usage: EtcdUsage): boolean {
+    const { state, memberId, findPeer } = this.#options;
+    const others = state.cluster.voters().filter(({ id }) => id !== memberId);
+    const connected = others.flatMap(({ id }) => findPeer(id) ?? []);
+    const excluded = connected.filter(
+      (peer) => peer !== "kvorum" && findEtcdVersionProblem(peer.version, "voter", usage),
+    ).length;
+    return Math.max(excluded, connected.length - excluded + 1) >= quorumSize(others.length + 1);
+  }
+
+  /** Also stops enforcing what is no longer in use. */
+  #record(): void {
+    const { state } = this.#options;
     const { hasAuth, hasAlarm } = this.usage;
-    // A member publishes its URLs once it has caught up, and a shadow member once it is promoted.
-    const isFirst = !this.#isRecorded && Boolean(state.cluster.member(memberId)?.clientURLs.length);
-    this.#isRecorded ||= isFirst;
     this.#enforced = {
-      hasAuth: hasAuth && (isFirst || this.#enforced.hasAuth),
-      hasAlarm: hasAlarm && (isFirst || this.#enforced.hasAlarm),
+      hasAuth: hasAuth && this.#enforced.hasAuth,
+      hasAlarm: hasAlarm && this.#enforced.hasAlarm,
     };
-    if (!this.#isRecorded) return;
     // A Raft snapshot replaces the record too.
     const value = encode(this.#enforced);
     const stored = state.backend.get(buckets.meta, GATE_KEY);

@@ -186,6 +186,12 @@ async function verifyPlan(
         (clusterId ?? peer.cluster.clusterId) === peer.cluster.clusterId,
     );
     await checkPeers(dialer, etcd, (version) => findPeerProblem(config, plan, version), timeoutMs);
+    const isUnchecked = plan.kind === "convert" && peers.length > 0 && etcd.length === 0;
+    if (isUnchecked && getConvertibleMinor(plan.member.header.version) === 5) {
+      return [
+        warning("no peer reports its release: if it is 3.5.0 to 3.5.2, use a snapshot instead"),
+      ];
+    }
   }
   if (isDryRun && plan.kind === "discover" && config.discovery?.kind === "service") {
     const { checkService } = await import("../discovery/discover-initial-members.ts");
