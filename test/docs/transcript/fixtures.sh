@@ -84,6 +84,14 @@ configure_hosts() {
   done
 }
 
+# Installs stand-ins for ssh and sudo on the hosts. A command that kvorumctl starts cannot be a shell function.
+install_ssh() {
+  mkdir "$TMPDIR/ssh" && PATH=$TMPDIR/ssh:$PATH || return
+  printf '#!/bin/bash\non "m${1##*.}" "${*:2}"\n' >"$TMPDIR/ssh/ssh"
+  printf '#!/bin/bash\n"$@"\n' >"$TMPDIR/ssh/sudo"
+  chmod +x "$TMPDIR"/ssh/*
+}
+
 wait_for_members() { on m1 'for m in m1 m2 m3; do kvorumctl member wait $m; done'; }
 
 # The cluster of configuration.md.
