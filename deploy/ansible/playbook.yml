@@ -127,8 +127,30 @@
         daemon_reload: true
       when: has_member or init is changed
 
-- name: Join or restart one member at a time
+# The others could not be spared while such a member waits for the files that repair it.
+- name: Find the members that do not serve
   hosts: kvorum
+  become: true
+  gather_facts: false
+  vars:
+    url_host: &url_host "{{ '[%s]' % kvorum_address if ':' in kvorum_address else kvorum_address }}"
+  tasks:
+    - name: Check whether the member serves
+      ansible.builtin.command: &check_health >-
+        kvorumctl --context kvorum --endpoints https://{{ url_host }}:2379 endpoint health
+      delegate_to: "{{ kvorum_admin }}"
+      when: has_member
+      register: health
+      changed_when: false
+      failed_when: false
+
+    - name: Put the member first unless it serves
+      ansible.builtin.group_by:
+        key: "{{ 'kvorum_failing' if health.rc | default(0) != 0 else 'kvorum_other' }}"
+      changed_when: false
+
+- name: Join or restart one member at a time
+  hosts: "{{ groups.kvorum_failing | default([]) + ['kvorum'] }}"
   become: true
   gather_facts: false
   serial: 1
@@ -140,7 +162,7 @@
       {{ groups.kvorum | map('extract', hostvars, 'kvorum_address')
          | map('regex_replace', '^(.*:.*)$', '[\1]')
          | map('regex_replace', '^(.*)$', 'https://\1:2379') | join(',') | quote }}
-    url_host: "{{ '[%s]' % kvorum_address if ':' in kvorum_address else kvorum_address }}"
+    url_host: *url_host
     # Unlike checksums, these also reveal a change that was rolled back after the member had started with it.
     file_times: "{{ files.results | map(attribute='stat.mtime') | join(' ') }}"
   tasks:
@@ -200,10 +222,31 @@
       ansible.builtin.file: *delete_token
 
     - name: Restart the member with its new files
-      ansible.builtin.systemd_service:
-        name: kvorum
-        state: restarted
       when: has_member and started_record.stat.checksum | default('') != file_times | hash('sha1')
+      block:
+        - name: Check whether the member serves now
+          ansible.builtin.command: *check_health
+          delegate_to: "{{ kvorum_admin }}"
+          register: health
+          changed_when: false
+          failed_when: false
+
+        # A member that does not serve has nothing to lose, and fewer than three can never spare one. After a rollback
+        # to 0.4.0, kvorumctl lacks the command.
+        - name: Wait until the cluster can spare the member
+          ansible.builtin.command: "{{ kvorumctl }} member ok-to-stop {{ inventory_hostname | quote }} --wait"
+          delegate_to: "{{ kvorum_admin }}"
+          when:
+            - health.rc == 0
+            - groups.kvorum | map('extract', hostvars, 'has_member') | select | list | length >= 3
+          register: spare
+          changed_when: false
+          failed_when: spare.rc != 0 and 'unknown flag' not in spare.stderr
+
+        - name: Restart the member
+          ansible.builtin.systemd_service:
+            name: kvorum
+            state: restarted
 
     - name: Wait until the member is a voter and has caught up
       ansible.builtin.command: "{{ kvorumctl }} member wait {{ inventory_hostname | quote }}"

@@ -160,6 +160,17 @@ async function checkUpgrade(
     await play(dir, variables, { interruptAt: "Check for an installed package" });
     assert.deepEqual(await restartsOf(), [true, true, true], name);
   }
+
+  // The last member is cut off from its peers until it restarts, so the others cannot be spared before it.
+  const broken = hosts.at(-1)!;
+  await runOn(
+    broken,
+    `echo 'listen-peer-urls: https://127.0.0.1:2380' >>/etc/kvorum/kvorum.conf.yml
+    systemctl stop kvorum; systemctl start --no-block kvorum`,
+  );
+  await runOn(broken, "until ss -Hltn 'src 127.0.0.1:2380' | grep -q .; do sleep 0.1; done");
+  editFile(join(deployDir, "kvorum.service"), join(dir, "deploy/kvorum.service"), (text) => text);
+  assert.deepEqual(await restartsOf(), [true, true, true], "the repair");
 }
 
 export async function checkPlaybook(): Promise<void> {
