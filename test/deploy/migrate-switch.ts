@@ -172,6 +172,11 @@ async function checkRoundTrip(
   for (const command of forward.slice(0, -1)) await must(command);
   await assertProgram(operator, "node");
   await must("kvorumctl put written by-kvorum");
+  const edit = (script: string) =>
+    must(`ssh 10.0.0.1 "sed -i '${script}' ${DROP_IN}; systemctl daemon-reload"`);
+  await edit("s/adopt-etcd-data/& --max-learners=1/");
+  assert.match((await run("ssh 10.0.0.1 kvorumctl migrate revert")).output, /has other flags/);
+  await edit("s/ --max-learners=1//");
   for (const command of back) await must(command);
   await assertProgram(operator, "etcd");
   assert.match(await must("kvorumctl get written"), /by-kvorum/);

@@ -15,7 +15,7 @@ const RUNTIME_UNITS = "/run/systemd/system";
 const ADMIN_UNITS = "/etc/systemd/system";
 
 /** "starting" includes a restart that is still stopping the previous process. */
-export type ServiceState = "starting" | "running" | "stopped";
+export type ServiceState = "starting" | "running" | "timed-out" | "stopped";
 
 export interface Outcome {
   readonly isOk: boolean;
@@ -75,8 +75,11 @@ export class Service {
   }
 
   async getState(): Promise<ServiceState> {
-    const { ActiveState, SubState, Job } = await show(this.id, "ActiveState", "SubState", "Job");
-    if (SubState?.startsWith("auto-restart")) return "stopped";
+    const names = ["ActiveState", "SubState", "Job", "Result", "NRestarts"];
+    const { ActiveState, SubState, Job, Result, NRestarts } = await show(this.id, ...names);
+    if (!Job && Result === "timeout") return "timed-out";
+    // An automatic restart may be over before the next poll. `restart` has reset the counter.
+    if (SubState?.startsWith("auto-restart") || Number(NRestarts) > 0) return "stopped";
     if (Job || ActiveState === "activating" || ActiveState === "deactivating") return "starting";
     return ActiveState === "active" ? "running" : "stopped";
   }

@@ -1,5 +1,6 @@
 /** `migrate switch` and `migrate revert`: change the program of etcd's systemd service on this host, and back. */
 import { setTimeout as sleep } from "node:timers/promises";
+import { findEtcdConversionProblem } from "@kvorum/proto";
 import { MILLISECOND } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../../command.ts";
 import { CtlError } from "../../../ctl-error.ts";
@@ -17,6 +18,8 @@ import {
   withKvorumFlags,
 } from "./unit-file.ts";
 
+const PROGRAM = "/usr/bin/env kvorum --adopt-etcd-data";
+const ALL_AT_ONCE = " --adopt-all-at-once";
 const POLL_MS = 250;
 /** Without `Type=notify`, a service counts as running at once, so it must keep running for this many polls. */
 const STABLE_POLLS = 8;
@@ -85,6 +88,13 @@ async function readContents({ service }: Host, command: string): Promise<Content
   return directory.includes("(etcd's data") ? "etcd" : "other";
 }
 
+/** Returns undefined if the service's own program is missing, or is Kvorum under etcd's name. */
+async function readEtcdVersion({ service, etcdCommand }: Host): Promise<string | undefined> {
+  const { isOk, lines } = await service.runOnce(withEtcdFlags(etcdCommand, "--version"));
+  if (!isOk || lines.some((line) => line.startsWith("Kvorum"))) return undefined;
+  return /^etcd Version: (\S+)/m.exec(lines.join("\n"))?.[1];
+}
+
 /** Resolves to false if the service stops. Throws if it is still starting at the timeout, and leaves it so. */
 async function restart(
   { context, service }: Host,
@@ -97,6 +107,8 @@ async function restart(
   for (let running = 0; performance.now() < deadlineMs; await sleep(POLL_MS)) {
     const state = await service.getState();
     if (state === "stopped") return false;
+    // etcd's own start timeout may pass while the other members are still converting.
+    if (state === "timed-out") await service.restart();
     running = state === "running" ? running + 1 : 0;
     if (running < (isNotified ? 1 : STABLE_POLLS)) continue;
     if (await isDone()) return true;
@@ -129,12 +141,16 @@ async function undoSwitch(host: Host, command: string): Promise<CtlError> {
 export const migrateSwitch: Command = async (context) => {
   const host = await openHost(context);
   const { service, etcdCommand, kvorumCommand } = host;
-  const route = context.flags.bool("all-at-once") ? " --adopt-all-at-once" : "";
-  const derived = replaceEtcd(etcdCommand, `/usr/bin/env kvorum --adopt-etcd-data${route}`);
+  const route = context.flags.bool("all-at-once") ? ALL_AT_ONCE : "";
+  const derived = replaceEtcd(etcdCommand, PROGRAM + route);
   const command = kvorumCommand ?? derived;
   if (command === undefined) {
     throw fail(`the ExecStart of ${service.id} does not name etcd: change the program by hand`);
   }
+  // The dry run learns the release only from peers, which on this route may have stopped already.
+  const version = route === "" ? undefined : await readEtcdVersion(host);
+  const problem = version && findEtcdConversionProblem(version);
+  if (problem) throw fail(`${problem}; nothing was changed`);
   const checks = await dryRun(host, command);
   if (context.flags.bool("dry-run")) {
     return report(host, checks, kvorumCommand === undefined ? "etcd" : "kvorum");
@@ -150,23 +166,33 @@ export const migrateSwitch: Command = async (context) => {
   return report(host, [`${service.id} ${line}`], "kvorum");
 };
 
+/** etcd would otherwise start without the changes that were made in the drop-in, such as another data directory. */
+function checkSameFlags({ etcdCommand, kvorumCommand = "" }: Host): void {
+  const normalize = (command = ""): string =>
+    command.replace(ALL_AT_ONCE, "").replaceAll(/\s+/g, " ");
+  if (normalize(kvorumCommand) === normalize(replaceEtcd(etcdCommand, PROGRAM))) return;
+  throw fail(
+    "the ExecStart of Kvorum's drop-in has other flags than etcd's own: give both the same " +
+      "(systemctl cat shows them), and run systemctl daemon-reload; nothing was changed",
+  );
+}
+
 /** The package may have been upgraded or removed since the switch. */
 async function checkEtcdVersion(host: Host, plan: readonly string[]): Promise<void> {
-  const outcome = await host.service.runOnce(withEtcdFlags(host.etcdCommand, "--version"));
   const needed = /^Plan:.*etcd (3\.\d+)/m.exec(plan.join("\n"))?.[1];
-  const installed = /^etcd Version: (3\.\d+)/m.exec(outcome.lines.join("\n"))?.[1];
-  const isKvorum = outcome.lines.some((line) => line.startsWith("Kvorum"));
-  const remedy = `install etcd${needed ? ` ${needed}` : ""} there; nothing was changed`;
-  const isOk = outcome.isOk && installed !== undefined && !isKvorum;
-  requireOk(host, { ...outcome, isOk }, `the service's own program is not etcd: ${remedy}`);
-  if (needed !== undefined && installed !== needed) {
-    throw fail(`the service's own program is etcd ${installed}: ${remedy}`);
-  }
+  const installed = await readEtcdVersion(host);
+  if (installed !== undefined && (needed === undefined || installed.startsWith(`${needed}.`)))
+    return;
+  throw fail(
+    `the service's own program is ${installed ? `etcd ${installed}` : "not etcd"}: ` +
+      `install etcd${needed ? ` ${needed}` : ""} there; nothing was changed`,
+  );
 }
 
 export const migrateRevert: Command = async (context) => {
   const host = await openHost(context);
   const { service, kvorumCommand } = host;
+  if (kvorumCommand !== undefined) checkSameFlags(host);
   const command = kvorumCommand && withKvorumFlags(kvorumCommand, "--revert-to-etcd");
   const checks = command ? await dryRun(host, command) : [`${service.id} already runs etcd`];
   if (command) await checkEtcdVersion(host, checks);
