@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { replaceFile, tryStat, withFile } from "../../../env/file-io.ts";
+import { readFile, replaceFile, tryStat, withFile } from "../../../env/file-io.ts";
 import type { FileSystem } from "../../../env/file-system.ts";
 import { createNodeEnv } from "../../../env/node-env.ts";
 import {
@@ -142,6 +142,24 @@ test("a refusal or a dry run changes nothing", async () => {
       "wal",
     ]);
   }
+});
+
+test("a database that reads back differently does not replace the store", async () => {
+  const fs = await createConverted();
+  const staged = "/data/member/reverting";
+  const syncDirectory = fs.syncDirectory.bind(fs);
+  fs.syncDirectory = async (path) => {
+    if (path === staged && (await tryStat(fs, `${staged}/snap/db`))) {
+      const file = Buffer.from(await readFile(fs, `${staged}/snap/db`));
+      // This turns the key b into c.
+      file[file.indexOf("\n\x01b") + 2]! ^= 1;
+      await replaceFile(fs, `${staged}/snap`, "db", file);
+    }
+    return syncDirectory(path);
+  };
+  await assert.rejects(revert(fs), /bucket key of .* differs from the store/);
+  assert.equal(await readPointer(fs, "/data/member"), 1);
+  assert.equal(await tryStat(fs, staged), undefined);
 });
 
 test("a start deletes the files of a conversion back that was interrupted early", async () => {

@@ -36,6 +36,7 @@ import { GUARD, KEPT } from "../adopt/layout.ts";
 import { exportDatabase } from "../database.ts";
 import { KeptFiles } from "../kept-files.ts";
 import { encodeFrames, encodeSnapFile, type RaftState, toWalRecords } from "./etcd-files.ts";
+import { verifyDatabase } from "./verify-database.ts";
 
 export interface ReversionTarget extends DataLocation {
   readonly fs: FileSystem;
@@ -69,6 +70,7 @@ export async function beginReversion(
     await write(`snap/${name}`, [content]);
     await write(SEGMENT, encodeFrames(toWalRecords(snapshot.metadata, raft)));
     for (const path of [`${staged}/snap`, staged]) await fs.syncDirectory(path);
+    await verifyDatabase(fs, `${staged}/snap/db`, view);
     const { applied, entries } = await readEtcdMember(fs, `${staged}/snap`, staged);
     assert(
       applied.index === snapshot.metadata.index && entries.length === raft.entries.length,
