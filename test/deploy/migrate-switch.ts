@@ -34,7 +34,7 @@ RuntimeDirectory=etcd`;
 interface Operator {
   readonly hosts: readonly Host[];
   /** Runs a shell command on the operator's machine. */
-  readonly run: (command: string) => Promise<{ code: number | null; output: string }>;
+  readonly run: (command: string) => Promise<{ code: number | undefined; output: string }>;
   readonly must: (command: string) => Promise<string>;
 }
 

@@ -181,8 +181,7 @@ function checkSameFlags({ etcdCommand, kvorumCommand = "" }: Host): void {
 async function checkEtcdVersion(host: Host, plan: readonly string[]): Promise<void> {
   const needed = /^Plan:.*etcd (3\.\d+)/m.exec(plan.join("\n"))?.[1];
   const installed = await readEtcdVersion(host);
-  if (installed !== undefined && (needed === undefined || installed.startsWith(`${needed}.`)))
-    return;
+  if (installed?.startsWith(needed === undefined ? "" : `${needed}.`) === true) return;
   throw fail(
     `the service's own program is ${installed ? `etcd ${installed}` : "not etcd"}: ` +
       `install etcd${needed ? ` ${needed}` : ""} there; nothing was changed`,
