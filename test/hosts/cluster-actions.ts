@@ -5,6 +5,7 @@ import { TRIAL_KEY, waitUntilArchived } from "./archive-checks.ts";
 import { tryCommand } from "./data-actions.ts";
 import { type Host, LONG_WAIT, succeeded } from "./network.ts";
 import { rejoin, replaceInPlace, rescueFrom, rotateCa, tokenOf } from "./repairs.ts";
+import { okToStop, roll } from "./roll-actions.ts";
 import type { Action, Prepare, Round } from "./round.ts";
 import { initMember, joinWith } from "./secure-setup.ts";
 import { selfReplacement } from "./self-replacement.ts";
@@ -227,4 +228,6 @@ export const MEMBER_ACTIONS: Readonly<Record<string, Prepare>> = {
   move,
   "address-change": addressChange,
   upgrade,
+  roll,
+  "ok-to-stop": okToStop,
 };

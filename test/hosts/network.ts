@@ -181,7 +181,8 @@ export class Workstation {
 
   run(args: readonly string[]): Promise<RunResult> {
     const [program = "", ...rest] = [...launcher("kvorumctl"), ...args];
-    const env = minimalEnv({ KVORUMCTL_CONTEXTS: join(this.dir, "contexts.json") });
+    const contexts = join(this.dir, "contexts.json");
+    const env = minimalEnv({ KVORUMCTL_CONTEXTS: contexts, XDG_STATE_HOME: this.dir });
     return runCommand(program, rest, { env, cwd: this.dir, timeoutMs: COMMAND_TIMEOUT_MS });
   }
 
