@@ -59,6 +59,21 @@ test("a roll stops at a failure, and resumes with the member that is down", OPTI
   assert.match(await ctl.out("lease", "list"), /found 0 leases/);
 });
 
+test("a roll fails if a member that was done restarts again", OPTIONS, async (t) => {
+  const { cluster, ctl, restarted, hooks, roll } = await setUp(t, 3);
+  const local = await ctl.run([...ROLL, "--", "false"]);
+  assert.match(local.stderr, /the command is the same for m0 and m1/);
+  hooks.afterStop = async () => {
+    if (restarted.length !== 3) return;
+    const first = cluster.members.find(({ name }) => name === restarted[0])!;
+    await first.kill();
+    first.spawn();
+  };
+  const { code, stderr } = await roll();
+  assert.equal(code, 1);
+  assert.match(stderr, new RegExp(`Error: ${restarted[0]} has restarted again`));
+});
+
 test("a roll stops once its lock is lost", OPTIONS, async (t) => {
   const { cluster, restarted, hooks, roll } = await setUp(t, 3);
   hooks.afterStop = () => {

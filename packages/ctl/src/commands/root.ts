@@ -4,6 +4,7 @@ import * as auth from "./auth/specs.ts";
 import { backup } from "./backup/specs.ts";
 import { cert } from "./cert/specs.ts";
 import { check } from "./check/specs.ts";
+import { exec, roll } from "./cluster/roll/specs.ts";
 import * as cluster from "./cluster/specs.ts";
 import * as concurrency from "./concurrency/specs.ts";
 import { config } from "./config/specs.ts";
@@ -22,6 +23,17 @@ import { ui } from "./ui/specs.ts";
 import * as utility from "./utility/specs.ts";
 import { watch } from "./watch/specs.ts";
 import { migrate } from "./migrate/specs.ts";
+
+const clusterGroup: CommandSpec = {
+  name: "cluster",
+  use: "cluster <subcommand>",
+  short: "Restart all members, or recover a lost quorum",
+  example: `  kvorumctl cluster roll -- ssh {host} sudo systemctl restart kvorum
+  kvorumctl cluster rescue --dry-run /var/lib/kvorum/m1 /mnt/old-disk/m2`,
+  group: "Cluster maintenance commands",
+  extension: true,
+  commands: [exec, rescue.rescue, roll],
+};
 
 /** All commands, in the order in which etcdctl suggests them for a typo. */
 export const ROOT: CommandSpec = {
@@ -73,7 +85,7 @@ export const ROOT: CommandSpec = {
     concurrency.rwlock,
     concurrency.barrier,
     concurrency.queue,
-    rescue.cluster,
+    clusterGroup,
     concurrency.semaphore,
     concurrency.groupMembership,
     concurrency.lead,

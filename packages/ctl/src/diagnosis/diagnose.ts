@@ -29,7 +29,7 @@ import { withoutUnsafeAdvice } from "./unsafe-advice.ts";
 import { leases, watchers } from "./checks/workload.ts";
 import { settings, versions } from "./checks/configuration.ts";
 import { overload, withOverloadAdvice } from "./checks/overload.ts";
-import { etcdFiles, migration } from "./checks/migration.ts";
+import { etcdFiles, migration, withoutIgnoredPeerSymptoms } from "./checks/migration.ts";
 
 /** All checks, in the order in which their findings are displayed. */
 export const CHECKS: readonly Check[] = [
@@ -131,7 +131,7 @@ export function diagnose(state: ClusterState, checks: readonly Check[]): Diagnos
   );
   const problems = results.filter((result) => "problem" in result);
   const findings = withoutUnsafeAdvice(
-    withOverloadAdvice(withMoveAdvice(problems, state), state),
+    withOverloadAdvice(withMoveAdvice(withoutIgnoredPeerSymptoms(problems, state), state), state),
     state,
   );
   const gaps = results.filter((result) => "reason" in result);

@@ -198,7 +198,8 @@ export function countTolerated(state: ClusterState, diagnosis: Diagnosis): numbe
 }
 
 export function formatTolerance(count: number | undefined): string {
-  if (count === undefined)
+  if (count === undefined) {
     return "The cluster is not known to have a healthy quorum; see kvorumctl status.";
+  }
   return `The cluster tolerates ${count === 0 ? "no" : count} failure${count > 1 ? "s" : ""} now.`;
 }

@@ -8,7 +8,7 @@ import { judgeStop, type StopVerdict } from "../../diagnosis/stop-safety.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { hexId } from "../../printers/table-data.ts";
 import type { Listing } from "../../report.ts";
-import { skipChecks } from "../maintenance/skip-checks.ts";
+import { skipChecks } from "../shared/skip-checks.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { checkOutputFormat } from "../shared/result.ts";
 import {

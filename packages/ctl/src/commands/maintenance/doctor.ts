@@ -10,7 +10,7 @@ import { ExitCode } from "../../exit-codes.ts";
 import { openSpinner } from "../../io/progress.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { openCollector } from "../../diagnosis/collect.ts";
-import { skipChecks } from "./skip-checks.ts";
+import { skipChecks } from "../shared/skip-checks.ts";
 
 /**
  * Records a gap (checks that could not run) for each unresponsive member. Such a member has a finding for being down,

@@ -22,7 +22,7 @@ import { countTolerated, formatTolerance } from "../../diagnosis/stop-safety.ts"
 import { ExitCode } from "../../exit-codes.ts";
 import type { Listing } from "../../report.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { skipChecks } from "./skip-checks.ts";
+import { skipChecks } from "../shared/skip-checks.ts";
 
 function statusReport(state: ClusterState, checked: Diagnosis): Listing {
   const diagnosis = withNotes(checked, state);

@@ -1,7 +1,6 @@
 import type { CommandSpec } from "../../grammar/command-spec.ts";
-import { exec, roll } from "../cluster/roll/specs.ts";
 
-const rescue: CommandSpec = {
+export const rescue: CommandSpec = {
   name: "rescue",
   use: "rescue [options] <data directory>... | <endpoint>...",
   short: "Recover from permanent quorum loss",
@@ -55,15 +54,4 @@ rehearse on a copy without affecting them, delete member/RESCUES in the rescued 
     },
   ],
   load: async () => (await import("./rescue.ts")).clusterRescue,
-};
-
-export const cluster: CommandSpec = {
-  name: "cluster",
-  use: "cluster <subcommand>",
-  short: "Restart all members, or recover a lost quorum",
-  example: `  kvorumctl cluster roll -- ssh {host} sudo systemctl restart kvorum
-  kvorumctl cluster rescue --dry-run /var/lib/kvorum/m1 /mnt/old-disk/m2`,
-  group: "Cluster maintenance commands",
-  extension: true,
-  commands: [exec, rescue, roll],
 };

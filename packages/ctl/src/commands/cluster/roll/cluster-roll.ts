@@ -14,7 +14,7 @@ import { ExitCode } from "../../../exit-codes.ts";
 import { isInteractive, promptYesNo } from "../../../io/confirm.ts";
 import { trapSignals } from "../../../io/signals.ts";
 import type { Listing } from "../../../report.ts";
-import { skipChecks } from "../../maintenance/skip-checks.ts";
+import { skipChecks } from "../../shared/skip-checks.ts";
 import { badArguments } from "../../shared/arguments.ts";
 import { checkOutputFormat } from "../../shared/result.ts";
 import { listNames, type Outcome, reportOutcomes, reportPlan } from "./cluster-exec.ts";
@@ -56,12 +56,14 @@ async function requireEvidence(observer: ClusterObserver, first: ClusterState): 
 /** A command that cannot tell two members apart may stop both. */
 function requireDistinct(template: readonly string[], commands: readonly MemberCommand[]): void {
   const text = template.join(" ");
-  if (!/\{(?:host|name)\}/.test(text) || text.includes("KVORUM_MEMBER_")) return;
+  // A script that is given by its path may read the variables.
+  const isScript = text.includes("/") && !/\{(?:host|name)\}/.test(text);
+  if (isScript || text.includes("KVORUM_MEMBER_")) return;
   for (const command of commands) {
     const twin = commands.find((other) => formatArgv(other) === formatArgv(command))!;
     if (twin === command) continue;
     throw badArguments(
-      `the command is the same for ${twin.name} and ${command.name}: tell them apart with {name} or {id}`,
+      `the command is the same for ${twin.name} and ${command.name}: tell them apart with {host}, {name} or {id}`,
     );
   }
 }
@@ -89,7 +91,8 @@ async function showPlan(
   const isAllAtOnce = flags.bool("all-at-once");
   const downtime = describeDowntime(sample.state, isAllAtOnce);
   const pending = orderMembers(sample.state.members, sample).filter(
-    (member) => member.hasStarted && findRemainingWork(member, journal.get(member.id)) === "run",
+    (member) =>
+      member.hasStarted && findRemainingWork(member, sample, journal.get(member.id)) === "run",
   );
   const plan = pending.flatMap(({ id }) => commands.filter((command) => command.id === id));
   const notes = [
@@ -167,7 +170,7 @@ async function rollUnderLock(context: CommandContext, prepared: Preparation): Pr
       io.err(`Another roll holds the lock. If it was killed, the lock expires in ${seconds}s.\n`),
     );
     hasBegun = true;
-    if (!flags.bool("start-over")) await journal.load(Date.now());
+    await journal.load(Date.now(), flags.bool("start-over"));
     await roller.run();
     await journal.remove();
   } catch (error) {
@@ -202,7 +205,7 @@ export const clusterRoll: Command = async (context) => {
   const clusterIds = responsiveMembers(state).map(([, { header }]) => header?.clusterId ?? 0n);
   const journal = new RollJournal(io, clusterIds.find((id) => id !== 0n) ?? 0n, template);
   if (flags.bool("dry-run")) {
-    if (!flags.bool("start-over")) await journal.load(Date.now());
+    await journal.load(Date.now(), flags.bool("start-over"));
     return showPlan(context, await observer.sample(true), commands, journal);
   }
   const downtime = describeDowntime(state, flags.bool("all-at-once"));

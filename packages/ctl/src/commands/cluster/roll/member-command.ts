@@ -1,5 +1,6 @@
 /** The operator's command, with the values of one member filled in. */
-import { canonicalHost } from "@kvorum/proto";
+import { parseEndpoint } from "@kvorum/client";
+import { canonicalHost, isLoopbackHost } from "@kvorum/proto";
 import type { CommandContext } from "../../../command.ts";
 import { CtlError } from "../../../ctl-error.ts";
 import type { ClusterState, MemberState } from "../../../diagnosis/observations.ts";
@@ -24,6 +25,7 @@ const PLACEHOLDER = /\{(name|host|id)\}/g;
 /** ssh passes its arguments to a remote shell, and reads a leading dash as an option. */
 const SAFE_VALUE = /^[\w:][\w.:-]*$/;
 const GRACE_MS = 10_000;
+const INTERRUPTED: ProgramFailure = { message: "interrupted", exitCode: ExitCode.interrupted };
 
 export function readTemplate({ args, dashIndex, path }: CommandContext): readonly string[] {
   if (dashIndex === 0 && (args[0] ?? "") !== "") return args;
@@ -31,9 +33,19 @@ export function readTemplate({ args, dashIndex, path }: CommandContext): readonl
   throw badArguments(`${name} takes a command after --, as in: ${name} -- ssh {host} COMMAND`);
 }
 
-/** Peer URLs are unique to a member, whereas client URLs may name a load balancer or localhost. */
-function getHost({ peerUrls: [url = ""] }: MemberState): string {
-  return URL.canParse(url) ? canonicalHost(new URL(url).hostname) : url;
+const hostOf = (url: string): string =>
+  URL.canParse(url) ? canonicalHost(new URL(url).hostname) : url;
+
+/**
+ * Peer URLs are unique to a member, whereas client URLs may name a load balancer. A single member often keeps the default
+ * peer URL, whose localhost is the wrong host if the member runs elsewhere.
+ */
+function getHost({ peerUrls: [url = ""], endpoint }: MemberState): string {
+  const host = hostOf(url);
+  if (!isLoopbackHost(host)) return host;
+  const address = /^dns:(.+)/.exec(parseEndpoint(endpoint, false).target)?.[1];
+  const reached = address === undefined ? host : hostOf(`http://${address}`);
+  return isLoopbackHost(reached) ? host : reached;
 }
 
 /** Throws if a value is unsafe, even one that only the variables carry. */
@@ -92,12 +104,21 @@ export interface RunOptions {
 /** The command gets no stdin, so that ssh cannot consume the rest of a script. */
 export async function runMemberCommand(
   command: MemberCommand,
+  options: RunOptions,
+): Promise<ProgramFailure | undefined> {
+  const failure = await runForwardingSignals(command, options);
+  // A command that handles the signal may exit with 0 although it has not finished.
+  return failure ?? (options.signal.aborted ? INTERRUPTED : undefined);
+}
+
+async function runForwardingSignals(
+  command: MemberCommand,
   { io, signal, isStructured }: RunOptions,
 ): Promise<ProgramFailure | undefined> {
   const { name, argv } = command;
   io.err(`${name}: running ${formatArgv(command)}\n`);
   await io.flush();
-  if (signal.aborted) return { message: "interrupted", exitCode: ExitCode.interrupted };
+  if (signal.aborted) return INTERRUPTED;
   const options = { env: { ...io.env, ...command.env }, printsToStderr: isStructured };
   if (!io.stdinIsTerminal && !io.stderrIsTTY) {
     return runUntilAborted({ signal, graceMs: GRACE_MS }, argv, options);

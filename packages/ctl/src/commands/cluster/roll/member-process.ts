@@ -10,7 +10,7 @@ export interface MemberProcess {
 }
 
 /** The start time may be rounded to seconds. */
-const START_ERROR_MS = 1_000;
+export const START_ERROR_MS = 1_000;
 
 export function findProcess(member: MemberState): MemberProcess | undefined {
   const startMs = hasOwnMetrics(member) ? processStartTime(valueOf(member.metrics)) : undefined;

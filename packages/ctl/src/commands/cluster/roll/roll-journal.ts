@@ -14,13 +14,14 @@ export interface Attempt {
   readonly firstRelease?: string | undefined;
   /** When the command was started, by this host's clock. */
   readonly sinceMs: number;
+  /** Absent while the outcome of the command is unknown. */
   readonly hasSucceeded?: boolean;
   /** The process that was seen to stay healthy. */
   readonly after?: MemberProcess | undefined;
 }
 
-interface Contents {
-  /** A digest, because the command may contain secrets. */
+export interface Contents {
+  /** A digest of the arguments. */
   readonly command: string;
   readonly updatedMs: number;
   readonly attempts: Record<string, Attempt>;
@@ -30,6 +31,8 @@ interface Contents {
 const RESUMABLE_MS = 3_600_000;
 
 export class RollJournal {
+  /** The last roll that did not finish, whatever its command. */
+  previous: Contents | undefined;
   readonly #io: Pick<Io, "env" | "err">;
   readonly #path: string;
   readonly #command: string;
@@ -46,13 +49,14 @@ export class RollJournal {
   }
 
   /** Ignores a file that is unreadable, old, or about another command. */
-  async load(nowMs: number): Promise<void> {
+  async load(nowMs: number, startsOver = false): Promise<void> {
     const saved = await readFile(this.#path, "utf8")
       .then((text) => JSON.parse(text) as Contents | null)
       .catch(() => null);
     const isSameRoll =
       saved?.command === this.#command && Math.abs(nowMs - saved.updatedMs) < RESUMABLE_MS;
-    this.#attempts = isSameRoll ? { ...saved.attempts } : {};
+    this.#attempts = isSameRoll && !startsOver ? { ...saved.attempts } : {};
+    this.previous = saved ?? undefined;
   }
 
   get(id: bigint): Attempt | undefined {

@@ -81,7 +81,10 @@ export class RollLock {
       return true;
     } catch (error) {
       if (isError(error, EtcdErrors.leaseExists)) return false;
-      const text = `cannot take the roll's lock, which is a lease: ${summarizeError(error)}; see kvorumctl status`;
+      const remedy = isError(error, EtcdErrors.noSpace)
+        ? "free up space first, or restart each member yourself after kvorumctl member ok-to-stop NAME --skip alarms"
+        : "see kvorumctl status";
+      const text = `cannot take the roll's lock, which is a lease: ${summarizeError(error)}; ${remedy}`;
       throw new CtlError(ExitCode.error, text);
     }
   }

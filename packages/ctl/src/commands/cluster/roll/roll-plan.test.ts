@@ -8,7 +8,7 @@ import { linked, sampleOf } from "../../../diagnosis/testing/linked-members.ts";
 import { deepObservations, down, NOW } from "../../../diagnosis/testing/observations.ts";
 import { expandCommand } from "./member-command.ts";
 import { findProcess, hasRestarted } from "./member-process.ts";
-import { RollJournal } from "./roll-journal.ts";
+import { type Attempt, RollJournal } from "./roll-journal.ts";
 import {
   beginAttempt,
   findMissingEvidence,
@@ -16,6 +16,7 @@ import {
   findRemainingWork,
   listObstacles,
   mayKeepProcess,
+  mayStillRestart,
   orderMembers,
 } from "./roll-plan.ts";
 
@@ -56,14 +57,17 @@ test("a running member must show its own start time", () => {
 });
 
 test("a resumed roll skips only a member that still runs the process that it has verified", () => {
+  const find = (third: MemberState, earlier: Attempt | undefined) =>
+    findRemainingWork(third, sampleOf(m1, m2, third), earlier);
   const succeeded = { ...attempt, hasSucceeded: true };
   const verified = { ...succeeded, after: findProcess(restarted) };
-  assert.equal(findRemainingWork(restarted, undefined), "run");
-  assert.equal(findRemainingWork(restarted, attempt), "run");
-  assert.equal(findRemainingWork(m3, succeeded), "run");
-  assert.equal(findRemainingWork(restarted, succeeded), "wait");
-  assert.equal(findRemainingWork(restarted, verified), "none");
-  assert.equal(findRemainingWork(linked(3, { startMs: NOW + 9000 }), verified), "run");
+  assert.equal(find(restarted, undefined), "run");
+  assert.equal(find(restarted, attempt), "run");
+  assert.equal(find(m3, succeeded), "run");
+  assert.equal(find(restarted, succeeded), "wait");
+  assert.equal(find({ ...restarted, readError: "no response" }, succeeded), "run");
+  assert.equal(find(restarted, verified), "none");
+  assert.equal(find(linked(3, { startMs: NOW + 9000 }), verified), "run");
 });
 
 test("a repeated command need not restart a member whose release it has changed", () => {
@@ -71,6 +75,20 @@ test("a repeated command need not restart a member whose release it has changed"
   assert.equal(mayKeepProcess(beginAttempt(upgraded, attempt, NOW)), true);
   assert.equal(mayKeepProcess(beginAttempt(restarted, attempt, NOW)), false);
   assert.equal(mayKeepProcess(attempt), false);
+});
+
+test("an interrupted command may restart its member until it is known to have ended", () => {
+  assert.equal(mayStillRestart(m3, attempt), true);
+  assert.equal(mayStillRestart(restarted, attempt), false);
+  assert.equal(mayStillRestart(m3, { ...attempt, hasSucceeded: false }), false);
+});
+
+test("a loopback peer URL does not name the host of a remote member", () => {
+  const peerUrls = ["http://localhost:2380"];
+  const hostAt = (endpoint: string) =>
+    expandCommand(["{host}"], linked(1, { peerUrls, endpoint })).argv[0];
+  assert.equal(hostAt("https://[fd00::1]:2379"), "fd00::1");
+  assert.equal(hostAt("127.0.0.1:2379"), "localhost");
 });
 
 test("downtime needs every voter healthy, unless the quorum remains", () => {

@@ -21,14 +21,23 @@ export const hasSpareVoter = ({ members }: ClusterState): boolean =>
 /** Returns what an earlier run has left to do for the member: nothing, waiting for its recovery, or the command. */
 export function findRemainingWork(
   member: MemberState,
+  { state, diagnosis }: Sample,
   attempt: Attempt | undefined,
 ): "none" | "wait" | "run" {
   if (attempt?.hasSucceeded !== true) return "run";
+  // The operator may have repaired what the member needs another restart for.
+  if (findMemberProblem(member, state, diagnosis) !== undefined) return "run";
   if (attempt.after === undefined) {
     return hasRestarted(member, attempt.before, attempt.sinceMs) ? "wait" : "run";
   }
   // Whoever has restarted the member since may have undone the command.
   return findProcess(member)?.startMs === attempt.after.startMs ? "none" : "run";
+}
+
+/** Reports whether an interrupted command may still restart the member, as one that outlives its ssh does. */
+export function mayStillRestart(member: MemberState, attempt: Attempt | undefined): boolean {
+  if (attempt?.before === undefined || attempt.hasSucceeded === false) return false;
+  return attempt.after === undefined && findProcess(member)?.startMs === attempt.before.startMs;
 }
 
 export function beginAttempt(

@@ -4,9 +4,10 @@ import type { Client } from "@kvorum/client";
 import { CtlError } from "../../../ctl-error.ts";
 import { findCatchUp } from "../../../diagnosis/checks/catch-up.ts";
 import type { MemberState } from "../../../diagnosis/observations.ts";
-import { getCommitIndex, judgeStop } from "../../../diagnosis/stop-safety.ts";
+import { findMemberProblem, getCommitIndex, judgeStop } from "../../../diagnosis/stop-safety.ts";
 import { ExitCode } from "../../../exit-codes.ts";
 import { openSpinner } from "../../../io/progress.ts";
+import { hexId } from "../../../printers/table-data.ts";
 import { summarizeError } from "../../../session/error-summary.ts";
 import type { Session } from "../../../session/session.ts";
 import { WaitReporter } from "../member-wait.ts";
@@ -18,7 +19,7 @@ import {
   type Sample,
 } from "./cluster-observer.ts";
 import { type MemberCommand, runMemberCommand, type RunOptions } from "./member-command.ts";
-import { findProcess, hasRestarted, type MemberProcess } from "./member-process.ts";
+import { findProcess, hasRestarted, type MemberProcess, START_ERROR_MS } from "./member-process.ts";
 import type { RollJournal } from "./roll-journal.ts";
 import type { RollLock } from "./roll-lock.ts";
 import {
@@ -29,6 +30,7 @@ import {
   isLeader,
   listObstacles,
   mayKeepProcess,
+  mayStillRestart,
   orderMembers,
 } from "./roll-plan.ts";
 
@@ -36,7 +38,7 @@ export interface RollOptions extends RunOptions {
   readonly commands: readonly MemberCommand[];
   readonly observer: Pick<ClusterObserver, "sample" | "sampleFor">;
   readonly lock: Pick<RollLock, "confirm">;
-  readonly journal: Pick<RollJournal, "get" | "set">;
+  readonly journal: Pick<RollJournal, "get" | "set" | "previous">;
   readonly client: Pick<Client, "maintenance">;
   readonly call: Session["call"];
   readonly isAllAtOnce: boolean;
@@ -57,6 +59,8 @@ const formatMs = (ms: number): string => formatDuration(ms * MILLISECOND);
 export class Roller {
   readonly #options: RollOptions;
   readonly #outcomes: Map<bigint, Outcome>;
+  /** The members that an interrupted roll has restarted, but not verified. */
+  #recovering: MemberState[] = [];
 
   constructor(options: RollOptions) {
     this.#options = options;
@@ -71,20 +75,65 @@ export class Roller {
 
   /** Rejects at the first failure. */
   async run(): Promise<void> {
-    const { observer, journal, io } = this.#options;
-    const members = this.#listPending(await observer.sample());
+    const { observer, journal, io, isAllAtOnce } = this.#options;
+    await this.#awaitInterruptedCommands();
+    const sample = await observer.sample();
     const select = (work: string): MemberState[] =>
-      members.filter((member) => findRemainingWork(member, journal.get(member.id)) === work);
+      this.#listPending(sample).filter(
+        (member) => findRemainingWork(member, sample, journal.get(member.id)) === work,
+      );
     for (const { id, name } of select("none")) {
       io.err(`${name}: already done by the interrupted roll; --start-over repeats it\n`);
       this.#mark(id, "done");
     }
-    await this.#awaitRecovery(select("wait"));
+    // Members that were to restart together may not recover before the rest has restarted too.
+    this.#recovering = select("wait");
+    if (!isAllAtOnce || select("run").length === 0) {
+      await this.#awaitRecovery(this.#recovering.splice(0));
+    }
     while (this.outcomes.some(({ result }) => result !== "done")) {
       const batch = await this.#awaitNextBatch();
       await this.#runCommands(batch);
-      await this.#awaitRecovery(batch);
+      await this.#awaitRecovery([...batch, ...this.#recovering.splice(0)]);
     }
+    await this.#poll("Checking all members", async (reporter) => {
+      const reason = this.#recheckDone(await observer.sample());
+      if (reason !== undefined) reporter.update(reason, undefined, performance.now());
+      return reason;
+    });
+  }
+
+  async #awaitInterruptedCommands(): Promise<void> {
+    const { observer, journal, timeoutMs } = this.#options;
+    const { attempts = {}, updatedMs = 0 } = journal.previous ?? {};
+    const delayMs = Math.min(RESTART_DELAY_MS_MAX, timeoutMs / 2);
+    const untilMs = Math.min(updatedMs, Date.now()) + delayMs;
+    await this.#poll("Waiting for the interrupted roll", async (reporter) => {
+      if (Date.now() >= untilMs) return undefined;
+      const { members } = (await observer.sample()).state;
+      const member = members.find((each) => mayStillRestart(each, attempts[hexId(each.id)]));
+      const reason = member && `its command may still restart ${member.name}`;
+      if (reason !== undefined) reporter.update(reason, undefined, performance.now());
+      return reason;
+    });
+  }
+
+  /** Returns the problem of a member that is done. Throws if one has restarted again, as after a crash. */
+  #recheckDone({ state, diagnosis }: Sample): string | undefined {
+    if (state.memberListError !== undefined) return state.memberListError;
+    for (const member of state.members) {
+      const { id, name } = member;
+      if (this.#outcomes.get(id)?.result !== "done") continue;
+      const { after } = this.#options.journal.get(id)!;
+      const shiftMs = Math.abs((findProcess(member) ?? after!).startMs - after!.startMs);
+      if (shiftMs > START_ERROR_MS) {
+        this.#mark(id, "failed", "restarted again");
+        throw fail(`${name} has restarted again since its turn; check its log`);
+      }
+      const problem = findMemberProblem(member, state, diagnosis);
+      if (problem !== undefined) return `${name} has not stayed healthy: ${problem}`;
+    }
+    return undefined;
   }
 
   #mark(id: bigint, result: Outcome["result"], error?: string): void {
@@ -92,7 +141,11 @@ export class Roller {
   }
 
   #listPending({ state }: Sample): MemberState[] {
-    return state.members.filter(({ id }) => this.#outcomes.get(id)?.result === "pending");
+    return state.members.filter(
+      ({ id }) =>
+        this.#outcomes.get(id)?.result === "pending" &&
+        this.#recovering.every((member) => member.id !== id),
+    );
   }
 
   /** Calls `check` until it resolves to no reason to wait. */
@@ -158,7 +211,7 @@ export class Roller {
     const batch = isAllAtOnce ? pending : pending.slice(0, 1);
     const isDowntime = isAllAtOnce || (allowsDowntime && !hasSpareVoter(state));
     const obstacles = listObstacles(sample, batch, isDowntime);
-    if (obstacles.length === 0) return { batch, reason: undefined };
+    if (obstacles.length === 0) return { batch, reason: this.#recheckDone(sample) };
     const names = batch.map(({ name }) => name).join(", ") || "the next member";
     return { batch, reason: `${names} cannot be stopped: ${formatObstacles(obstacles)}` };
   }
@@ -189,12 +242,9 @@ export class Roller {
         const attempt = beginAttempt(member, journal.get(id), Date.now());
         await journal.set(id, attempt);
         const failure = await runMemberCommand(this.#outcomes.get(id)!.command, this.#options);
-        // A command that handles the signal may exit with 0 although it has not finished.
-        if (failure === undefined && !signal.aborted) {
-          await journal.set(id, { ...attempt, hasSucceeded: true });
-          return [];
-        }
-        const message = failure?.message ?? "interrupted";
+        if (!signal.aborted) await journal.set(id, { ...attempt, hasSucceeded: !failure });
+        if (failure === undefined) return [];
+        const { message } = failure;
         this.#mark(id, "failed", message);
         return [`the command failed for ${name}: ${message}`];
       }),

@@ -15,8 +15,9 @@ const SKIP_FLAG: FlagSpec = {
 };
 
 const PLACEHOLDERS = `{name}, {host} and {id} are replaced within the arguments, and are set as KVORUM_MEMBER_NAME, KVORUM_MEMBER_HOST and
-KVORUM_MEMBER_ID. {host} is the host of the member's first peer URL; an IPv6 address has no brackets. A value that could
-be read as an option or as shell syntax is refused. The command runs on this host, without a shell and without stdin.`;
+KVORUM_MEMBER_ID. {host} is the host of the member's first peer URL, or of its endpoint if only that is not loopback.
+An IPv6 address has no brackets. A value that could be read as an option or as shell syntax is refused. The command runs
+on this host, without a shell and without stdin.`;
 
 export const okToStop: CommandSpec = {
   name: "ok-to-stop",
