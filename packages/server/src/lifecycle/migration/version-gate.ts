@@ -51,9 +51,8 @@ export class VersionGate {
     this.#options = options;
     const stored = options.state.backend.get(buckets.meta, GATE_KEY);
     this.#isRecorded = stored !== undefined || this.#isPublished;
-    if (stored !== undefined)
-      this.#enforced = { hasAuth: stored[0] === 1, hasAlarm: stored[1] === 1 };
-    else this.#enforced = this.#isRecorded ? this.usage : UNUSED;
+    const current = this.#isRecorded ? this.usage : UNUSED;
+    this.#enforced = stored ? { hasAuth: stored[0] === 1, hasAlarm: stored[1] === 1 } : current;
     if (this.#isRecorded) this.#record();
   }
 
