@@ -27,6 +27,8 @@ const GOALS_FROM_MS = 20;
 const UNTUNED_DELAY_MS = 100;
 const MISSED_PUTS = 25_000;
 const VALUE_BYTES = 4096;
+/** Linux's default `net.ipv4.tcp_wmem` limits a connection to at most this much per round trip. A relay has no such limit. */
+const SEND_BUFFER_BYTES = 4 * 1024 * 1024;
 const COMMAND_TIMEOUT_MS = 600_000;
 
 const range = (clients: number): Load =>
@@ -153,8 +155,29 @@ async function timeSave(
   return seconds;
 }
 
+interface Transfers {
+  readonly link: string;
+  readonly shape: LinkShape;
+  readonly goals: Goal[];
+}
+
+/** On a long link, transfers run with the kernel's default socket buffers, and again as if those had no limit. */
+function planTransfers(shape: LinkShape): Transfers[] {
+  const [link, goals] = [describeLink(shape), goalsAt(shape, 1.05)];
+  const bitsPerSecond = (SEND_BUFFER_BYTES * 8_000) / shape.roundTripMs;
+  const isLimited = goals.length > 0 && bitsPerSecond < (shape.bitsPerSecond ?? Infinity);
+  if (!isLimited) return [{ link, shape, goals }];
+  return [
+    { link: `${link}, default socket buffers`, shape: { ...shape, bitsPerSecond }, goals },
+    { link: `${link}, unlimited socket buffers`, shape, goals },
+  ];
+}
+
 /** Each run has a new cluster, so that all transfer the same amount. */
-async function measureTransfers(shape: LinkShape, { runs }: RunConfig): Promise<Metric[]> {
+async function measureTransfers(
+  { link, shape, goals }: Transfers,
+  { runs }: RunConfig,
+): Promise<Metric[]> {
   const tools = await goTools("load", "etcdctl");
   if (tools.skip !== false) throw new Error(tools.skip);
   const ctl = { etcd: [tools.path.etcdctl], kvorum: launcher("kvorumctl") };
@@ -170,7 +193,6 @@ async function measureTransfers(shape: LinkShape, { runs }: RunConfig): Promise<
       }
     }
   }
-  const [link, goals] = [describeLink(shape), goalsAt(shape, 1.05)];
   return [
     { title: `${link}: a follower catches up on 100 MB`, unit: "s", goals, samples: catchUps },
     { title: `${link}: snapshot save of 100 MB`, unit: "s", goals, samples: saves },
@@ -187,7 +209,10 @@ async function run(config: RunConfig): Promise<Metric[]> {
       (kind) => startDistant(kind, shape),
       (targets) => measureRequests(targets, shape, config),
     );
-    metrics.push(...requests, ...(await measureTransfers(shape, config)));
+    metrics.push(...requests);
+    for (const transfers of planTransfers(shape)) {
+      metrics.push(...(await measureTransfers(transfers, config)));
+    }
   }
   return metrics;
 }

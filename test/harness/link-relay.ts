@@ -22,7 +22,7 @@ export interface LinkRelay {
 
 /** How much of the link's time one connection may reserve, like a router's buffer. */
 const BUFFER_MS = 20;
-/** The bytes of one connection that may be in flight, like Linux's largest TCP window. */
+/** The bytes of one connection that may be in flight. This bounds memory, and exceeds what Linux allows by default. */
 const WINDOW_BYTES = 16 * 1024 * 1024;
 
 /** One direction of the link. */
