@@ -69,7 +69,7 @@ for (const name of ["kvorum", "kvorumctl"] as const) {
     ["18.20.8", 1, `${name} needs`],
     ["20.18.3", 1, `${name} needs`],
     ["21.7.3", 0, `Warning: ${name} is supported on`],
-    ["22.5.1", 0, `Warning: ${name} is supported on`],
+    ["22.8.0", 0, `Warning: ${name} is supported on`],
   ] as const) {
     test(`on Node.js ${version}, ${name} lists the supported versions and exits with ${status}`, async () => {
       const preload = join(makeTempDir("old-node"), "version.cjs");
@@ -78,7 +78,7 @@ for (const name of ["kvorum", "kvorumctl"] as const) {
       const argument = name === "kvorum" ? "--version" : "version";
       const { code, stderr } = await runCommand(process.execPath, ["-r", preload, file, argument]);
       assert.equal(code, status);
-      assert.match(stderr, new RegExp(`^${message} Node.js 20.19, 22.6 or newer; this is .*\n$`));
+      assert.match(stderr, new RegExp(`^${message} Node.js 20.19, 22.9 or newer; this is .*\n$`));
     });
   }
 }
@@ -106,6 +106,31 @@ test("the young generation grows only under frequent collections, and shrinks af
     })();`;
   const { code, stdout, stderr } = await runCommand(process.execPath, ["-e", script]);
   assert.deepEqual([code, stdout, stderr], [0, "false\n", ""]);
+});
+
+test("worker threads do not lift the young generation's limit", async () => {
+  const script = `
+    const youngMib = () => v8.getHeapSpaceStatistics().find(
+      (space) => space.space_name === "new_space").space_size / 2 ** 20;
+    const live = [];
+    const allocate = async (rounds) => {
+      for (let i = 0; i < rounds * 3000; i++) {
+        live[i % 100000] = { i, list: [i] };
+        if (i % 3000 === 0) await new Promise(setImmediate);
+      }
+    };
+    ${TUNE_GC.replace("Infinity", "256 * 2 ** 20")};
+    (async () => {
+      await allocate(300);
+      for (let i = 0; i < 3; i++) {
+        await events.once(new worker_threads.Worker("", { eval: true }), "exit");
+        await allocate(200);
+      }
+      console.log(youngMib());
+    })();`;
+  const { code, stdout, stderr } = await runCommand(process.execPath, ["-e", script]);
+  assert.deepEqual([code, stderr], [0, ""]);
+  assert.ok(Number(stdout) < 16, `it grew to ${stdout} MiB`);
 });
 
 test("heap sizing survives running out of file descriptors", async () => {

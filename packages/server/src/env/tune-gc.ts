@@ -71,6 +71,7 @@ class HeapSizer {
     this.#memoryBytes = memoryBytes;
     this.#setYoungGrowth(false);
     this.#setHeadroom();
+    process.on("worker", (worker) => worker.once("online", () => this.#setYoungGrowth(false)));
   }
 
   onCollection({ detail, startTime }: Collection): void {
@@ -84,6 +85,8 @@ class HeapSizer {
     this.#lastMinorMs = nowMs;
     this.#setYoungGrowth(isFrequent);
     if (isFrequent) this.#onBurst();
+    // A worker thread that has just started may have let the young generation double beyond its limit.
+    if (!this.#isShrinking && youngBytes() >= 2 * this.#youngBytesMax) this.#shrink();
   }
 
   #onMajor(nowMs: number): void {
@@ -114,9 +117,14 @@ class HeapSizer {
   }
 
   /** V8's own maximum ignores the limits of ancestor cgroups. */
+  get #youngBytesMax(): number {
+    return Math.max(this.#memoryBytes / 32, YOUNG_BYTES_SMALL / 2);
+  }
+
+  /** V8 resets the factor to 2 whenever a worker thread starts, so its last value cannot be remembered. */
   #setYoungGrowth(isWanted: boolean): void {
-    const mayGrow = isWanted && youngBytes() < this.#memoryBytes / 32;
-    setFlag("semi-space-growth-factor", mayGrow ? 2 : 1);
+    const mayGrow = isWanted && youngBytes() < this.#youngBytesMax;
+    setFlagsFromString(`--semi-space-growth-factor=${mayGrow ? 2 : 1}`);
   }
 
   /**
