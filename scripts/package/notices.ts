@@ -1,12 +1,14 @@
 /** Collects the licenses of the bundled third-party libraries. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 
 interface Manifest {
   readonly name?: string;
   readonly version?: string;
   readonly license?: string;
 }
+
+const APACHE_REFERENCE = "Licensed under the Apache License, Version 2.0, whose text is in the file LICENSE.\n";
 
 const KUBERNETES_NOTICE = `k8s.io/api, k8s.io/apimachinery, k8s.io/apiextensions-apiserver and k8s.io/kube-aggregator (Apache-2.0)
 
@@ -25,8 +27,9 @@ export function thirdPartyNotices(root: string, inputs: ReadonlySet<string>): st
   const packagesByLicense = new Map<string, Set<string>>();
   for (const directory of directories) {
     const file = join(root, directory, "package.json");
-    const { name, version, license } = JSON.parse(readFileSync(file, "utf8")) as Manifest;
-    const text = licenseText(join(root, directory));
+    const manifest = JSON.parse(readFileSync(file, "utf8")) as Manifest;
+    const { name, version, license } = manifest;
+    const text = licenseText(join(root, directory), manifest);
     const packages = packagesByLicense.get(text) ?? new Set();
     packagesByLicense.set(text, packages.add(`${name} ${version} (${license})`));
   }
@@ -47,11 +50,18 @@ function packageDir(path: string): string {
   return path.slice(0, end) + names.slice(0, names[0]!.startsWith("@") ? 2 : 1).join("/");
 }
 
-function licenseText(directory: string): string {
-  const file = readdirSync(directory).find((name) => /^(licen[cs]e|copying)/i.test(name));
-  if (file !== undefined) return readFileSync(join(directory, file), "utf8").trimEnd() + "\n";
-  const parentLicense = join(dirname(directory), "LICENSE");
-  return existsSync(parentLicense)
-    ? readFileSync(parentLicense, "utf8")
-    : "The package does not include a license text.\n";
+/** Returns all of a package's licenses and notices. Throws if it has no license, so that none is omitted unnoticed. */
+function licenseText(directory: string, { name = "", license }: Manifest): string {
+  const names = readdirSync(directory).sort();
+  const find = (pattern: RegExp): string[] =>
+    names.filter((file) => pattern.test(file)).map((file) => join(directory, file));
+  const own = find(/^(?:licen[cs]e|copying)/i);
+  const kept = join(import.meta.dirname, "licenses", `${name.replace("/", "-")}.txt`);
+  const licenses = own.length > 0 ? own : [kept].filter(existsSync);
+  if (licenses.length === 0 && license !== "Apache-2.0") {
+    throw new Error(`${name} has no license text: add it as ${kept}`);
+  }
+  const files = [...licenses, ...find(/^(?:notice|third.?party)/i)];
+  const texts = files.map((file) => `${readFileSync(file, "utf8").trimEnd()}\n`);
+  return (licenses.length === 0 ? [APACHE_REFERENCE, ...texts] : texts).join("\n");
 }
