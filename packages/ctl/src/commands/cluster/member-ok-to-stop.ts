@@ -57,7 +57,8 @@ function toReport(names: readonly string[], verdict: StopVerdict): Listing {
 }
 
 export const memberOkToStop: Command = async (context) => {
-  const { args, flags, io } = context;
+  const { flags, io } = context;
+  const args = [...new Set(context.args)];
   if (args.length === 0 || args.includes("")) {
     throw badArguments("member ok-to-stop takes the names or IDs of the members to stop");
   }

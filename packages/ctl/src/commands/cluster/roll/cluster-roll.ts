@@ -1,5 +1,5 @@
 /** `cluster roll`: restarts the members with the operator's command, one at a time or all at once. */
-import { MILLISECOND } from "@kvorum/proto/go";
+import { formatDuration, MILLISECOND } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../../command.ts";
 import { CtlError } from "../../../ctl-error.ts";
 import { QUICK_CHECKS } from "../../../diagnosis/diagnose.ts";
@@ -124,7 +124,7 @@ function reportFailure(outcomes: readonly Outcome[], sample: Sample | undefined)
   return reportOutcomes(outcomes, [
     groups.flatMap(([label, names]) => (names === "" ? [] : `${label}: ${names}.`)).join(" "),
     ...(sample === undefined ? [] : describeCluster(sample)),
-    "To resume, run the same command again within an hour.",
+    "Within an hour, the same command resumes this roll. Another one starts over.",
   ]);
 }
 
@@ -139,7 +139,10 @@ function readTimes({ flags }: CommandContext) {
   const timeoutMs = flags.number("timeout") / MILLISECOND || Infinity;
   const settleMs = flags.number("settle") / MILLISECOND;
   if (settleMs < 0 || timeoutMs <= settleMs) {
-    throw badArguments("--timeout must be longer than --settle, and neither may be negative");
+    const settle = formatDuration(settleMs * MILLISECOND);
+    throw badArguments(
+      `--timeout must be longer than --settle (${settle}), and neither may be negative`,
+    );
   }
   return { timeoutMs, settleMs, isTimeoutExplicit: flags.changed("timeout") };
 }
@@ -167,7 +170,7 @@ async function rollUnderLock(context: CommandContext, prepared: Preparation): Pr
   let hasBegun = false;
   try {
     await lock.acquire(signal, (seconds) =>
-      io.err(`Another roll holds the lock. If it was killed, the lock expires in ${seconds}s.\n`),
+      io.err(`Another roll holds the lock. Waiting up to ${seconds}s, in case it was killed.\n`),
     );
     hasBegun = true;
     await journal.load(Date.now(), flags.bool("start-over"));

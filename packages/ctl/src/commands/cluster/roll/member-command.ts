@@ -27,7 +27,14 @@ const SAFE_VALUE = /^[\w:][\w.:-]*$/;
 const GRACE_MS = 10_000;
 const INTERRUPTED: ProgramFailure = { message: "interrupted", exitCode: ExitCode.interrupted };
 
-export function readTemplate({ args, dashIndex, path }: CommandContext): readonly string[] {
+export function readTemplate({ args, dashIndex, path, io }: CommandContext): readonly string[] {
+  // Braces after $, % or another brace belong to a shell, curl or a Go template.
+  const [unknown] = /(?<![$%{])\{(?!(?:name|host|id)\})\w+\}/.exec(args.join(" ")) ?? [];
+  if (unknown !== undefined) {
+    io.err(
+      `Warning: ${unknown} is passed as it is; the placeholders are {name}, {host} and {id}\n`,
+    );
+  }
   if (dashIndex === 0 && (args[0] ?? "") !== "") return args;
   const name = `cluster ${path.at(-1)!.name}`;
   throw badArguments(`${name} takes a command after --, as in: ${name} -- ssh {host} COMMAND`);

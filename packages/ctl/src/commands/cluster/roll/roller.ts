@@ -108,7 +108,7 @@ export class Roller {
     const { attempts = {}, updatedMs = 0 } = journal.previous ?? {};
     const delayMs = Math.min(RESTART_DELAY_MS_MAX, timeoutMs / 2);
     const untilMs = Math.min(updatedMs, Date.now()) + delayMs;
-    await this.#poll("Waiting for the interrupted roll", async (reporter) => {
+    await this.#poll("Waiting for the previous roll", async (reporter) => {
       if (Date.now() >= untilMs) return undefined;
       const { members } = (await observer.sample()).state;
       const member = members.find((each) => mayStillRestart(each, attempts[hexId(each.id)]));
@@ -290,8 +290,9 @@ export class Roller {
       return `${batch[0]!.name} has not stayed healthy for ${formatMs(settleMs)}`;
     };
     await this.#poll(title, check).catch((error: unknown) => {
-      const message = error instanceof CtlError ? error.message : "interrupted";
-      for (const { id } of batch) this.#mark(id, "failed", message);
+      // An interruption says nothing about the members.
+      if (!(error instanceof CtlError)) throw error;
+      for (const { id } of batch) this.#mark(id, "failed", error.message);
       throw error;
     });
     for (const [i, { id, name }] of batch.entries()) {
