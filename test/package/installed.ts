@@ -144,14 +144,17 @@ export async function checkInstalled(binDir: string, dir: string): Promise<void>
 }
 
 /** The names of etcd's programs must exist only after `kvorumctl drop-in install`. */
-export async function checkDropIn(binDir: string): Promise<void> {
+export async function checkDropIn(binDir: string, path = PATH): Promise<void> {
   assert.deepEqual(
     readdirSync(binDir).filter((name) => name.startsWith("etcd")),
     [],
   );
   const cwd = makeTempDir("names");
   await mustRun(join(binDir, "kvorumctl"), ["drop-in", "install", "."], { cwd });
-  const { stdout } = await mustRun("sh", ["-ec", "./etcd --version; ./etcdutl version"], { cwd });
+  const { stdout } = await mustRun("/bin/sh", ["-ec", "./etcd --version; ./etcdutl version"], {
+    cwd,
+    env: { PATH: path },
+  });
   assert.match(stdout, /^etcd Version: 3\.[^]*^etcdutl version: 3\./m);
 }
 

@@ -57,12 +57,20 @@ function findLaunchers(): string {
   throw new CtlError(ExitCode.error, "cannot find Kvorum's package; run its own bin/kvorumctl");
 }
 
+/** An installation with its own runtime has a launcher for each name, whose path a package upgrade keeps. */
+function formatCommand(bin: string, name: string, launcher: string): string {
+  const word = (path: string): string => `'${path.replaceAll("'", `'\\''`)}'`;
+  const standalone = join(bin, "../../libexec", name);
+  const hasRuntime = fs.existsSync(join(bin, "node")) && fs.existsSync(standalone);
+  return hasRuntime ? word(standalone) : `node ${word(join(bin, launcher))}`;
+}
+
 /** Writes all scripts before it renames any, so that a full disk leaves the directory unchanged. */
 function writeScripts(directory: string, bin: string): void {
   const scripts = Object.entries(LAUNCHERS).map(([name, launcher]) => ({
     path: join(directory, name),
     staged: join(directory, `.${name}.${randomUUID()}`),
-    text: `${HEADER}exec node '${join(bin, launcher).replaceAll("'", `'\\''`)}' "$@"\n`,
+    text: `${HEADER}exec ${formatCommand(bin, name, launcher)} "$@"\n`,
   }));
   try {
     for (const { path, staged, text } of scripts) {
