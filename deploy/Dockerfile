@@ -8,37 +8,51 @@
 #
 #   docker build -f deploy/Dockerfile --target etcd -t kvorum-etcd .
 #
+# To use the archives in release/ instead of the sources, add these arguments. If the base image has CA certificates,
+# that build needs no network:
+#
+#   --build-arg FROM_RELEASE=1 --build-arg BUILD_IMAGE=debian:trixie-slim
+#
 # Tested by `pnpm test deploy image`, which runs these instructions in a fresh Debian root file system.
 
-FROM debian:trixie-slim AS base
+# A Debian or Ubuntu image. Another one needs glibc, libstdc++, CA certificates, coreutils and useradd.
+ARG BASE_IMAGE=debian:trixie-slim
+# A build from the sources ships this image's Node.js.
+ARG BUILD_IMAGE=node:24-trixie-slim
 
-# Debian's Node.js trusts only the system's CA certificates, which HTTPS to a hosted S3 service needs.
-RUN apt-get update \
- && apt-get install --yes --no-install-recommends ca-certificates nodejs \
- && rm -rf /var/lib/apt/lists/*
+FROM ${BUILD_IMAGE} AS build
 
-FROM base AS build
-
-RUN apt-get update \
- && apt-get install --yes --no-install-recommends npm
-
+ARG FROM_RELEASE=
 WORKDIR /src
 COPY . /src
 
-RUN npx -y pnpm@10 install --frozen-lockfile \
- && npx -y pnpm@10 pack
+RUN if [ -z "$FROM_RELEASE" ]; then \
+      rm -rf release \
+      && npx -y pnpm@10 install --frozen-lockfile \
+      && SOURCE_DATE_EPOCH=$(date +%s) npx -y pnpm@10 build archive /usr/local release; \
+    fi
 
-# npm leaves out the optional RocksDB binding on Node.js 20 unless it is named.
-RUN rocksdb=$(node -p 'require("./package.json").optionalDependencies["@harperfast/rocksdb-js"]') \
- && npm install --global --prefix /out ./kvorum-*.tgz \
-      "@harperfast/rocksdb-js@$rocksdb" "@harperfast/rocksdb-js-linux-$(node -p process.arch)-glibc@$rocksdb"
+RUN arch=$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/') \
+ && mkdir -p /out/bin /out/lib/kvorum \
+ && tar -xzf release/kvorum-*-linux-"$arch".tar.gz -C /out/lib/kvorum --strip-components=1 \
+ && ln -s ../lib/kvorum/bin/kvorum ../lib/kvorum/bin/kvorumctl ../lib/kvorum/lib/bin/node /out/bin
+
+FROM ${BASE_IMAGE} AS base
+
+# HTTPS to a hosted S3 service needs CA certificates.
+RUN [ -e /etc/ssl/certs/ca-certificates.crt ] || { apt-get update \
+ && apt-get install --yes --no-install-recommends ca-certificates \
+ && rm -rf /var/lib/apt/lists/*; }
 
 FROM base AS installed
 
 COPY --from=build /out /usr/local
 
-# An optional dependency that fails to install does not fail npm.
-RUN cd /usr/local/lib/node_modules/kvorum && node -e 'require("@harperfast/rocksdb-js")'
+# Node.js would otherwise ignore certificates that a derived image adds to the system's store.
+ENV NODE_USE_SYSTEM_CA=1
+
+# RocksDB needs newer system libraries than Node.js does.
+RUN cd /usr/local/lib/kvorum/lib && node -e 'require("@harperfast/rocksdb-js")'
 
 # Like etcd's image, this one runs as root and has no entrypoint, volume or health check.
 FROM installed AS etcd

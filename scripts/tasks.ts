@@ -25,6 +25,11 @@ const build: Tasks = {
     needs: "compile",
     programs: [["scripts/package/client.ts"]],
   },
+  archive: {
+    usage: "RUNTIME [DIRECTORY]",
+    summary: "pack the programs with RUNTIME, an unpacked release of Node.js for Linux",
+    programs: [["scripts/archive/main.ts"]],
+  },
 };
 
 const generate: Tasks = {
@@ -227,8 +232,8 @@ const bench: Tasks = {
 
 const release: Tasks = {
   "": {
-    usage: "[--dry-run]",
-    summary: "pack this commit into release/, verify it by installing it, and record the release",
+    usage: "[--dry-run] [--runtimes DIRECTORY] [--image REPOSITORY]",
+    summary: "pack this commit into release/, verify it by running it, and record the release",
     programs: [["scripts/release/main.ts"]],
   },
 };

@@ -1,7 +1,8 @@
 /** Executes deploy/Dockerfile without Docker, in a Debian root created by debootstrap. */
-import { cpSync, existsSync, readFileSync } from "node:fs";
+import { cpSync, existsSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { makeTempDir } from "../harness/cleanup.ts";
+import { npmInstall } from "../harness/npm-install.ts";
 import { runCommand } from "../harness/run-command.ts";
 
 const checkout = join(import.meta.dirname, "../..");
@@ -48,9 +49,16 @@ interface Stage {
 
 function readStages(): Stage[] {
   const stages: Stage[] = [];
+  const defaults = new Map<string, string>();
   for (const instruction of readInstructions()) {
-    if (instruction.name === "FROM") {
-      const [from = "", name = ""] = instruction.text.split(" AS ");
+    if (instruction.name === "ARG" && stages.length === 0) {
+      defaults.set(...(instruction.text.split("=", 2) as [string, string]));
+    } else if (instruction.name === "FROM") {
+      const text = instruction.text.replace(
+        /\$\{(\w+)\}/,
+        (_, name: string) => defaults.get(name)!,
+      );
+      const [from = "", name = ""] = text.split(" AS ");
       stages.push({ from, name, instructions: [] });
     } else stages.at(-1)!.instructions.push(instruction);
   }
@@ -142,7 +150,8 @@ async function createContext(): Promise<string> {
 function toShell({ name, text }: Instruction): string {
   if (name === "RUN") return `run ${quote(text)}`;
   if (name === "WORKDIR") return `workdir=${quote(text)}; mkdir -p "$ROOT$workdir"`;
-  if (METADATA_INSTRUCTIONS.has(name)) return "";
+  // An argument without a default is like an unset variable.
+  if (METADATA_INSTRUCTIONS.has(name) || (name === "ARG" && text.endsWith("="))) return "";
   const [, stage, from, to] = /^(?:--from=(\S+) )?(\S+) (\/\S*)$/.exec(text) ?? [];
   if (name !== "COPY" || from === undefined || to === undefined) {
     throw new Error(`unsupported Dockerfile instruction: ${name} ${text}`);
@@ -162,8 +171,7 @@ export async function buildImage(target?: string): Promise<string> {
   const built = roots.get(name);
   if (built !== undefined) return built;
   const root = makeTempDir("image");
-  if (isStage(from)) await mustRun("cp", ["-a", `${await buildImage(from)}/.`, root]);
-  else await bootstrap(root, from);
+  await mustRun("cp", ["-a", `${await (isStage(from) ? buildImage(from) : pull(from))}/.`, root]);
   for (const { text } of instructions) {
     const source = /^--from=(\S+) /.exec(text)?.[1];
     if (source !== undefined) await buildImage(source);
@@ -183,6 +191,40 @@ export async function buildImage(target?: string): Promise<string> {
 }
 
 const quote = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
+
+/** Resolves to the file system of a base image. `node:24-trixie-slim` is Debian with Node.js and npm in /usr/local. */
+async function pull(image: string): Promise<string> {
+  const pulled = roots.get(image);
+  if (pulled !== undefined) return pulled;
+  const root = makeTempDir("image");
+  const [, major, release] = /^node:(\d+)-(\w+-slim)$/.exec(image) ?? [];
+  if (major === undefined) await bootstrap(root, image);
+  else {
+    await mustRun("cp", ["-a", `${await pull(`debian:${release}`)}/.`, root]);
+    const local = join(root, "usr/local");
+    cpSync(await fetchPackage(`node-linux-${process.arch}`, major), local, {
+      recursive: true,
+      filter: (path) => !path.endsWith("/share"),
+    });
+    const npm = join(local, "lib/node_modules/npm");
+    cpSync(await fetchPackage("npm", "11"), npm, { recursive: true });
+    for (const name of ["npm", "npx"]) {
+      symlinkSync(`../lib/node_modules/npm/bin/${name}-cli.js`, join(local, "bin", name));
+    }
+  }
+  roots.set(image, root);
+  return root;
+}
+
+async function fetchPackage(name: string, major: string): Promise<string> {
+  const installed = await npmInstall(
+    `image/${name}-${major}`,
+    `${name}@${major}`,
+    "--no-bin-links",
+  );
+  if ("skip" in installed) throw new Error(installed.skip);
+  return join(installed.dir, "node_modules", name);
+}
 
 /** Creates the equivalent of `debian:trixie-slim`: a debootstrap install without manuals and translations. */
 async function bootstrap(root: string, image: string): Promise<void> {

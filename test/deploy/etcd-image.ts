@@ -137,7 +137,7 @@ async function checkOperator(host: ContainerHost): Promise<void> {
   await waitUntilHealthy(member, ["etcdctl"]);
   assert.match((await member.exec(["etcdctl", "endpoint", "status"])).stdout, /, 3\.7\.1, /);
   await expectOutput(member, ["id", "-u"], "0\n");
-  const cache = await member.exec(["ls", "/usr/local/lib/node_modules/kvorum/dist/.compiled"]);
+  const cache = await member.exec(["ls", "/usr/local/lib/kvorum/lib/dist/.compiled"]);
   assert.equal(cache.stdout.trim().split("\n").length, 2, "the code caches of both programs");
   assert.equal(await member.stop(), 0, member.log());
 }
