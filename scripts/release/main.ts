@@ -1,7 +1,11 @@
 /**
- * Releases the current commit: `pnpm release [--dry-run]`. It packs the server and the client, verifies them by
- * installing and running them, and only then writes them to `release/`, with checksums and notes. Unless it is a dry
- * run, it records the release for the upgrade and interface tests. It neither tags nor publishes.
+ * Releases the current commit: `pnpm release [--dry-run] [--runtimes DIRECTORY] [--image REPOSITORY]`. It builds the
+ * npm packages, the chart, and each architecture's archive, .deb, .rpm and SBOM. It verifies them, and only then writes
+ * them to `release/`, with checksums and notes. Unless it is a dry run, it records the release for the upgrade and
+ * interface tests. It neither tags nor publishes.
+ *
+ * "--runtimes" has a release of Node.js in each of x64/ and arm64/, and "--image" is the chart's default image. With
+ * "--dry-run", either may be omitted.
  */
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -16,7 +20,13 @@ import {
   packClient,
   packTarball,
 } from "../../test/package/installed.ts";
+import { checkArchive, checkPackage } from "../../test/package/standalone.ts";
+import type { Runtime } from "../archive/runtime.ts";
+import { packSystemPackage } from "../archive/system-package.ts";
+import { buildTree, packArchive, SBOM_FILE } from "../archive/tree.ts";
 import { type Candidate, readCandidate, RELEASES_FILE } from "./candidate.ts";
+import { packChart } from "./chart.ts";
+import { type Options, readOptions } from "./options.ts";
 
 const root = join(import.meta.dirname, "../..");
 const target = join(root, "release");
@@ -34,9 +44,28 @@ async function verify(server: string, client: string): Promise<void> {
   await checkRocksdb(project);
 }
 
-function writeFiles(tarballs: readonly string[], notes: string): void {
+/** Resolves to the verified files of one architecture. */
+async function packStandalone(runtime: Runtime): Promise<string[]> {
+  console.log(`packing linux-${runtime.arch} with Node.js ${runtime.version}`);
+  const work = makeTempDir("standalone");
+  const tree = await buildTree(runtime, work);
+  const [archive, deb, rpm] = await Promise.all([
+    packArchive(tree, work),
+    packSystemPackage(tree, "deb", work),
+    packSystemPackage(tree, "rpm", work),
+  ]);
+  const hasRun = await checkArchive(archive, tree);
+  await checkPackage(deb, "deb", tree);
+  await checkPackage(rpm, "rpm", tree);
+  if (!hasRun) console.log(`checked the files, but this host cannot run linux-${runtime.arch}`);
+  const sbom = `${tree.directory}.cdx.json`;
+  copyFileSync(join(tree.directory, SBOM_FILE), sbom);
+  return [archive, deb, rpm, sbom];
+}
+
+function writeFiles(files: readonly string[], notes: string): void {
   mkdirSync(target);
-  const sums = tarballs.map((file) => {
+  const sums = files.map((file) => {
     copyFileSync(file, join(target, basename(file)));
     return `${createHash("sha256").update(readFileSync(file)).digest("hex")}  ${basename(file)}\n`;
   });
@@ -57,25 +86,23 @@ function record({ version, commit, earlier }: Candidate): void {
   git push origin HEAD v${version}`);
 }
 
-async function release(isDryRun: boolean): Promise<void> {
+async function release({ isDryRun, runtimes, image, skipped }: Options): Promise<void> {
   rmSync(target, { recursive: true, force: true });
   const candidate = readCandidate(root, isDryRun);
   interfaces();
   console.log(`packing ${candidate.version} from ${candidate.commit}`);
+  const files = image === undefined ? [] : [await packChart(root, candidate.version, image)];
   const [server, client] = [await packTarball(), await packClient()];
   console.log("installing and running the packages");
   await verify(server, client);
-  writeFiles([server, client], candidate.notes);
+  for (const runtime of runtimes) files.push(...(await packStandalone(runtime)));
+  writeFiles([server, client, ...files], candidate.notes);
+  for (const line of skipped) console.log(`skipped: ${line}`);
   if (!isDryRun) record(candidate);
 }
 
 try {
-  const args = process.argv.slice(2);
-  const unknown = args.find((arg) => arg !== "--dry-run");
-  if (unknown !== undefined) {
-    throw new Error(`unknown argument "${unknown}"; see "pnpm release --help"`);
-  }
-  await release(args.length > 0);
+  await release(readOptions(process.argv.slice(2)));
 } catch (error) {
   // Files left by a failed run could be mistaken for a release.
   rmSync(target, { recursive: true, force: true });

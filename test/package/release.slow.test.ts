@@ -3,7 +3,9 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
+import { writeFile } from "../../scripts/archive/files.ts";
 import { readCandidate, RELEASES_FILE } from "../../scripts/release/candidate.ts";
+import { readOptions } from "../../scripts/release/options.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
 
 const EARLIER = [{ version: "1.0.0", commit: "0123456789" }];
@@ -67,4 +69,38 @@ test("a version that is marked as unreleased or was released allows only a dry r
 test("a version with a suffix is rejected, because members compare only its numbers", () => {
   const dir = createCheckout("1.1.0-rc.1", "## 1.1.0-rc.1\n\nSecond.\n");
   assert.throws(() => readCandidate(dir, false), /use MAJOR\.MINOR\.PATCH/);
+});
+
+test("only a dry run may lack the runtimes or the image, and it says what it skips", () => {
+  assert.throws(() => readOptions([]), /need --runtimes .*; the chart needs --image/);
+  assert.equal(readOptions(["--dry-run"]).skipped.length, 2);
+  const { skipped } = readOptions(["--dry-run", "--image", "localhost:5000/team/kvorum"]);
+  assert.match(skipped.join("\n"), /^the archives, .*fetch-node\.sh fills$/);
+  assert.throws(() => readOptions(["--dry-run", "--image", "team/kvorum:1"]), /without a tag/);
+});
+
+test("the runtimes must be one release, each for its architecture", () => {
+  const dir = makeTempDir("runtimes");
+  const read = () => readOptions(["--dry-run", "--runtimes", dir]).runtimes;
+  const write = (arch: string, machine: number, patch: number): void => {
+    const parts = Object.entries({ MAJOR: 24, MINOR: 1, PATCH: patch });
+    const defines = parts.map(([part, n]) => `#define NODE_${part}_VERSION ${n}\n`);
+    writeFile(join(dir, arch, "include/node/node_version.h"), defines.join(""));
+    writeFile(join(dir, arch, "LICENSE"), "");
+    writeFile(
+      join(dir, arch, "bin/node"),
+      Buffer.from([...Buffer.from("\x7fELF".padEnd(18)), machine, 0]),
+    );
+  };
+  write("x64", 62, 0);
+  assert.throws(read, /arm64.bin.node does not exist; unpack a Node\.js release for linux-arm64/);
+  write("arm64", 62, 0);
+  assert.throws(read, /arm64.bin.node is for another platform/);
+  write("arm64", 183, 1);
+  assert.throws(read, /has Node\.js 24\.1\.0 and 24\.1\.1/);
+  write("arm64", 183, 0);
+  assert.deepEqual(
+    read().map(({ arch }) => arch),
+    ["x64", "arm64"],
+  );
 });

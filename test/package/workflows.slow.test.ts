@@ -43,4 +43,11 @@ test("the workflows pass actionlint", { skip }, () => {
   );
 });
 
-test("the CI script passes shellcheck", { skip }, () => lint("shellcheck", [".ci/run"]));
+const SCRIPTS = [
+  ".ci/run",
+  "deploy/packages/hooks.sh",
+  "deploy/packages/launcher.sh",
+  "scripts/release/fetch-node.sh",
+];
+
+test("the shell scripts pass shellcheck", { skip }, () => lint("shellcheck", SCRIPTS));
