@@ -20,6 +20,15 @@ interface Manifest {
   readonly rocksdb?: { readonly version: string };
 }
 
+/** The binding links these statically, and its package records neither their versions nor their license texts. */
+const ROCKSDB_LIBRARIES = [
+  ["bzip2", "bzip2-1.0.6", "Julian Seward"],
+  ["lz4", "BSD-2-Clause", "Yann Collet"],
+  ["snappy", "BSD-3-Clause", "Google Inc."],
+  ["zlib", "Zlib", "Jean-loup Gailly and Mark Adler"],
+  ["zstd", "BSD-3-Clause", "Meta Platforms, Inc. and affiliates"],
+] as const;
+
 const readManifest = (directory: string): Manifest =>
   JSON.parse(readFileSync(join(directory, "package.json"), "utf8")) as Manifest;
 
@@ -31,7 +40,10 @@ function generic(name: string, version: string | undefined, license: string): Co
 function describePackage(directory: string): Component[] {
   const { name, version, license, rocksdb } = readManifest(directory);
   const own = { name, version, license, purl: `pkg:npm/${name.replace("@", "%40")}@${version}` };
-  if (rocksdb !== undefined) return [own, generic("rocksdb", rocksdb.version, "Apache-2.0")];
+  if (rocksdb !== undefined) {
+    const linked = ROCKSDB_LIBRARIES.map(([library, terms]) => generic(library, undefined, terms));
+    return [own, generic("rocksdb", rocksdb.version, "Apache-2.0"), ...linked];
+  }
   if (name !== "classic-level") return [own];
   const leveldb = /leveldb-([\d.]+)\//.exec(listFiles(directory).join())?.[1];
   const license3 = "BSD-3-Clause";
@@ -67,7 +79,11 @@ export function formatNotices(runtime: Runtime, modules: readonly string[]): str
     if (rocksdb !== undefined) {
       texts.push(
         `Its binary contains RocksDB ${rocksdb.version}, copyright Meta Platforms, Inc. and affiliates, ` +
-          "under the same license.\n",
+          "under the same license, and these libraries:",
+        ...ROCKSDB_LIBRARIES.map(
+          ([library, terms, by]) => `  ${library} (${terms}), copyright ${by}`,
+        ),
+        "",
       );
     }
     if (texts.length === 0) texts.push("See the package that loads this binary.\n");

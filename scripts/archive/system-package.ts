@@ -108,8 +108,12 @@ export async function packSystemPackage(
         preremove: hook("before_remove"),
         postremove: hook("after_remove"),
       },
-      // rpm removes the previous version's files only after %post.
-      rpm: { buildhost: "localhost", scripts: { posttrans: hook("after_install") } },
+      rpm: {
+        buildhost: "localhost",
+        compression: "zstd",
+        // rpm removes the previous version's files only after %post.
+        scripts: { posttrans: hook("after_install") },
+      },
     };
     const args = ["--config", write("nfpm.json", JSON.stringify(config)), "--target", file];
     await runTool(await findNfpm(), ["package", "--packager", format, ...args], {
