@@ -89,9 +89,10 @@ export async function checkArchive(archive: string, { arch }: Tree): Promise<boo
   return true;
 }
 
+/** nfpm stores absolute paths in an .rpm, which cpio would otherwise write to the host. */
 const UNPACK = {
   deb: 'dpkg-deb --extract "$1" "$2"',
-  rpm: 'rpm2cpio "$1" | (cd "$2" && cpio --extract --make-directories --quiet)',
+  rpm: 'rpm2cpio "$1" | (cd "$2" && cpio --extract --no-absolute-filenames --make-directories --quiet)',
 };
 
 /** The package must have the tree's files, and no path of etcd's packages or of data. Installs nothing. */
