@@ -195,6 +195,12 @@ const test: Tasks = {
     needs: "compile",
     programs: [["test/deploy/main.ts"]],
   },
+  vm: {
+    usage: "[--artifacts DIRECTORY] [SCENARIO ...]",
+    summary: "the release's artifacts in virtual machines; needs root, QEMU, debootstrap",
+    needs: "compile",
+    programs: [["test/vm/main.ts"]],
+  },
 };
 
 const bench: Tasks = {
