@@ -4,13 +4,14 @@ import type { Command } from "../../command.ts";
 import { CtlError, SilentExit } from "../../ctl-error.ts";
 import { QUICK_CHECKS } from "../../diagnosis/diagnose.ts";
 import type { ClusterState, MemberState } from "../../diagnosis/observations.ts";
-import { judgeStop, type StopVerdict } from "../../diagnosis/stop-safety.ts";
+import { judgeStop } from "../../diagnosis/stop-safety.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { hexId } from "../../printers/table-data.ts";
 import type { Listing } from "../../report.ts";
 import { skipChecks } from "../shared/skip-checks.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { checkOutputFormat } from "../shared/result.ts";
+import { type GuardVerdict, QuorumGuard } from "./quorum-guard.ts";
 import {
   ClusterObserver,
   formatObstacles,
@@ -34,16 +35,17 @@ function findMember({ members }: ClusterState, argument: string): MemberState {
   throw new CtlError(ExitCode.error, `no member is named ${argument}; the members are ${names}`);
 }
 
-function toReport(names: readonly string[], verdict: StopVerdict): Listing {
+function toReport(names: readonly string[], verdict: GuardVerdict): Listing {
   const { obstacles, quorum } = verdict;
   const remaining = verdict.remaining.map(({ name }) => name);
   const isOk = obstacles.length === 0;
   const subject = names.join(", ");
+  const reason = verdict.waiver ?? `the quorum of ${quorum} is met by ${remaining.join(", ")}`;
   return {
     kind: "listing",
     lines: () =>
       isOk
-        ? [`${subject} can be stopped: the quorum of ${quorum} is met by ${remaining.join(", ")}.`]
+        ? [`${subject} can be stopped: ${reason}.`]
         : [
             `Do not stop ${subject} now.`,
             ...obstacles.map(({ where, problem }) => `${where}: ${problem}`),
@@ -68,10 +70,13 @@ export const memberOkToStop: Command = async (context) => {
   const checks = skipChecks(context, QUICK_CHECKS);
   await checkOutputFormat(context);
   const observer = new ClusterObserver(await context.session(), checks);
-  const judge = ({ state, diagnosis }: Sample): StopVerdict => {
+  const guard = flags.bool("quorum-only") ? new QuorumGuard() : undefined;
+  const judge = ({ state, diagnosis }: Sample): GuardVerdict => {
     const listed = state.memberListError === undefined ? args : [];
-    const stopping = new Set(listed.map((argument) => findMember(state, argument)));
-    return judgeStop(state, diagnosis, [...stopping]);
+    const stopping = [...new Set(listed.map((argument) => findMember(state, argument)))];
+    return (
+      guard?.judge(state, stopping, performance.now()) ?? judgeStop(state, diagnosis, stopping)
+    );
   };
   const deadlineMs = performance.now() + (timeoutMs || Infinity);
   for (let printed = ""; ; await pausePolling()) {

@@ -28,12 +28,16 @@ export const okToStop: CommandSpec = {
 what is in the way, and exit with 7. The command uses the checks of status, and also works on etcd.
 
 Problems of the given members do not count, so one that is down may be stopped if the rest is a quorum. The answer
-reserves nothing: to keep two operators from stopping members at once, use "cluster roll".`,
+reserves nothing: to keep two operators from stopping members at once, use "cluster roll".
+
+--quorum-only suits a hook that delays a stop, such as a pod's preStop. It ignores alarms and the other checks, and also
+agrees if the cluster has fewer than three voters or, with --wait, once the given members have served no read for 10s.`,
   example: `  # Wait until m3 can be spared, then reboot its host
   kvorumctl member ok-to-stop m3 --wait && ssh m3 sudo reboot`,
   extension: true,
   flags: [
     { name: "wait", kind: "bool", usage: "wait until the members can be stopped" },
+    { name: "quorum-only", kind: "bool", usage: "object only while waiting preserves a quorum" },
     { ...TIMEOUT_FLAG, usage: "limit for --wait, or 0 for none; a plain number means seconds" },
     SKIP_FLAG,
   ],
