@@ -39,6 +39,38 @@ groups:
           summary: "The read replica {{ $labels.instance }} is unreachable"
           description: The quorum is unaffected. After a day, KvorumMemberDown fires instead.
 
+      # Service discovery drops a target that has no address, such as a Pending pod, so `up` ends instead of becoming 0.
+      # The next two rules ask the other members, and leave a target that is still listed to the two above.
+      - alert: KvorumMemberMissing
+        expr: >-
+          max by (job, Remote) (etcd_network_active_peers{job="kvorum"} and on (job, instance) etcd_server_has_leader{job="kvorum"} == 1) == 0
+          unless on (job, Remote) label_replace(kvorum_peer_is_read_replica{job="kvorum"} == 1, "Remote", "$1", "To", "(.+)")
+          unless on (job, Remote) label_replace(last_over_time(etcd_server_id{job="kvorum"}[1d]) and on (job, instance) up{job="kvorum"} == 0, "Remote", "$1", "server_id", "(.+)")
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "No member is connected to member {{ $labels.Remote }}"
+          description: Its pod may be Pending, or its host gone. A three-member cluster loses quorum if one more member fails.
+
+      - alert: KvorumReadReplicaMissing
+        expr: >-
+          max by (job, Remote) (etcd_network_active_peers{job="kvorum"} and on (job, instance) etcd_server_has_leader{job="kvorum"} == 1) == 0
+          and on (job, Remote) label_replace(kvorum_peer_is_read_replica{job="kvorum"} == 1, "Remote", "$1", "To", "(.+)")
+          unless on (job, Remote) label_replace(last_over_time(etcd_server_id{job="kvorum"}[1d]) and on (job, instance) up{job="kvorum"} == 0, "Remote", "$1", "server_id", "(.+)")
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "No member is connected to the read replica {{ $labels.Remote }}"
+          description: Its pod may be Pending, or its host gone. The quorum is unaffected.
+
+      - alert: KvorumNoTargets
+        expr: absent(up{job="kvorum"})
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "Prometheus finds no member of {{ $labels.job }}"
+          description: Every pod may be Pending, or the scrape job has another name. No other alert can fire.
+
       - alert: KvorumReadReplicaLagging
         expr: >-
           max by (job) (etcd_server_proposals_committed_total{job="kvorum"})

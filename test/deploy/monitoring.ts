@@ -77,8 +77,11 @@ export async function checkDashboard(): Promise<void> {
     for (const command of ["now", "verify"]) {
       await kvorumctl(cluster.endpoints).out("backup", command);
     }
-    const rules = alertRules().filter(({ expr }) =>
-      CONDITIONAL_METRICS.every((metric) => !expr.startsWith(metric)),
+    // The rules for missing targets have no data while every member runs.
+    const rules = alertRules().filter(
+      ({ alert, expr }) =>
+        !/Missing$|NoTargets$/.test(alert) &&
+        CONDITIONAL_METRICS.every((metric) => !expr.startsWith(metric)),
     );
     const queries = [
       ...dashboardQueries(),

@@ -174,9 +174,60 @@ tests:
           - labels: '{alertname="KvorumReadReplicaLagging",instance="r2"}'
             value: 1
 
+  - name: members without a target raise one alert each, unless they were removed
+    interval: 1m
+    input_series:
+      - series: 'up{job="kvorum",instance="m1"}'
+        values: "1x40 stale"
+      - series: 'etcd_server_has_leader{job="kvorum",instance="m1"}'
+        values: "1x40 stale"
+      # Voter b and read replica c are Pending, d was removed, and e has restarted.
+      - series: 'etcd_network_active_peers{job="kvorum",instance="m1",Remote="b"}'
+        values: "1x9 0x30"
+      - series: 'kvorum_peer_is_read_replica{job="kvorum",instance="m1",To="b"}'
+        values: "0x40"
+      - series: 'etcd_network_active_peers{job="kvorum",instance="m1",Remote="c"}'
+        values: "1x9 0x30"
+      - series: 'kvorum_peer_is_read_replica{job="kvorum",instance="m1",To="c"}'
+        values: "1x40"
+      - series: 'etcd_network_active_peers{job="kvorum",instance="m1",Remote="d"}'
+        values: "1x9 0 stale"
+      - series: 'kvorum_peer_is_read_replica{job="kvorum",instance="m1",To="d"}'
+        values: "0x10 stale"
+      - series: 'etcd_network_active_peers{job="kvorum",instance="m1",Remote="e"}'
+        values: "1x27 0x1 1x10"
+      - series: 'kvorum_peer_is_read_replica{job="kvorum",instance="m1",To="e"}'
+        values: "0x40"
+      # The target of f is still listed.
+      - series: 'etcd_network_active_peers{job="kvorum",instance="m1",Remote="f"}'
+        values: "1x9 0x30"
+      - series: 'kvorum_peer_is_read_replica{job="kvorum",instance="m1",To="f"}'
+        values: "0x40"
+      - series: 'up{job="kvorum",instance="m6"}'
+        values: "1x9 0x30 stale"
+      - series: 'etcd_server_id{job="kvorum",instance="m6",server_id="f"}'
+        values: "1x9 stale"
+    promql_expr_test:
+      - eval_time: 30m
+        expr: count by (alertname, Remote, instance) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - labels: '{alertname="KvorumMemberMissing",Remote="b"}'
+            value: 1
+          - labels: '{alertname="KvorumReadReplicaMissing",Remote="c"}'
+            value: 1
+          - labels: '{alertname="KvorumMemberDown",instance="m6"}'
+            value: 1
+      - eval_time: 50m
+        expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - labels: '{alertname="KvorumNoTargets",job="kvorum"}'
+            value: 1
+
   - name: self-renewing certificates need a running signer
     interval: 1m
     input_series:
+      - series: 'up{job="kvorum",instance="m1"}'
+        values: "1x170"
       - series: 'kvorum_member_is_signer{job="kvorum",instance="m1"}'
         values: "1x70 0x100"
       - series: 'kvorum_member_certificate_expiry_timestamp_seconds{job="kvorum",instance="m1"}'
@@ -219,6 +270,8 @@ tests:
   - name: continuous backup works for two days, and then fails in every way
     interval: 1m
     input_series:
+      - series: 'up{job="kvorum",instance="m1"}'
+        values: "1x3100"
       - series: 'kvorum_backup_failing{job="kvorum",instance="m1"}'
         values: "0x3000 1x100"
       - series: 'kvorum_backup_spool_overflowed{job="kvorum",instance="m1"}'
