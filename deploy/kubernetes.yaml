@@ -4,6 +4,9 @@
 #   kubectl apply -f deploy/kubernetes.yaml
 #   kubectl exec kvorum-0 -- kvorumctl endpoint status --cluster -w table
 #
+# A deleted pod stays Terminating while the quorum needs it. If a rollout waits for a member that only the new manifest
+# repairs, delete that member's pod. To stop a pod regardless, add --now to `kubectl delete pod`.
+#
 # In-cluster clients connect to kvorum:2379. Tested by `pnpm test deploy kubernetes`.
 
 # The client Service. It routes only to ready members.
@@ -69,6 +72,8 @@ spec:
     metadata:
       labels: *labels
     spec:
+      # The longest time for which the preStop hook keeps a deleted member running.
+      terminationGracePeriodSeconds: 86400
       securityContext:
         runAsNonRoot: true
         runAsUser: 2379
@@ -111,6 +116,17 @@ spec:
               containerPort: 2380
             - name: metrics
               containerPort: 2381
+          # A rollout deletes a pod even if another is down, so the member keeps running until the quorum can spare it.
+          # Each attempt resolves the names again, so the wait also ends once the Service has been deleted.
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                  - sh
+                  - -c
+                  - >-
+                    until kvorumctl member ok-to-stop "$POD_NAME" --quorum-only --wait --timeout=30
+                    --endpoints="$POD_NAME.kvorum-members:2379"; do [ $? = 7 ] || exit 1; done
           # Liveness checks that the process responds. Readiness checks that it can serve requests, which requires quorum.
           livenessProbe:
             httpGet:
@@ -120,6 +136,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+            terminationGracePeriodSeconds: 30
           readinessProbe:
             httpGet:
               path: /readyz

@@ -24,6 +24,7 @@ interface ContainerSpec {
   readonly args: readonly string[];
   readonly env: readonly Variable[];
   readonly ports: readonly { readonly name: string; readonly containerPort: number }[];
+  readonly lifecycle: { readonly preStop: { readonly exec: { readonly command: string[] } } };
   readonly livenessProbe: Probe;
   readonly readinessProbe: Probe;
   readonly volumeMounts: readonly { readonly mountPath: string }[];
@@ -82,6 +83,7 @@ export async function checkKubernetes(image: Image): Promise<void> {
       name,
       aliases: [`${name}.${spec.serviceName}`],
       command: expandArgs(container, name),
+      env: { POD_NAME: name },
       user,
       volumes: Object.fromEntries(
         container.volumeMounts.map(({ mountPath }) => [mountPath, volumes[index]!]),
@@ -114,7 +116,12 @@ export async function checkKubernetes(image: Image): Promise<void> {
     const others = Array.from({ length: spec.replicas - 1 }, (_, index) => run(index + 1));
     for (const pod of [first, ...others]) await waitForProbe("readinessProbe", pod);
     assert.equal(await others[0]!.stop(), 0, others[0]!.log());
+    const { command } = container.lifecycle.preStop.exec;
+    const limited = await first.exec(["timeout", "5", ...command]);
+    assert.equal(limited.code, 124, "the hook has not waited for the stopped member");
+    const preStop = first.exec(command, { timeoutMs: 120_000 });
     const restarted = run(1);
+    assert.match((await preStop).stdout, /is met by kvorum-\d, kvorum-\d/);
     await waitForProbe("readinessProbe", restarted);
     const health = await restarted.exec(["kvorumctl", "endpoint", "health", "--cluster"]);
     assert.equal(health.code, 0, health.stderr);

@@ -17,6 +17,7 @@ readReplicas:
     annotations: {}
 
 image:
+  # The chart of a release names its published image. In a clone, set this unless your nodes already have the image.
   repository: kvorum
   # Defaults to the chart's appVersion.
   tag: ""
@@ -77,8 +78,17 @@ restore:
   at: ""
   # Needed only if the archive has several current timelines.
   timeline: ""
-  # A Secret with the age private key under `identity`. It is mounted only while `from` is set.
+  # A Secret with the age private key under `identity`. It is mounted only while `from` or rescue.pod is set.
   identitySecret: ""
+
+# Recovers from the loss of a majority of the volumes. Follow docs/helm.md.
+rescue:
+  # The voter whose volume has the newest data, such as kvorum-0.
+  pod: ""
+  # A word or number that no earlier rescue has used. Each rescue runs once.
+  id: ""
+  # Whether to go on without the writes that only the backup archive holds.
+  skipArchive: false
 
 # Kubernetes does not let these change after the installation.
 persistence:
@@ -110,6 +120,11 @@ prometheus:
 
 podDisruptionBudget:
   enabled: true
+
+# With OnDelete, an upgrade replaces no pod, so that you can replace a broken one first.
+updateStrategy: RollingUpdate
+# The longest time for which a deleted voter keeps running because the quorum needs it.
+terminationGracePeriodSeconds: 86400
 
 autoCompactionRetention: 1h
 # More flags for the members, such as --quota-backend-bytes=8589934592.

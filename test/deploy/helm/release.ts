@@ -27,6 +27,7 @@ export class Release {
   readonly namespace: string;
   /** The name of the voters' StatefulSet, and the base of all other names. */
   base = "";
+  chart = chartDir;
   readonly #home = makeTempDir("kubectl");
 
   constructor(cluster: EmulatedCluster, name: string, namespace: string) {
@@ -67,7 +68,7 @@ export class Release {
   }
 
   async install(values: Values = {}): Promise<void> {
-    await this.helm("install", chartDir, ...toFlags(values));
+    await this.helm("install", this.chart, ...toFlags(values));
     this.base = (await this.#statefulSets())[0]!.metadata.name;
     await this.settle();
   }
@@ -88,11 +89,11 @@ export class Release {
   }
 
   tryUpgrade(values: Values): Promise<RunResult> {
-    return this.tryHelm("upgrade", chartDir, "--reuse-values", ...toFlags(values));
+    return this.tryHelm("upgrade", this.chart, "--reuse-values", ...toFlags(values));
   }
 
   async upgrade(values: Values): Promise<void> {
-    await this.helm("upgrade", chartDir, "--reuse-values", ...toFlags(values));
+    await this.helm("upgrade", this.chart, "--reuse-values", ...toFlags(values));
     await this.settle();
   }
 
@@ -157,7 +158,9 @@ export class Release {
     for (const name of withVolumes ? names : []) {
       await api.call("DELETE", this.path(`persistentvolumeclaims/data-${name}`));
     }
-    await Promise.all(names.map((name) => api.call("DELETE", this.path(`pods/${name}`))));
+    // Pods that lose their volumes fail, so they do not wait for the quorum to spare them.
+    const options = withVolumes && pods.length > 1 ? { gracePeriodSeconds: 1 } : undefined;
+    await Promise.all(names.map((name) => api.call("DELETE", this.path(`pods/${name}`), options)));
     await waitFor(() => !this.pods.some((pod) => pods.includes(pod)), "the deletion", LONG_WAIT);
   }
 

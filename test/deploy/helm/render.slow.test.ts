@@ -62,6 +62,8 @@ const REJECTED: readonly (readonly [Values, RegExp])[] = [
   [{ "restore.at": 5 }, /set restore.from/],
   [{ backup: ENCRYPTED, "restore.from": ENCRYPTED.to }, /set restore.identitySecret/],
   [{ "prometheus.rule.enabled": true }, /set prometheus.serviceMonitor.enabled/],
+  [{ rescue: { pod: "kvorum-0", id: 1 } }, /one of release-name-kvorum-0, /],
+  [{ "rescue.pod": "release-name-kvorum-0" }, /needs rescue.id/],
   [{ extraArgs: ["--data-dir=/tmp"] }, /--data-dir conflicts/],
   [{ extraEnv: [{ name: "ETCD_NAME", value: "a" }] }, /ETCD_NAME conflicts/],
 ];
@@ -117,6 +119,17 @@ describe("with Helm", { skip: findHelm() === undefined && "helm is not on PATH" 
     const rules = JSON.stringify(ofKind(manifests, "PrometheusRule")).replaceAll("\\", "");
     assert.deepEqual(new Set(rules.match(/job="[^"]*"/g)), new Set(['job="default/a-kvorum"']));
     assert.match(JSON.stringify(ofKind(manifests, "ServiceMonitor")), /"default\/a-kvorum"/);
+  });
+
+  test("a voter outlasts its deletion while the quorum needs it, and a read replica does not", async () => {
+    const values = { "tls.source": "cert-manager", "readReplicas.replicas": 1 };
+    const sets = ofKind(await render(values), "StatefulSet").map((set) => JSON.stringify(set));
+    const hook = /ok-to-stop \S+ --quorum-only --wait/;
+    assert.deepEqual(
+      sets.map((set) => hook.test(set)),
+      [true, false],
+    );
+    assert.match(read(deployDir, "kubernetes.yaml"), hook);
   });
 
   test("a large revision stays an integer", async () => {

@@ -7,6 +7,7 @@ import { type EmulatedCluster, startCluster } from "../kubelet/emulated-cluster.
 import type { Scenario } from "./check-chart.ts";
 import { checkLifecycle } from "./lifecycle.ts";
 import { checkRecovery } from "./recovery.ts";
+import { checkRollouts } from "./rollouts.ts";
 import { checkDefaults, checkOwnCertificates, checkPlaintext } from "./variants.ts";
 
 const { name, ...options } = JSON.parse(process.argv[2]!) as Scenario;
@@ -36,6 +37,7 @@ async function runVariants(): Promise<void> {
 async function runRecovery(): Promise<void> {
   const zones = ["a", "b", "c"];
   cluster = await startCluster({ ...options, family: 4, domain: "cluster.local", zones });
+  await checkRollouts(cluster);
   await checkRecovery(cluster);
 }
 

@@ -22,6 +22,8 @@ export class PodRunner {
   readonly network: Network;
   phase: "Pending" | "Running" | "Succeeded" | "Failed" = "Pending";
   isReady = false;
+  /** While true, the container does not start again, as in a crash loop. */
+  isBroken = false;
   /** The exit codes of the container's finished runs. */
   readonly exitCodes: number[] = [];
   readonly #host: ContainerHost;
@@ -73,8 +75,15 @@ export class PodRunner {
     if (container === undefined) return;
     // Signaling fails if the container has already exited.
     const send = (signal: NodeJS.Signals): void => void container.stop(signal).catch(() => null);
-    if (graceSeconds > 0) send("SIGTERM");
     const timer = setTimeout(() => send("SIGKILL"), graceSeconds * 1000);
+    if (graceSeconds > 0) {
+      const hook = this.#spec.lifecycle?.preStop?.exec?.command;
+      if (hook !== undefined) {
+        const finished = container.exec(hook, { timeoutMs: graceSeconds * 1000 }).catch(() => null);
+        await Promise.race([finished, container.exited]);
+      }
+      send("SIGTERM");
+    }
     await container.exited;
     clearTimeout(timer);
   }
@@ -104,7 +113,7 @@ export class PodRunner {
   async #start(): Promise<Container | undefined> {
     await this.#volumes.sync();
     const env = await resolveEnv(this.pod, this.network.address, this.#resources);
-    if (this.#terminating.signal.aborted) return undefined;
+    if (this.#terminating.signal.aborted || this.isBroken) return undefined;
     const { hostname = this.pod.metadata.name, securityContext, volumes = [] } = this.pod.spec;
     const { command, args, volumeMounts = [] } = this.#spec;
     const { runAsUser, runAsGroup = 0 } = securityContext ?? {};

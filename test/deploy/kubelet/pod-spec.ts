@@ -48,6 +48,7 @@ export interface ContainerSpec {
     readonly secretRef?: Reference;
   }[];
   readonly ports?: readonly { readonly name?: string; readonly containerPort: number }[];
+  readonly lifecycle?: { readonly preStop?: Pick<Probe, "exec"> };
   readonly startupProbe?: Probe;
   readonly livenessProbe?: Probe;
   readonly readinessProbe?: Probe;

@@ -60,6 +60,7 @@
 {{- fail "serviceAccount.annotations has no effect: annotate your own ServiceAccount, or set serviceAccount.create=true" -}}
 {{- end -}}
 {{- include "kvorum.validateFlags" . -}}
+{{- include "kvorum.validateRescue" . -}}
 {{- include "kvorum.validateUpgrade" . -}}
 {{- end }}
 

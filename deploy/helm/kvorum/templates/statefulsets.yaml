@@ -1,12 +1,7 @@
-{{- $secrets := dict }}
-{{- if .Values.tls.enabled }}
-{{- range list "server" "peer" "admin" }}{{ $_ := set $secrets . (include "kvorum.secret" (list $ .)) }}{{ end }}
-{{- end }}
-{{- if and .Values.restore.from .Values.restore.identitySecret }}
-{{- $_ := set $secrets "restore" .Values.restore.identitySecret }}
-{{- end }}
 {{- range $group := include "kvorum.groups" . | fromJsonArray }}
 {{- $selector := set (include "kvorum.selector" $ | fromYaml) "app.kubernetes.io/component" .component }}
+{{- $template := include "kvorum.memberPod" (list $ . $selector) }}
+{{- if eq .component "voter" }}{{ include "kvorum.validateRollout" (list $ (sha256sum $template)) }}{{ end }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -14,117 +9,24 @@ metadata:
   {{- include "kvorum.metadata" (list $ .suffix $selector) | nindent 2 }}
   annotations:
     kvorum/persistence: {{ include "kvorum.persistence" $ | quote }}
+    kvorum/template: {{ sha256sum $template | quote }}
 spec:
   serviceName: {{ include "kvorum.name" $ }}-members
   replicas: {{ .values.replicas }}
   # No member becomes ready without a quorum, so they must start together.
   podManagementPolicy: Parallel
+  {{- if eq ($.Values.updateStrategy | default "") "OnDelete" }}
+  {{- $set := lookup "apps/v1" "StatefulSet" $.Release.Namespace (printf "%s%s" (include "kvorum.name" $) .suffix) }}
+  {{- /* Chart 0.4.0 left rollingUpdate to its default, which only a client-side patch with null removes. */}}
+  updateStrategy: {type: OnDelete{{ if and $set (not (dig "metadata" "annotations" "kvorum/template" "" $set)) }}, rollingUpdate: null{{ end }}}
+  {{- else }}
+  # Helm removes only the fields that it has set, and OnDelete forbids this default.
+  updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 0}}
+  {{- end }}
   selector:
     matchLabels: {{ toJson $selector }}
   template:
-    metadata:
-      labels: {{ merge (dict) $selector ($.Values.podLabels | default dict) | toJson }}
-      {{- with $.Values.podAnnotations }}
-      annotations: {{ toJson . }}
-      {{- end }}
-    spec:
-      serviceAccountName: {{ include "kvorum.serviceAccount" $ | quote }}
-      {{- include "kvorum.podDefaults" $ | nindent 6 }}
-      {{- range $key := list "nodeSelector" "tolerations" "affinity" }}
-      {{- with get $group.values $key | default (get $.Values $key) }}
-      {{ $key }}: {{ toJson . }}
-      {{- end }}
-      {{- end }}
-      topologySpreadConstraints:
-        {{- range .values.topologySpreadConstraints | default $.Values.topologySpreadConstraints }}
-        - {{ if .labelSelector }}{{ toJson . }}{{ else }}{{ merge (dict "labelSelector" (dict "matchLabels" $selector)) . | toJson }}{{ end }}
-        {{- else }}
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: {{ toJson $selector }}
-        {{- end }}
-      {{- if not (or .values.affinity $.Values.affinity) }}
-      # A second spread constraint would not do: the scheduler ignores them all for nodes without a zone.
-      affinity:
-        podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels: {{ toJson $selector }}
-      {{- end }}
-      containers:
-        - name: kvorum
-          {{- include "kvorum.containerDefaults" $ | nindent 10 }}
-          command: [kvorum]
-          args:
-            {{- include "kvorum.args" $ | fromJsonArray | toYaml | nindent 12 }}
-            {{- if eq .component "read-replica" }}
-            - --read-replica
-            {{- end }}
-            {{- range $.Values.extraArgs }}
-            - {{ toJson . }}
-            {{- end }}
-          env:
-            - name: POD_NAME
-              valueFrom:
-                fieldRef: {fieldPath: metadata.name}
-            - name: MEMBERS
-              valueFrom:
-                configMapKeyRef: {name: {{ include "kvorum.name" $ }}-members, key: members}
-            # For `kubectl exec POD -- kvorumctl`.
-            {{- include "kvorum.ctlEnv" (list $ (list (printf "$(POD_NAME).%s" (include "kvorum.domain" $)))) | nindent 12 }}
-            {{- range $.Values.extraEnv }}
-            - {{ toJson . }}
-            {{- end }}
-          {{- with $.Values.backup.credentialsSecret }}
-          envFrom:
-            - secretRef: {name: {{ quote . }}}
-          {{- end }}
-          ports:
-            - {name: client, containerPort: 2379}
-            - {name: peer, containerPort: 2380}
-            - {name: metrics, containerPort: 2381}
-          startupProbe:
-            httpGet: {path: /livez, port: metrics}
-            periodSeconds: 2
-            timeoutSeconds: 2
-            failureThreshold: 300
-          # Liveness does not depend on a quorum, so a member that waits for others is not restarted.
-          livenessProbe:
-            httpGet: {path: /livez, port: metrics}
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
-          readinessProbe:
-            httpGet: {path: /readyz, port: metrics}
-            periodSeconds: 3
-            timeoutSeconds: 3
-          resources: {{ .values.resources | default $.Values.resources | toJson }}
-          volumeMounts:
-            - {name: data, mountPath: /var/lib/kvorum}
-            - {name: tmp, mountPath: /tmp}
-            {{- range $name, $_ := $secrets }}
-            - {name: {{ $name }}, mountPath: /etc/kvorum/{{ $name }}, readOnly: true}
-            {{- end }}
-            {{- range $.Values.extraVolumeMounts }}
-            - {{ toJson . }}
-            {{- end }}
-      volumes:
-        - {name: tmp, emptyDir: {}}
-        {{- if not $.Values.persistence.enabled }}
-        - {name: data, emptyDir: {}}
-        {{- end }}
-        {{- range $name, $secret := $secrets }}
-        - name: {{ $name }}
-          secret: {secretName: {{ quote $secret }}, defaultMode: 288} # 0440
-        {{- end }}
-        {{- range $.Values.extraVolumes }}
-        - {{ toJson . }}
-        {{- end }}
+    {{- $template }}
   {{- if $.Values.persistence.enabled }}
   # Kubernetes retains these volumes when the cluster is scaled down or uninstalled.
   volumeClaimTemplates:
