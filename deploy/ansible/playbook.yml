@@ -1,10 +1,10 @@
 # Sets up a cluster with mTLS and auth, and adds or removes members until it matches the inventory. A second run
-# changes nothing. The hosts need Node.js, npm and systemd.
+# changes nothing. The hosts need systemd, and for the npm package (.tgz) also Node.js and npm.
 #
 # A rerun completes an interrupted run, so no task may depend on what an earlier one changed in the same run. Instead,
 # kvorum.installed records the installed package, and kvorum.started the files that the member last started with.
 #
-#   ansible-playbook -i inventory.yml playbook.yml -e kvorum_package=/path/to/kvorum-VERSION.tgz
+#   ansible-playbook -i inventory.yml playbook.yml -e kvorum_package=/path/to/kvorum-VERSION-linux-x64.tar.gz
 #
 # Tested by `pnpm test deploy ansible`.
 
@@ -67,28 +67,67 @@
             path: /usr/local/lib/kvorum.installed
             state: absent
 
-        - name: Locate the global packages
-          ansible.builtin.command: npm root --global
-          register: npm_root
-          changed_when: false
+        - name: Install the archive
+          when: kvorum_package.endswith('.tar.gz')
+          vars:
+            # Each archive has its own directory, so that the running member keeps its files.
+            directory: /usr/local/lib/kvorum/{{ package.stat.checksum }}
+          block:
+            - name: Create the archive's directory
+              ansible.builtin.file:
+                path: "{{ directory }}"
+                state: directory
+                mode: "0755"
 
-        # npm moves the previous package aside, and fails with ENOTEMPTY if a killed npm has left it there.
-        - name: Find what an interrupted installation left behind
-          ansible.builtin.find:
-            paths: "{{ npm_root.stdout_lines }}"
-            patterns: .kvorum-*
-            hidden: true
-            file_type: directory
-          register: leftovers
+            - name: Unpack the archive
+              ansible.builtin.unarchive:
+                src: /usr/local/lib/kvorum.tgz
+                remote_src: true
+                dest: "{{ directory }}"
+                extra_opts: [--strip-components=1, --no-same-owner]
 
-        - name: Delete what it left behind
-          ansible.builtin.file:
-            path: "{{ item }}"
-            state: absent
-          loop: "{{ leftovers.files | map(attribute='path') }}"
+            # An archive for another architecture must not replace the programs.
+            - name: Check that the archive runs here
+              ansible.builtin.command: "{{ directory }}/bin/kvorum --version"
 
-        - name: Install the package
-          ansible.builtin.command: npm install --global /usr/local/lib/kvorum.tgz
+            - name: Link the programs
+              ansible.builtin.file:
+                src: "{{ directory }}/bin/{{ item }}"
+                dest: /usr/local/bin/{{ item }}
+                state: link
+                force: true
+                follow: false
+              loop: [kvorum, kvorumctl]
+
+        - name: Install with npm
+          when: not kvorum_package.endswith('.tar.gz')
+          block:
+            # npm does not overwrite links that it did not create.
+            - name: Unlink an archive's programs
+              ansible.builtin.command: find /usr/local/bin -maxdepth 1 -lname '/usr/local/lib/kvorum/*' -delete
+
+            - name: Locate the global packages
+              ansible.builtin.command: npm root --global
+              register: npm_root
+              changed_when: false
+
+            # npm moves the previous package aside, and fails with ENOTEMPTY if a killed npm has left it there.
+            - name: Find what an interrupted installation left behind
+              ansible.builtin.find:
+                paths: "{{ npm_root.stdout_lines }}"
+                patterns: .kvorum-*
+                hidden: true
+                file_type: directory
+              register: leftovers
+
+            - name: Delete what it left behind
+              ansible.builtin.file:
+                path: "{{ item }}"
+                state: absent
+              loop: "{{ leftovers.files | map(attribute='path') }}"
+
+            - name: Install the package
+              ansible.builtin.command: npm install --global /usr/local/lib/kvorum.tgz
 
         - name: Record the installed package
           ansible.builtin.copy:
@@ -258,6 +297,20 @@
         content: "{{ file_times }}"
         dest: /usr/local/lib/kvorum.started
         mode: "0644"
+
+    - name: Find the archives that the member no longer runs
+      ansible.builtin.find:
+        paths: /usr/local/lib/kvorum
+        file_type: directory
+        excludes: "{{ package.stat.checksum }}"
+      when: kvorum_package.endswith('.tar.gz')
+      register: old_archives
+
+    - name: Delete those archives
+      ansible.builtin.file:
+        path: "{{ item }}"
+        state: absent
+      loop: "{{ old_archives.files | default([]) | map(attribute='path') }}"
 
     - name: Make the member a signer
       ansible.builtin.command: "{{ kvorumctl }} cert add-signer {{ inventory_hostname | quote }}"

@@ -3,8 +3,10 @@ import assert from "node:assert/strict";
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
+import { gzipSync } from "node:zlib";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { runCommand } from "../harness/run-command.ts";
+import { buildArchive } from "../package/artifacts.ts";
 import { packTarball } from "../package/installed.ts";
 import { systemdSkipReason } from "../package/systemd.ts";
 import { findCgroupRoot, type Host, runOn, withHosts } from "./systemd-hosts.ts";
@@ -173,6 +175,44 @@ async function checkUpgrade(
   assert.deepEqual(await restartsOf(), [true, true, true], "the repair");
 }
 
+function createVariables(file: string, ssh: string) {
+  return {
+    kvorum_package: file,
+    ansible_become: false,
+    ansible_python_interpreter: "/usr/bin/python3",
+    ansible_remote_tmp: "/run/home/.ansible",
+    ansible_ssh_executable: ssh,
+    ansible_ssh_pipelining: true,
+    ansible_ssh_transfer_method: "piped",
+  };
+}
+
+/** Installs an archive on one host, and upgrades it. The steps after the installation are those of the npm package. */
+export async function checkPlaybookWithArchive(): Promise<void> {
+  const dir = makeTempDir("ansible");
+  const archive = await buildArchive();
+  const upgrade = join(dir, "upgrade.tar.gz");
+  // An empty gzip member changes only the checksum.
+  writeFileSync(upgrade, Buffer.concat([readFileSync(archive), gzipSync("")]));
+  cpSync(deployDir, join(dir, "deploy"), { recursive: true });
+  await withHosts(1, async (hosts) => {
+    const ssh = writeSsh(dir, hosts, {});
+    const editInventory = (text: string): string => text.replaceAll(/^ +m[23]: .*\n/gm, "");
+    const install = (file: string) => play(dir, createVariables(file, ssh), { editInventory });
+    const readRuntime = async (): Promise<string> => {
+      await runOn(hosts[0]!, "kvorumctl put a 1; test $(ls /usr/local/lib/kvorum | wc -l) = 1");
+      const path = await runOn(hosts[0]!, "readlink /proc/$(systemctl show -P MainPID kvorum)/exe");
+      assert.match(path, /^\/usr\/local\/lib\/kvorum\/\S+\n$/);
+      return path;
+    };
+    await install(archive);
+    const first = await readRuntime();
+    await install(upgrade);
+    assert.notEqual(await readRuntime(), first);
+    assert.deepEqual(changeCounts(await install(upgrade)), [0]);
+  });
+}
+
 export async function checkPlaybook(): Promise<void> {
   const dir = makeTempDir("ansible");
   const tarball = await packTarball();
@@ -182,15 +222,7 @@ export async function checkPlaybook(): Promise<void> {
   await withHosts(3, async (hosts) => {
     const [m1, m2] = hosts;
     assert.ok(m1 !== undefined && m2 !== undefined, "no hosts");
-    const variables = {
-      kvorum_package: tarball,
-      ansible_become: false,
-      ansible_python_interpreter: "/usr/bin/python3",
-      ansible_remote_tmp: "/run/home/.ansible",
-      ansible_ssh_executable: writeSsh(dir, hosts, npmEnv),
-      ansible_ssh_pipelining: true,
-      ansible_ssh_transfer_method: "piped",
-    };
+    const variables = createVariables(tarball, writeSsh(dir, hosts, npmEnv));
     await play(dir, variables, { interruptAt: "Create the cluster" });
     await interruptInit(m1);
     await play(dir, variables, { interruptAt: "Start the new member" });

@@ -13,7 +13,7 @@ import { makeTempDir } from "../harness/cleanup.ts";
 import { runCommand } from "../harness/run-command.ts";
 import { INSTALLERS, packTarball } from "../package/installed.ts";
 import { checkUnit, systemdSkipReason } from "../package/systemd.ts";
-import { ansibleSkipReason, checkPlaybook } from "./ansible.ts";
+import { ansibleSkipReason, checkPlaybook, checkPlaybookWithArchive } from "./ansible.ts";
 import { checkCompose, composeFile } from "./compose.ts";
 import { type Image, containerSkipReason } from "./containers.ts";
 import { checkEtcdImage } from "./etcd-image.ts";
@@ -86,6 +86,7 @@ const CHECKS: readonly Check[] = [
     },
   },
   { name: "ansible", skipReason: ansibleSkipReason, run: checkPlaybook },
+  { name: "ansible archive", skipReason: ansibleSkipReason, run: checkPlaybookWithArchive },
   { name: "migrate rolling", skipReason: () => switchSkipReason(7), run: checkRollingSwitch },
   { name: "migrate stopped", skipReason: () => switchSkipReason(4), run: checkStoppedSwitch },
   {
