@@ -8,7 +8,8 @@ interface Manifest {
   readonly license?: string;
 }
 
-const APACHE_REFERENCE = "Licensed under the Apache License, Version 2.0, whose text is in the file LICENSE.\n";
+const APACHE_REFERENCE =
+  "Licensed under the Apache License, Version 2.0, whose text is in the file LICENSE.\n";
 
 const KUBERNETES_NOTICE = `k8s.io/api, k8s.io/apimachinery, k8s.io/apiextensions-apiserver and k8s.io/kube-aggregator (Apache-2.0)
 
