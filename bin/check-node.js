@@ -1,4 +1,4 @@
-// Exits if Node.js is too old to run the binaries, and warns if it is outside `engines` in package.json. Uses
+// Exits if Node.js is too old to run the binaries, and warns if it is not fully supported. Uses
 // only basic syntax so that old Node.js versions can parse it.
 module.exports = function checkNode(program) {
   const version = process.versions.node.split(".").map(Number);
