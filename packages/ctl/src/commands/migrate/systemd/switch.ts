@@ -12,6 +12,7 @@ import {
   findLast,
   formatDropIn,
   isFromDropIn,
+  isNotifyService,
   namesKvorum,
   replaceEtcd,
   withEtcdFlags,
@@ -100,7 +101,6 @@ async function restart(
   { context, service }: Host,
   isDone: () => Promise<boolean> = () => Promise.resolve(true),
 ): Promise<boolean> {
-  const isNotified = findLast(service.settings, "Type")?.value.startsWith("notify") === true;
   const deadlineMs =
     performance.now() + (context.flags.number("timeout") / MILLISECOND || Infinity);
   await service.restart();
@@ -110,7 +110,7 @@ async function restart(
     // etcd's own start timeout may pass while the other members are still converting.
     if (state === "timed-out") await service.restart();
     running = state === "running" ? running + 1 : 0;
-    if (running < (isNotified ? 1 : STABLE_POLLS)) continue;
+    if (running < (isNotifyService(service.settings) ? 1 : STABLE_POLLS)) continue;
     if (await isDone()) return true;
     running = 0;
   }

@@ -43,6 +43,9 @@ export const isFromDropIn = ({ file }: Setting): boolean => DROP_INS.has(basenam
 export const findLast = (settings: readonly Setting[], key: string): Setting | undefined =>
   settings.findLast((setting) => setting.key === key);
 
+export const isNotifyService = (settings: readonly Setting[]): boolean =>
+  findLast(settings, "Type")?.value.startsWith("notify") === true;
+
 /** Returns undefined if the command does not name etcd, or overrides its `argv[0]`. */
 export function replaceEtcd(command: string, program: string): string | undefined {
   if (/^[-+!:]*@/.test(command) || !ETCD_WORD.test(command)) return undefined;
@@ -103,7 +106,6 @@ export interface OneShot {
 /** Returns a unit that runs `command` once, with the service's user, variables, limits and sandbox. */
 export function formatOneShot(settings: readonly Setting[], run: OneShot): string {
   const inherited = settings.filter(({ key }) => !LIFECYCLE_KEYS.test(key));
-  const isNotified = findLast(settings, "Type")?.value.startsWith("notify") === true;
   const lines = [
     "[Unit]",
     "DefaultDependencies=no",
@@ -111,7 +113,7 @@ export function formatOneShot(settings: readonly Setting[], run: OneShot): strin
     "[Service]",
     ...inherited.map(({ key, value }) => `${key}=${expandNames(value, run.unitId)}`),
     ...(run.user === "" ? [] : [`User=${run.user}`]),
-    ...(isNotified ? ["NotifyAccess=main"] : []),
+    ...(isNotifyService(settings) ? ["NotifyAccess=main"] : []),
     ...allowCompiler(settings),
     // The running service still uses these directories.
     "RuntimeDirectoryPreserve=yes",
