@@ -18,7 +18,7 @@ const ARCHITECTURE_NAMES = {
   rpm: { x64: "x86_64", arm64: "aarch64" },
 };
 
-/** What Node.js needs. RocksDB needs newer libraries, and says so when it is selected. */
+/** Node.js needs these packages. RocksDB needs newer libraries, and says so when it is selected. */
 const DEPENDENCIES = {
   deb: ["libc6 (>= 2.28)", "libstdc++6"],
   rpm: ["libc.so.6(GLIBC_2.28)(64bit)", "libstdc++.so.6()(64bit)", "coreutils"],

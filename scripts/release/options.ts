@@ -8,7 +8,7 @@ export interface Options {
   readonly runtimes: readonly Runtime[];
   /** The chart's default image, without a tag. */
   readonly image: string | undefined;
-  /** What a dry run leaves out, each with the remedy. */
+  /** A dry run omits these artifacts. Each entry names the remedy. */
   readonly skipped: readonly string[];
 }
 

@@ -10,7 +10,7 @@ const CLIENT = `http.get({ socketPath: process.argv[1], path: "/" + process.argv
 export interface RestartService {
   /** The arguments of `cluster roll`, from `--` on. */
   readonly command: readonly string[];
-  /** What the handler has thrown. Each error has also made the command fail. */
+  /** The handler has thrown these errors. Each has also made the command fail. */
   readonly errors: readonly unknown[];
   readonly close: () => void;
 }

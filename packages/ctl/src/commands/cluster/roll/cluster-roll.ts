@@ -60,10 +60,10 @@ function requireDistinct(template: readonly string[], commands: readonly MemberC
   const isScript = text.includes("/") && !/\{(?:host|name)\}/.test(text);
   if (isScript || text.includes("KVORUM_MEMBER_")) return;
   for (const command of commands) {
-    const twin = commands.find((other) => formatArgv(other) === formatArgv(command))!;
-    if (twin === command) continue;
+    const first = commands.find((other) => formatArgv(other) === formatArgv(command))!;
+    if (first === command) continue;
     throw badArguments(
-      `the command is the same for ${twin.name} and ${command.name}: tell them apart with {host}, {name} or {id}`,
+      `the command is the same for ${first.name} and ${command.name}: tell them apart with {host}, {name} or {id}`,
     );
   }
 }

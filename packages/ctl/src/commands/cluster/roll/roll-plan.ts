@@ -30,7 +30,7 @@ export function findRemainingWork(
   if (attempt.after === undefined) {
     return hasRestarted(member, attempt.before, attempt.sinceMs) ? "wait" : "run";
   }
-  // Whoever has restarted the member since may have undone the command.
+  // A later restart of the member may have undone the command.
   return findProcess(member)?.startMs === attempt.after.startMs ? "none" : "run";
 }
 
