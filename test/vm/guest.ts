@@ -93,7 +93,7 @@ systemd.hostname=${name} systemd.setenv=ADDRESS=${this.address} systemd.default_
       await this.sh(script);
       return true;
     };
-    await waitFor(succeeds, `a script on ${this.name}`, SLOW);
+    await waitFor(succeeds, `a script on ${this.name}`, { ...SLOW, intervalMs: 5_000 });
   }
 
   async reboot(): Promise<void> {

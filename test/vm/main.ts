@@ -12,9 +12,11 @@ import { parseArgs } from "node:util";
 import { netnsSkipReason, UNSHARE_FLAGS } from "../harness/netns.ts";
 import { checkArm64 } from "./arm64.ts";
 import { prepareImage } from "./disk-image.ts";
+import { checkDocker } from "./docker.ts";
 import { checkEtcdTakeover } from "./etcd-takeover.ts";
 import { createBridge } from "./guest.ts";
 import { checkPackageLifecycle } from "./package-lifecycle.ts";
+import { checkStaticPod, installKubelet } from "./static-pod.ts";
 import { step } from "./step.ts";
 
 interface Scenario {
@@ -22,6 +24,8 @@ interface Scenario {
   readonly programs: readonly string[];
   /** The endings of the names of the artifacts that `run` takes. */
   readonly artifacts: readonly string[];
+  /** Fetches further inputs while the network is still reachable. */
+  readonly prepare?: () => Promise<unknown>;
   readonly run: (...artifacts: string[]) => Promise<void>;
 }
 
@@ -39,6 +43,14 @@ const SCENARIOS: readonly Scenario[] = [
   },
   { name: "takeover", programs: QEMU, artifacts: [DEB], run: checkEtcdTakeover },
   { name: "arm64", programs: ["qemu-aarch64"], artifacts: [X64, ARM64], run: checkArm64 },
+  {
+    name: "kubelet",
+    programs: QEMU,
+    artifacts: [X64],
+    prepare: installKubelet,
+    run: checkStaticPod,
+  },
+  { name: "docker", programs: QEMU, artifacts: [X64], run: checkDocker },
 ];
 
 const { values, positionals: names } = parseArgs({
@@ -83,7 +95,7 @@ if (values.isolated) {
 
 const counts = { passed: 0, failed: 0, skipped: 0 };
 for (const scenario of SCENARIOS) {
-  const { name } = scenario;
+  const { name, prepare } = scenario;
   if (names.length > 0 && !names.includes(name)) continue;
   const reason = await skipReason(scenario);
   if (reason !== false) {
@@ -91,7 +103,7 @@ for (const scenario of SCENARIOS) {
     console.log(`skipped ${name}: ${reason}`);
     continue;
   }
-  await step(`prepare ${name}`, prepareImage);
+  await step(`prepare ${name}`, () => prepareImage().then(prepare));
   // In namespaces of its own, a scenario reaches no other network and leaves no process behind.
   const self = [process.execPath, ...process.execArgv, process.argv[1]!];
   const args = [...UNSHARE_FLAGS, ...self, "--isolated", `--artifacts=${values.artifacts}`, name];
