@@ -4,7 +4,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { type Guest, withGuests } from "./guest.ts";
-import { buildImage, copyBuildInputs, startDocker } from "./images.ts";
+import { buildImages, copyBuildInputs, IMAGES } from "./images.ts";
 import { step } from "./step.ts";
 
 /** Emulation needs longer timeouts than the health check, the clients and the elections have by default. */
@@ -38,7 +38,7 @@ async function checkImage(guest: Guest): Promise<void> {
 
 async function checkEtcdImage(guest: Guest): Promise<void> {
   await guest.sh(`${RUN} --name etcd --network host --read-only --cap-drop ALL \
-    -v etcd:/var/lib/etcd kvorum-etcd`);
+    -v etcd:/var/lib/etcd ${IMAGES.dropIn}`);
   await guest.until("curl -fsS http://127.0.0.1:2379/health");
   assert.equal(await guest.sh("docker exec etcd etcdctl put a 1"), "OK");
   await guest.sh("docker rm -f etcd");
@@ -60,9 +60,8 @@ export async function checkDocker(archive: string): Promise<void> {
   const services = { m1: SLOW_MEMBER, m2: SLOW_MEMBER, m3: SLOW_MEMBER };
   writeFileSync(join(files, "slow.json"), JSON.stringify({ services }));
   await withGuests(1, files, async (guest) => {
-    await startDocker(guest);
-    await buildImage(guest, "kvorum", "kvorum");
-    await buildImage(guest, "etcd", "kvorum-etcd");
+    await buildImages(guest, archive);
+    await guest.sh(`docker tag ${IMAGES.kvorum} kvorum`);
     await step("run the image, and recreate its container", () => checkImage(guest));
     await step("run the image that replaces etcd's", () => checkEtcdImage(guest));
     await step("run the Compose file, and recreate a member", () => checkCompose(guest));

@@ -43,6 +43,7 @@ const SCENARIOS: readonly Scenario[] = [
   },
   { name: "takeover", programs: QEMU, artifacts: [DEB], run: checkEtcdTakeover },
   { name: "arm64", programs: ["qemu-aarch64"], artifacts: [X64, ARM64], run: checkArm64 },
+  { name: "docker", programs: QEMU, artifacts: [X64], run: checkDocker },
   {
     name: "kubelet",
     programs: QEMU,
@@ -50,7 +51,6 @@ const SCENARIOS: readonly Scenario[] = [
     prepare: installKubelet,
     run: checkStaticPod,
   },
-  { name: "docker", programs: QEMU, artifacts: [X64], run: checkDocker },
 ];
 
 const { values, positionals: names } = parseArgs({

@@ -1,22 +1,18 @@
 /** Converts kubeadm's etcd pod and goes back, under a real kubelet and containerd, as docs/migrate-kubeadm.md says. */
 import assert from "node:assert/strict";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { type Guest, withGuests } from "./guest.ts";
-import { buildImage, copyBuildInputs, startDocker } from "./images.ts";
+import { IMAGES, REPOSITORY, savedImages } from "./images.ts";
 import { readBlock } from "./manual.ts";
 import { onHost, SLOW } from "./on-host.ts";
 import { operatorOf } from "./operator.ts";
 import { step } from "./step.ts";
 
 const PREFIX = join(import.meta.dirname, "../../node_modules/.cache/kubernetes-node");
-/** This name resolves nowhere. The kubelet finds the images in containerd. */
-const REPOSITORY = "images.invalid";
-const ETCD_TAG = "3.5.16-0";
-const KVORUM_IMAGE = `${REPOSITORY}/etcd:kvorum`;
 const MANIFEST = "/etc/kubernetes/manifests/etcd.yaml";
 
 interface Pod {
@@ -44,7 +40,7 @@ async function writeNodeFiles(files: string): Promise<void> {
       apiVersion,
       kind: "ClusterConfiguration",
       kubernetesVersion: await onHost(`${PREFIX}/bin/kubeadm version -o short`),
-      etcd: { local: { imageRepository: REPOSITORY, imageTag: ETCD_TAG } },
+      etcd: { local: { imageRepository: REPOSITORY, imageTag: IMAGES.etcd.split(":")[1] } },
     },
   ];
   const kubelet = {
@@ -65,24 +61,15 @@ for phase in 'certs etcd-ca' 'certs etcd-server' 'certs etcd-peer' 'certs etcd-h
 done`);
 }
 
-/** Debian's etcd stands in for etcd's image. With `sleep` as its command, the same image is the pod's sandbox. */
 async function loadImages(guest: Guest): Promise<void> {
-  const etcdImage = `${REPOSITORY}/etcd:${ETCD_TAG}`;
-  await startDocker(guest);
-  await buildImage(guest, "etcd", KVORUM_IMAGE);
-  await step("load the images into containerd", () =>
-    guest.sh(`dpkg -x /opt/debs/etcd-server*.deb /opt/etcd
-printf 'FROM debian:trixie-slim\\nCOPY etcd /usr/bin\\nCMD ["sleep", "infinity"]' | docker build -t ${etcdImage} -f - /opt/etcd/usr/bin
-docker save ${etcdImage} ${KVORUM_IMAGE} | ctr -n k8s.io images import -
-systemctl stop docker.socket docker
-cat >/etc/containerd/config.toml <<END
+  await guest.sh(`cat >/etc/containerd/config.toml <<END
 version = 2
 [plugins."io.containerd.grpc.v1.cri"]
-sandbox_image = "${etcdImage}"
+sandbox_image = "${IMAGES.etcd}"
 containerd.runtimes.runc = { runtime_type = "io.containerd.runc.v2", options = { SystemdCgroup = true } }
 END
-systemctl restart containerd`),
-  );
+systemctl start containerd
+ctr -n k8s.io images import images.tar`);
 }
 
 async function convertPod(guest: Guest, files: string): Promise<void> {
@@ -112,7 +99,7 @@ systemd-run --unit=kubelet -p Restart=always /mnt/files/kubelet --config=/mnt/fi
 
   await step("switch the pod to Kvorum", async () => {
     await editManifest(({ spec: { containers } }) => {
-      containers[0].image = KVORUM_IMAGE;
+      containers[0].image = IMAGES.dropIn;
       containers[0].command.push("--adopt-etcd-data=true");
     });
     await until("kvorumctl migrate status >status && grep 'm1 .* kvorum' status");
@@ -123,7 +110,7 @@ systemd-run --unit=kubelet -p Restart=always /mnt/files/kubelet --config=/mnt/fi
 
   await step("go back with the init container", async () => {
     const block = readBlock("migrate-kubeadm.md", "Go back");
-    const addition = parse(block.replace(/REPOSITORY\S+/, KVORUM_IMAGE)) as object;
+    const addition = parse(block.replace(/REPOSITORY\S+/, IMAGES.dropIn)) as object;
     await editManifest(({ spec }) => Object.assign(spec, addition));
     await guest.until("readlink /proc/$(pgrep -x etcd)/exe | grep -x /usr/bin/etcd");
     assert.equal(await until("kvorumctl get after --print-value-only"), "kvorum");
@@ -133,10 +120,10 @@ systemd-run --unit=kubelet -p Restart=always /mnt/files/kubelet --config=/mnt/fi
 
 export async function checkStaticPod(archive: string): Promise<void> {
   const files = makeTempDir("files");
-  await copyBuildInputs(archive, files);
+  copyFileSync(await savedImages(archive), join(files, "images.tar"));
   await writeNodeFiles(files);
   await withGuests(1, files, async (guest) => {
-    await loadImages(guest);
+    await step("load the images into containerd", () => loadImages(guest));
     await convertPod(guest, files);
   });
 }
