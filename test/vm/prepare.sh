@@ -19,7 +19,8 @@ tar -C root -cf base.tar --exclude=./var/lib/apt/lists/* --exclude=./usr/share/d
 mount -t proc proc root/proc
 chroot root sh -e <<'END'
 apt-get install -y --no-install-recommends systemd systemd-sysv udev dbus kmod linux-image-cloud-amd64 tiny-initramfs \
-  iproute2 iptables procps sudo curl openssh-server containerd runc docker.io docker-cli docker-buildx docker-compose </dev/null
+  iproute2 iptables procps sudo curl openssh-server containerd runc containernetworking-plugins \
+  docker.io docker-cli docker-buildx docker-compose </dev/null
 mkdir -p /opt/debs /opt/arm64
 cd /opt/debs
 apt-get download libc6:arm64 libstdc++6:arm64 libgcc-s1:arm64 libatomic1:arm64
