@@ -55,8 +55,10 @@ export function waitForExit(
 ): Promise<ProgramFailure | undefined> {
   return new Promise((resolve) => {
     child.once("error", (error: NodeJS.ErrnoException) => {
-      const isMissing = error.code === "ENOENT";
-      const reason = isMissing ? "executable file not found in $PATH" : error.message;
+      const missing = program.includes("/")
+        ? "no such file or directory"
+        : "executable file not found in $PATH";
+      const reason = error.code === "ENOENT" ? missing : error.message;
       resolve({ message: `exec: ${quote(program)}: ${reason}`, exitCode: EXIT_NOT_STARTED });
     });
     child.once("close", (code, signal) => {

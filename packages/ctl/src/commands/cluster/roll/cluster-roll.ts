@@ -21,9 +21,9 @@ import { listNames, type Outcome, reportOutcomes, reportPlan } from "./cluster-e
 import { ClusterObserver, formatObstacles, pausePolling, type Sample } from "./cluster-observer.ts";
 import {
   expandForMembers,
-  formatArgv,
   type MemberCommand,
   readTemplate,
+  requireDistinct,
   STOP_SIGNALS,
 } from "./member-command.ts";
 import { RollJournal } from "./roll-journal.ts";
@@ -50,21 +50,6 @@ async function requireEvidence(observer: ClusterObserver, first: ClusterState): 
     if (problem === undefined) return;
     if (performance.now() >= deadlineMs) throw new CtlError(ExitCode.error, problem);
     await pausePolling();
-  }
-}
-
-/** A command that cannot tell two members apart may stop both. */
-function requireDistinct(template: readonly string[], commands: readonly MemberCommand[]): void {
-  const text = template.join(" ");
-  // A script that is given by its path may read the variables.
-  const isScript = text.includes("/") && !/\{(?:host|name)\}/.test(text);
-  if (isScript || text.includes("KVORUM_MEMBER_")) return;
-  for (const command of commands) {
-    const first = commands.find((other) => formatArgv(other) === formatArgv(command))!;
-    if (first === command) continue;
-    throw badArguments(
-      `the command is the same for ${first.name} and ${command.name}: tell them apart with {host}, {name} or {id}`,
-    );
   }
 }
 
@@ -203,7 +188,7 @@ export const clusterRoll: Command = async (context) => {
   const observer = new ClusterObserver(session, checks);
   const state = await observer.discover();
   const commands = expandForMembers(template, state, io);
-  requireDistinct(template, commands);
+  await requireDistinct(template, commands);
   await requireEvidence(observer, state);
   const clusterIds = responsiveMembers(state).map(([, { header }]) => header?.clusterId ?? 0n);
   const journal = new RollJournal(io, clusterIds.find((id) => id !== 0n) ?? 0n, template);

@@ -1,4 +1,5 @@
 /** The operator's command, with the values of one member filled in. */
+import { readFile, stat } from "node:fs/promises";
 import { parseEndpoint } from "@kvorum/client";
 import { canonicalHost, isLoopbackHost } from "@kvorum/proto";
 import type { CommandContext } from "../../../command.ts";
@@ -24,6 +25,7 @@ export const STOP_SIGNALS: readonly NodeJS.Signals[] = ["SIGINT", "SIGTERM", "SI
 const PLACEHOLDER = /\{(name|host|id)\}/g;
 /** ssh passes its arguments to a remote shell, and reads a leading dash as an option. */
 const SAFE_VALUE = /^[\w:][\w.:-]*$/;
+const VARIABLE_PREFIX = "KVORUM_MEMBER_";
 const GRACE_MS = 10_000;
 const INTERRUPTED: ProgramFailure = { message: "interrupted", exitCode: ExitCode.interrupted };
 
@@ -99,6 +101,31 @@ export function expandForMembers(
 }
 
 export const formatArgv = ({ argv }: MemberCommand): string => argv.map(shellQuote).join(" ");
+
+async function mentionsVariables(path: string): Promise<boolean> {
+  try {
+    return (await stat(path)).isFile() && (await readFile(path)).includes(VARIABLE_PREFIX);
+  } catch {
+    return false;
+  }
+}
+
+/** A command that cannot tell two members apart may stop both. It can if it, or a file that it names, uses the variables. */
+export async function requireDistinct(
+  template: readonly string[],
+  commands: readonly MemberCommand[],
+): Promise<void> {
+  const findFirst = (command: MemberCommand): MemberCommand =>
+    commands.find((other) => formatArgv(other) === formatArgv(command))!;
+  const repeated = commands.find((command) => findFirst(command) !== command);
+  if (repeated === undefined) return;
+  for (const word of new Set([...template, ...template.join(" ").split(/\s+/)])) {
+    if (word.includes(VARIABLE_PREFIX) || (await mentionsVariables(word))) return;
+  }
+  throw badArguments(
+    `the command is the same for ${findFirst(repeated).name} and ${repeated.name}: tell them apart with {host}, {name} or {id}`,
+  );
+}
 
 export interface RunOptions {
   readonly io: Io;

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { MemberState } from "../../../diagnosis/observations.ts";
 import { linked, sampleOf } from "../../../diagnosis/testing/linked-members.ts";
 import { deepObservations, down, NOW } from "../../../diagnosis/testing/observations.ts";
-import { expandCommand } from "./member-command.ts";
+import { expandCommand, requireDistinct } from "./member-command.ts";
 import { findProcess, hasRestarted } from "./member-process.ts";
 import { type Attempt, RollJournal } from "./roll-journal.ts";
 import {
@@ -117,6 +117,26 @@ test("placeholders are replaced once, and unsafe values are refused", () => {
   }
   for (const url of ["http://-v:2380", "http://a;b:2380", "unix:///run/peer"]) {
     assert.throws(() => expand("a", url), /the host of member 3/, url);
+  }
+});
+
+test("a command that is the same for all members must use the variables", async (t) => {
+  const dir = await mkdtemp(join(tmpdir(), "roll-"));
+  t.after(() => rm(dir, { recursive: true }));
+  const [aware, unaware] = [join(dir, "aware.sh"), join(dir, "unaware.sh")];
+  await writeFile(aware, 'ssh "$KVORUM_MEMBER_HOST" systemctl restart kvorum');
+  await writeFile(unaware, "systemctl restart kvorum");
+  const check = (...template: string[]) =>
+    requireDistinct(
+      template,
+      [1, 2].map((id) => expandCommand(template, linked(id, { peerUrls: [`http://m${id}:2380`] }))),
+    );
+  await check(aware);
+  await check("sh", "-c", `${aware} --quiet`);
+  await check("sh", "-c", "ssh $KVORUM_MEMBER_HOST reboot");
+  await check(unaware, "{name}");
+  for (const program of [unaware, dir, "/dev/zero", "/missing/systemctl", "systemctl"]) {
+    await assert.rejects(check(program, "restart"), /the command is the same for m1 and m2/);
   }
 });
 

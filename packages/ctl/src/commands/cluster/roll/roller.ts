@@ -262,7 +262,7 @@ export class Roller {
     let healthy: { processes: readonly MemberProcess[]; sinceMs: number } | undefined;
     const hasSettled = (): boolean =>
       healthy !== undefined && performance.now() - healthy.sinceMs >= settleMs;
-    const title = `Waiting for ${batch.map(({ name }) => name).join(", ")}`;
+    const title = `Waiting for ${batch.length === 1 ? batch[0]!.name : "the members"}`;
     const check = async (reporter: WaitReporter): Promise<string | undefined> => {
       const isFinal = hasSettled();
       const sample = await observer.sample(isFinal);
