@@ -23,7 +23,7 @@ const GONE = 410;
 const LONG_WAIT = { timeoutMs: 120_000, intervalMs: 250 };
 
 /** Returns the binary that the variable names, or else conda-forge's. Undefined if micromamba cannot install it. */
-async function findProgram(
+export async function findProgram(
   variable: string,
   name: string,
   condaPackage: string,
