@@ -62,7 +62,7 @@ function scriptOptions(root: string, define: Record<string, string> | undefined)
 
 /** Bundles everything that the launchers load. Resolves to the source files. */
 export async function buildPrograms(root: string, target: string): Promise<string[]> {
-  const builds = [buildCodeCache, buildModules, buildDaemon, buildCli];
+  const builds = [buildCodeCache, buildTuner, buildModules, buildDaemon, buildCli];
   return (await Promise.all(builds.map((build) => build(root, target)))).flat();
 }
 
@@ -72,6 +72,17 @@ export async function buildCodeCache(root: string, target: string): Promise<stri
     format: "cjs",
     entryPoints: ["packages/server/src/env/code-cache.ts"],
     outfile: join(target, "code-cache.cjs"),
+  });
+  return listInputs(metafile);
+}
+
+async function buildTuner(root: string, target: string): Promise<string[]> {
+  const { metafile } = await bundle({
+    ...commonOptions(root),
+    format: "cjs",
+    define: { "import.meta.url": "__filename" },
+    entryPoints: ["packages/server/src/env/tune-gc.ts"],
+    outfile: join(target, "tune-gc.cjs"),
   });
   return listInputs(metafile);
 }

@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { cpSync, existsSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { after, test } from "node:test";
-import { build } from "esbuild";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { runCommand } from "../harness/run-command.ts";
@@ -14,17 +13,8 @@ const threadsSkip = existsSync("/proc/self/task")
   ? false
   : "needs /proc/self/task to count threads";
 
-/** Node.js 22.6 cannot require the compiler's ES modules. */
-const tuner = join(makeTempDir("tune-gc"), "tune-gc.cjs");
-const source = join(import.meta.dirname, "../../packages/server/src/env/tune-gc.ts");
-await build({
-  entryPoints: [source],
-  outfile: tuner,
-  bundle: true,
-  platform: "node",
-  define: { "import.meta.url": JSON.stringify(source) },
-});
-const TUNE_GC = `require(${JSON.stringify(tuner)}).tuneGc(Infinity, 2)`;
+const tuner = join(dirname(launcher("kvorum").at(-1)!), "tune-gc.js");
+const TUNE_GC = `require(${JSON.stringify(tuner)})({ memoryBytes: Infinity, cores: 2 })`;
 
 test("a member writes its WAL on a thread pool that long reads cannot exhaust", {
   skip: threadsSkip,

@@ -1,9 +1,8 @@
 import type { EventEmitter } from "node:events";
 import { coresMax, memoryBytesMax } from "./process-usage.ts";
-import { tuneGc } from "./tune-gc.ts";
 
-/** Notifies `bin/kvorum` that this process is serving. It saves the code cache, which must precede any change of V8's flags. */
+/** Notifies `bin/kvorum` that this process is serving, so that it can run the work it deferred to speed up startup. */
 export function notifyLauncher(isMember: boolean): void {
-  const hasLauncher = (process as EventEmitter).emit("kvorum:serving", isMember);
-  if (hasLauncher) tuneGc(memoryBytesMax(), coresMax());
+  const limits = { memoryBytes: memoryBytesMax(), cores: coresMax() };
+  (process as EventEmitter).emit("kvorum:serving", isMember, limits);
 }
