@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { listFiles } from "./files.ts";
+import { type Library, listLinkedLibraries } from "./linked-libraries.ts";
 import { LICENSE_FILE } from "./native-modules.ts";
 import type { Runtime } from "./runtime.ts";
 
@@ -17,17 +18,7 @@ interface Manifest {
   readonly name: string;
   readonly version: string;
   readonly license?: string;
-  readonly rocksdb?: { readonly version: string };
 }
-
-/** The binding links these statically, and its package records neither their versions nor their license texts. */
-const ROCKSDB_LIBRARIES = [
-  ["bzip2", "bzip2-1.0.6", "Julian Seward"],
-  ["lz4", "BSD-2-Clause", "Yann Collet"],
-  ["snappy", "BSD-3-Clause", "Google Inc."],
-  ["zlib", "Zlib", "Jean-loup Gailly and Mark Adler"],
-  ["zstd", "BSD-3-Clause", "Meta Platforms, Inc. and affiliates"],
-] as const;
 
 const readManifest = (directory: string): Manifest =>
   JSON.parse(readFileSync(join(directory, "package.json"), "utf8")) as Manifest;
@@ -36,18 +27,15 @@ function generic(name: string, version: string | undefined, license: string): Co
   return { name, version, license, purl: `pkg:generic/${name}${version ? `@${version}` : ""}` };
 }
 
-/** Returns an npm package, and the storage engine that is compiled into it, if any. */
-function describePackage(directory: string): Component[] {
-  const { name, version, license, rocksdb } = readManifest(directory);
-  const own = { name, version, license, purl: `pkg:npm/${name.replace("@", "%40")}@${version}` };
-  if (rocksdb !== undefined) {
-    const linked = ROCKSDB_LIBRARIES.map(([library, terms]) => generic(library, undefined, terms));
-    return [own, generic("rocksdb", rocksdb.version, "Apache-2.0"), ...linked];
-  }
-  if (name !== "classic-level") return [own];
-  const leveldb = /leveldb-([\d.]+)\//.exec(listFiles(directory).join())?.[1];
-  const license3 = "BSD-3-Clause";
-  return [own, generic("leveldb", leveldb, license3), generic("snappy", undefined, license3)];
+function describePackage(directory: string): Component {
+  const { name, version, license } = readManifest(directory);
+  return { name, version, license, purl: `pkg:npm/${name.replace("@", "%40")}@${version}` };
+}
+
+function librariesOf(directory: string): Library[] {
+  const { name, version } = readManifest(directory);
+  const hasBinary = listFiles(directory).some((file) => file.endsWith(".node"));
+  return hasBinary ? listLinkedLibraries(name, version) : [];
 }
 
 /** `inputs` are the source files of the bundles, relative to `root`. `modules` are the installed directories. */
@@ -63,7 +51,10 @@ export function listComponents(
   const directories = new Set([...bundled.map((path) => join(root, path)), ...modules]);
   const all = [
     generic("node", runtime.version, "MIT"),
-    ...[...directories].flatMap(describePackage),
+    ...[...directories].map(describePackage),
+    ...modules
+      .flatMap(librariesOf)
+      .map(({ name, version, license }) => generic(name, version, license)),
   ];
   const unique = new Map(all.map((component) => [component.purl, component]));
   return [...unique.keys()].sort().map((purl) => unique.get(purl)!);
@@ -72,21 +63,15 @@ export function listComponents(
 /** Returns the sections that follow the notices of the bundles. */
 export function formatNotices(runtime: Runtime, modules: readonly string[]): string {
   const sections = modules.toSorted().map((directory) => {
-    const { name, version, license, rocksdb } = readManifest(directory);
+    const { name, version, license } = readManifest(directory);
     const texts = listFiles(directory)
       .filter((file) => LICENSE_FILE.test(file))
       .map((file) => `${file}:\n\n${readFileSync(join(directory, file), "utf8").trimEnd()}\n`);
-    if (rocksdb !== undefined) {
-      texts.push(
-        `Its binary contains RocksDB ${rocksdb.version}, copyright Meta Platforms, Inc. and affiliates, ` +
-          "under the same license, and these libraries:",
-        ...ROCKSDB_LIBRARIES.map(
-          ([library, terms, by]) => `  ${library} (${terms}), copyright ${by}`,
-        ),
-        "",
-      );
-    }
     if (texts.length === 0) texts.push("See the package that loads this binary.\n");
+    for (const library of librariesOf(directory)) {
+      const title = [library.name, library.version].join(" ").trim();
+      texts.push(`Its binary contains ${title} (${library.license}):\n\n${library.notice}\n`);
+    }
     return [`${name} ${version} (${license})\n`, ...texts].join("\n");
   });
   sections.push(`Node.js ${runtime.version}\n\n${readFileSync(runtime.license, "utf8")}`);

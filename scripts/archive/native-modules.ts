@@ -103,7 +103,8 @@ export async function installModules(
   for (const [index, { name }] of modules.entries()) {
     mkdirSync(unpacked, { recursive: true });
     await runTool("tar", ["-xzf", tarballs[index]!, "-C", unpacked, "--strip-components=1"]);
-    for (const file of listFiles(unpacked).filter(isNeeded)) {
+    const visible = listFiles(unpacked).filter((file) => !file.startsWith("."));
+    for (const file of visible.filter(isNeeded)) {
       writeFile(join(target, name, file), readFileSync(join(unpacked, file)));
     }
     rmSync(unpacked, { recursive: true });
