@@ -14,20 +14,34 @@ mkdir -p /var/lib/dpkg/info /var/lib/dpkg/updates && touch /var/lib/dpkg/status
 
 /** The host's package databases are empty, so they lack the dependencies. */
 const MANAGERS = {
-  deb: { install: "dpkg --force-depends --install", remove: "dpkg --purge kvorum" },
-  rpm: { install: "rpm --upgrade --nodeps --oldpackage", remove: "rpm --erase kvorum" },
+  deb: {
+    install: "dpkg --force-depends --install",
+    remove: "dpkg --purge kvorum",
+    engine: "rocksdb",
+  },
+  rpm: {
+    install: "rpm --upgrade --nodeps --oldpackage",
+    remove: "rpm --erase kvorum",
+    engine: "leveldb",
+  },
 };
 
-/** Needs files that an idle member has not loaded. */
+/** The unit can write only to its state directory. */
+const BACKUPS = "file:///var/lib/kvorum/backups";
+
+/** Needs files that an idle member has not loaded. The live restore opens another store. */
 const USE = `
 kvorumctl user add alice:secret
 kvorumctl snapshot save /run/saved.db --endpoints https://10.0.0.1:2379
+kvorumctl config set backup-to ${BACKUPS}
+kvorumctl backup now
+cd /run && kvorumctl snapshot restore saved.db --live --yes
 `;
 
 async function checkLifecycle(host: Host, format: "deb" | "rpm", files: string[]): Promise<void> {
   const run = async (command: string): Promise<string> =>
     (await runOn(host, `PATH=/usr/sbin:/usr/bin:/sbin:/bin; ${command}`)).trim();
-  const { install, remove } = MANAGERS[format];
+  const { install, remove, engine } = MANAGERS[format];
   const [first, second] = files;
   const readPid = (): Promise<string> => run("systemctl show -P MainPID kvorum");
   const countCopies = async (): Promise<number> =>
@@ -36,7 +50,9 @@ async function checkLifecycle(host: Host, format: "deb" | "rpm", files: string[]
   await run(`${PREPARE}\numask 077; ${install} ${first}`);
   assert.equal(await readPid(), "0");
   assert.equal(await run("systemctl is-enabled kvorum || true"), "disabled");
-  await run("kvorum init --name m1 --advertise-address 10.0.0.1 && systemctl enable --now kvorum");
+  await run(`kvorum init --name m1 --advertise-address 10.0.0.1 --storage-engine ${engine}`);
+  await run("systemctl enable --now kvorum");
+  assert.match(await run("kvorumctl status"), new RegExp(` ${engine}$`, "m"));
   assert.match(await run("kvorumctl put greeting hello; kvorumctl auth status"), /Status: true/);
   await run("mkdir /run/names && kvorumctl drop-in install /run/names");
   await run("echo '# edited' >>/etc/kvorum/kvorum.conf.yml");
@@ -48,6 +64,7 @@ async function checkLifecycle(host: Host, format: "deb" | "rpm", files: string[]
   // A later release has other files. Hiding the installed ones shows that the member does not need them.
   await run("mv /usr/lib/kvorum/lib /usr/lib/kvorum/hidden");
   await run(`${USE}mv /usr/lib/kvorum/hidden /usr/lib/kvorum/lib`);
+  assert.equal(await readPid(), pid);
   assert.match(await run("/run/names/etcdctl get greeting"), /hello/);
   await run(`systemctl restart kvorum; ${install} ${first}`);
   assert.equal(await countCopies(), 2);

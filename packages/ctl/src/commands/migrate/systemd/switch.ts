@@ -77,7 +77,7 @@ async function dryRun(host: Host, command: string): Promise<readonly string[]> {
   const outcome = await host.service.runOnce(withKvorumFlags(command, "--dry-run"));
   const remedy = outcome.lines.some((line) => /^(?:Directory:|Error:|FAILED) /.test(line))
     ? "fix what it reports"
-    : "check that the service's user can run kvorum and node from systemd's PATH";
+    : "check that the service's user can run kvorum from systemd's PATH, for example through a link in /usr/local/bin (from npm, it also needs node there)";
   requireOk(host, outcome, `the dry run failed: ${remedy}; nothing was changed`);
   return outcome.lines;
 }
