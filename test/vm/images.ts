@@ -73,3 +73,15 @@ export async function savedImages(archive: string): Promise<string> {
   await withGuests(1, files, (guest) => buildImages(guest, archive));
   return path;
 }
+
+/** Starts containerd for a kubelet, with the images of the guest's file images.tar. */
+export async function loadImages(guest: Guest): Promise<void> {
+  await guest.sh(`cat >/etc/containerd/config.toml <<END
+version = 2
+[plugins."io.containerd.grpc.v1.cri"]
+sandbox_image = "${IMAGES.etcd}"
+containerd.runtimes.runc = { runtime_type = "io.containerd.runc.v2", options = { SystemdCgroup = true } }
+END
+systemctl start containerd
+ctr -n k8s.io images import images.tar`);
+}

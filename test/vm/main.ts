@@ -16,7 +16,7 @@ import { checkDocker } from "./docker.ts";
 import { checkEtcdTakeover } from "./etcd-takeover.ts";
 import { createBridge } from "./guest.ts";
 import { checkPackageLifecycle } from "./package-lifecycle.ts";
-import { checkStaticPod, installKubelet } from "./static-pod.ts";
+import { checkStaticPod, findKubelet } from "./static-pod.ts";
 import { step } from "./step.ts";
 
 interface Scenario {
@@ -46,9 +46,9 @@ const SCENARIOS: readonly Scenario[] = [
   { name: "docker", programs: QEMU, artifacts: [X64], run: checkDocker },
   {
     name: "kubelet",
-    programs: QEMU,
+    programs: [...QEMU, "micromamba"],
     artifacts: [X64],
-    prepare: installKubelet,
+    prepare: findKubelet,
     run: checkStaticPod,
   },
 ];

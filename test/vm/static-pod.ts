@@ -1,33 +1,32 @@
 /** Converts kubeadm's etcd pod and goes back, under a real kubelet and containerd, as docs/migrate-kubeadm.md says. */
 import assert from "node:assert/strict";
-import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { parse } from "yaml";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { waitFor } from "../harness/wait-for.ts";
+import { findProgram } from "../soak/kube-apiserver.ts";
 import { type Guest, withGuests } from "./guest.ts";
-import { IMAGES, REPOSITORY, savedImages } from "./images.ts";
+import { IMAGES, loadImages, REPOSITORY, savedImages } from "./images.ts";
 import { readBlock } from "./manual.ts";
 import { onHost, SLOW } from "./on-host.ts";
 import { operatorOf } from "./operator.ts";
 import { step } from "./step.ts";
 
-const PREFIX = join(import.meta.dirname, "../../node_modules/.cache/kubernetes-node");
 const MANIFEST = "/etc/kubernetes/manifests/etcd.yaml";
 
 interface Pod {
   readonly spec: { containers: [{ image: string; command: string[] }]; initContainers?: object[] };
 }
 
-export async function installKubelet(): Promise<void> {
-  if (existsSync(join(PREFIX, "bin/kubelet"))) return;
-  await onHost(`micromamba create -y -p ${PREFIX} -c conda-forge kubernetes-node`, {
-    env: process.env,
-  });
+export async function findKubelet(): Promise<string> {
+  const kubelet = await findProgram("KUBELET", "kubelet", "kubernetes-node");
+  return kubelet ?? assert.fail("micromamba cannot install kubernetes-node");
 }
 
 /** kubeadm runs outside the guest, where it is fast, and writes the node's files below `files`. */
 async function writeNodeFiles(files: string): Promise<void> {
+  const bin = dirname(await findKubelet());
   const apiVersion = "kubeadm.k8s.io/v1beta4";
   const documents = [
     {
@@ -39,7 +38,7 @@ async function writeNodeFiles(files: string): Promise<void> {
     {
       apiVersion,
       kind: "ClusterConfiguration",
-      kubernetesVersion: await onHost(`${PREFIX}/bin/kubeadm version -o short`),
+      kubernetesVersion: await onHost(`${bin}/kubeadm version -o short`),
       etcd: { local: { imageRepository: REPOSITORY, imageTag: IMAGES.etcd.split(":")[1] } },
     },
   ];
@@ -55,21 +54,10 @@ async function writeNodeFiles(files: string): Promise<void> {
   const text = documents.map((each) => JSON.stringify(each)).join("\n---\n");
   writeFileSync(join(files, "kubeadm.yaml"), text);
   writeFileSync(join(files, "kubelet.yaml"), JSON.stringify(kubelet));
-  await onHost(`cp ${PREFIX}/bin/kubelet ${files}
+  await onHost(`cp ${bin}/kubelet ${files}
 for phase in 'certs etcd-ca' 'certs etcd-server' 'certs etcd-peer' 'certs etcd-healthcheck-client' 'etcd local'; do
-  ${PREFIX}/bin/kubeadm init phase $phase --config=/kubeadm.yaml --rootfs=${files}
+  ${bin}/kubeadm init phase $phase --config=/kubeadm.yaml --rootfs=${files}
 done`);
-}
-
-async function loadImages(guest: Guest): Promise<void> {
-  await guest.sh(`cat >/etc/containerd/config.toml <<END
-version = 2
-[plugins."io.containerd.grpc.v1.cri"]
-sandbox_image = "${IMAGES.etcd}"
-containerd.runtimes.runc = { runtime_type = "io.containerd.runc.v2", options = { SystemdCgroup = true } }
-END
-systemctl start containerd
-ctr -n k8s.io images import images.tar`);
 }
 
 async function convertPod(guest: Guest, files: string): Promise<void> {
@@ -96,6 +84,8 @@ systemd-run --unit=kubelet -p Restart=always /mnt/files/kubelet --config=/mnt/fi
   });
   const members = await operator("kvorumctl member list");
   await operator("kvorumctl migrate check; kvorumctl snapshot save before.db");
+  // The manual therefore tells the operator of a single node not to wait for this command.
+  await operator("kvorumctl member ok-to-stop m1 | grep 'Do not stop m1'");
 
   await step("switch the pod to Kvorum", async () => {
     await editManifest(({ spec: { containers } }) => {
@@ -106,7 +96,7 @@ systemd-run --unit=kubelet -p Restart=always /mnt/files/kubelet --config=/mnt/fi
   });
   assert.equal(await operator("kvorumctl get before --print-value-only"), "etcd");
   await operator("kvorumctl put after kvorum");
-  await guest.sh("curl -fsS http://127.0.0.1:2381/livez http://127.0.0.1:2381/readyz");
+  await guest.sh("curl -fsS --fail-early http://127.0.0.1:2381/livez http://127.0.0.1:2381/readyz");
 
   await step("go back with the init container", async () => {
     const block = readBlock("migrate-kubeadm.md", "Go back");
