@@ -27,12 +27,12 @@ cp '${archive}' context/release; cp -r ${root}/deploy ${root}/.dockerignore cont
   );
 }
 
-export async function startDocker(guest: Guest): Promise<void> {
+async function startDocker(guest: Guest): Promise<void> {
   await step("start Docker", () => guest.sh("systemctl start docker"));
   await step("import the base image", () => guest.sh("docker import base.tar debian:trixie-slim"));
 }
 
-export async function buildImage(guest: Guest, target: string, tag: string): Promise<void> {
+async function buildImage(guest: Guest, target: string, tag: string): Promise<void> {
   const args = "--build-arg FROM_RELEASE=1 --build-arg BUILD_IMAGE=debian:trixie-slim";
   await step(`build the target ${target}`, () =>
     guest.sh(
