@@ -1,5 +1,6 @@
 /** Bundles the package's library entry points. `programs.ts` bundles the executables. */
 import { writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
 import { build as bundle, type BuildOptions, type Metafile } from "esbuild";
 import { writeLineTable } from "./line-tables.ts";
 
@@ -67,11 +68,13 @@ export async function buildModules(root: string, target: string): Promise<string
       "grammar-completions": "packages/ctl/src/completion/grammar-completions.ts",
       "schema-table": "packages/ctl/src/kubernetes/schema-table.ts",
     },
-    outdir: target,
+    // The hash in a chunk's name covers the paths from here to its sources, which must be the same in every checkout.
+    outdir: join(root, "dist"),
   });
   for (const output of outputFiles.filter(({ path }) => path.endsWith(".js"))) {
-    writeFileSync(output.path, output.contents);
-    writeLineTable(output.path, output, outputFiles);
+    const file = join(target, basename(output.path));
+    writeFileSync(file, output.contents);
+    writeLineTable(file, output, outputFiles);
   }
   return listInputs(metafile);
 }

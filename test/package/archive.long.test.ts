@@ -1,6 +1,6 @@
 /** Builds the archives and the system packages, and runs them without installing them. */
 import assert from "node:assert/strict";
-import { copyFileSync, readFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { listFiles } from "../../scripts/archive/files.ts";
@@ -47,7 +47,10 @@ systemctl daemon-reload && systemctl start etcd`;
 async function buildAgain() {
   const runtime = readRuntime(await fetchRuntime(HOST_ARCH));
   const umask = process.umask(0o077);
-  return buildTree(runtime, makeTempDir("again")).finally(() => process.umask(umask));
+  // The depth of the directory changes the relative paths to the sources.
+  const parent = join(makeTempDir("again"), "deeper");
+  mkdirSync(parent);
+  return buildTree(runtime, parent).finally(() => process.umask(umask));
 }
 
 describe("the files of a release", { skip: process.platform !== "linux" && "needs Linux" }, () => {
