@@ -167,6 +167,7 @@ test("contradictory settings are rejected", async () => {
     /missing from --initial-cluster/,
   );
   await assertRejects(existing, /cannot fetch cluster info/);
+  await assertRejects({ ...existing, initialCluster: [cluster[0]!] }, /"kvorum init"/);
   const two = stubFetchMembership([createMember("a"), createMember("b")], ["http://b:2380"]);
   await assertRejects({ ...existing, fetchMembership: two }, /member count is unequal/);
   const other = stubFetchMembership(

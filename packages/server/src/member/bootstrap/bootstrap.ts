@@ -261,7 +261,13 @@ function joinCluster(
   observation: BootstrapObservation,
   hasLog: boolean,
 ): BootstrapState {
-  const { remotes, failures } = observation;
+  const { initial, remotes, failures } = observation;
+  if (initial.members.length === 1 && remotes.length === 0) {
+    throw new StartError(
+      "cannot fetch cluster info from peer urls: this member has no data, and --initial-cluster names no other " +
+        'member; create a cluster with "kvorum init" or --initial-cluster-state=new, or join one with --join',
+    );
+  }
   const errors: Error[] = [];
   const matches = remotes.flatMap((remote) => {
     try {
