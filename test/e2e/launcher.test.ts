@@ -16,13 +16,14 @@ const threadsSkip = existsSync("/proc/self/task")
 const tuner = join(dirname(launcher("kvorum").at(-1)!), "tune-gc.js");
 const TUNE_GC = `require(${JSON.stringify(tuner)})({ memoryBytes: Infinity, cores: 2 })`;
 
-test("a member writes its WAL on a thread pool that long reads cannot exhaust", {
+test("a member has a recognizable name, and a thread pool that long reads cannot exhaust", {
   skip: threadsSkip,
 }, async () => {
   const cluster = await Cluster.start({ size: 1, kind: "kvorum" });
   after(() => cluster.dispose());
   const threads = readdirSync(`/proc/${cluster.member(0).pid}/task`);
   assert.ok(threads.length > POOL_THREADS, `${threads.length} threads in total`);
+  assert.match(readFileSync(`/proc/${cluster.member(0).pid}/comm`, "utf8"), /^(node|kvorum)\n/);
 });
 
 test("both binaries start through a symlink from any directory", async () => {

@@ -12,7 +12,7 @@ import { loadConfigInput } from "./embed/config-input.ts";
 import type { Env, LogFormat, LogLevel } from "./env/env.ts";
 import { notifyLauncher } from "./env/launcher.ts";
 import { createNodeEnv } from "./env/node-env.ts";
-import { hideSecretArguments } from "./env/process-title.ts";
+import { hideSecretArguments, nameProcess } from "./env/process-title.ts";
 import { findServiceManager } from "./env/service-manager.ts";
 import { stayAlive } from "./env/stay-alive.ts";
 import { toError } from "./lib/error-code.ts";
@@ -230,6 +230,7 @@ const SUBCOMMANDS = new Map<string, (args: readonly string[]) => Promise<void>>(
   ["init", runInit],
 ]);
 
+nameProcess();
 hideSecretArguments();
 const argv = process.argv.slice(2);
 // No top-level await: this module is bundled as CommonJS so that its compiled code can be cached.

@@ -3,6 +3,15 @@ import { redactArguments } from "../lib/redact.ts";
 
 const NAME_PATH = "/proc/self/comm";
 
+/** Node.js 24 names its process MainThread, which `top` and the OOM killer would show. */
+export function nameProcess(): void {
+  try {
+    if (readFileSync(NAME_PATH, "latin1") === "MainThread\n") writeFileSync(NAME_PATH, "kvorum");
+  } catch {
+    // Only Linux has this file.
+  }
+}
+
 /** Removes secrets from the command line that `ps` shows to all users. `process.argv` keeps them. */
 export function hideSecretArguments(): void {
   const args = process.argv.slice(1);
