@@ -5,7 +5,7 @@
 #   docker compose -p kvorum -f deploy/compose.yaml up -d --wait
 #   kvorumctl --endpoints 127.0.0.1:12379,127.0.0.1:22379,127.0.0.1:32379 endpoint status -w table
 #
-# Tested by `pnpm test deploy compose`.
+# Tested by `pnpm test vm docker`.
 
 x-settings: &settings
   ETCD_DATA_DIR: /var/lib/kvorum/data

@@ -7,7 +7,7 @@
 # A deleted pod stays Terminating while the quorum needs it. If a rollout waits for a member that only the new manifest
 # repairs, delete that member's pod. To stop a pod regardless, add --now to `kubectl delete pod`.
 #
-# In-cluster clients connect to kvorum:2379. Tested by `pnpm test deploy kubernetes`.
+# In-cluster clients connect to kvorum:2379. Tested by `pnpm test vm kubernetes`.
 
 # The client Service. It routes only to ready members.
 apiVersion: v1

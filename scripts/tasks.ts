@@ -190,8 +190,7 @@ const test: Tasks = {
   },
   deploy: {
     usage: "[--quick] [PART ...]",
-    summary:
-      "systemd, the image, Compose, Kubernetes, Helm, Ansible, alerts, dashboard; needs root",
+    summary: "systemd, the images, kubeadm, Helm, Ansible, alerts, dashboard; needs root",
     needs: "compile",
     programs: [["test/deploy/main.ts"]],
   },

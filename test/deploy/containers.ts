@@ -59,7 +59,7 @@ const ADD_TO_HOSTS = `
 (
   flock 9
   others=$(grep -v " $NAME " /run/hosts)
-  printf '%s\\n' "$others" "$ADDRESS $NAME $ALIASES" >/run/hosts
+  printf '%s\\n' "$others" "$ADDRESS $NAME" >/run/hosts
 ) 9>/run/hosts.lock
 `;
 
@@ -106,8 +106,6 @@ export interface Image {
 
 export interface ContainerOptions {
   readonly name: string;
-  /** Additional host names by which other containers can reach this one. */
-  readonly aliases?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   /** See `commandLine` for how `entrypoint` and `command` combine with those of the image. */
   readonly entrypoint?: readonly string[] | undefined;
@@ -139,7 +137,7 @@ export interface HostOptions {
  * Follows `merge` in moby's daemon/commit.go: an empty command counts as unset, and only a non-empty
  * entrypoint discards the image's command.
  */
-export function commandLine(
+function commandLine(
   image: Pick<ImageSettings, "entrypoint" | "command">,
   { entrypoint, command = [] }: Pick<ContainerOptions, "entrypoint" | "command">,
 ): string[] {
@@ -247,7 +245,6 @@ export class ContainerHost {
     const child = startCommand("nsenter", [...this.#nsenterArgs(script), "container", ...argv], {
       env: {
         ...networkEnv(this.#options, network),
-        ALIASES: (options.aliases ?? []).join(" "),
         INDEX: String(this.#started++),
         INSIDE,
         ROOT: root,

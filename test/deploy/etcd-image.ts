@@ -4,9 +4,8 @@ import { chownSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { waitFor } from "../harness/wait-for.ts";
-import { expectOutput } from "./compose.ts";
 import { type Container, ContainerHost, type Image, newVolume } from "./containers.ts";
-import { checkTrustStore } from "./image.ts";
+import { checkTrustStore, expectOutput } from "./image.ts";
 
 /** Talos's user, which the image does not know. */
 const UID = 60;

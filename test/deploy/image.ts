@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { expectOutput, waitUntilHealthy } from "./compose.ts";
-import { ContainerHost, type Image, newVolume } from "./containers.ts";
+import { waitFor } from "../harness/wait-for.ts";
+import { type Container, ContainerHost, type Image, newVolume } from "./containers.ts";
 
 /** Adds a certificate to the system's store, and fetches a page from a server that presents it. */
 const FETCH_OVER_HTTPS = `
@@ -18,6 +18,25 @@ node -e '
   });
 ' $cert /tmp/key
 `;
+
+async function waitUntilHealthy(container: Container, { settings }: Image): Promise<void> {
+  await waitFor(
+    async () => (await container.exec(settings.healthcheck)).code === 0,
+    `${container.name} to be healthy`,
+    { timeoutMs: 60_000, intervalMs: 200 },
+  ).catch((error: unknown) => {
+    throw new Error(`${String(error)}\n${container.log().slice(-4000)}`);
+  });
+}
+
+export async function expectOutput(
+  container: Container,
+  command: readonly string[],
+  output: string,
+): Promise<void> {
+  const { stdout, stderr } = await container.exec(command);
+  assert.equal(stdout, output, stderr);
+}
 
 /** No test can reach a hosted S3 service. So the store must hold Amazon's root, and Node.js must use the store. */
 export async function checkTrustStore(image: Image): Promise<void> {

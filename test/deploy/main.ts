@@ -1,8 +1,8 @@
 /**
- * Tests everything in deploy/: the service under systemd, the image built from the Dockerfile, three members
- * as Compose and Kubernetes would run them, the Helm chart, and the alerts and dashboard against Prometheus.
+ * Tests the files in deploy/: the service under systemd, the image built from the sources, the Helm chart under faults,
+ * and the alerts and dashboard against Prometheus. `pnpm test vm` runs Docker, Compose and a kubelet.
  *
- * Usage: `pnpm test deploy [part …]`, such as `pnpm test deploy compose`. A part whose prerequisites are
+ * Usage: `pnpm test deploy [part …]`, such as `pnpm test deploy helm`. A part whose prerequisites are
  * missing on this host is reported as skipped. With `--quick`, the chart's pods run this checkout on the host's root
  * file system, instead of the image.
  */
@@ -10,18 +10,15 @@ import { accessSync, constants } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { makeTempDir } from "../harness/cleanup.ts";
-import { runCommand } from "../harness/run-command.ts";
 import { INSTALLERS, packTarball } from "../package/installed.ts";
 import { checkUnit, systemdSkipReason } from "../package/systemd.ts";
 import { ansibleSkipReason, checkPlaybook, checkPlaybookWithArchive } from "./ansible.ts";
-import { checkCompose, composeFile } from "./compose.ts";
 import { type Image, containerSkipReason } from "./containers.ts";
 import { checkEtcdImage } from "./etcd-image.ts";
 import { chartSkipReason, checkChart } from "./helm/check-chart.ts";
 import { checkImage } from "./image.ts";
 import { dockerfileImage, hostAsImage } from "./images.ts";
 import { KUBEADM_SCENARIOS, kubeadmSkipReason } from "./kubeadm/clusters.ts";
-import { checkKubernetes, kubernetesFile } from "./kubernetes.ts";
 import { checkRollingSwitch, checkStoppedSwitch, switchSkipReason } from "./migrate-switch.ts";
 import { checkAlerts, checkDashboard } from "./monitoring.ts";
 import { checkSecureService } from "./secure-service.ts";
@@ -57,23 +54,6 @@ const imageSkipReason = async (): Promise<string | undefined> =>
 let image: Promise<Image> | undefined;
 const builtImage = (): Promise<Image> => (image ??= dockerfileImage());
 
-async function mustRun(program: string, args: readonly string[], env = {}): Promise<void> {
-  const options = { env: { ...process.env, ...env }, timeoutMs: 300_000 };
-  const { code, stdout, stderr } = await runCommand(program, args, options);
-  if (code !== 0) throw new Error(`${program} ${args.join(" ")}:\n${stdout}${stderr}`);
-}
-
-/** This package bundles all schemas of its Kubernetes release. */
-const KUBERNETES_SCHEMAS = "kubernetes-validate==1.37.0";
-
-async function checkKubernetesSchema(): Promise<void> {
-  const dir = makeTempDir("schemas");
-  const install = ["-m", "pip", "install", "--quiet", "--target", dir, KUBERNETES_SCHEMAS];
-  await mustRun("python3", install);
-  const validate = ["-m", "kubernetes_validate", "--strict", kubernetesFile];
-  await mustRun("python3", validate, { PYTHONPATH: dir });
-}
-
 const CHECKS: readonly Check[] = [
   {
     name: "systemd",
@@ -104,26 +84,6 @@ const CHECKS: readonly Check[] = [
     skipReason: async () => (await imageSkipReason()) ?? kubeadmSkipReason(),
     run: async () => check(await dockerfileImage("etcd")),
   })),
-  {
-    name: "compose",
-    skipReason: imageSkipReason,
-    run: async () => checkCompose(await builtImage()),
-  },
-  {
-    name: "compose schema",
-    skipReason: () => missingBinary("docker-compose"),
-    run: () => mustRun("docker-compose", ["--file", composeFile, "config", "--quiet"]),
-  },
-  {
-    name: "kubernetes",
-    skipReason: imageSkipReason,
-    run: async () => checkKubernetes(await builtImage()),
-  },
-  {
-    name: "kubernetes schema",
-    skipReason: () => missingBinary("python3"),
-    run: checkKubernetesSchema,
-  },
   ...(["lifecycle", "recovery", "variants"] as const).map((scenario) => ({
     name: `helm ${scenario}`,
     skipReason: async () =>

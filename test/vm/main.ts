@@ -15,6 +15,8 @@ import { prepareImage } from "./disk-image.ts";
 import { checkDocker } from "./docker.ts";
 import { checkEtcdTakeover } from "./etcd-takeover.ts";
 import { createBridge } from "./guest.ts";
+import { checkKubernetes } from "./kubernetes.ts";
+import { installKubernetes } from "./node.ts";
 import { checkPackageLifecycle } from "./package-lifecycle.ts";
 import { checkStaticPod, findKubelet } from "./static-pod.ts";
 import { step } from "./step.ts";
@@ -50,6 +52,13 @@ const SCENARIOS: readonly Scenario[] = [
     artifacts: [X64],
     prepare: findKubelet,
     run: checkStaticPod,
+  },
+  {
+    name: "kubernetes",
+    programs: [...QEMU, "micromamba"],
+    artifacts: [X64],
+    prepare: installKubernetes,
+    run: checkKubernetes,
   },
 ];
 

@@ -1,8 +1,12 @@
-/** A real kube-apiserver, controller manager and scheduler on loopback, with one Kvorum member as their store. */
+/**
+ * A real kube-apiserver, controller manager and scheduler, with one Kvorum member as their store. The API server
+ * listens on every address, so this process needs a private network namespace.
+ */
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { Agent, request } from "node:https";
+import { isIPv6 } from "node:net";
 import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { TestCa } from "../../../packages/server/src/tls/testing/test-ca.ts";
@@ -43,9 +47,9 @@ export class ControlPlane {
     const { certFile, keyFile } = this.#files;
     this.#start([kubeApiserver], {
       "etcd-servers": store,
-      "bind-address": "127.0.0.1",
       "advertise-address": address,
       "endpoint-reconciler-type": "none",
+      "kubelet-preferred-address-types": "InternalIP",
       "secure-port": port,
       "tls-cert-file": certFile,
       "tls-private-key-file": keyFile,
@@ -60,7 +64,7 @@ export class ControlPlane {
       timeoutMs: 180_000,
       intervalMs: 500,
     });
-    this.#writeKubeconfig();
+    this.#writeKubeconfig(address);
     const flags = { kubeconfig: this.kubeconfig, "leader-elect": "false", "secure-port": 0 };
     const beside = (name: string): string[] => [join(dirname(kubeApiserver), name)];
     // The emulated nodes send no heartbeats.
@@ -78,12 +82,17 @@ export class ControlPlane {
     child.once("close", () => (this.#failure ??= `${program} has exited:\n${log}`));
   }
 
-  #writeKubeconfig(): void {
+  /** The file embeds its credentials, so that it also works on a node. */
+  #writeKubeconfig(address: string): void {
     const cluster = {
-      server: `https://127.0.0.1:${this.#port}`,
-      "certificate-authority": this.#caFile,
+      server: `https://${isIPv6(address) ? `[${address}]` : address}:${this.#port}`,
+      "tls-server-name": "localhost",
+      "certificate-authority-data": readFileSync(this.#caFile, "base64"),
     };
-    const user = { "client-certificate": this.#files.certFile, "client-key": this.#files.keyFile };
+    const user = {
+      "client-certificate-data": readFileSync(this.#files.certFile, "base64"),
+      "client-key-data": readFileSync(this.#files.keyFile, "base64"),
+    };
     const config = {
       apiVersion: "v1",
       kind: "Config",
