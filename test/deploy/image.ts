@@ -19,7 +19,7 @@ node -e '
 ' $cert /tmp/key
 `;
 
-async function waitUntilHealthy(container: Container, { settings }: Image): Promise<void> {
+export async function waitUntilHealthy(container: Container, { settings }: Image): Promise<void> {
   await waitFor(
     async () => (await container.exec(settings.healthcheck)).code === 0,
     `${container.name} to be healthy`,

@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { runCommand } from "../harness/run-command.ts";
 import { waitFor } from "../harness/wait-for.ts";
-import { expectOutput, waitUntilHealthy } from "./compose.ts";
 import { ContainerHost, newVolume, containerSkipReason } from "./containers.ts";
 import { applyFsGroup } from "./fs-group.ts";
+import { expectOutput, waitUntilHealthy } from "./image.ts";
 import { hostAsImage } from "./images.ts";
 import { createSecureCluster, joinByInvitation } from "../harness/secure-cluster.ts";
 
