@@ -30,6 +30,8 @@ jobs:
             command: pnpm test etcd --suite robustness
           - name: long tier
             command: pnpm test long
+          - name: the Node.js release that ships
+            command: pnpm test --tiers core,extended --node 24
           - name: upgrade
             command: pnpm test upgrade
           - name: migration from etcd

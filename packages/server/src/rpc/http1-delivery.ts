@@ -20,6 +20,7 @@ export class Http1Delivery implements Delivery {
     const isWritable = this.#response.write(bytes, (error) => {
       if (error instanceof Error) return;
       this.#progress += length;
+      trackUnsentBytes(this.#response, this.#queuedBytes);
       onSent?.();
     });
     if (!isWritable) trackUnsentBytes(this.#response, this.#queuedBytes);

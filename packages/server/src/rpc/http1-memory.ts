@@ -2,7 +2,7 @@
  * Applies the HTTP/2 memory budgets to HTTP/1: request bodies go through admission, and unsent responses are
  * accounted for.
  */
-import type { RequestListener } from "node:http";
+import type { RequestListener, ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import { runWithAdmission } from "../lib/read-memory.ts";
 import { getClient } from "./client.ts";
@@ -56,15 +56,20 @@ export function openAccount(socket: Duplex, budget: MemoryBudget, onRejection?: 
 
 /**
  * Charges the response's unsent bytes, and those queued behind them, to the memory budget. Call it after any write that
- * may be large.
+ * may be large, and again when a write to an unfinished response completes.
  */
 export function trackUnsentBytes(
-  { socket }: { readonly socket: Duplex | null },
+  response: Pick<ServerResponse, "writableLength" | "writableNeedDrain"> & {
+    readonly socket: Duplex | null;
+  },
   queuedBytes = 0,
 ): void {
-  // Charge the bytes only if a `drain` or `close` event will follow to release them.
-  if (socket?.writableNeedDrain !== true) return;
-  charge(socket, "unsent", socket.writableLength + queuedBytes);
+  const { socket } = response;
+  if (socket === null) return;
+  // Node.js 24 collects a response's chunks until the next tick, so its socket does not show them yet.
+  const bytes = Math.max(response.writableLength, socket.writableLength);
+  const isBlocked = bytes > 0 && (response.writableNeedDrain || socket.writableNeedDrain);
+  charge(socket, "unsent", isBlocked ? bytes + queuedBytes : 0);
 }
 
 /** Sets the memory that a request of unknown length retains, which `withBodyAdmission` cannot reserve in advance. */
