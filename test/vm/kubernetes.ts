@@ -28,6 +28,8 @@ const ENVIRONMENT = Object.entries({
 }).map(([name, value]) => ({ name, value }));
 const REQUESTS = { cpu: "100m", memory: "256Mi" };
 
+/** The pod of `helm test` does not get the members' variables. */
+const TIMEOUT_FLAGS = ["--dial-timeout=60s", "--command-timeout=120s"];
 const LENGTHEN_PROBES = "sed -i 's/timeoutSeconds: .*/timeoutSeconds: 120/'";
 
 const WAIT = "kubectl wait --timeout=19m";
@@ -57,12 +59,13 @@ async function checkChart(sh: Shell, dir: string): Promise<void> {
   const [repository, tag] = IMAGES.kvorum.split(":");
   const values = { image: { repository, tag }, resources: { requests: REQUESTS } };
   writeFileSync(join(dir, "values.json"), JSON.stringify({ ...values, extraEnv: ENVIRONMENT }));
-  await sh(`cp -r ${chartDir} ${dir}/chart; ${LENGTHEN_PROBES} ${dir}/chart/templates/*.tpl`);
+  await sh(`cp -r ${chartDir} ${dir}/chart; cd ${dir}/chart/templates; ${LENGTHEN_PROBES} *.tpl
+sed -i 's/"--cluster"/& ${TIMEOUT_FLAGS.map((flag) => `"${flag}"`).join(" ")}/' test.yaml`);
   await step("install the chart", () =>
     sh(`helm install kvorum ${dir}/chart -f ${dir}/values.json --wait --timeout=19m`),
   );
   await step("write, and test the release through its Service", () =>
-    sh(`${kvorumctl(0)} put greeting hello; helm test kvorum --timeout=19m`),
+    sh(`${kvorumctl(0)} put greeting hello; helm test kvorum --logs --timeout=19m`),
   );
   await step("discard a member's volume", () => discardVolume(sh));
   const restarts = "-o 'jsonpath={.items[*].status.containerStatuses[*].restartCount}'";
