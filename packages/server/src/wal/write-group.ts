@@ -75,8 +75,10 @@ export class WriteGroup {
   /** Returns the bytes to write: the records, zero-padded to a sector boundary. Valid until `reset`. */
   toBytes(): Uint8Array {
     const end = Math.ceil(this.#length / SECTOR_BYTES) * SECTOR_BYTES;
-    this.#reserve(end - this.#length);
-    this.#buffer.fill(0, this.#length, end);
+    if (end > this.#length) {
+      this.#reserve(end - this.#length);
+      this.#buffer.fill(0, this.#length, end);
+    }
     return this.#buffer.subarray(0, end);
   }
 
@@ -85,11 +87,22 @@ export class WriteGroup {
    * so each gets a padding record.
    */
   padTo(bytes: number): void {
-    for (;;) {
-      this.#length = this.toBytes().length;
-      if (this.#length >= bytes) return;
-      this.#addHardState(this.#hardState, PADDING_TYPE);
+    const first = Math.ceil(this.#length / SECTOR_BYTES) * SECTOR_BYTES;
+    const end = Math.max(first, bytes);
+    this.#reserve(end - this.#length);
+    const buffer = this.#buffer.fill(0, this.#length, end);
+    this.#length = first;
+    if (first === end) return;
+    this.#addHardState(this.#hardState, PADDING_TYPE);
+    const recordBytes = this.#length - first;
+    // A small group has seven of these records, which differ only in their chain and position.
+    for (let offset = first + SECTOR_BYTES; offset < end; offset += SECTOR_BYTES) {
+      buffer.copyWithin(offset, first, first + recordBytes);
+      putUint32(buffer, offset + 4, this.#chain);
+      putUint32(buffer, offset + 12, offset);
+      this.#sealRecord(offset, offset + recordBytes);
     }
+    this.#length = end;
   }
 
   /** The size of the group once it is padded to whole pages. */
@@ -166,8 +179,8 @@ export class WriteGroup {
     putUint32(buffer, offset + 12, offset);
     putUint32(buffer, offset + 16, kind * 0x100_0000);
     putUint32(buffer, offset + 20, 0);
-    // The caller writes the whole payload, so only the padding needs to be zeroed.
-    buffer.fill(0, offset + RECORD_HEADER_BYTES + payloadBytes, offset + size);
+    // The caller writes the whole payload, so only the padding needs to be zeroed. `fill` costs more than these few bytes.
+    for (let i = RECORD_HEADER_BYTES + payloadBytes; i < size; i++) buffer[offset + i] = 0;
     this.#length = offset + size;
     return offset;
   }
