@@ -100,18 +100,7 @@ export class Output {
   /** Holds the slabs of the last `take`, which the socket is still sending, until `releaseInFlight` is called. */
   markInFlight(): void {
     if (this.#inFlight.length < POOLED_SLABS_MAX) this.#inFlight.push(...this.#slabs);
-    this.#sending.push(...this.#written);
-    this.#written = [];
-    this.#reset();
-  }
-
-  /**
-   * Leaves the slabs of the last `take` to the garbage collector: the socket is still sending them, and no
-   * event will signal completion.
-   */
-  abandon(): void {
-    for (const { retainedBytes } of this.#written) this.borrowedBytes -= retainedBytes;
-    this.#written = [];
+    if (this.#written.length > 0) this.#sending.push(...this.#written.splice(0));
     this.#reset();
   }
 

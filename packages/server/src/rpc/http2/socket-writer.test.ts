@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
+import { setImmediate as nextIteration } from "node:timers/promises";
 import { heldSocketPair } from "../testing/held-socket.ts";
 import { createOutputSlabPool } from "./output.ts";
 import { UNSENT_REPLIES_MAX } from "./limits.ts";
@@ -22,23 +23,21 @@ test("replies that the socket has accepted are not counted, even if no event sig
   socket.destroy();
 });
 
-test("slabs are not retained when no drain event will follow", () => {
+test("a slab is reused once a small write completes, and not before", async () => {
   const pool = createOutputSlabPool();
   const [socket] = heldSocketPair();
   const writer = new SocketWriter(socket.asSocket(), pool, NOOP_SCHEDULER);
-  const slabs = new Set<Buffer>();
-  for (let count = 0; count < 20; count++) {
-    socket.isHeld = true;
-    writer.sendControl(Buffer.from("frame"));
-    slabs.add(writer.output.slab);
+  socket.isHeld = true;
+  const slabs = ["first", "second"].map((frame) => {
+    writer.sendControl(Buffer.from(frame));
+    const { slab } = writer.output;
     writer.flush();
-    socket.release();
-  }
-  writer.onDrained();
-  const retained = Array.from({ length: 20 }, () => pool.acquire()).filter((slab) =>
-    slabs.has(slab),
-  );
-  assert.deepEqual(retained, []);
+    return slab;
+  });
+  assert.equal(new Set([...slabs, pool.acquire()]).size, 3);
+  socket.release();
+  await nextIteration();
+  assert.equal(new Set([...slabs, pool.acquire(), pool.acquire()]).size, 2);
   socket.destroy();
 });
 
@@ -73,9 +72,9 @@ test("a message's memory is released once the socket has sent all of it", async 
   writer.sendControl(Buffer.alloc(20_000));
   borrow();
   const drained = once(socket, "drain");
+  assert.deepEqual([released, writer.output.borrowedBytes], [0, 2000]);
   socket.release();
   await drained;
-  assert.deepEqual([released, writer.output.borrowedBytes], [0, 2000]);
   writer.onDrained();
   assert.deepEqual(
     [released, writer.output.borrowedBytes],

@@ -128,19 +128,25 @@ export class SocketWriter {
     if (this.#socket.writableLength === 0) {
       output.recycle();
       this.#replies = 0;
-    } else if (this.#socket.writableNeedDrain) output.markInFlight();
-    // No event will signal when the slabs are free.
-    else output.abandon();
+    } else output.markInFlight();
   }
+
+  /** A TLS write always completes later, and a small one emits no `drain` event. */
+  readonly #onWritten = (): void => {
+    if (this.#socket.writableLength > 0) return;
+    // The flush updates the connection's memory usage.
+    if (this.output.borrowedBytes > 0) this.requestFlush();
+    this.output.releaseInFlight();
+  };
 
   #write(chunks: readonly Buffer[]): void {
     const socket = this.#socket;
     if (chunks.length === 1) {
-      this.isBlocked = !socket.write(chunks[0]!);
+      this.isBlocked = !socket.write(chunks[0]!, this.#onWritten);
       return;
     }
     socket.cork();
-    for (const chunk of chunks) socket.write(chunk);
+    for (const chunk of chunks) socket.write(chunk, this.#onWritten);
     socket.uncork();
     this.isBlocked = socket.writableNeedDrain;
   }
