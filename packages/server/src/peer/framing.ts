@@ -53,44 +53,34 @@ export class FrameReader {
   heartbeats = 0;
   #pending: Buffer[] = [];
   #pendingBytes = 0;
-  /** Size of the current frame including its header; undefined until the header is complete. */
-  #frameBytes: number | undefined;
+  /** The next frame, or else its header, is incomplete until this many bytes are pending. */
+  #neededBytes = HEADER_BYTES;
 
   /** Returns the frames that `chunk` completes, in order. Throws RangeError if a length exceeds the limit. */
   push(chunk: Buffer): Buffer[] {
+    const frames: Buffer[] = [];
     this.#pending.push(chunk);
     this.#pendingBytes += chunk.length;
-    const frames: Buffer[] = [];
-    for (let frame = this.#nextFrame(); frame !== undefined; frame = this.#nextFrame()) {
-      if (frame.length > 0) frames.push(frame);
-      else this.heartbeats += 1;
+    if (this.#pendingBytes < this.#neededBytes) return frames;
+    const bytes = this.#pending.length === 1 ? chunk : Buffer.concat(this.#pending);
+    let offset = 0;
+    for (;;) {
+      this.#neededBytes = HEADER_BYTES + readLength(bytes, offset);
+      const end = offset + this.#neededBytes;
+      if (end > bytes.length) break;
+      if (this.#neededBytes === HEADER_BYTES) this.heartbeats += 1;
+      else frames.push(bytes.subarray(offset + HEADER_BYTES, end));
+      offset = end;
     }
+    this.#pendingBytes = bytes.length - offset;
+    this.#pending = this.#pendingBytes > 0 ? [bytes.subarray(offset)] : [];
     return frames;
   }
+}
 
-  #nextFrame(): Buffer | undefined {
-    this.#frameBytes ??= this.#frameLength();
-    if (this.#frameBytes === undefined || this.#pendingBytes < this.#frameBytes) return undefined;
-    const joined = this.#coalesce();
-    const frame = joined.subarray(HEADER_BYTES, this.#frameBytes);
-    const rest = joined.subarray(this.#frameBytes);
-    this.#pending = rest.length > 0 ? [rest] : [];
-    this.#pendingBytes = rest.length;
-    this.#frameBytes = undefined;
-    return frame;
-  }
-
-  #frameLength(): number | undefined {
-    if (this.#pendingBytes < HEADER_BYTES) return undefined;
-    const length = this.#coalesce().readUInt32LE(0);
-    if (length > FRAME_BYTES_MAX) {
-      throw new RangeError(`peer frame of ${length} bytes exceeds the limit`);
-    }
-    return HEADER_BYTES + length;
-  }
-
-  #coalesce(): Buffer {
-    if (this.#pending.length > 1) this.#pending = [Buffer.concat(this.#pending)];
-    return this.#pending[0] ?? Buffer.alloc(0);
-  }
+/** Returns 0 if the header at `offset` is incomplete. */
+function readLength(bytes: Buffer, offset: number): number {
+  const length = offset + HEADER_BYTES > bytes.length ? 0 : bytes.readUInt32LE(offset);
+  if (length <= FRAME_BYTES_MAX) return length;
+  throw new RangeError(`peer frame of ${length} bytes exceeds the limit`);
 }

@@ -186,6 +186,7 @@ function readStream(
   options.transport.recordBuild(from, parseBuild(request));
   options.transport.recordLeaderPriority(from, parseLeaderPriority(request));
   const calls = new StreamCallServer(socket, options.clock, options.host);
+  const originId = parseHex(request.headers[HEADERS.originId]);
   readIncomingStream(socket, head, {
     clock: options.clock,
     idleTimeoutMs: options.streamIdleTimeoutMs,
@@ -193,7 +194,7 @@ function readStream(
     onMessages: (messages) =>
       options.host.receive(
         messages.filter((message) => message.from === from),
-        parseHex(request.headers[HEADERS.originId]),
+        originId,
       ),
     onCalls: (frame) => {
       // The peer may have been removed since it dialed. Its next dial tells it so.

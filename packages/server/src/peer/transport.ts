@@ -71,11 +71,12 @@ export class PeerTransport implements Transport {
   send(messages: Message[]): Message[] {
     const unsent: Message[] = [];
     for (const [to, batch] of groupByRecipient(messages)) {
-      const withheld = this.#supportsLog(to) ? [] : batch.filter(({ type }) => type === "MsgApp");
-      const sendable =
-        withheld.length === 0 ? batch : batch.filter(({ type }) => type !== "MsgApp");
-      unsent.push(...withheld);
-      unsent.push(...(this.#peers.get(to)?.send(sendable) ?? sendable));
+      let sendable = batch;
+      if (batch.some(isAppend) && !this.#supportsLog(to)) {
+        unsent.push(...batch.filter(isAppend));
+        sendable = batch.filter((message) => !isAppend(message));
+      }
+      for (const message of this.#peers.get(to)?.send(sendable) ?? sendable) unsent.push(message);
     }
     return unsent;
   }
@@ -288,6 +289,8 @@ export class PeerTransport implements Transport {
     return Promise.resolve();
   }
 }
+
+const isAppend = ({ type }: Message): boolean => type === "MsgApp";
 
 function groupByRecipient(messages: Message[]): Map<NodeId, Message[]> {
   const groups = new Map<NodeId, Message[]>();

@@ -16,6 +16,7 @@ interface LastMessage {
 
 /** A merged append carries at most `bytesMax` of payload. The input messages are not modified. */
 export function coalesceMessages(messages: readonly Message[], bytesMax: number): Message[] {
+  if (messages.length === 1) return [messages[0]!];
   const coalesced: Message[] = [];
   const lastTo = new Map<NodeId, LastMessage>();
   for (const message of messages) {

@@ -1,18 +1,20 @@
 import { readVarint, VARINT_BYTES_MAX, varintEnd } from "../../lib/varint.ts";
 import { CodecError } from "../errors.ts";
 
+/** Converts IDs. A view of the input would cost more than reading a whole message. */
+const ID_BYTES = new Uint8Array(8);
+const ID_VIEW = new DataView(ID_BYTES.buffer);
+
 /**
  * Reads the format of ByteWriter. Every read is bounds-checked, and invalid input throws CodecError. Byte
  * strings are returned as views of the input, not copies.
  */
 export class ByteReader {
   readonly #bytes: Uint8Array;
-  readonly #view: DataView;
   #offset = 0;
 
   constructor(bytes: Uint8Array) {
     this.#bytes = bytes;
-    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   }
 
   get remaining(): number {
@@ -41,7 +43,8 @@ export class ByteReader {
   varint(): number {
     const value = readVarint(this.#bytes, this.#offset);
     this.#offset = varintEnd();
-    if (value >= 0) return this.#checkSafeInteger(value);
+    if (value > Number.MAX_SAFE_INTEGER) throw new CodecError(`varint ${value} exceeds 53 bits`);
+    if (value >= 0) return value;
     if (this.remaining < 0) throw new CodecError("1 bytes needed, 0 remain");
     throw new CodecError(`varint is longer than ${VARINT_BYTES_MAX} bytes`);
   }
@@ -60,9 +63,8 @@ export class ByteReader {
 
   u64(): bigint {
     this.#require(8);
-    const value = this.#view.getBigUint64(this.#offset, true);
-    this.#offset += 8;
-    return value;
+    for (let i = 0; i < 8; i++) ID_BYTES[i] = this.#bytes[this.#offset++]!;
+    return ID_VIEW.getBigUint64(0, true);
   }
 
   /** Reads a length-prefixed byte string, and returns it as a view. */
@@ -79,13 +81,8 @@ export class ByteReader {
   }
 
   #require(bytes: number): void {
-    if (this.remaining < bytes) {
+    if (this.#offset + bytes > this.#bytes.length) {
       throw new CodecError(`${bytes} bytes needed, ${this.remaining} remain`);
     }
-  }
-
-  #checkSafeInteger(value: number): number {
-    if (value > Number.MAX_SAFE_INTEGER) throw new CodecError(`varint ${value} exceeds 53 bits`);
-    return value;
   }
 }

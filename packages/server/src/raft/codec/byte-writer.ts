@@ -3,17 +3,23 @@ import { VARINT_BYTES_MAX, writeVarint } from "../../lib/varint.ts";
 
 const INITIAL_BYTES = 256;
 
+/** A view's setters are several times cheaper than a `Buffer`'s, which validate their arguments in JavaScript. */
+const viewOf = (bytes: Buffer): DataView =>
+  new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+
 /**
  * An append-only byte buffer that doubles as it fills. Numbers are little-endian base-128 varints
  * of at most 53 bits, ids are eight bytes little-endian.
  */
 export class ByteWriter {
   #buffer: Buffer;
+  #view: DataView;
   #length = 0;
 
   /** `capacity` is an initial size hint in bytes. An accurate one avoids copies. */
   constructor(capacity: number = INITIAL_BYTES) {
     this.#buffer = Buffer.allocUnsafe(capacity);
+    this.#view = viewOf(this.#buffer);
   }
 
   get length(): number {
@@ -48,8 +54,9 @@ export class ByteWriter {
   }
 
   u64(value: bigint): void {
+    if (BigInt.asUintN(64, value) !== value) fail(`u64(${value}) is out of range`);
     this.#reserve(8);
-    this.#buffer.writeBigUInt64LE(value, this.#length);
+    this.#view.setBigUint64(this.#length, value, true);
     this.#length += 8;
   }
 
@@ -59,7 +66,7 @@ export class ByteWriter {
     const start = this.#length;
     this.#length += 4;
     write(this);
-    this.#buffer.writeUInt32LE(this.#length - start - 4, start);
+    this.#view.setUint32(start, this.#length - start - 4, true);
   }
 
   /** Writes the bytes without a length prefix. */
@@ -81,6 +88,7 @@ export class ByteWriter {
       const grown = Buffer.allocUnsafe(Math.max(needed, this.#buffer.length * 2));
       grown.set(this.#buffer.subarray(0, this.#length));
       this.#buffer = grown;
+      this.#view = viewOf(grown);
     }
   }
 }
