@@ -1,6 +1,6 @@
 /**
- * Method wrappers whose handlers receive a member scoped to the caller's credentials. While authentication is
- * disabled, all requests on a connection share one scoped member, which keeps the overhead low.
+ * Method wrappers whose handlers receive a member scoped to the caller's credentials. A connection's simple
+ * requests share one scoped member for as long as their credentials are the same.
  */
 import type { AsyncResult } from "../lib/reply.ts";
 import type { Credentials, MemberInterface, CallMeter } from "../member/interfaces.ts";
@@ -38,16 +38,10 @@ export function scopedUnary<Request, Response>(
   complete?: (response: Response) => Response,
 ): MethodRegistration {
   const handle = (request: Request, call: Call): Response | AsyncResult<Response> => {
-    if (!member.isAuthEnabled) {
-      const meter = getMeter(call);
-      const shared = member.withClient(call.client);
-      return handler(
-        meter?.hasLaterWork === true ? shared.withMeter(meter) : shared,
-        request,
-        call,
-      );
-    }
-    const scoped = member.withCredentials(getCredentials(call), call.client);
+    const credentials = member.isAuthEnabled ? getCredentials(call) : undefined;
+    const shared = member.withClient(call.client, credentials);
+    const meter = getMeter(call);
+    const scoped = meter?.hasLaterWork === true ? shared.withMeter(meter) : shared;
     const verified = scoped.verifyCredentials();
     if (verified === undefined) return handler(scoped, request, call);
     return Promise.resolve(verified).then(() => handler(scoped, request, call));

@@ -36,10 +36,10 @@ export function requestLog({ clock, log, slowMs }: RequestLogOptions): Intercept
     end(call, code, _message, tookMs) {
       if (call.isStream) return;
       const isSlow = tookMs > slowMs;
+      const isDebug = log.enabled("debug");
+      if (!isDebug && !(isSlow && log.enabled("warn"))) return;
       const nowMs = clock.wallMs();
-      if (!log.enabled("debug") && !(isSlow && log.enabled("warn") && sampler.sample(nowMs))) {
-        return;
-      }
+      if (!isDebug && !sampler.sample(nowMs)) return;
       const fields = {
         "start time": formatTimestamp(nowMs - tookMs),
         "time spent": formatDurationMs(tookMs),

@@ -116,14 +116,21 @@ export class AuthStore {
 
   /** Throws unless the caller has the given access to every key in the range. */
   checkKeys(caller: Caller, access: KeyAccess, range: KeyInterval): void {
-    if (this.isRoot(caller) || this.#userPermissions(caller)[access].covers(range)) return;
+    if (this.#findRestriction(caller, access)?.covers(range) !== false) return;
     throw EtcdError.from(EtcdErrors.permissionDenied);
   }
 
   /** Like `checkKeys`, for individual keys, which are latin1 strings. */
   checkEachKey(caller: Caller, access: KeyAccess, keys: KeySet): void {
-    if (this.isRoot(caller) || this.#userPermissions(caller)[access].hasAll(keys)) return;
+    if (this.#findRestriction(caller, access)?.hasAll(keys) !== false) return;
     throw EtcdError.from(EtcdErrors.permissionDenied);
+  }
+
+  /** Returns the keys to which the caller is restricted, or undefined for root. Throws if the caller is unknown. */
+  #findRestriction(caller: Caller, access: KeyAccess): GrantedKeys | undefined {
+    if (!this.isEnabled || isMember(caller)) return undefined;
+    const permissions = this.#userPermissions(caller);
+    return permissions.isRoot ? undefined : permissions[access];
   }
 
   /**

@@ -17,11 +17,10 @@ export class GrantedKeys {
   }
 
   /** True if every key in the range is granted. An empty range counts as its start key. */
-  covers({ start, end }: KeyInterval): boolean {
+  covers({ start, end, isPoint }: KeyInterval): boolean {
     const span = this.#findSpan(start);
     if (span === undefined) return false;
-    if (end !== undefined && end <= start) return extendsTo(span, `${start}\0`);
-    return extendsTo(span, end);
+    return isPoint || span.end === undefined || (end !== undefined && end <= span.end);
   }
 
   has(key: string): boolean {
@@ -50,8 +49,4 @@ export class GrantedKeys {
     const span = this.#spans[low - 1];
     return span !== undefined && (span.end === undefined || key < span.end) ? span : undefined;
   }
-}
-
-function extendsTo(span: KeyInterval, end: string | undefined): boolean {
-  return span.end === undefined || (end !== undefined && end <= span.end);
 }

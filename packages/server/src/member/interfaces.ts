@@ -223,8 +223,8 @@ export interface MemberInterface
   releases(feature?: string): Promise<readonly MemberRelease[]>;
   /** Returns the member scoped to these credentials. Requests are rejected if they are invalid or expired. */
   withCredentials(credentials: Credentials, client?: ClientConnection): MemberInterface;
-  /** Returns the member scoped to a client that does not need to authenticate. */
-  withClient(client: ClientConnection): MemberInterface;
+  /** Returns the connection's reusable scope, which has no meter. Without credentials, the client need not authenticate. */
+  withClient(client: ClientConnection, credentials?: Credentials): MemberInterface;
   /** Returns the same scope, with its work and watchers counted on the meter. Also names the meter's user. */
   withMeter(meter: CallMeter): MemberInterface;
   /** The client's identity. Throws an `EtcdError` if its credentials are invalid or have expired. */

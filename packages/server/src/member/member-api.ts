@@ -64,7 +64,7 @@ export class MemberApi implements MemberInterface {
   readonly getCaller: GetCaller;
   readonly #member: Member;
   readonly #credentials: Credentials;
-  #byClient: WeakMap<ClientConnection, MemberInterface> | undefined;
+  #byClient: WeakMap<ClientConnection, MemberApi> | undefined;
 
   private constructor(member: Member, credentials: Credentials, getCaller: GetCaller) {
     this.#member = member;
@@ -86,7 +86,7 @@ export class MemberApi implements MemberInterface {
     return this.#member.auth.isEnabled;
   }
 
-  withCredentials(credentials: Credentials, connection?: ClientConnection): MemberInterface {
+  withCredentials(credentials: Credentials, connection?: ClientConnection): MemberApi {
     const { auth } = this.#member;
     const { meter } = credentials;
     const source = connection ?? meter?.connection.transport;
@@ -100,17 +100,28 @@ export class MemberApi implements MemberInterface {
     return new MemberApi(this.#member, credentials, getCaller);
   }
 
-  withClient(client: ClientConnection): MemberInterface {
-    this.#byClient ??= new WeakMap();
-    let scoped = this.#byClient.get(client);
-    if (scoped === undefined) {
-      const { id: connection, certificateName: name = "" } = client;
-      const identity = { address: getHost(client.address), name, connection };
-      const caller = { ...ANONYMOUS, client: identity };
-      scoped = new MemberApi(this.#member, NO_CREDENTIALS, () => caller);
-      this.#byClient.set(client, scoped);
-    }
+  withClient(client: ClientConnection, credentials: Credentials = NO_CREDENTIALS): MemberInterface {
+    const { token, certificateName } = credentials;
+    const isAnonymous = credentials === NO_CREDENTIALS;
+    const scopes = (this.#byClient ??= new WeakMap());
+    const last = scopes.get(client);
+    const isSame =
+      last !== undefined &&
+      (last.#credentials === NO_CREDENTIALS) === isAnonymous &&
+      last.#credentials.token === token &&
+      last.#credentials.certificateName === certificateName;
+    if (isSame) return last;
+    const scoped = isAnonymous
+      ? this.#withoutCredentials(client)
+      : this.withCredentials({ token, certificateName }, client);
+    scopes.set(client, scoped);
     return scoped;
+  }
+
+  #withoutCredentials(client: ClientConnection): MemberApi {
+    const { id: connection, certificateName: name = "" } = client;
+    const caller = { ...ANONYMOUS, client: { address: getHost(client.address), name, connection } };
+    return new MemberApi(this.#member, NO_CREDENTIALS, () => caller);
   }
 
   withMeter(meter: CallMeter): MemberInterface {
