@@ -108,6 +108,7 @@ class TestLeader {
       proposals,
       reads,
       tickMs: 100,
+      hasWatchers: () => false,
       applyEntries: (entries, done) => {
         this.#applied = entries.at(-1)?.index ?? this.#applied;
         done();

@@ -25,6 +25,7 @@ import type { RawNode } from "../../raft/raw-node.ts";
 import type { SoftState } from "../../raft/ready.ts";
 import type { BasicStatus } from "../../raft/status.ts";
 import { AckFilter } from "./ack-filter.ts";
+import { CommitNotices, isCommitNotice, permitDelay } from "./commit-notices.ts";
 import { HeldProposals } from "./held-proposals.ts";
 import type { RaftDriverOptions } from "./raft-driver-options.ts";
 import { MESSAGE_BYTES_MAX } from "./raft-node.ts";
@@ -40,8 +41,8 @@ export class RaftDriver {
   #isLeader = false;
   /** Set while a snapshot is being installed. Appends wait for it. */
   #installing: Promise<void> | undefined;
-  /** Resolves when everything written to the WAL so far is durable. */
-  #lastWrite: Promise<void> = Promise.resolve();
+  /** These run when the latest synced write is durable. Undefined while none is in flight. */
+  #afterLastWrite: (() => void)[] | undefined;
   /** The core's latest hard state. The copy in the WAL may have an older commit index. */
   #hardState: HardState;
   /** True if a proposal could not be forwarded since the last tick. */
@@ -49,6 +50,7 @@ export class RaftDriver {
   #leaderKnownMs: number | undefined;
   #leaderChanges = 0;
   readonly #acks = new AckFilter();
+  readonly #notices: CommitNotices;
   readonly #heldProposals = new HeldProposals();
   readonly #leaderListeners = new Set<() => void>();
   #lateHeartbeats = 0;
@@ -60,6 +62,7 @@ export class RaftDriver {
   constructor(options: RaftDriverOptions) {
     this.#options = options;
     this.#hardState = options.stableLog.initialState().hardState;
+    this.#notices = new CommitNotices(options.clock, (notices) => this.#sendOrFail(notices));
     this.#nextTickMs = options.clock.monotonicMs() + options.tickMs;
   }
 
@@ -92,6 +95,7 @@ export class RaftDriver {
   }
 
   stop(): void {
+    this.#notices.flush();
     this.#isStopped = true;
   }
 
@@ -131,9 +135,18 @@ export class RaftDriver {
   receive(messages: readonly Message[]): void {
     if (this.#isStopped) return;
     this.#runOrFail(() => {
-      for (const message of messages) this.step(message);
+      for (const message of messages) {
+        this.#notices.onMessage(message);
+        this.step(message);
+      }
     });
-    this.wake();
+    this.#wakeIfReady();
+  }
+
+  /** Proposals that the core has dropped may be accepted now. */
+  #wakeIfReady(): void {
+    const { node, proposals } = this.#options;
+    if (!this.#isScheduled && (node.hasReady() || proposals.hasQueued)) this.wake();
   }
 
   /**
@@ -318,27 +331,36 @@ export class RaftDriver {
   }
 
   #dispatch(messages: readonly Message[]): void {
-    const { clock, proposals } = this.#options;
+    const { clock, node, proposals } = this.#options;
     const { pendingCount } = proposals;
-    const outgoing: Message[] = [];
+    const { hasPendingConfChange } = node;
+    let outgoing: Message[] = [];
     for (const message of messages) {
       if (message.to === LOCAL_APPEND_THREAD) this.#append(message);
       else if (message.to === LOCAL_APPLY_THREAD) this.#apply(message);
       else if (message.type === "MsgSnap") this.#options.sendSnapshot(message);
       else outgoing.push(message);
     }
+    // A leader that removes itself stops soon afterward, and its followers must know of that by then.
+    if (!hasPendingConfChange) outgoing = this.#notices.delay(outgoing);
     if (outgoing.length === 0) return;
     // Responses to local clients are flushed first. If a later append overtakes these, they are merely redundant.
     const canWait = proposals.pendingCount < pendingCount && outgoing.every(isCommitNotice);
-    if (canWait) clock.defer(() => this.#runOrFail(() => this.#send(outgoing)));
+    if (canWait) clock.defer(() => this.#sendOrFail(outgoing));
     else this.#send(outgoing);
+  }
+
+  #sendOrFail(messages: Message[]): void {
+    this.#runOrFail(() => this.#send(messages));
   }
 
   /** Proposals for an unreachable leader are requeued and forwarded again on the next tick. */
   #send(messages: Message[]): void {
     if (this.#isStopped) return;
-    const { transport, proposals } = this.#options;
-    for (const unsent of transport.send(coalesceMessages(messages, MESSAGE_BYTES_MAX))) {
+    const { transport, proposals, hasWatchers } = this.#options;
+    const coalesced = coalesceMessages(messages, MESSAGE_BYTES_MAX);
+    if (!this.#isLeader && proposals.pendingCount === 0 && !hasWatchers()) permitDelay(coalesced);
+    for (const unsent of transport.send(coalesced)) {
       if (unsent.type === "MsgAppResp") this.#acks.reset();
       if (unsent.type !== "MsgProp") continue;
       proposals.requeueUnsent(unsent.entries);
@@ -363,11 +385,11 @@ export class RaftDriver {
     } else if (this.#installing !== undefined) {
       this.#failOnError(this.#installing.then(() => this.#write(message)));
     } else {
-      this.#failOnError(this.#write(message));
+      this.#write(message);
     }
   }
 
-  async #write(message: Message): Promise<void> {
+  #write(message: Message): void {
     const { wal, stableLog } = this.#options;
     const previous = this.#hardState;
     const hardState = getHardState(message) ?? previous;
@@ -376,13 +398,26 @@ export class RaftDriver {
     const isVoteChanged = hardState.term !== previous.term || hardState.vote !== previous.vote;
     const sync = message.entries.length > 0 || isVoteChanged;
     const write = wal.append({ hardState, entries: message.entries }, { sync });
-    // The responses may acknowledge entries from earlier messages, so wait for those writes too.
-    this.#lastWrite = sync ? write : Promise.all([this.#lastWrite, write]).then(() => undefined);
-    await this.#lastWrite;
-    this.#reportOverwritten(message.entries[0]);
-    stableLog.append(message.entries);
-    stableLog.setHardState(hardState);
-    this.#runOrFail(() => this.#deliver(message.responses));
+    const complete = (): void => {
+      this.#reportOverwritten(message.entries[0]);
+      stableLog.append(message.entries);
+      stableLog.setHardState(hardState);
+      this.#deliver(message.responses);
+    };
+    if (sync) return this.#completeAfter(write, [complete]);
+    this.#failOnError(write);
+    // The responses may acknowledge entries from earlier messages, so they wait for those writes.
+    if (this.#afterLastWrite === undefined) complete();
+    else this.#afterLastWrite.push(complete);
+  }
+
+  #completeAfter(write: Promise<void>, completions: (() => void)[]): void {
+    this.#afterLastWrite = completions;
+    const onDurable = (): void => {
+      if (this.#afterLastWrite === completions) this.#afterLastWrite = undefined;
+      for (const complete of completions) this.#runOrFail(complete);
+    };
+    write.then(onDurable, (error: unknown) => this.#fail(error));
   }
 
   /** Reports the entries that `next` replaces: the one at its index and all after it. */
@@ -413,7 +448,7 @@ export class RaftDriver {
       else if (this.#acks.admit(response)) outgoing.push(response);
     }
     if (outgoing.length > 0) this.#send(outgoing);
-    this.wake();
+    this.#wakeIfReady();
   }
 
   #scheduleTick(): void {
@@ -468,10 +503,6 @@ export class RaftDriver {
     this.#isStopped = true;
     this.#options.onFatal(error);
   }
-}
-
-function isCommitNotice({ type, entries }: Message): boolean {
-  return type === "MsgApp" && entries.length === 0;
 }
 
 /** Returns the hard state in a MsgStorageAppend, or undefined if it did not change. */

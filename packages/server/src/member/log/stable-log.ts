@@ -39,6 +39,7 @@ export class StableLog implements LogStorage {
   readonly #packed = new PackedEntries();
   /** The entries after the packed ones. */
   #recent: Entry[] = [];
+  #lastIndex: number;
   #bytes = 0;
   #appendedBytes = 0;
   #hardState: HardState;
@@ -46,6 +47,7 @@ export class StableLog implements LogStorage {
 
   constructor(contents: StableLogContents) {
     this.#previous = contents.previous;
+    this.#lastIndex = contents.previous.index;
     this.#hardState = contents.hardState;
     this.#checkpoint = contents.checkpoint;
     const first = contents.entries[0]?.index ?? this.firstIndex();
@@ -84,7 +86,7 @@ export class StableLog implements LogStorage {
   term(index: number): number {
     if (index === this.#previous.index) return this.#previous.term;
     if (index < this.#previous.index) throw new RaftError("ErrCompacted");
-    if (index > this.lastIndex()) throw new RaftError("ErrUnavailable");
+    if (index > this.#lastIndex) throw new RaftError("ErrUnavailable");
     const isPacked = index < this.#firstRecent;
     return isPacked ? this.#packed.term(index) : this.#at(index).term;
   }
@@ -94,7 +96,7 @@ export class StableLog implements LogStorage {
   }
 
   lastIndex(): number {
-    return this.#firstRecent - 1 + this.#recent.length;
+    return this.#lastIndex;
   }
 
   /** Returns only metadata: the state itself is read from the backend when the snapshot is sent. */
@@ -111,7 +113,8 @@ export class StableLog implements LogStorage {
       fail(`append at ${first.index} below first ${this.firstIndex()}`);
     }
     if (first.index > last + 1) fail(`append at ${first.index} after last ${last}`);
-    this.#truncate(first.index);
+    if (first.index <= last) this.#truncate(first.index);
+    this.#lastIndex = first.index + entries.length - 1;
     for (const entry of entries) {
       this.#recent.push(entry);
       this.#bytes += entry.data.length;
@@ -180,6 +183,7 @@ export class StableLog implements LogStorage {
   /** Replaces the whole log with a received snapshot. */
   reset(snapshot: SnapshotMetadata): void {
     this.#previous = { index: snapshot.index, term: snapshot.term };
+    this.#lastIndex = snapshot.index;
     this.#packed.clear();
     this.#recent = [];
     this.#bytes = 0;
@@ -187,7 +191,7 @@ export class StableLog implements LogStorage {
   }
 
   get #firstRecent(): number {
-    return this.firstIndex() + this.#packed.size;
+    return this.#lastIndex + 1 - this.#recent.length;
   }
 
   #at(index: number): Entry {
@@ -205,7 +209,7 @@ export class StableLog implements LogStorage {
     return bytes;
   }
 
-  /** Discards the entry at `index` and all later ones. `index` is at most one past the last entry. */
+  /** Discards the entry at `index` and all later ones. The caller updates `#lastIndex`. */
   #truncate(index: number): void {
     this.#bytes -= this.bytesIn(index, this.lastIndex() + 1);
     this.#recent.length = Math.max(0, Math.min(this.#recent.length, index - this.#firstRecent));

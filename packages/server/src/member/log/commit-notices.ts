@@ -1,0 +1,73 @@
+/**
+ * Delays the empty appends that only announce a commit index, so that the next append can announce it instead. That
+ * saves a third of the messages of a lone write, and a wakeup of each follower.
+ *
+ * A follower permits the delay in the context of its acknowledgments, while none of its clients waits for a commit.
+ * etcd and earlier releases neither set nor read that context.
+ */
+import type { Clock, Timer } from "../../env/env.ts";
+import type { Message, NodeId } from "../../raft/messages.ts";
+
+/** Bounds what the delay adds to the staleness of a serializable read. */
+const DELAY_MS = 10;
+const PERMITS_DELAY = Uint8Array.of(1);
+
+export function isCommitNotice({ type, entries }: Message): boolean {
+  return type === "MsgApp" && entries.length === 0;
+}
+
+/** Marks a follower's outgoing acknowledgments. */
+export function permitDelay(messages: readonly Message[]): void {
+  for (const message of messages) {
+    if (message.type === "MsgAppResp" && !message.reject) message.context = PERMITS_DELAY;
+  }
+}
+
+export class CommitNotices {
+  readonly #clock: Pick<Clock, "setTimer">;
+  readonly #send: (messages: Message[]) => void;
+  /** The followers that permit the delay. */
+  readonly #idle = new Set<NodeId>();
+  /** At most one per follower. */
+  readonly #delayed: Message[] = [];
+  #timer: Timer | undefined;
+
+  constructor(clock: Pick<Clock, "setTimer">, send: (messages: Message[]) => void) {
+    this.#clock = clock;
+    this.#send = send;
+  }
+
+  /** Call for each message from a peer. A forwarded proposal or read ends the delay, like an unmarked acknowledgment. */
+  onMessage({ type, from, context }: Message): void {
+    if (type === "MsgHeartbeatResp") return;
+    if (type === "MsgAppResp" && context.length > 0) this.#idle.add(from);
+    else if (this.#idle.delete(from)) this.flush();
+  }
+
+  /** Returns the messages to send now, and keeps the others. */
+  delay(messages: readonly Message[]): Message[] {
+    const due: Message[] = [];
+    for (const message of messages) {
+      const position = this.#delayed.findIndex(({ to }) => to === message.to);
+      if (position >= 0) {
+        const [earlier] = this.#delayed.splice(position, 1);
+        if (message.type !== "MsgApp") due.push(earlier!);
+      }
+      const mayWait = isCommitNotice(message) && this.#idle.has(message.to);
+      (mayWait ? this.#delayed : due).push(message);
+    }
+    if (this.#delayed.length === 0) this.#cancelTimer();
+    else this.#timer ??= this.#clock.setTimer(DELAY_MS, () => this.flush());
+    return due;
+  }
+
+  flush(): void {
+    this.#cancelTimer();
+    if (this.#delayed.length > 0) this.#send(this.#delayed.splice(0));
+  }
+
+  #cancelTimer(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+}
