@@ -205,10 +205,16 @@ const test: Tasks = {
 const bench: Tasks = {
   "": {
     usage:
-      "[--quick] [--list] [--row NAME] [--runs N] [--seconds N] [--delay MS] [--mbit N] [--fresh] [--publish] [--report]",
+      "[--quick] [--list] [--row NAME] [--runs N] [--seconds N] [--delay MS] [--mbit N] [--against COMMIT] [--fresh] [--publish] [--report]",
     summary: "Kvorum against etcd on this host",
     needs: "bundle",
     programs: [["bench/main.ts"]],
+  },
+  counts: {
+    usage: "[REQUEST ...] [--against COMMIT] [--functions N]",
+    summary: "messages, turns, writes, calls and allocations per request",
+    needs: "bundle",
+    programs: [["bench/counts/main.ts"]],
   },
   noisy: {
     usage: "[ROW ...] [OPTIONS]",
