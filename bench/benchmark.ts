@@ -7,6 +7,8 @@ export interface Sample {
   readonly p99Ms?: number;
   /** CPU time of all members per operation, in microseconds. */
   readonly cpuMicros?: number;
+  /** The share of `cpuMicros` that the busiest member's main thread has spent. */
+  readonly mainThreadMicros?: number;
   /** CPU time of the load generator per operation, in microseconds. */
   readonly loadCpuMicros?: number | undefined;
   /** Peak resident memory of the largest member. */
@@ -80,6 +82,8 @@ export interface Benchmark {
   readonly name: string;
   /** True if the benchmark takes minutes. `--quick` skips it. */
   readonly isSlow?: boolean | undefined;
+  /** True if the benchmark uses etcd's protocol or files, so that `--against` cannot run it. */
+  readonly needsEtcd?: boolean;
   /** Replaces the default number and duration of runs in full mode. */
   readonly fullConfig?: RunConfig | undefined;
   /** Resolves to the reason why this host cannot run the benchmark, or to undefined if it can. */

@@ -3,6 +3,7 @@ import { alternateWorkloads } from "./alternate-runs.ts";
 import {
   type Benchmark,
   type Goal,
+  type Metric,
   ROCKSDB_GOAL,
   type RunConfig,
   type Sample,
@@ -18,6 +19,8 @@ export interface LoadBenchmarkOptions extends Pick<Benchmark, "isSlow" | "fullCo
   readonly start?: StartTarget;
   /** True to also measure Kvorum on RocksDB. `start` must pass on its flags. */
   readonly comparesEngines?: boolean;
+  /** True to also report the time of Kvorum's busiest main thread, which limits its throughput on any number of cores. */
+  readonly reportsCeiling?: boolean;
   readonly load: Load;
   readonly goals: readonly Goal[];
   readonly unit?: string;
@@ -47,11 +50,23 @@ export function createLoadBenchmark(options: LoadBenchmarkOptions): Benchmark {
     const [etcd = [], kvorum = [], rocksdb] = runs.map((samples) =>
       samples.map((sample) => toPerEventSample(sample, options)),
     );
-    return [{ title, unit, goals, samples: { etcd, kvorum }, rocksdb }];
+    const metric = { title, unit, goals, samples: { etcd, kvorum }, rocksdb };
+    return [metric, ...(options.reportsCeiling ? describeCeiling(kvorum) : [])];
   };
   const run = (config: RunConfig) =>
     withTargets(start, (targets) => measure(targets, config), comparesEngines ? start : undefined);
   return { name, isSlow, fullConfig, run };
+}
+
+function describeCeiling(samples: readonly Sample[]): Metric[] {
+  const describe = (title: string, unit: string, toValue: (micros: number) => number): Metric => {
+    const kvorum = samples.map(({ mainThreadMicros }) => ({ value: toValue(mainThreadMicros!) }));
+    return { title, unit, goals: [], samples: { etcd: [], kvorum } };
+  };
+  return [
+    describe("… the busiest member's main thread, per request", "µs", (micros) => micros),
+    describe("… the ceiling that follows (calculated)", "op/s", (micros) => 1e6 / micros),
+  ];
 }
 
 /** Converts CPU costs from per operation to per event, and drops latencies that are not per operation. */

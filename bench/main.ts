@@ -7,16 +7,19 @@
  *   --seconds the duration of a run, instead of each benchmark's default
  *   --delay   a round-trip time in milliseconds for the `distance` benchmark, instead of 2 and 60 (repeatable)
  *   --mbit    the bandwidth of its links in Mbit/s, instead of no limit
+ *   --against run that commit or release of Kvorum in etcd's place; the results are only printed
  *   --fresh   discard the saved results of this mode (quick or full)
- *   --publish publish the benchmarks of `--row` after measuring them, and keep the other published results
+ *   --publish publish the benchmarks of `--row` after measuring them, if the other published results are from this release
  *   --report  publish the saved full-length results without measuring; with `--row`, only those
  *   --list    list the benchmarks
  *
- * Without `--row`, benchmarks that have a saved result for the same mode are skipped. Results are saved in
+ * Without `--row`, benchmarks that have a saved result for the same mode, release and host are skipped. Results are saved in
  * bench/results/*.json, and a complete full run also publishes them (see publish.ts).
  */
 import { join } from "node:path";
 import { parseArgs } from "node:util";
+import { replaceEtcd } from "../test/harness/server-kind.ts";
+import { buildBaseline } from "./baseline.ts";
 import { parseCount } from "./parse-count.ts";
 import { publish } from "./publish.ts";
 import { terminalTable } from "./report.ts";
@@ -35,6 +38,7 @@ const { values: options } = parseArgs({
     seconds: { type: "string" },
     delay: { type: "string", multiple: true },
     mbit: { type: "string" },
+    against: { type: "string" },
     fresh: { type: "boolean", default: false },
     publish: { type: "boolean", default: false },
     report: { type: "boolean", default: false },
@@ -43,6 +47,10 @@ const { values: options } = parseArgs({
 });
 
 if (options.quick && options.publish) throw new Error("--quick runs are too short to publish");
+const { against } = options;
+if (against !== undefined && (options.publish || options.report || options.fresh)) {
+  throw new Error("--against saves no results: omit --publish, --report and --fresh");
+}
 const mode = options.quick ? "quick" : "full";
 const runs = parseCount("runs", options.runs);
 const seconds = parseCount("seconds", options.seconds);
@@ -92,7 +100,8 @@ async function measureAll(selected: readonly Benchmark[]): Promise<void> {
   const results = openResults(mode);
   if (options.fresh) results.clear();
   for (const benchmark of selected) {
-    if (options.row.length === 0 && results.get(benchmark.name) !== undefined) continue;
+    if (options.row.length === 0 && results.get(benchmark.name)?.setup === describeSetup())
+      continue;
     const skipReason = await benchmark.skipReason?.();
     if (skipReason !== undefined) {
       console.error(`skipped ${benchmark.name}: ${skipReason}`);
@@ -107,12 +116,25 @@ async function measureAll(selected: readonly Benchmark[]): Promise<void> {
   if (options.publish || (!options.quick && options.row.length === 0)) publish(measured);
 }
 
+async function compareWith(commit: string, selected: readonly Benchmark[]): Promise<void> {
+  replaceEtcd(await buildBaseline(commit));
+  const results = [];
+  for (const benchmark of selected) {
+    const skipReason = benchmark.needsEtcd ? "it needs etcd" : await benchmark.skipReason?.();
+    if (skipReason === undefined) results.push(await measure(benchmark));
+    else console.error(`skipped ${benchmark.name}: ${skipReason}`);
+  }
+  console.log(terminalTable(results, commit));
+}
+
 if (options.list) {
   for (const benchmark of benchmarks) {
     console.log(`${benchmark.name}${benchmark.isSlow === true ? " (full only)" : ""}`);
   }
 } else if (options.report) {
   writeReport();
+} else if (against !== undefined) {
+  await compareWith(against, selectBenchmarks());
 } else {
   await measureAll(selectBenchmarks());
 }

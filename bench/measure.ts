@@ -5,7 +5,13 @@ import { waitFor } from "../test/harness/wait-for.ts";
 import type { Sample } from "./benchmark.ts";
 import { flushedDiskBytes } from "./disk-writes.ts";
 import { type Load, type LoadReport, runLoad } from "./load.ts";
-import { cpuSeconds, exitedChildrenCpuSeconds, peakMiB, resetPeak } from "./process-usage.ts";
+import {
+  cpuSeconds,
+  exitedChildrenCpuSeconds,
+  mainThreadSeconds,
+  peakMiB,
+  resetPeak,
+} from "./process-usage.ts";
 import type { Target } from "./target.ts";
 
 /** A cluster has settled when its members use less than this fraction of a core each, for a whole window. */
@@ -77,13 +83,16 @@ export async function measure(workload: Workload, total: number): Promise<Sample
   const diskBefore = await flushedDiskBytes(cluster.dir);
   resetPeak(pids);
   const before = cpuSeconds(pids);
+  const mainThreadsBefore = pids.map(mainThreadSeconds);
   const loadBefore = exitedChildrenCpuSeconds();
   const { operations, seconds, p50Ms, p99Ms, bytesPut } = await workload.run(total);
   const loadCpuMicros = ((exitedChildrenCpuSeconds() - loadBefore) * 1e6) / total;
   await finish(workload);
+  const mainThreads = pids.map((pid, i) => mainThreadSeconds(pid) - mainThreadsBefore[i]!);
   const sample = {
     value: operations / seconds,
     cpuMicros: ((cpuSeconds(pids) - before) * 1e6) / total,
+    mainThreadMicros: (Math.max(...mainThreads) * 1e6) / total,
     loadCpuMicros,
     peakMiB: peakMiB(pids),
     p50Ms,

@@ -24,6 +24,11 @@ export function cpuSeconds(pids: readonly number[]): number {
   return ticks / TICKS_PER_SECOND;
 }
 
+/** Returns the CPU time of a process's main thread, whose ID equals the process ID. */
+export function mainThreadSeconds(pid: number): number {
+  return Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, "utf8")) / 1e9;
+}
+
 /** Returns the total CPU time of this process's exited children. */
 export function exitedChildrenCpuSeconds(): number {
   const fields = statFields("self");

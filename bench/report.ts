@@ -80,14 +80,18 @@ function withHeadings(headings: readonly string[], lines: readonly string[][]): 
   return [headings, ...lines].map((line) => line.filter((_, column) => isUsed[column]));
 }
 
-export function terminalTable(results: readonly Pick<BenchmarkResult, "metrics">[]): string {
+/** `baseline` names what ran in etcd's place. The goals do not apply to it. */
+export function terminalTable(
+  results: readonly Pick<BenchmarkResult, "metrics">[],
+  baseline?: string,
+): string {
   const lines = withHeadings(
-    [...HEADINGS, "goal"],
+    [...HEADINGS.map((heading) => heading.replace("etcd", () => baseline ?? "etcd")), "goal"],
     results
       .flatMap(({ metrics }) => metrics)
       .map((metric) => [
         ...toCells(summarize(metric)),
-        metric.goals.map((goal) => formatGoal(metric, goal)).join(", "),
+        baseline ? "" : metric.goals.map((goal) => formatGoal(metric, goal)).join(", "),
       ]),
   );
   const pad = (cell: string, column: number): string =>

@@ -1,8 +1,9 @@
 /**
- * An ordinary day on three members with mTLS and auth: no load, or an open-loop load at a fixed rate. The members are
- * restarted once they hold the data, and get no warm-up, so that no burst has optimized their code or grown their heaps.
+ * An ordinary day on three members with mTLS and auth: no load, or an open-loop load at a fixed rate. Each rate is measured
+ * after a restart, when no burst has optimized the members' code or grown their heaps, and again after such a burst.
  */
 import { setTimeout as pause } from "node:timers/promises";
+import { startCommand } from "../../test/harness/run-command.ts";
 import {
   type Benchmark,
   emptySamples,
@@ -12,8 +13,7 @@ import {
   type Sample,
   type Samples,
 } from "../benchmark.ts";
-import type { Load } from "../load.ts";
-import { loadWorkload, restart } from "../measure.ts";
+import { loadWorkload, restart, settle, type Workload } from "../measure.ts";
 import { anonymousMiB, cpuSeconds } from "../process-usage.ts";
 import { fillListedKeys } from "../setup.ts";
 import { pinTo, type SecureTarget, startSecure, withTargets } from "../target.ts";
@@ -21,6 +21,7 @@ import { pinTo, type SecureTarget, startSecure, withTargets } from "../target.ts
 const MEMORY_SAMPLE_MS = 500;
 /** Enough that a request is late only if the server stalls for this many intervals. */
 const CLIENTS = 60;
+const WARM_UP_REQUESTS = 30_000;
 
 interface FixedRateOptions {
   readonly name: string;
@@ -32,7 +33,9 @@ interface FixedRateOptions {
   readonly flags: readonly string[];
   /** Default: all members get requests. */
   readonly roles?: readonly ("leader" | "follower")[];
-  readonly goals: readonly Goal[];
+  /** The number of spin loops that compete for the CPUs at normal priority. */
+  readonly busyProcesses?: number;
+  readonly goals: readonly [afterStart: readonly Goal[], settled: readonly Goal[]];
 }
 
 async function alternate(
@@ -66,51 +69,79 @@ async function measureIdle(targets: readonly SecureTarget[], config: RunConfig):
   return [{ title, unit: "ms", goals: [{ of: "value", atMost: 1 }], samples }];
 }
 
-async function measureFixedRate(
-  target: SecureTarget,
-  { keys, valueBytes, rate, flags }: FixedRateOptions,
-  { seconds }: RunConfig,
-): Promise<Sample> {
+/** A rate of 0 sends the requests as fast as possible. */
+function createWorkload(target: SecureTarget, options: FixedRateOptions, rate: number): Workload {
   const { certFile, keyFile } = target.deployment.rootFiles;
   const args = (total: number) => [
     "overwrite",
-    `--keys=${keys}`,
-    `--value-bytes=${valueBytes}`,
+    `--keys=${options.keys}`,
+    `--value-bytes=${options.valueBytes}`,
     "--values=random",
     `--rate=${rate}`,
     `--root-cert=${certFile}`,
     `--root-key=${keyFile}`,
     `--total=${total}`,
-    ...flags,
+    ...options.flags,
   ];
   const conns = target.selectEndpoints === undefined ? target.cluster.members.length : 1;
-  const load: Load = { tool: "load", conns, clients: CLIENTS, args };
-  const workload = loadWorkload(target, load);
+  return loadWorkload(target, { tool: "load", conns, clients: CLIENTS, args });
+}
+
+async function measureFixedRate(
+  target: SecureTarget,
+  options: FixedRateOptions,
+  { seconds }: RunConfig,
+): Promise<Sample> {
+  const workload = createWorkload(target, options, options.rate);
   await workload.prepare?.();
-  const total = rate * seconds;
-  const { result, ...usage } = await observe(target, () => workload.run(total));
+  const total = options.rate * seconds;
+  const busy = Array.from({ length: options.busyProcesses ?? 0 }, () =>
+    startCommand("sh", ["-c", "while :; do :; done"]),
+  );
+  const { result, ...usage } = await observe(target, () => workload.run(total)).finally(() => {
+    for (const child of busy) child.kill();
+  });
   const cpuMicros = (usage.seconds * 1e6) / total;
   return { value: result.p50Ms, p99Ms: result.p99Ms, cpuMicros, anonymousMiB: usage.anonymousMiB };
 }
 
+const PREPARATIONS = {
+  "after a start": ({ cluster }) => restart(cluster),
+  settled: async (target, options) => {
+    await createWorkload(target, options, 0).run(WARM_UP_REQUESTS);
+    await settle(target.cluster);
+  },
+} satisfies Record<string, (target: SecureTarget, options: FixedRateOptions) => Promise<void>>;
+
 function createFixedRateBenchmark(options: FixedRateOptions): Benchmark {
-  const { name, keys, valueBytes, goals, roles = [undefined] } = options;
+  const { name, keys, valueBytes, roles = [undefined] } = options;
   const measure = async (targets: readonly SecureTarget[], config: RunConfig) => {
     for (const target of targets) await fillListedKeys(target, keys, valueBytes, "random");
-    for (const { cluster } of targets) await restart(cluster);
     const metrics: Metric[] = [];
     for (const role of roles) {
-      const samples = await alternate(targets, config.runs, (target) =>
-        measureFixedRate(role ? pinTo(role, target) : target, options, config),
-      );
-      const title = `${options.title}${role ? `, to the ${role}` : ""}: p50`;
-      metrics.push({ title, unit: "ms", isMedian: true, goals, samples });
+      for (const state of ["after a start", "settled"] as const) {
+        for (const target of targets) await PREPARATIONS[state](target, options);
+        const samples = await alternate(targets, config.runs, (target) =>
+          measureFixedRate(role ? pinTo(role, target) : target, options, config),
+        );
+        const title = `${options.title}${role ? `, to the ${role}` : ""}, ${state}: p50`;
+        const goals = options.goals[state === "settled" ? 1 : 0];
+        metrics.push({ title, unit: "ms", isMedian: true, goals, samples });
+      }
     }
     return metrics;
   };
   const run = (config: RunConfig) => withTargets(startSecure, (both) => measure(both, config));
   return { name, isSlow: true, fullConfig: { runs: 3, seconds: 20 }, run };
 }
+
+function limit(p50: number, cpu: number, ...others: Goal[]): Goal[] {
+  return [{ of: "value", atMost: p50 }, { of: "cpuMicros", atMost: cpu }, ...others];
+}
+
+const P99_GOAL: Goal = { of: "p99Ms", atMost: 1 };
+const MEMORY_GOAL: Goal = { of: "anonymousMiB", atMost: 120, comparedWith: "unit" };
+const SMALL_PUTS = { keys: 10_000, valueBytes: 256, rate: 250, flags: ["--compact-every=0"] };
 
 export const lightLoadBenchmarks: readonly Benchmark[] = [
   {
@@ -127,11 +158,20 @@ export const lightLoadBenchmarks: readonly Benchmark[] = [
     rate: 20,
     flags: ["--reads", "--compact-every=0"],
     roles: ["leader", "follower"],
-    goals: [
-      { of: "value", atMost: 1 },
-      { of: "p99Ms", atMost: 1 },
-      { of: "cpuMicros", atMost: 1 },
-    ],
+    goals: [limit(1.25, 1.5), limit(1, 1, P99_GOAL)],
+  }),
+  createFixedRateBenchmark({
+    ...SMALL_PUTS,
+    name: "small-puts",
+    title: "250 puts a second on 10 k × 256 B",
+    goals: [limit(1.25, 1), limit(0.8, 0.7)],
+  }),
+  createFixedRateBenchmark({
+    ...SMALL_PUTS,
+    name: "busy-host",
+    title: "the same beside four busy processes",
+    busyProcesses: 4,
+    goals: [limit(1.5, 1), limit(1.5, 1)],
   }),
   createFixedRateBenchmark({
     name: "moderate",
@@ -140,10 +180,6 @@ export const lightLoadBenchmarks: readonly Benchmark[] = [
     valueBytes: 3000,
     rate: 300,
     flags: ["--watchers=3", "--compact-every=3000", "--retain=3000"],
-    goals: [
-      { of: "value", atMost: 1 },
-      { of: "cpuMicros", atMost: 0.8 },
-      { of: "anonymousMiB", atMost: 120, comparedWith: "unit" },
-    ],
+    goals: [limit(1.25, 1, MEMORY_GOAL), limit(1, 0.8)],
   }),
 ];

@@ -53,4 +53,9 @@ async function measure({ runs }: RunConfig): Promise<Metric[]> {
   ];
 }
 
-export const migrationBenchmark: Benchmark = { name: "migration", isSlow: true, run: measure };
+export const migrationBenchmark: Benchmark = {
+  name: "migration",
+  isSlow: true,
+  needsEtcd: true,
+  run: measure,
+};

@@ -170,6 +170,7 @@ async function restore(
 export const millionKeysBenchmark: Benchmark = {
   name: "million-keys",
   isSlow: true,
+  needsEtcd: true,
   async run(_config: RunConfig): Promise<Metric[]> {
     const metrics = new MetricSet();
     for (const kind of SERVER_KINDS) await measure(kind, metrics);

@@ -41,9 +41,17 @@ export function launcher(name: "kvorum" | "kvorumctl", dir: string = launchers):
   return [process.execPath, ...(first.match(/--\S+/g) ?? []), file];
 }
 
+let etcdStandIn: string | undefined;
+
+/** Makes this process run the Kvorum launcher in `dir` wherever it would start etcd, to compare two builds. */
+export function replaceEtcd(dir: string): void {
+  etcdStandIn = dir;
+}
+
 /** Returns the server's command line without flags. */
 export async function serverCommand(kind: ServerKind): Promise<string[]> {
   if (kind === "kvorum") return launcher("kvorum");
+  if (etcdStandIn !== undefined) return launcher("kvorum", etcdStandIn);
   const tools = await goTools("etcd");
   if (tools.skip !== false) throw new Error(tools.skip);
   return [tools.path.etcd];
