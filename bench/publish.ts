@@ -59,12 +59,28 @@ export function renderPublished(): ReadonlyMap<string, string> {
   return new Map([...pages, [CHART_PATH, renderChart((name) => published[name]?.metrics)]]);
 }
 
+/** Throws unless all rows come from the release of `setup`, because readers compare rows with each other. */
+export function requireOneRelease(
+  rows: Readonly<Record<string, { readonly setup: string }>>,
+  setup: string,
+): void {
+  const getRelease = (text: string): string => text.split(" on ")[0]!;
+  const release = getRelease(setup);
+  const others = Object.keys(rows).filter((name) => getRelease(rows[name]!.setup) !== release);
+  if (others.length === 0) return;
+  throw new Error(
+    `nothing was published, because ${others.length} rows are not from ${release}: ${others.join(", ")}; ` +
+      "pnpm bench measures them, and keeps the saved results of this release",
+  );
+}
+
 /** Replaces the published summaries of these benchmarks, then rewrites the pages and the chart. */
 export function publish(results: readonly BenchmarkResult[]): void {
   const published = readPublished();
   for (const { name, setup, metrics } of results) {
     published[name] = { setup, metrics: metrics.map(summarize) };
   }
+  if (results.length > 0) requireOneRelease(published, results[0]!.setup);
   const round = (_: string, value: unknown): unknown =>
     typeof value === "number" ? Number(value.toPrecision(6)) : value;
   // One metric per line keeps diffs readable.

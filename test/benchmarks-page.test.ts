@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { operationsPerRun } from "../bench/alternate-runs.ts";
 import { formatDevice } from "../bench/disk-writes.ts";
-import { renderPublished } from "../bench/publish.ts";
+import { renderPublished, requireOneRelease } from "../bench/publish.ts";
 import { markdownTable } from "../bench/report.ts";
 import { summarize } from "../bench/summary.ts";
 
@@ -11,6 +11,16 @@ test("the benchmark tables and chart match the published results", () => {
   for (const [path, content] of renderPublished()) {
     assert.equal(readFileSync(path, "utf8"), content, `${path}: run pnpm bench --report`);
   }
+});
+
+test("publishing refuses to mix releases", () => {
+  const rows = {
+    put: { setup: "Kvorum 0.5.0 on one host" },
+    get: { setup: "Kvorum 0.5.0 on another" },
+  };
+  requireOneRelease(rows, rows.put.setup);
+  const mixed = { ...rows, list: { setup: "Kvorum 0.4.0 on one host" } };
+  assert.throws(() => requireOneRelease(mixed, rows.put.setup), /not from Kvorum 0\.5\.0: list;/);
 });
 
 test("a benchmark table shows medians, ranges and the ratio, and omits empty columns", () => {
