@@ -8,13 +8,10 @@
  *
  * Any write failure is fatal: `onFatal` is called and nothing more is acknowledged.
  */
-import { assert } from "../../lib/assert.ts";
 import { coalesceMessages } from "../../raft/coalesce-messages.ts";
 import { isRaftError } from "../../raft/errors.ts";
 import {
   type ConfChange,
-  type Entry,
-  type HardState,
   LOCAL_APPEND_THREAD,
   LOCAL_APPLY_THREAD,
   type Message,
@@ -27,6 +24,7 @@ import type { BasicStatus } from "../../raft/status.ts";
 import { AckFilter } from "./ack-filter.ts";
 import { CommitNotices, isCommitNotice, permitDelay } from "./commit-notices.ts";
 import { HeldProposals } from "./held-proposals.ts";
+import { LogWriter } from "./log-writer.ts";
 import type { RaftDriverOptions } from "./raft-driver-options.ts";
 import { MESSAGE_BYTES_MAX } from "./raft-node.ts";
 
@@ -39,16 +37,11 @@ export class RaftDriver {
   #isStopped = false;
   #leader: NodeId = NONE;
   #isLeader = false;
-  /** Set while a snapshot is being installed. Appends wait for it. */
-  #installing: Promise<void> | undefined;
-  /** These run when the latest synced write is durable. Undefined while none is in flight. */
-  #afterLastWrite: (() => void)[] | undefined;
-  /** The core's latest hard state. The copy in the WAL may have an older commit index. */
-  #hardState: HardState;
   /** True if a proposal could not be forwarded since the last tick. */
   #isLeaderUnreachable = false;
   #leaderKnownMs: number | undefined;
   #leaderChanges = 0;
+  readonly #writer: LogWriter;
   readonly #acks = new AckFilter();
   readonly #notices: CommitNotices;
   readonly #heldProposals = new HeldProposals();
@@ -61,7 +54,10 @@ export class RaftDriver {
 
   constructor(options: RaftDriverOptions) {
     this.#options = options;
-    this.#hardState = options.stableLog.initialState().hardState;
+    this.#writer = new LogWriter(options, {
+      deliver: (responses) => this.#deliver(responses),
+      fail: (error) => this.#fail(error),
+    });
     this.#notices = new CommitNotices(options.clock, (notices) => this.#sendOrFail(notices));
     this.#nextTickMs = options.clock.monotonicMs() + options.tickMs;
   }
@@ -113,12 +109,12 @@ export class RaftDriver {
 
   /** True while a snapshot is being installed, during which no other snapshot can be accepted. */
   get isInstalling(): boolean {
-    return this.#installing !== undefined;
+    return this.#writer.installing !== undefined;
   }
 
   /** Resolves when no snapshot is being installed, even if the installation has failed. */
   async waitForInstall(): Promise<void> {
-    await this.#installing?.catch(() => undefined);
+    await this.#writer.installing?.catch(() => undefined);
   }
 
   /** Schedules processing of the core's input and output at the end of this event-loop iteration. */
@@ -336,7 +332,7 @@ export class RaftDriver {
     const { hasPendingConfChange } = node;
     let outgoing: Message[] = [];
     for (const message of messages) {
-      if (message.to === LOCAL_APPEND_THREAD) this.#append(message);
+      if (message.to === LOCAL_APPEND_THREAD) this.#writer.append(message);
       else if (message.to === LOCAL_APPLY_THREAD) this.#apply(message);
       else if (message.type === "MsgSnap") this.#options.sendSnapshot(message);
       else outgoing.push(message);
@@ -365,67 +361,6 @@ export class RaftDriver {
       if (unsent.type !== "MsgProp") continue;
       proposals.requeueUnsent(unsent.entries);
       this.#isLeaderUnreachable = true;
-    }
-  }
-
-  #append(message: Message): void {
-    if (message.snapshot !== undefined) {
-      assert(
-        this.#installing === undefined,
-        "a snapshot arrived while another was being installed",
-      );
-      // Writes that follow the snapshot must not restore an older hard state.
-      this.#hardState = getHardState(message) ?? this.#hardState;
-      const install = this.#options.installSnapshot(message).then(() => {
-        this.#installing = undefined;
-        this.#deliver(message.responses);
-      });
-      this.#installing = install;
-      this.#failOnError(install);
-    } else if (this.#installing !== undefined) {
-      this.#failOnError(this.#installing.then(() => this.#write(message)));
-    } else {
-      this.#write(message);
-    }
-  }
-
-  #write(message: Message): void {
-    const { wal, stableLog } = this.#options;
-    const previous = this.#hardState;
-    const hardState = getHardState(message) ?? previous;
-    this.#hardState = hardState;
-    // A commit index change alone needs no sync, because the leader resends it if it is lost.
-    const isVoteChanged = hardState.term !== previous.term || hardState.vote !== previous.vote;
-    const sync = message.entries.length > 0 || isVoteChanged;
-    const write = wal.append({ hardState, entries: message.entries }, { sync });
-    const complete = (): void => {
-      this.#reportOverwritten(message.entries[0]);
-      stableLog.append(message.entries);
-      stableLog.setHardState(hardState);
-      this.#deliver(message.responses);
-    };
-    if (sync) return this.#completeAfter(write, [complete]);
-    this.#failOnError(write);
-    // The responses may acknowledge entries from earlier messages, so they wait for those writes.
-    if (this.#afterLastWrite === undefined) complete();
-    else this.#afterLastWrite.push(complete);
-  }
-
-  #completeAfter(write: Promise<void>, completions: (() => void)[]): void {
-    this.#afterLastWrite = completions;
-    const onDurable = (): void => {
-      if (this.#afterLastWrite === completions) this.#afterLastWrite = undefined;
-      for (const complete of completions) this.#runOrFail(complete);
-    };
-    write.then(onDurable, (error: unknown) => this.#fail(error));
-  }
-
-  /** Reports the entries that `next` replaces: the one at its index and all after it. */
-  #reportOverwritten(next: Entry | undefined): void {
-    const { stableLog, onOverwritten } = this.#options;
-    const end = stableLog.lastIndex() + 1;
-    if (next !== undefined && next.index < end) {
-      onOverwritten(stableLog.entries(next.index, end, Infinity));
     }
   }
 
@@ -486,10 +421,6 @@ export class RaftDriver {
     if (!this.#isScheduled) this.#processReady();
   }
 
-  #failOnError(work: Promise<void>): void {
-    work.catch((error: unknown) => this.#fail(error));
-  }
-
   #runOrFail(action: () => void): void {
     try {
       action();
@@ -503,11 +434,4 @@ export class RaftDriver {
     this.#isStopped = true;
     this.#options.onFatal(error);
   }
-}
-
-/** Returns the hard state in a MsgStorageAppend, or undefined if it did not change. */
-function getHardState(message: Message): HardState | undefined {
-  if (message.term === 0 && message.vote === NONE && message.commit === 0) return undefined;
-  assert(message.term > 0, `hard state without a term: commit ${message.commit}`);
-  return { term: message.term, vote: message.vote, commit: message.commit };
 }
