@@ -9,8 +9,7 @@ export async function buildBaseline(name: string): Promise<string> {
   const revision = RELEASES.find(({ version }) => version === name)?.commit ?? name;
   const args = ["rev-parse", "--verify", "--end-of-options", `${revision}^{commit}`];
   const { code, stdout } = await runCommand("git", args, { cwd: import.meta.dirname });
-  if (code !== 0)
-    throw new Error(`--against ${name} is neither a release nor a commit of this clone`);
+  if (code !== 0) throw new Error(`--against ${name} is no release or commit of this clone`);
   const build = await releasedBuild({ version: name, commit: stdout.trim() });
   if (build.skip !== false) throw new Error(build.skip);
   return join(build.dir, "bin");

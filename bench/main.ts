@@ -100,8 +100,8 @@ async function measureAll(selected: readonly Benchmark[]): Promise<void> {
   const results = openResults(mode);
   if (options.fresh) results.clear();
   for (const benchmark of selected) {
-    if (options.row.length === 0 && results.get(benchmark.name)?.setup === describeSetup())
-      continue;
+    const isSaved = results.get(benchmark.name)?.setup === describeSetup();
+    if (options.row.length === 0 && isSaved) continue;
     const skipReason = await benchmark.skipReason?.();
     if (skipReason !== undefined) {
       console.error(`skipped ${benchmark.name}: ${skipReason}`);

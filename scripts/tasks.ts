@@ -55,7 +55,7 @@ const generate: Tasks = {
 
 const test: Tasks = {
   "": {
-    usage: "[--node MAJOR] [PART-OF-A-PATH ...]",
+    usage: "[--tiers TIER,...] [--node MAJOR] [PART-OF-A-PATH ...]",
     summary: "the core tier, or the suites of any tier that match, such as diff/ or e2e/tls",
     needs: "compile",
     programs: [["test/run.ts"]],
