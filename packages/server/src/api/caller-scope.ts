@@ -30,6 +30,15 @@ export interface ResponseStream<Response> {
   readonly sink: ResponseSink<Response>;
 }
 
+function getScope(member: MemberInterface, call: Call): MemberInterface {
+  const credentials = member.isAuthEnabled ? getCredentials(call) : undefined;
+  const meter = getMeter(call);
+  if (meter?.hasLaterWork !== true) return member.withClient(call.client, credentials);
+  // `withMeter` would name the meter's user again, but a login is charged to the user that logs in.
+  if (credentials !== undefined) return member.withCredentials(credentials, call.client);
+  return member.withClient(call.client).withMeter(meter);
+}
+
 /** Like `unary`, but runs the handler with the caller's credentials. */
 export function scopedUnary<Request, Response>(
   member: MemberInterface,
@@ -38,10 +47,7 @@ export function scopedUnary<Request, Response>(
   complete?: (response: Response) => Response,
 ): MethodRegistration {
   const handle = (request: Request, call: Call): Response | AsyncResult<Response> => {
-    const credentials = member.isAuthEnabled ? getCredentials(call) : undefined;
-    const shared = member.withClient(call.client, credentials);
-    const meter = getMeter(call);
-    const scoped = meter?.hasLaterWork === true ? shared.withMeter(meter) : shared;
+    const scoped = getScope(member, call);
     const verified = scoped.verifyCredentials();
     if (verified === undefined) return handler(scoped, request, call);
     return Promise.resolve(verified).then(() => handler(scoped, request, call));

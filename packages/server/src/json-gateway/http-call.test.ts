@@ -11,6 +11,7 @@ import { HttpCall } from "./http-call.ts";
 import { JsonSink } from "./json-sink.ts";
 
 class FakeResponse extends EventEmitter {
+  readonly socket = null;
   writableEnded = false;
   headersSent = false;
   text = "";

@@ -92,7 +92,8 @@ export function createScriptedMember(script: Partial<ScriptedMember> = {}): Scri
     },
     isAuthEnabled: false,
     withCredentials: () => member,
-    withClient: () => member,
+    withClient: (_client, credentials) =>
+      credentials ? member.withCredentials(credentials) : member,
     withMeter: () => member,
     releases: notScripted,
     checkLinearizable: () => Promise.resolve(),

@@ -353,9 +353,10 @@ export class RaftDriver {
   /** Proposals for an unreachable leader are requeued and forwarded again on the next tick. */
   #send(messages: Message[]): void {
     if (this.#isStopped) return;
-    const { transport, proposals, hasWatchers } = this.#options;
+    const { transport, proposals, reads, hasWatchers } = this.#options;
     const coalesced = coalesceMessages(messages, MESSAGE_BYTES_MAX);
-    if (!this.#isLeader && proposals.pendingCount === 0 && !hasWatchers()) permitDelay(coalesced);
+    const isAwaited = this.#isLeader || proposals.pendingCount > 0 || reads.isWaiting;
+    if (!isAwaited && !hasWatchers()) permitDelay(coalesced);
     for (const unsent of transport.send(coalesced)) {
       if (unsent.type === "MsgAppResp") this.#acks.reset();
       if (unsent.type !== "MsgProp") continue;
