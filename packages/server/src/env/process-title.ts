@@ -3,10 +3,11 @@ import { redactArguments } from "../lib/redact.ts";
 
 const NAME_PATH = "/proc/self/comm";
 
-/** Node.js 24 names its process MainThread, which `top` and the OOM killer would show. */
+/** Node.js 24 and later name the process after its main thread, which `top` and the OOM killer would show. */
 export function nameProcess(): void {
   try {
-    if (readFileSync(NAME_PATH, "latin1") === "MainThread\n") writeFileSync(NAME_PATH, "kvorum");
+    if (readFileSync(NAME_PATH, "latin1").includes("MainThread"))
+      writeFileSync(NAME_PATH, "kvorum");
   } catch {
     // Only Linux has this file.
   }
