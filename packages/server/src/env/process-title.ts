@@ -6,8 +6,8 @@ const NAME_PATH = "/proc/self/comm";
 /** Node.js 24 and later name the process after its main thread, which `top` and the OOM killer would show. */
 export function nameProcess(): void {
   try {
-    if (readFileSync(NAME_PATH, "latin1").includes("MainThread"))
-      writeFileSync(NAME_PATH, "kvorum");
+    const name = readFileSync(NAME_PATH, "latin1");
+    if (name.includes("MainThread")) writeFileSync(NAME_PATH, "kvorum");
   } catch {
     // Only Linux has this file.
   }
