@@ -37,7 +37,8 @@ async function mustRun(
   args: readonly string[],
   options: { cwd: string; env?: NodeJS.ProcessEnv },
 ): Promise<RunResult> {
-  const env = { PATH, ...options.env };
+  // Official builds of Node.js ignore the system's CAs, which a registry mirror may need.
+  const env = { PATH, NODE_EXTRA_CA_CERTS: process.env["NODE_EXTRA_CA_CERTS"], ...options.env };
   const result = await runCommand(program, args, {
     cwd: options.cwd,
     env,
