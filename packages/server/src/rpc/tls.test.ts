@@ -141,7 +141,7 @@ test("a call exposes its client's certificate name, even after the client has di
   }, options);
   const [read, unread] = calls.map((call) => call?.certificateName);
   assert.equal(read, "ann");
-  // Whether a closed socket still has its certificate depends on the Node.js release.
+  // Node.js 24 keeps the certificate of a closed socket, and Node.js 20 discards it.
   assert.ok(unread === undefined || unread === "ann");
 });
 

@@ -1,4 +1,4 @@
-/** Defines the timeouts of archiver failover. Each must outlast a commit, so they follow the election timeout. */
+/** Defines the timeouts of archiver failover. Each must exceed the commit latency, so all follow the election timeout. */
 import { electionTimeoutMs, type MemberSettings } from "../../member/member-options.ts";
 
 /** A shorter election timeout does not make the archive respond sooner. */

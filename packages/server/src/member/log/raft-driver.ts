@@ -139,7 +139,7 @@ export class RaftDriver {
     this.#wakeIfReady();
   }
 
-  /** Proposals that the core has dropped may be accepted now. */
+  /** Queued proposals count as work, because the core may now accept those that it has dropped. */
   #wakeIfReady(): void {
     const { node, proposals } = this.#options;
     if (!this.#isScheduled && (node.hasReady() || proposals.hasQueued)) this.wake();
