@@ -52,8 +52,6 @@ const UNFLUSHED_MAX = 8;
  * connection that waits holds a slab, which limits their number.
  */
 const UNFLUSHED_STREAMING_MAX = 1024;
-/** Flush delay for non-urgent frames, such as PING acks. Roughly the response time of a busy server. */
-const LAZY_FLUSH_DELAY_MS = 50;
 
 export class Connections implements ConnectionServer {
   readonly clock: Clock;
@@ -72,12 +70,6 @@ export class Connections implements ConnectionServer {
   /** How many connections at the start of `#toFlush` have had their chance of an early flush. */
   #flushedEarly = 0;
   readonly #flushAll = (): void => this.#flush();
-  #toFlushSoon: Http2Connection[] = [];
-  readonly #flushLate = (): void => {
-    const connections = this.#toFlushSoon;
-    this.#toFlushSoon = [];
-    for (const connection of connections) connection.flushLate();
-  };
   #onEmpty: (() => void) | undefined;
 
   constructor(options: ConnectionsOptions) {
@@ -148,15 +140,6 @@ export class Connections implements ConnectionServer {
       const waits = oldest.hasStreamOutput && this.#flushedEarly <= UNFLUSHED_STREAMING_MAX;
       if (!waits) oldest.flushEarly();
     }
-  }
-
-  /**
-   * Flushes the connection after `LAZY_FLUSH_DELAY_MS`. Do not call again for the same connection until its `flushLate`
-   * has run.
-   */
-  requestFlushSoon(connection: Http2Connection): void {
-    if (this.#toFlushSoon.length === 0) this.clock.setTimer(LAZY_FLUSH_DELAY_MS, this.#flushLate);
-    this.#toFlushSoon.push(connection);
   }
 
   onReady(connection: Http2Connection): void {

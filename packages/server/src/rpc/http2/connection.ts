@@ -18,6 +18,7 @@ import { type ConnectionUsage, getConnectionUsage } from "../connection-limit.ts
 import type { Delivery, ReadAdmission } from "../read-admission.ts";
 import type { OnRejection } from "../rejections.ts";
 import { AbuseGuard } from "./abuse-guard.ts";
+import { BandwidthProbe } from "./bandwidth-probe.ts";
 import { ConnectionInput } from "./connection-input.ts";
 import { ConnectionLoad } from "./connection-load.ts";
 import { enhanceYourCalm, ConnectionError, Http2Code } from "./error-codes.ts";
@@ -62,8 +63,6 @@ export interface ConnectionServer {
   openStream(stream: Http2Stream, head: RequestHead, connection: Http2Connection): StreamOwner;
   /** Schedules `flush` for the end of the event-loop iteration. */
   requestFlush(connection: Http2Connection): void;
-  /** Schedules `flushLate` after a short delay. */
-  requestFlushSoon(connection: Http2Connection): void;
   /** Called when the client's first SETTINGS frame has arrived. */
   onReady(connection: Http2Connection): void;
   onClose(connection: Http2Connection): void;
@@ -106,10 +105,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#server = server;
     const { clock, options } = server;
     const peer = initialPeerSettings();
-    const writer = new SocketWriter(socket, server.slabs, {
-      atIterationEnd: () => server.requestFlush(this),
-      soon: () => server.requestFlushSoon(this),
-    });
+    const writer = new SocketWriter(socket, server.slabs, () => server.requestFlush(this));
     const scheduler = TurnScheduler.of(clock);
     this.scheduler = scheduler;
     const onEnd = (stream: Http2Stream): void => this.#onResponseSent(stream);
@@ -124,6 +120,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
       ),
       table: new StreamTable(),
       guard: new AbuseGuard(clock),
+      probe: new BandwidthProbe(clock, writer, sender),
       keepalive: new Keepalive(
         {
           clock,
@@ -194,8 +191,13 @@ export class Http2Connection implements StreamHost, FrameEvents {
   }
 
   flush(): void {
-    this.#parts.writer.flush();
-    this.#afterFlush();
+    const { probe, sender, writer } = this.#parts;
+    probe.acknowledgeIfDue();
+    writer.flush();
+    if (!writer.isBlocked) sender.onFlushed();
+    sender.onIterationEnd();
+    if (this.#isStuck) this.#watchStall();
+    this.load.updateMemoryUsage();
   }
 
   get hasStreamOutput(): boolean {
@@ -205,20 +207,6 @@ export class Http2Connection implements StreamHost, FrameEvents {
   /** Writes pending output in the middle of an event-loop iteration. `flush` still runs at its end. */
   flushEarly(): void {
     this.#parts.writer.flushEarly();
-  }
-
-  /** Like `flush`, for the non-urgent output scheduled by `requestFlushSoon`. */
-  flushLate(): void {
-    this.#parts.writer.flushLate();
-    this.#afterFlush();
-  }
-
-  #afterFlush(): void {
-    const { sender, writer } = this.#parts;
-    if (!writer.isBlocked) sender.onFlushed();
-    sender.onIterationEnd();
-    if (this.#isStuck) this.#watchStall();
-    this.load.updateMemoryUsage();
   }
 
   /**
@@ -370,6 +358,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.#cancelTimer();
     this.#stallTimer?.cancel();
     this.#parts.keepalive.stop();
+    this.#parts.probe.stop();
     this.#wideWindow.stop();
     this.#dispatcher.stop();
     this.input.stop();

@@ -4,6 +4,7 @@
  */
 import type { Clock, Timer } from "../../env/env.ts";
 import type { AbuseGuard } from "./abuse-guard.ts";
+import { type BandwidthProbe, isBandwidthProbe } from "./bandwidth-probe.ts";
 import {
   enhanceYourCalm,
   ConnectionError,
@@ -32,6 +33,7 @@ export interface ConnectionParts {
   readonly table: StreamTable;
   readonly guard: AbuseGuard;
   readonly keepalive: Keepalive;
+  readonly probe: BandwidthProbe;
   readonly peer: PeerSettings;
 }
 
@@ -317,13 +319,12 @@ export class FrameDispatcher implements FrameHandler {
   }
 
   #handlePing(info: FrameInfo, payload: Buffer): void {
-    const { keepalive, sender, table, writer } = this.#parts;
+    const { keepalive, probe, sender, table, writer } = this.#parts;
     if (info.streamId !== 0) throw protocolError("PING on a stream");
     if (payload.length !== 8) throw frameSizeError(`PING of ${payload.length} bytes`);
     if ((info.flags & Flag.ACK) !== 0) return this.#events.onPingAck(payload);
-    // Clients interleave PINGs with requests to measure the round-trip time. The ack can be batched with the
-    // next response.
-    writer.replySoon(encodePing(payload, true));
+    if (isBandwidthProbe(payload)) probe.onPing();
+    else writer.reply(encodePing(payload, true));
     keepalive.onPing(table.open.size > 0, sender.dataFrames + sender.headerBlocks);
   }
 

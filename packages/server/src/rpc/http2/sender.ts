@@ -68,6 +68,7 @@ export class Sender {
   /** Bytes sent from the queues so far. */
   dequeuedBytes = 0;
   dataFrames = 0;
+  dataBytes = 0;
   headerBlocks = 0;
 
   constructor(
@@ -251,6 +252,7 @@ export class Sender {
     stream.sendWindow -= length;
     this.#window -= length;
     this.dataFrames += 1;
+    this.dataBytes += length;
     return putFrameHeader(output.slab, output.used, length, FrameType.DATA, 0, stream.id);
   }
 

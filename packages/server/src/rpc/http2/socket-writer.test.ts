@@ -7,7 +7,7 @@ import { createOutputSlabPool } from "./output.ts";
 import { UNSENT_REPLIES_MAX } from "./limits.ts";
 import { SocketWriter } from "./socket-writer.ts";
 
-const NOOP_SCHEDULER = { atIterationEnd: () => undefined, soon: () => undefined };
+const NOOP_SCHEDULER = (): void => undefined;
 
 // Simulates a small TLS write, which the socket completes later without emitting `drain`.
 test("replies that the socket has accepted are not counted, even if no event signals it", () => {
@@ -83,36 +83,5 @@ test("a message's memory is released once the socket has sent all of it", async 
   );
   writer.flush();
   assert.deepEqual([released, writer.output.borrowedBytes], [2, 0]);
-  socket.destroy();
-});
-
-test("delayed frames are sent with the next flush, or alone after the full delay", () => {
-  const [socket] = heldSocketPair();
-  let lateFlushes = 0;
-  const writer = new SocketWriter(socket.asSocket(), createOutputSlabPool(), {
-    atIterationEnd: () => undefined,
-    soon: () => (lateFlushes += 1),
-  });
-  writer.replySoon(Buffer.from("ab"));
-  assert.deepEqual([lateFlushes, socket.bytesWritten], [1, 0]);
-  writer.sendControl(Buffer.from("c"));
-  writer.flush();
-  assert.equal(socket.bytesWritten, 3);
-  writer.replySoon(Buffer.from("d"));
-  assert.equal(lateFlushes, 1, "only one late flush is scheduled at a time");
-  writer.flushLate();
-  assert.deepEqual(
-    [lateFlushes, socket.bytesWritten],
-    [2, 3],
-    "the delay restarts for the newer frame",
-  );
-  writer.flushLate();
-  assert.deepEqual([lateFlushes, socket.bytesWritten], [2, 4]);
-  writer.replySoon(Buffer.from("e"));
-  writer.flush();
-  writer.flushLate();
-  assert.equal(lateFlushes, 3, "no late flush is scheduled when nothing is pending");
-  writer.replySoon(Buffer.from("f"));
-  assert.equal(lateFlushes, 4);
   socket.destroy();
 });

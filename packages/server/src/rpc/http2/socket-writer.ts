@@ -8,20 +8,11 @@ import { Output } from "./output.ts";
 /** Output is flushed immediately once this much has accumulated. */
 const FLUSH_BYTES = 64 * 1024;
 
-/** Schedules `flush` for the end of the event-loop iteration, or `flushLate` after a short delay. */
-export interface FlushScheduler {
-  atIterationEnd(): void;
-  soon(): void;
-}
-
 export class SocketWriter {
   readonly output: Output;
   readonly #socket: Socket;
-  readonly #scheduler: FlushScheduler;
+  readonly #scheduleFlush: () => void;
   #isFlushRequested = false;
-  #isFlushSoonRequested = false;
-  /** True if a flush happened after the late flush was scheduled, so the frames now pending are more recent. */
-  #hasFlushed = false;
   /**
    * The number of control replies that the socket has not accepted. `#bufferedReplies` counts those still in `output`.
    */
@@ -30,10 +21,11 @@ export class SocketWriter {
   /** True if the socket's buffer is full. Only urgent frames should be written. */
   isBlocked = false;
 
-  constructor(socket: Socket, pool: SlabPool, scheduler: FlushScheduler) {
+  /** `scheduleFlush` arranges a call of `flush` at the end of the event-loop iteration. */
+  constructor(socket: Socket, pool: SlabPool, scheduleFlush: () => void) {
     this.#socket = socket;
     this.output = new Output(pool);
-    this.#scheduler = scheduler;
+    this.#scheduleFlush = scheduleFlush;
   }
 
   /** Bytes that the operating system has not accepted yet. */
@@ -50,7 +42,7 @@ export class SocketWriter {
   requestFlush(): void {
     if (this.#isFlushRequested) return;
     this.#isFlushRequested = true;
-    this.#scheduler.atIterationEnd();
+    this.#scheduleFlush();
   }
 
   /** Sends a frame that is not subject to flow control. */
@@ -62,21 +54,6 @@ export class SocketWriter {
   /** Sends a control frame in reply to the peer. Such replies pile up if the peer does not read. */
   reply(frame: Uint8Array): void {
     this.sendControl(frame);
-    this.#countReply();
-  }
-
-  /** Like `reply`, for a frame that can be delayed briefly to be batched with others. */
-  replySoon(frame: Uint8Array): void {
-    this.output.append(frame);
-    if (!this.#isFlushSoonRequested) {
-      this.#isFlushSoonRequested = true;
-      this.#hasFlushed = false;
-      this.#scheduler.soon();
-    }
-    this.#countReply();
-  }
-
-  #countReply(): void {
     this.#replies += 1;
     this.#bufferedReplies += 1;
     if (this.#replies % UNSENT_REPLIES_PAUSE !== 0) return;
@@ -95,19 +72,6 @@ export class SocketWriter {
     if (this.#socket.isPaused()) this.#socket.resume();
   }
 
-  /**
-   * Writes the delayed frames. If those were already sent with other output, the delay restarts for any newer frames.
-   */
-  flushLate(): void {
-    if (this.#hasFlushed && this.output.size > 0) {
-      this.#hasFlushed = false;
-      this.#scheduler.soon();
-      return;
-    }
-    this.#isFlushSoonRequested = false;
-    this.flush();
-  }
-
   /** Like `flush`, in the middle of an event-loop iteration. The scheduled `flush` still runs at its end. */
   flushEarly(): void {
     this.flush();
@@ -118,7 +82,6 @@ export class SocketWriter {
     this.#isFlushRequested = false;
     const { output } = this;
     if (output.size === 0) return;
-    this.#hasFlushed = true;
     // An empty socket buffer means that earlier replies have been sent. A small TLS write emits no `drain` event to
     // signal that.
     if (this.#socket.writableLength === 0) this.#replies = this.#bufferedReplies;
