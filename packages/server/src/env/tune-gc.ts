@@ -28,6 +28,11 @@ const RSS_GROWTH_MAX = 1.25;
 /** V8 starts incremental marking once buffers have grown by 64 MiB. */
 const MARKING_TRIGGER_BYTES = 65 * MIB;
 
+/** A quarter of V8's default. Compiling still earlier costs more CPU time than it saves. */
+const INTERRUPT_BUDGET_BYTES = 16 * 1024;
+/** Much of the code that runs in this time, such as that of startup and catch-up, is not needed again. */
+const STARTUP_MS = 10_000;
+
 type Collection = PerformanceEntry & { readonly detail: NodeGCPerformanceDetail };
 
 const flags = new Map<string, number | boolean>();
@@ -164,7 +169,16 @@ class HeapSizer {
 }
 
 /**
- * Tunes the garbage collector for request latency and memory use. Call it only once the server is serving: after a flag
+ * Node.js 20 has no mid-tier compiler, and by default optimizes the request path only after tens of thousands of requests,
+ * which a lightly loaded member needs hours for. Later releases do not have this flag.
+ */
+function optimizeEarlier(): void {
+  if (!process.versions.node.startsWith("20.")) return;
+  setTimeout(() => setFlag("interrupt-budget", INTERRUPT_BUDGET_BYTES), STARTUP_MS).unref();
+}
+
+/**
+ * Tunes the garbage collector and the compiler for request latency and memory use. Call it only once the server is serving: after a flag
  * change, V8 rejects all cached code, including Node's own.
  */
 export function tuneGc(memoryBytes: number, cores: number): void {
@@ -174,6 +188,7 @@ export function tuneGc(memoryBytes: number, cores: number): void {
   }).observe({ entryTypes: ["gc"] });
   // Code that runs rarely, such as an election, would otherwise be compiled again when it is most urgent.
   setFlag("flush-bytecode", false);
+  optimizeEarlier();
 
   // A parallel collection wakes V8's whole thread pool, and on few cores requests then wait for a CPU. Only Node's
   // command line can shrink the pool, and a portable shebang line cannot pass options.
