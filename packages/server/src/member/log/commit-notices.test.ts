@@ -59,3 +59,10 @@ test("a rejection does not permit a delay, because an empty append probes the lo
   notices.onMessage(rejection);
   assert.deepEqual(notices.delay([notice(IDLE)]), [notice(IDLE)]);
 });
+
+test("the commit of a membership change is never delayed", () => {
+  const { clock, sent, notices } = setUp();
+  assert.deepEqual(notices.delay([notice(IDLE, 2)], true), [notice(IDLE, 2)]);
+  clock.advance(1000);
+  assert.deepEqual(sent, []);
+});

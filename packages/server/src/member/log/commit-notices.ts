@@ -44,8 +44,12 @@ export class CommitNotices {
     else if (this.#idle.delete(from)) this.flush();
   }
 
-  /** Returns the messages to send now, and keeps the others. */
-  delay(messages: readonly Message[]): Message[] {
+  /**
+   * Returns the messages to send now, and keeps the others. Nothing waits during a membership change, because a leader that
+   * removes itself stops soon afterward, and its followers must know of that by then.
+   */
+  delay(messages: readonly Message[], isChangingMembership = false): Message[] {
+    if (isChangingMembership) this.#idle.clear();
     const due: Message[] = [];
     for (const message of messages) {
       const position = this.#delayed.findIndex(({ to }) => to === message.to);

@@ -337,8 +337,7 @@ export class RaftDriver {
       else if (message.type === "MsgSnap") this.#options.sendSnapshot(message);
       else outgoing.push(message);
     }
-    // A leader that removes itself stops soon afterward, and its followers must know of that by then.
-    if (!hasPendingConfChange) outgoing = this.#notices.delay(outgoing);
+    outgoing = this.#notices.delay(outgoing, hasPendingConfChange);
     if (outgoing.length === 0) return;
     // Responses to local clients are flushed first. If a later append overtakes these, they are merely redundant.
     const canWait = proposals.pendingCount < pendingCount && outgoing.every(isCommitNotice);
