@@ -10,7 +10,7 @@ import {
   RequestHeader,
 } from "@kvorum/proto";
 import { ANONYMOUS, type Caller } from "../auth/caller.ts";
-import { assert } from "../lib/assert.ts";
+import { fail } from "../lib/assert.ts";
 import { ENTRY_KINDS, type RaftRequestKind, type RaftRequestKinds } from "./entry-kinds.ts";
 import { readEtcdMark, withEtcdMark } from "./etcd-mark.ts";
 
@@ -72,8 +72,7 @@ const writer = new BinaryWriter();
 /** The caller owns the returned bytes. */
 export function encodeRaftRequest(id: bigint, request: RaftRequest): Buffer {
   const { kind, message } = request;
-  const field = fieldByKind.get(kind);
-  assert(field !== undefined, `no field for requests of kind ${kind}`);
+  const field = fieldByKind.get(kind) ?? fail(`no field for requests of kind ${kind}`);
   writer.reset();
   // Write fields in field-number order, as Go does.
   if (field.tag > HEADER_TAG) writeHeader(id, request);

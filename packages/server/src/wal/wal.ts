@@ -204,7 +204,7 @@ export class Wal {
 
   #defer(records: WalAppend): void {
     const count = records.entries?.length ?? 0;
-    assert(count === 0, `${count} entries must be appended durably`);
+    if (count > 0) fail(`${count} entries must be appended durably`);
     assert(records.snapshot === undefined, "a snapshot marker must be appended durably");
     this.#deferredHardState = records.hardState ?? this.#deferredHardState;
     this.#deferredCheckpoint = records.checkpoint ?? this.#deferredCheckpoint;

@@ -1,5 +1,5 @@
 /** Writes the core's `MsgStorageAppend` messages to the WAL in order, and releases their responses once that is durable. */
-import { assert } from "../../lib/assert.ts";
+import { assert, fail } from "../../lib/assert.ts";
 import { type Entry, type HardState, type Message, NONE } from "../../raft/messages.ts";
 import type { RaftDriverOptions } from "./raft-driver-options.ts";
 
@@ -102,6 +102,6 @@ export class LogWriter {
 /** Returns the hard state in a MsgStorageAppend, or undefined if it did not change. */
 function getHardState(message: Message): HardState | undefined {
   if (message.term === 0 && message.vote === NONE && message.commit === 0) return undefined;
-  assert(message.term > 0, `hard state without a term: commit ${message.commit}`);
+  if (message.term === 0) fail(`hard state without a term: commit ${message.commit}`);
   return { term: message.term, vote: message.vote, commit: message.commit };
 }

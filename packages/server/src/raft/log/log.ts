@@ -1,4 +1,4 @@
-import { assert, fail } from "../../lib/assert.ts";
+import { fail } from "../../lib/assert.ts";
 import type { RaftLogger } from "../config.ts";
 import { LostEntriesError, RaftError } from "../errors.ts";
 import type { Entry, Snapshot } from "../messages.ts";
@@ -242,7 +242,7 @@ export class RaftLog {
     if (lo >= offset) return this.unstable.slice(lo, hi, maxBytes);
     const stableEnd = Math.min(hi, offset);
     const stable = this.#storage.entries(lo, stableEnd, maxBytes);
-    assert(stable.length > 0, `entries[${lo}:${stableEnd}) is unavailable from storage`);
+    if (stable.length === 0) fail(`entries[${lo}:${stableEnd}) is unavailable from storage`);
     // Fewer entries than requested means that the size limit was reached.
     if (hi <= offset || stable.length < stableEnd - lo) return stable;
     return this.#extend(stable, hi, maxBytes);
