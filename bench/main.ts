@@ -28,7 +28,7 @@ import type { RunConfig, Benchmark } from "./benchmark.ts";
 import { benchmarks } from "./all-benchmarks.ts";
 
 const QUICK: RunConfig = { runs: 3, seconds: 2 };
-const FULL: RunConfig = { runs: 5, seconds: 6 };
+const FULL: RunConfig = { runs: 5, seconds: 4 };
 
 const { values: options } = parseArgs({
   options: {

@@ -90,7 +90,7 @@ function createWorkload(target: SecureTarget, options: FixedRateOptions, rate: n
 async function measureFixedRate(
   target: SecureTarget,
   options: FixedRateOptions,
-  { seconds }: RunConfig,
+  seconds: number,
 ): Promise<Sample> {
   const workload = createWorkload(target, options, options.rate);
   await workload.prepare?.();
@@ -121,8 +121,10 @@ function createFixedRateBenchmark(options: FixedRateOptions): Benchmark {
     for (const role of roles) {
       for (const state of ["after a start", "settled"] as const) {
         for (const target of targets) await PREPARATIONS[state](target, options);
+        // The settled state does not change during a run, so shorter runs suffice.
+        const seconds = state === "settled" ? Math.ceil(config.seconds / 2) : config.seconds;
         const samples = await alternate(targets, config.runs, (target) =>
-          measureFixedRate(role ? pinTo(role, target) : target, options, config),
+          measureFixedRate(role ? pinTo(role, target) : target, options, seconds),
         );
         const title = `${options.title}${role ? `, to the ${role}` : ""}, ${state}: p50`;
         const goals = options.goals[state === "settled" ? 1 : 0];

@@ -92,8 +92,9 @@ export const secureRequestBenchmarks: readonly Benchmark[] = OPTIONS.map((option
   createLoadBenchmark({
     start: startSecure,
     comparesEngines: true,
-    warmUp: 10_000,
-    fullConfig: { runs: 3, seconds: 4 },
+    // V8 needs about this many requests to optimize the request path.
+    warmUp: 30_000,
+    fullConfig: { runs: 3, seconds: 6 },
     ...options,
   }),
 );
