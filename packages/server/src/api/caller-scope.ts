@@ -88,8 +88,9 @@ export function getMeter(call: Call): CallMeter | undefined {
 
 /** etcd's `token` metadata key takes precedence over `authorization`. */
 export function getCredentials(call: Call): Credentials {
-  const token = call.get("token") ?? call.get("authorization");
   const meter = getMeter(call);
+  if (meter?.credentials !== undefined) return meter.credentials;
+  const token = call.get("token") ?? call.get("authorization");
   if (token === undefined) {
     const isDirect = call.get(GATEWAY_HEADER) === undefined;
     return { token, certificateName: isDirect ? call.certificateName : undefined, meter };

@@ -1,12 +1,4 @@
-/** Identifies the connection a request arrived on, for key history and scheduling. It grants no permissions. */
-export interface ClientIdentity {
-  /** IP address; empty if unknown. */
-  readonly address: string;
-  /** The common name in the client's certificate; empty if there is none, or if the client has authenticated. */
-  readonly name: string;
-  /** Numbers the connection within this process, for fair scheduling. It is not replicated. */
-  readonly connection?: number | undefined;
-}
+import type { ClientIdentity } from "../lib/client-share.ts";
 
 /** The identity behind a request, as known to the member that received it. */
 export interface Caller {
@@ -31,11 +23,4 @@ export type GetCaller = () => Caller;
 
 export function isMember({ user, authRevision }: Caller): boolean {
   return authRevision === 0 && user === MEMBER.user;
-}
-
-const PORT = /:\d+$/;
-
-/** The IP address in `host:port`; empty if unknown. */
-export function getHost(address: string): string {
-  return PORT.test(address) ? address.replace(PORT, "").replace(/^\[(.*)\]$/, "$1") : "";
 }

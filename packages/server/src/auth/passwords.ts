@@ -1,6 +1,7 @@
 import { timingSafeEqual } from "node:crypto";
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
+import { getHost } from "../lib/client-share.ts";
 import { FairLimiter } from "../lib/fair-limiter.ts";
 
 /** Runs bcrypt off the event loop, because each operation takes nearly 100 ms of CPU. */
@@ -29,7 +30,6 @@ const RESPONSE_MS = 1_000;
 const LOGINS_PER_CHECK_MAX = 32;
 const MATCHED = Symbol("matched by the check of another login");
 const NEW_PASSWORDS = { user: Symbol("new passwords"), connection: undefined };
-const PORT = /:\d+$/;
 
 /** The call that carries a login. */
 export interface LoginCall {
@@ -97,7 +97,7 @@ export class Passwords {
       if (matches) this.#admitEqual(account, login);
       return matches;
     };
-    const host = call?.client.address.replace(PORT, "") ?? "";
+    const host = getHost(call?.client.address ?? "");
     const share = { user: `${host} ${user}`, connection: call?.client };
     // A request is held both as bytes and decoded.
     const weight = 1 + Math.floor((2 * (call?.requestBytes ?? password.length)) / LOGIN_BYTES);

@@ -10,7 +10,7 @@
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { DueQueue } from "../lib/due-queue.ts";
-import { RoundRobinQueue } from "../lib/round-robin-queue.ts";
+import { FairQueue } from "../lib/fair-queue.ts";
 import type { Backend } from "../storage/backend.ts";
 import { buckets } from "../storage/buckets.ts";
 import { entryBatches } from "../storage/entry-batches.ts";
@@ -84,7 +84,7 @@ export class Lessor {
    * Leases awaiting revocation. The queue rotates over owners, and over leases of different TTLs with and without keys,
    * so that a mass expiry delays other leases by one revocation at a time.
    */
-  #expired = new RoundRobinQueue<Lease>();
+  #expired = new FairQueue<Lease>(0);
   #backend: Backend;
   #leases = new Map<bigint, Lease>();
   #isPrimary = false;
@@ -298,7 +298,7 @@ export class Lessor {
         this.#checkAt(lease, now.nowMs + RENEWING_RECHECK_MS);
       } else {
         const lane = lease.keys.size === 0 ? 0 : Math.ceil(Math.log2(lease.ttlSeconds + 1));
-        this.#expired.push(lease.owner, lane, lease);
+        this.#expired.push({ user: lease.owner, connection: lane }, lease, 1);
       }
     }
     return true;
@@ -382,7 +382,7 @@ export class Lessor {
   #clearQueues(): void {
     this.#expiryQueue.clear();
     this.#checkpointQueue.clear();
-    this.#expired = new RoundRobinQueue();
+    this.#expired = new FairQueue(0);
   }
 
   #persist(lease: Lease): void {

@@ -46,3 +46,10 @@ test("eviction takes from the heaviest connection, and never for a heavy one", (
   assert.equal(queue.removeWhile((name) => name === "a/0").length, 98);
   assert.deepEqual([queue.size, queue.peek()], [5, "a/1"]);
 });
+
+test("connections are taken in runs, which count against their user's share", () => {
+  const queue = new FairQueue<string>(0);
+  for (const name of ["a/1", "a/2", "b/1"]) fill(queue, name, 4);
+  assert.deepEqual(queue.take(7, 2), ["a/1", "a/1", "b/1", "b/1", "a/2", "a/2", "b/1"]);
+  assert.deepEqual(queue.take(100, 2).sort(), ["a/1", "a/1", "a/2", "a/2", "b/1"]);
+});

@@ -196,15 +196,19 @@ export class FairQueue<T> {
 
   shift(): T | undefined {
     const user = this.#users.active.peek();
-    if (user === undefined) return undefined;
-    const connection = user.connections.active.peek()!;
-    const node = connection.first!;
-    connection.unlink(node);
-    this.#size -= 1;
-    this.#weight -= node.weight;
-    user.connections.serve(connection, node.weight);
-    this.#users.serve(user, node.weight);
-    return node.item;
+    return user && this.#serve(user, user.connections.active.peek()!);
+  }
+
+  /** Removes up to `countMax` items. The connection that is next gives up to `runMax` of them in a row. */
+  take(countMax: number, runMax: number): T[] {
+    const items: T[] = [];
+    while (items.length < countMax && this.#size > 0) {
+      const user = this.#users.active.peek()!;
+      const connection = user.connections.active.peek()!;
+      const end = Math.min(countMax, items.length + Math.min(runMax, connection.size));
+      while (items.length < end) items.push(this.#serve(user, connection));
+    }
+    return items;
   }
 
   /**
@@ -242,6 +246,16 @@ export class FairQueue<T> {
 
   #getUser({ user }: Share): User<T> {
     return this.#users.flows.get(user) ?? this.#users.add(user, new User(this.#credit));
+  }
+
+  #serve(user: User<T>, connection: Connection<T>): T {
+    const node = connection.first!;
+    connection.unlink(node);
+    this.#size -= 1;
+    this.#weight -= node.weight;
+    user.connections.serve(connection, node.weight);
+    this.#users.serve(user, node.weight);
+    return node.item;
   }
 
   #remove(user: User<T>, connection: Connection<T>, node: Node<T>): T {

@@ -1,13 +1,13 @@
 import { EtcdError } from "@kvorum/proto";
+import { identifyClient } from "../lib/client-share.ts";
 import type { Slicer } from "../lib/steps.ts";
 import type { ClientConnection, Credentials } from "./interfaces.ts";
 import type { Member } from "./member.ts";
-import { getHost } from "../auth/caller.ts";
 
 /** Slices the work that a protocol does for a client outside the member, such as parsing and encoding JSON. */
 export function clientSlicer(
   { auth, core }: Member,
-  { id: connection, address, certificateName }: ClientConnection,
+  connection: ClientConnection,
   credentials: Credentials | undefined,
 ): Slicer {
   let user = "";
@@ -17,7 +17,5 @@ export function clientSlicer(
     // The request is rejected later, and until then its address pays for it.
     if (!(error instanceof EtcdError)) throw error;
   }
-  const host = getHost(address);
-  const client = { address: host, name: user === "" ? (certificateName ?? "") : "", connection };
-  return core.state.scheduler.slicerFor({ user, client });
+  return core.state.scheduler.slicerFor({ user, client: identifyClient(connection) });
 }

@@ -176,6 +176,8 @@ export interface CallMeter {
   readonly connection: { readonly transport: ClientConnection; readonly host: string };
   /** True if the request may cause work after its handler has returned, which must be traced back to this meter. */
   readonly hasLaterWork: boolean;
+  /** The call's credentials, which are read from its metadata once. */
+  readonly credentials?: Credentials | undefined;
   /** Names the user. */
   identify(credentials: Credentials): void;
   checkedPassword(isCorrect: boolean): void;

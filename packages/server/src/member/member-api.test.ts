@@ -9,7 +9,7 @@ test("a connection's scope is reused only for the same credentials", () => {
     user: token ?? certificateName ?? "unknown",
     authRevision: 1,
   });
-  const api = MemberApi.forClients({ auth: { resolveCaller } } as unknown as Member);
+  const api = MemberApi.forClients({ auth: { resolveCaller, revision: 1 } } as unknown as Member);
   const connection = { id: 1, address: "10.0.0.1:1" } as ClientConnection;
   const scope = (token?: string, certificateName?: string) =>
     api.withClient(connection, { token, certificateName });
@@ -27,4 +27,20 @@ test("a connection's scope is reused only for the same credentials", () => {
     scopes.map(({ getCaller }) => getCaller().user),
     ["ann", "bob", "cy", "di", "unknown", "", "unknown"],
   );
+});
+
+test("a certificate is resolved once per auth revision, and a token for every request", () => {
+  let resolved = 0;
+  const auth = {
+    revision: 1,
+    resolveCaller: () => ({ user: `user ${++resolved}`, authRevision: auth.revision }),
+  };
+  const api = MemberApi.forClients({ auth } as unknown as Member);
+  const byCertificate = api.withCredentials({ token: undefined, certificateName: "ann" });
+  const byToken = api.withCredentials({ token: "t", certificateName: undefined });
+  const getUsers = ({ getCaller }: MemberApi) => [getCaller().user, getCaller().user];
+  assert.deepEqual(getUsers(byCertificate), ["user 1", "user 1"]);
+  auth.revision = 2;
+  assert.deepEqual(getUsers(byCertificate), ["user 2", "user 2"]);
+  assert.deepEqual(getUsers(byToken), ["user 3", "user 4"]);
 });

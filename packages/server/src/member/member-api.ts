@@ -37,8 +37,9 @@ import type {
   TxnResponse,
   WatchCreateRequest,
 } from "@kvorum/proto";
-import { ANONYMOUS, type Caller, MEMBER, type GetCaller, getHost } from "../auth/caller.ts";
+import { ANONYMOUS, type Caller, MEMBER, type GetCaller } from "../auth/caller.ts";
 import type { LoginCall } from "../auth/passwords.ts";
+import { getHost, identifyClient } from "../lib/client-share.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
 import type { AsyncResult } from "../lib/reply.ts";
 import type { Member } from "./member.ts";
@@ -92,10 +93,12 @@ export class MemberApi implements MemberInterface {
     const source = connection ?? meter?.connection.transport;
     const address = meter?.connection.host ?? getHost(source?.address ?? "");
     const client = { address, name: "", connection: source?.id, meter };
-    // List the fields instead of spreading: this runs several times per request, and a spread would dominate its cost.
+    let caller: Caller | undefined;
     const getCaller = (): Caller => {
+      // A token can expire at any time, whereas a certificate's caller changes only with the auth revision.
+      if (credentials.token === undefined && caller?.authRevision === auth.revision) return caller;
       const { user, authRevision } = auth.resolveCaller(credentials);
-      return { user, authRevision, client };
+      return (caller = { user, authRevision, client });
     };
     return new MemberApi(this.#member, credentials, getCaller);
   }
@@ -119,8 +122,7 @@ export class MemberApi implements MemberInterface {
   }
 
   #withoutCredentials(client: ClientConnection): MemberApi {
-    const { id: connection, certificateName: name = "" } = client;
-    const caller = { ...ANONYMOUS, client: { address: getHost(client.address), name, connection } };
+    const caller = { ...ANONYMOUS, client: identifyClient(client) };
     return new MemberApi(this.#member, NO_CREDENTIALS, () => caller);
   }
 

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock, runEventLoop } from "../env/testing/manual-clock.ts";
-import { type Requester, Scheduler } from "./scheduler.ts";
+import type { Requester } from "../lib/client-share.ts";
+import { Scheduler } from "./scheduler.ts";
 
 function requester(user: string, connection: number, address = "10.0.0.1"): Requester {
   return { user, client: { address, name: "", connection } };

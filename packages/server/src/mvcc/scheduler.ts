@@ -13,8 +13,9 @@
  */
 import type { Clock } from "../env/env.ts";
 import { sleep, yieldToEventLoop } from "../env/sleep.ts";
+import { getShare, type Requester } from "../lib/client-share.ts";
+import { FairQueue } from "../lib/fair-queue.ts";
 import { type QueueItem, FifoQueue } from "../lib/fifo-queue.ts";
-import { RoundRobinQueue } from "../lib/round-robin-queue.ts";
 import type { Slicer } from "../lib/steps.ts";
 import { SLICE_MS, sliceLengthMs, Work } from "./time-slicer.ts";
 
@@ -32,22 +33,6 @@ const INLINE_BYTES_MAX = 2 * 1024 * 1024;
 /** Visiting this few keys costs less than receiving the request, so many more such requests fit in an iteration. */
 const SMALL_REQUEST_KEYS = 64;
 const INLINE_SMALL_KEYS_MAX = 16_384;
-
-/** Whom work is done for. An `auth` caller has this shape. */
-export interface Requester {
-  readonly user: string;
-  readonly client?:
-    | { readonly address: string; readonly name: string; readonly connection?: number | undefined }
-    | undefined;
-}
-
-/** For requests whose client is unknown. They share one turn. */
-export const UNKNOWN_REQUESTER: Requester = { user: "" };
-
-/** Requesters in one group share a turn. A client without a user is identified by its certificate and address. */
-export function getGroup({ user, client }: Requester): string {
-  return user === "" ? `@${client?.name ?? ""}@${client?.address ?? ""}` : user;
-}
 
 /** A task that is waiting for in-flight writes. */
 interface Waiter extends QueueItem {
@@ -81,7 +66,7 @@ export class Scheduler {
   readonly #clock: Clock;
   #inFlight = 0;
   readonly #waiters = new FifoQueue<Waiter>();
-  readonly #queue = new RoundRobinQueue<QueuedRequest>();
+  readonly #queue = new FairQueue<QueuedRequest>(0);
   #isDispatching = false;
   #inlineWork: InlineWork | undefined = undefined;
 
@@ -161,10 +146,7 @@ export class Scheduler {
 
   #enqueue(requester: Requester): Promise<Slice> {
     return new Promise((resume) => {
-      this.#queue.push(getGroup(requester), requester.client?.connection ?? 0, {
-        requester,
-        resume,
-      });
+      this.#queue.push(getShare(requester), { requester, resume }, 1);
       if (!this.#isDispatching) void this.#dispatch();
     });
   }

@@ -42,7 +42,8 @@ import { readRange, recordAt } from "./range/range-reader.ts";
 import { type IndexLoader, type RestoredState, restoreState } from "./index/restore.ts";
 import { type ImageContext, PeriodicImages } from "./index/periodic-images.ts";
 import { CACHE_BYTES_MAX, StoreCounts, type StoreState } from "./store-state.ts";
-import { type Requester, Scheduler, UNKNOWN_REQUESTER } from "./scheduler.ts";
+import { type Requester, UNKNOWN_REQUESTER } from "../lib/client-share.ts";
+import { Scheduler } from "./scheduler.ts";
 import { WriteBuffer } from "./txn/write-buffer.ts";
 import { type LeaseHooks, TxnGuard, type TxnOwner, WriteTxn } from "./txn/write-txn.ts";
 

@@ -1,9 +1,9 @@
 /** One partition of the memory budget in `read-admission.ts`, with its own queue. */
 import type { Clock } from "../env/env.ts";
+import { getConnectionShare } from "../lib/client-share.ts";
 import { createDeferred, type Deferred } from "../lib/deferred.ts";
 import { FairQueue } from "../lib/fair-queue.ts";
 import { ReadQueued } from "../lib/read-memory.ts";
-import { getClientShare } from "./http2/client-share.ts";
 import type { OnRejection } from "./rejections.ts";
 import type { CallClient } from "./service.ts";
 import { RpcError, StatusCode } from "./status.ts";
@@ -143,7 +143,7 @@ export class Lane {
     const waiter = this.#isCandidate.has(client) ? undefined : this.#findEligible(client);
     if (waiter === undefined) return;
     this.#isCandidate.add(client);
-    this.#candidates.push(getClientShare(client), client, Math.ceil(waiter.bytes));
+    this.#candidates.push(getConnectionShare(client), client, Math.ceil(waiter.bytes));
   }
 
   /** Yields the first waiter of each connection. */

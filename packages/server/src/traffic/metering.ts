@@ -48,7 +48,8 @@ export class Metering {
     begin: (call) => {
       const meter = this.#control.open(call.client, call instanceof ServerCall ? "grpc" : "json");
       call.meter = meter;
-      meter.identify(getCredentials(call));
+      meter.credentials = getCredentials(call);
+      meter.identify(meter.credentials);
       if (call.isOpenEnded) meter.keepOpen();
     },
     end: (call) => getMeter(call)?.close(),

@@ -49,6 +49,7 @@ export interface MeterContext {
 
 export class RequestMeter implements CallMeter {
   readonly connection: TrackedConnection;
+  credentials: Credentials | undefined = undefined;
   /** The authenticated user, or the name in the certificate while auth is disabled. Empty if unknown. */
   user = "";
   /** The keys that responses and time are counted toward. */
@@ -78,12 +79,14 @@ export class RequestMeter implements CallMeter {
     const { accounts } = this.#control;
     const { token, certificateName = "" } = credentials;
     if (!accounts.isEnabled) return this.#setUser(certificateName);
-    if (token !== undefined && token === connection.token) {
-      return this.#setUser(connection.tokenUser);
+    if (token === connection.token && certificateName === connection.certificateName) {
+      return this.#setUser(connection.credentialsUser);
     }
     const user = accounts.findUser(credentials);
     if (user === undefined) return token === undefined;
-    if (token !== undefined) [connection.token, connection.tokenUser] = [token, user];
+    connection.token = token;
+    connection.certificateName = certificateName;
+    connection.credentialsUser = user;
     return this.#setUser(user);
   }
 

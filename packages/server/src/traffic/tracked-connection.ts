@@ -4,7 +4,7 @@ import type { CallClient } from "../rpc/service.ts";
 import { NAME_BYTES_MAX, type RequestRange } from "./request-ranges.ts";
 import type { UsageRow } from "./usage-table.ts";
 import { clientName, type UsageWindow } from "./usage-window.ts";
-import { getHost } from "../auth/caller.ts";
+import { getHost } from "../lib/client-share.ts";
 
 const LISTED_WATCHES_MAX = 10;
 
@@ -28,9 +28,10 @@ export class TrackedConnection {
   protocol: Protocol = "grpc";
   /** The user of the latest request that had one. */
   user = "";
-  /** The latest valid token and its user, which saves hashing the token for each request. */
+  /** The latest valid credentials and their user, which saves resolving them for each request. */
   token: string | undefined = undefined;
-  tokenUser = "";
+  certificateName: string | undefined = undefined;
+  credentialsUser = "";
   hasLoggedIn = false;
   /** The time of a root login, which is not counted if it only served to run an administrative command. */
   loginMs = 0;

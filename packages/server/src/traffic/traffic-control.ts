@@ -1,6 +1,7 @@
 /** One member's view of its clients: their connections and usage, and the limits and blocks that restrain them. */
-import type { Caller, ClientIdentity } from "../auth/caller.ts";
+import type { Caller } from "../auth/caller.ts";
 import type { Clock, Log } from "../env/env.ts";
+import type { ClientIdentity } from "../lib/client-share.ts";
 import { Blocks } from "./blocks.ts";
 import { RateLimiter } from "./rate-limiter.ts";
 import { type MeterContext, RequestMeter, type Users } from "./request-meter.ts";

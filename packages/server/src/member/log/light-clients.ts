@@ -3,7 +3,7 @@
  * many equal ones, are better served by large batches.
  */
 import { type Caller, isMember } from "../../auth/caller.ts";
-import { getShare } from "./caller-share.ts";
+import { getShare } from "../../lib/client-share.ts";
 
 const PERIOD_MS = 250;
 /** A client is light if another has this many times its weight in a period. */

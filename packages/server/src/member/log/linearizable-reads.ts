@@ -19,7 +19,7 @@ import {
   type ReplyListener,
 } from "../../lib/reply.ts";
 import { TurnBudget } from "../../lib/turn-budget.ts";
-import { getShare } from "./caller-share.ts";
+import { getShare } from "../../lib/client-share.ts";
 import { ReadRounds } from "./read-rounds.ts";
 import type { RequestIds } from "./request-ids.ts";
 

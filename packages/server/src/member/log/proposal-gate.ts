@@ -5,7 +5,7 @@
 import { type Caller, isMember } from "../../auth/caller.ts";
 import { FairQueue, type Share } from "../../lib/fair-queue.ts";
 import type { RaftRequestKind } from "../../state/entry-kinds.ts";
-import { getShare } from "./caller-share.ts";
+import { getShare } from "../../lib/client-share.ts";
 import { LightClients } from "./light-clients.ts";
 import { ProposalWindow, WINDOW_MAX } from "./proposal-window.ts";
 

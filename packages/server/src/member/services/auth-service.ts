@@ -42,6 +42,12 @@ export class AuthService {
     return this.#options.state.auth.isEnabled;
   }
 
+  /** The auth revision, or 0 while auth is disabled, as in the callers that `resolveCaller` returns. */
+  get revision(): number {
+    const { auth } = this.#options.state;
+    return auth.isEnabled ? auth.revision : 0;
+  }
+
   /**
    * Identifies the caller. Throws an `EtcdError` if there are no credentials, or the token is unknown or
    * expired. Such requests would otherwise fill the log only to be rejected at apply time.

@@ -20,7 +20,7 @@ import { type AsyncResult, listenTo, Reply } from "../../lib/reply.ts";
 import { type Meter, runSliced, runToEnd, type Slicer, type Steps } from "../../lib/steps.ts";
 import { rangeStream } from "../../mvcc/range/range-stream.ts";
 import { CorruptRecordError } from "../../mvcc/records/corrupt-records.ts";
-import { type Requester, UNKNOWN_REQUESTER } from "../../mvcc/scheduler.ts";
+import { type Requester, UNKNOWN_REQUESTER } from "../../lib/client-share.ts";
 import { toDeleteTxn, type TxnResult } from "../../mvcc/txn/apply-txn.ts";
 import type { ReadView } from "../../mvcc/txn/compare.ts";
 import { PendingResponse, readTxn, withReadView } from "../../mvcc/txn/response-reads.ts";

@@ -26,7 +26,7 @@ import { NONE } from "../../raft/messages.ts";
 import { leaseGrantCost } from "../../state/quota.ts";
 import type { LogLookahead } from "../log/log-lookahead.ts";
 import type { ServiceOptions } from "./service-options.ts";
-import { getShare } from "../log/caller-share.ts";
+import { getShare } from "../../lib/client-share.ts";
 import type { RaftDriver } from "../log/raft-driver.ts";
 import type { PeerRequests, Transport } from "../interfaces.ts";
 import type { SpaceGuard } from "../space/space-guard.ts";

@@ -13,7 +13,7 @@ import { FifoQueue } from "../../lib/fifo-queue.ts";
 import type { LongMessage } from "../../lib/long-message.ts";
 import type { Change } from "../change.ts";
 import type { CorruptRecordError } from "../records/corrupt-records.ts";
-import { type Requester, UNKNOWN_REQUESTER } from "../scheduler.ts";
+import { type Requester, UNKNOWN_REQUESTER } from "../../lib/client-share.ts";
 import type { Throttled, WatchThrottle } from "./watch-throttle.ts";
 import {
   eventBytes,

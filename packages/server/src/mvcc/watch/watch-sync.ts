@@ -5,13 +5,14 @@
  */
 import type { Clock } from "../../env/env.ts";
 import { yieldToEventLoop } from "../../env/sleep.ts";
+import { getShare } from "../../lib/client-share.ts";
 import { toError } from "../../lib/error-code.ts";
 import { FairLimiter } from "../../lib/fair-limiter.ts";
-import { RoundRobinQueue } from "../../lib/round-robin-queue.ts";
+import { FairQueue } from "../../lib/fair-queue.ts";
 import type { Change } from "../change.ts";
 import { CorruptRecordError } from "../records/corrupt-records.ts";
 import { StoreReplacedError } from "../replaceable-backend.ts";
-import { getGroup, type Scheduler } from "../scheduler.ts";
+import type { Scheduler } from "../scheduler.ts";
 import type { Store } from "../store.ts";
 import { runSliced, type Slicer } from "../../lib/steps.ts";
 import { TimeSlicer } from "../time-slicer.ts";
@@ -50,7 +51,7 @@ export interface WatchSyncOptions {
 
 export class WatchSync {
   readonly #options: WatchSyncOptions;
-  readonly #unsynced = new RoundRobinQueue<Watcher>(WATCHERS_PER_TURN);
+  readonly #unsynced = new FairQueue<Watcher>(0);
   /** Watchers that will share a read of the history that has not started yet, by user and range. */
   readonly #waitingReaders = new Map<string, Watcher[]>();
   readonly #historyReads = new FairLimiter(HISTORY_READS_MAX, Infinity);
@@ -64,8 +65,7 @@ export class WatchSync {
     watcher.setState("unsynced");
     if (watcher.isQueued) return;
     watcher.isQueued = true;
-    const { requester } = watcher.stream;
-    this.#unsynced.push(getGroup(requester), requester.client?.connection ?? 0, watcher);
+    this.#unsynced.push(getShare(watcher.stream.requester), watcher, 1);
     if (!this.#isRunning) {
       this.#isRunning = true;
       this.#options.clock.defer(() => {
@@ -120,8 +120,7 @@ export class WatchSync {
   #runRound(): void {
     this.#options.throttle.updateTime();
     const inWindow: Watcher[] = [];
-    for (let left = Math.min(WATCHERS_PER_ROUND, this.#unsynced.size); left > 0; left--) {
-      const watcher = this.#unsynced.shift()!;
+    for (const watcher of this.#unsynced.take(WATCHERS_PER_ROUND, WATCHERS_PER_TURN)) {
       watcher.isQueued = false;
       if (!this.#prepareCatchUp(watcher)) continue;
       if (watcher.nextRevision >= this.#options.window.firstRevision) inWindow.push(watcher);
@@ -133,8 +132,8 @@ export class WatchSync {
 
   #queueForHistory(watcher: Watcher): void {
     const { requester } = watcher.stream;
-    const user = getGroup(requester);
-    const key = JSON.stringify([user, watcher.start, watcher.isPoint, watcher.end]);
+    const share = getShare(requester);
+    const key = JSON.stringify([share.user, watcher.start, watcher.isPoint, watcher.end]);
     const waiting = this.#waitingReaders.get(key);
     const readers = waiting !== undefined && waiting.length < WATCHERS_PER_ROUND ? waiting : [];
     readers.push(watcher);
@@ -153,7 +152,6 @@ export class WatchSync {
       }
       for (const reader of readers) if (isReading(reader, readers)) this.add(reader);
     };
-    const share = { user, connection: requester.client?.connection };
     this.#historyReads.run(share, read).catch((error: unknown) => this.#fail(error));
   }
 

@@ -1,7 +1,7 @@
 import type { FifoQueue, QueueItem } from "../../lib/fifo-queue.ts";
 import type { Change } from "../change.ts";
 import type { CorruptRecordError } from "../records/corrupt-records.ts";
-import type { Requester } from "../scheduler.ts";
+import type { Requester } from "../../lib/client-share.ts";
 import type { Fragment } from "./watch-response.ts";
 
 /**

@@ -1,7 +1,7 @@
 /** Holds a connection's input until `turn-scheduler.ts` has room for it, and stops reading while it holds much. */
 import type { Socket } from "node:net";
 import type { Share } from "../../lib/fair-queue.ts";
-import { getClientShare } from "./client-share.ts";
+import { getConnectionShare } from "../../lib/client-share.ts";
 import type { CallClient } from "../service.ts";
 import { ConnectionError } from "./error-codes.ts";
 import type { FrameReader } from "./frame-reader.ts";
@@ -42,7 +42,7 @@ export class ConnectionInput implements InputSource {
   }
 
   get share(): Share {
-    return (this.#share ??= getClientShare(this.#options.client));
+    return (this.#share ??= getConnectionShare(this.#options.client));
   }
 
   push(chunk: Buffer): void {
