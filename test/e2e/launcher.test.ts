@@ -75,7 +75,14 @@ for (const name of ["kvorum", "kvorumctl"] as const) {
 }
 
 test("V8 recognizes every flag that the daemon sets", async () => {
-  const { code, stderr } = await runCommand(process.execPath, ["-e", TUNE_GC]);
+  // Some flags are set by timers, which would not keep the process alive.
+  const script = `
+    const { setTimeout: setTimer } = globalThis;
+    const callbacks = [];
+    globalThis.setTimeout = (callback, ms) => (callbacks.push(callback), setTimer(callback, ms));
+    ${TUNE_GC};
+    setImmediate(() => [...callbacks].forEach((callback) => callback()));`;
+  const { code, stderr } = await runCommand(process.execPath, ["-e", script]);
   assert.deepEqual([code, stderr], [0, ""]);
 });
 

@@ -5,7 +5,7 @@ import type { Share } from "./fair-queue.ts";
 export interface ClientIdentity {
   /** IP address; empty if unknown. */
   readonly address: string;
-  /** The common name in the client's certificate; empty if there is none, or if the client has authenticated. */
+  /** The common name in the client's certificate; empty if there is none. An authenticated client may omit it. */
   readonly name: string;
   /** Numbers the connection within this process, for fair scheduling. It is not replicated. */
   readonly connection?: number | undefined;

@@ -47,9 +47,9 @@ test("eviction takes from the heaviest connection, and never for a heavy one", (
   assert.deepEqual([queue.size, queue.peek()], [5, "a/1"]);
 });
 
-test("connections are taken in runs, which count against their user's share", () => {
+test("connections are taken in runs, while users still alternate", () => {
   const queue = new FairQueue<string>(0);
   for (const name of ["a/1", "a/2", "b/1"]) fill(queue, name, 4);
-  assert.deepEqual(queue.take(7, 2), ["a/1", "a/1", "b/1", "b/1", "a/2", "a/2", "b/1"]);
+  assert.deepEqual(queue.take(7, 2), ["a/1", "b/1", "a/1", "b/1", "a/2", "b/1", "a/2"]);
   assert.deepEqual(queue.take(100, 2).sort(), ["a/1", "a/1", "a/2", "a/2", "b/1"]);
 });

@@ -199,14 +199,18 @@ export class FairQueue<T> {
     return user && this.#serve(user, user.connections.active.peek()!);
   }
 
-  /** Removes up to `countMax` items. The connection that is next gives up to `runMax` of them in a row. */
+  /** Removes up to `countMax` items. Users alternate as in `shift`, but each stays with one connection for `runMax` items. */
   take(countMax: number, runMax: number): T[] {
     const items: T[] = [];
+    const runs = new Map<User<T>, { readonly connection: Connection<T>; left: number }>();
     while (items.length < countMax && this.#size > 0) {
       const user = this.#users.active.peek()!;
-      const connection = user.connections.active.peek()!;
-      const end = Math.min(countMax, items.length + Math.min(runMax, connection.size));
-      while (items.length < end) items.push(this.#serve(user, connection));
+      let run = runs.get(user);
+      if (run === undefined || run.left === 0 || run.connection.size === 0) {
+        runs.set(user, (run = { connection: user.connections.active.peek()!, left: runMax }));
+      }
+      run.left -= 1;
+      items.push(this.#serve(user, run.connection));
     }
     return items;
   }

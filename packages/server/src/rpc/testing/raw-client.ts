@@ -166,8 +166,6 @@ export class RawClient {
     const token = Buffer.alloc(8);
     token.writeUInt32BE(this.frames.length + 1, 4);
     this.send(FrameType.PING, 0, 0, token);
-    // The server delays its PING ack but not its SETTINGS ack, so this flushes both together.
-    this.send(FrameType.SETTINGS, 0, 0);
     await this.waitForFrame((one) => one.type === FrameType.PING && token.equals(one.payload));
   }
 
