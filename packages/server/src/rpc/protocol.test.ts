@@ -619,6 +619,22 @@ test("draining: the last stream is served to completion, and later streams are r
   await stopped;
 });
 
+test("grpc-go's bandwidth probe is acknowledged with a large response, and not with a small one", async () => {
+  const probe = Buffer.of(2, 4, 16, 16, 9, 14, 7, 7);
+  const toy = await startToyServer([echo], { clock: new ManualClock() });
+  const client = await RawClient.open(toy.port);
+  const countAcks = () => client.frames.filter(({ payload }) => probe.equals(payload)).length;
+  client.send(FrameType.PING, 0, 0, probe);
+  client.call(1, "small");
+  await client.waitForTrailers(1);
+  await client.roundTrip();
+  assert.equal(countAcks(), 0);
+  for (const id of [3, 5, 7]) client.call(id, "x".repeat(12_000));
+  await client.waitForTrailers(7);
+  await client.roundTrip();
+  assert.equal(countAcks(), 1);
+});
+
 test("keepalive: an idle client is pinged, and disconnected if it does not respond", async () => {
   const clock = new ManualClock();
   const toy = await startToyServer([echo], {
