@@ -169,8 +169,8 @@ class HeapSizer {
 }
 
 /**
- * Node.js 20 has no mid-tier compiler, and by default optimizes the request path only after tens of thousands of requests,
- * which a lightly loaded member needs hours for. Later releases do not have this flag.
+ * Node.js 20 has no mid-tier compiler, and by default optimizes the request path only after tens of thousands of requests.
+ * At 20 requests a second, that takes about half an hour. Later releases do not have this flag.
  */
 function optimizeEarlier(): void {
   if (!process.versions.node.startsWith("20.")) return;
@@ -178,8 +178,8 @@ function optimizeEarlier(): void {
 }
 
 /**
- * Tunes the garbage collector and the compiler for request latency and memory use. Call it only once the server is serving: after a flag
- * change, V8 rejects all cached code, including Node's own.
+ * Tunes the garbage collector and the compiler for request latency and memory use. Call it only once the server is
+ * serving: after a flag change, V8 rejects all cached code, including Node's own.
  */
 export function tuneGc(memoryBytes: number, cores: number): void {
   const sizer = new HeapSizer(memoryBytes);

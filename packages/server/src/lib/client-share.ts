@@ -1,4 +1,4 @@
-/** Identifies a client, and defines the share that its work counts against in every fair queue. */
+/** Identifies a client, and defines the share that its requests count against in fair queues. */
 import type { Share } from "./fair-queue.ts";
 
 /** Identifies the connection a request arrived on, for key history and scheduling. It grants no permissions. */
