@@ -4,7 +4,7 @@ import { ManualClock } from "../env/testing/manual-clock.ts";
 import { Connections } from "./connections.ts";
 import type { Http2Connection } from "./http2/connection.ts";
 
-test("when many connections have output, the oldest without streams are flushed early and all are flushed at the end of the iteration", async () => {
+test("when many connections have output, the oldest are flushed early and all are flushed at the end of the iteration", async () => {
   const connection = {
     concurrentStreamsMax: 1,
     messageBytesMax: 1,
@@ -16,15 +16,15 @@ test("when many connections have output, the oldest without streams are flushed 
   const openStream = (): never => assert.fail("unexpected stream");
   const connections = new Connections({ clock, connection, onHttp1: undefined, openStream });
   const events: string[] = [];
-  const writers = Array.from({ length: 11 }, (_none, id) => {
+  const writers = Array.from({ length: 1026 }, (_none, id) => {
     const flush = (): void => void events.push(`end ${id}`);
     const flushEarly = (): void => void events.push(`early ${id}`);
-    return { flush, flushEarly, hasStreamOutput: id === 1 } as unknown as Http2Connection;
+    return { flush, flushEarly } as unknown as Http2Connection;
   });
   const finalFlushes = writers.map((_one, id) => `end ${id}`);
   for (let iteration = 0; iteration < 2; iteration++) {
     for (const writer of writers) connections.requestFlush(writer);
-    assert.deepEqual(events.splice(0), ["early 0", "early 2"]);
+    assert.deepEqual(events.splice(0), ["early 0", "early 1"]);
     await new Promise((resolve) => setImmediate(resolve));
     assert.deepEqual(events.splice(0), finalFlushes);
   }

@@ -42,16 +42,10 @@ export interface ConnectionsOptions {
 }
 
 /**
- * Maximum number of connections that defer their output to the end of the event-loop iteration. Beyond it,
- * the oldest is flushed immediately: its responses are usually complete by then, because a connection's
- * responses are written consecutively, and its client should not wait for all the others.
+ * Responses and watch events of different connections are interleaved, so a connection is written to once, at the end of
+ * the event-loop iteration. Each one that waits holds a slab, so beyond this many the oldest is flushed at once.
  */
-const UNFLUSHED_MAX = 8;
-/**
- * Watch events are written by key, not by connection, so flushing those early would take a write for each. Every
- * connection that waits holds a slab, which limits their number.
- */
-const UNFLUSHED_STREAMING_MAX = 1024;
+const UNFLUSHED_MAX = 1024;
 
 export class Connections implements ConnectionServer {
   readonly clock: Clock;
@@ -67,8 +61,6 @@ export class Connections implements ConnectionServer {
   readonly #pending = new Set<Http2Connection | Socket>();
   readonly #pendingMax: number;
   #toFlush: Http2Connection[] = [];
-  /** How many connections at the start of `#toFlush` have had their chance of an early flush. */
-  #flushedEarly = 0;
   readonly #flushAll = (): void => this.#flush();
   #onEmpty: (() => void) | undefined;
 
@@ -135,11 +127,8 @@ export class Connections implements ConnectionServer {
   requestFlush(connection: Http2Connection): void {
     if (this.#toFlush.length === 0) this.clock.defer(this.#flushAll);
     this.#toFlush.push(connection);
-    if (this.#toFlush.length - this.#flushedEarly > UNFLUSHED_MAX) {
-      const oldest = this.#toFlush[this.#flushedEarly++]!;
-      const waits = oldest.hasStreamOutput && this.#flushedEarly <= UNFLUSHED_STREAMING_MAX;
-      if (!waits) oldest.flushEarly();
-    }
+    const excess = this.#toFlush.length - UNFLUSHED_MAX;
+    if (excess > 0) this.#toFlush[excess - 1]!.flushEarly();
   }
 
   onReady(connection: Http2Connection): void {
@@ -210,7 +199,6 @@ export class Connections implements ConnectionServer {
   #flush(): void {
     const connections = this.#toFlush;
     this.#toFlush = [];
-    this.#flushedEarly = 0;
     for (let index = 0; index < connections.length; index++) connections[index]!.flush();
   }
 

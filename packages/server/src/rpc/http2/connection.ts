@@ -200,10 +200,6 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.load.updateMemoryUsage();
   }
 
-  get hasStreamOutput(): boolean {
-    return this.#parts.sender.hasStreamOutput;
-  }
-
   /** Writes pending output in the middle of an event-loop iteration. `flush` still runs at its end. */
   flushEarly(): void {
     this.#parts.writer.flushEarly();

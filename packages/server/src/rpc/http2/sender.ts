@@ -83,11 +83,6 @@ export class Sender {
     this.#onEnd = onEnd;
   }
 
-  /** True if a streaming call has written since the socket last accepted everything. */
-  get hasStreamOutput(): boolean {
-    return this.#unflushed.length > 0;
-  }
-
   headers(stream: Http2Stream, fields: readonly OutgoingField[], isLast: boolean): void {
     const { encoder } = this;
     const { output } = this.#writer;
