@@ -100,10 +100,43 @@ test("the young generation grows only under frequent collections, and shrinks af
       allocate(1e6);
       console.log(isLarge());
       for (; !isLarge(); await pause(1)) allocate(2e5);
-      while (isLarge()) await pause(20);
+      // V8 by itself would not shrink it at this allocation rate.
+      for (; isLarge(); await pause(20)) allocate(4000);
     })();`;
   const { code, stdout, stderr } = await runCommand(process.execPath, ["-e", script]);
   assert.deepEqual([code, stdout, stderr], [0, "false\n", ""]);
+});
+
+test("shrinking after a burst keeps the optimized code", async () => {
+  const script = `
+    const { setTimeout: setTimer } = globalThis;
+    const timers = [];
+    globalThis.setTimeout = (callback) => (timers.push(callback), setTimer(() => {}, 1e6));
+    const { setTimeout: pause } = require("node:timers/promises");
+    class Request { id = 1; }
+    let last;
+    const serve = () => (last = new Request()).id;
+    const OPTIMIZED = 16;
+    const isOptimized = () => (%GetOptimizationStatus(serve) & OPTIMIZED) !== 0;
+    let collections = 0;
+    new PerformanceObserver((list) => {
+      collections += list.getEntries().filter(({ detail }) => detail.kind === 4).length;
+    }).observe({ entryTypes: ["gc"] });
+    ${TUNE_GC};
+    (async () => {
+      %PrepareFunctionForOptimization(serve);
+      for (let i = 0; i < 100; i++) serve();
+      %OptimizeFunctionOnNextCall(serve);
+      serve();
+      last = undefined;
+      const wasOptimized = isOptimized();
+      timers[0]();
+      while (collections === 0) await pause(5);
+      console.log(wasOptimized, isOptimized());
+    })();`;
+  const args = ["--allow-natives-syntax", "-e", script];
+  const { code, stdout, stderr } = await runCommand(process.execPath, args);
+  assert.deepEqual([code, stdout, stderr], [0, "true true\n", ""]);
 });
 
 test("worker threads do not lift the young generation's limit", async () => {

@@ -24,6 +24,8 @@ const MAJOR_INTERVAL_MS = 2000;
 const BURST_END_MS = 10_000;
 /** A young generation up to this size is not worth a full collection to shrink it. */
 const YOUNG_BYTES_SMALL = 8 * MIB;
+/** Growth stops before collections are this far apart, so the load that made the young generation grow has ended. */
+const OVERSIZED_INTERVAL_MS = 2 * MINOR_INTERVAL_MS;
 const RSS_GROWTH_MAX = 1.25;
 /** V8 starts incremental marking once buffers have grown by 64 MiB. */
 const MARKING_TRIGGER_BYTES = 65 * MIB;
@@ -65,6 +67,7 @@ class HeapSizer {
   readonly #memoryBytes: number;
   #headroom = LIGHT_HEADROOM;
   #lastMinorMs = -Infinity;
+  #minorIntervalMs = Infinity;
   #lastMajorMs = -Infinity;
   #isShrinking = false;
   #hadBurst = false;
@@ -86,12 +89,13 @@ class HeapSizer {
   }
 
   #onMinor(nowMs: number): void {
-    const isFrequent = nowMs - this.#lastMinorMs < MINOR_INTERVAL_MS;
+    this.#minorIntervalMs = nowMs - this.#lastMinorMs;
+    const isFrequent = this.#minorIntervalMs < MINOR_INTERVAL_MS;
     this.#lastMinorMs = nowMs;
     this.#setYoungGrowth(isFrequent);
     if (isFrequent) this.#onBurst();
     // A worker thread that has just started may have let the young generation double beyond its limit.
-    if (!this.#isShrinking && youngBytes() >= 2 * this.#youngBytesMax) this.#shrink();
+    if (!this.#isShrinking && youngBytes() >= 2 * this.#youngBytesMax) this.#shrinkYoung();
   }
 
   #onMajor(nowMs: number): void {
@@ -113,12 +117,15 @@ class HeapSizer {
   /** Large buffers, such as those of a snapshot, can leave garbage without having caused frequent collections. */
   #onQuiet(): void {
     const bytes = residentBytes() ?? this.#settledBytes;
-    const isHeapLarge = this.#headroom === BUSY_HEADROOM || youngBytes() > YOUNG_BYTES_SMALL;
+    const isYoungLarge = youngBytes() > YOUNG_BYTES_SMALL;
+    const isHeapLarge = this.#headroom === BUSY_HEADROOM || isYoungLarge;
     const isDue = (this.#hadBurst && isHeapLarge) || bytes > this.#settledBytes * RSS_GROWTH_MAX;
     this.#hadBurst = false;
     this.#quiet.refresh();
     this.#settledBytes = isDue ? Infinity : Math.min(this.#settledBytes, bytes);
-    if (isDue) this.#shrink();
+    const intervalMs = Math.max(this.#minorIntervalMs, performance.now() - this.#lastMinorMs);
+    if (isDue) this.#collect();
+    else if (isYoungLarge && intervalMs > OVERSIZED_INTERVAL_MS) this.#shrinkYoung();
   }
 
   /** V8's own maximum ignores the limits of ancestor cgroups. */
@@ -152,18 +159,26 @@ class HeapSizer {
   }
 
   /**
-   * Starts an incremental collection that also shrinks both generations. Node.js can request only collections that
-   * block the event loop throughout, so a large buffer provokes this one. Its pages are never touched.
+   * Makes V8 shrink the young generation although the process allocates. This is the last resort: such a collection
+   * also drops the hidden classes of requests, and with them the optimized code of the whole request path.
    */
-  #shrink(): void {
+  #shrinkYoung(): void {
+    setFlag("optimize-for-size", true);
+    this.#collect();
+  }
+
+  /**
+   * Starts an incremental collection, which also shrinks the young generation of an idle process. Node.js can request
+   * only collections that block the event loop throughout, so a large buffer provokes this one. Its pages are never touched.
+   */
+  #collect(): void {
     this.#headroom = LIGHT_HEADROOM;
     this.#setHeadroom();
     this.#isShrinking = true;
-    setFlag("optimize-for-size", true);
     try {
       Buffer.allocUnsafeSlow(MARKING_TRIGGER_BYTES);
     } catch {
-      // The address space is limited. The next regular collection shrinks the heap instead.
+      // The address space is limited. The next regular collection takes its place.
     }
   }
 }
