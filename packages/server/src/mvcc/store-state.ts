@@ -31,6 +31,11 @@ export class StoreState {
   currentRevision = 1;
   /** Reads below this revision are rejected; −1 before the first compaction. */
   compactRevision = -1;
+  /**
+   * The last compaction that has removed versions since this state was loaded, or 0. The index and the backend then hold the
+   * same versions, and no key that was last written before it has any to drop.
+   */
+  lastRemoval = 0;
   /** Number of live keys. */
   keysTotal = 0;
 

@@ -4,6 +4,8 @@ import fc from "fast-check";
 import { runEventLoop } from "../../env/testing/manual-clock.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { entryBatches } from "../../storage/entry-batches.ts";
+import { KeyIndex } from "../index/key-index.ts";
+import { TreeIndex } from "../index/tree-index.ts";
 import { KeyMetaReader } from "../records/key-meta.ts";
 import { revisionMain, revisionSub } from "../revision.ts";
 import { formatKvs, alwaysYieldClock, TestStore } from "../testing/test-store.ts";
@@ -83,6 +85,27 @@ test("compaction drops entries with their records and merges the remaining pages
     puts: ["6.0", "11.0"],
     records: ["6.0", "11.0"],
   });
+  await t.close();
+});
+
+test("a later compaction looks only at what has changed, and still drops all of it", async (context) => {
+  const t = await TestStore.open();
+  const name = (i: number): string => `key-${String(i).padStart(4, "0")}`;
+  for (let i = 0; i < 2000; i++) t.put(name(i), "old");
+  t.put(name(0), "new");
+  // A compaction keeps a tombstone at its own revision, which the next one must find.
+  t.delete(name(1000));
+  await t.store.compact(t.store.currentRevision);
+  const lookups = context.mock.method(TreeIndex.prototype, "hasRevision");
+  const visits = context.mock.method(KeyIndex.prototype, "needsCompaction");
+  await t.store.compact(t.put(name(1999), "new"));
+  await t.checkpoint();
+  const keys = lookups.mock.calls.map((call) => call.arguments[0]);
+  assert.deepEqual(keys, [name(1999), name(1000)]);
+  assert.ok(visits.mock.callCount() < 200, `it visited ${visits.mock.callCount()} keys`);
+  const { puts, records, pages } = await readEngine(t);
+  const entries = pages.reduce((sum, count) => sum + count);
+  assert.deepEqual([puts.length, records.length, entries], [1999, 1999, 1999]);
   await t.close();
 });
 

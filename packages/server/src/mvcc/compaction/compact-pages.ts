@@ -30,15 +30,23 @@ const DROPPED_MAX = 512;
 export const COMPACTION_PENDING_BYTES_MAX: number = 4 * 1024 * 1024;
 const PENDING_RETRY_MS = 10;
 
+/** Returns false for a main revision of which all stored versions are known to be in the index. */
+type MayBeDropped = (main: number) => boolean;
+
+interface PageCompaction {
+  readonly revision: number;
+  readonly mayBeDropped: MayBeDropped;
+}
+
 /** The caller must have compacted the index to `revision`. */
 export async function compactPages(
   state: StoreState,
-  revision: number,
+  compaction: PageCompaction,
   ctx: JobContext,
 ): Promise<void> {
   const view = await ctx.freeze();
   try {
-    await scanPages(state, { view, revision }, ctx);
+    await scanPages(state, view, compaction, ctx);
   } finally {
     await view.close();
   }
@@ -46,11 +54,12 @@ export async function compactPages(
 
 async function scanPages(
   state: StoreState,
-  { view, revision }: { readonly view: FrozenView; readonly revision: number },
+  view: FrozenView,
+  { revision, mayBeDropped }: PageCompaction,
   ctx: JobContext,
 ): Promise<void> {
   const slicer = new TimeSlicer(ctx.clock, ctx.scheduler);
-  const merger = new PageMerger(state, revision);
+  const merger = new PageMerger(state, (main) => main <= revision && mayBeDropped(main));
   const iterator = view.iterate(buckets.keyMeta, { lt: encodeRevision(revision + 1, 0) });
   for await (const pages of entryBatches(iterator, PAGES_PER_READ)) {
     if (ctx.isCanceled()) return;
@@ -83,7 +92,7 @@ interface FilteredPage {
 /** Collects the entries of adjacent pages and writes them as one page. */
 class PageMerger {
   readonly #state: StoreState;
-  readonly #revision: number;
+  readonly #mayBeDropped: MayBeDropped;
   readonly #meta = new KeyMetaReader();
   /** Keys of the pages being replaced. */
   #replaced: Uint8Array[] = [];
@@ -92,9 +101,9 @@ class PageMerger {
   /** Number of records to delete when the pages are replaced. */
   #dropped = 0;
 
-  constructor(state: StoreState, revision: number) {
+  constructor(state: StoreState, mayBeDropped: MayBeDropped) {
     this.#state = state;
-    this.#revision = revision;
+    this.#mayBeDropped = mayBeDropped;
   }
 
   add(key: Uint8Array, page: Uint8Array): void {
@@ -164,7 +173,7 @@ class PageMerger {
   }
 
   #shouldKeep(): boolean {
-    const { main, sub, key } = this.#meta;
-    return main > this.#revision || this.#state.index.hasRevision(key, main, sub);
+    const { main, sub } = this.#meta;
+    return !this.#mayBeDropped(main) || this.#state.index.hasRevision(this.#meta.key, main, sub);
   }
 }

@@ -9,6 +9,9 @@
  * 5. Scan the stored revisions up to N and drop those missing from the index (`compact-pages.ts`).
  * 6. Mark N as finished.
  *
+ * After the first compaction since a start, steps 3 and 4 skip the index's unchanged leaves, and step 5 looks up only
+ * the revisions that step 4 has touched.
+ *
  * The marks in the meta bucket let a restart resume the compaction. Stored revisions are removed in ascending
  * order, so after a crash each key still has its newer revisions and a second scan gives the same result.
  */
@@ -19,10 +22,35 @@ import { CorruptRecordError } from "../records/corrupt-records.ts";
 import { type CompactionHash, hashForCompaction } from "../hash.ts";
 import { withPageRepair } from "../records/repair-pages.ts";
 import type { DropRevision, KeyIndex } from "../index/key-index.ts";
+import type { KeyGroup } from "../index/packed-leaf.ts";
 import type { StoreState } from "../store-state.ts";
 import { TimeSlicer } from "../time-slicer.ts";
 
 const KEYS_PER_SLICE = 256;
+const FILTER_BYTES_MAX = 1024 * 1024;
+
+/** A set of main revisions in bounded memory. It can report a revision that was not added, but never misses one. */
+class RevisionFilter {
+  readonly #bits: Uint8Array;
+
+  constructor(maxRevision: number) {
+    this.#bits = new Uint8Array(
+      Math.min(Math.floor(Math.max(maxRevision, 0) / 8) + 1, FILTER_BYTES_MAX),
+    );
+  }
+
+  add(main: number): void {
+    this.#bits[this.#byteOf(main)]! |= 1 << (main % 8);
+  }
+
+  mayHave(main: number): boolean {
+    return (this.#bits[this.#byteOf(main)]! & (1 << (main % 8))) !== 0;
+  }
+
+  #byteOf(main: number): number {
+    return Math.floor(main / 8) % this.#bits.length;
+  }
+}
 
 export interface CompactionJob {
   readonly revision: number;
@@ -86,10 +114,14 @@ export async function runCompaction(
     job.isHashed && !ctx.isCanceled()
       ? await withPageRepair(state, ctx, () => hashBeforeCompaction(state, job, ctx))
       : undefined;
-  const { removed, maxRemovedKeyRevision } = await recordAndCompactIndex(state, job, ctx);
+  const { removed, dropped, maxRemovedKeyRevision } = await recordAndCompactIndex(state, job, ctx);
   if (!ctx.isCanceled()) await ctx.beforeRemoval?.(job.revision, maxRemovedKeyRevision);
   if ((removed > 0 || job.isResumed === true) && !ctx.isCanceled()) {
-    await withPageRepair(state, ctx, () => compactPages(state, job.revision, ctx));
+    const isFirst = state.lastRemoval === 0;
+    const mayBeDropped = (main: number): boolean => isFirst || dropped.mayHave(main);
+    const compaction = { revision: job.revision, mayBeDropped };
+    await withPageRepair(state, ctx, () => compactPages(state, compaction, ctx));
+    if (!ctx.isCanceled()) state.lastRemoval = job.revision;
   }
   if (!ctx.isCanceled()) writeCompactRevision(state.backend, finishedCompactKey, job.revision);
   return { hash, removed };
@@ -119,6 +151,7 @@ async function hashBeforeCompaction(
 
 interface IndexCompaction {
   readonly removed: number;
+  readonly dropped: RevisionFilter;
   /** The highest revision of any key that was removed entirely. */
   readonly maxRemovedKeyRevision: number;
 }
@@ -140,6 +173,20 @@ async function recordAndCompactIndex(
   }
 }
 
+/** Visits one slice of the keys that have revisions to drop. Returns the key to resume from, if any. */
+function visitUncompacted(
+  { index, lastRemoval }: StoreState,
+  revision: number,
+  start: string,
+  visit: (key: string, keyIndex: KeyIndex) => void,
+): string | undefined {
+  const visitKey = (key: string, keyIndex: KeyIndex): void => {
+    if (keyIndex.needsCompaction(revision)) visit(key, keyIndex);
+  };
+  const isUnchanged = ({ maxRevision }: KeyGroup): boolean => maxRevision < lastRemoval;
+  return index.visitSlice(start, undefined, KEYS_PER_SLICE, visitKey, isUnchanged);
+}
+
 /** Reports the revisions that `compactIndex` will drop. Concurrent writes are newer and do not affect the result. */
 async function reportDropped(
   state: StoreState,
@@ -150,8 +197,7 @@ async function reportDropped(
   const slicer = new TimeSlicer(clock, scheduler);
   let next: string | undefined = "";
   while (next !== undefined && !isCanceled()) {
-    next = state.index.visitSlice(next, undefined, KEYS_PER_SLICE, (key, keyIndex) => {
-      if (!keyIndex.needsCompaction(revision)) return;
+    next = visitUncompacted(state, revision, next, (key, keyIndex) => {
       sink.endKey(key, keyIndex.previewCompaction(revision, sink.add));
     });
     await slicer.pause();
@@ -167,14 +213,15 @@ export async function compactIndex(
   const slicer = new TimeSlicer(ctx.clock, ctx.scheduler);
   let removed = 0;
   let maxRemovedKeyRevision = 0;
-  const onDrop = (): void => void removed++;
+  const dropped = new RevisionFilter(revision);
+  const onDrop = (main: number): void => {
+    removed++;
+    dropped.add(main);
+  };
   let next: string | undefined = "";
   while (next !== undefined && !ctx.isCanceled()) {
     const changed: string[] = [];
-    const start: string = next;
-    next = state.index.visitSlice(start, undefined, KEYS_PER_SLICE, (key, keyIndex) => {
-      if (keyIndex.needsCompaction(revision)) changed.push(key);
-    });
+    next = visitUncompacted(state, revision, next, (key) => void changed.push(key));
     const removedKeys: string[] = [];
     const compact = (key: string, keyIndex: KeyIndex): void => {
       if (keyIndex.compact(revision, onDrop)) return;
@@ -185,5 +232,5 @@ export async function compactIndex(
     for (const key of removedKeys) state.index.delete(key);
     await slicer.pause();
   }
-  return { removed, maxRemovedKeyRevision };
+  return { removed, dropped, maxRemovedKeyRevision };
 }
