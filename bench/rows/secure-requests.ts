@@ -7,9 +7,10 @@ import { createLoadBenchmark, type LoadBenchmarkOptions } from "../load-benchmar
 import { benchmarkToolLoad, type Load } from "../load.ts";
 import { settle } from "../measure.ts";
 import { KEY_BYTES } from "../setup.ts";
-import { pinTo, startSecure, type Target } from "../target.ts";
+import { pinTo, runLoadOn, startSecure, type Target } from "../target.ts";
 
 const KEY_SPACE = 100_000;
+const WARM_UP_REQUESTS = 30_000;
 const READ_KEY = "read";
 const READ_VALUE_BYTES = 1024;
 
@@ -38,6 +39,15 @@ function goals(throughput: number, cpu: number): Goal[] {
   ];
 }
 
+/**
+ * Sends the small puts after which V8 has optimized the request path. A slow load would take minutes to get there, and
+ * its runs would meanwhile measure the compiler.
+ */
+async function warmUpRequestPath(target: Target): Promise<void> {
+  await runLoadOn(target, put(256, 30, 300), WARM_UP_REQUESTS);
+  await settle(target.cluster);
+}
+
 /** A single client's latency depends on whether its member has to forward each put to the leader. */
 function singleClient(role: "leader" | "follower"): LoadBenchmarkOptions {
   return {
@@ -46,8 +56,9 @@ function singleClient(role: "leader" | "follower"): LoadBenchmarkOptions {
     start: async (kind, flags) => pinTo(role, await startSecure(kind, flags)),
     load: put(2048, 1, 1),
     goals: goals(1.25, 0.75),
-    warmUp: 500,
-    fullConfig: { runs: 3, seconds: 3 },
+    prepare: warmUpRequestPath,
+    warmUp: 3000,
+    fullConfig: { runs: 5, seconds: 3 },
     isSlow: true,
   };
 }
@@ -65,6 +76,8 @@ const OPTIONS: readonly LoadBenchmarkOptions[] = [
     title: "put 4 KiB, 3 members, mTLS, 300 clients",
     load: put(4096, 30, 300),
     goals: goals(2.6, 0.37),
+    prepare: warmUpRequestPath,
+    warmUp: 15_000,
     isSlow: true,
   },
   {
@@ -72,8 +85,9 @@ const OPTIONS: readonly LoadBenchmarkOptions[] = [
     title: "put 100 KB, 3 members, mTLS, 12 clients",
     load: put(100_000, 12, 12),
     goals: goals(1.5, 0.7),
-    warmUp: 500,
-    fullConfig: { runs: 3, seconds: 3 },
+    prepare: warmUpRequestPath,
+    warmUp: 1500,
+    fullConfig: { runs: 5, seconds: 3 },
     isSlow: true,
   },
   singleClient("leader"),
@@ -92,9 +106,8 @@ export const secureRequestBenchmarks: readonly Benchmark[] = OPTIONS.map((option
   createLoadBenchmark({
     start: startSecure,
     comparesEngines: true,
-    // V8 needs about this many requests to optimize the request path.
-    warmUp: 30_000,
-    fullConfig: { runs: 3, seconds: 6 },
+    warmUp: 2 * WARM_UP_REQUESTS,
+    fullConfig: { runs: 5, seconds: 4 },
     ...options,
   }),
 );

@@ -16,7 +16,7 @@ const RETAINED_REVISIONS = 10_000;
 const WATCHERS = 3;
 
 /** Whole compaction intervals give every run of either server the same number of compactions per put. */
-const OPERATIONS = { initial: 2 * COMPACT_EVERY, multipleOf: COMPACT_EVERY };
+const OPERATIONS = { initial: 8 * COMPACT_EVERY, multipleOf: COMPACT_EVERY };
 
 function overwrite(target: SecureTarget, content: ValueContent): Workload {
   const { certFile, keyFile } = target.deployment.rootFiles;
