@@ -26,6 +26,8 @@ const BURST_END_MS = 10_000;
 const YOUNG_BYTES_SMALL = 8 * MIB;
 /** Growth stops before collections are this far apart, so the load that made the young generation grow has ended. */
 const OVERSIZED_INTERVAL_MS = 2 * MINOR_INTERVAL_MS;
+/** At the first attempt to shrink it, V8's allocation rate can still include the end of the burst. */
+const ORDINARY_ATTEMPTS = 2;
 const RSS_GROWTH_MAX = 1.25;
 /** V8 starts incremental marking once buffers have grown by 64 MiB. */
 const MARKING_TRIGGER_BYTES = 65 * MIB;
@@ -71,6 +73,7 @@ class HeapSizer {
   #lastMajorMs = -Infinity;
   #isShrinking = false;
   #hadBurst = false;
+  #oversizedChecks = 0;
   /** The lowest RSS since the last shrinking. It starts at 0, because startup leaves garbage. */
   #settledBytes = 0;
   readonly #quiet = setTimeout(() => this.#onQuiet(), BURST_END_MS).unref();
@@ -111,6 +114,7 @@ class HeapSizer {
 
   #onBurst(): void {
     this.#hadBurst = true;
+    this.#oversizedChecks = 0;
     this.#quiet.refresh();
   }
 
@@ -124,8 +128,10 @@ class HeapSizer {
     this.#quiet.refresh();
     this.#settledBytes = isDue ? Infinity : Math.min(this.#settledBytes, bytes);
     const intervalMs = Math.max(this.#minorIntervalMs, performance.now() - this.#lastMinorMs);
-    if (isDue) this.#collect();
-    else if (isYoungLarge && intervalMs > OVERSIZED_INTERVAL_MS) this.#shrinkYoung();
+    const isOversized = isYoungLarge && intervalMs > OVERSIZED_INTERVAL_MS;
+    this.#oversizedChecks = isOversized ? this.#oversizedChecks + 1 : 0;
+    if (this.#oversizedChecks > ORDINARY_ATTEMPTS) this.#shrinkYoung();
+    else if (isDue || isOversized) this.#collect();
   }
 
   /** V8's own maximum ignores the limits of ancestor cgroups. */
