@@ -9,7 +9,7 @@
  * 5. Scan the stored revisions up to N and drop those missing from the index (`compact-pages.ts`).
  * 6. Mark N as finished.
  *
- * After the first compaction since a start, steps 3 and 4 skip the index's unchanged leaves, and step 5 looks up only
+ * Once `StoreState.lastRemoval` is set, steps 3 and 4 skip the index's leaves that are older, and step 5 looks up only
  * the revisions that step 4 has touched.
  *
  * The marks in the meta bucket let a restart resume the compaction. Stored revisions are removed in ascending
