@@ -18,6 +18,8 @@ const PAYLOAD_BYTES = 3072;
 const VERSIONS = 10;
 /** With the default of five minutes, no compaction would fall within the benchmark. */
 const COMPACTION_INTERVAL_MS = 2000;
+/** In the first few thousand writes, V8's compiler takes over a quarter of the CPU time. */
+const WARM_UP_WRITES = 10_000;
 const UNAVAILABLE = "kube-apiserver is unavailable; install micromamba or set KUBE_APISERVER";
 
 async function writeConfigMaps(apiserver: KubeApiserver, total: number): Promise<LoadReport> {
@@ -70,7 +72,7 @@ async function measureApiservers(
         lingerMs: 2 * COMPACTION_INTERVAL_MS,
       });
     }
-    const { etcd, kvorum } = await alternateRuns(workloads, config, { initial: 1000 });
+    const { etcd, kvorum } = await alternateRuns(workloads, config, { initial: WARM_UP_WRITES });
     return [
       {
         title: "kube-apiserver writes, 3 members, mTLS",
