@@ -20,6 +20,8 @@ const PERCENT_MAX = 400;
 /** Collections that follow each other more closely than this are worth avoiding with more memory. */
 const MINOR_INTERVAL_MS = 250;
 const MAJOR_INTERVAL_MS = 2000;
+/** Until the young generation has grown, it promotes the requests in flight, which brings on full collections. */
+const FAST_GROWTH = 4;
 /** A burst is over once no collections have been that frequent for this long. */
 const BURST_END_MS = 10_000;
 /** A young generation up to this size is not worth a full collection to shrink it. */
@@ -73,16 +75,17 @@ class HeapSizer {
   #lastMajorMs = -Infinity;
   #isShrinking = false;
   #hadBurst = false;
-  #oversizedChecks = 0;
+  /** The attempts to shrink the young generation since the last burst. */
+  #shrinkAttempts = 0;
   /** The lowest RSS since the last shrinking. It starts at 0, because startup leaves garbage. */
   #settledBytes = 0;
   readonly #quiet = setTimeout(() => this.#onQuiet(), BURST_END_MS).unref();
 
   constructor(memoryBytes: number) {
     this.#memoryBytes = memoryBytes;
-    this.#setYoungGrowth(false);
+    this.#setYoungGrowth(1);
     this.#setHeadroom();
-    process.on("worker", (worker) => worker.once("online", () => this.#setYoungGrowth(false)));
+    process.on("worker", (worker) => worker.once("online", () => this.#setYoungGrowth(1)));
   }
 
   onCollection({ detail, startTime }: Collection): void {
@@ -93,10 +96,12 @@ class HeapSizer {
 
   #onMinor(nowMs: number): void {
     this.#minorIntervalMs = nowMs - this.#lastMinorMs;
-    const isFrequent = this.#minorIntervalMs < MINOR_INTERVAL_MS;
     this.#lastMinorMs = nowMs;
-    this.#setYoungGrowth(isFrequent);
-    if (isFrequent) this.#onBurst();
+    const wantedGrowth = MINOR_INTERVAL_MS / this.#minorIntervalMs;
+    this.#setYoungGrowth(wantedGrowth);
+    if (wantedGrowth > 1) this.#onBurst();
+    // The headroom takes effect only after the next full collection, so a heavy load must not wait for two of them.
+    if (wantedGrowth > FAST_GROWTH) this.#headroom = BUSY_HEADROOM;
     // A worker thread that has just started may have let the young generation double beyond its limit.
     if (!this.#isShrinking && youngBytes() >= 2 * this.#youngBytesMax) this.#shrinkYoung();
   }
@@ -114,7 +119,7 @@ class HeapSizer {
 
   #onBurst(): void {
     this.#hadBurst = true;
-    this.#oversizedChecks = 0;
+    this.#shrinkAttempts = 0;
     this.#quiet.refresh();
   }
 
@@ -124,14 +129,17 @@ class HeapSizer {
     const isYoungLarge = youngBytes() > YOUNG_BYTES_SMALL;
     const isHeapLarge = this.#headroom === BUSY_HEADROOM || isYoungLarge;
     const isDue = (this.#hadBurst && isHeapLarge) || bytes > this.#settledBytes * RSS_GROWTH_MAX;
+    // Bursts tend to recur, so the collection that follows one leaves its headroom. Unused headroom takes no memory.
+    if (!this.#hadBurst) this.#headroom = LIGHT_HEADROOM;
     this.#hadBurst = false;
     this.#quiet.refresh();
     this.#settledBytes = isDue ? Infinity : Math.min(this.#settledBytes, bytes);
     const intervalMs = Math.max(this.#minorIntervalMs, performance.now() - this.#lastMinorMs);
     const isOversized = isYoungLarge && intervalMs > OVERSIZED_INTERVAL_MS;
-    this.#oversizedChecks = isOversized ? this.#oversizedChecks + 1 : 0;
-    if (this.#oversizedChecks > ORDINARY_ATTEMPTS) this.#shrinkYoung();
-    else if (isDue || isOversized) this.#collect();
+    const attempt = isOversized ? ++this.#shrinkAttempts : Infinity;
+    // The attempts end, because `--min-semi-space-size` can make them futile.
+    if (attempt === ORDINARY_ATTEMPTS + 1) this.#shrinkYoung();
+    else if (isDue || attempt <= ORDINARY_ATTEMPTS) this.#collect();
   }
 
   /** V8's own maximum ignores the limits of ancestor cgroups. */
@@ -140,9 +148,10 @@ class HeapSizer {
   }
 
   /** V8 resets the factor to 2 whenever a worker thread starts, so its last value cannot be remembered. */
-  #setYoungGrowth(isWanted: boolean): void {
-    const mayGrow = isWanted && youngBytes() < this.#youngBytesMax;
-    setFlagsFromString(`--semi-space-growth-factor=${mayGrow ? 2 : 1}`);
+  #setYoungGrowth(wanted: number): void {
+    const growth = Math.min(wanted, this.#youngBytesMax / youngBytes());
+    const factor = growth > FAST_GROWTH ? FAST_GROWTH : growth > 1 ? 2 : 1;
+    setFlagsFromString(`--semi-space-growth-factor=${factor}`);
   }
 
   /**
@@ -169,6 +178,7 @@ class HeapSizer {
    * also drops the hidden classes of requests, and with them the optimized code of the whole request path.
    */
   #shrinkYoung(): void {
+    this.#headroom = LIGHT_HEADROOM;
     setFlag("optimize-for-size", true);
     this.#collect();
   }
@@ -178,7 +188,6 @@ class HeapSizer {
    * only collections that block the event loop throughout, so a large buffer provokes this one. Its pages are never touched.
    */
   #collect(): void {
-    this.#headroom = LIGHT_HEADROOM;
     this.#setHeadroom();
     this.#isShrinking = true;
     try {
