@@ -28,8 +28,10 @@ const BURST_END_MS = 10_000;
 const YOUNG_BYTES_SMALL = 8 * MIB;
 /** Growth stops before collections are this far apart, so the load that made the young generation grow has ended. */
 const OVERSIZED_INTERVAL_MS = 2 * MINOR_INTERVAL_MS;
-/** At the first attempt to shrink it, V8's allocation rate can still include the end of the burst. */
-const ORDINARY_ATTEMPTS = 2;
+/** With minor collections this far apart, an ordinary full collection probably shrinks the young generation. */
+const IDLE_INTERVAL_MS = 5000;
+/** The first such collection can fail, because V8's allocation rate still includes the end of the burst. */
+const ATTEMPTS_MAX = 3;
 const RSS_GROWTH_MAX = 1.25;
 /** V8 starts incremental marking once buffers have grown by 64 MiB. */
 const MARKING_TRIGGER_BYTES = 65 * MIB;
@@ -135,11 +137,13 @@ class HeapSizer {
     this.#quiet.refresh();
     this.#settledBytes = isDue ? Infinity : Math.min(this.#settledBytes, bytes);
     const intervalMs = Math.max(this.#minorIntervalMs, performance.now() - this.#lastMinorMs);
-    const isOversized = isYoungLarge && intervalMs > OVERSIZED_INTERVAL_MS;
-    const attempt = isOversized ? ++this.#shrinkAttempts : Infinity;
-    // The attempts end, because `--min-semi-space-size` can make them futile.
-    if (attempt === ORDINARY_ATTEMPTS + 1) this.#shrinkYoung();
-    else if (isDue || attempt <= ORDINARY_ATTEMPTS) this.#collect();
+    // The attempts are limited, because `--min-semi-space-size` can make them futile.
+    if (isYoungLarge && intervalMs > OVERSIZED_INTERVAL_MS && this.#shrinkAttempts < ATTEMPTS_MAX) {
+      const isLastAttempt = ++this.#shrinkAttempts === ATTEMPTS_MAX;
+      if (intervalMs < IDLE_INTERVAL_MS || isLastAttempt) return this.#shrinkYoung();
+      return this.#collect();
+    }
+    if (isDue) this.#collect();
   }
 
   /** V8's own maximum ignores the limits of ancestor cgroups. */
