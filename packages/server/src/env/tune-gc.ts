@@ -31,7 +31,9 @@ const OVERSIZED_INTERVAL_MS = 2 * MINOR_INTERVAL_MS;
 /** With minor collections this far apart, an ordinary full collection probably shrinks the young generation. */
 const IDLE_INTERVAL_MS = 5000;
 /** The first such collection can fail, because V8's allocation rate still includes the end of the burst. */
-const ATTEMPTS_MAX = 3;
+const IDLE_ATTEMPTS_MAX = 2;
+/** Between recurring bursts, the young generation stays large, because shrinking it makes the next burst much slower. */
+const SHRINK_INTERVAL_MS = 600_000;
 const RSS_GROWTH_MAX = 1.25;
 /** V8 starts incremental marking once buffers have grown by 64 MiB. */
 const MARKING_TRIGGER_BYTES = 65 * MIB;
@@ -77,8 +79,9 @@ class HeapSizer {
   #lastMajorMs = -Infinity;
   #isShrinking = false;
   #hadBurst = false;
-  /** The attempts to shrink the young generation since the last burst. */
-  #shrinkAttempts = 0;
+  /** The ordinary collections since the last burst that were meant to shrink the young generation. */
+  #idleAttempts = 0;
+  #lastShrinkMs = -Infinity;
   /** The lowest RSS since the last shrinking. It starts at 0, because startup leaves garbage. */
   #settledBytes = 0;
   readonly #quiet = setTimeout(() => this.#onQuiet(), BURST_END_MS).unref();
@@ -121,7 +124,7 @@ class HeapSizer {
 
   #onBurst(): void {
     this.#hadBurst = true;
-    this.#shrinkAttempts = 0;
+    this.#idleAttempts = 0;
     this.#quiet.refresh();
   }
 
@@ -136,14 +139,16 @@ class HeapSizer {
     this.#hadBurst = false;
     this.#quiet.refresh();
     this.#settledBytes = isDue ? Infinity : Math.min(this.#settledBytes, bytes);
-    const intervalMs = Math.max(this.#minorIntervalMs, performance.now() - this.#lastMinorMs);
-    // The attempts are limited, because `--min-semi-space-size` can make them futile.
-    if (isYoungLarge && intervalMs > OVERSIZED_INTERVAL_MS && this.#shrinkAttempts < ATTEMPTS_MAX) {
-      const isLastAttempt = ++this.#shrinkAttempts === ATTEMPTS_MAX;
-      if (intervalMs < IDLE_INTERVAL_MS || isLastAttempt) return this.#shrinkYoung();
-      return this.#collect();
-    }
-    if (isDue) this.#collect();
+    const nowMs = performance.now();
+    const intervalMs = Math.max(this.#minorIntervalMs, nowMs - this.#lastMinorMs);
+    const isOversized = isYoungLarge && intervalMs > OVERSIZED_INTERVAL_MS;
+    if (isOversized && intervalMs > IDLE_INTERVAL_MS && this.#idleAttempts < IDLE_ATTEMPTS_MAX) {
+      this.#idleAttempts++;
+      this.#collect();
+    } else if (isOversized && nowMs - this.#lastShrinkMs > SHRINK_INTERVAL_MS) {
+      this.#lastShrinkMs = nowMs;
+      this.#shrinkYoung();
+    } else if (isDue) this.#collect();
   }
 
   /** V8's own maximum ignores the limits of ancestor cgroups. */
