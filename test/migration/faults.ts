@@ -13,6 +13,7 @@ import { PeerNetwork } from "./peer-network.ts";
 /** etcd 3.5 keeps this many entries whatever its flags say. */
 const RETAINED_ENTRIES = 5000;
 const WRITERS = 50;
+const COMPACTION_SKIPPED = "skip compaction since there is an inflight snapshot";
 const SNAPSHOT_LOGS = { etcd: "restored snapshot", kvorum: "applied snapshot" };
 
 class Faults {
@@ -78,7 +79,12 @@ class Faults {
         );
       }
     };
-    await Promise.all(Array.from({ length: WRITERS }, (_, writer) => write(writer)));
+    // etcd keeps its whole log for 30 seconds after it has sent a snapshot, for example to a replaced member.
+    let start: number;
+    do {
+      start = leader.log.length;
+      await Promise.all(Array.from({ length: WRITERS }, (_, writer) => write(writer)));
+    } while (leader.log.slice(start).some((line) => line.includes(COMPACTION_SKIPPED)));
     await member.start();
     await member.waitForLog(SNAPSHOT_LOGS[mixed.kindOf(member)]);
   }
