@@ -63,6 +63,19 @@ test("doctor reports a member whose data has diverged", async (t) => {
   assert.deepEqual(await listFindings(cluster.endpoints), ["m2 hashes"]);
 });
 
+test("doctor compares the hash of a member that has restarted since the last compaction", async (t) => {
+  const { cluster, ctl } = await start(t, { size: 3 });
+  for (const value of ["old", "new"]) await ctl.out("put", "key", value);
+  await ctl.out("compaction", "--physical", "3");
+  await cluster.member(2).stop();
+  await cluster.member(2).start();
+  await cluster.leader();
+  await ctl.out("endpoint", "health");
+  const { findings, notChecked } = await getDoctorReport(cluster.endpoints);
+  const checks = [...findings, ...notChecked].map(({ check }) => check);
+  assert.ok(!checks.includes("hashes"), JSON.stringify({ findings, notChecked }));
+});
+
 test("doctor reports history that is never compacted", async (t) => {
   const { cluster } = await start(t);
   const client = cluster.clientOf(cluster.member(0));

@@ -37,10 +37,11 @@ export async function collectDeepObservations(
   const all = responsiveMembers(state);
   const isServing = all.some(([{ isReady }]) => isReady);
   const revision = Math.min(...all.map(([, { header }]) => header?.revision ?? 0));
+  const isQuiet = all.every(([, { header }]) => header?.revision === revision);
   const examine = async (member: MemberState): Promise<MemberState> =>
     "missing" in member.status
       ? member
-      : { ...member, deep: await observeMember(member, revision, prober, fetchPage) };
+      : { ...member, deep: await observeMember(member, { revision, isQuiet }, prober, fetchPage) };
   const [members, clusterObservations] = await Promise.all([
     Promise.all(state.members.map(examine)),
     isServing ? observeCluster(prober) : UNREACHABLE,
@@ -50,7 +51,7 @@ export async function collectDeepObservations(
 
 async function observeMember(
   member: MemberState,
-  revision: number,
+  { revision, isQuiet }: { readonly revision: number; readonly isQuiet: boolean },
   prober: Prober,
   fetchPage: PageReader,
 ): Promise<DeepObservations> {
@@ -68,7 +69,10 @@ async function observeMember(
     fetchPage(endpoint, "/debug/vars"),
     laggingWatchers(member, fetchPage),
     prober.probe(endpoint, async (client, options): Promise<HistoryHash> => {
-      const response = await client.maintenance.hashKV(endpoint, revision, options);
+      const hashAt = (at: number) => client.maintenance.hashKV(endpoint, at, options);
+      // For the revision of a compaction, a member that has not restarted since returns a hash from before it.
+      const latest = isQuiet ? await hashAt(0) : undefined;
+      const response = latest?.header?.revision === revision ? latest : await hashAt(revision);
       return { hash: response.hash, compactRevision: response.compactRevision };
     }),
   ]);
