@@ -116,8 +116,7 @@ test("shrinking after a burst keeps the optimized code", async () => {
     class Request { id = 1; }
     let last;
     const serve = () => (last = new Request()).id;
-    const OPTIMIZED = 16;
-    const isOptimized = () => (%GetOptimizationStatus(serve) & OPTIMIZED) !== 0;
+    const isOptimized = () => %ActiveTierIsTurbofan(serve);
     let collections = 0;
     new PerformanceObserver((list) => {
       collections += list.getEntries().filter(({ detail }) => detail.kind === 4).length;
