@@ -224,8 +224,12 @@ export class WriteTxn {
     return this.#state.cache.get(keyIndex) !== undefined;
   }
 
+  /** The copy outlives minor collections. From Node's shared pool, it would keep short-lived buffers alive as well. */
   #copyForWatchers(record: Uint8Array): Uint8Array {
-    return this.#owner.capturesRecords ? copyBytes(record) : EMPTY;
+    if (!this.#owner.capturesRecords) return EMPTY;
+    const copy = Buffer.allocUnsafeSlow(record.length);
+    copy.set(record);
+    return copy;
   }
 
   /** Returns the newest record if watchers need it, it is cached, and this transaction did not write it. */
