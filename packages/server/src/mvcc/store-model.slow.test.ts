@@ -1,11 +1,13 @@
 /**
- * Checks the whole store against a model (a plain list of changes). Random writes, compactions, checkpoints, restarts
- * and historical reads run on several stores with different options, which must agree on everything, including hashes.
+ * Checks the whole store against a model (a plain list of changes). Random writes, compactions, checkpoints, restarts,
+ * restores and historical reads run on several stores with different options, which must agree on everything, including hashes.
  * One of them persists its key index on every shutdown.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
+import { buckets } from "../storage/buckets.ts";
+import { entryBatches } from "../storage/entry-batches.ts";
 import { toKeyInterval } from "./key-interval.ts";
 import { MvccModel, type ModelVersion, type ModelWrite } from "./testing/mvcc-model.ts";
 import { formatKvs, alwaysYieldClock, rangeRequest, TestStore } from "./testing/test-store.ts";
@@ -26,6 +28,7 @@ type Step =
   | { op: "write"; writes: Write[] }
   | { op: "compact"; percent: number; wait: boolean }
   | { op: "checkpoint" }
+  | { op: "restore" }
   | { op: "restart"; checkpointFirst: boolean; readAll: boolean }
   | { op: "read"; range: [string, string]; percent: number; keysOnly: boolean; limit: number }
   | { op: "hash"; percent: number };
@@ -48,6 +51,7 @@ const stepArb: fc.Arbitrary<Step> = fc.oneof(
     }),
   },
   { weight: 1, arbitrary: fc.record({ op: fc.constant("checkpoint" as const) }) },
+  { weight: 1, arbitrary: fc.record({ op: fc.constant("restore" as const) }) },
   {
     weight: 1,
     arbitrary: fc.record({
@@ -118,6 +122,9 @@ class Harness {
       case "checkpoint":
         await this.#checkpoint();
         return;
+      case "restore":
+        await this.#restore();
+        return;
       case "restart":
         await this.#restart(step);
         return;
@@ -164,6 +171,29 @@ class Harness {
 
   async #checkpoint(): Promise<void> {
     await Promise.all(this.stores.map((t) => t.checkpoint()));
+  }
+
+  /** Reloads each running store from its backend, as after a Raft snapshot. */
+  async #restore(): Promise<void> {
+    await this.settle();
+    // A real restore reads another backend, to which no compaction writes.
+    await Promise.all(this.stores.map((t) => t.store.compacted));
+    await this.#checkpoint();
+    await Promise.all(this.stores.map((t) => t.store.restore(t.backend)));
+  }
+
+  /** After a last compaction, the backend must hold the records of the live keys and no others. */
+  async checkNothingLeaks(): Promise<void> {
+    this.#write([{ put: "a", value: "last", lease: 0n }]);
+    await this.#compact(100, true);
+    await this.#checkpoint();
+    for (const { backend } of this.stores) {
+      let records = 0;
+      for await (const batch of entryBatches(backend.iterate(buckets.keyValue))) {
+        records += batch.length;
+      }
+      assert.equal(records, this.model.at(this.model.revision).length);
+    }
   }
 
   /** With `readAll`, all keys are read after the restart, so that no index leaf stays frozen. */
@@ -255,8 +285,9 @@ class Harness {
 
 test("the store matches its model across writes, compactions and restarts, for all options", async () => {
   let imageLoads = 0;
+  const stepsArb = fc.array(stepArb, { maxLength: 60, size: "max" });
   await fc.assert(
-    fc.asyncProperty(fc.array(stepArb, { maxLength: 60, size: "max" }), async (steps) => {
+    fc.asyncProperty(stepsArb, fc.boolean(), async (steps, compactsLast) => {
       const harness = new Harness([
         await TestStore.open({ cacheBytesMax: 0, clock: alwaysYieldClock() }),
         await TestStore.open({ cacheBytesMax: 10_000 }),
@@ -265,6 +296,7 @@ test("the store matches its model across writes, compactions and restarts, for a
       for (const step of steps) {
         await harness.run(step);
       }
+      if (compactsLast) await harness.checkNothingLeaks();
       await harness.run({ op: "restart", checkpointFirst: true, readAll: true });
       await harness.settle();
       imageLoads += harness.stores[2]!.logged.filter((line) =>

@@ -109,6 +109,26 @@ test("a later compaction looks only at what has changed, and still drops all of 
   await t.close();
 });
 
+test("a version survives if the filter of dropped revisions confuses it with a dropped one", async (context) => {
+  const filterRevisions = 2 ** 23;
+  const t = await TestStore.open();
+  const kept = t.put("kept", "1");
+  t.put("other", "1");
+  await t.store.compact(t.put("other", "2"));
+  t.store.state.currentRevision = kept + filterRevisions - 1;
+  t.put("dropped", "1");
+  const lookups = context.mock.method(TreeIndex.prototype, "hasRevision");
+  await t.store.compact(t.put("dropped", "2"));
+  await t.checkpoint();
+  assert.deepEqual(
+    lookups.mock.calls.map((call) => call.arguments[0]),
+    ["kept", "dropped"],
+  );
+  const { records } = await readEngine(t);
+  assert.deepEqual(records, ["2.0", "4.0", `${kept + filterRevisions + 1}.0`]);
+  await t.close();
+});
+
 test("compaction does not touch pages or entries above its revision", async () => {
   const t = await TestStore.open();
   await writePages(t, "a", 2);
