@@ -131,6 +131,10 @@ The default output is one comma-separated line per endpoint. Use -w table to see
       name: "hashkv",
       use: "hashkv",
       short: "Hash the MVCC history of each endpoint, to compare members",
+      long: `Hash the MVCC history of each endpoint, to compare members.
+
+Two hashes are comparable only if they are for the same revision and have the same compact_revision, which -w json shows.
+kvorumctl doctor makes this comparison for you.`,
       persistentFlags: [
         {
           name: "rev",
