@@ -143,11 +143,16 @@ test("worker threads do not lift the young generation's limit", async () => {
     const youngMib = () => v8.getHeapSpaceStatistics().find(
       (space) => space.space_name === "new_space").space_size / 2 ** 20;
     const live = [];
+    // Node.js 24 also counts pinned pages until the next full collection, so this returns the smallest size.
     const allocate = async (rounds) => {
+      let smallest = Infinity;
       for (let i = 0; i < rounds * 3000; i++) {
         live[i % 100000] = { i, list: [i] };
-        if (i % 3000 === 0) await new Promise(setImmediate);
+        if (i % 3000 !== 0) continue;
+        await new Promise(setImmediate);
+        smallest = Math.min(smallest, youngMib());
       }
+      return smallest;
     };
     ${TUNE_GC.replace("Infinity", "256 * 2 ** 20")};
     (async () => {
@@ -156,7 +161,7 @@ test("worker threads do not lift the young generation's limit", async () => {
         await events.once(new worker_threads.Worker("", { eval: true }), "exit");
         await allocate(200);
       }
-      console.log(youngMib());
+      console.log(await allocate(300));
     })();`;
   const { code, stdout, stderr } = await runCommand(process.execPath, ["-e", script]);
   assert.deepEqual([code, stderr], [0, ""]);
