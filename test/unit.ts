@@ -5,7 +5,7 @@
  * `*.slow.test.ts` files take seconds (long property-based searches, simulations, crash injection at every write).
  * `pnpm test extended` runs them with `--slow`. `pnpm test unit` runs them only if a path filter matches them.
  *
- * Usage: `pnpm test unit [--slow] [--shard=1/2] [path-substring …]`.
+ * Usage: `pnpm test unit [--slow] [--shard=1/2] [--seed=N] [path-substring …]`.
  */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -16,6 +16,8 @@ const root = join(import.meta.dirname, "..");
 const args = process.argv.slice(2);
 const runSlow = args.includes("--slow");
 const [, shard = 1, shards = 1] = /--shard=(\d+)\/(\d+)/.exec(args.join(" ")) ?? [];
+/** Property tests draw the same cases in every run, unless another seed is given. */
+const [, seed = 1] = /--seed=(-?\d+)/.exec(args.join(" ")) ?? [];
 const filters = args.filter((arg) => !arg.startsWith("--"));
 /** The longest test takes ten seconds on a busy machine. */
 const TEST_TIMEOUT_MS = 60_000;
@@ -43,7 +45,11 @@ if (files.length === 0) {
 }
 limitEachTest(TEST_TIMEOUT_MS);
 // Shrinking a counterexample can take minutes. Limit the time, and report the smallest one found so far.
-configureGlobal({ interruptAfterTimeLimit: TEST_TIMEOUT_MS / 2, markInterruptAsFailure: true });
+configureGlobal({
+  seed: Number(seed),
+  interruptAfterTimeLimit: TEST_TIMEOUT_MS / 2,
+  markInterruptAsFailure: true,
+});
 await runTestFiles(
   files.filter((_file, position) => position % Number(shards) === Number(shard) - 1),
 );
