@@ -92,7 +92,7 @@ async function measureApiservers(
 export const kubeApiserverBenchmark: Benchmark = {
   name: "kube-apiserver",
   isSlow: true,
-  fullConfig: { runs: 3, seconds: 4 },
+  fullConfig: { runs: 3, seconds: 10 },
   skipReason: async () => ((await findKubeApiserver()) === undefined ? UNAVAILABLE : undefined),
   run: (config) => withTargets(startSecure, (targets) => measureApiservers(targets, config)),
 };
