@@ -238,11 +238,14 @@ test("a short write is retried until complete", async () => {
 test("appends are rejected while the queue is full, and the log stays usable", async () => {
   const env = createTestEnv();
   const wal = await createWal(env, "wal", metadata, { ...sizes, queueBytesMax: 1000 });
-  const accepted = wal.append({ entries: [entry(1, 1, "z".repeat(2000))] }, sync);
+  // The write of the first append has started by the time it returns, so only the second one is queued.
+  const accepted = [1, 2].map((index) =>
+    wal.append({ entries: [entry(index, 1, "z".repeat(2000))] }, sync),
+  );
   const overloaded = { name: "WalError", code: "wal/overloaded" };
-  await assert.rejects(wal.append({ entries: [entry(2, 1)] }, sync), overloaded);
-  await accepted;
-  await wal.append({ entries: [entry(2, 1)] }, sync);
+  await assert.rejects(wal.append({ entries: [entry(3, 1)] }, sync), overloaded);
+  await Promise.all(accepted);
+  await wal.append({ entries: [entry(3, 1)] }, sync);
   await wal.close();
   await assert.rejects(wal.append({}, sync), { name: "WalError", code: "wal/closed" });
 });

@@ -227,8 +227,6 @@ export class Wal {
 
   /** Writes groups until none is pending. Never rejects; errors are passed to the waiters. */
   async #writeGroups(): Promise<void> {
-    // Let other appends from the current synchronous run join the first group.
-    await Promise.resolve();
     while (this.#filling.waiters.length > 0) {
       const group = this.#filling;
       try {
