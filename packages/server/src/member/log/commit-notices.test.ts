@@ -47,9 +47,31 @@ test("a follower gets its commit notices at once when one of its clients waits",
     notices.onMessage(from("MsgHeartbeatResp", IDLE));
     assert.deepEqual(sent, []);
     notices.onMessage(from(type, IDLE));
-    assert.deepEqual(sent, [notice(IDLE)], type);
+    assert.deepEqual(sent, type === "MsgAppResp" ? [notice(IDLE)] : [], type);
     assert.deepEqual(notices.delay([notice(IDLE, 2)]), [notice(IDLE, 2)]);
   }
+});
+
+test("a forwarded read gets the commit notice with its response, and a dropped proposal in time", () => {
+  const read = setUp();
+  read.notices.onMessage(from("MsgReadIndex", IDLE));
+  const response = createMessage("MsgReadIndexResp", IDLE);
+  assert.deepEqual(read.notices.delay([response]), [notice(IDLE), response]);
+
+  const proposal = setUp();
+  proposal.notices.onMessage(from("MsgProp", IDLE));
+  proposal.clock.advance(10);
+  assert.deepEqual(proposal.sent, [notice(IDLE)]);
+});
+
+test("one follower's client does not end the delay for another follower", () => {
+  const { sent, notices } = setUp();
+  const ack = from("MsgAppResp", BUSY);
+  permitDelay([ack]);
+  notices.onMessage(ack);
+  assert.deepEqual(notices.delay([notice(BUSY)]), []);
+  notices.onMessage(from("MsgAppResp", BUSY));
+  assert.deepEqual(sent, [notice(BUSY)]);
 });
 
 test("a rejection does not permit a delay, because an empty append probes the log", () => {

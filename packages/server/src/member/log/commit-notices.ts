@@ -37,11 +37,17 @@ export class CommitNotices {
     this.#send = send;
   }
 
-  /** Call for each message from a peer. A forwarded proposal or read ends the delay, like an unmarked acknowledgment. */
+  /**
+   * Call for each message from a peer. An unmarked acknowledgment releases its notice. A forwarded proposal or read also
+   * ends the delay, but sends nothing, because the append or the response that it causes announces the commit.
+   */
   onMessage({ type, from, context }: Message): void {
     if (type === "MsgHeartbeatResp") return;
     if (type === "MsgAppResp" && context.length > 0) this.#idle.add(from);
-    else if (this.#idle.delete(from)) this.flush();
+    else if (this.#idle.delete(from) && type === "MsgAppResp") {
+      const notice = this.#take(from);
+      if (notice !== undefined) this.#send([notice]);
+    }
   }
 
   /**
@@ -52,11 +58,8 @@ export class CommitNotices {
     if (isChangingMembership) this.#idle.clear();
     const due: Message[] = [];
     for (const message of messages) {
-      const position = this.#delayed.findIndex(({ to }) => to === message.to);
-      if (position >= 0) {
-        const [earlier] = this.#delayed.splice(position, 1);
-        if (message.type !== "MsgApp") due.push(earlier!);
-      }
+      const earlier = this.#take(message.to);
+      if (earlier !== undefined && message.type !== "MsgApp") due.push(earlier);
       const mayWait = isCommitNotice(message) && this.#idle.has(message.to);
       (mayWait ? this.#delayed : due).push(message);
     }
@@ -68,6 +71,11 @@ export class CommitNotices {
   flush(): void {
     this.#cancelTimer();
     if (this.#delayed.length > 0) this.#send(this.#delayed.splice(0));
+  }
+
+  #take(follower: NodeId): Message | undefined {
+    const position = this.#delayed.findIndex(({ to }) => to === follower);
+    return position < 0 ? undefined : this.#delayed.splice(position, 1)[0];
   }
 
   #cancelTimer(): void {

@@ -33,6 +33,7 @@ class TestLeader {
   readonly driver: RaftDriver;
   /** Messages to the other member that the test has not consumed yet. */
   readonly sent: Message[] = [];
+  beforeApply: () => void = () => undefined;
   readonly #clock = new ManualClock();
   #applied = 0;
 
@@ -110,6 +111,7 @@ class TestLeader {
       tickMs: 100,
       hasWatchers: () => false,
       applyEntries: (entries, done) => {
+        this.beforeApply();
         this.#applied = entries.at(-1)?.index ?? this.#applied;
         done();
       },
@@ -169,5 +171,19 @@ test("a proposal forwarded during a leader transfer reaches the next leader", as
   const proposal = await leader.take("MsgProp");
   assert.deepEqual([proposal.from, proposal.to], [LOCAL, PEER]);
   assert.deepEqual(proposal.entries, [entry]);
+  await leader.stop();
+});
+
+test("a follower whose client waits learns of the commit before the leader applies it", async () => {
+  const leader = await TestLeader.elect();
+  const entries = [{ term: 0, index: 0, type: "EntryNormal", data: Uint8Array.of(1) } as const];
+  leader.sent.length = 0;
+  leader.driver.receive([{ ...createMessage("MsgProp", LOCAL), from: PEER, entries }]);
+  const ack = responseTo(await leader.take("MsgApp"));
+  const announced = await new Promise<number[]>((resolve) => {
+    leader.beforeApply = () => resolve(leader.sent.map(({ commit }) => commit));
+    leader.driver.receive([ack]);
+  });
+  assert.deepEqual(announced, [ack.index]);
   await leader.stop();
 });

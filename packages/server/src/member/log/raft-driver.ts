@@ -31,6 +31,10 @@ import { MESSAGE_BYTES_MAX } from "./raft-node.ts";
 /** A tick this late indicates that the process was paused. */
 const PAUSE_MS = 1_000;
 
+function isForTransport({ to, type }: Message): boolean {
+  return to !== LOCAL_APPEND_THREAD && to !== LOCAL_APPLY_THREAD && type !== "MsgSnap";
+}
+
 export class RaftDriver {
   readonly #options: RaftDriverOptions;
   #isScheduled = false;
@@ -329,19 +333,21 @@ export class RaftDriver {
   #dispatch(messages: readonly Message[]): void {
     const { clock, node, proposals } = this.#options;
     const { pendingCount } = proposals;
-    const { hasPendingConfChange } = node;
-    let outgoing: Message[] = [];
+    const outgoing = this.#notices.delay(
+      messages.filter(isForTransport),
+      node.hasPendingConfChange,
+    );
+    // Peers are served before the local storage work, except that commit notices yield to local clients.
+    const mayYield = pendingCount > 0 && outgoing.every(isCommitNotice);
+    if (!mayYield) this.#send(outgoing);
     for (const message of messages) {
       if (message.to === LOCAL_APPEND_THREAD) this.#writer.append(message);
       else if (message.to === LOCAL_APPLY_THREAD) this.#apply(message);
       else if (message.type === "MsgSnap") this.#options.sendSnapshot(message);
-      else outgoing.push(message);
     }
-    outgoing = this.#notices.delay(outgoing, hasPendingConfChange);
-    if (outgoing.length === 0) return;
+    if (!mayYield || outgoing.length === 0) return;
     // Responses to local clients are flushed first. If a later append overtakes these, they are merely redundant.
-    const canWait = proposals.pendingCount < pendingCount && outgoing.every(isCommitNotice);
-    if (canWait) clock.defer(() => this.#sendOrFail(outgoing));
+    if (proposals.pendingCount < pendingCount) clock.defer(() => this.#sendOrFail(outgoing));
     else this.#send(outgoing);
   }
 
@@ -351,7 +357,7 @@ export class RaftDriver {
 
   /** Proposals for an unreachable leader are requeued and forwarded again on the next tick. */
   #send(messages: Message[]): void {
-    if (this.#isStopped) return;
+    if (this.#isStopped || messages.length === 0) return;
     const { transport, proposals, reads, hasWatchers } = this.#options;
     const coalesced = coalesceMessages(messages, MESSAGE_BYTES_MAX);
     const isAwaited = this.#isLeader || proposals.pendingCount > 0 || reads.isWaiting;
@@ -382,7 +388,7 @@ export class RaftDriver {
       if (response.to === this.#options.id) this.step(response);
       else if (this.#acks.admit(response)) outgoing.push(response);
     }
-    if (outgoing.length > 0) this.#send(outgoing);
+    this.#send(outgoing);
     this.#wakeIfReady();
   }
 
