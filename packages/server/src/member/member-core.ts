@@ -55,7 +55,6 @@ export interface MemberContext {
   /** Applying pauses while this returns true. Its owner must then call `applyQueue.resume`. */
   readonly isApplyThrottled: () => boolean;
   readonly storeBytes: () => number;
-  readonly hasWatchers: () => boolean;
   readonly hooks: Readonly<MemberHooks>;
   readonly onFatal: (error: unknown) => void;
 }
@@ -294,7 +293,6 @@ export class MemberCore {
       proposals: this.proposals,
       reads: this.reads,
       tickMs: settings.tickMs,
-      hasWatchers: this.#context.hasWatchers,
       applyEntries: (entries, done) => this.applyQueue.push(entries, done),
       onOverwritten: (entries) => this.#lostProposals.onOverwritten(entries),
       installSnapshot: (message) => this.#installSnapshot(message),

@@ -425,7 +425,6 @@ export class Member<F extends Features = Features> {
       onTick: (nowMs) => this.#ticker.tick(nowMs),
       isApplyThrottled: () => this.#space.isApplyThrottled,
       storeBytes: () => this.#space.sizeInUseBytes,
-      hasWatchers: () => this.watches.counts.watchers > 0,
       onSnapshotApplied: () => this.#publisher.onSnapshotApplied(),
       delegateSnapshots: () => !this.#hasFailed && this.leaderTransfer.delegateSnapshots(),
       onRemoved,

@@ -273,11 +273,6 @@ export class RawNode {
     return this.raft.term;
   }
 
-  /** True if the leader's log may hold a membership change that has not been applied. */
-  get hasPendingConfChange(): boolean {
-    return this.raft.pendingConfIndex > this.raft.log.applied;
-  }
-
   /** Includes entries that are not durable yet. */
   get lastIndex(): number {
     return this.raft.log.lastIndex();

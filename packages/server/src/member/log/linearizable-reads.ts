@@ -145,11 +145,6 @@ export class LinearizableReads {
     return this.#stopReason !== undefined;
   }
 
-  /** True while a read waits for its index, or for that index to be applied. */
-  get isWaiting(): boolean {
-    return !this.#rounds.isEmpty || this.#confirmed.length > 0;
-  }
-
   /** The number of rounds retried because the response timed out. */
   get slowTotal(): number {
     return this.#slowTotal;

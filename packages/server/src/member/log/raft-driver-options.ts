@@ -17,7 +17,6 @@ export interface RaftDriverOptions {
   readonly proposals: Proposals;
   readonly reads: LinearizableReads;
   readonly tickMs: number;
-  readonly hasWatchers: () => boolean;
   /** Applies committed entries and calls `done` when finished. */
   readonly applyEntries: (entries: readonly Entry[], done: () => void) => void;
   /** Called with log entries that another leader has overwritten. */

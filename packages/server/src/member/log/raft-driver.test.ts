@@ -109,7 +109,6 @@ class TestLeader {
       proposals,
       reads,
       tickMs: 100,
-      hasWatchers: () => false,
       applyEntries: (entries, done) => {
         this.beforeApply();
         this.#applied = entries.at(-1)?.index ?? this.#applied;
@@ -174,12 +173,12 @@ test("a proposal forwarded during a leader transfer reaches the next leader", as
   await leader.stop();
 });
 
-test("a follower whose client waits learns of the commit before the leader applies it", async () => {
+test("a follower learns of a commit before the leader applies it", async () => {
   const leader = await TestLeader.elect();
-  const entries = [{ term: 0, index: 0, type: "EntryNormal", data: Uint8Array.of(1) } as const];
   leader.sent.length = 0;
-  leader.driver.receive([{ ...createMessage("MsgProp", LOCAL), from: PEER, entries }]);
-  const ack = responseTo(await leader.take("MsgApp"));
+  void leader.proposals.submit("put", PutRequest.create({ key: Buffer.from("k") }), ANONYMOUS);
+  // With this context, a follower of 0.5.0 permits a delay.
+  const ack = { ...responseTo(await leader.take("MsgApp")), context: Uint8Array.of(1) };
   const announced = await new Promise<number[]>((resolve) => {
     leader.beforeApply = () => resolve(leader.sent.map(({ commit }) => commit));
     leader.driver.receive([ack]);

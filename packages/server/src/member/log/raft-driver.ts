@@ -22,7 +22,6 @@ import type { RawNode } from "../../raft/raw-node.ts";
 import type { SoftState } from "../../raft/ready.ts";
 import type { BasicStatus } from "../../raft/status.ts";
 import { AckFilter } from "./ack-filter.ts";
-import { CommitNotices, isCommitNotice, permitDelay } from "./commit-notices.ts";
 import { HeldProposals } from "./held-proposals.ts";
 import { LogWriter } from "./log-writer.ts";
 import type { RaftDriverOptions } from "./raft-driver-options.ts";
@@ -47,7 +46,6 @@ export class RaftDriver {
   #leaderChanges = 0;
   readonly #writer: LogWriter;
   readonly #acks = new AckFilter();
-  readonly #notices: CommitNotices;
   readonly #heldProposals = new HeldProposals();
   readonly #leaderListeners = new Set<() => void>();
   #lateHeartbeats = 0;
@@ -62,7 +60,6 @@ export class RaftDriver {
       deliver: (responses) => this.#deliver(responses),
       fail: (error) => this.#fail(error),
     });
-    this.#notices = new CommitNotices(options.clock, (notices) => this.#sendOrFail(notices));
     this.#nextTickMs = options.clock.monotonicMs() + options.tickMs;
   }
 
@@ -95,7 +92,6 @@ export class RaftDriver {
   }
 
   stop(): void {
-    this.#notices.flush();
     this.#isStopped = true;
   }
 
@@ -135,10 +131,7 @@ export class RaftDriver {
   receive(messages: readonly Message[]): void {
     if (this.#isStopped) return;
     this.#runOrFail(() => {
-      for (const message of messages) {
-        this.#notices.onMessage(message);
-        this.step(message);
-      }
+      for (const message of messages) this.step(message);
     });
     this.#wakeIfReady();
   }
@@ -331,38 +324,20 @@ export class RaftDriver {
   }
 
   #dispatch(messages: readonly Message[]): void {
-    const { clock, node, proposals } = this.#options;
-    const { pendingCount } = proposals;
-    const outgoing = this.#notices.delay(
-      messages.filter(isForTransport),
-      node.hasPendingConfChange,
-    );
-    // Peers are served before the local storage work, except that commit notices yield to local clients.
-    const mayYield = pendingCount > 0 && outgoing.every(isCommitNotice);
-    if (!mayYield) this.#send(outgoing);
+    // Followers are told of a commit before any client is, because that client's next request may go to one of them.
+    this.#send(messages.filter(isForTransport));
     for (const message of messages) {
       if (message.to === LOCAL_APPEND_THREAD) this.#writer.append(message);
       else if (message.to === LOCAL_APPLY_THREAD) this.#apply(message);
       else if (message.type === "MsgSnap") this.#options.sendSnapshot(message);
     }
-    if (!mayYield || outgoing.length === 0) return;
-    // Responses to local clients are flushed first. If a later append overtakes these, they are merely redundant.
-    if (proposals.pendingCount < pendingCount) clock.defer(() => this.#sendOrFail(outgoing));
-    else this.#send(outgoing);
-  }
-
-  #sendOrFail(messages: Message[]): void {
-    this.#runOrFail(() => this.#send(messages));
   }
 
   /** Proposals for an unreachable leader are requeued and forwarded again on the next tick. */
   #send(messages: Message[]): void {
     if (this.#isStopped || messages.length === 0) return;
-    const { transport, proposals, reads, hasWatchers } = this.#options;
-    const coalesced = coalesceMessages(messages, MESSAGE_BYTES_MAX);
-    const isAwaited = this.#isLeader || proposals.pendingCount > 0 || reads.isWaiting;
-    if (!isAwaited && !hasWatchers()) permitDelay(coalesced);
-    for (const unsent of transport.send(coalesced)) {
+    const { transport, proposals } = this.#options;
+    for (const unsent of transport.send(coalesceMessages(messages, MESSAGE_BYTES_MAX))) {
       if (unsent.type === "MsgAppResp") this.#acks.reset();
       if (unsent.type !== "MsgProp") continue;
       proposals.requeueUnsent(unsent.entries);
