@@ -18,3 +18,15 @@ test("a rotation in progress, or a member of an older release, does not", () => 
   const rotation = { generation: 2, phase: "overlapping", ca: "aa" } as const;
   assert.deepEqual([managedMember(2, { rotation }), member(2)].map(needsAttention), [false, false]);
 });
+
+test("key holders are listed by name, like the members", () => {
+  const keyHolders = ["m2", "m1"].map((name, id) => ({
+    id: `${id}`,
+    name,
+    ca: "aa",
+    isRemoved: false,
+  }));
+  const state = cluster([managedMember(1, { keyHolders })]);
+  const summary = summarize(state, { clients: [], unchecked: [] });
+  assert.deepEqual(summary.keyHolders, keyHolders.toReversed());
+});

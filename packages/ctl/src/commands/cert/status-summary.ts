@@ -97,7 +97,8 @@ export function summarize(state: ClusterState, stale: StaleClients): StatusSumma
     now,
     members,
     cas: trustedCas(views),
-    keyHolders: keyHolders(views),
+    // Members report them in the order of their random IDs.
+    keyHolders: keyHolders(views).toSorted((a, b) => (a.name < b.name ? -1 : 1)),
     caller: state.callerCertificate,
     rotation: currentRotation(views),
     staleClients: stale.clients,
