@@ -19,6 +19,8 @@ const sizeMasks = [
   [/[\d.]+ [km]?B/gi, "N kB"],
   [/"(?:dbSize|dbSizeInUse|DBSize|DBSizeInUse)" ?: ?\d+/g, "SIZE"],
   [/\d+%/g, "N%"],
+  // A cell's padding depends on the width of the masked value, as in "998 B" and "1.0 kB".
+  [/│ +(?=N kB|N%)/g, "│ "],
   // Only Kvorum members report these details.
   [/,"Kvorum":\{[^}]*\}/g, ""],
   [/"Kvorum\w+" : [^\n]*\n/g, ""],
