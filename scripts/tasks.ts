@@ -55,10 +55,17 @@ const generate: Tasks = {
 
 const test: Tasks = {
   "": {
-    usage: "[--tiers TIER,...] [--node MAJOR] [PART-OF-A-PATH ...]",
+    usage: "[--tiers TIER,...] [--node MAJOR | --archive] [PART-OF-A-PATH ...]",
     summary: "the core tier, or the suites of any tier that match, such as diff/ or e2e/tls",
     needs: "compile",
     programs: [["test/run.ts"]],
+  },
+  release: {
+    usage: "[--report] [--fresh] [--keep] [--retry] [--seed N] [--scale N] [PART ...]",
+    summary:
+      "everything, on the release archive, with one verdict; each task below runs a piece of it on the checkout",
+    needs: "bundle",
+    programs: [["test/release/main.ts"]],
   },
   extended: {
     usage: "[PART-OF-A-PATH ...]",
@@ -153,7 +160,7 @@ const test: Tasks = {
     programs: [["test/backup/main.ts"]],
   },
   soak: {
-    usage: "[--quotas N] [--quota-mib N] [--seed N]",
+    usage: "[--quotas N | --minutes N] [--quota-mib N] [--seed N]",
     summary: "churn and kills under kube-apiserver; needs micromamba or KUBE_APISERVER",
     needs: "bundle",
     programs: [["test/soak/main.ts"]],

@@ -4,24 +4,27 @@
  *
  * A path substring selects suites from any tier. The extended tier repeats a few suites on the other supported Node.js
  * releases, where a deprecation warning fails the test, and a few on RocksDB. `--node 24` runs the selection on that
- * release only. With the long tier, randomized tests try more cases.
+ * release only, and `--archive` on the programs and the runtime of the release archive. With the long tier, randomized
+ * tests try more cases.
  *
- * Usage: `pnpm test [--tiers core,extended,long] [--node MAJOR] [part-of-a-path …]`
+ * Usage: `pnpm test [--tiers core,extended,long] [--node MAJOR | --archive] [part-of-a-path …]`
  */
 import { parseArgs } from "node:util";
 import { skipWithoutRocks } from "../packages/server/src/storage/testing/rocks-available.ts";
 import { bundlePrograms } from "./harness/bundled-programs.ts";
-import { goTools } from "./harness/go-tools.ts";
 import { NODE_MAJORS, fetchNodeRelease, CURRENT_MAJOR } from "./harness/node-releases.ts";
-import { type Outcome, runSuite, type Suite } from "./harness/suite-process.ts";
+import { prebuildTools } from "./harness/prebuild-tools.ts";
+import { forEachSuite, type Outcome, runSuite, type Suite } from "./harness/suite-process.ts";
 import { transpileSources } from "./harness/transpiled-sources.ts";
-import { allSuites, type Repeat, TIERS, UNIT } from "./suites.ts";
-import { releasedBuild } from "./upgrade/released-build.ts";
-import { RELEASES } from "./upgrade/releases.ts";
+import { allSuites, onRocksdb, type Repeat, TIERS, UNIT } from "./suites.ts";
 
 const { values: options, positionals: filters } = parseArgs({
   allowPositionals: true,
-  options: { node: { type: "string" }, tiers: { type: "string", default: "core" } },
+  options: {
+    archive: { type: "boolean", default: false },
+    node: { type: "string" },
+    tiers: { type: "string", default: "core" },
+  },
 });
 const tiers = options.tiers.split(",");
 const unknownTier = tiers.find((tier) => !TIERS.some((known) => known === tier));
@@ -29,9 +32,12 @@ if (unknownTier !== undefined) {
   console.error(`unknown tier "${unknownTier}": use ${TIERS.join(", ")}`);
   process.exit(2);
 }
+if (options.archive && options.node !== undefined) {
+  console.error("--archive and --node cannot be combined: the archive has its own Node.js");
+  process.exit(2);
+}
 const isCoreOnly = options.tiers === "core" && filters.length === 0;
 const isLong = tiers.includes("long");
-const CONCURRENCY = Number(process.env["KVORUM_TEST_CONCURRENCY"] ?? 2);
 /** Transpiling everything costs as much as it saves in about this many suites. */
 const TRANSPILED_SUITES_MIN = 10;
 
@@ -57,16 +63,6 @@ async function runAndReport(suite: Suite): Promise<void> {
   if (outcome.failed > 0) console.log(`${outcome.output.trimEnd()}\n`);
 }
 
-async function runAll(suites: readonly Suite[], concurrency: number): Promise<void> {
-  const queue = [...suites];
-  const work = async (): Promise<void> => {
-    for (let suite = queue.shift(); suite !== undefined; suite = queue.shift()) {
-      await runAndReport(suite);
-    }
-  };
-  await Promise.all(Array.from({ length: concurrency }, work));
-}
-
 const matchesFilter = ({ name }: Suite): boolean => filters.some((part) => name.includes(part));
 
 /** Returns the suites set up to run on another Node.js release, or reports them as skipped if it is unavailable. */
@@ -89,11 +85,7 @@ function skipSuites(suites: readonly Suite[], reason: string): Suite[] {
 
 function rocksdbSuites(): Suite[] {
   const selected = repeatedOn("rocksdb")
-    .map((suite) => ({
-      ...suite,
-      name: `${suite.name} (RocksDB)`,
-      env: { KVORUM_TEST_ENGINE: "rocksdb" },
-    }))
+    .map(onRocksdb)
     .filter((suite) => filters.length === 0 || matchesFilter(suite));
   const reason = skipWithoutRocks();
   return reason === false ? selected : skipSuites(selected, reason);
@@ -124,22 +116,21 @@ if (unmatched !== undefined) {
   );
   process.exit(2);
 }
+if (options.archive) {
+  const { unpackArchive } = await import("./harness/unpacked-archive.ts");
+  const { node, env } = await unpackArchive();
+  Object.assign(process.env, env);
+  suites = suites.map((suite) => ({ ...suite, name: `${suite.name} (archive)`, node }));
+}
 const [programs, loaderFlags] = await Promise.all([
-  bundlePrograms(),
+  options.archive ? process.env["KVORUM_TEST_PROGRAMS"] : bundlePrograms(),
   suites.length < TRANSPILED_SUITES_MIN ? ["--import", "tsx"] : transpileSources(),
 ]);
 process.env["KVORUM_TEST_PROGRAMS"] = programs;
-if (tiers.includes("extended")) {
-  // Built once here, so that concurrent suites do not each compile etcd within their time limit.
-  await goTools("etcd", "etcdctl", "everyday", "badrequests", "etcdutl").catch(console.error);
-}
-if (suites.some(({ name }) => name.startsWith("test/upgrade/"))) {
-  // Building the releases would take much of a suite's time limit too.
-  await Promise.all(RELEASES.map(releasedBuild)).catch(console.error);
-}
+await prebuildTools(suites, tiers.includes("extended"));
 if (options.node !== undefined) suites = await suitesForNode(Number(options.node), suites);
 else if (tiers.includes("extended")) suites.push(...rocksdbSuites(), ...(await nodeMatrix()));
-await runAll(suites, CONCURRENCY);
+await forEachSuite(suites, runAndReport);
 
 const sum = (select: (outcome: Outcome) => number): number =>
   outcomes.reduce((total, outcome) => total + select(outcome), 0);

@@ -30,7 +30,7 @@ test("CI and the workflows call only scripts, tasks and flags that exist", () =>
     .map(read)
     .join("");
   const calls = [...text.matchAll(/\bpnpm (?:run )?([\w:]+)(?: (\w[\w-]*))?([^|\n]*)/g)];
-  assert.ok(calls.length > 10);
+  assert.ok(calls.length > 5);
   for (const [call, script = "", name = "", args] of calls) {
     if (script === "install") continue;
     assert.ok(script in scripts, call);

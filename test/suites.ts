@@ -58,6 +58,10 @@ const SIMULATIONS: readonly TieredSuite[] = [
   },
 ];
 
+export function onRocksdb<T extends Suite>(suite: T): T {
+  return { ...suite, name: `${suite.name} (RocksDB)`, env: { KVORUM_TEST_ENGINE: "rocksdb" } };
+}
+
 function tierOf(file: string): Tier {
   if (file.endsWith(".long.test.ts")) return "long";
   return file.endsWith(".slow.test.ts") ? "extended" : "core";

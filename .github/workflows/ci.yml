@@ -17,9 +17,6 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
-    env:
-      KVORUM_RAFT_VECTORS: ${{ github.workspace }}/../raft
-      KVORUM_HPACK_VECTORS: ${{ github.workspace }}/../hpack-test-case
     steps:
       - uses: actions/checkout@v5
         with:
@@ -27,10 +24,7 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - uses: ./.github/actions/setup
-      - name: Fetch the test vectors
-        run: |
-          git clone --depth 1 --branch v3.7.0 https://github.com/etcd-io/raft "$KVORUM_RAFT_VECTORS"
-          git clone --depth 1 https://github.com/http2jp/hpack-test-case "$KVORUM_HPACK_VECTORS"
+      - uses: ./.github/actions/test-vectors
       - run: .ci/run
 
   image:

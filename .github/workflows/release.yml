@@ -13,6 +13,9 @@ jobs:
   ci:
     uses: ./.github/workflows/ci.yml
 
+  tests:
+    uses: ./.github/workflows/release-tests.yml
+
   build:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
@@ -68,7 +71,7 @@ jobs:
 
   # The only job that may write runs no code from the repository or its dependencies.
   publish:
-    needs: [ci, build]
+    needs: [ci, tests, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     permissions:

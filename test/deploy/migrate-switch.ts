@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { TestCa } from "../../packages/server/src/tls/testing/test-ca.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { runCommand } from "../harness/run-command.ts";
+import { PROGRAMS_DIR } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { findRelease } from "../migration/past/releases.ts";
 import { systemdSkipReason } from "../package/systemd.ts";
@@ -85,7 +86,7 @@ async function installEtcd(
     `useradd --system etcd; install -d -o etcd -m 700 /var/lib/etcd /etc/etcd
 install -o etcd -m 600 ${dir}/member*.pem ${dir}/test-CA.pem /etc/etcd
 rm -f /usr/local/bin/etcd /usr/local/bin/kvorum*; cp ${etcd} /usr/local/bin/etcd
-ln -s ${root}/bin/kvorum ${root}/bin/kvorumctl /usr/local/bin
+ln -s ${PROGRAMS_DIR}/kvorum ${PROGRAMS_DIR}/kvorumctl /usr/local/bin
 printf '#!/bin/sh\\nexec "$@"\\n' >/usr/local/bin/sudo; chmod 755 /usr/local/bin/sudo
 cat >/etc/default/etcd <<'END'\n${variables.join("\n")}\nEND
 cat >/etc/systemd/system/etcd.service <<'END'\n${unit}${service}\nEND
@@ -105,7 +106,7 @@ function withEtcd(
     ca.issueFiles(dir, "member", { hosts: hosts.map(({ address }) => address) });
     const { certFile, keyFile } = ca.issueFiles(dir, "root", { commonName: "root" });
     const env = {
-      PATH: `${dir}:${root}/bin:${process.env["PATH"]}`,
+      PATH: `${dir}:${PROGRAMS_DIR}:${process.env["PATH"]}`,
       HOME: dir,
       ETCDCTL_ENDPOINTS: `https://${hosts[0]!.address}:2379`,
       ETCDCTL_CACERT: ca.writeFile(dir),
@@ -207,10 +208,10 @@ async function checkFailures(operator: Operator): Promise<void> {
   await runOn(
     host,
     `echo '#!/bin/sh
-test "$1" = --dry-run && exec ${root}/bin/kvorum "$@"' >/usr/local/bin/kvorum; chmod 755 /usr/local/bin/kvorum`,
+test "$1" = --dry-run && exec ${PROGRAMS_DIR}/kvorum "$@"' >/usr/local/bin/kvorum; chmod 755 /usr/local/bin/kvorum`,
   );
   await fails("kvorumctl migrate switch", /nothing was converted, and etcd runs again/);
-  await runOn(host, `ln -sf ${root}/bin/kvorum /usr/local/bin`);
+  await runOn(host, `ln -sf ${PROGRAMS_DIR}/kvorum /usr/local/bin`);
   await waitFor(() => operator.must("kvorumctl migrate check"), "etcd to settle");
 }
 

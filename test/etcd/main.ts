@@ -20,6 +20,7 @@ import { parseArgs } from "node:util";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { goTools } from "../harness/go-tools.ts";
 import { runCommand, startCommand } from "../harness/run-command.ts";
+import { PROGRAMS_DIR } from "../harness/server-kind.ts";
 import { buildSuite, type BuiltSuite, type Suite, SUITES } from "./build-suite.ts";
 import { unsupportedTests } from "./unsupported-tests.ts";
 
@@ -32,15 +33,13 @@ const { values: options } = parseArgs({
   },
 });
 
-const root = join(import.meta.dirname, "../..");
-
 /** Returns a directory with the binaries under the names that the suites expect. */
 async function createBinDir(): Promise<string> {
   const tools = await goTools("etcdctl", "etcdutl");
   if (tools.skip !== false) throw new Error(tools.skip);
   const dir = makeTempDir("etcd-suite");
-  const ctl = options.ctl === "kvorumctl" ? join(root, "bin/kvorumctl") : tools.path.etcdctl;
-  symlinkSync(join(root, "bin/kvorum"), join(dir, "etcd"));
+  const ctl = options.ctl === "kvorumctl" ? join(PROGRAMS_DIR, "kvorumctl") : tools.path.etcdctl;
+  symlinkSync(join(PROGRAMS_DIR, "kvorum"), join(dir, "etcd"));
   symlinkSync(ctl, join(dir, "etcdctl"));
   symlinkSync(tools.path.etcdutl, join(dir, "etcdutl"));
   return dir;

@@ -29,13 +29,14 @@ export function engineFlags(): string[] {
 }
 
 /** `pnpm test` bundles the binaries once for all suites. A suite run on its own uses the compiler's output. */
-const launchers = process.env["KVORUM_TEST_PROGRAMS"] ?? join(import.meta.dirname, "../../bin");
+export const PROGRAMS_DIR: string =
+  process.env["KVORUM_TEST_PROGRAMS"] ?? join(import.meta.dirname, "../../bin");
 
 /**
  * Returns the command line of a launcher, from the current code or from another build's `dir`. It uses the current Node
  * executable, so that PATH does not matter, with the Node flags from the launcher's shebang line.
  */
-export function launcher(name: "kvorum" | "kvorumctl", dir: string = launchers): string[] {
+export function launcher(name: "kvorum" | "kvorumctl", dir: string = PROGRAMS_DIR): string[] {
   const file = join(dir, name);
   const [first = ""] = readFileSync(file, "utf8").split("\n", 1);
   return [process.execPath, ...(first.match(/--\S+/g) ?? []), file];

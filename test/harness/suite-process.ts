@@ -20,9 +20,10 @@ export interface Suite {
   readonly node?: string;
   /** Variables in addition to those of the runner. */
   readonly env?: Readonly<Record<string, string>>;
+  readonly timeoutMs?: number;
 }
 
-interface Counts {
+export interface Counts {
   readonly passed: number;
   readonly failed: number;
   readonly skipped: readonly string[];
@@ -75,11 +76,12 @@ export function runSuite(suite: Suite, loaderFlags: readonly string[]): Promise<
     const collect = (chunk: Buffer): void => void (output += chunk.toString());
     child.stdout.on("data", collect);
     child.stderr.on("data", collect);
+    const { timeoutMs = SUITE_TIMEOUT_MS } = suite;
     let timer = setTimeout(() => {
-      output += `\n${suite.name} did not finish within ${SUITE_TIMEOUT_MS / 1000} s\n`;
+      output += `\n${suite.name} did not finish within ${timeoutMs / 1000} s\n`;
       child.kill(REPORT_SIGNAL);
       timer = setTimeout(() => killGroup(child), REPORT_MS);
-    }, SUITE_TIMEOUT_MS);
+    }, timeoutMs);
     child.once("close", (code) => {
       clearTimeout(timer);
       running.delete(child);
@@ -88,6 +90,19 @@ export function runSuite(suite: Suite, loaderFlags: readonly string[]): Promise<
       resolve({ suite, seconds, output, ...counts });
     });
   });
+}
+
+/** Calls `run` for each suite in order, for several at a time. */
+export async function forEachSuite<T extends Suite>(
+  suites: readonly T[],
+  run: (suite: T) => Promise<void>,
+  concurrency: number = Number(process.env["KVORUM_TEST_CONCURRENCY"] ?? 2),
+): Promise<void> {
+  const queue = [...suites];
+  const work = async (): Promise<void> => {
+    for (let suite = queue.shift(); suite !== undefined; suite = queue.shift()) await run(suite);
+  };
+  await Promise.all(Array.from({ length: concurrency }, work));
 }
 
 function countsFromExitCode(code: number | null): Counts {

@@ -3,12 +3,12 @@
  * a private network namespace (see main.ts).
  */
 import assert from "node:assert/strict";
-import { readdirSync, readlinkSync, rmSync } from "node:fs";
+import { existsSync, readdirSync, readlinkSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { Member } from "../harness/member.ts";
 import { minimalEnv, runCommand, type RunResult, startCommand } from "../harness/run-command.ts";
-import { launcher } from "../harness/server-kind.ts";
+import { launcher, testEngine } from "../harness/server-kind.ts";
 import { PermanentError, waitFor } from "../harness/wait-for.ts";
 
 export const OPERATOR_ADDRESS = "10.0.0.254";
@@ -113,10 +113,16 @@ export class Host {
     return shell(script, this.#enter);
   }
 
+  /** Existing data keeps its engine, which a restore may have chosen. */
+  #engineVariable(): NodeJS.ProcessEnv {
+    const hasData = existsSync(join(this.dataDir, "member"));
+    return { ETCD_STORAGE_ENGINE: hasData ? undefined : testEngine() };
+  }
+
   run(name: "kvorum" | "kvorumctl", args: readonly string[]): Promise<RunResult> {
     const command = name === "kvorum" ? this.daemon : launcher(name);
     const [program = "", ...rest] = [...this.#enter, ...command, ...args];
-    const env = minimalEnv({ KVORUMCTL_CONTEXTS: this.contextsFile });
+    const env = minimalEnv({ KVORUMCTL_CONTEXTS: this.contextsFile, ...this.#engineVariable() });
     return runCommand(program, rest, { env, cwd: this.dir, timeoutMs: COMMAND_TIMEOUT_MS });
   }
 
@@ -137,7 +143,7 @@ export class Host {
       dataDir,
       cwd,
     });
-    Object.assign(this.member.env, this.env, env);
+    Object.assign(this.member.env, this.#engineVariable(), this.env, env);
     this.member.spawn();
     this.mayExit = false;
     return this.member;

@@ -5,10 +5,9 @@ import { type Architecture, readRuntime } from "../../scripts/archive/runtime.ts
 import { packSystemPackage, type PackageFormat } from "../../scripts/archive/system-package.ts";
 import { buildTree, packArchive, type Tree } from "../../scripts/archive/tree.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
+import { SHIPPED_MAJOR } from "../harness/node-releases.ts";
 import { npmInstall } from "../harness/npm-install.ts";
 
-/** The major version in scripts/release/fetch-node.sh and deploy/Dockerfile. */
-export const SHIPPED_MAJOR = 24;
 export const HOST_ARCH = process.arch as Architecture;
 
 /** Resolves to a directory with the files of a Node.js release. */

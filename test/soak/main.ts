@@ -1,4 +1,4 @@
-/** Usage: `pnpm test soak [--quotas 50] [--quota-mib 256] [--seed 1]` */
+/** Usage: `pnpm test soak [--quotas 50 | --minutes N] [--quota-mib 256] [--seed 1]` */
 import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
 import { findKubeApiserver } from "./kube-apiserver.ts";
@@ -10,6 +10,7 @@ const MEMORY_BYTES_MAX = 500 * 1024 * 1024;
 const { values } = parseArgs({
   options: {
     quotas: { type: "string", default: "50" },
+    minutes: { type: "string" },
     "quota-mib": { type: "string", default: "256" },
     seed: { type: "string", default: "1" },
   },
@@ -23,7 +24,8 @@ if (kubeApiserver === undefined) {
 }
 const samples = await soak({
   quotaBytes: Number(values["quota-mib"]) * 1024 * 1024,
-  quotas: Number(values.quotas),
+  quotas: values.minutes === undefined ? Number(values.quotas) : Infinity,
+  minutes: Number(values.minutes ?? Infinity),
   faultInterval: 1,
   seed: Number(values.seed),
   kubeApiserver,

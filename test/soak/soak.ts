@@ -14,7 +14,9 @@ export interface SoakOptions {
   readonly quotaBytes: number;
   /** The run stops after writing this multiple of the quota. */
   readonly quotas: number;
-  /** Data written between faults, as a multiple of the quota. Kills and snapshots alternate. */
+  /** It also stops after this time. */
+  readonly minutes?: number;
+  /** Data written between faults, as a multiple of the quota. Kills alternate with a snapshot and a rolling restart. */
   readonly faultInterval: number;
   readonly seed: number;
   /** The path of the kube-apiserver binary. Without it, the run has no Kubernetes load. */
@@ -64,8 +66,10 @@ class SoakRun {
   #compactRevision = 0;
   #peakLiveBytes = 0;
   #peakStoreBytes = 0;
+  readonly #startedAt = performance.now();
   readonly #isRunning = (): boolean =>
     !this.#stop.signal.aborted &&
+    performance.now() - this.#startedAt < (this.#options.minutes ?? Infinity) * 60_000 &&
     this.#churn.writtenBytes < this.#options.quotas * this.#options.quotaBytes;
 
   constructor(deployment: Deployment, options: SoakOptions) {
@@ -90,7 +94,7 @@ class SoakRun {
       this.#repeatEvery(1 / COMPACTIONS_PER_QUOTA, () => this.#compact()),
       this.#repeatEvery(1 / SAMPLES_PER_QUOTA, () => this.#sample()),
       this.#repeatEvery(faultInterval, (round) =>
-        round % 2 === 0 ? this.#kill(round / 2) : this.#saveSnapshot(),
+        round % 2 === 0 ? this.#kill(round / 2) : this.#saveSnapshot().then(() => this.#restart()),
       ),
       this.#repeatEvery(1, () => this.#report()),
     ]);
@@ -189,6 +193,16 @@ class SoakRun {
     member.spawn();
     await member.ready(STALL_TIMEOUT.timeoutMs);
     this.#options.log(`${member.name} was killed and has caught up`);
+  }
+
+  /** The first member keeps running, because a restart would hide a leak from the samples. */
+  async #restart(): Promise<void> {
+    for (const member of this.#deployment.cluster.members.slice(1)) {
+      await member.stop();
+      member.spawn();
+      await member.ready(STALL_TIMEOUT.timeoutMs);
+      this.#options.log(`${member.name} was restarted`);
+    }
   }
 
   async #saveSnapshot(): Promise<void> {

@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { netnsSkipReason, runInNetns } from "../harness/netns.ts";
 import { minimalEnv } from "../harness/run-command.ts";
+import { PROGRAMS_DIR } from "../harness/server-kind.ts";
 
 const root = join(import.meta.dirname, "../..");
 const skip = await netnsSkipReason();
@@ -30,7 +31,7 @@ test("the commands in docs/v2.md work as shown", { skip }, async () => {
     "wait $W; cat event",
     users,
   ].join("\n");
-  const env = minimalEnv({ PATH: `${join(root, "bin")}:${process.env["PATH"]}` });
+  const env = minimalEnv({ PATH: `${PROGRAMS_DIR}:${process.env["PATH"]}` });
   const options = { cwd: makeTempDir("v2"), env, timeoutMs: 90_000 };
   const { code, stdout, stderr } = await runInNetns(script, options);
   assert.equal(code, 0, stderr.slice(-4000));

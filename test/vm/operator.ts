@@ -1,4 +1,4 @@
-import { join } from "node:path";
+import { PROGRAMS_DIR } from "../harness/server-kind.ts";
 import type { Guest } from "./guest.ts";
 import { onHost } from "./on-host.ts";
 
@@ -7,7 +7,7 @@ type Operator = (script: string) => Promise<string>;
 /** Returns a shell outside the guests, where this checkout's kvorumctl runs at full speed and `ssh` reaches them. */
 export function operatorOf({ dir }: Guest, variables: NodeJS.ProcessEnv): Operator {
   const env = {
-    PATH: `${dir}:${join(import.meta.dirname, "../../bin")}:${process.env["PATH"]}`,
+    PATH: `${dir}:${PROGRAMS_DIR}:${process.env["PATH"]}`,
     HOME: dir,
     ETCDCTL_DIAL_TIMEOUT: "30s",
     ETCDCTL_COMMAND_TIMEOUT: "60s",

@@ -1,0 +1,73 @@
+/** Runs steps on the archive, and records each result as soon as it is known. */
+import { copyFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { runTool } from "../../scripts/archive/run-tool.ts";
+import { fetchNodeRelease } from "../harness/node-releases.ts";
+import { prebuildTools } from "../harness/prebuild-tools.ts";
+import { forEachSuite, type Outcome, runSuite } from "../harness/suite-process.ts";
+import { transpileSources } from "../harness/transpiled-sources.ts";
+import { unpackArchive, type UnpackedArchive } from "../harness/unpacked-archive.ts";
+import { buildArchive, buildPackage } from "../package/artifacts.ts";
+import { type Part, type Step, VM_ARTIFACTS } from "./parts.ts";
+import { findProblems, type Results } from "./results.ts";
+import { readSource } from "./source.ts";
+import { stepCounts } from "./step-counts.ts";
+
+const root = join(import.meta.dirname, "../..");
+
+async function buildVmArtifacts(archive: UnpackedArchive): Promise<void> {
+  const dir = join(root, VM_ARTIFACTS);
+  rmSync(dir, { recursive: true, force: true });
+  mkdirSync(dir, { recursive: true });
+  for (const file of [archive.file, await buildArchive("arm64"), await buildPackage("deb")]) {
+    copyFileSync(file, join(dir, basename(file)));
+  }
+}
+
+async function runStep(
+  step: Step,
+  archive: UnpackedArchive,
+  loaderFlags: readonly string[],
+): Promise<Outcome> {
+  const node =
+    step.nodeMajor === undefined ? { path: archive.node } : await fetchNodeRelease(step.nodeMajor);
+  if ("skip" in node) {
+    return { suite: step, passed: 0, failed: 0, skipped: [node.skip], seconds: 0, output: "" };
+  }
+  const env = { ...archive.env, KVORUM_TEST_LONG: "1", ...step.env };
+  return runSuite({ ...step, node: node.path, env }, loaderFlags);
+}
+
+export async function runParts(
+  parts: readonly Part[],
+  results: Results,
+  logDir: string,
+): Promise<void> {
+  const [archive, transpiled] = await Promise.all([unpackArchive(), transpileSources()]);
+  const version = (await runTool(archive.node, ["--version"])).trim();
+  console.log(`built ${basename(archive.file)} with Node.js ${version}`);
+  const run = async (step: Step): Promise<void> => {
+    const command = step.script.join(" ");
+    if (step.isScript) console.log(`       ${command}`);
+    // Scripts pass their loader flags into namespaces, from which the transpiled files may be hidden.
+    const outcome = await runStep(step, archive, step.isScript ? ["--import", "tsx"] : transpiled);
+    const log = join(logDir, `${step.name.replaceAll(/\W+/g, "-")}.log`);
+    writeFileSync(log, `${command}\n${outcome.output}`);
+    if (readSource(root) !== results.source) {
+      throw new Error(`the checkout changed during ${step.name}; see "git status"`);
+    }
+    const counts = stepCounts(outcome);
+    results.record(step.name, counts, outcome.seconds);
+    const problems = findProblems(step.name, counts);
+    const line = `${step.name}, ${outcome.seconds.toFixed(0)} s`;
+    console.log(
+      problems.length === 0 ? `ok     ${line}` : `not ok ${line}: ${problems[0]}; see ${log}`,
+    );
+  };
+  for (const { name, steps, isConcurrent } of parts) {
+    console.log(`${name}:`);
+    await prebuildTools(steps, name === "extended" || name === "long");
+    if (name === "vm") await buildVmArtifacts(archive);
+    await forEachSuite(steps, run, isConcurrent ? undefined : 1);
+  }
+}
