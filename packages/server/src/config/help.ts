@@ -24,9 +24,10 @@ export const USAGE = `Usage:
 
   kvorum --config-file FILE
     Load the configuration from a YAML or JSON file. Other flags and ETCD_ variables are
-    ignored, except for --join, --storage-engine and --audit-log. In the file, a duration
-    without a unit is in nanoseconds, except for heartbeat-interval and election-timeout,
-    which are in milliseconds.
+    ignored, except for --join, --join-file, --dry-run, --adopt-etcd-data,
+    --adopt-all-at-once, --revert-to-etcd, --storage-engine and --audit-log. In the file, a
+    duration without a unit is in nanoseconds, except for heartbeat-interval and
+    election-timeout, which are in milliseconds.
 
   kvorum init [flags]
     Create the first member of a cluster with mTLS and auth, its configuration file and
