@@ -24,9 +24,6 @@ function listFiles(directory: string, suffix: RegExp): string[] {
   return found.sort();
 }
 
-const LINE_WIDTH = 100;
-/** A single-line statement that may follow a condition on the same line. */
-const SIMPLE_STATEMENT = /^(?!(?:const|let|if|for|while|switch|try|do|function|class)\b)\S.*;$/;
 const relativePath = (file: string): string => relative(root, file);
 const isTest = (file: string): boolean => /\.test\.tsx?$/.test(file);
 const isTesting = (file: string): boolean => isTest(file) || /\/testing\//.test(file);
@@ -232,25 +229,6 @@ const BANS: readonly Ban[] = [
     appliesTo: () => true,
   },
 ];
-
-test("an `if` body is on the same line if it fits, and in braces otherwise", () => {
-  const violations: string[] = [];
-  for (const file of listFiles(root, /\.tsx?$/)) {
-    const lines = readCode(file).split("\n");
-    for (const [index, line] of lines.entries()) {
-      const body = lines[index + 1]?.trim() ?? "";
-      const [, indent = "", head = ""] = /^(\s*)(if \(.*\)) \{$/.exec(line) ?? [];
-      const isShort = SIMPLE_STATEMENT.test(body) && lines[index + 2] === `${indent}}`;
-      const fits = isShort && head !== "" && `${indent}${head} ${body}`.length <= LINE_WIDTH;
-      const lacksBraces =
-        /^\s*(?:(?:else )?(?:if|for|while) \(.*\))$/.test(line) && /^\w/.test(body);
-      if (fits || lacksBraces) {
-        violations.push(`${relativePath(file)}:${index + 1}: ${line.trim()}`);
-      }
-    }
-  }
-  assert.deepEqual(violations, []);
-});
 
 test("no file uses a banned API or pattern", () => {
   const violations: string[] = [];

@@ -7,9 +7,10 @@ import { once } from "node:events";
 import { createServer as createHttp2Server } from "node:http2";
 import { type AddressInfo, createServer, type Server } from "node:net";
 import * as grpc from "@grpc/grpc-js";
+import { GrpcCode } from "@kvorum/proto";
 import { nodeClock } from "../../packages/server/src/env/node-env.ts";
 import { unary } from "../../packages/server/src/rpc/service.ts";
-import { RpcError, StatusCode } from "../../packages/server/src/rpc/status.ts";
+import { RpcError } from "../../packages/server/src/rpc/status.ts";
 import { ListeningServer } from "../../packages/server/src/rpc/testing/listening-server.ts";
 
 const [implementation = "", path = ""] = process.argv.slice(2);
@@ -37,7 +38,7 @@ function serveKvorum(): Promise<number> {
     concurrentStreamsMax: 0,
     keepaliveIntervalMs: 0,
     keepaliveTimeoutMs: 0,
-    stopStatus: new RpcError(StatusCode.Unavailable, "stopped"),
+    stopStatus: new RpcError(GrpcCode.Unavailable, "stopped"),
   });
   return listen(createServer({ noDelay: true }, (socket) => server.accept(socket)));
 }

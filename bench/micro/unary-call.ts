@@ -1,6 +1,7 @@
 /** Benchmarks a unary call through the transport, from request bytes to response bytes. */
 import { Duplex } from "node:stream";
 import type { Socket } from "node:net";
+import { GrpcCode } from "@kvorum/proto";
 import { nodeClock } from "../../packages/server/src/env/node-env.ts";
 import {
   encodeFrame,
@@ -14,7 +15,7 @@ import { HpackEncoder, OutgoingField } from "../../packages/server/src/rpc/http2
 import { Setting } from "../../packages/server/src/rpc/http2/settings.ts";
 import { RpcServer } from "../../packages/server/src/rpc/server.ts";
 import { unary } from "../../packages/server/src/rpc/service.ts";
-import { RpcError, StatusCode } from "../../packages/server/src/rpc/status.ts";
+import { RpcError } from "../../packages/server/src/rpc/status.ts";
 
 const WINDOW = 2 ** 30;
 const CALLS_PER_WINDOW = 100_000;
@@ -57,7 +58,7 @@ function connect(): NullSocket {
     concurrentStreamsMax: 0,
     keepaliveIntervalMs: 0,
     keepaliveTimeoutMs: 0,
-    stopStatus: new RpcError(StatusCode.Unavailable, "stopped"),
+    stopStatus: new RpcError(GrpcCode.Unavailable, "stopped"),
   });
   const socket = new NullSocket();
   server.accept(socket as unknown as Socket);

@@ -1,10 +1,6 @@
-/** Characters that no shell interprets. */
-const SHELL_SAFE = /^[\w@%+=:,./-]+$/;
+import { shellQuote } from "@kvorum/proto/text";
 
-/** Quotes an argument for a shell, for commands that users copy and paste. */
-export function shellQuote(text: string): string {
-  return SHELL_SAFE.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
-}
+export { shellQuote };
 
 /** Formats a kvorumctl command whose arguments may begin with a dash. */
 export function formatCommand(name: string, args: readonly string[], flags = ""): string {

@@ -1,4 +1,5 @@
-/** Decoding and parsing of users' text files, shared by kvorum and kvorumctl. Not a public interface. */
+/** Decoding, parsing and quoting of users' text, shared by kvorum and kvorumctl. Not a public interface. */
 export * from "./decode.ts";
 export * from "./json-parser.ts";
+export * from "./shell-quote.ts";
 export * from "./yaml-messages.ts";

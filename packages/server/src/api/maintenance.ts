@@ -2,23 +2,24 @@ import {
   type AlarmRequest,
   AlarmRequest_AlarmAction,
   type AlarmResponse,
+  DefragmentResponse,
   DETAILS_REQUEST,
   DETAILS_RESPONSE,
-  type MemberDetails,
-  DefragmentResponse,
-  DowngradeRequest_DowngradeAction,
   type DowngradeRequest,
+  DowngradeRequest_DowngradeAction,
   DowngradeResponse,
   EtcdError,
   EtcdErrors,
+  GrpcCode,
   Maintenance,
+  type MemberDetails,
   MoveLeaderResponse,
 } from "@kvorum/proto";
 import type { Log } from "../env/env.ts";
 import { CLUSTER_VERSION } from "../lib/version.ts";
 import type { MemberInterface } from "../member/interfaces.ts";
 import type { MethodRegistration } from "../rpc/service.ts";
-import { RpcError, StatusCode } from "../rpc/status.ts";
+import { RpcError } from "../rpc/status.ts";
 import { admitScan } from "./admission.ts";
 import { scopedServerStream, scopedUnary, unaryWithHeader } from "./caller-scope.ts";
 import { sendSnapshot } from "./snapshot.ts";
@@ -95,7 +96,7 @@ function downgrade(member: MemberInterface, request: DowngradeRequest): Downgrad
     return DowngradeResponse.create({ version });
   }
   throw new RpcError(
-    StatusCode.Unimplemented,
+    GrpcCode.Unimplemented,
     "kvorum needs no downgrade: restart each member with the previous release",
   );
 }

@@ -1,6 +1,7 @@
 /** Connects `--auto-join` to the configuration, the peer port and the backup archive. */
 import { resolve } from "node:path";
 import { defaultRestoreRevision, RESTORE_BUMP_DEFAULT } from "@kvorum/proto";
+import { shellQuote } from "@kvorum/proto/text";
 import {
   AutoJoin,
   type AutoJoinOptions,
@@ -21,7 +22,6 @@ import { processVariables } from "../env/process-usage.ts";
 import { formatTimestamp } from "../env/timestamp.ts";
 import { toError } from "../lib/error-code.ts";
 import { parseInitialCluster } from "../lib/initial-cluster.ts";
-import { quoteWord } from "../lib/set-aside.ts";
 import type { Dialer } from "../peer/dialer.ts";
 import { InheritedSettings } from "./inherited-settings.ts";
 import { getWalDirectory } from "./member-settings.ts";
@@ -200,6 +200,6 @@ function warnOfBackupSettings({ backup, initialRestore }: Config, { log }: Env):
   const url = backup.url ?? (initialRestore?.kind === "archive" ? initialRestore.url : undefined);
   const effect = backup.url === undefined ? "the cluster makes no backups" : "only the flags apply";
   log.warn(`backup settings from config set are not restored, so ${effect}`, {
-    remedy: `run \`kvorumctl config set backup-to ${quoteWord(url?.text ?? "URL")}\`; for an encrypted archive, add backup-recipients KEYS`,
+    remedy: `run \`kvorumctl config set backup-to ${shellQuote(url?.text ?? "URL")}\`; for an encrypted archive, add backup-recipients KEYS`,
   });
 }

@@ -3,7 +3,7 @@ import { isSecureUrl, isSocketUrl, type MemberUrl, addressKey } from "../lib/mem
 import type { ListenAddress } from "../rpc/listener.ts";
 import type { TlsListenerConfig } from "../rpc/tls.ts";
 
-export interface ListenOptions extends Pick<ListenAddress, "protocols" | "reusePort"> {
+export interface ListenOptions extends Pick<ListenAddress, "protocols"> {
   /** For URLs that use TLS. */
   readonly secure: TlsListenerConfig | undefined;
   readonly fs: FileSystem;
@@ -16,7 +16,7 @@ function isIpv6Beside({ hostname, port }: MemberUrl, wildcard: MemberUrl): boole
 /** Returns the addresses to listen on. A plaintext URL and a TLS URL with the same host and port share one. */
 export function listenAddresses(
   urls: readonly MemberUrl[],
-  { secure, fs, protocols, reusePort }: ListenOptions,
+  { secure, fs, protocols }: ListenOptions,
 ): ListenAddress[] {
   const ports = new Map<string, MemberUrl[]>();
   for (const url of urls) {
@@ -35,6 +35,5 @@ export function listenAddresses(
     secure: group.some(isSecureUrl) ? secure : undefined,
     allowsPlaintext: !group.every(isSecureUrl),
     protocols,
-    reusePort,
   }));
 }

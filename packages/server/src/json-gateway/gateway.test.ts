@@ -3,11 +3,11 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import { test } from "node:test";
-import { KV, Watch } from "@kvorum/proto";
+import { GrpcCode, KV, Watch } from "@kvorum/proto";
 import { nodeClock } from "../env/node-env.ts";
 import { createDeferred } from "../lib/deferred.ts";
 import { bidi, unary } from "../rpc/service.ts";
-import { RpcError, StatusCode } from "../rpc/status.ts";
+import { RpcError } from "../rpc/status.ts";
 import { closeAfterTest } from "../testing/close-after-test.ts";
 import { Gateway } from "./gateway.ts";
 
@@ -25,7 +25,7 @@ test("a client that disconnects mid-request cancels the call without causing an 
       errors.push(error);
       return RpcError.from(error);
     },
-    stopStatus: new RpcError(StatusCode.Unavailable, "stopped"),
+    stopStatus: new RpcError(GrpcCode.Unavailable, "stopped"),
     clock: nodeClock,
     receiveBytesMax: 1024,
     usesCertificates: () => false,
@@ -42,7 +42,7 @@ test("a client that disconnects mid-request cancels the call without causing an 
   for (const path of ["/v3/kv/range", "/v3/watch"]) {
     client = connect(port, "127.0.0.1");
     client.write(`POST ${path} HTTP/1.1\r\nhost: a\r\ncontent-length: 100\r\n\r\n{"key":`);
-    assert.equal(await promise, StatusCode.Canceled, path);
+    assert.equal(await promise, GrpcCode.Canceled, path);
     ({ promise, resolve } = createDeferred<number>());
   }
   await new Promise((next) => setImmediate(next));

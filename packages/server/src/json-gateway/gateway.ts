@@ -4,7 +4,7 @@
  * over a WebSocket.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { type ApiMethod, Auth, listMethods } from "@kvorum/proto";
+import { type ApiMethod, Auth, GrpcCode, listMethods } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { runSliced, type Slicer } from "../lib/steps.ts";
 import { UNSLICED } from "../lib/sliced-text.ts";
@@ -22,7 +22,7 @@ import type {
   UnaryRegistration,
 } from "../rpc/service.ts";
 import type { ReadAdmission } from "../rpc/read-admission.ts";
-import { RpcError, StatusCode } from "../rpc/status.ts";
+import { RpcError } from "../rpc/status.ts";
 import { HttpCall } from "./http-call.ts";
 import { CERTIFICATE_IGNORED, errorBody, toHttpStatus } from "./http-status.ts";
 import { readRequest } from "./json-request.ts";
@@ -118,7 +118,7 @@ export class Gateway {
       return rejectRequest(request, response, new RpcError(NOT_FOUND, "Not Found"));
     }
     if (request.method !== "POST" && webSocket === undefined) {
-      const status = new RpcError(StatusCode.Unimplemented, "Method Not Allowed");
+      const status = new RpcError(GrpcCode.Unimplemented, "Method Not Allowed");
       return rejectRequest(request, response, status);
     }
     this.#run(registration, this.#open(registration, method, transport));
@@ -240,7 +240,7 @@ export class Gateway {
           yield json;
         }
         if (splitter.pendingBytes > JSON_SIZE_FACTOR * this.#options.receiveBytesMax) {
-          throw new RpcError(StatusCode.ResourceExhausted, "http: request body too large");
+          throw new RpcError(GrpcCode.ResourceExhausted, "http: request body too large");
         }
         if (webSocket !== undefined && splitter.hasStrayBytes) break;
         if (!("content-length" in headers) || webSocket !== undefined) {

@@ -1,13 +1,9 @@
 /** The advice for a member that must start empty, although its data may be the last copy of some writes. */
+import { shellQuote } from "@kvorum/proto/text";
 
 export interface DataPaths {
   readonly dataDir: string;
   readonly walDir: string;
-}
-
-/** Quotes for a POSIX shell. */
-export function quoteWord(word: string): string {
-  return /^[\w/.:@=+-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }
 
 /**
@@ -15,8 +11,8 @@ export function quoteWord(word: string): string {
  * directory is renamed, because each may be a mount point. `mkdir` fails rather than mix the data of two members.
  */
 export function formatSetAside({ dataDir, walDir }: DataPaths, memberId: string): string {
-  const kept = quoteWord(`${dataDir}/kept-${memberId}`);
-  const command = `mkdir ${kept} && mv ${quoteWord(`${dataDir}/member`)} ${kept}`;
+  const kept = shellQuote(`${dataDir}/kept-${memberId}`);
+  const command = `mkdir ${kept} && mv ${shellQuote(`${dataDir}/member`)} ${kept}`;
   if (walDir.startsWith(`${dataDir}/member/`)) return command;
-  return `${command} && mkdir -p ${kept}/member/wal && mv ${quoteWord(walDir)}/*.wal ${kept}/member/wal`;
+  return `${command} && mkdir -p ${kept}/member/wal && mv ${shellQuote(walDir)}/*.wal ${kept}/member/wal`;
 }

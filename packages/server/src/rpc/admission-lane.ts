@@ -1,4 +1,5 @@
 /** One partition of the memory budget in `read-admission.ts`, with its own queue. */
+import { GrpcCode } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { getConnectionShare } from "../lib/client-share.ts";
 import { createDeferred, type Deferred } from "../lib/deferred.ts";
@@ -6,7 +7,7 @@ import { FairQueue } from "../lib/fair-queue.ts";
 import { ReadQueued } from "../lib/read-memory.ts";
 import type { OnRejection } from "./rejections.ts";
 import type { CallClient } from "./service.ts";
-import { RpcError, StatusCode } from "./status.ts";
+import { RpcError } from "./status.ts";
 
 /** A lane starts at most one read larger than this per event-loop iteration. */
 export const MEDIUM_READ_BYTES: number = 4 * 1024 * 1024;
@@ -14,7 +15,7 @@ export const MEDIUM_READ_BYTES: number = 4 * 1024 * 1024;
 const CLIENT_FRACTION = 1 / 2;
 export const CHECK_INTERVAL_MS = 1_000;
 
-const CANCELED = new RpcError(StatusCode.Canceled, "context canceled");
+const CANCELED = new RpcError(GrpcCode.Canceled, "context canceled");
 
 /** A call that holds or is waiting for memory in a lane. */
 export interface Holder {

@@ -1,4 +1,5 @@
 /** The transport-independent lifecycle of a call: it is open until its handler ends it or it is canceled. */
+import { GrpcCode } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { runWithAdmission } from "../lib/read-memory.ts";
 import type {
@@ -11,10 +12,10 @@ import type {
 } from "./service.ts";
 import type { MethodCounts } from "./method-counts.ts";
 import { type ReadAdmission, type Reservation, SMALL_READ_BYTES } from "./read-admission.ts";
-import { RpcError, StatusCode } from "./status.ts";
+import { RpcError } from "./status.ts";
 
-const CANCELED = new RpcError(StatusCode.Canceled, "context canceled");
-const EXPIRED = new RpcError(StatusCode.DeadlineExceeded, "context deadline exceeded");
+const CANCELED = new RpcError(GrpcCode.Canceled, "context canceled");
+const EXPIRED = new RpcError(GrpcCode.DeadlineExceeded, "context deadline exceeded");
 
 export interface BaseCallContext {
   readonly clock: Clock;
@@ -124,7 +125,7 @@ export abstract class BaseCall implements Call {
   /** Called when the handler ends the call. The status is OK if `error` is omitted. Idempotent. */
   markEnded(error?: RpcError): void {
     if (this.#state === "open") {
-      this.#close("ended", error?.code ?? StatusCode.OK, error?.message ?? "");
+      this.#close("ended", error?.code ?? GrpcCode.OK, error?.message ?? "");
     }
   }
 

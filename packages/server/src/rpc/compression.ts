@@ -3,8 +3,9 @@
  * gets gzipped responses. `grpc-accept-encoding` alone does not enable response compression.
  */
 import { constants, gunzipSync, gzipSync } from "node:zlib";
+import { GrpcCode } from "@kvorum/proto";
 import { errorCode, toError } from "../lib/error-code.ts";
-import { RpcError, StatusCode } from "./status.ts";
+import { RpcError } from "./status.ts";
 
 export const ACCEPTED_ENCODINGS = "identity,gzip";
 
@@ -58,8 +59,8 @@ export function inflate(bytes: Uint8Array, bytesMax: number): Buffer {
   } catch (error) {
     if (errorCode(error) === "ERR_BUFFER_TOO_LARGE") {
       const message = `grpc: received message after decompression larger than max ${bytesMax}`;
-      throw new RpcError(StatusCode.ResourceExhausted, message, { cause: error });
+      throw new RpcError(GrpcCode.ResourceExhausted, message, { cause: error });
     }
-    throw new RpcError(StatusCode.Internal, gzipErrorMessage(bytes, error), { cause: error });
+    throw new RpcError(GrpcCode.Internal, gzipErrorMessage(bytes, error), { cause: error });
   }
 }

@@ -26,8 +26,6 @@ export interface ListenAddress {
   readonly protocols?: readonly string[] | undefined;
   /** Also accept plaintext connections on the same port. */
   readonly allowsPlaintext?: boolean;
-  /** Sets SO_REUSEPORT on a TCP listener. The runtime must support it: see env/reuse-port.ts. */
-  readonly reusePort?: boolean | undefined;
   readonly limit?: ConnectionLimit;
   readonly onRejection?: OnRejection;
   /** The memory that pending TLS handshakes may use. */
@@ -81,7 +79,7 @@ async function resolveBindHost(address: ListenAddress): Promise<string | undefin
 
 async function bind(server: Server, address: ListenAddress): Promise<void> {
   const host = await resolveBindHost(address);
-  const tcp = { host, port: address.port, reusePort: address.reusePort === true };
+  const tcp = { host, port: address.port };
   return new Promise((resolve, reject) => {
     const fail = (error: NodeJS.ErrnoException): void => reject(new ListenError(address, error));
     server.once("error", fail);

@@ -5,10 +5,11 @@
  * A message contained in a single frame is passed on without copying. Any other message is accumulated in a
  * buffer that grows with the data received, not with the declared length.
  */
+import { GrpcCode } from "@kvorum/proto";
 import type { ServerCallOptions } from "./call.ts";
 import { inflate } from "./compression.ts";
 import { STREAM_WINDOW_BYTES } from "./http2/limits.ts";
-import { RpcError, StatusCode } from "./status.ts";
+import { RpcError } from "./status.ts";
 
 export const PREFIX_BYTES = 5;
 const COMPRESSED = 1;
@@ -141,14 +142,14 @@ export function checkPrefix(
 ): void {
   if (length > messageBytesMax) {
     const message = `grpc: received message larger than max (${length} vs. ${messageBytesMax})`;
-    throw new RpcError(StatusCode.ResourceExhausted, message);
+    throw new RpcError(GrpcCode.ResourceExhausted, message);
   }
   if (flags > COMPRESSED) {
     const message = `grpc: received unexpected payload format ${flags}`;
-    throw new RpcError(StatusCode.Internal, message);
+    throw new RpcError(GrpcCode.Internal, message);
   }
   if (flags === COMPRESSED && encoding !== "gzip") {
     const message = "grpc: compressed flag set with identity or empty encoding";
-    throw new RpcError(StatusCode.Internal, message);
+    throw new RpcError(GrpcCode.Internal, message);
   }
 }

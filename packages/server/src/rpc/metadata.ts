@@ -1,6 +1,7 @@
 /** gRPC metadata as header fields: percent-encoded strings, binary values, and the standard response fields. */
+import { GrpcCode } from "@kvorum/proto";
 import { OutgoingField } from "./http2/hpack/encoder.ts";
-import { type RpcError, StatusCode } from "./status.ts";
+import type { RpcError } from "./status.ts";
 
 const STATUS_CODES = 17;
 /**
@@ -22,7 +23,7 @@ export const GZIP_RESPONSE_HEADERS: Fields = [
   ...RESPONSE_HEADERS,
   new OutgoingField("grpc-encoding", "gzip"),
 ];
-export const OK_TRAILERS: Fields = [STATUS[StatusCode.OK]!];
+export const OK_TRAILERS: Fields = [STATUS[GrpcCode.OK]!];
 
 const NEEDS_NO_ESCAPING = /^[\x20-\x24\x26-\x7e]*$/;
 

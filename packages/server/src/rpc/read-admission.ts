@@ -3,6 +3,7 @@
  * reservation is held until the response is sent. The budget is partitioned into lanes, so that single
  * values, pages and stream chunks wait neither for large range reads nor for each other.
  */
+import { GrpcCode } from "@kvorum/proto";
 import {
   CHECK_INTERVAL_MS,
   type Holder,
@@ -11,7 +12,7 @@ import {
   MEDIUM_READ_BYTES,
 } from "./admission-lane.ts";
 import type { CallClient, LongCallKind } from "./service.ts";
-import { RpcError, StatusCode } from "./status.ts";
+import { RpcError } from "./status.ts";
 
 const MIB = 1024 * 1024;
 /** Reads up to this size need no reservation. */
@@ -188,7 +189,7 @@ export class Reservation implements Holder {
     const { onRejection, readBytesMax } = this.#lanes.options;
     onRejection("read_too_large", this.client.address);
     return new RpcError(
-      StatusCode.ResourceExhausted,
+      GrpcCode.ResourceExhausted,
       `the response needs more than ${Math.floor(readBytesMax / MIB)} MiB, this member's memory limit for one read: ` +
         "read the keys in pages, or give the member more memory",
     );

@@ -2,6 +2,7 @@
  * Interprets the headers of a gRPC request and resolves either the method to call or the response to reject
  * it with. The result is cached on the `RequestHead`, so requests with identical headers share it.
  */
+import { GrpcCode } from "@kvorum/proto";
 import { ACCEPTED_ENCODINGS, isKnownEncoding } from "./compression.ts";
 import { HEADER_FIELDS_MAX, HEADER_LIST_BYTES_MAX } from "./http2/limits.ts";
 import type { RequestHead } from "./http2/request-head.ts";
@@ -16,7 +17,7 @@ import {
   trailersOnly,
 } from "./metadata.ts";
 import type { MethodRegistration } from "./service.ts";
-import { RpcError, StatusCode } from "./status.ts";
+import { RpcError } from "./status.ts";
 import { timeoutErrorMessage, parseTimeoutMs } from "./timeout.ts";
 
 const INVALID_ARGUMENT = 3;
@@ -86,11 +87,11 @@ export class MethodTable {
     const timeoutMs = timeout === undefined ? Infinity : parseTimeoutMs(timeout);
     if (timeoutMs === undefined) {
       const message = `malformed grpc-timeout: ${timeoutErrorMessage(timeout ?? "")}`;
-      return new GrpcRequest(head, { rejection: errorResponse(StatusCode.Internal, message, 400) });
+      return new GrpcRequest(head, { rejection: errorResponse(GrpcCode.Internal, message, 400) });
     }
     if (head.method !== "POST") {
       const message = `Received a HEADERS frame with :method ${JSON.stringify(head.method)} which should be POST`;
-      return new GrpcRequest(head, { rejection: errorResponse(StatusCode.Internal, message, 405) });
+      return new GrpcRequest(head, { rejection: errorResponse(GrpcCode.Internal, message, 405) });
     }
     const registration = this.#methods.get(head.path);
     if (registration === undefined) {
@@ -105,13 +106,13 @@ export class MethodTable {
     const slash = path.lastIndexOf("/");
     if (!path.startsWith("/") || slash === 0) {
       const message = `malformed method name: ${JSON.stringify(path)}`;
-      return errorResponse(StatusCode.Unimplemented, message);
+      return errorResponse(GrpcCode.Unimplemented, message);
     }
     const service = path.slice(1, slash);
     const message = this.#services.has(service)
       ? `unknown method ${path.slice(slash + 1)} for service ${service}`
       : `unknown service ${service}`;
-    return errorResponse(StatusCode.Unimplemented, message);
+    return errorResponse(GrpcCode.Unimplemented, message);
   }
 }
 
@@ -131,7 +132,7 @@ function checkContentType(head: RequestHead): Fields | undefined {
 /** Rejects oversized headers. gRPC clients get HTTP 200 with a gRPC status; other clients get HTTP 431. */
 function headersTooLargeResponse(head: RequestHead): Fields {
   const message = `received metadata larger than max (${HEADER_LIST_BYTES_MAX} bytes, ${HEADER_FIELDS_MAX} fields)`;
-  return errorResponse(StatusCode.ResourceExhausted, message, isGrpc(head) ? 200 : 431);
+  return errorResponse(GrpcCode.ResourceExhausted, message, isGrpc(head) ? 200 : 431);
 }
 
 function checkBinaryMetadata(head: RequestHead): Fields | undefined {
@@ -141,7 +142,7 @@ function checkBinaryMetadata(head: RequestHead): Fields | undefined {
     if (index < 0) continue;
     const where = `${JSON.stringify(value)} in header ${JSON.stringify(name)}`;
     const message = `malformed binary metadata ${where}: illegal base64 data at input byte ${index}`;
-    return errorResponse(StatusCode.Internal, message, 400);
+    return errorResponse(GrpcCode.Internal, message, 400);
   }
   return undefined;
 }
@@ -151,7 +152,7 @@ function checkEncoding(head: RequestHead): Fields | undefined {
   if (encoding === undefined || isKnownEncoding(encoding)) return undefined;
   const message = `grpc: Decompressor is not installed for grpc-encoding ${JSON.stringify(encoding)}`;
   return [
-    ...errorResponse(StatusCode.Unimplemented, message),
+    ...errorResponse(GrpcCode.Unimplemented, message),
     new OutgoingField("grpc-accept-encoding", ACCEPTED_ENCODINGS),
   ];
 }

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { mkdtempSync, rmSync } from "node:fs";
 import { test } from "node:test";
 import { Client, credentials } from "@grpc/grpc-js";
+import { GrpcCode } from "@kvorum/proto";
 import { createDeferred } from "../lib/deferred.ts";
 import { Reply } from "../lib/reply.ts";
 import {
@@ -18,7 +19,7 @@ import {
   unary,
 } from "./service.ts";
 import { ListenError } from "./listener.ts";
-import { RpcError, StatusCode } from "./status.ts";
+import { RpcError } from "./status.ts";
 import { GRPC_HEADERS, grpcMessage, RawClient } from "./testing/raw-client.ts";
 import { callUnary, openChat, openCount, startToyServer, Toy } from "./testing/toy-service.ts";
 import { closeAfterTest } from "../testing/close-after-test.ts";
@@ -60,7 +61,7 @@ test("a unary call fails with the thrown status, or with Unknown for any other e
 test("a unary call with a malformed message fails with Internal", async () => {
   const toy = await startToyServer([echo]);
   const result = await callUnary(toy.client, Toy.echo.path, Buffer.from([0xff]));
-  assert.equal(result.code, StatusCode.Internal);
+  assert.equal(result.code, GrpcCode.Internal);
   assert.equal(
     result.details,
     "grpc: error unmarshalling request: cannot parse invalid wire-format data",
@@ -71,14 +72,14 @@ test("a unary request is accepted at the size limit and rejected above it", asyn
   const toy = await startToyServer([echo], { receiveBytesMax: 1000 });
   assert.equal((await callUnary(toy.client, Toy.echo.path, "x".repeat(1000))).code, 0);
   const result = await callUnary(toy.client, Toy.echo.path, "x".repeat(1001));
-  assert.equal(result.code, StatusCode.ResourceExhausted);
+  assert.equal(result.code, GrpcCode.ResourceExhausted);
   assert.equal(result.details, "grpc: received message larger than max (1001 vs. 1000)");
 });
 
 test("a call to an unknown method fails with Unimplemented", async () => {
   const toy = await startToyServer([echo]);
   const result = await callUnary(toy.client, "/toy.Toy/Nope", "");
-  assert.equal(result.code, StatusCode.Unimplemented);
+  assert.equal(result.code, GrpcCode.Unimplemented);
 });
 
 test("a unary handler sees the call's metadata, peer, path and deadline", async () => {
@@ -396,7 +397,7 @@ test("stop() aborts the remaining calls after the grace period", async () => {
   const result = callUnary(toy.client, Toy.echo.path, "x");
   await started.promise;
   await toy.server.stop(1);
-  assert.equal((await result).code, StatusCode.Unavailable);
+  assert.equal((await result).code, GrpcCode.Unavailable);
   assert.equal(toy.server.openCalls, 0);
   toy.client.close();
 });

@@ -1,14 +1,4 @@
-/** The gRPC status codes that the transport itself uses. */
-export const StatusCode = {
-  OK: 0,
-  Canceled: 1,
-  Unknown: 2,
-  DeadlineExceeded: 4,
-  ResourceExhausted: 8,
-  Unimplemented: 12,
-  Internal: 13,
-  Unavailable: 14,
-} as const;
+import { GrpcCode } from "@kvorum/proto";
 
 /** A non-OK gRPC status. The message is sent to the client verbatim. */
 export class RpcError extends Error {
@@ -27,6 +17,6 @@ export class RpcError extends Error {
   static from(error: unknown): RpcError {
     if (error instanceof RpcError) return error;
     const message = error instanceof Error ? error.message : String(error);
-    return new RpcError(StatusCode.Unknown, message, { cause: error });
+    return new RpcError(GrpcCode.Unknown, message, { cause: error });
   }
 }

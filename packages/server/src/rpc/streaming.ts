@@ -1,3 +1,4 @@
+import { GrpcCode } from "@kvorum/proto";
 import { FifoQueue, type QueueItem } from "../lib/fifo-queue.ts";
 import type { LongMessage } from "../lib/long-message.ts";
 import { isAsyncResult, type AsyncResult, listenTo, type ReplyListener } from "../lib/reply.ts";
@@ -12,7 +13,7 @@ import type {
   ResponseSink,
   ServerStreamRegistration,
 } from "./service.ts";
-import { RpcError, StatusCode } from "./status.ts";
+import { RpcError } from "./status.ts";
 
 interface QueuedMessage extends QueueItem {
   readonly bytes: Buffer;
@@ -132,7 +133,7 @@ export class StreamingCall
   onEnd(): void {
     if (!this.isOpen) return;
     if (this.#reader.isPartial) {
-      this.abort(new RpcError(StatusCode.Internal, "unexpected EOF"));
+      this.abort(new RpcError(GrpcCode.Internal, "unexpected EOF"));
       return;
     }
     this.#isHalfClosed = true;
@@ -225,7 +226,7 @@ export class StreamingCall
     const length = this.#queue.size;
     this.#isStarted = length === 1;
     if (this.#isStarted) return true;
-    this.finish(new RpcError(StatusCode.Internal, length === 0 ? NO_REQUEST : MULTIPLE_REQUESTS));
+    this.finish(new RpcError(GrpcCode.Internal, length === 0 ? NO_REQUEST : MULTIPLE_REQUESTS));
     return false;
   }
 
@@ -252,7 +253,7 @@ export class StreamingCall
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
       const text = `grpc: failed to unmarshal the received message: ${reason}`;
-      throw new RpcError(StatusCode.Internal, text);
+      throw new RpcError(GrpcCode.Internal, text);
     }
   }
 

@@ -1,10 +1,11 @@
+import { GrpcCode } from "@kvorum/proto";
 import type { LongMessage } from "../lib/long-message.ts";
 import { isAsyncResult, type AsyncResult, listenTo, type ReplyListener } from "../lib/reply.ts";
 import { type ServerCallOptions, ServerCall } from "./call.ts";
 import type { StreamOwner } from "./http2/stream.ts";
 import { checkPrefix, MessageReader, type MessageSink, PREFIX_BYTES } from "./message-reader.ts";
 import type { Exchange, UnaryRegistration } from "./service.ts";
-import { RpcError, StatusCode } from "./status.ts";
+import { RpcError } from "./status.ts";
 
 /**
  * A call with one request and one response. The request is usually a single DATA frame, which is decoded in
@@ -67,7 +68,7 @@ export class UnaryCall
       this.#invokeHandler(this.#message);
     } else {
       const isPartial = this.#reader?.isPartial === true;
-      this.finish(new RpcError(StatusCode.Unknown, isPartial ? "unexpected EOF" : "EOF"));
+      this.finish(new RpcError(GrpcCode.Unknown, isPartial ? "unexpected EOF" : "EOF"));
     }
   }
 
@@ -127,7 +128,7 @@ export class UnaryCall
       return this.#registration.method.requestType.decode(bytes);
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      throw new RpcError(StatusCode.Internal, `grpc: error unmarshalling request: ${reason}`);
+      throw new RpcError(GrpcCode.Internal, `grpc: error unmarshalling request: ${reason}`);
     }
   }
 

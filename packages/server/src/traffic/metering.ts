@@ -2,7 +2,13 @@
  * Counts every call, and applies limits and blocks before its handler runs. It wraps the handlers, so it serves gRPC and
  * the JSON gateway alike.
  */
-import { type AuthenticateRequest, type EtcdError, Watch, WatchResponse } from "@kvorum/proto";
+import {
+  type AuthenticateRequest,
+  type EtcdError,
+  GrpcCode,
+  Watch,
+  WatchResponse,
+} from "@kvorum/proto";
 import type { AsyncResult, Reply } from "../lib/reply.ts";
 import type { MemberInterface } from "../member/interfaces.ts";
 import { ServerCall } from "../rpc/call.ts";
@@ -14,14 +20,14 @@ import type {
   RequestReceiver,
   ResponseSink,
 } from "../rpc/service.ts";
-import { RpcError, StatusCode } from "../rpc/status.ts";
+import { RpcError } from "../rpc/status.ts";
 import type { RequestKind, RequestMeter } from "./request-meter.ts";
 import type { TrafficControl } from "./traffic-control.ts";
 import { getCredentials } from "../api/caller-scope.ts";
 import { type Classifier, getClassifier } from "./request-kinds.ts";
 import { ResponseHeaders } from "../api/response-headers.ts";
 
-const CANCELED = new RpcError(StatusCode.Canceled, "context canceled");
+const CANCELED = new RpcError(GrpcCode.Canceled, "context canceled");
 
 function getMeter(call: Call): RequestMeter | undefined {
   return call.meter as RequestMeter | undefined;

@@ -1,5 +1,5 @@
 /** `member ok-to-stop`: tells whether the cluster keeps its quorum without the given members. */
-import { MILLISECOND, parseUint64 } from "@kvorum/proto/go";
+import { MILLISECOND } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
 import { CtlError, SilentExit } from "../../ctl-error.ts";
 import { QUICK_CHECKS } from "../../diagnosis/diagnose.ts";
@@ -11,6 +11,7 @@ import type { Listing } from "../../report.ts";
 import { skipChecks } from "../shared/skip-checks.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { checkOutputFormat } from "../shared/result.ts";
+import { findMembers } from "../shared/find-members.ts";
 import { type GuardVerdict, QuorumGuard } from "./quorum-guard.ts";
 import {
   ClusterObserver,
@@ -21,9 +22,7 @@ import {
 
 /** Looks up a member by ID, falling back to the name. */
 function findMember({ members }: ClusterState, argument: string): MemberState {
-  const id = parseUint64(argument, 16).value;
-  const byId = members.filter((member) => member.id === id);
-  const matches = byId.length > 0 ? byId : members.filter(({ name }) => name === argument);
+  const matches = findMembers(members, argument);
   if (matches.length === 1) return matches[0]!;
   if (matches.length > 1) {
     const ids = matches.map((member) => hexId(member.id)).join(" or ");

@@ -10,6 +10,7 @@ import { LINE_BREAK } from "../../io/escape.ts";
 import { shellQuote } from "../../io/shell-quote.ts";
 import type { Fields } from "../../plain-json.ts";
 import { badArguments } from "../shared/arguments.ts";
+import { findMembers } from "../shared/find-members.ts";
 import { checkPeerUrls } from "./peer-urls.ts";
 import {
   adviseRotation,
@@ -18,12 +19,7 @@ import {
   type FormerHolder,
 } from "./replacement/ca-key.ts";
 import { ClusterView, type MemberInfo } from "./replacement/cluster-view.ts";
-import {
-  displayName,
-  findMembers,
-  findOldAndNew,
-  type Replacement,
-} from "./replacement/next-step.ts";
+import { displayName, findOldAndNew, type Replacement } from "./replacement/next-step.ts";
 import { type Plan, planReplacement, planReport } from "./replacement/plan.ts";
 import { Replacer, type ReplacerResult } from "./replacement/replacer.ts";
 import { findOldHolder, resolveReplacement } from "./replacement/resolve-replacement.ts";

@@ -12,8 +12,9 @@ import { ExitCode } from "../../exit-codes.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { summarizeError } from "../../session/error-summary.ts";
 import { badArguments } from "../shared/arguments.ts";
+import { findMembers } from "../shared/find-members.ts";
 import { ClusterView, type MemberInfo } from "./replacement/cluster-view.ts";
-import { displayName, findMembers } from "./replacement/next-step.ts";
+import { displayName } from "./replacement/next-step.ts";
 
 const POLL_MS = 500;
 const PROGRESS_INTERVAL_MS = 5_000;

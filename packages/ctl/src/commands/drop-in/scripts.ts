@@ -6,6 +6,7 @@ import { randomUUID } from "node:crypto";
 import * as fs from "node:fs";
 import { delimiter, dirname, join, resolve } from "node:path";
 import { quote } from "@kvorum/proto/go";
+import { shellQuote } from "@kvorum/proto/text";
 import type { Command } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -59,10 +60,9 @@ function findLaunchers(): string {
 
 /** An installation with its own runtime has a launcher for each name, whose path a package upgrade keeps. */
 function formatCommand(bin: string, name: string, launcher: string): string {
-  const word = (path: string): string => `'${path.replaceAll("'", `'\\''`)}'`;
   const standalone = join(bin, "../../libexec", name);
   const hasRuntime = fs.existsSync(join(bin, "node")) && fs.existsSync(standalone);
-  return hasRuntime ? word(standalone) : `node ${word(join(bin, launcher))}`;
+  return hasRuntime ? shellQuote(standalone) : `node ${shellQuote(join(bin, launcher))}`;
 }
 
 /** Writes all scripts before it renames any, so that a full disk leaves the directory unchanged. */

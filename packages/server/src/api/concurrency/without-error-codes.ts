@@ -1,7 +1,7 @@
-import { EtcdError } from "@kvorum/proto";
+import { EtcdError, GrpcCode } from "@kvorum/proto";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import type { Call } from "../../rpc/service.ts";
-import { RpcError, StatusCode } from "../../rpc/status.ts";
+import { RpcError } from "../../rpc/status.ts";
 import type { ClientHandler } from "../caller-scope.ts";
 
 /**
@@ -17,5 +17,5 @@ export function withoutErrorCodes<Request, Response>(
 
 export function throwWithoutCode(error: unknown): never {
   if (!(error instanceof EtcdError)) throw error;
-  throw new RpcError(StatusCode.Unknown, error.message, { cause: error });
+  throw new RpcError(GrpcCode.Unknown, error.message, { cause: error });
 }

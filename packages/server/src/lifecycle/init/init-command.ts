@@ -1,5 +1,6 @@
 /** `kvorum init`: runs the initialization, and reports the result with the commands that come next. */
 import { contextsPath } from "@kvorum/proto";
+import { shellQuote } from "@kvorum/proto/text";
 import type { Environment } from "../../config/environment.ts";
 import { SERVICE_DATA_DIR } from "../../config/sample-file.ts";
 import type { Env } from "../../env/env.ts";
@@ -60,7 +61,7 @@ export async function initCommand(
   const ctl = [
     ...(contextsPath(variables) === contextsFile
       ? []
-      : [`KVORUMCTL_CONTEXTS=${shellWord(contextsFile)}`]),
+      : [`KVORUMCTL_CONTEXTS=${quotePath(contextsFile)}`]),
     "kvorumctl",
     ...(found?.isCurrent === true ? [] : ["--context", context]),
   ].join(" ");
@@ -120,7 +121,7 @@ function formatNextSteps(
   ctl: string,
 ): string[] {
   const isService = configFile === SERVICE_CONFIG_FILE && dataDir === SERVICE_DATA_DIR;
-  const command = `kvorum --config-file ${shellWord(configFile)}`;
+  const command = `kvorum --config-file ${quotePath(configFile)}`;
   const start = [
     "Start the member:",
     `  ${isService ? `systemctl enable --now kvorum    # or: ${command}` : command}`,
@@ -129,7 +130,7 @@ function formatNextSteps(
     context === undefined
       ? [
           `${options.contextsFile} has no context ${options.context} for this member. To get a new admin certificate:`,
-          `  kvorumctl cert issue ${ADMIN_USER} --data-dir ${shellWord(dataDir)}`,
+          `  kvorumctl cert issue ${ADMIN_USER} --data-dir ${quotePath(dataDir)}`,
         ]
       : [
           "Check it, and get the join line for each further host:",
@@ -139,6 +140,7 @@ function formatNextSteps(
   return options.startsMember ? use : [...start, ...use];
 }
 
-function shellWord(text: string): string {
-  return /^[\w@%+=:,./\\-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+/** Leaves a plain Windows path alone, because cmd.exe does not understand single quotes. */
+function quotePath(path: string): string {
+  return /^[A-Za-z]:[\w\\.@+-]+$/.test(path) ? path : shellQuote(path);
 }

@@ -8,6 +8,7 @@ import {
   EtcdError,
   EtcdErrors,
   type EtcdStatus,
+  GrpcCode,
   type PutRequest,
   type RangeRequest,
   RangeRequest_SortOrder,
@@ -20,7 +21,6 @@ import { IntervalTree } from "../../lib/interval-tree.ts";
 import { type Meter, runToEnd, type Steps, UNMETERED } from "../../lib/steps.ts";
 import { hasRevisionFilters, isDefaultOrder } from "../range/range.ts";
 
-const GRPC_UNIMPLEMENTED = 12;
 const sortOrders: ReadonlySet<number> = new Set(Object.values(RangeRequest_SortOrder));
 const sortTargets: ReadonlySet<number> = new Set(Object.values(RangeRequest_SortTarget));
 
@@ -34,10 +34,10 @@ export function checkRangeRequest(request: RangeRequest): void {
 export function checkRangeStreamRequest(request: RangeRequest): void {
   checkRangeRequest(request);
   if (!isDefaultOrder(request)) {
-    throw new EtcdError(GRPC_UNIMPLEMENTED, "RangeStream does not support custom sort orders");
+    throw new EtcdError(GrpcCode.Unimplemented, "RangeStream does not support custom sort orders");
   }
   if (hasRevisionFilters(request)) {
-    throw new EtcdError(GRPC_UNIMPLEMENTED, "RangeStream does not support revision filters");
+    throw new EtcdError(GrpcCode.Unimplemented, "RangeStream does not support revision filters");
   }
 }
 

@@ -1,10 +1,11 @@
 /** A test service with three methods and plain-text messages, and a client for it. */
 import { Client, credentials, Metadata } from "@grpc/grpc-js";
+import { GrpcCode } from "@kvorum/proto";
 import { nodeClock } from "../../env/node-env.ts";
 import type { LongMessage } from "../../lib/long-message.ts";
 import type { Interceptor, MethodRegistration, RpcMethod, UnaryMethod } from "../service.ts";
 import type { RpcServerOptions } from "../server.ts";
-import { RpcError, StatusCode } from "../status.ts";
+import { RpcError } from "../status.ts";
 import { closeAfterTest } from "../../testing/close-after-test.ts";
 import { ListeningServer } from "./listening-server.ts";
 
@@ -82,7 +83,7 @@ export async function startToyServer(
     concurrentStreamsMax: 100,
     keepaliveIntervalMs: 0,
     keepaliveTimeoutMs: 0,
-    stopStatus: new RpcError(StatusCode.Unavailable, "server stopped"),
+    stopStatus: new RpcError(GrpcCode.Unavailable, "server stopped"),
     ...overrides,
   });
   const address = { url: "http://127.0.0.1:0", hostname: "127.0.0.1", port: 0, socketPath: "" };

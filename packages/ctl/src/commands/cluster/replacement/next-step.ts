@@ -6,11 +6,11 @@
  * while a voter is down. A member that may be running remains a voter until the new member is promoted.
  */
 import { sharesUrl } from "@kvorum/proto";
-import { parseUint64 } from "@kvorum/proto/go";
 import { CtlError } from "../../../ctl-error.ts";
 import { sanitize } from "../../../diagnosis/format-findings.ts";
 import { ExitCode } from "../../../exit-codes.ts";
 import { hexId } from "../../../printers/table-data.ts";
+import { findMembers } from "../../shared/find-members.ts";
 import type { MemberInfo } from "./cluster-view.ts";
 
 export interface Replacement {
@@ -51,16 +51,6 @@ export function describeUnknown(member: MemberInfo): string {
 
 export function replacementError(message: string): CtlError {
   return new CtlError(ExitCode.error, message);
-}
-
-/** Looks up members by ID, falling back to the name, which several members may share. */
-export function findMembers(
-  members: readonly MemberInfo[],
-  argument: string,
-): readonly MemberInfo[] {
-  const id = parseUint64(argument, 16).value;
-  const byId = members.filter((member) => member.id === id);
-  return byId.length > 0 ? byId : members.filter(({ name }) => name === argument);
 }
 
 /** True for a learner until it is promoted, and for a read replica until it has started. */

@@ -1,15 +1,10 @@
 /** Completes the arguments of `member replace` from the cluster's state, which may be that of an earlier run. */
 import { sharesUrl } from "@kvorum/proto";
 import { sanitize } from "../../../diagnosis/format-findings.ts";
+import { findMembers } from "../../shared/find-members.ts";
 import { asHolder, findRemovedHolder, type FormerHolder } from "./ca-key.ts";
 import type { MemberInfo } from "./cluster-view.ts";
-import {
-  displayName,
-  findMembers,
-  findOldAndNew,
-  type Replacement,
-  replacementError,
-} from "./next-step.ts";
+import { displayName, findOldAndNew, type Replacement, replacementError } from "./next-step.ts";
 
 /** Member IDs are random, so they are rarely shorter, and names rarely look like this. */
 const MEMBER_ID = /^[0-9a-f]{13,16}$/;
