@@ -5,9 +5,8 @@ import { ClusterClient } from "./rpc/cluster-client.ts";
 import { BackupClient } from "./rpc/backup-client.ts";
 import { MaintenanceClient } from "./rpc/maintenance-client.ts";
 import { TrafficClient } from "./rpc/traffic-client.ts";
-import { Invoker } from "./transport/invoker.ts";
-import type { CallOptions, ClientLog, TransportOptions } from "./transport/options.ts";
-import type { RetryPolicy } from "./transport/retry.ts";
+import { Invoker } from "./failover/invoker.ts";
+import type { CallOptions, ClientLog, RetryPolicy, TransportOptions } from "./transport/options.ts";
 import { toEtcdError } from "./transport/to-etcd-error.ts";
 
 const SYNC_TIMEOUT_MS = 5000;

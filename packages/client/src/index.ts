@@ -54,7 +54,10 @@ export type { Isolation, StmTransaction } from "./concurrency/stm-transaction.ts
 export type { WaitOptions } from "./concurrency/wait.ts";
 export type { LockOptions } from "./concurrency/with-session.ts";
 export {
+  CallError,
   type EndpointFailure,
+  type EndpointFault,
+  isOutcomeUnknown,
   NoLeaderError,
   UnreachableError,
   type UnreachableReason,
@@ -68,12 +71,17 @@ export type { ClusterClient, Identity } from "./rpc/cluster-client.ts";
 export type { ChangesInput, HistoryClient, RangeAtInput } from "./rpc/history-client.ts";
 export type { KeepAliveOptions } from "./rpc/keep-alive.ts";
 export type { KvClient } from "./rpc/kv-client.ts";
-export type { LeaseClient } from "./rpc/lease-client.ts";
+export { type LeaseClient, randomLeaseId } from "./rpc/lease-client.ts";
 export type { LimitInput, TrafficClient } from "./rpc/traffic-client.ts";
 export type { BackupClient } from "./rpc/backup-client.ts";
 export type { MaintenanceClient } from "./rpc/maintenance-client.ts";
 export type { TxnBuilder } from "./rpc/txn-builder.ts";
 export { WatchCompactedError, Watcher, type WatchOptions } from "./rpc/watcher.ts";
-export type { Balancing } from "./transport/balancer.ts";
-export type { CallOptions, ClientLog, EndpointCheck, WriteOptions } from "./transport/options.ts";
-export type { RetryPolicy } from "./transport/retry.ts";
+export type {
+  Balancing,
+  CallOptions,
+  ClientLog,
+  EndpointCheck,
+  RetryPolicy,
+  WriteOptions,
+} from "./transport/options.ts";

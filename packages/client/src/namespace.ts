@@ -13,7 +13,7 @@ import type { StmTransaction } from "./concurrency/stm-transaction.ts";
 import { type LockOptions, withLock } from "./concurrency/with-session.ts";
 import { KeyspaceClient } from "./rpc/keyspace-client.ts";
 import type { LeaseClient } from "./rpc/lease-client.ts";
-import type { Invoker } from "./transport/invoker.ts";
+import type { Invoker } from "./failover/invoker.ts";
 
 /** A lease that is kept alive while its owner runs. Its `client` is the namespace that created it. */
 export type Session<Client extends KeyspaceClient = Namespace> = GenericSession<Client>;

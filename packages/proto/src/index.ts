@@ -10,6 +10,7 @@ export * from "./deprecated.ts";
 export * from "./error-class.ts";
 export * from "./error-codes.ts";
 export * from "./etcd-error.ts";
+export * from "./failover-metadata.ts";
 export * from "./gen/index.ts";
 export * from "./grpc-status.ts";
 export * from "./looks-like-flag.ts";
@@ -19,6 +20,7 @@ export * from "./queue.ts";
 export * from "./quorum.ts";
 export * from "./requests/bytes.ts";
 export * from "./requests/compare.ts";
+export * from "./requests/is-mutation.ts";
 export * from "./requests/key-range.ts";
 // Resolves the clash with the generated `KeyRange` message, which has the same fields.
 export type { KeyRange } from "./requests/key-range.ts";

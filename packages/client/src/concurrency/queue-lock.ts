@@ -1,4 +1,5 @@
 import { type Compare, EtcdError, EtcdErrors, type ResponseHeader } from "@kvorum/proto";
+import { HeldKey } from "./held-key.ts";
 import type { QueueWaiter } from "./queue-waiter.ts";
 import type { Session } from "./session.ts";
 import type { WaitOptions } from "./wait.ts";
@@ -13,7 +14,7 @@ const NOT_HELD = -1;
 export class QueueLock {
   readonly #session: Session;
   readonly #waiter: QueueWaiter;
-  #createRevision = NOT_HELD;
+  #held: HeldKey | undefined;
   #header: ResponseHeader | undefined;
 
   constructor(session: Session, waiter: QueueWaiter) {
@@ -28,7 +29,12 @@ export class QueueLock {
 
   /** True after a successful `lock` or `tryLock`, until the lock is released or the session expires. */
   get isLocked(): boolean {
-    return this.#createRevision !== NOT_HELD && this.#session.isAlive;
+    return this.#held?.isHeld === true;
+  }
+
+  /** Aborts when the lock that is now held is released or lost, also by the deletion of its key. */
+  get signal(): AbortSignal {
+    return HeldKey.signalOf(this.#held);
   }
 
   /** The header of the response that granted the lock. */
@@ -42,24 +48,24 @@ export class QueueLock {
    */
   lock(options: WaitOptions = {}): Promise<void> {
     return this.#waiter.attempt(options, async (scope) => {
-      this.#createRevision = NOT_HELD;
+      this.#release();
       const entry = await this.#waiter.enter(new Uint8Array(), scope);
       this.#header = await this.#waiter.waitForHead(entry, scope);
-      this.#createRevision = entry.createRevision;
+      this.#held = new HeldKey(this.#session, this.key, entry.createRevision);
     });
   }
 
   /** Acquires the lock if it is free. Resolves to true when the session then holds it. Throws like `lock`. */
   tryLock(options: WaitOptions = {}): Promise<boolean> {
     return this.#waiter.attempt(options, async (scope) => {
-      this.#createRevision = NOT_HELD;
+      this.#release();
       const entry = await this.#waiter.enter(new Uint8Array(), scope);
       if (!entry.isHead) {
         await this.#waiter.leave(entry.createRevision, scope);
         return false;
       }
       this.#header = entry.header;
-      this.#createRevision = entry.createRevision;
+      this.#held = new HeldKey(this.#session, this.key, entry.createRevision);
       return true;
     });
   }
@@ -69,15 +75,20 @@ export class QueueLock {
    * held, and `unlock` may be called again. If the session has expired, the lock is already released.
    */
   async unlock(options: WaitOptions = {}): Promise<void> {
-    if (this.#createRevision === NOT_HELD) throw EtcdError.from(EtcdErrors.lockReleased);
+    if (this.#held === undefined) throw EtcdError.from(EtcdErrors.lockReleased);
     if (this.#session.isAlive) {
-      await this.#waiter.leave(this.#createRevision, this.#waiter.scope(options));
+      await this.#waiter.leave(this.#held.createRevision, this.#waiter.scope(options));
     }
-    this.#createRevision = NOT_HELD;
+    this.#release();
   }
 
   /** Returns a transaction condition that is true as long as the lock is held. Use it for fencing. */
   isOwner(): Compare {
-    return this.#waiter.isHeld(this.#createRevision);
+    return this.#waiter.isHeld(this.#held?.createRevision ?? NOT_HELD);
+  }
+
+  #release(): void {
+    this.#held?.release();
+    this.#held = undefined;
   }
 }

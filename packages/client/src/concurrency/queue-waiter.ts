@@ -10,9 +10,7 @@ import {
   enterQueue,
   EtcdError,
   EtcdErrors,
-  GrpcCode,
   isInQueue,
-  isOutcomeUnknown,
   queueBefore,
   type QueueEntry,
   queueKey,
@@ -23,7 +21,6 @@ import {
   type TxnResponse,
 } from "@kvorum/proto";
 import { CallScope } from "../transport/call-scope.ts";
-import { toEtcdError } from "../transport/to-etcd-error.ts";
 import { KeyCleaner } from "./key-cleaner.ts";
 import { repeatableOptions } from "./retry.ts";
 import type { Session } from "./session.ts";
@@ -116,16 +113,9 @@ export class QueueWaiter {
   /**
    * Sends the put, retrying if the member is unavailable. Tells the cleaner if a failed attempt may still be applied.
    */
-  async #put(request: TxnRequest, scope: CallScope): Promise<TxnResponse> {
-    const { kv } = this.#session.client;
-    try {
-      return await kv.txn(request, scope.callOptions());
-    } catch (thrown) {
-      const { code } = toEtcdError(thrown);
-      if (isOutcomeUnknown({ code })) this.#cleaner.expectLatePut();
-      if (code !== GrpcCode.Unavailable) throw thrown;
-    }
-    return kv.txn(request, repeatableOptions(scope));
+  #put(request: TxnRequest, scope: CallScope): Promise<TxnResponse> {
+    const onOutcomeUnknown = (): void => this.#cleaner.expectLatePut();
+    return this.#session.client.kv.txn(request, { ...repeatableOptions(scope), onOutcomeUnknown });
   }
 
   /** Looked up on each use, because idle cleaners are evicted. */

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { type ErrorClass, EtcdErrors, isTransient } from "@kvorum/proto";
+import { type ErrorClass, isTransient } from "@kvorum/proto";
 import { WatchCompactedError } from "../rpc/watcher.ts";
 import { CallScope } from "../transport/call-scope.ts";
 import type { WriteOptions } from "../transport/options.ts";
@@ -33,13 +33,9 @@ export async function retryTransient<Result>(
   }
 }
 
-/**
- * Rethrows a watch error unless it is transient: a compaction, or a member without a leader. After a transient
- * error the caller reads again.
- */
+/** Rethrows a watch error unless it is a compaction, after which the caller reads again. */
 export function throwUnlessTransient(thrown: unknown): void {
-  const error = toEtcdError(thrown);
-  if (!(error instanceof WatchCompactedError) && !error.is(EtcdErrors.noLeader)) throw error;
+  if (!(thrown instanceof WatchCompactedError)) throw toEtcdError(thrown);
 }
 
 /** Options for an idempotent write within `scope`. */

@@ -89,7 +89,7 @@ async function* deletedKeys(
 ): AsyncGenerator<Uint8Array, void, void> {
   const filters = [WatchCreateRequest_FilterType.NOPUT];
   const startRevision = revision + 1;
-  const watcher = client.watch({ ...range, startRevision, filters, hasLeader: true });
+  const watcher = client.watch({ ...range, startRevision, filters });
   const unsubscribe = scope.onEnd(() => watcher.cancel());
   try {
     for await (const { kv } of watcher.events()) {
@@ -112,7 +112,7 @@ export async function waitForChange(
   watches: readonly WatchOptions[],
   scope: CallScope,
 ): Promise<void> {
-  const watchers = watches.map((options) => client.watch({ ...options, hasLeader: true }));
+  const watchers = watches.map((options) => client.watch(options));
   const cancel = (): void => {
     for (const watcher of watchers) watcher.cancel();
   };

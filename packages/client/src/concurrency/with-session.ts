@@ -58,7 +58,8 @@ export function withLock<Result>(
   options: LockOptions = {},
 ): Promise<Result> {
   return withSession(client, options, async (session, waitOptions) => {
-    await createLock(session).lock(waitOptions);
-    return work(session.signal);
+    const lock = createLock(session);
+    await lock.lock(waitOptions);
+    return work(lock.signal);
   });
 }

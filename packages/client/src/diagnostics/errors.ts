@@ -1,3 +1,4 @@
+import { EtcdError } from "@kvorum/proto";
 import { type Endpoint, shortAddress } from "../net/endpoint.ts";
 
 /** Why an endpoint cannot be reached. */
@@ -86,4 +87,35 @@ export class NoLeaderError extends Error {
     this.memberCount = memberCount;
     this.missing = missing;
   }
+}
+
+/** Why an endpoint did not serve a call. */
+export type EndpointFault = Pick<EndpointFailure, "endpoint" | "address" | "text">;
+
+export interface CallDetails {
+  /** The gRPC path, such as "/etcdserverpb.KV/Put". */
+  readonly method: string;
+  readonly faults: readonly EndpointFault[];
+  /** True if the call is a write that may have been applied, or may still be. */
+  readonly isOutcomeUnknown: boolean;
+}
+
+/** The error of a call that failed because of its endpoints. Its name, code and message stay those that programs match. */
+export class CallError extends EtcdError implements CallDetails {
+  readonly method: string;
+  readonly faults: readonly EndpointFault[];
+  readonly isOutcomeUnknown: boolean;
+
+  constructor({ code, message }: EtcdError, details: CallDetails, cause: unknown) {
+    super(code, message, cause === undefined ? undefined : { cause });
+    this.method = details.method;
+    this.faults = details.faults.toSorted((a, b) => (a.address < b.address ? -1 : 1));
+    this.isOutcomeUnknown = details.isOutcomeUnknown;
+  }
+}
+
+/** Reports whether a write that failed with this error may have been applied, or may still be. */
+export function isOutcomeUnknown(error: unknown): boolean {
+  if (error instanceof CallError) return error.isOutcomeUnknown;
+  return error instanceof Error && isOutcomeUnknown(error.cause);
 }

@@ -5,7 +5,7 @@ import {
   type RestoreRequest,
   type RestoreResponse,
 } from "@kvorum/proto";
-import type { Invoker } from "../transport/invoker.ts";
+import type { Invoker } from "../failover/invoker.ts";
 import type { CallOptions } from "../transport/options.ts";
 
 /** Continuous backup and live restore. Requires the root role and Kvorum 0.3.0; etcd returns Unimplemented. */

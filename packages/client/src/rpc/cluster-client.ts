@@ -20,12 +20,10 @@ import {
   type SettingsChangeResponse,
   type SettingsListResponse,
   Watch,
-  WatchCreateRequest,
-  WatchRequest,
 } from "@kvorum/proto";
-import type { Invoker } from "../transport/invoker.ts";
+import type { Invoker } from "../failover/invoker.ts";
 import type { CallOptions } from "../transport/options.ts";
-import { readStream } from "../transport/read-stream.ts";
+import { readHeaderAnonymously } from "../failover/member-probe.ts";
 
 export interface Identity extends ResponseHeader {
   /** The endpoint that responded. */
@@ -42,26 +40,11 @@ export class ClusterClient {
 
   /** Returns the IDs of the cluster and of the responding member. Needs no credentials and sends no token. */
   identify(callOptions: CallOptions = {}): Promise<Identity> {
-    // With authentication enabled, every unary RPC needs a user. A watch response has a header even if the
-    // watch is denied, so it needs neither credentials nor a leader.
     const options = { ...callOptions, withoutToken: true };
-    const scope = this.#invoker.scope(options, this.#invoker.commandTimeoutMs);
-    const { path } = Watch.watch;
-    return this.#invoker.withRetries(
-      path,
-      "repeatable",
-      scope,
-      options,
-      async (connection, metadata) => {
-        const stream = connection.bidiStream(Watch.watch, metadata, scope);
-        const createRequest = WatchCreateRequest.create({ key: Uint8Array.of(0) });
-        stream.write(WatchRequest.create({ createRequest }));
-        for await (const { header = ResponseHeader.create() } of readStream(stream, scope)) {
-          return { ...header, endpoint: connection.endpoint.text };
-        }
-        throw new EtcdError(GrpcCode.Unavailable, "the watch stream ended without a response");
-      },
-    );
+    return this.#invoker.read(Watch.watch.path, options, async (connection, metadata, scope) => {
+      const header = await readHeaderAnonymously(connection, metadata, scope);
+      return { ...(header ?? ResponseHeader.create()), endpoint: connection.endpoint.text };
+    });
   }
 
   memberAdd(request: Partial<MemberAddRequest>, options?: CallOptions): Promise<MemberAddResponse> {
@@ -152,7 +135,7 @@ export class ClusterClient {
   ): Promise<SettingsChangeResponse> {
     const pairs = Object.entries(set).map(([flag, value]) => Setting.create({ flag, value }));
     const request = { set: pairs, unset: [...unset] };
-    return this.#invoker.unary(Settings.change, request, "repeatable", options);
+    return this.#invoker.unary(Settings.change, request, "nonRepeatable", options);
   }
 
   /** Lists the cluster-wide settings together with the responding member's own flag values. */

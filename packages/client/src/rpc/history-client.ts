@@ -13,7 +13,7 @@ import {
   type RevisionAtResponse,
   type WithStringBytes,
 } from "@kvorum/proto";
-import type { Invoker } from "../transport/invoker.ts";
+import type { Invoker } from "../failover/invoker.ts";
 import type { CallOptions } from "../transport/options.ts";
 import type { KeyPrefix } from "./key-prefix.ts";
 
@@ -94,7 +94,7 @@ export class HistoryClient {
     return this.#invoker.unary(
       History.purge,
       this.#prefix.add(toRangeFields(range)),
-      "repeatable",
+      "nonRepeatable",
       options,
     );
   }

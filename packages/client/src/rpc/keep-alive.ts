@@ -6,7 +6,6 @@
  * member is assumed to be stalled or partitioned, and the stream is reopened on another member. A lease is lost when the server reports a TTL of 0, or when a full TTL has elapsed since
  * the last acknowledged request was sent.
  */
-import type { ClientDuplexStream } from "@grpc/grpc-js";
 import {
   EtcdError,
   EtcdErrors,
@@ -15,7 +14,8 @@ import {
   type LeaseKeepAliveResponse,
 } from "@kvorum/proto";
 import type { CallScope } from "../transport/call-scope.ts";
-import type { Invoker } from "../transport/invoker.ts";
+import type { Invoker } from "../failover/invoker.ts";
+import type { OpenStream, ResumingStream } from "../failover/resuming-stream.ts";
 
 const TICK_MS = 250;
 const REOPEN_MS = 500;
@@ -47,12 +47,11 @@ interface LeaseState {
   readonly queues: Set<ResponseQueue<LeaseKeepAliveResponse>>;
 }
 
-type KeepAliveStream = ClientDuplexStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse>;
-
 export class KeepAliveLoop {
   readonly #invoker: Invoker;
   readonly #leases = new Map<bigint, LeaseState>();
-  #stream: KeepAliveStream | undefined;
+  #resuming: ResumingStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse> | undefined;
+  #stream: OpenStream<LeaseKeepAliveRequest> | undefined;
   #stop: AbortController | undefined;
 
   constructor(invoker: Invoker) {
@@ -169,31 +168,49 @@ export class KeepAliveLoop {
   }
 
   async #run(scope: CallScope): Promise<void> {
+    let own: OpenStream<LeaseKeepAliveRequest> | undefined;
+    const resuming = this.#invoker.bidiStream(
+      Lease.leaseKeepAlive,
+      {},
+      {
+        onOpen: (stream) => {
+          if (scope.isAborted) return;
+          this.#stream = own = stream;
+          this.#sendAll();
+        },
+        onClose: () => {
+          if (this.#stream === own) this.#stream = undefined;
+        },
+        waitingSince: () => this.#oldestUnacked()?.[1].sentAt ?? Infinity,
+      },
+    );
+    this.#resuming = resuming;
     while (!scope.isAborted) {
       try {
-        await this.#runStream(scope);
-      } catch (error) {
-        if (!scope.isAborted) this.#invoker.logStreamFailure(Lease.leaseKeepAlive.path, error);
+        for await (const response of resuming.responses(scope)) this.#onResponse(response);
+      } catch {
+        // The leases are valid until their TTL ends, and an operator may restore a permission or a password until then.
+        // If not, the error is reported with their loss.
+        this.#sendRejectedLast();
       }
       await scope.sleep(REOPEN_MS);
     }
   }
 
-  async #runStream(scope: CallScope): Promise<void> {
-    const opened = await this.#invoker.bidiStream(Lease.leaseKeepAlive, scope, {});
-    this.#stream = opened.stream;
-    this.#sendAll();
-    try {
-      for await (const response of opened.responses) {
-        this.#onResponse(response);
-      }
-      opened.avoidEndpoint();
-    } catch (error) {
-      if (!scope.isAborted) opened.avoidEndpoint();
-      throw error;
-    } finally {
-      if (this.#stream === opened.stream) this.#stream = undefined;
+  #oldestUnacked(): readonly [bigint, LeaseState] | undefined {
+    let oldest: readonly [bigint, LeaseState] | undefined;
+    for (const entry of this.#leases) {
+      if (!entry[1].isAcked && entry[1].sentAt < (oldest?.[1].sentAt ?? Infinity)) oldest = entry;
     }
+    return oldest;
+  }
+
+  /** A rejected renewal ends the stream, and must not keep the leases behind it from being renewed. */
+  #sendRejectedLast(): void {
+    const rejected = this.#oldestUnacked();
+    if (rejected === undefined) return;
+    this.#leases.delete(rejected[0]);
+    this.#leases.set(...rejected);
   }
 
   #onResponse(response: LeaseKeepAliveResponse): void {
@@ -219,7 +236,8 @@ export class KeepAliveLoop {
     for (const [ID, lease] of this.#leases) {
       if (now >= lease.expiresAt) {
         const cause = new Error("no keep-alive response within the lease TTL");
-        this.#fail(ID, EtcdError.from(EtcdErrors.leaseNotFound, { cause }));
+        const error = EtcdError.from(EtcdErrors.leaseNotFound, { cause });
+        this.#fail(ID, this.#resuming?.explain(error) ?? error);
       }
     }
     this.#cancelIfUnresponsive(now);
@@ -232,7 +250,7 @@ export class KeepAliveLoop {
         !lease.isAcked && now - lease.sentAt > Math.max(lease.ttlMs / 3, 1.5 * lease.latencyMs),
     );
     if (isUnresponsive) {
-      this.#stream?.cancel();
+      this.#stream?.abandon();
       this.#stream = undefined;
     }
   }
@@ -249,7 +267,7 @@ export class KeepAliveLoop {
     const stream = this.#stream;
     if (stream === undefined) return;
     for (const [ID, lease] of this.#leases) {
-      if (stream.writableNeedDrain) return;
+      if (stream.isFull()) return;
       if (lease.isAcked && now >= lease.nextSendAt) {
         lease.sentAt = now;
         lease.isAcked = false;

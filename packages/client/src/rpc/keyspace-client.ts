@@ -1,4 +1,4 @@
-import type { Invoker } from "../transport/invoker.ts";
+import type { Invoker } from "../failover/invoker.ts";
 import { HistoryClient } from "./history-client.ts";
 import { KeyPrefix } from "./key-prefix.ts";
 import { KvClient } from "./kv-client.ts";

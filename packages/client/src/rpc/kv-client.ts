@@ -16,7 +16,7 @@ import {
   TxnRequest,
   type TxnResponse,
 } from "@kvorum/proto";
-import type { Invoker } from "../transport/invoker.ts";
+import type { Invoker } from "../failover/invoker.ts";
 import type { CallOptions, WriteOptions } from "../transport/options.ts";
 import { KeyPrefix } from "./key-prefix.ts";
 

@@ -1,8 +1,8 @@
-import type { Metadata } from "@grpc/grpc-js";
+import { randomBytes } from "node:crypto";
 import {
   EtcdError,
   EtcdErrors,
-  GrpcCode,
+  type EtcdStatus,
   Lease,
   type LeaseGrantRequest,
   type LeaseGrantResponse,
@@ -13,11 +13,9 @@ import {
   type LeaseTimeToLiveRequest,
   type LeaseTimeToLiveResponse,
 } from "@kvorum/proto";
-import type { CallScope } from "../transport/call-scope.ts";
-import type { Connection } from "../transport/connection.ts";
-import type { Invoker } from "../transport/invoker.ts";
-import type { CallOptions } from "../transport/options.ts";
-import { readStream } from "../transport/read-stream.ts";
+import { CallError } from "../diagnostics/errors.ts";
+import type { Invoker } from "../failover/invoker.ts";
+import type { CallOptions, WriteOptions } from "../transport/options.ts";
 import { KeepAliveLoop, type KeepAliveOptions } from "./keep-alive.ts";
 import { KeyPrefix } from "./key-prefix.ts";
 
@@ -46,15 +44,32 @@ export class LeaseClient {
   }
 
   /**
-   * A request without an ID is retried if a server is unavailable. At worst this creates an extra lease, which expires.
+   * Without an ID in the request, the client chooses one, so that a retry cannot create a second lease. A request with
+   * an ID that no other client uses may be declared repeatable.
    */
-  grant(request: Partial<LeaseGrantRequest>, options?: CallOptions): Promise<LeaseGrantResponse> {
-    const policy = (request.ID ?? 0n) === 0n ? "repeatable" : "nonRepeatable";
-    return this.#invoker.unary(Lease.leaseGrant, request, policy, options);
+  async grant(
+    request: Partial<LeaseGrantRequest>,
+    options?: WriteOptions,
+  ): Promise<LeaseGrantResponse> {
+    const ID = request.ID || randomLeaseId();
+    const policy = options?.retry ?? (request.ID ? "nonRepeatable" : "repeatable");
+    try {
+      return await this.#invoker.unary(Lease.leaseGrant, { ...request, ID }, policy, options);
+    } catch (error) {
+      if (!isOwnEffect(error, EtcdErrors.leaseExists)) throw error;
+      // The renewal also gives back the time that the retries took.
+      const { header, TTL } = await this.keepAliveOnce(ID, options);
+      return { header, ID, TTL, error: "" };
+    }
   }
 
-  revoke(ID: bigint, options?: CallOptions): Promise<LeaseRevokeResponse> {
-    return this.#invoker.unary(Lease.leaseRevoke, { ID }, "repeatable", options);
+  async revoke(ID: bigint, options?: CallOptions): Promise<LeaseRevokeResponse> {
+    try {
+      return await this.#invoker.unary(Lease.leaseRevoke, { ID }, "repeatable", options);
+    } catch (error) {
+      if (!isOwnEffect(error, EtcdErrors.leaseNotFound)) throw error;
+      return { header: (await this.timeToLive({ ID }, options)).header };
+    }
   }
 
   /** The TTL is -1 if the lease does not exist. */
@@ -74,14 +89,9 @@ export class LeaseClient {
 
   /** Throws `leaseNotFound` when there is no such lease. */
   async keepAliveOnce(ID: bigint, options: CallOptions = {}): Promise<LeaseKeepAliveResponse> {
-    const scope = this.#invoker.scope(options, this.#invoker.commandTimeoutMs);
-    const { path } = Lease.leaseKeepAlive;
-    const response = await this.#invoker.withRetries(
-      path,
-      "repeatable",
-      scope,
-      options,
-      (...transport) => sendKeepAlive(ID, scope, ...transport),
+    const method = Lease.leaseKeepAlive;
+    const response = await this.#invoker.read(method.path, options, (connection, metadata, scope) =>
+      connection.exchange(method, LeaseKeepAliveRequest.create({ ID }), metadata, scope),
     );
     if (response.TTL <= 0) throw EtcdError.from(EtcdErrors.leaseNotFound);
     return response;
@@ -100,22 +110,12 @@ export class LeaseClient {
   }
 }
 
-async function sendKeepAlive(
-  ID: bigint,
-  scope: CallScope,
-  connection: Connection,
-  metadata: Metadata,
-): Promise<LeaseKeepAliveResponse> {
-  const stream = connection.bidiStream(Lease.leaseKeepAlive, metadata, scope);
-  stream.write(LeaseKeepAliveRequest.create({ ID }));
-  const responses = readStream(stream, scope);
-  try {
-    const first = await responses.next();
-    if (first.done === true) {
-      throw new EtcdError(GrpcCode.Unavailable, "the keep-alive stream ended without a response");
-    }
-    return first.value;
-  } finally {
-    await responses.return();
-  }
+/** Returns a positive ID that has 16 hex digits without padding. */
+export function randomLeaseId(): bigint {
+  return (randomBytes(8).readBigUInt64BE() >> 2n) | (1n << 62n);
+}
+
+/** Reports whether a retry failed with `status` because an earlier attempt, whose response was lost, had succeeded. */
+function isOwnEffect(error: unknown, status: EtcdStatus): boolean {
+  return error instanceof CallError && error.isOutcomeUnknown && error.is(status);
 }

@@ -4,6 +4,7 @@ import {
   DETAILS_RESPONSE,
   type MemberDetails,
   type AlarmRequest,
+  AlarmRequest_AlarmAction,
   type AlarmResponse,
   type DefragmentResponse,
   type DowngradeRequest,
@@ -15,7 +16,7 @@ import {
   type SnapshotResponse,
   type StatusResponse,
 } from "@kvorum/proto";
-import type { Invoker } from "../transport/invoker.ts";
+import type { Invoker } from "../failover/invoker.ts";
 import type { CallOptions } from "../transport/options.ts";
 
 export interface StatusOptions extends CallOptions {
@@ -42,7 +43,10 @@ export class MaintenanceClient {
   }
 
   alarm(request: Partial<AlarmRequest>, options?: CallOptions): Promise<AlarmResponse> {
-    return this.#invoker.unary(Maintenance.alarm, request, "repeatable", options);
+    const isRead =
+      (request.action ?? AlarmRequest_AlarmAction.GET) === AlarmRequest_AlarmAction.GET;
+    const policy = isRead ? "repeatable" : "nonRepeatable";
+    return this.#invoker.unary(Maintenance.alarm, request, policy, options);
   }
 
   status(endpoint: string, { onAbout, ...options }: StatusOptions = {}): Promise<StatusResponse> {

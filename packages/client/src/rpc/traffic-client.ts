@@ -12,7 +12,7 @@ import {
   type TopResponse,
   Traffic,
 } from "@kvorum/proto";
-import type { Invoker } from "../transport/invoker.ts";
+import type { Invoker } from "../failover/invoker.ts";
 import type { CallOptions } from "../transport/options.ts";
 
 export interface LimitInput extends Partial<Omit<Limit, "target">> {
@@ -62,7 +62,7 @@ export class TrafficClient {
 
   limitSet(input: LimitInput, options?: CallOptions): Promise<RuleChangeResponse> {
     const limit = Limit.create({ ...input, target: LimitTarget.create(input.target) });
-    return this.#invoker.unary(Traffic.limitSet, { limit }, "repeatable", options);
+    return this.#invoker.unary(Traffic.limitSet, { limit }, "nonRepeatable", options);
   }
 
   limitUnset(target: Partial<LimitTarget>, options?: CallOptions): Promise<RuleChangeResponse> {
@@ -76,7 +76,7 @@ export class TrafficClient {
 
   protectionSet(input: Protection, options?: CallOptions): Promise<RuleChangeResponse> {
     const request = { protection: Protection.create(input) };
-    return this.#invoker.unary(Traffic.protectionSet, request, "repeatable", options);
+    return this.#invoker.unary(Traffic.protectionSet, request, "nonRepeatable", options);
   }
 
   protectionUnset(prefix: Uint8Array, options?: CallOptions): Promise<RuleChangeResponse> {

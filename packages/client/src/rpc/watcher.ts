@@ -1,10 +1,7 @@
-import type { ClientDuplexStream } from "@grpc/grpc-js";
 import {
-  Backoff,
   EtcdError,
   EtcdErrors,
   type Event,
-  GrpcCode,
   type KeyRange,
   toRangeFields,
   Watch,
@@ -14,15 +11,16 @@ import {
   type WatchResponse,
 } from "@kvorum/proto";
 import type { CallScope } from "../transport/call-scope.ts";
-import type { Invoker } from "../transport/invoker.ts";
+import type { Invoker } from "../failover/invoker.ts";
+import type { OpenStream } from "../failover/resuming-stream.ts";
 import type { CallOptions } from "../transport/options.ts";
-import { isStaleToken } from "../transport/retry.ts";
-import { parseCancelReason, toEtcdError } from "../transport/to-etcd-error.ts";
+import { parseCancelReason } from "../transport/to-etcd-error.ts";
 import type { KeyPrefix } from "./key-prefix.ts";
 
-const REOPEN_INITIAL_MS = 50;
-const REOPEN_MS_MAX = 1000;
-const TOKEN_RETRIES_MAX = 3;
+/** How often an idle watch asks for its progress, so that it can resume on another member after a compaction. */
+const PROGRESS_INTERVAL_MS = 5000;
+/** The watch ID of the response to a progress request. */
+const NO_WATCH_ID = -1;
 /** The key that servers watch when a request's key is empty. */
 const FIRST_KEY: Uint8Array = Uint8Array.of(0);
 
@@ -58,10 +56,12 @@ export class Watcher implements AsyncIterable<WatchResponse> {
   readonly #canceled = new AbortController();
   readonly #scope: CallScope;
   readonly #responses: AsyncGenerator<WatchResponse, void, void>;
-  #stream: ClientDuplexStream<WatchRequest, WatchResponse> | undefined;
-  #isProgressPending = false;
-  #wasOpen = false;
-  #tokenRetries = 0;
+  #stream: OpenStream<WatchRequest> | undefined;
+  /** When the create request was sent, or Infinity once it has its response. */
+  #creatingSince = Infinity;
+  /** The consumer's progress requests that have had no response. */
+  #progressRequests = 0;
+  #idleIntervals = 0;
 
   constructor(invoker: Invoker, prefix: KeyPrefix, options: WatchOptions) {
     this.#invoker = invoker;
@@ -92,11 +92,8 @@ export class Watcher implements AsyncIterable<WatchResponse> {
 
   /** Requests a progress notification, which reports the revision that the watch has reached. */
   requestProgress(): void {
-    if (this.#stream === undefined) {
-      this.#isProgressPending = true;
-    } else {
-      this.#stream.write(WatchRequest.create({ progressRequest: {} }));
-    }
+    this.#progressRequests++;
+    this.#sendProgressRequest();
   }
 
   cancel(): void {
@@ -104,116 +101,85 @@ export class Watcher implements AsyncIterable<WatchResponse> {
   }
 
   async *#run(): AsyncGenerator<WatchResponse, void, void> {
-    const backoff = new Backoff(REOPEN_INITIAL_MS, REOPEN_MS_MAX);
-    while (!this.#scope.isAborted) {
-      try {
-        for await (const response of this.#runStream()) {
-          backoff.reset();
-          this.#prefix.stripEvents(response.events);
-          yield response;
-        }
-      } catch (error) {
-        if (this.#scope.isAborted) break;
-        this.#throwIfFatal(error);
-        this.#invoker.logStreamFailure(Watch.watch.path, error);
-      }
-      await this.#scope.sleep(backoff.nextMs());
+    const resuming = this.#invoker.bidiStream(Watch.watch, this.#options, {
+      onOpen: (stream) => this.#sendCreate(stream),
+      onClose: () => (this.#stream = undefined),
+      errorOf: canceledError,
+      waitingSince: () => this.#creatingSince,
+    });
+    const timer = setInterval(() => this.#requestProgressIfIdle(), PROGRESS_INTERVAL_MS).unref();
+    const unsubscribe = this.#scope.onAbort(() => clearInterval(timer));
+    try {
+      while (!this.#scope.isAborted) yield* this.#deliver(resuming.responses(this.#scope));
+    } finally {
+      clearInterval(timer);
+      unsubscribe();
     }
     if (this.#invoker.isClosed && !this.#canceled.signal.aborted) {
       throw EtcdError.from(EtcdErrors.contextCanceled);
     }
   }
 
-  /** Opens one stream and yields its responses until it closes. */
-  async *#runStream(): AsyncGenerator<WatchResponse, void, void> {
-    const opened = await this.#invoker.bidiStream(Watch.watch, this.#scope, this.#options);
-    this.#sendCreate(opened.stream);
+  async *#deliver(
+    responses: AsyncIterable<WatchResponse>,
+  ): AsyncGenerator<WatchResponse, void, void> {
     try {
-      for await (const response of opened.responses) {
-        const delivered = this.#accept(response, opened.stream);
-        if (delivered !== undefined) yield delivered;
+      for await (const response of responses) {
+        const delivered = this.#accept(response);
+        if (delivered === undefined) continue;
+        this.#prefix.stripEvents(delivered.events);
+        yield delivered;
       }
-      opened.avoidEndpoint();
     } catch (error) {
-      if (!this.#scope.isAborted && !(error instanceof WatchCanceledError)) opened.avoidEndpoint();
-      throw error;
-    } finally {
-      this.#stream = undefined;
+      if (!(error instanceof WatchCompactedError) || !this.#position.skipIdle()) throw error;
     }
   }
 
-  #sendCreate(stream: ClientDuplexStream<WatchRequest, WatchResponse>): void {
+  #sendCreate(stream: OpenStream<WatchRequest>): void {
     const startRevision = this.#position.resume();
     const createRequest = WatchCreateRequest.create({
       ...this.#options,
       ...this.#range,
       startRevision,
     });
+    this.#stream = stream;
+    this.#creatingSince = performance.now();
     stream.write(WatchRequest.create({ createRequest }));
   }
 
-  #accept(
-    response: WatchResponse,
-    stream: ClientDuplexStream<WatchRequest, WatchResponse>,
-  ): WatchResponse | undefined {
-    if (response.canceled) throw canceledError(response);
+  #sendProgressRequest(): void {
+    if (this.#creatingSince !== Infinity) return;
+    this.#stream?.write(WatchRequest.create({ progressRequest: {} }));
+  }
+
+  /** Backs off while there is no response, because the consumer may have stopped reading. */
+  #requestProgressIfIdle(): void {
+    const isDue = Number.isInteger(Math.log2(this.#idleIntervals++));
+    if (isDue && this.#invoker.endpoints.length > 1) this.#sendProgressRequest();
+  }
+
+  #accept(response: WatchResponse): WatchResponse | undefined {
+    const isProgress = !response.created && response.watchId === NO_WATCH_ID;
+    this.#idleIntervals = isProgress || response.created ? 1 : 0;
     if (response.created) {
-      this.#wasOpen = true;
-      this.#tokenRetries = 0;
-      this.#stream = stream;
-      if (this.#isProgressPending) {
-        this.#isProgressPending = false;
-        this.requestProgress();
-      }
+      this.#creatingSince = Infinity;
+      this.#progressRequests = Math.min(1, this.#progressRequests);
+      if (this.#progressRequests > 0) this.#sendProgressRequest();
+    } else if (isProgress && this.#progressRequests === 0) {
+      this.#position.markIdle(response.header?.revision ?? 0);
+      return undefined;
+    } else if (isProgress) {
+      this.#progressRequests--;
     }
     return this.#position.accept(response);
   }
-
-  #throwIfFatal(thrown: unknown): void {
-    if (thrown instanceof WatchCanceledError) {
-      this.#handleStaleToken(thrown.reason);
-      return;
-    }
-    const error = toEtcdError(thrown);
-    const isDialTimeout = error.is(EtcdErrors.contextDeadlineExceeded) && this.#wasOpen;
-    if (isDialTimeout || isBrokenStream(error)) return;
-    this.#handleStaleToken(error);
-  }
-
-  #handleStaleToken(error: EtcdError): void {
-    const isStale = isStaleToken(error) && this.#invoker.hasTokenSource;
-    if (!isStale || ++this.#tokenRetries > TOKEN_RETRIES_MAX) throw error;
-    this.#invoker.discardToken();
-  }
 }
 
-/** The server canceled the watch rather than the stream, so reconnecting would not help. */
-class WatchCanceledError extends Error {
-  readonly reason: EtcdError;
-
-  constructor(reason: EtcdError) {
-    super(reason.message);
-    this.reason = reason;
-  }
-}
-
-function canceledError(response: WatchResponse): WatchCanceledError {
-  const reason =
-    response.compactRevision > 0
-      ? new WatchCompactedError(response.compactRevision)
-      : parseCancelReason(response.cancelReason);
-  return new WatchCanceledError(reason);
-}
-
-// A server that crashes or shuts down ends its streams with one of these errors. Only a watch with
-// `hasLeader` receives "no leader", which must reach its consumer.
-function isBrokenStream(error: EtcdError): boolean {
-  if (error.is(EtcdErrors.noLeader)) return false;
-  return (
-    error.code === GrpcCode.Unavailable ||
-    error.code === GrpcCode.Internal ||
-    (error.code === GrpcCode.Canceled && !error.is(EtcdErrors.watchCanceled))
-  );
+function canceledError(response: WatchResponse): EtcdError | undefined {
+  if (!response.canceled) return undefined;
+  return response.compactRevision > 0
+    ? new WatchCompactedError(response.compactRevision)
+    : parseCancelReason(response.cancelReason);
 }
 
 function anySignal(
@@ -234,6 +200,7 @@ function anySignal(
  */
 export class WatchPosition {
   #nextRevision: number;
+  #idleRevision = 0;
   #isCreated = false;
   #fragments: Event[] = [];
 
@@ -248,9 +215,25 @@ export class WatchPosition {
     return this.#nextRevision;
   }
 
+  /**
+   * Records that the server has reported no further events up to `revision`. Older releases of etcd can report that
+   * ahead of events, so it is used only after a compaction, and any event voids it.
+   */
+  markIdle(revision: number): void {
+    this.#idleRevision = revision;
+  }
+
+  /** Advances past the revisions without events. Returns false if there are none. */
+  skipIdle(): boolean {
+    if (this.#idleRevision === 0 || this.#idleRevision < this.#nextRevision) return false;
+    this.#nextRevision = this.#idleRevision + 1;
+    return true;
+  }
+
   /** Returns the part of a response that is new to the consumer, if any. */
   accept(response: WatchResponse): WatchResponse | undefined {
     if (response.created) return this.#onCreated(response);
+    if (response.events.length > 0) this.#idleRevision = 0;
     if (response.fragment) {
       this.#fragments.push(...response.events);
       return undefined;

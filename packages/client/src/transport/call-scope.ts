@@ -61,6 +61,24 @@ export class CallScope {
     if (this.isExpired) throw EtcdError.from(EtcdErrors.contextDeadlineExceeded);
   }
 
+  /** Returns a scope that `signal` also aborts, with the current deadline of `timing`. */
+  fork(signal: AbortSignal, timing: CallScope): CallScope {
+    const child = new CallScope(undefined, ...this.#signals, signal);
+    child.#expiresAt = timing.#expiresAt;
+    return child;
+  }
+
+  /** Settles like `promise`, unless the scope is done first. */
+  race<T>(promise: Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const { contextCanceled, contextDeadlineExceeded } = EtcdErrors;
+      const unsubscribe = this.onEnd(() =>
+        reject(EtcdError.from(this.isAborted ? contextCanceled : contextDeadlineExceeded)),
+      );
+      void promise.then(resolve, reject).finally(unsubscribe);
+    });
+  }
+
   /** Extends the deadline by the duration of `work`. Nothing else may wait on this scope meanwhile. */
   async pauseDeadlineDuring(work: () => Promise<void>): Promise<void> {
     const start = performance.now();

@@ -1,5 +1,5 @@
 /** The gRPC channel to one endpoint, with its connectivity state and the reason for its last failure. */
-import { isIP } from "node:net";
+import { isIP, type Socket } from "node:net";
 import { type ConnectionOptions, createSecureContext } from "node:tls";
 import type {
   ChannelCredentials,
@@ -8,7 +8,13 @@ import type {
   ClientReadableStream,
   Metadata,
 } from "@grpc/grpc-js";
-import type { MethodDefinition } from "@kvorum/proto";
+import {
+  CLUSTER_ID_METADATA,
+  EtcdError,
+  FAILOVER_METADATA,
+  GrpcCode,
+  type MethodDefinition,
+} from "@kvorum/proto";
 import { type EndpointFailure, NO_RESPONSE, toFailure } from "../diagnostics/errors.ts";
 import { parseAddress, type Endpoint } from "../net/endpoint.ts";
 import { proxyFor } from "../net/proxy.ts";
@@ -16,8 +22,10 @@ import { type TlsOptions, verifyHost } from "../net/verify-host.ts";
 import type { CallScope } from "./call-scope.ts";
 import type { GrpcJs } from "./grpc-js.ts";
 import type { TransportOptions } from "./options.ts";
+import { readStream } from "./read-stream.ts";
 import { toEtcdError } from "./to-etcd-error.ts";
 
+const API_VERSION = "3.7";
 const KEEPALIVE_MS_MIN = 10_000;
 const KEEPALIVE_MS = 30_000;
 const KEEPALIVE_TIMEOUT_MS = 10_000;
@@ -26,6 +34,14 @@ const RECONNECT_INITIAL_MS = 50;
 const RECONNECT_MS_MAX = 1000;
 /** How long a diagnosis is cached. */
 const FAILURE_CACHE_MS = 1000;
+
+export interface RequestMetadata {
+  readonly token?: string | undefined;
+  readonly hasLeader?: boolean | undefined;
+  readonly canFailOver?: boolean | undefined;
+  readonly clusterId?: bigint | undefined;
+  readonly extra?: Readonly<Record<string, string>> | undefined;
+}
 
 export interface UnaryScope {
   readonly scope: CallScope;
@@ -44,6 +60,7 @@ export class Connection {
   #connectingSince: number | undefined;
   #loggedFailure = "";
   #isClosed = false;
+  #socket: Socket | undefined;
 
   constructor(grpc: GrpcJs, endpoint: Endpoint, options: TransportOptions) {
     this.endpoint = endpoint;
@@ -52,6 +69,7 @@ export class Connection {
     const credentials = endpoint.isSecure
       ? tlsCredentials(grpc, options.tls ?? {})
       : grpc.credentials.createInsecure();
+    onSocket(credentials, (socket) => (this.#socket = socket));
     const route = resolveRoute(endpoint);
     const settings = { ...route.channelOptions, ...channelOptions(endpoint, options) };
     this.#client = new grpc.Client(route.target, credentials, settings);
@@ -64,6 +82,15 @@ export class Connection {
 
   get hasFailed(): boolean {
     return this.#state() === this.#grpc.connectivityState.TRANSIENT_FAILURE;
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** The bytes received on the current socket, which show progress within a large response. */
+  get bytesRead(): number {
+    return this.#socket?.bytesRead ?? 0;
   }
 
   /** The time since the first call of `connect` after the connection was last ready. */
@@ -85,7 +112,7 @@ export class Connection {
   unary<Request, Response>(
     method: MethodDefinition<Request, Response>,
     request: Request,
-    metadata: Metadata,
+    metadata: RequestMetadata,
     { scope, onHeaders }: UnaryScope,
   ): Promise<Response> {
     return new Promise((resolve, reject) => {
@@ -94,7 +121,7 @@ export class Connection {
         method.requestType.encode,
         method.responseType.decode,
         request,
-        metadata,
+        this.#encode(metadata),
         { deadline: scope.deadline },
         (error, response) => {
           unsubscribe();
@@ -113,7 +140,7 @@ export class Connection {
   serverStream<Request, Response>(
     method: MethodDefinition<Request, Response>,
     request: Request,
-    metadata: Metadata,
+    metadata: RequestMetadata,
     scope: CallScope,
   ): ClientReadableStream<Response> {
     const { encode } = method.requestType;
@@ -124,21 +151,34 @@ export class Connection {
       encode,
       decode,
       request,
-      metadata,
+      this.#encode(metadata),
       options,
     );
   }
 
   bidiStream<Request, Response>(
     method: MethodDefinition<Request, Response>,
-    metadata: Metadata,
+    metadata: RequestMetadata,
     scope: CallScope,
   ): ClientDuplexStream<Request, Response> {
     const { encode } = method.requestType;
     const { decode } = method.responseType;
-    return this.#client.makeBidiStreamRequest(method.path, encode, decode, metadata, {
+    return this.#client.makeBidiStreamRequest(method.path, encode, decode, this.#encode(metadata), {
       deadline: scope.deadline,
     });
+  }
+
+  /** Sends one request on a bidirectional stream, and resolves to the first response. */
+  async exchange<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    request: Request,
+    metadata: RequestMetadata,
+    scope: CallScope,
+  ): Promise<Response> {
+    const stream = this.bidiStream(method, metadata, scope);
+    stream.write(request);
+    for await (const response of readStream(stream, scope)) return response;
+    throw new EtcdError(GrpcCode.Unavailable, "the stream ended without a response");
   }
 
   /**
@@ -168,6 +208,17 @@ export class Connection {
   close(): void {
     this.#isClosed = true;
     this.#client.close();
+  }
+
+  #encode({ token, hasLeader, canFailOver, clusterId, extra }: RequestMetadata): Metadata {
+    const metadata = new this.#grpc.Metadata();
+    metadata.set("client-api-version", API_VERSION);
+    if (hasLeader === true) metadata.set("hasleader", "true");
+    if (canFailOver === true) metadata.set(FAILOVER_METADATA, "true");
+    if (clusterId !== undefined) metadata.set(CLUSTER_ID_METADATA, clusterId.toString(16));
+    if (token !== undefined && token !== "") metadata.set("token", token);
+    for (const [name, value] of Object.entries(extra ?? {})) metadata.set(name, value);
+    return metadata;
   }
 
   async #probe(): Promise<EndpointFailure | undefined> {
@@ -279,6 +330,20 @@ function omitAddressFromSni(credentials: ChannelCredentials): void {
     if (options?.servername !== undefined && isIP(options.servername) !== 0) {
       options.servername = "";
     }
+    return connector;
+  };
+}
+
+/** grpc-js does not expose its sockets, but passes each one through the credentials. */
+function onSocket(credentials: ChannelCredentials, listener: (socket: Socket) => void): void {
+  const createConnector = credentials._createSecureConnector.bind(credentials);
+  credentials._createSecureConnector = (...args) => {
+    const connector = createConnector(...args);
+    const connect = connector.connect.bind(connector);
+    connector.connect = (socket) => {
+      listener(socket);
+      return connect(socket);
+    };
     return connector;
   };
 }

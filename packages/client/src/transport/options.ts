@@ -1,6 +1,10 @@
 import type { NoLeaderError, UnreachableError } from "../diagnostics/errors.ts";
 import type { TlsOptions } from "../net/verify-host.ts";
-import type { RetryPolicy } from "./retry.ts";
+
+export type Balancing = "roundRobin" | "pinned" | "ordered";
+
+/** "repeatable" means that the call is idempotent. */
+export type RetryPolicy = "nonRepeatable" | "repeatable";
 
 /** Options for connecting to a cluster. Durations are in milliseconds and sizes in bytes. */
 export interface TransportOptions {
@@ -10,10 +14,20 @@ export interface TransportOptions {
    */
   readonly endpoints: readonly string[];
   /**
-   * "roundRobin" (default) spreads calls and streams over the connected endpoints. "pinned" starts with a
-   * random endpoint and stays with it until it fails. Both temporarily avoid an endpoint after a failure.
+   * "roundRobin" (default) spreads calls and streams over the healthy endpoints. "pinned" starts with a random
+   * endpoint, and "ordered" with the first; both stay with an endpoint until it fails.
    */
-  readonly balancing?: "roundRobin" | "pinned" | undefined;
+  readonly balancing?: Balancing | undefined;
+  /** With several endpoints, the interval between probes of those in use. Default: 2.5 s. */
+  readonly probeIntervalMs?: number | undefined;
+  /**
+   * Which cluster to use if the endpoints lead to several: the one with this ID, or with "majority" the one of most
+   * endpoints, which costs the first call a round trip. Default: that of the first endpoint used. In every case, the
+   * client follows a cluster that is restored under a new ID.
+   */
+  readonly clusterId?: bigint | "majority" | undefined;
+  /** Called with the ID of the cluster in use and the ID of each endpoint that has reported one, when either changes. */
+  readonly onClusterId?: ((id: bigint, reported: ReadonlyMap<string, bigint>) => void) | undefined;
   /**
    * Maximum wait for a connection, within the call's own timeout. Default: the call's own timeout. Without
    * either, a call waits forever, because a cluster that is down may come back.
@@ -73,7 +87,7 @@ export interface CallOptions {
   readonly timeoutMs?: number | undefined;
   /** Aborting fails the call with Canceled; the server may have processed it nevertheless. */
   readonly signal?: AbortSignal | undefined;
-  /** Fails the call or stream if the member has no leader or loses it, like clientv3's `WithRequireLeader`. */
+  /** Fails the call or stream if no endpoint has a leader, like clientv3's `WithRequireLeader`. */
   readonly hasLeader?: boolean | undefined;
   /** Sends the call to this endpoint only. It need not be one of the client's endpoints. */
   readonly endpoint?: string | undefined;
@@ -87,4 +101,6 @@ export interface WriteOptions extends CallOptions {
    * processed it. Default: "nonRepeatable".
    */
   readonly retry?: RetryPolicy | undefined;
+  /** Called once if an attempt gets no definite response, and so may be applied even after a later attempt. */
+  readonly onOutcomeUnknown?: (() => void) | undefined;
 }

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { EtcdError, EtcdErrors } from "@kvorum/proto";
-import { backoffMs, canRetry, isNotSent, isStaleToken } from "./retry.ts";
+import { EtcdErrors } from "@kvorum/proto";
 import { parseCancelReason, toEtcdError } from "./to-etcd-error.ts";
 
 describe("toEtcdError", () => {
@@ -40,41 +39,5 @@ describe("parseCancelReason", () => {
   test("any other message is preserved", () => {
     const { code, message } = parseCancelReason("mvcc: watcher range is empty");
     assert.deepEqual([code, message], [2, "mvcc: watcher range is empty"]);
-  });
-});
-
-describe("retry", () => {
-  const unavailable = new EtcdError(14, "read ECONNRESET");
-  const notSent = new EtcdError(14, "No connection established. Last error: connect ECONNREFUSED");
-
-  test("a read is retried when a server is not available", () => {
-    assert.ok(canRetry(unavailable, "repeatable", 1));
-    assert.ok(!canRetry(EtcdError.from(EtcdErrors.compacted), "repeatable", 3));
-    assert.ok(!canRetry(EtcdError.from(EtcdErrors.contextDeadlineExceeded), "repeatable", 3));
-  });
-
-  test("a write is retried only when it was not sent", () => {
-    assert.ok(!canRetry(unavailable, "nonRepeatable", 3));
-    assert.ok(canRetry(notSent, "nonRepeatable", 1));
-    assert.ok(!isNotSent(unavailable));
-  });
-
-  test("a call that a learner rejects goes to another endpoint", () => {
-    const rejection = EtcdError.from(EtcdErrors.notSupportedForLearner);
-    assert.ok(canRetry(rejection, "nonRepeatable", 2));
-    assert.ok(!canRetry(rejection, "repeatable", 1));
-  });
-
-  test("backs off after each quorum of attempts", () => {
-    const backsOff = [0, 1, 2, 3, 4].map((attempt) => backoffMs(attempt, 3) > 0);
-    assert.deepEqual(backsOff, [false, false, true, false, true]);
-  });
-
-  test("invalidAuthToken, authOldRevision and userEmpty indicate a stale token", () => {
-    const { invalidAuthToken, authOldRevision, userEmpty, permissionDenied } = EtcdErrors;
-    for (const entry of [invalidAuthToken, authOldRevision, userEmpty]) {
-      assert.ok(isStaleToken(EtcdError.from(entry)));
-    }
-    assert.ok(!isStaleToken(EtcdError.from(permissionDenied)));
   });
 });

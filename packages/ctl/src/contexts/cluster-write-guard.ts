@@ -3,6 +3,7 @@
  * --endpoints. Each endpoint is checked just before its first write, so reads and unused endpoints cost nothing.
  */
 import type { Client, ClientOptions, Identity } from "@kvorum/client";
+import { isMutation } from "@kvorum/proto";
 import { MILLISECOND } from "@kvorum/proto/go";
 import { CtlError } from "../ctl-error.ts";
 import { ExitCode } from "../exit-codes.ts";
@@ -11,7 +12,7 @@ import type { Io } from "../io/io.ts";
 import { type ClusterMatch, ContextCluster, type Target } from "./context-cluster.ts";
 import type { Context } from "./context-file.ts";
 import { Probe } from "./probe.ts";
-import { isMutation, readOnlyError, type WriteGuard } from "./read-only.ts";
+import { readOnlyError, type WriteGuard } from "./read-only.ts";
 
 export interface ProtectedContexts {
   readonly readOnly: readonly Context[];

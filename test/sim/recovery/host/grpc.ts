@@ -125,5 +125,5 @@ export const simGrpc: object = {
   Client,
   Metadata,
   connectivityState,
-  credentials: { createInsecure: () => undefined },
+  credentials: { createInsecure: () => ({ _createSecureConnector: () => undefined }) },
 };

@@ -106,7 +106,7 @@ async function* watchRevisionsAfter(
   for (;;) {
     try {
       // Progress notifications keep an idle watch from falling behind compaction.
-      const watchOptions = { startRevision: next, signal, hasLeader: true, progressNotify: true };
+      const watchOptions = { startRevision: next, signal, progressNotify: true };
       for await (const { events } of client.watch({ ...range, ...watchOptions })) {
         yield* groupByRevision(events);
         next = (events.at(-1)?.kv?.modRevision ?? next - 1) + 1;

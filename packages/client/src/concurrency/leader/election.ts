@@ -11,9 +11,10 @@ import {
   toBytes,
 } from "@kvorum/proto";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
-import type { Watcher, WatchOptions } from "../../rpc/watcher.ts";
+import type { Watcher } from "../../rpc/watcher.ts";
 import { CallScope } from "../../transport/call-scope.ts";
 import type { CallOptions } from "../../transport/options.ts";
+import { HeldKey } from "../held-key.ts";
 import { KeyUpdater } from "../key-updater.ts";
 import { QueueWaiter } from "../queue-waiter.ts";
 import { throwUnlessTransient, RETRY_DELAY_MS } from "../retry.ts";
@@ -25,14 +26,14 @@ import type { WaitOptions } from "../wait.ts";
  * or expires; then the next one takes over. The keys are those of clientv3/concurrency: `<name>/<lease in
  * hex>`. Each candidate chooses the value of its key, such as its address.
  *
- * A leader whose session is lost no longer leads: watch `session.signal`.
+ * A leader whose session or key is lost no longer leads: watch `signal`.
  */
 export class Election {
   readonly #session: Session;
   readonly #client: KeyspaceClient;
   readonly #waiter: QueueWaiter;
   readonly #updater: KeyUpdater;
-  #createRevision: number | undefined;
+  #held: HeldKey | undefined;
   #header: ResponseHeader | undefined;
 
   constructor(session: Session, name: Bytes) {
@@ -45,7 +46,7 @@ export class Election {
   /** Resumes leadership with a session on the same lease, for example after a restart. */
   static resume(session: Session, name: Bytes, createRevision: number): Election {
     const election = new Election(session, name);
-    election.#createRevision = createRevision;
+    election.#held = new HeldKey(session, election.key, createRevision);
     return election;
   }
 
@@ -56,7 +57,12 @@ export class Election {
 
   /** The revision at which the leader's key was created; undefined when this session does not lead. */
   get createRevision(): number | undefined {
-    return this.#session.isAlive ? this.#createRevision : undefined;
+    return this.#held?.isHeld === true ? this.#held.createRevision : undefined;
+  }
+
+  /** Aborts when the current leadership ends, also by the deletion of its key. */
+  get signal(): AbortSignal {
+    return HeldKey.signalOf(this.#held);
   }
 
   /** The header of the last response to `campaign`, `proclaim` or `resign`. */
@@ -72,11 +78,11 @@ export class Election {
   campaign(value: Bytes, options: WaitOptions = {}): Promise<void> {
     const bytes = toBytes(value);
     return this.#waiter.attempt(options, async (scope) => {
-      this.#createRevision = undefined;
+      this.#release();
       const entry = await this.#waiter.enter(bytes, scope);
       await this.#updateIfChanged(entry, bytes, scope);
       this.#header = await this.#waiter.waitForHead(entry, scope);
-      this.#createRevision = entry.createRevision;
+      this.#held = new HeldKey(this.#session, this.key, entry.createRevision);
     });
   }
 
@@ -93,7 +99,7 @@ export class Election {
   /** Resigns, so that the next candidate takes over. Does nothing if this session is not the leader. */
   async resign(options: WaitOptions = {}): Promise<void> {
     const createRevision = this.createRevision;
-    this.#createRevision = undefined;
+    this.#release();
     if (createRevision !== undefined) {
       const scope = this.#waiter.scope(options);
       this.#header = (await this.#waiter.leave(createRevision, scope)).header;
@@ -114,6 +120,11 @@ export class Election {
     return observeLeader(this.#client, this.#waiter.prefix, options.signal);
   }
 
+  #release(): void {
+    this.#held?.release();
+    this.#held = undefined;
+  }
+
   /** Updates the value if the key already existed with a different one. */
   async #updateIfChanged(
     { existing, createRevision }: QueueEntry,
@@ -128,7 +139,7 @@ export class Election {
   async #update(value: Uint8Array, createRevision: number, scope: CallScope): Promise<void> {
     const response = await this.#updater.update(value, createRevision, scope);
     if (response === undefined) {
-      this.#createRevision = undefined;
+      this.#release();
       throw EtcdError.from(EtcdErrors.electionNotLeader);
     }
     this.#header = response.header;
@@ -190,16 +201,11 @@ async function* observeCurrentLeader(
   const startRevision = (header?.revision ?? 0) + 1;
   const [leader] = kvs;
   if (leader === undefined) {
-    yield* firstPut(watch(client, { ...prefixRange(prefix), startRevision, signal }));
+    yield* firstPut(client.watch({ ...prefixRange(prefix), startRevision, signal }));
     return;
   }
   yield leader;
-  yield* putsUntilDelete(watch(client, { key: leader.key, startRevision, signal }));
-}
-
-/** A cluster member without a Raft leader receives no events. `hasLeader` makes the watch fail instead of blocking. */
-function watch(client: KeyspaceClient, options: WatchOptions): Watcher {
-  return client.watch({ ...options, hasLeader: true });
+  yield* putsUntilDelete(client.watch({ key: leader.key, startRevision, signal }));
 }
 
 /** Yields the first key put after an empty read. It is the oldest key, so its session leads. */

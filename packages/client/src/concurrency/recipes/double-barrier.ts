@@ -17,6 +17,7 @@ import {
 } from "@kvorum/proto";
 import type { KeyspaceClient } from "../../rpc/keyspace-client.ts";
 import type { CallScope } from "../../transport/call-scope.ts";
+import { HeldKey } from "../held-key.ts";
 import { joinKey } from "../keys.ts";
 import { QueueWaiter } from "../queue-waiter.ts";
 import { retryTransient } from "../retry.ts";
@@ -44,25 +45,32 @@ interface BarrierState {
  * name can be reused after all sessions have left.
  */
 export class DoubleBarrier {
+  readonly #session: Session;
   readonly #client: KeyspaceClient;
   readonly #waiter: QueueWaiter;
   readonly #ready: Uint8Array;
   readonly #name: Bytes;
   readonly #count: number;
   /**
-   * Set between `enter` and `leave`: the revisions at which the session's key was created and the barrier filled up.
+   * Set between `enter` and `leave`: the session's key, and the revision at which the barrier filled up.
    */
-  #entry: { readonly createRevision: number; readonly filledRevision: number } | undefined;
+  #entry: { readonly held: HeldKey; readonly filledRevision: number } | undefined;
 
   constructor(session: Session, name: Bytes, count: number) {
     if (!Number.isSafeInteger(count) || count < 1) {
       throw new RangeError(`double barrier count must be a positive integer, got ${count}`);
     }
+    this.#session = session;
     this.#client = session.client;
     this.#waiter = new QueueWaiter(session, joinKey(queuePrefix(name), "waiters"));
     this.#ready = joinKey(queuePrefix(name), "ready");
     this.#name = name;
     this.#count = count;
+  }
+
+  /** Aborts when the session, which has entered, leaves or loses its key. */
+  get signal(): AbortSignal {
+    return HeldKey.signalOf(this.#entry?.held);
   }
 
   /**
@@ -73,7 +81,10 @@ export class DoubleBarrier {
     return this.#waiter.attempt(options, async (scope) => {
       const { createRevision } = await this.#waiter.enter(new Uint8Array(), scope);
       const filledRevision = await this.#waitUntilFull(createRevision, scope);
-      this.#entry = { createRevision, filledRevision };
+      this.#entry = {
+        held: new HeldKey(this.#session, this.#waiter.key, createRevision),
+        filledRevision,
+      };
     });
   }
 
@@ -83,10 +94,11 @@ export class DoubleBarrier {
    */
   async leave(options: WaitOptions = {}): Promise<void> {
     if (this.#entry === undefined) return;
-    const { createRevision, filledRevision } = this.#entry;
+    const { held, filledRevision } = this.#entry;
+    held.release();
     this.#entry = undefined;
     await this.#waiter.attempt(options, async (scope) => {
-      await retryTransient(scope, () => this.#waiter.leave(createRevision, scope));
+      await retryTransient(scope, () => this.#waiter.leave(held.createRevision, scope));
       // A session that re-enters meanwhile has a newer key, so it does not block this wait.
       await waitForDeletes(this.#client, this.#waiter.prefix, filledRevision, scope);
       await retryTransient(scope, (callOptions) =>

@@ -15,6 +15,7 @@ import {
   type TxnRequest,
 } from "@kvorum/proto";
 import { CallScope } from "../../transport/call-scope.ts";
+import { HeldKey } from "../held-key.ts";
 import { retryTransient } from "../retry.ts";
 import type { Session } from "../session.ts";
 
@@ -24,6 +25,7 @@ export class IdempotencyKey {
   /** Distinguishes this transaction from others that use the same key. */
   readonly #id: string = randomUUID();
   #wasRetried = false;
+  #createRevision = 0;
 
   constructor(session: Session, key: Uint8Array) {
     this.#session = session;
@@ -43,12 +45,18 @@ export class IdempotencyKey {
       success: [putOp(this.#key, this.#id, { lease: this.#session.leaseId }), ...changes],
       failure: [getOp(this.#key)],
     };
-    let attempts = 0;
-    const { succeeded, responses } = await retryTransient(scope, (options) => {
-      this.#wasRetried ||= ++attempts > 1;
-      return this.#session.client.kv.txn(request, { ...options, retry: "nonRepeatable" });
-    });
-    return succeeded || toText(responses[0]?.responseRange?.kvs[0]?.value) === this.#id;
+    const onOutcomeUnknown = (): void => void (this.#wasRetried = true);
+    const { succeeded, responses, header } = await retryTransient(scope, (options) =>
+      this.#session.client.kv.txn(request, { ...options, onOutcomeUnknown }),
+    );
+    const existing = responses[0]?.responseRange?.kvs[0];
+    this.#createRevision = (succeeded ? header?.revision : existing?.createRevision) ?? 0;
+    return succeeded || toText(existing?.value) === this.#id;
+  }
+
+  /** Returns the key that `applyOnce` has put, for a claim that lasts while the key exists. */
+  toHeldKey(): HeldKey {
+    return new HeldKey(this.#session, this.#key, this.#createRevision);
   }
 
   /**

@@ -197,12 +197,14 @@ class ClaimedItem {
   /** Runs `work` and then removes the item. If `work` fails, the item is released to other consumers. */
   async finish(work: Work): Promise<void> {
     const removal = { compare: [unchangedGuard(this.#item)], success: [deleteOp(this.#item.key)] };
+    const claim = this.#idempotencyKey.toHeldKey();
     try {
-      await work(this.#item, this.#session.signal);
+      await work(this.#item, claim.signal);
       await withSessionScope(this.#session, {}, (scope) =>
         retryTransient(scope, (options) => this.#session.client.kv.txn(removal, options)),
       );
     } finally {
+      claim.release();
       this.#idempotencyKey.release();
     }
   }

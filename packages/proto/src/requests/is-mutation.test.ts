@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { AlarmRequest, Auth, History, KV, Lease, Maintenance, TxnRequest } from "@kvorum/proto";
-import { deleteOp, getOp, putOp, txnOp } from "@kvorum/client";
-import { isMutation } from "./read-only.ts";
+import { AlarmRequest, Auth, History, KV, Lease, Maintenance, TxnRequest } from "../index.ts";
+import { deleteOp, getOp, putOp, txnOp } from "../index.ts";
+import { isMutation } from "./is-mutation.ts";
 
 test("a transaction is a mutation if any of its operations writes", () => {
   const read = getOp("a");

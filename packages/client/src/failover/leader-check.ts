@@ -7,9 +7,8 @@ import {
   type MethodDefinition,
   type StatusResponse,
 } from "@kvorum/proto";
-import { NoLeaderError, UnreachableError } from "../diagnostics/errors.ts";
-import type { CallOptions, TransportOptions } from "./options.ts";
-import { suggestsNoLeader } from "./retry.ts";
+import { CallError, NoLeaderError, UnreachableError } from "../diagnostics/errors.ts";
+import type { CallOptions, TransportOptions } from "../transport/options.ts";
 
 /** A response slower than this triggers a check for a missing leader. */
 const SLOW_RESPONSE_MS = 1500;
@@ -42,9 +41,9 @@ export class LeaderCheck {
     try {
       return await call();
     } catch (error) {
-      if (!(error instanceof EtcdError) || !suggestsNoLeader(error)) throw error;
+      if (!(error instanceof CallError) || !suggestsNoLeader(error)) throw error;
       const cause = await this.#diagnoseLeaderLoss();
-      throw cause === undefined ? error : new EtcdError(error.code, error.message, { cause });
+      throw cause === undefined ? error : new CallError(error, error, cause);
     } finally {
       stopReporting();
     }
@@ -77,6 +76,12 @@ export class LeaderCheck {
       onWait(undefined);
     };
   }
+}
+
+/** A missing leader could explain the error if a member was reached, but the call timed out or got Unavailable. */
+function suggestsNoLeader({ code, cause }: EtcdError): boolean {
+  const isUnserved = code === GrpcCode.DeadlineExceeded || code === GrpcCode.Unavailable;
+  return isUnserved && !(cause instanceof UnreachableError);
 }
 
 /** Resolves to undefined if the member does not respond. */

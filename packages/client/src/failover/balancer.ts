@@ -1,0 +1,38 @@
+import type { Balancing } from "../transport/options.ts";
+
+/** Orders endpoints for load balancing. The caller takes the first usable one in `order`, and reports it with `markUsed`. */
+export class Balancer {
+  readonly #balancing: Balancing;
+  #endpoints: readonly string[];
+  #next: number;
+
+  /** `start` is the index of the first endpoint. It should be random, so that many clients spread over a cluster. */
+  constructor(endpoints: readonly string[], balancing: Balancing, start: number) {
+    this.#endpoints = endpoints;
+    this.#balancing = balancing;
+    this.#next = balancing === "ordered" ? 0 : start % endpoints.length;
+  }
+
+  get endpoints(): readonly string[] {
+    return this.#endpoints;
+  }
+
+  /** Returns the endpoints in the order in which to try them. */
+  order(): string[] {
+    return [...this.#endpoints.slice(this.#next), ...this.#endpoints.slice(0, this.#next)];
+  }
+
+  markUsed(name: string): void {
+    const index = this.#endpoints.indexOf(name);
+    if (index >= 0) {
+      this.#next = this.#balancing === "roundRobin" ? (index + 1) % this.#endpoints.length : index;
+    }
+  }
+
+  /** Replaces the endpoints, of which there must be at least one. */
+  replace(endpoints: readonly string[]): void {
+    const current = this.#endpoints[this.#next] ?? "";
+    this.#endpoints = endpoints;
+    this.#next = Math.max(0, endpoints.indexOf(current));
+  }
+}

@@ -1,0 +1,191 @@
+/** What the client knows about one endpoint. Any failure takes it out of use, and only a probe puts it back. */
+import { Backoff, EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
+import { CallScope } from "../transport/call-scope.ts";
+import type { Connection } from "../transport/connection.ts";
+import { toEtcdError } from "../transport/to-etcd-error.ts";
+import { lacksQuorum } from "./classify-failure.ts";
+import { MemberProbe } from "./member-probe.ts";
+import type { TokenCache } from "./token-cache.ts";
+
+/** How much an endpoint can do, from the most to the least. */
+export const Rank = {
+  healthy: 0,
+  /** It serves what needs no quorum. */
+  noQuorum: 1,
+  /** It rejects most calls, as a learner does. */
+  rejecting: 2,
+  unresponsive: 3,
+} as const;
+
+export interface Fault {
+  readonly error: EtcdError;
+  /** When a probe first confirmed the fault. A failed call alone may be due to its own size or timeout. */
+  readonly confirmedAt: number | undefined;
+}
+
+export interface HealthOptions {
+  readonly tokens: TokenCache;
+  /** How long a probe may take before the endpoint counts as unresponsive. */
+  readonly probeLimitMs: () => number;
+  readonly onChange: () => void;
+  readonly closed: AbortSignal;
+}
+
+/** A late response still ends a fault if no endpoint is faster, so a probe stays open long after its limit. */
+const PROBE_TIMEOUT_MS = 30_000;
+const PROBE_BACKOFF_INITIAL_MS = 20;
+const PROBE_BACKOFF_MS_MAX = 400;
+/** Receiving this much counts as progress. Pings and lease renewals are far smaller. */
+const TRANSFER_BYTES_MIN = 4096;
+
+export class EndpointHealth {
+  readonly connection: Connection;
+  /** The ID that was reported on the current connection: undefined if none yet, and 0 if the endpoint reports none. */
+  clusterId: bigint | undefined;
+  /** When the endpoint was last chosen for a call. */
+  usedAt: number = -Infinity;
+  readonly #options: HealthOptions;
+  readonly #probe: MemberProbe;
+  readonly #backoff = new Backoff(PROBE_BACKOFF_INITIAL_MS, PROBE_BACKOFF_MS_MAX);
+  #fault: Fault | undefined;
+  #isPresumedHealthy = false;
+  #wasReady = false;
+  #isIdentifying = false;
+  #probeStartedAt: number | undefined;
+  #probedAt = -Infinity;
+  #nextProbeAt = 0;
+  #latencyMs = Infinity;
+  #bytesRead = 0;
+  #transferAt = -Infinity;
+
+  constructor(connection: Connection, options: HealthOptions) {
+    this.connection = connection;
+    this.#options = options;
+    this.#probe = new MemberProbe(connection, options.tokens);
+    connection.onChange(() => this.#onConnectionChange());
+  }
+
+  get fault(): Fault | undefined {
+    return this.#fault;
+  }
+
+  get rank(): number {
+    const error = this.#fault?.error;
+    if (!this.connection.isReady || error?.code === GrpcCode.DeadlineExceeded) {
+      return Rank.unresponsive;
+    }
+    if (error === undefined) return Rank.healthy;
+    return lacksQuorum(error) ? Rank.noQuorum : Rank.rejecting;
+  }
+
+  /** True for a client's first endpoint until anything is known, so that a healthy call needs no extra round trip. */
+  get isPresumedHealthy(): boolean {
+    return this.#isPresumedHealthy;
+  }
+
+  set isPresumedHealthy(value: boolean) {
+    this.#isPresumedHealthy = value && this.#fault === undefined;
+  }
+
+  /** When the last probe on the current connection ended. */
+  get probedAt(): number {
+    return this.#probedAt;
+  }
+
+  /** The duration of the last probe, if it succeeded and nothing has failed since. */
+  get latencyMs(): number {
+    return this.#latencyMs;
+  }
+
+  /** When a large response was last seen arriving. */
+  get transferAt(): number {
+    return this.#transferAt;
+  }
+
+  /** Records a failed call or stream. */
+  fail(error: EtcdError): void {
+    if (error.is(EtcdErrors.clusterIdMismatch)) this.clusterId = undefined;
+    this.#setFault(error, false);
+  }
+
+  /** Connects, or starts a probe unless one is in flight or has ended within `intervalMs`. */
+  probe(intervalMs: number): void {
+    if (!this.connection.isReady) return this.connection.connect();
+    const now = performance.now();
+    const dueAt = Math.max(this.#probedAt + intervalMs, this.#nextProbeAt);
+    if (this.#probeStartedAt !== undefined || now < dueAt) return;
+    const scope = new CallScope(PROBE_TIMEOUT_MS, this.#options.closed);
+    if (this.clusterId === undefined && !this.#isIdentifying) void this.#identify(scope);
+    void this.#check(scope, now);
+  }
+
+  /** Detects a probe that is overdue. Returns true while a probe is in flight. */
+  tick(now: number): boolean {
+    const { bytesRead } = this.connection;
+    if (Math.abs(bytesRead - this.#bytesRead) >= TRANSFER_BYTES_MIN) {
+      this.#bytesRead = bytesRead;
+      this.#transferAt = now;
+    }
+    if (this.#probeStartedAt === undefined) return false;
+    const isKnown = this.rank === Rank.unresponsive && this.#fault?.confirmedAt !== undefined;
+    if (!isKnown && this.#isLate(this.#probeStartedAt, now)) {
+      this.#setFault(EtcdError.from(EtcdErrors.contextDeadlineExceeded), true);
+      this.#options.onChange();
+    }
+    return true;
+  }
+
+  /** A probe's response may be queued behind a large one, which is progress too. */
+  #isLate(startedAt: number, now: number): boolean {
+    return now - Math.max(startedAt, this.#transferAt) > this.#options.probeLimitMs();
+  }
+
+  async #check(scope: CallScope, startedAt: number): Promise<void> {
+    this.#probeStartedAt = startedAt;
+    try {
+      // A member that has refused on suspicion gets the chance to complete the read, which settles the matter.
+      this.clusterId = (await this.#probe.check(scope, !this.#fault)) ?? this.clusterId;
+      const now = performance.now();
+      this.#latencyMs = now - startedAt;
+      if (this.#isLate(startedAt, now)) throw EtcdError.from(EtcdErrors.contextDeadlineExceeded);
+      this.#fault = undefined;
+      this.#backoff.reset();
+    } catch (error) {
+      this.#setFault(toEtcdError(error), true);
+    }
+    this.#isPresumedHealthy = false;
+    this.#probeStartedAt = undefined;
+    this.#probedAt = performance.now();
+    this.#nextProbeAt = this.#probedAt + this.#backoff.nextMs();
+    this.#options.onChange();
+  }
+
+  async #identify(scope: CallScope): Promise<void> {
+    this.#isIdentifying = true;
+    // The check that runs beside this reports a failure, and the next probe asks again.
+    this.clusterId = (await this.#probe.identify(scope).catch(() => undefined)) ?? this.clusterId;
+    this.#isIdentifying = false;
+    this.#options.onChange();
+  }
+
+  #setFault(error: EtcdError, isConfirmed: boolean): void {
+    const confirmedAt = this.#fault?.confirmedAt ?? (isConfirmed ? performance.now() : undefined);
+    this.#fault = { error, confirmedAt };
+    this.#isPresumedHealthy = false;
+    this.#latencyMs = Infinity;
+  }
+
+  /** The next connection may lead to another process, or another cluster. */
+  #onConnectionChange(): void {
+    const { isReady, hasFailed, isClosed } = this.connection;
+    if (isClosed) return;
+    if (hasFailed || (this.#wasReady && !isReady)) {
+      this.clusterId = undefined;
+      this.#isPresumedHealthy = false;
+      this.#probedAt = -Infinity;
+      this.#latencyMs = Infinity;
+    }
+    this.#wasReady = isReady;
+    this.#options.onChange();
+  }
+}

@@ -1,0 +1,211 @@
+/** The health of a client's endpoints, and the cluster that they belong to. */
+import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { type EndpointFault, NO_RESPONSE } from "../diagnostics/errors.ts";
+import { shortAddress } from "../net/endpoint.ts";
+import type { Connection } from "../transport/connection.ts";
+import type { ConnectionPool } from "../transport/connection-pool.ts";
+import type { TransportOptions } from "../transport/options.ts";
+import { Balancer } from "./balancer.ts";
+import { describeFailure } from "./classify-failure.ts";
+import { ClusterIdentity } from "./cluster-identity.ts";
+import { EndpointHealth, type HealthOptions } from "./endpoint-health.ts";
+import type { TokenCache } from "./token-cache.ts";
+
+const PROBE_LIMIT_MS_MIN = 750;
+/** A probe is late only in comparison with the fastest endpoint, so that distance alone is no fault. */
+const PROBE_LIMIT_FACTOR = 4;
+
+export class EndpointSet {
+  readonly #options: TransportOptions;
+  readonly #pool: ConnectionPool;
+  readonly #balancer: Balancer;
+  readonly #healthOptions: HealthOptions;
+  readonly #health = new Map<string, EndpointHealth>();
+  readonly #listeners = new Set<() => void>();
+  #identity: ClusterIdentity;
+  /** The endpoint that takes the first call without a probe, and whose cluster becomes the client's. */
+  #first: string | undefined;
+  #lastReport = "";
+
+  constructor(
+    options: TransportOptions,
+    pool: ConnectionPool,
+    tokens: TokenCache,
+    closed: AbortSignal,
+  ) {
+    const { endpoints, balancing = "roundRobin", clusterId } = options;
+    checkEndpoints(endpoints);
+    this.#options = options;
+    this.#pool = pool;
+    const start = Math.floor(Math.random() * endpoints.length);
+    this.#balancer = new Balancer(endpoints, balancing, start);
+    const isVoting = clusterId === "majority";
+    this.#identity = new ClusterIdentity(isVoting ? undefined : clusterId, endpoints);
+    this.#first = isVoting ? undefined : this.#balancer.order()[0];
+    const probeLimitMs = (): number => this.#probeLimitMs();
+    this.#healthOptions = { tokens, closed, probeLimitMs, onChange: () => this.#onChange() };
+  }
+
+  get names(): readonly string[] {
+    return this.#balancer.endpoints;
+  }
+
+  get clusterId(): bigint | undefined {
+    return this.#identity.id;
+  }
+
+  /** The endpoints that have been used or probed. */
+  get known(): Iterable<EndpointHealth> {
+    return this.#health.values();
+  }
+
+  /** Yields the endpoints in the order in which to try them. Each gets its channel only when it is reached. */
+  *inOrder(): Generator<EndpointHealth, void, void> {
+    for (const name of this.#balancer.order()) yield this.get(name);
+  }
+
+  get(name: string): EndpointHealth {
+    let health = this.#health.get(name);
+    if (health === undefined) {
+      health = new EndpointHealth(this.#pool.get(name), this.#healthOptions);
+      health.isPresumedHealthy = name === this.#first;
+      this.#health.set(name, health);
+    }
+    return health;
+  }
+
+  markUsed(health: EndpointHealth, now: number): void {
+    health.usedAt = now;
+    this.#balancer.markUsed(health.connection.endpoint.text);
+  }
+
+  /** Calls `listener` after each probe and each change of a connection. Returns a function that removes it. */
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /**
+   * Replaces the endpoints, of which there must be at least one. If a new endpoint has the same address as an existing
+   * one, the existing string and connection are kept. In-flight calls on removed connections continue.
+   */
+  replace(endpoints: readonly string[]): void {
+    checkEndpoints(endpoints);
+    const pool = this.#pool;
+    const known = new Map(this.names.map((text) => [pool.addressOf(text), text]));
+    const names = [...new Set(endpoints.map((text) => known.get(pool.addressOf(text)) ?? text))];
+    const removed = this.names.filter((text) => !names.includes(text));
+    const isDisjoint = removed.length === this.names.length;
+    for (const name of removed) {
+      pool.remove(name);
+      this.#health.delete(name);
+    }
+    this.#balancer.replace(names);
+    if (isDisjoint) this.#identity = new ClusterIdentity();
+    if (this.#first !== undefined && !names.includes(this.#first)) this.#first = undefined;
+  }
+
+  /** Reports whether the endpoint is known to lead to the client's cluster, or is presumed to. */
+  belongs({ connection, clusterId, isPresumedHealthy }: EndpointHealth): boolean {
+    if (clusterId === undefined) return isPresumedHealthy;
+    return this.#identity.admit(connection.endpoint.text, clusterId);
+  }
+
+  isForeign({ clusterId }: EndpointHealth): boolean {
+    const { id } = this.#identity;
+    return id !== undefined && clusterId !== undefined && clusterId !== 0n && clusterId !== id;
+  }
+
+  /** Records the cluster ID in a call's response. */
+  observe(health: EndpointHealth, clusterId: bigint | undefined): void {
+    if (clusterId === undefined || clusterId === 0n || clusterId === health.clusterId) return;
+    health.clusterId = clusterId;
+    this.#onChange();
+  }
+
+  /** Lets the endpoints decide on the cluster. Throws if a client without one finds them evenly split. */
+  vote(isComplete: boolean): void {
+    const result = this.#identity.vote(this.#reportedIds(), isComplete);
+    if (result === "tied") throw EtcdError.from(EtcdErrors.clusterIdMismatch);
+    if (result === "unchanged") return;
+    this.#first = undefined;
+    for (const health of this.known) health.isPresumedHealthy = false;
+    this.#report();
+  }
+
+  /** Says why each endpoint is out of use. */
+  describeFaults(): EndpointFault[] {
+    const isSplit = this.clusterId === undefined && new Set(this.#definiteIds().values()).size > 1;
+    return [...this.known].flatMap((health) => {
+      const { connection, clusterId, fault } = health;
+      if (clusterId && (isSplit || this.isForeign(health))) {
+        const own = isSplit ? "" : `, not to ${this.clusterId?.toString(16)}`;
+        return toFault(connection, `belongs to cluster ${clusterId.toString(16)}${own}`);
+      }
+      if (connection.hasFailed) return toFault(connection, "cannot connect");
+      if (fault !== undefined) return toFault(connection, describeFailure(fault.error));
+      return connection.connectingMs > PROBE_LIMIT_MS_MIN
+        ? toFault(connection, NO_RESPONSE.text)
+        : [];
+    });
+  }
+
+  #reportedIds(): Map<string, bigint | undefined> {
+    return new Map(this.names.map((name) => [name, this.#health.get(name)?.clusterId]));
+  }
+
+  #definiteIds(): Map<string, bigint> {
+    return new Map(
+      [...this.#reportedIds()].flatMap(([name, id]) => (id ? [[name, id] as const] : [])),
+    );
+  }
+
+  #onChange(): void {
+    const isAlone = this.names.length === 1;
+    const name = isAlone ? this.names[0] : this.#first;
+    const first = name === undefined ? undefined : this.#health.get(name);
+    const decides = isAlone || (this.clusterId === undefined && first?.fault === undefined);
+    if (decides && first?.clusterId && first.clusterId !== this.clusterId) {
+      this.#identity = new ClusterIdentity(first.clusterId, [first.connection.endpoint.text]);
+    }
+    for (const health of this.known) this.belongs(health);
+    this.#report();
+    for (const listener of [...this.#listeners]) listener();
+  }
+
+  #report(): void {
+    const { clusterId } = this;
+    if (clusterId === undefined) return;
+    const reported = this.#definiteIds();
+    const report = [clusterId, ...reported].join();
+    // Otherwise the cluster may have been restored, which the vote has yet to establish.
+    if (report === this.#lastReport || ![...reported.values()].includes(clusterId)) return;
+    this.#lastReport = report;
+    for (const [target, id] of reported) {
+      if (id === clusterId) continue;
+      const fields = { target, "cluster-id": id.toString(16) };
+      this.#options.log?.("warn", "ignoring an endpoint of another cluster", fields);
+    }
+    this.#options.onClusterId?.(clusterId, reported);
+  }
+
+  #probeLimitMs(): number {
+    const fastestMs = Math.min(...[...this.known].map(({ latencyMs }) => latencyMs));
+    return Math.max(
+      PROBE_LIMIT_MS_MIN,
+      fastestMs === Infinity ? 0 : PROBE_LIMIT_FACTOR * fastestMs,
+    );
+  }
+}
+
+export function toFault({ endpoint }: Connection, text: string): EndpointFault {
+  return { endpoint: endpoint.text, address: shortAddress(endpoint), text };
+}
+
+/** JavaScript callers may pass a string, whose characters would each be treated as a host. */
+function checkEndpoints(endpoints: unknown): void {
+  if (!Array.isArray(endpoints)) {
+    throw new TypeError('endpoints must be an array, such as ["127.0.0.1:2379"]');
+  }
+  if (endpoints.length === 0) throw new Error("no endpoints specified");
+}

@@ -1,0 +1,264 @@
+/** The failover policy against scripted members, which behave like etcd: they know none of Kvorum's metadata. */
+import assert from "node:assert/strict";
+import { describe, test, type TestContext } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Metadata } from "@grpc/grpc-js";
+import { EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
+import * as rpc from "@kvorum/proto";
+import { type Client, type ClientOptions, createClient } from "../client.ts";
+import { type CallError, isOutcomeUnknown } from "../diagnostics/errors.ts";
+import { ScriptedServer, toStatus } from "../testing/scripted-server.ts";
+import { mayBeApplied } from "./classify-failure.ts";
+import { ClusterIdentity } from "./cluster-identity.ts";
+
+const never = new Promise<never>(() => undefined);
+
+class FakeMember {
+  readonly server = new ScriptedServer();
+  /** The names of the RPCs received. */
+  readonly calls: string[] = [];
+  readonly watchStarts: number[] = [];
+  state: "healthy" | "leaderless" | "frozen" | "learner" = "healthy";
+  clusterId = 7n;
+  puts = 0;
+  /** The status with which it responds after applying a write. */
+  lostResponse: EtcdStatus | undefined;
+
+  constructor(id: number, leases: Set<bigint>) {
+    const header = () =>
+      rpc.ResponseHeader.create({ clusterId: this.clusterId, memberId: BigInt(id), revision: 5 });
+    const serve = <Request, Response>(
+      method: rpc.MethodDefinition<Request, Response>,
+      {
+        isLocal,
+        apply,
+      }: { isLocal?: (request: Request) => boolean; apply?: (request: Request) => void },
+    ) =>
+      this.server.unary(method, async (request, metadata) => {
+        await this.#admit(method.name, metadata, isLocal?.(request) === true);
+        apply?.(request);
+        if (apply && this.lostResponse) throw toStatus(this.lostResponse);
+        return method.responseType.create({ header: header() } as unknown as Response);
+      });
+    serve(rpc.Cluster.memberList, { isLocal: ({ linearizable }) => !linearizable });
+    serve(rpc.KV.range, { isLocal: ({ serializable }) => serializable });
+    serve(rpc.KV.put, { apply: () => this.puts++ });
+    serve(rpc.Lease.leaseTimeToLive, {});
+    serve(rpc.Lease.leaseGrant, {
+      apply: ({ ID }) => {
+        if (leases.has(ID)) throw toStatus(EtcdErrors.leaseExists);
+        leases.add(ID);
+      },
+    });
+    serve(rpc.Lease.leaseRevoke, {
+      apply: ({ ID }) => {
+        if (!leases.delete(ID)) throw toStatus(EtcdErrors.leaseNotFound);
+      },
+    });
+    this.server.bidi(rpc.Lease.leaseKeepAlive, (stream) =>
+      stream.on("data", ({ ID }: rpc.LeaseKeepAliveRequest) => {
+        if (stream.metadata.get("token")[0] === "expired") {
+          stream.emit("error", toStatus(EtcdErrors.invalidAuthToken));
+        } else if (ID === 13n) stream.pause().emit("error", toStatus(EtcdErrors.permissionDenied));
+        else stream.write({ header: header(), ID, TTL: 60 });
+      }),
+    );
+    this.server.bidi(rpc.Watch.watch, (stream) =>
+      stream.once("data", ({ createRequest }: rpc.WatchRequest) => {
+        this.watchStarts.push(createRequest!.startRevision);
+        stream.write(rpc.WatchResponse.create({ header: header(), created: true }));
+      }),
+    );
+  }
+
+  async #admit(name: string, metadata: Metadata, isLocal: boolean): Promise<void> {
+    this.calls.push(name);
+    if (this.state === "frozen") await never;
+    if (this.state === "learner") throw toStatus(EtcdErrors.notSupportedForLearner);
+    if (this.state !== "leaderless") return;
+    if (metadata.get("hasleader").length > 0) throw toStatus(EtcdErrors.noLeader);
+    if (!isLocal) await never;
+  }
+}
+
+async function setUp(t: TestContext, options: Partial<ClientOptions> = {}) {
+  const leases = new Set<bigint>();
+  const members = [0, 1, 2].map((id) => new FakeMember(id, leases)) as [
+    FakeMember,
+    FakeMember,
+    FakeMember,
+  ];
+  for (const { server } of members) {
+    t.after(() => server.stop());
+    await server.start();
+  }
+  const endpoints = members.map(({ server }) => server.endpoint);
+  const client = createClient({ endpoints, balancing: "ordered", ...options });
+  t.after(() => client.close());
+  // On a busy host, the first endpoint could otherwise lose its head start.
+  await client.kv.range({}, { endpoint: endpoints[0] });
+  members[0].calls.length = 0;
+  return { client, members, leases, puts: () => members.map(({ puts }) => puts) };
+}
+
+const readFrom = async (client: Client) => (await client.kv.range({})).header?.memberId;
+
+async function until(condition: () => boolean | Promise<boolean>): Promise<void> {
+  while (!(await condition())) await sleep(10);
+}
+
+describe("failover", () => {
+  test("a healthy write is the first request, and reaches no other member", async (t) => {
+    const { client, members } = await setUp(t);
+    await client.kv.put({});
+    assert.deepEqual(
+      members.map(({ calls }) => calls[0]),
+      ["Put", undefined, undefined],
+    );
+  });
+
+  for (const state of ["leaderless", "learner"] as const) {
+    test(`a write that a ${state} member refuses is applied once, elsewhere`, async (t) => {
+      const { client, members, puts } = await setUp(t);
+      members[0].state = state;
+      await client.kv.put({});
+      assert.deepEqual([puts()[0], puts().toSorted((a, b) => a - b)], [0, [0, 0, 1]]);
+    });
+  }
+
+  test("a failed member gets no call until it passes a probe", async (t) => {
+    const { client, members } = await setUp(t, { balancing: "roundRobin", probeIntervalMs: 20 });
+    const [member] = members;
+    await until(async () => (await readFrom(client)) === 0n);
+    member.state = "leaderless";
+    member.calls.length = 0;
+    await until(async () => (await readFrom(client), member.calls.length > 4));
+    assert.deepEqual(member.calls.slice(3, 5), ["MemberList", "MemberList"]);
+    member.state = "healthy";
+    await until(async () => (await readFrom(client)) === 0n);
+  });
+
+  test("a read without a timeout and a watch both leave a frozen member", async (t) => {
+    const { client, members } = await setUp(t);
+    const watcher = client.watch({ key: "k" });
+    await watcher.next();
+    const next = watcher.next();
+    members[0].state = "frozen";
+    assert.notEqual(await readFrom(client), 0n);
+    await until(() => members.some(({ watchStarts }) => watchStarts.includes(6)));
+    watcher.cancel();
+    assert.equal((await next).done, true);
+  });
+
+  test("a write without a response is not sent again, and its error names the endpoint", async (t) => {
+    const { client, members, puts } = await setUp(t);
+    members[0].lostResponse = EtcdErrors.timeout;
+    await assert.rejects(client.kv.put({}), (error: CallError) => {
+      const faults = error.faults.map(({ endpoint, text }) => [endpoint, text]);
+      assert.deepEqual(faults, [[members[0].server.endpoint, "request timed out"]]);
+      return error.is(EtcdErrors.timeout) && isOutcomeUnknown(error);
+    });
+    assert.deepEqual(puts(), [1, 0, 0]);
+  });
+
+  test("without a quorum, serializable reads and watches work, and a write certainly fails", async (t) => {
+    const { client, members } = await setUp(t);
+    for (const member of members) member.state = "leaderless";
+    assert.equal((await client.kv.range({ serializable: true })).header?.revision, 5);
+    assert.equal((await client.watch({}).next()).value?.created, true);
+    await assert.rejects(client.watch({ hasLeader: true }).next(), EtcdErrors.noLeader);
+    await assert.rejects(client.kv.put({}, { timeoutMs: 100 }), (error: CallError) => {
+      assert.deepEqual(
+        error.faults.map(({ text }) => text),
+        ["no leader", "no leader", "no leader"],
+      );
+      return !isOutcomeUnknown(error);
+    });
+    const waiting = client.kv.put({});
+    members[2].state = "healthy";
+    assert.equal((await waiting).header?.memberId, 2n);
+  });
+
+  test("a grant and a revocation whose responses are lost succeed, with one lease", async (t) => {
+    const { client, members, leases } = await setUp(t);
+    for (const member of members) member.lostResponse = EtcdErrors.timeout;
+    const { ID, TTL } = await client.lease.grant({ TTL: 60 });
+    assert.deepEqual([[...leases], TTL], [[ID], 60]);
+    await client.lease.revoke(ID);
+    await assert.rejects(client.lease.revoke(ID), EtcdErrors.leaseNotFound);
+  });
+
+  test("a keep-alive stream replaces a rejected token", async (t) => {
+    const tokens = ["expired", "new"];
+    const { client } = await setUp(t, { authToken: () => Promise.resolve(tokens.shift()) });
+    assert.equal((await client.lease.keepAlive(1n).next()).value?.TTL, 60);
+    assert.deepEqual(tokens, []);
+  });
+
+  test("a denied renewal does not block those of other leases", async (t) => {
+    const { client } = await setUp(t);
+    client.lease.keepAlive(13n, { firstResponseTimeoutMs: 600_000 });
+    assert.equal((await client.lease.keepAlive(1n).next()).value?.TTL, 60);
+  });
+
+  test("only a prompt 'no leader' shows that a write was not applied", () => {
+    const noLeader = EtcdError.from(EtcdErrors.noLeader);
+    assert.deepEqual([mayBeApplied(noLeader, 300), mayBeApplied(noLeader, 7000)], [false, true]);
+    assert.equal(mayBeApplied(new EtcdError(14, "read ECONNRESET"), 0), true);
+    assert.equal(mayBeApplied(new EtcdError(14, "No connection established"), 0), false);
+    assert.equal(mayBeApplied(EtcdError.from(EtcdErrors.unhealthy), 0), false);
+  });
+});
+
+describe("one cluster", () => {
+  test("the majority decides, and the other cluster gets no write even during an outage", async (t) => {
+    const { client, members, puts } = await setUp(t, {
+      balancing: "roundRobin",
+      clusterId: "majority",
+    });
+    members[0].clusterId = 9n;
+    await until(async () => (await client.kv.put({}), members[1].puts > 2 && members[2].puts > 2));
+    for (const member of members.slice(1)) member.state = "leaderless";
+    await assert.rejects(client.kv.put({}, { hasLeader: true }), (error: CallError) =>
+      error.faults.some(({ text }) => text === "belongs to cluster 9, not to 7"),
+    );
+    assert.equal(puts()[0], 0);
+  });
+
+  test("evenly split endpoints get no write", async (t) => {
+    const { client, members, puts } = await setUp(t, { clusterId: "majority" });
+    for (const [index, member] of members.entries()) member.clusterId += BigInt(index);
+    await assert.rejects(client.kv.put({}), EtcdErrors.clusterIdMismatch);
+    assert.deepEqual(puts(), [0, 0, 0]);
+  });
+
+  test("a write that another cluster has applied is an error", async (t) => {
+    const { client, members, puts } = await setUp(t, { clusterId: 7n });
+    members[0].clusterId = 9n;
+    await assert.rejects(client.kv.put({}), EtcdErrors.clusterIdMismatch);
+    assert.deepEqual(puts(), [1, 0, 0]);
+  });
+
+  test("a cluster that was restored under a new ID stays usable", async (t) => {
+    const ids = new Set<bigint>();
+    const { client, puts } = await setUp(t, { clusterId: 3n, onClusterId: (id) => ids.add(id) });
+    await client.kv.put({});
+    assert.deepEqual([puts(), [...ids]], [[1, 0, 0], [7n]]);
+  });
+
+  test("a lone endpoint brings a new ID only if it was a member, and the others are down", () => {
+    const vote = (members: string[], isComplete: boolean) =>
+      new ClusterIdentity(7n, members).vote(
+        new Map([
+          ["a", 9n],
+          ["b", undefined],
+          ["c", undefined],
+        ]),
+        isComplete,
+      );
+    assert.deepEqual(
+      [vote(["a"], true), vote(["a"], false), vote(["b"], true)],
+      ["adopted", "unchanged", "unchanged"],
+    );
+  });
+});

@@ -1,0 +1,113 @@
+/**
+ * Probes the endpoints in use, and tells a call or stream when to move. It moves only to an endpoint that has done
+ * better since the fault began, so a cluster that is slow as a whole causes no moves.
+ */
+import { type EndpointHealth, Rank } from "./endpoint-health.ts";
+import type { EndpointSet } from "./endpoint-set.ts";
+
+/** A call or a stream in flight. */
+export interface Activity {
+  readonly isStream: boolean;
+  /** Since when it has been waiting for a response. Infinity if it expects none. */
+  readonly waitingSince: () => number;
+  /** When to move even if the endpoint passes its probes. */
+  readonly hedgeAt?: number | undefined;
+  /** Called at most once. A write that must not be repeated has none. */
+  readonly move?: (() => void) | undefined;
+}
+
+const TICK_MS = 250;
+/** A wait of this length triggers a probe. It is also the interval between probes while the wait or a fault lasts. */
+const SLOW_RESPONSE_MS = 500;
+/** For how long after its last call an endpoint is still probed. */
+const IN_USE_MS = 60_000;
+
+export class HealthMonitor {
+  readonly #endpoints: EndpointSet;
+  readonly #intervalMs: number;
+  readonly #closed: AbortSignal;
+  readonly #activities = new Map<EndpointHealth, Set<Activity>>();
+  #timer: NodeJS.Timeout | undefined;
+  #startedAt = 0;
+
+  constructor(endpoints: EndpointSet, intervalMs: number, closed: AbortSignal) {
+    this.#endpoints = endpoints;
+    this.#intervalMs = intervalMs;
+    this.#closed = closed;
+    endpoints.onChange(() => this.#moveOffFaults());
+    closed.addEventListener("abort", () => clearInterval(this.#timer));
+  }
+
+  /** Returns a function to call when the activity has ended. */
+  track(health: EndpointHealth, activity: Activity): () => void {
+    const activities = this.#activities.get(health) ?? new Set();
+    this.#activities.set(health, activities.add(activity));
+    return () => activities.delete(activity);
+  }
+
+  /** Runs the monitor until no endpoint is in use. */
+  start(): void {
+    if (this.#timer !== undefined || this.#closed.aborted) return;
+    this.#startedAt = performance.now();
+    this.#timer = setInterval(() => this.#tick(), TICK_MS).unref();
+  }
+
+  #tick(): void {
+    const now = performance.now();
+    const hasChoice = this.#endpoints.names.length > 1;
+    let isNeeded = false;
+    for (const health of this.#endpoints.known) {
+      const isInUse = now - health.usedAt < IN_USE_MS || this.#activities.has(health);
+      isNeeded = health.tick(now) || (hasChoice && isInUse) || isNeeded;
+      if (hasChoice && isInUse && now - this.#startedAt >= this.#intervalMs) {
+        health.probe(this.#intervalMs);
+      }
+    }
+    for (const [health, activities] of this.#activities) {
+      if (activities.size === 0) this.#activities.delete(health);
+      else if (hasChoice || health.connection.isClosed) this.#inspect(health, activities, now);
+    }
+    this.#moveOffFaults();
+    if (isNeeded || this.#activities.size > 0) return;
+    clearInterval(this.#timer);
+    this.#timer = undefined;
+  }
+
+  #inspect(health: EndpointHealth, activities: Set<Activity>, now: number): void {
+    if (health.fault !== undefined || health.connection.isClosed) {
+      for (const other of this.#endpoints.inOrder()) other.probe(SLOW_RESPONSE_MS);
+    }
+    const isTransferring = now - health.transferAt < SLOW_RESPONSE_MS;
+    for (const activity of activities) {
+      if (now - activity.waitingSince() >= SLOW_RESPONSE_MS) health.probe(SLOW_RESPONSE_MS);
+      if (now >= (activity.hedgeAt ?? Infinity) && !isTransferring) move(activity, activities);
+    }
+  }
+
+  #moveOffFaults(): void {
+    const endpoints = this.#endpoints;
+    for (const [health, activities] of this.#activities) {
+      if (activities.size === 0) continue;
+      const others = [...endpoints.known].filter((other) => endpoints.belongs(other));
+      if (!others.some((other) => this.#isBetter(other, health))) continue;
+      for (const activity of activities) {
+        if (activity.isStream || !health.connection.isClosed) move(activity, activities);
+      }
+    }
+  }
+
+  #isBetter(other: EndpointHealth, current: EndpointHealth): boolean {
+    const isHealthy = other.rank === Rank.healthy && other.probedAt > -Infinity;
+    // An endpoint that was removed from the client cannot be probed any longer.
+    if (current.connection.isClosed) return isHealthy && other.clusterId === current.clusterId;
+    if (this.#endpoints.isForeign(current)) return isHealthy;
+    const isFresh = other.probedAt >= (current.fault?.confirmedAt ?? Infinity);
+    return isFresh && other.rank < Math.min(current.rank, Rank.rejecting);
+  }
+}
+
+function move(activity: Activity, activities: Set<Activity>): void {
+  if (activity.move === undefined) return;
+  activities.delete(activity);
+  activity.move();
+}

@@ -1,0 +1,193 @@
+/**
+ * Invokes RPCs under the failover policy of `router.ts`. Declarations that use grpc-js
+ * types are tagged internal, which omits them from the published types, because the package bundles grpc-js
+ * without its types.
+ */
+import { setMaxListeners } from "node:events";
+import type { Metadata } from "@grpc/grpc-js";
+import {
+  Election,
+  isMutation,
+  Lock,
+  type MethodDefinition,
+  type ResponseHeader,
+} from "@kvorum/proto";
+import { CallScope } from "../transport/call-scope.ts";
+import type {
+  CallOptions,
+  EndpointCheck,
+  RetryPolicy,
+  TransportOptions,
+  WriteOptions,
+} from "../transport/options.ts";
+import { readStream } from "../transport/read-stream.ts";
+import { type Invoke, LeaderCheck } from "./leader-check.ts";
+import { ResumingStream, type StreamHandler } from "./resuming-stream.ts";
+import { RetryingCall, type Send } from "./retrying-call.ts";
+import { Router } from "./router.ts";
+import type { TokenSource } from "./token-cache.ts";
+
+export class Invoker {
+  readonly #options: TransportOptions;
+  readonly #router: Router;
+  readonly #closed = new AbortController();
+  readonly #leaderCheck: LeaderCheck | undefined;
+
+  constructor(options: TransportOptions) {
+    this.#options = options;
+    this.#router = new Router(options, this.#closed.signal);
+    if (options.failFast === true) {
+      const invoke: Invoke = (method, request, callOptions) =>
+        this.#unary(method, request, "nonRepeatable", callOptions);
+      this.#leaderCheck = new LeaderCheck(options, () => this.endpoints, invoke);
+    }
+    // Every in-flight call adds a listener, and the number of calls is unlimited.
+    setMaxListeners(0, this.#closed.signal);
+  }
+
+  get endpoints(): readonly string[] {
+    return this.#router.endpoints.names;
+  }
+
+  /** At least one endpoint is required. */
+  setEndpoints(endpoints: readonly string[]): void {
+    this.#router.endpoints.replace(endpoints);
+    this.#router.monitor.start();
+  }
+
+  /** Makes all subsequent calls carry a token from `source`. */
+  useTokens(source: TokenSource): void {
+    this.#router.tokens.use(source);
+  }
+
+  get commandTimeoutMs(): number | undefined {
+    return this.#options.commandTimeoutMs;
+  }
+
+  get isClosed(): boolean {
+    return this.#closed.signal.aborted;
+  }
+
+  /** Fails all in-flight calls and streams with Canceled. */
+  close(): void {
+    this.#closed.abort();
+    this.#router.close();
+  }
+
+  scope(options: CallOptions, defaultTimeoutMs?: number): CallScope {
+    const timeoutMs = options.timeoutMs ?? defaultTimeoutMs;
+    return new CallScope(timeoutMs, options.signal, this.#closed.signal);
+  }
+
+  /** @internal */
+  unary<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    request: Partial<Request>,
+    policy: RetryPolicy,
+    options: WriteOptions & { readonly headers?: ExtraHeaders } = {},
+  ): Promise<Response> {
+    const call = (): Promise<Response> => this.#unary(method, request, policy, options);
+    // The leader check needs a token, so applying it to the call that fetches the token would deadlock.
+    if (this.#leaderCheck === undefined || options.withoutToken === true) return call();
+    return this.#leaderCheck.run(call);
+  }
+
+  /** Builds the request message and passes it to the guard, which throws to reject it. */
+  #applyGuard<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    request: Partial<Request>,
+  ): { readonly message: Request; readonly check: EndpointCheck | undefined } {
+    const message = method.requestType.create(request);
+    const check = this.#options.guard?.(method.path, message as object);
+    return { message, check: typeof check === "function" ? check : undefined };
+  }
+
+  async #unary<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    request: Partial<Request>,
+    policy: RetryPolicy,
+    { headers, ...options }: WriteOptions & { readonly headers?: ExtraHeaders },
+  ): Promise<Response> {
+    const { message, check } = this.#applyGuard(method, request);
+    const { path } = method;
+    const call = new RetryingCall(this.#router, {
+      path,
+      isWrite: isMutation(path, message as object),
+      isRepeatable: policy === "repeatable",
+      isOpenEnded: path === Lock.lock.path || path === Election.campaign.path,
+      options,
+      check,
+      send: (connection, metadata, scope) =>
+        connection.unary(
+          method,
+          message,
+          { ...metadata, extra: headers?.request },
+          { scope, onHeaders: headers?.onResponse },
+        ),
+    });
+    return call.run(this.scope(options, this.commandTimeoutMs));
+  }
+
+  /** Runs an exchange that changes nothing, with the retries of a unary read. @internal */
+  read<Result>(path: string, options: CallOptions, send: Send<Result>): Promise<Result> {
+    const spec = { path, isWrite: false, isRepeatable: true, isOpenEnded: false, options, send };
+    return new RetryingCall(this.#router, spec).run(this.scope(options, this.commandTimeoutMs));
+  }
+
+  /**
+   * Yields the responses. Retries only before the first response, since a later retry would repeat responses.
+   * Flow control applies backpressure from a slow consumer to the server.
+   * @internal
+   */
+  async *serverStream<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    request: Partial<Request>,
+    options: CallOptions = {},
+    headers?: ExtraHeaders,
+  ): AsyncGenerator<Response, void, void> {
+    const { message, check } = this.#applyGuard(method, request);
+    const { path } = method;
+    const call = new RetryingCall(this.#router, {
+      path,
+      isWrite: isMutation(path, message as object),
+      isRepeatable: method.options?.idempotency !== "unknown",
+      isOpenEnded: true,
+      options,
+      check,
+      send: async (connection, metadata, scope) => {
+        const stream = connection.serverStream(
+          method,
+          message,
+          { ...metadata, extra: headers?.request },
+          scope,
+        );
+        if (headers !== undefined) stream.on("metadata", headers.onResponse);
+        const iterator = readStream(stream, scope);
+        return { iterator, first: await iterator.next() };
+      },
+    });
+    const { iterator, first } = await call.run(this.scope(options));
+    try {
+      for (let next = first; next.done !== true; next = await iterator.next()) {
+        yield next.value;
+      }
+    } finally {
+      await iterator.return();
+    }
+  }
+
+  /** @internal */
+  bidiStream<Request, Response extends { header?: ResponseHeader | undefined }>(
+    method: MethodDefinition<Request, Response>,
+    options: CallOptions,
+    handler: StreamHandler<Request, Response>,
+  ): ResumingStream<Request, Response> {
+    return new ResumingStream(this.#router, method, options, handler);
+  }
+}
+
+/** Additional metadata of a call. @internal */
+export interface ExtraHeaders {
+  readonly request: Readonly<Record<string, string>>;
+  readonly onResponse: (metadata: Metadata) => void;
+}

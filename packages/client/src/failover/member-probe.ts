@@ -1,0 +1,99 @@
+/** The requests that establish whether an endpoint serves, and for which cluster. They also work with etcd. */
+import {
+  Cluster,
+  EtcdError,
+  GrpcCode,
+  Health,
+  type ResponseHeader,
+  Watch,
+  WatchCreateRequest,
+  WatchRequest,
+} from "@kvorum/proto";
+import type { CallScope } from "../transport/call-scope.ts";
+import type { Connection, RequestMetadata } from "../transport/connection.ts";
+import { toEtcdError } from "../transport/to-etcd-error.ts";
+import { isEndpointFailure, isUnavailable } from "./classify-failure.ts";
+import type { Token, TokenCache } from "./token-cache.ts";
+
+/**
+ * Reads a member's response header. With authentication enabled, every unary RPC needs a user. A watch response has a
+ * header even if the watch is denied, so it needs neither credentials nor a leader.
+ */
+export async function readHeaderAnonymously(
+  connection: Connection,
+  metadata: RequestMetadata,
+  scope: CallScope,
+): Promise<ResponseHeader | undefined> {
+  const createRequest = WatchCreateRequest.create({ key: Uint8Array.of(0) });
+  const request = WatchRequest.create({ createRequest });
+  return (await connection.exchange(Watch.watch, request, metadata, scope)).header;
+}
+
+/** A probe never logs in, because a login needs an endpoint that has passed one. */
+export class MemberProbe {
+  readonly #connection: Connection;
+  readonly #tokens: TokenCache;
+  /** A token with which the member list was denied. Sending it again would fill the audit log. */
+  #deniedToken: Token | undefined;
+
+  constructor(connection: Connection, tokens: TokenCache) {
+    this.#connection = connection;
+    this.#tokens = tokens;
+  }
+
+  /**
+   * Resolves if the member serves linearizable requests, to its cluster ID if the response has one. Without a valid
+   * token, it can only establish that the member has a leader.
+   */
+  async check(scope: CallScope, canFailOver: boolean): Promise<bigint | undefined> {
+    const clusterId = await this.#listMembers(true, { hasLeader: true, canFailOver }, scope);
+    if (clusterId !== undefined) return clusterId;
+    const metadata = { hasLeader: true, canFailOver: true };
+    await this.#connection
+      .unary(Health.check, { service: "" }, metadata, { scope })
+      .catch(throwIfEndpointFailure);
+    return undefined;
+  }
+
+  /** Resolves to the cluster ID, also without a leader. It is 0 for learners and proxies, which do not report one. */
+  async identify(scope: CallScope): Promise<bigint> {
+    try {
+      return (
+        (await this.#listMembers(false, {}, scope)) ??
+        (await readHeaderAnonymously(this.#connection, {}, scope))?.clusterId ??
+        0n
+      );
+    } catch (thrown) {
+      const error = toEtcdError(thrown);
+      if (isUnavailable(error) || error.code === GrpcCode.DeadlineExceeded) throw error;
+      return 0n;
+    }
+  }
+
+  /** Resolves to the cluster ID, or to undefined if the client may not list the members. */
+  async #listMembers(
+    linearizable: boolean,
+    metadata: RequestMetadata,
+    scope: CallScope,
+  ): Promise<bigint | undefined> {
+    const token = this.#tokens.current;
+    if (token === undefined || token === this.#deniedToken) return undefined;
+    try {
+      const { header } = await this.#connection.unary(
+        Cluster.memberList,
+        { linearizable },
+        { ...metadata, token: token.value },
+        { scope },
+      );
+      return header?.clusterId ?? 0n;
+    } catch (error) {
+      throwIfEndpointFailure(error);
+      this.#deniedToken = token;
+      return undefined;
+    }
+  }
+}
+
+function throwIfEndpointFailure(error: unknown): void {
+  if (!(error instanceof EtcdError) || isEndpointFailure(error)) throw error;
+}

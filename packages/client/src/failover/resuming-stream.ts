@@ -1,0 +1,189 @@
+/** Keeps a bidirectional stream open on a healthy endpoint, with a valid token. Watches and keep-alives build on it. */
+import {
+  Backoff,
+  EtcdError,
+  EtcdErrors,
+  GrpcCode,
+  type MethodDefinition,
+  type ResponseHeader,
+} from "@kvorum/proto";
+import { CallError } from "../diagnostics/errors.ts";
+import type { CallScope } from "../transport/call-scope.ts";
+import type { Connection } from "../transport/connection.ts";
+import type { CallOptions } from "../transport/options.ts";
+import { readStream } from "../transport/read-stream.ts";
+import { toEtcdError } from "../transport/to-etcd-error.ts";
+import { describeFailure, isEndpointFailure, isRefusal, isStaleToken } from "./classify-failure.ts";
+import { toFault } from "./endpoint-set.ts";
+import { ELECTION_WAIT_MS, type Route, type Router } from "./router.ts";
+
+export interface OpenStream<Request> {
+  readonly write: (request: Request) => void;
+  readonly isFull: () => boolean;
+  /** Treats the member as unresponsive, and reopens the stream. */
+  readonly abandon: () => void;
+}
+
+export interface StreamHandler<Request, Response> {
+  /** Sends the requests that restore the stream's state. */
+  readonly onOpen: (stream: OpenStream<Request>) => void;
+  readonly onClose: () => void;
+  /** Returns the error that a response carries, if any. */
+  readonly errorOf?: (response: Response) => EtcdError | undefined;
+  /** Since when a response has been outstanding, or Infinity. */
+  readonly waitingSince: () => number;
+}
+
+const REOPEN_INITIAL_MS = 50;
+const REOPEN_MS_MAX = 1000;
+const TOKEN_RETRIES_MAX = 3;
+
+export class ResumingStream<Request, Response extends { header?: ResponseHeader | undefined }> {
+  readonly #router: Router;
+  readonly #method: MethodDefinition<Request, Response>;
+  readonly #options: CallOptions;
+  readonly #handler: StreamHandler<Request, Response>;
+  readonly #tried = new Set<Connection>();
+  #connection: Connection | undefined;
+  #failure: EtcdError | undefined;
+  #failedAt: number | undefined;
+  #wasOpen = false;
+  #tokenRetries = 0;
+
+  constructor(
+    router: Router,
+    method: MethodDefinition<Request, Response>,
+    options: CallOptions,
+    handler: StreamHandler<Request, Response>,
+  ) {
+    this.#router = router;
+    this.#method = method;
+    this.#options = options;
+    this.#handler = handler;
+  }
+
+  /** Yields the responses until the scope is aborted. Throws an error that reopening would not resolve. */
+  async *responses(scope: CallScope): AsyncGenerator<Response, void, void> {
+    const backoff = new Backoff(REOPEN_INITIAL_MS, REOPEN_MS_MAX);
+    while (!scope.isAborted) {
+      let route: Route | undefined;
+      try {
+        route = await this.#route(scope);
+        for await (const response of this.#read(route, scope)) {
+          backoff.reset();
+          yield response;
+        }
+      } catch (thrown) {
+        if (scope.isAborted) return;
+        const error = toEtcdError(thrown);
+        this.#failure = error;
+        if (!this.#canResume(route, error)) {
+          throw isEndpointFailure(error) ? this.explain(error) : error;
+        }
+        const fields = { method: this.#method.path, error: error.toRpcString() };
+        const target = route && { target: route.connection.endpoint.text };
+        this.#router.options.log?.("warn", "stream failed; reconnecting", { ...target, ...fields });
+      }
+      await scope.sleep(backoff.nextMs());
+    }
+  }
+
+  /** Adds to `error` why the stream has had no response. */
+  explain(error: EtcdError): CallError {
+    const faults =
+      this.#options.endpoint === undefined ? this.#router.endpoints.describeFaults() : [];
+    const last = this.#connection;
+    if (last !== undefined && !faults.some(({ endpoint }) => endpoint === last.endpoint.text)) {
+      faults.push(toFault(last, this.#failure ? describeFailure(this.#failure) : "no response"));
+    }
+    const details = { method: this.#method.path, faults, isOutcomeUnknown: false };
+    return new CallError(error, details, error.cause);
+  }
+
+  #route(scope: CallScope): Promise<Route> {
+    return this.#router.route(scope, this.#options, {
+      canFallBack: this.#options.hasLeader !== true,
+      waitMs: this.#wasOpen ? ELECTION_WAIT_MS : 0,
+      failedAt: this.#failedAt,
+      tried: this.#tried,
+    });
+  }
+
+  /** Opens one stream, and yields its responses until it fails. */
+  async *#read(route: Route, scope: CallScope): AsyncGenerator<Response, never, void> {
+    const { connection, health, metadata } = route;
+    const { endpoints, monitor } = this.#router;
+    const { onOpen, onClose, errorOf, waitingSince } = this.#handler;
+    this.#connection = connection;
+    const stream = connection.bidiStream(this.#method, metadata, scope);
+    const responses = readStream(stream, scope);
+    let reason: EtcdError | undefined;
+    const abandon = (): void => {
+      reason = health?.fault?.error ?? EtcdError.from(EtcdErrors.contextDeadlineExceeded);
+      stream.cancel();
+    };
+    const untrack =
+      health && monitor.track(health, { isStream: true, waitingSince, move: abandon });
+    try {
+      const write = (request: Request): void => void stream.write(request);
+      onOpen({ write, isFull: () => stream.writableNeedDrain, abandon });
+      for await (const response of responses) {
+        if (health !== undefined && !connection.isClosed) {
+          endpoints.observe(health, response.header?.clusterId);
+          if (endpoints.isForeign(health)) throw EtcdError.from(EtcdErrors.clusterIdMismatch);
+        }
+        const error = errorOf?.(response);
+        if (error !== undefined) throw error;
+        this.#onProgress();
+        yield response;
+      }
+      throw new EtcdError(GrpcCode.Unavailable, "the server ended the stream");
+    } catch (error) {
+      throw reason ?? error;
+    } finally {
+      untrack?.();
+      onClose();
+    }
+  }
+
+  #onProgress(): void {
+    this.#wasOpen = true;
+    this.#tokenRetries = 0;
+    this.#failure = undefined;
+    if (this.#failedAt !== undefined) this.#tried.clear();
+    this.#failedAt = undefined;
+  }
+
+  /** `route` is undefined if the stream found no endpoint, or could not log in. */
+  #canResume(route: Route | undefined, error: EtcdError): boolean {
+    const { endpoint, hasLeader } = this.#options;
+    const isFinalNoLeader = hasLeader === true && error.is(EtcdErrors.noLeader);
+    if (route === undefined) {
+      const isTemporary =
+        error.code === GrpcCode.DeadlineExceeded || error.is(EtcdErrors.tooManyRequests);
+      return isTemporary ? this.#wasOpen : isBrokenStream(error) && !isFinalNoLeader;
+    }
+    if (isStaleToken(error)) {
+      const canRenew = this.#router.tokens.discard(route.token, endpoint);
+      return canRenew && ++this.#tokenRetries <= TOKEN_RETRIES_MAX;
+    }
+    if (!isBrokenStream(error) && !isEndpointFailure(error)) return false;
+    this.#tried.add(route.connection);
+    this.#failedAt = performance.now();
+    this.#router.fail(route, error);
+    if (!this.#router.hasChoice(this.#options)) {
+      return !isFinalNoLeader && (isBrokenStream(error) || !isRefusal(error, 0));
+    }
+    const hasTriedAll = this.#tried.size >= this.#router.endpoints.names.length;
+    return this.#wasOpen || !hasTriedAll || !error.is(EtcdErrors.notSupportedForLearner);
+  }
+}
+
+/** A server that crashes or shuts down ends its streams with one of these errors. */
+function isBrokenStream(error: EtcdError): boolean {
+  return (
+    error.code === GrpcCode.Unavailable ||
+    error.code === GrpcCode.Internal ||
+    (error.code === GrpcCode.Canceled && !error.is(EtcdErrors.watchCanceled))
+  );
+}

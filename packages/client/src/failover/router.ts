@@ -1,0 +1,216 @@
+/**
+ * Chooses the endpoint for each attempt of a call or stream. A client's first call goes to its first endpoint without
+ * a probe. Every other endpoint, and one that has failed, is used only after a probe has shown that it serves the same
+ * cluster.
+ */
+import { EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
+import type { CallScope } from "../transport/call-scope.ts";
+import type { Connection, RequestMetadata } from "../transport/connection.ts";
+import { ConnectionPool } from "../transport/connection-pool.ts";
+import type { CallOptions, TransportOptions } from "../transport/options.ts";
+import { type EndpointHealth, Rank } from "./endpoint-health.ts";
+import { EndpointSet } from "./endpoint-set.ts";
+import { HealthMonitor } from "./health-monitor.ts";
+import { NO_TOKEN, type Token, TokenCache } from "./token-cache.ts";
+
+/** What an attempt needs from its endpoint. */
+export interface Demand {
+  /** If no endpoint is healthy, any that responds will do: the request needs no quorum, or can move on later. */
+  readonly canFallBack: boolean;
+  /** Otherwise, how long to wait for a healthy endpoint once all have failed. */
+  readonly waitMs: number;
+  /** When an earlier attempt failed. The fault may affect other members, so older probes do not count. */
+  readonly failedAt?: number | undefined;
+  /** The connections on which the request has failed, which are chosen last. */
+  readonly tried?: ReadonlySet<Connection>;
+  /** The connections on which it is in flight, which are not chosen. */
+  readonly busy?: ReadonlySet<Connection>;
+}
+
+export interface Route {
+  readonly connection: Connection;
+  /** Undefined if the caller has named the endpoint. */
+  readonly health: EndpointHealth | undefined;
+  readonly token: Token;
+  readonly metadata: RequestMetadata;
+}
+
+/** How long a request without a deadline waits for an election, before it fails with "no leader". */
+export const ELECTION_WAIT_MS = 10_000;
+
+const PROBE_INTERVAL_MS = 2500;
+/** A write that cannot be repeated does not rely on a probe that is more than this many intervals old. */
+const PROBE_VALID_INTERVALS = 4;
+/** The first endpoint's head start, as in Happy Eyeballs (RFC 8305). A client that makes one call opens one connection. */
+const HEAD_START_MS = 200;
+/** How long an endpoint may take to connect before a worse one is used. TLS takes three round trips. */
+const CONNECT_WAIT_MS = 2000;
+
+export class Router {
+  readonly endpoints: EndpointSet;
+  readonly monitor: HealthMonitor;
+  readonly tokens: TokenCache = new TokenCache();
+  readonly options: TransportOptions;
+  readonly #pool: ConnectionPool;
+  readonly #intervalMs: number;
+
+  constructor(options: TransportOptions, closed: AbortSignal) {
+    this.options = options;
+    this.#intervalMs = options.probeIntervalMs ?? PROBE_INTERVAL_MS;
+    if (!(this.#intervalMs > 0)) throw new RangeError("probeIntervalMs must be positive");
+    this.#pool = new ConnectionPool(options);
+    this.endpoints = new EndpointSet(options, this.#pool, this.tokens, closed);
+    this.monitor = new HealthMonitor(this.endpoints, this.#intervalMs, closed);
+  }
+
+  /** Reports whether a request with these options could go to more than one endpoint. */
+  hasChoice({ endpoint }: CallOptions): boolean {
+    return endpoint === undefined && this.endpoints.names.length > 1;
+  }
+
+  /** Waits for an endpoint and a token. */
+  async route(scope: CallScope, options: CallOptions, demand: Demand): Promise<Route> {
+    await this.#pool.load();
+    let { connection, health } = await this.#acquire(scope, options, demand);
+    let token = options.withoutToken === true ? NO_TOKEN : this.tokens.current;
+    if (token === undefined) {
+      token = await this.tokens.logIn(scope);
+      // The login may have found a fault in that endpoint.
+      ({ connection, health } = await this.#acquire(scope, options, demand));
+    }
+    const hasChoice = this.hasChoice(options);
+    const isHealthy = hasChoice && health?.fault === undefined;
+    const metadata: RequestMetadata = {
+      token: token.value,
+      hasLeader: isHealthy || options.hasLeader === true,
+      canFailOver: isHealthy && demand.failedAt === undefined,
+      clusterId: hasChoice ? this.endpoints.clusterId : undefined,
+    };
+    return { connection, health, token, metadata };
+  }
+
+  /** Takes the route's endpoint out of use until it passes a probe. */
+  fail({ connection }: Route, error: EtcdError): void {
+    const name = connection.endpoint.text;
+    if (this.endpoints.names.includes(name)) this.endpoints.get(name).fail(error);
+  }
+
+  /**
+   * Reports whether a response with an unexpected cluster ID came from the client's cluster after all, because that was
+   * restored. etcd cannot refuse a request that is meant for another cluster.
+   */
+  async wasRestored(health: EndpointHealth, scope: CallScope): Promise<boolean> {
+    await this.#acquire(scope, {}, { canFallBack: true, waitMs: Infinity });
+    return !this.endpoints.isForeign(health);
+  }
+
+  close(): void {
+    this.#pool.close();
+  }
+
+  async #acquire(
+    scope: CallScope,
+    { endpoint }: CallOptions,
+    demand: Demand,
+  ): Promise<Pick<Route, "connection" | "health">> {
+    scope.throwIfDone();
+    if (endpoint !== undefined) {
+      return { connection: await this.#pool.connect(endpoint, scope), health: undefined };
+    }
+    const { endpoints } = this;
+    const startedAt = performance.now();
+    const { dialTimeoutMs = Infinity } = this.options;
+    const connectWaitMs = Math.min(CONNECT_WAIT_MS, scope.remainingMs / 2, dialTimeoutMs / 2);
+    const pick = (): EndpointHealth | undefined => {
+      const now = performance.now();
+      const health = this.#pick(demand, now - startedAt, connectWaitMs);
+      if (health !== undefined) endpoints.markUsed(health, now);
+      return health;
+    };
+    const health =
+      pick() ??
+      (await this.#pool.waitFor(scope, {
+        pick,
+        connections: () => [...endpoints.inOrder()].map(({ connection }) => connection),
+        subscribe: (listener) => endpoints.onChange(listener),
+      }));
+    return { connection: health.connection, health };
+  }
+
+  #pick(demand: Demand, waitedMs: number, connectWaitMs: number): EndpointHealth | undefined {
+    const { endpoints } = this;
+    const [name = "", second] = endpoints.names;
+    if (second === undefined) {
+      const only = endpoints.get(name);
+      if (only.connection.isReady) return only;
+      only.connection.connect();
+      return undefined;
+    }
+    this.monitor.start();
+    const all: EndpointHealth[] = [];
+    for (const health of endpoints.inOrder()) {
+      const { connection } = health;
+      if (this.#isUsable(health, demand) && demand.tried?.has(connection) !== true) {
+        for (const skipped of all) skipped.probe(this.#intervalMs);
+        return health;
+      }
+      if (health.isPresumedHealthy && !connection.isReady) {
+        connection.connect();
+        if (connection.connectingMs < HEAD_START_MS) return undefined;
+      }
+      all.push(health);
+    }
+    return this.#search(all, demand, waitedMs, connectWaitMs);
+  }
+
+  /** Probes all endpoints, and settles for less than a healthy, untried one once every result is in. */
+  #search(
+    all: readonly EndpointHealth[],
+    demand: Demand,
+    waitedMs: number,
+    connectWaitMs: number,
+  ): EndpointHealth | undefined {
+    const { endpoints } = this;
+    const isDown = ({ connection, rank, fault }: EndpointHealth): boolean =>
+      connection.isReady
+        ? rank === Rank.unresponsive && fault?.confirmedAt !== undefined
+        : connection.hasFailed || connection.connectingMs > connectWaitMs;
+    const isIdentified = all.every((health) => health.clusterId !== undefined || isDown(health));
+    if (isIdentified || waitedMs >= HEAD_START_MS) endpoints.vote(isIdentified);
+    const usable = all.filter((health) => this.#isUsable(health, demand));
+    const untried = usable.find(({ connection }) => demand.tried?.has(connection) !== true);
+    if (untried !== undefined) return untried;
+    const isProbed = (health: EndpointHealth): boolean =>
+      health.clusterId !== undefined && health.probedAt > this.#validAfter(demand);
+    for (const health of all) {
+      health.probe(isProbed(health) && health.fault === undefined ? this.#intervalMs : 0);
+    }
+    const isSettled = all.every((health) => isDown(health) || isProbed(health));
+    if (!isSettled && waitedMs < connectWaitMs) return undefined;
+    if (usable.length > 0) return usable[0];
+    const faulty = all.filter((health) => health.fault && this.#isEligible(health, demand));
+    const [best] = faulty.toSorted((a, b) => a.rank - b.rank);
+    if (demand.canFallBack || best?.fault === undefined) return best;
+    const { error } = best.fault;
+    const isFinal = waitedMs >= demand.waitMs || all.every(({ rank }) => rank === Rank.rejecting);
+    if (!isSettled || !isFinal || error.code === GrpcCode.DeadlineExceeded) return undefined;
+    throw best.rank === Rank.noQuorum ? EtcdError.from(EtcdErrors.noLeader) : error;
+  }
+
+  #isEligible(health: EndpointHealth, { busy }: Demand): boolean {
+    const { connection } = health;
+    return connection.isReady && busy?.has(connection) !== true && this.endpoints.belongs(health);
+  }
+
+  #isUsable(health: EndpointHealth, demand: Demand): boolean {
+    if (health.fault !== undefined || !this.#isEligible(health, demand)) return false;
+    if (health.isPresumedHealthy) return demand.failedAt === undefined;
+    return health.probedAt > this.#validAfter(demand);
+  }
+
+  /** The time after which a probe must have ended. */
+  #validAfter({ canFallBack, failedAt = -Infinity }: Demand): number {
+    if (canFallBack) return failedAt;
+    return Math.max(failedAt, performance.now() - PROBE_VALID_INTERVALS * this.#intervalMs);
+  }
+}

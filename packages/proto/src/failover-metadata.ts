@@ -1,0 +1,10 @@
+/** The request metadata with which a client lets a member refuse a call before processing it. etcd ignores both keys. */
+
+/** Set to `true` by a client that has other endpoints. The member refuses the call if it may be unable to complete it. */
+export const FAILOVER_METADATA = "kvorum-failover";
+
+/** The start of the message of that refusal. The reason follows. */
+export const FAILOVER_REFUSAL = "kvorum: use another member: ";
+
+/** The ID of the client's cluster, in hex. A member of another cluster refuses the call with `clusterIdMismatch`. */
+export const CLUSTER_ID_METADATA = "kvorum-cluster-id";
