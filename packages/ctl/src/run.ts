@@ -84,7 +84,8 @@ class Invocation {
   }
 
   async #explain(error: unknown): Promise<boolean> {
-    if (!(error instanceof Error) || error.cause === undefined) return false;
+    const hasCause = error instanceof Error && error.cause !== undefined;
+    if (!hasCause && !(error instanceof EtcdError)) return false;
     const { printCauses } = await import("./session/causes.ts");
     return printCauses(this.#io, error, this.#printedCauses);
   }

@@ -77,6 +77,8 @@ export async function clientOptions(
 ): Promise<ClientOptions> {
   return {
     endpoints: await resolveEndpoints(flags, io),
+    // With a random start, successive commands could write to different clusters.
+    balancing: "ordered",
     tls: await tlsOptions(flags),
     keepaliveTimeMs: flags.number("keepalive-time") / MILLISECOND,
     keepaliveTimeoutMs: flags.number("keepalive-timeout") / MILLISECOND,

@@ -1,5 +1,4 @@
 /** The source of auth tokens: a flag, or a user name and password that the server exchanges for a token. */
-import { setTimeout as sleep } from "node:timers/promises";
 import { type ClientOptions, type Credentials, passwordToken } from "@kvorum/client";
 import { MILLISECOND } from "@kvorum/proto/go";
 import { CtlError } from "../ctl-error.ts";
@@ -58,17 +57,6 @@ export function createTokenSource(login: Login, flags: FlagValues): ClientOption
   const dialMs = flags.number("dial-timeout") / MILLISECOND;
   // A login on a new connection takes up to eight round trips, which the default dial timeout allows only within a region.
   const commandMs = flags.number("command-timeout") / MILLISECOND;
-  const extraMs = flags.changed("dial-timeout") ? 0 : Math.max(0, commandMs - dialMs);
-  return async (client, endpoint) => {
-    const first = passwordToken(client, login, dialMs + extraMs, endpoint);
-    if (extraMs === 0 || endpoint !== undefined || client.endpoints.length === 1) return first;
-    // The member may be distant or cut off from the quorum, so the others are asked while its response is awaited.
-    const stop = new AbortController();
-    const hedged = sleep(dialMs, undefined, { signal: stop.signal })
-      .then(() =>
-        Promise.any(client.endpoints.map((to) => passwordToken(client, login, extraMs, to))),
-      )
-      .catch(() => first);
-    return Promise.race([first, hedged]).finally(() => stop.abort());
-  };
+  const timeoutMs = flags.changed("dial-timeout") ? dialMs : Math.max(dialMs, commandMs);
+  return (client, endpoint) => passwordToken(client, login, timeoutMs, endpoint);
 }

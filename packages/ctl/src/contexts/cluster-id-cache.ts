@@ -1,5 +1,6 @@
 /**
- * Caches the cluster IDs last seen at the endpoints of read-only contexts, for use when those endpoints do not respond.
+ * Caches the cluster IDs last seen at the endpoints of read-only contexts, for use when those endpoints do not respond,
+ * and those that all endpoints of a context have reported.
  *
  * The IDs are stored in a separate file next to the contexts, for two reasons: release 0.2.0 rejects unknown fields in
  * a context, and a command that rewrote the contexts file to update an ID could undo a concurrent `context add`. The
@@ -11,6 +12,9 @@ import { type Context, contextsPath } from "./context-file.ts";
 
 type Ids = Readonly<Record<string, unknown>>;
 
+/** Whether any endpoint of the context has reported the ID, or all of them. */
+type Reporters = "any" | "all";
+
 const OWNER_ONLY = 0o600;
 
 function cachePath(env: NodeJS.ProcessEnv): string | undefined {
@@ -21,10 +25,11 @@ function cachePath(env: NodeJS.ProcessEnv): string | undefined {
 /**
  * The cache is keyed by endpoints rather than by name, so a context that is pointed at another cluster loses its ID.
  */
-function cacheKey({ flags }: Context): string {
-  return ENDPOINT_FLAGS.map((name) => String(flags.get(name) ?? ""))
+function cacheKey({ flags }: Context, reporters: Reporters): string {
+  const endpoints = ENDPOINT_FLAGS.map((name) => String(flags.get(name) ?? ""))
     .join(" ")
     .trimEnd();
+  return reporters === "any" ? endpoints : `all of ${endpoints}`;
 }
 
 function read(path: string | undefined): Ids {
@@ -49,21 +54,33 @@ function write(path: string, ids: Ids): void {
   }
 }
 
-export function readCachedId(env: NodeJS.ProcessEnv, context: Context): bigint | undefined {
-  const id = read(cachePath(env))[cacheKey(context)];
+export function readCachedId(
+  env: NodeJS.ProcessEnv,
+  context: Context,
+  reporters: Reporters = "any",
+): bigint | undefined {
+  const id = read(cachePath(env))[cacheKey(context, reporters)];
   return typeof id === "string" && /^[0-9a-f]{1,16}$/.test(id) ? BigInt(`0x${id}`) : undefined;
 }
 
-export function cacheClusterId(env: NodeJS.ProcessEnv, context: Context, id: bigint): void {
+/** An undefined `id` evicts the entry. */
+export function cacheClusterId(
+  env: NodeJS.ProcessEnv,
+  context: Context,
+  id: bigint | undefined,
+  reporters: Reporters = "any",
+): void {
   const path = cachePath(env);
-  if (path === undefined || id === 0n || readCachedId(env, context) === id) return;
-  write(path, { ...read(path), [cacheKey(context)]: id.toString(16) });
+  if (path === undefined || id === 0n || readCachedId(env, context, reporters) === id) return;
+  write(path, { ...read(path), [cacheKey(context, reporters)]: id?.toString(16) });
 }
 
 /** Evicts the IDs of all contexts except the given ones. */
 export function pruneCachedIds(env: NodeJS.ProcessEnv, contexts: Iterable<Context>): void {
   const path = cachePath(env);
-  const retainedKeys = new Set([...contexts].map(cacheKey));
+  const retainedKeys = new Set(
+    [...contexts].flatMap((context) => [cacheKey(context, "any"), cacheKey(context, "all")]),
+  );
   const all = Object.entries(read(path));
   const retained = all.filter(([key]) => retainedKeys.has(key));
   if (path !== undefined && retained.length < all.length) write(path, Object.fromEntries(retained));

@@ -2,7 +2,14 @@
  * Prints the causes of an uninformative error such as "context deadline exceeded". Each cause gets its own
  * line before etcdctl's final line. Loaded only after a command has failed.
  */
-import { NoLeaderError, UnreachableError, type UnreachableReason } from "@kvorum/client";
+import {
+  CallError,
+  type EndpointFault,
+  NoLeaderError,
+  UnreachableError,
+  type UnreachableReason,
+} from "@kvorum/client";
+import { EtcdErrors } from "@kvorum/proto";
 import { Explanation } from "../ctl-error.ts";
 import type { Io } from "../io/io.ts";
 
@@ -30,15 +37,40 @@ export function connectionAdvice(reason: UnreachableReason): string | undefined 
   return reason === "connectionRefused" ? undefined : (ADVICE[reason] ?? TLS_ADVICE[reason]);
 }
 
+/** The command that shows whether a write was applied, by the write's gRPC path. The first match counts. */
+const CHECKS: readonly (readonly [RegExp, string])[] = [
+  [/KV\/DeleteRange$/, "count or get, which wait until a large deletion has finished"],
+  [/KV\/Compact$/, "get --rev"],
+  [/\.KV\//, "get"],
+  [/\.Lease\//, "lease list"],
+  [/\.(Cluster|Replicas)\//, "member list"],
+  [/Auth\/User/, "user get"],
+  [/Auth\/Role/, "role get"],
+  [/\.Auth\//, "auth status"],
+  [/\/Alarm$/, "alarm list"],
+  [/\.Settings\//, "config list"],
+  [/Traffic\/Limit/, "limit list"],
+  [/Traffic\/Protection/, "protect list"],
+  [/\.History\//, "history"],
+  [/\.Backup\//, "backup status"],
+];
+
 /** Groups endpoints with the same failure on one line. */
-function unreachableLines({ failures }: UnreachableError): string[] {
+function faultLines(faults: readonly EndpointFault[]): string[] {
   const addresses = new Map<string, string[]>();
-  for (const { address, reason, text } of failures) {
-    const advice = ADVICE[reason];
-    const line = advice === undefined ? text : `${text}; ${advice}`;
-    addresses.set(line, [...(addresses.get(line) ?? []), address]);
+  for (const { address, text } of faults) {
+    addresses.set(text, [...(addresses.get(text) ?? []), address]);
   }
   return [...addresses].map(([line, endpoints]) => `${endpoints.join(", ")}: ${line}`);
+}
+
+function unreachableLines({ failures }: UnreachableError): string[] {
+  return faultLines(
+    failures.map((failure) => {
+      const advice = ADVICE[failure.reason];
+      return advice === undefined ? failure : { ...failure, text: `${failure.text}; ${advice}` };
+    }),
+  );
 }
 
 function causeLines(error: unknown): string[] {
@@ -47,13 +79,33 @@ function causeLines(error: unknown): string[] {
   return error instanceof Error ? causeLines(error.cause) : [];
 }
 
-/** Prints the causes that are not yet in `reported`. Returns true if the error has any cause. */
+function findCallError(error: unknown): CallError | undefined {
+  if (error instanceof CallError) return error;
+  return error instanceof Error ? findCallError(error.cause) : undefined;
+}
+
+function remedyLines(error: CallError): string[] {
+  if (error.is(EtcdErrors.clusterIdMismatch)) {
+    return [
+      "the endpoints belong to different clusters; list those of one in --endpoints or the context",
+    ];
+  }
+  if (!error.isOutcomeUnknown) return [];
+  const check = CHECKS.find(([pattern]) => pattern.test(error.method))?.[1] ?? "status";
+  return [
+    `the outcome is unknown: the change may have been applied, or may still be; check with kvorumctl ${check}`,
+  ];
+}
+
+/** Prints the causes that are not yet in `reported`. Returns true if they make the error's own message redundant. */
 export async function printCauses(io: Io, error: unknown, reported: Set<string>): Promise<boolean> {
-  const lines = causeLines(error);
+  const causes = causeLines(error);
+  const call = findCallError(error);
+  const faults = causes.length === 0 ? faultLines(call?.faults ?? []) : [];
   const { bad } = await io.loadStyle("stderr");
-  for (const line of lines) {
+  for (const line of [...causes, ...faults, ...(call ? remedyLines(call) : [])]) {
     if (!reported.has(line)) io.err(`${bad("Error:")} ${line}\n`);
     reported.add(line);
   }
-  return lines.length > 0;
+  return causes.length > 0 || (faults.length > 0 && call === error);
 }

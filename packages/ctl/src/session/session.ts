@@ -11,6 +11,7 @@ import {
   withContextDefaults,
   targetsOtherCluster,
 } from "../contexts/choose-context.ts";
+import { expectedCluster } from "../contexts/expected-cluster.ts";
 import { CtlError, SilentExit } from "../ctl-error.ts";
 import { formatError } from "../format-error.ts";
 import { ExitCode } from "../exit-codes.ts";
@@ -146,6 +147,12 @@ async function createAuthenticatedClient(
 ): Promise<AuthenticatedClient> {
   const { authToken: tokenSource } = options;
   let initialToken: Promise<string | undefined> | undefined;
+  // All clients of a command use the same cluster.
+  let { clusterId } = options;
+  const onClusterId: ClientOptions["onClusterId"] = (id, reported) => {
+    clusterId = id;
+    options.onClusterId?.(id, reported);
+  };
   const createExtra: AuthenticatedClient["createExtra"] = (overrides) => {
     let isFirst = true;
     const authToken: ClientOptions["authToken"] =
@@ -155,7 +162,11 @@ async function createAuthenticatedClient(
         isFirst = false;
         return token ?? tokenSource(own, endpoint);
       });
-    return createClient({ ...options, authToken, ...overrides });
+    const cluster =
+      overrides?.endpoints === undefined
+        ? { clusterId, onClusterId }
+        : { clusterId: undefined, onClusterId: undefined };
+    return createClient({ ...options, ...cluster, authToken, ...overrides });
   };
   const client = createExtra();
   initialToken = tokenSource?.(client);
@@ -255,16 +266,20 @@ export async function openSession(
   const createGuard =
     hasEndpointOverride && !context.isReadOnly ? guardExplicitEndpoints : guardSession;
   const writeGuard = await createGuard(contexts, baseOptions, flags, io);
-  const options = { ...baseOptions, guard: writeGuard.guard };
   const commandName = path
     .slice(1)
     .map(({ name }) => name)
     .join(" ");
+  const isDiagnostic = DIAGNOSTIC_COMMANDS.includes(commandName);
+  const { endpoints } = baseOptions;
+  // A diagnosis reports endpoints of other clusters by itself.
+  const cluster =
+    isDiagnostic || endpoints.length === 1
+      ? {}
+      : expectedCluster(hasEndpointOverride ? undefined : context, endpoints, io);
   const { client, createExtra } = await createAuthenticatedClient(
-    options,
-    DIAGNOSTIC_COMMANDS.includes(commandName)
-      ? flags.number("dial-timeout") / MILLISECOND
-      : undefined,
+    { ...baseOptions, ...cluster, guard: writeGuard.guard },
+    isDiagnostic ? flags.number("dial-timeout") / MILLISECOND : undefined,
   ).catch((error: unknown) => explainLoginFailure(error, commandName, io));
   if (context?.isReadOnly === true && !hasEndpointOverride) {
     await recordClusterId(context, client, io);
@@ -275,7 +290,7 @@ export async function openSession(
     flags,
     checkWritable: () => writeGuard.checkWritable(client),
     printer,
-    endpoints: options.endpoints,
+    endpoints,
     login,
     client,
     createExtraClient: (overrides) => {

@@ -54,7 +54,12 @@ async function writeDataSet(
   const spinner = await openSpinner(io, `writing ${model.pairs} pairs`);
   try {
     return await runWriteLoad({
-      clients: [client, ...Array.from({ length: model.clients - 1 }, () => createExtraClient())],
+      clients: [
+        client,
+        ...Array.from({ length: model.clients - 1 }, () =>
+          createExtraClient({ balancing: "roundRobin" }),
+        ),
+      ],
       prefix,
       keyBytes: KEY_BYTES,
       valueBytes: VALUE_BYTES,

@@ -79,7 +79,12 @@ export const checkPerf: Command = async (context) => {
   const { client, createExtraClient, checkWritable } = await session();
   await checkWritable();
   await requireEmptyPrefix(client, prefix, `'${path[0].name} del --prefix ${prefix}'`);
-  const clients = [client, ...Array.from({ length: model.clients - 1 }, () => createExtraClient())];
+  const clients = [
+    client,
+    ...Array.from({ length: model.clients - 1 }, () =>
+      createExtraClient({ balancing: "roundRobin" }),
+    ),
+  ];
   const interruption = trapSignals();
   const spinner = await openSpinner(io, `writing for ${DURATION_SECONDS} s`);
   let stats: LoadStats;

@@ -2,7 +2,8 @@
  * Resolves a member argument, which is an ID (as in etcdctl) or a name. Any argument that parses as a hexadecimal
  * number is treated as an ID, so that a script written for etcdctl never selects a member by name.
  */
-import { EtcdError, EtcdErrors, type Member } from "@kvorum/proto";
+import type { CallOptions } from "@kvorum/client";
+import { EtcdError, EtcdErrors, type Member, type MemberListResponse } from "@kvorum/proto";
 import { parseUint64 } from "@kvorum/proto/go";
 import { CtlError, Explanation } from "../../ctl-error.ts";
 import type { Observation } from "../../diagnosis/observations.ts";
@@ -14,6 +15,7 @@ import { hexId } from "../../printers/table-data.ts";
 import type { MemberOutcome } from "../../report.ts";
 import type { Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
+import { findOutcome } from "../shared/find-outcome.ts";
 
 export const INVALID_ID_MESSAGE = "bad member ID arg (%s), expecting ID in Hex";
 
@@ -55,6 +57,18 @@ export async function changeMember<T>(
   } catch (error) {
     throw await addNameHint(session, argument, error);
   }
+}
+
+/** Sends a membership change. If its response is lost, the member list stands in for it once `isApplied` holds. */
+export function applyChange<T>(
+  session: Session,
+  change: (options: CallOptions) => Promise<T>,
+  isApplied: (members: readonly Member[]) => boolean,
+): Promise<T | MemberListResponse> {
+  return findOutcome<T | MemberListResponse>(session, change, async (client, options) => {
+    const list = await client.cluster.memberList(options);
+    return isApplied(list.members) ? list : undefined;
+  });
 }
 
 /** The error keeps etcdctl's message as its last line, because scripts may match it. */

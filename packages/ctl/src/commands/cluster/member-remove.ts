@@ -18,6 +18,7 @@ import type { Report } from "../../report.ts";
 import type { Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
 import {
+  applyChange,
   changeMember,
   findByName,
   INVALID_ID_MESSAGE,
@@ -82,20 +83,16 @@ async function remove(
   id: bigint,
   settleMs: number,
 ): Promise<MemberRemoveResponse> {
-  const { client, call } = session;
   for (const deadlineMs = performance.now() + settleMs; ; await pause(POLL_MS)) {
     try {
-      return await call((options) => client.cluster.memberRemove(id, options));
-    } catch (error) {
-      if (!(error instanceof EtcdError)) throw error;
-      if (error.is(EtcdErrors.unhealthy) && performance.now() < deadlineMs) continue;
-      if (!error.is(EtcdErrors.stopped)) throw error;
-      // A member that serves its own removal may stop before it responds.
-      const after = await call((options) => client.cluster.memberList(options)).catch(
-        () => undefined,
+      return await applyChange(
+        session,
+        (options) => session.client.cluster.memberRemove(id, options),
+        (members) => members.every(({ ID }) => ID !== id),
       );
-      if (after === undefined || after.members.some(({ ID }) => ID === id)) throw error;
-      return after;
+    } catch (error) {
+      const isUnhealthy = error instanceof EtcdError && error.is(EtcdErrors.unhealthy);
+      if (!isUnhealthy || performance.now() >= deadlineMs) throw error;
     }
   }
 }
@@ -152,13 +149,20 @@ export async function prepareRemoval(
 
 /** Returns the details of the first endpoint that responds. etcd has none. */
 async function readDetails(session: Session): Promise<Observation<MemberDetails | undefined>> {
-  let value: MemberDetails | undefined;
   const prober = new Prober(session);
-  for (const endpoint of session.endpoints) {
-    const status = await prober.probe(endpoint, (client, options) =>
-      client.maintenance.status(endpoint, { ...options, onAbout: (about) => void (value = about) }),
+  const done = new AbortController();
+  const reads = session.endpoints.map(async (endpoint) => {
+    let value: MemberDetails | undefined;
+    const onAbout = (about: MemberDetails): void => void (value = about);
+    const status = await prober.probe(
+      endpoint,
+      (client, options) => client.maintenance.status(endpoint, { ...options, onAbout }),
+      done.signal,
     );
-    if ("value" in status) return { value };
-  }
-  return { missing: "no endpoint responds" };
+    if ("missing" in status) throw new Error(status.missing);
+    return { value };
+  });
+  return Promise.any(reads)
+    .catch(() => ({ missing: "no endpoint responds" }))
+    .finally(() => done.abort());
 }

@@ -1,7 +1,8 @@
-import { type Member, quorumSize } from "@kvorum/proto";
+import { areSameUrls, type Member, quorumSize } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { checkPeerUrls } from "./peer-urls.ts";
 import {
+  applyChange,
   changeMember,
   INVALID_ID_MESSAGE,
   isName,
@@ -41,17 +42,29 @@ export const memberAdd: Command = async ({ args, flags, io, session }) => {
     );
   }
   const openSession = await session();
-  const { client, call } = openSession;
+  const { cluster } = openSession.client;
   const request = { peerURLs: peerUrls.split(","), isLearner: flags.bool("learner") };
   checkPeerUrls(request.peerURLs);
   const isVoter = !request.isLearner && !isReadReplica;
   if (isVoter && !flags.bool("force")) await confirmVoter(io, openSession, name);
-  const response = isReadReplica
-    ? await withUnsupportedMessage(
-        call((options) => client.cluster.memberAddReplica(request.peerURLs, options)),
-        REPLICAS_UNSUPPORTED_MESSAGE,
-      )
-    : await call((options) => client.cluster.memberAdd(request, options));
+  // A member that has a name was there before, and the cluster has then rejected the request.
+  const isAdded = (member: Member): boolean =>
+    member.name === "" &&
+    member.isLearner !== isVoter &&
+    member.isReadReplica === isReadReplica &&
+    areSameUrls(member.peerURLs, request.peerURLs);
+  const adding = applyChange(
+    openSession,
+    (options) =>
+      isReadReplica
+        ? cluster.memberAddReplica(request.peerURLs, options)
+        : cluster.memberAdd(request, options),
+    (members) => members.some(isAdded),
+  );
+  const added = await (isReadReplica
+    ? withUnsupportedMessage(adding, REPLICAS_UNSUPPORTED_MESSAGE)
+    : adding);
+  const response = "member" in added ? added : { ...added, member: added.members.find(isAdded) };
   return {
     kind: "memberAdd",
     response,
@@ -73,8 +86,10 @@ export const memberUpdate: Command = async ({ args, flags, session }) => {
   const { id, response } = await changeMember(openSession, member, {
     invalidIdMessage: INVALID_ID_MESSAGE,
     apply: (ID) =>
-      openSession.call((options) =>
-        openSession.client.cluster.memberUpdate({ ID, peerURLs }, options),
+      applyChange(
+        openSession,
+        (options) => openSession.client.cluster.memberUpdate({ ID, peerURLs }, options),
+        (members) => members.some((item) => item.ID === ID && areSameUrls(item.peerURLs, peerURLs)),
       ),
   });
   const urlsIn = (members: readonly Member[] | undefined): string | undefined =>
@@ -92,7 +107,11 @@ export const memberPromote: Command = async ({ args, session }) => {
   const { id, response } = await changeMember(openSession, member, {
     invalidIdMessage: INVALID_ID_MESSAGE,
     apply: (ID) =>
-      openSession.call((options) => openSession.client.cluster.memberPromote(ID, options)),
+      applyChange(
+        openSession,
+        (options) => openSession.client.cluster.memberPromote(ID, options),
+        (members) => members.some((item) => item.ID === ID && !item.isLearner),
+      ),
   });
   const outcome = outcomeFor(openSession, isName(member));
   return { kind: "memberPromote", id, response, outcome };

@@ -65,7 +65,7 @@ export const barrierEnter: Command = async ({ args, flags, io, session }) => {
           ? undefined
           : await runWhileHeld(
               flags,
-              { held: lease.signal, interruption: signal },
+              { held: barrier.signal, interruption: signal },
               program,
               io.env,
             );

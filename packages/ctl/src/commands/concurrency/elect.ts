@@ -4,7 +4,7 @@ import { toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { type HeldLease, withLease } from "./held-lease.ts";
+import { type HeldLease, waitWhileHeld, withLease } from "./held-lease.ts";
 import { badArguments } from "../shared/arguments.ts";
 
 interface Campaign extends HeldLease {
@@ -33,8 +33,9 @@ async function campaign(
   await election.campaign(toBytes(proposal), { signal: interruption.signal });
   const response = await call((options) => client.kv.range({ key: election.key }, options));
   await context.print({ kind: "get", response, valueOnly: false });
-  await Promise.race([interruption.interrupted, lease.done]);
-  if (!interruption.signal.aborted) throw new CtlError(ExitCode.error, "elect: session expired");
+  if (!(await waitWhileHeld(election.signal, interruption))) {
+    throw new CtlError(ExitCode.error, "elect: session expired", { cause: lease.loss });
+  }
   await election.resign();
 }
 

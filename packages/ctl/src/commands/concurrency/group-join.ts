@@ -62,10 +62,14 @@ export const groupJoin: Command = async (context) => {
       ttlSeconds: context.flags.number("ttl"),
       signal: interruption.signal,
     });
+    const unsubscribe = member.onChange((isMember) => {
+      if (!isMember) context.io.err("Warning: lost the membership; rejoining\n");
+    });
     try {
       if (program.length > 0) await runAsMember(context, member, program);
       else await holdUntilSignal(context, member, interruption);
     } finally {
+      unsubscribe();
       await member.leave();
     }
   } finally {

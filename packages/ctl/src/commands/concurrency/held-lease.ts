@@ -1,4 +1,5 @@
 /** Lease handling for commands such as `lock` and `elect`, which hold a resource until interrupted. */
+import { once } from "node:events";
 import { Session as LeaseSession, type SessionOptions } from "@kvorum/client";
 import { type SignalTrap, trapSignals } from "../../io/signals.ts";
 import type { Session } from "../../session/session.ts";
@@ -33,6 +34,29 @@ export async function withLease(
     interruption.release();
     // A lost lease expires on its own, and a failed revoke would mask the original error.
     if (lease?.isAlive) await lease.close();
+  }
+}
+
+/** Resolves to true on an interruption, and to false if the resource is lost first. */
+export async function waitWhileHeld(held: AbortSignal, interruption: SignalTrap): Promise<boolean> {
+  if (!held.aborted) await Promise.race([interruption.interrupted, once(held, "abort")]);
+  return !held.aborted;
+}
+
+/**
+ * Confirms that a holder's key outlasted its program. The notice of a loss may not have arrived yet, for example if this
+ * process was suspended. Waits for the cluster for as long as the resource counts as held.
+ */
+export async function isStillHeld(
+  { client }: Session,
+  key: Uint8Array,
+  held: AbortSignal,
+): Promise<boolean> {
+  try {
+    return (await client.kv.get(key, { signal: held })) !== undefined;
+  } catch (error) {
+    if (held.aborted) return false;
+    throw error;
   }
 }
 

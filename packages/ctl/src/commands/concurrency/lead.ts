@@ -8,7 +8,7 @@ import { ExitCode } from "../../exit-codes.ts";
 import type { ProgramFailure } from "../../io/run-program.ts";
 import { trapSignals } from "../../io/signals.ts";
 import { badArguments } from "../shared/arguments.ts";
-import { leaseTimingFromFlags, LOST, runWhileHeld } from "./held-lease.ts";
+import { isStillHeld, leaseTimingFromFlags, LOST, runWhileHeld } from "./held-lease.ts";
 
 const LOST_MESSAGE = "lost leadership; the program was terminated";
 
@@ -30,6 +30,10 @@ function leaderTask(
   return async (held, election) => {
     const env = leaderEnv(context, election);
     const outcome = await runWhileHeld(flags, { held, interruption }, program, env);
+    const mustConfirm = outcome === undefined && !interruption.aborted;
+    if (mustConfirm && !(await isStillHeld(await context.session(), election.key, held))) {
+      throw new CtlError(ExitCode.error, "lost leadership before the program finished");
+    }
     if (outcome === LOST && flags.bool("again")) io.err(`${LOST_MESSAGE}; campaigning again\n`);
     return outcome;
   };

@@ -6,6 +6,8 @@ import { ExitCode } from "../../exit-codes.ts";
 import { runProgram } from "../../io/run-program.ts";
 import {
   type HeldLease,
+  isStillHeld,
+  waitWhileHeld,
   withLease,
   leaseTimingFromFlags,
   LOST,
@@ -13,8 +15,8 @@ import {
 } from "./held-lease.ts";
 import { badArguments } from "../shared/arguments.ts";
 
-function lockError(message: string): CtlError {
-  return new CtlError(ExitCode.error, message);
+function lockError(message: string, lease?: Session): CtlError {
+  return new CtlError(ExitCode.error, message, { cause: lease?.loss });
 }
 
 /**
@@ -25,7 +27,7 @@ function terminatesOnLoss({ flags }: CommandContext): boolean {
   return flags.changed("grace") || flags.number("grace") > 0;
 }
 
-/** Runs the program while the lock is held. The command exits with the program's status. */
+/** Runs the program while the lock is held. The command exits with the program's status, unless the lock was lost. */
 async function holdWhileRunning(
   context: CommandContext,
   mutex: QueueLock,
@@ -38,12 +40,24 @@ async function holdWhileRunning(
     ETCD_LOCK_KEY: fromBytes(mutex.key),
     ETCD_LOCK_REV: String(mutex.header?.revision ?? 0),
   };
-  const signals = { held: lease.signal, interruption: interruption.signal };
-  const failure = await (terminatesOnLoss(context)
-    ? runWhileHeld(flags, signals, program, env)
+  const held = mutex.signal;
+  const terminates = terminatesOnLoss(context);
+  const warn = (): void =>
+    io.err(
+      terminates
+        ? "Warning: lost the lock; terminating the program\n"
+        : "Warning: lost the lock, and the program is still running; use --grace to have it terminated\n",
+    );
+  held.addEventListener("abort", warn);
+  const failure = await (terminates
+    ? runWhileHeld(flags, { held, interruption: interruption.signal }, program, env)
     : runProgram(program, env));
-  if (failure === LOST) throw lockError("lost the lock; the program was terminated");
+  held.removeEventListener("abort", warn);
+  if (failure === LOST) throw lockError("lost the lock; the program was terminated", lease);
   if (failure !== undefined) throw new CtlError(failure.exitCode, failure.message);
+  if (held.aborted || !(await isStillHeld(await context.session(), mutex.key, held))) {
+    throw lockError("lost the lock before the program finished", lease);
+  }
 }
 
 /** Prints the lock's key, then holds the lock until interrupted or the session is lost. */
@@ -56,8 +70,7 @@ async function holdUntilSignal(
   const response = await call((options) => client.kv.range({ key: mutex.key }, options));
   if (response.kvs.length === 0) throw lockError("lock lost on init");
   await context.print({ kind: "get", response, valueOnly: false });
-  await Promise.race([interruption.interrupted, lease.done]);
-  if (!interruption.signal.aborted) throw lockError("session expired");
+  if (!(await waitWhileHeld(mutex.signal, interruption))) throw lockError("session expired", lease);
 }
 
 /** Acquires a lock and holds it while the program runs, or until interrupted if there is no program. */

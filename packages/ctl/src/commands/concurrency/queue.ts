@@ -10,7 +10,7 @@ import { badArguments } from "../shared/arguments.ts";
 
 const PRIORITY_MAX = 65_535;
 const LOST_MESSAGE =
-  "the cluster was unreachable for too long: the program was terminated, and the item goes to the next consumer";
+  "the cluster was unreachable for too long, or the claim was revoked: the program was terminated, and the item goes to the next consumer";
 
 /** Returns the value argument, or reads stdin if there is none. */
 async function readValue({ args, io }: CommandContext): Promise<Uint8Array> {

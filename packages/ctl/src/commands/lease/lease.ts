@@ -1,3 +1,4 @@
+import { randomLeaseId } from "@kvorum/client";
 import type { EtcdError } from "@kvorum/proto";
 import { parseInt64, toSafeNumber } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
@@ -5,6 +6,7 @@ import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { toSeconds } from "../../grammar/flag-values.ts";
 import { badArguments, parseLeaseId, unwrapParsed } from "../shared/arguments.ts";
+import { findOutcome } from "../shared/find-outcome.ts";
 import { formatError } from "../../format-error.ts";
 
 function singleArgument(args: readonly string[], message: string): string {
@@ -29,16 +31,29 @@ async function withExitCode<T>(promise: Promise<T>, exitCode: number, text = "%s
 export const leaseGrant: Command = async ({ args, session }) => {
   const text = singleArgument(args, "lease grant command needs TTL argument");
   const ttl = toSafeNumber(unwrapParsed(parseInt64(toSeconds(text), 10), "bad TTL (%s)"));
-  const { client, call } = await session();
-  const granted = call((options) => client.lease.grant({ TTL: ttl }, options));
+  const openSession = await session();
+  const ID = randomLeaseId();
+  const granted = findOutcome(
+    openSession,
+    (options) =>
+      openSession.client.lease.grant({ ID, TTL: ttl }, { ...options, retry: "repeatable" }),
+    async (client, options) => ({ ...(await client.lease.keepAliveOnce(ID, options)), error: "" }),
+  );
   const response = await withExitCode(granted, ExitCode.error, "failed to grant lease (%s)");
   return { kind: "leaseGrant", response };
 };
 
 export const leaseRevoke: Command = async ({ args, session }) => {
   const id = parseLeaseId(singleArgument(args, "lease revoke command needs 1 argument"));
-  const { client, call } = await session();
-  const revoked = call((options) => client.lease.revoke(id, options));
+  const openSession = await session();
+  const revoked = findOutcome(
+    openSession,
+    (options) => openSession.client.lease.revoke(id, options),
+    async (client, options) => {
+      const { header, TTL } = await client.lease.timeToLive({ ID: id }, options);
+      return TTL === -1 ? { header } : undefined;
+    },
+  );
   const response = await withExitCode(revoked, ExitCode.error, "failed to revoke lease (%s)");
   return { kind: "leaseRevoke", id, response };
 };
@@ -61,7 +76,7 @@ export const leaseList: Command = async ({ session }) => {
   return { kind: "leaseList", response };
 };
 
-export const leaseKeepAlive: Command = async ({ args, flags, session, print }) => {
+export const leaseKeepAlive: Command = async ({ path, args, flags, session, print }) => {
   const id = parseLeaseId(
     singleArgument(args, "lease keep-alive command needs lease ID as argument"),
   );
@@ -77,8 +92,14 @@ export const leaseKeepAlive: Command = async ({ args, flags, session, print }) =
     }
   } catch (error) {
     if (!isLeaseNotFound(error)) throw error;
+    await print({ kind: "leaseLost", id });
+    // etcdctl exits with 0 here.
+    if (path[0]?.name !== "etcdctl") {
+      const text = "the lease is lost, and so are its keys; grant a new one";
+      throw new CtlError(ExitCode.error, text, { cause: error });
+    }
   }
-  return { kind: "leaseLost", id };
+  return undefined;
 };
 
 function isLeaseNotFound(error: unknown): boolean {

@@ -1,0 +1,46 @@
+/** Keeps the commands of a context on one cluster, even if one of its endpoints leads to another. */
+import type { ClientOptions } from "@kvorum/client";
+import type { Io } from "../io/io.ts";
+import { cacheClusterId, readCachedId } from "./cluster-id-cache.ts";
+import type { Context } from "./context-file.ts";
+
+/**
+ * Returns the client options that select the cluster and warn of other clusters. A context's endpoints vote in every
+ * command until all have reported the same ID, which is then cached. Other endpoints have no record, so the first decides.
+ */
+export function expectedCluster(
+  context: Context | undefined,
+  endpoints: readonly string[],
+  io: Io,
+): Pick<ClientOptions, "clusterId" | "onClusterId"> {
+  const cachedId = context && readCachedId(io.env, context, "all");
+  const source = context === undefined ? "--endpoints" : `context ${context.name}`;
+  const warned = new Set<string>();
+  const warn = (text: string): void => {
+    if (!warned.has(text)) io.err(`Warning: ${text}\n`);
+    warned.add(text);
+  };
+  let previousId = cachedId;
+  const onClusterId: ClientOptions["onClusterId"] = (id, reported) => {
+    const own = id.toString(16);
+    if (previousId !== undefined && previousId !== id) {
+      warn(
+        `the cluster ID has changed from ${previousId.toString(16)} to ${own}, as after a restore`,
+      );
+    }
+    previousId = id;
+    const foreign = [...reported].filter(([, other]) => other !== id);
+    for (const [endpoint, other] of foreign) {
+      warn(
+        `${endpoint} belongs to cluster ${other.toString(16)}, not to ${own}; remove it from ${source}`,
+      );
+    }
+    if (context === undefined) return;
+    if (endpoints.every((endpoint) => reported.get(endpoint) === id)) {
+      cacheClusterId(io.env, context, id, "all");
+    } else if (cachedId !== undefined && (cachedId !== id || foreign.length > 0)) {
+      cacheClusterId(io.env, context, undefined, "all");
+    }
+  };
+  return { clusterId: context && (cachedId ?? "majority"), onClusterId };
+}
