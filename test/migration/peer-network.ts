@@ -9,7 +9,9 @@ export class PeerNetwork {
   readonly #sockets = new Set<Socket>();
   /** The connections that have lost bytes. They are reset when the partition ends. */
   readonly #broken = new Set<Socket>();
-  #isolated: { readonly member: Member; readonly id: string } | undefined;
+  #isolated:
+    | { readonly member: Member; readonly id: string; readonly delayMs?: number }
+    | undefined;
 
   /** Makes the members advertise relays. Call before they start. */
   async attach({ members }: Cluster): Promise<void> {
@@ -29,6 +31,11 @@ export class PeerNetwork {
   /** Silently drops everything to and from the member. */
   isolate(member: Member, id: bigint): void {
     this.#isolated = { member, id: id.toString(16) };
+  }
+
+  /** Delays everything to and from the member. */
+  delay(member: Member, id: bigint, delayMs: number): void {
+    this.#isolated = { member, id: id.toString(16), delayMs };
   }
 
   heal(): void {
@@ -60,6 +67,7 @@ export class PeerNetwork {
         const isolated = this.#isolated;
         if (isolated && (isolated.member === target || isolated.id === sender)) {
           this.#broken.add(client);
+          if (isolated.delayMs) setTimeout(() => to.write(bytes), isolated.delayMs).unref();
         } else to.write(bytes);
       });
       from.on("error", () => undefined);

@@ -1,0 +1,5 @@
+import { testFailover } from "./matrix.ts";
+
+testFailover(["cut off", "follower"], "certificate");
+testFailover(["frozen", "leader"], "JWT");
+testFailover(["dead", "leader"], "password");
