@@ -1,7 +1,9 @@
 /**
  * Method wrappers whose handlers receive a member scoped to the caller's credentials. A connection's simple
- * requests share one scoped member for as long as their credentials are the same.
+ * reads share one scoped member for as long as their credentials are the same. A write's scope also has its call.
  */
+import { findMethod } from "@kvorum/proto";
+import { checkNotCanceled } from "../lib/call-state.ts";
 import type { AsyncResult } from "../lib/reply.ts";
 import type { Credentials, MemberInterface, CallMeter } from "../member/interfaces.ts";
 import {
@@ -46,11 +48,16 @@ export function scopedUnary<Request, Response>(
   handler: ClientHandler<Request, Response>,
   complete?: (response: Response) => Response,
 ): MethodRegistration {
+  const isRead = findMethod(method.path)?.options.idempotency === "no-side-effects";
   const handle = (request: Request, call: Call): Response | AsyncResult<Response> => {
-    const scoped = getScope(member, call);
+    const shared = getScope(member, call);
+    const scoped = isRead ? shared : shared.withCall(call);
     const verified = scoped.verifyCredentials();
     if (verified === undefined) return handler(scoped, request, call);
-    return Promise.resolve(verified).then(() => handler(scoped, request, call));
+    return Promise.resolve(verified).then(() => {
+checkNotCanceled(call);
+return handler(scoped, request, call);
+});
   };
   return unary(method, handle, complete);
 }
@@ -75,8 +82,9 @@ export function scopedServerStream<Request, Response>(
   ) => Promise<void>,
 ): MethodRegistration {
   return serverStream(method, async (request, call, sink) => {
-    const scoped = member.withCredentials(getCredentials(call), call.client);
+    const scoped = member.withCredentials(getCredentials(call), call.client).withCall(call);
     await scoped.verifyCredentials();
+checkNotCanceled(call);
     return handler(scoped, request, { call, sink });
   });
 }

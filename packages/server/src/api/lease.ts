@@ -30,7 +30,7 @@ export function leaseMethods(member: MemberInterface): MethodRegistration[] {
       Lease.leaseKeepAlive,
       (call, sink) =>
         new KeepAliveStream(
-          member.withCredentials(getCredentials(call), call.client),
+          member.withCredentials(getCredentials(call), call.client).withCall(call),
           headers,
           sink,
         ),

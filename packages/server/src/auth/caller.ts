@@ -1,3 +1,4 @@
+import type { CallState } from "../lib/call-state.ts";
 import type { ClientIdentity } from "../lib/client-share.ts";
 
 /** The identity behind a request, as known to the member that received it. */
@@ -8,6 +9,8 @@ export interface Caller {
   readonly authRevision: number;
   /** Undefined for members and for unidentified clients. */
   readonly client?: ClientIdentity | undefined;
+  /** The call that waits for the request. It is not replicated. */
+  readonly call?: CallState | undefined;
 }
 
 export const ANONYMOUS: Caller = { user: "", authRevision: 0 };

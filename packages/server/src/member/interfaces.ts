@@ -58,6 +58,7 @@ import type { Message, NodeId } from "../raft/messages.ts";
 import type { AuthChangeKind, AuthChanges } from "../state/raft-request.ts";
 import type { EmptyResponse } from "../state/apply.ts";
 import type { GetCaller } from "../auth/caller.ts";
+import type { CallState } from "../lib/call-state.ts";
 import type { Interceptor, MethodRegistration } from "../rpc/service.ts";
 import type { Backend } from "../storage/backend.ts";
 
@@ -229,6 +230,11 @@ export interface MemberInterface
   withClient(client: ClientConnection, credentials?: Credentials): MemberInterface;
   /** Returns the same scope, with its work and watchers counted on the meter. Also names the meter's user. */
   withMeter(meter: CallMeter): MemberInterface;
+  /**
+   * Returns the same scope, whose writes are dropped if `call` is canceled before they leave the member. Pass undefined
+   * for cleanup that must outlive the call. Apply this last, because the other scopes do not keep the call.
+   */
+  withCall(call: CallState | undefined): MemberInterface;
   /** The client's identity. Throws an `EtcdError` if its credentials are invalid or have expired. */
   readonly getCaller: GetCaller;
   /** Throws unless the client has the root role. For operations that are handled outside the member. */

@@ -39,6 +39,7 @@ import type {
 } from "@kvorum/proto";
 import { ANONYMOUS, type Caller, MEMBER, type GetCaller } from "../auth/caller.ts";
 import type { LoginCall } from "../auth/passwords.ts";
+import { type CallState, checkNotCanceled } from "../lib/call-state.ts";
 import { getHost, identifyClient } from "../lib/client-share.ts";
 import type { ReadMemory } from "../lib/read-memory.ts";
 import type { AsyncResult } from "../lib/reply.ts";
@@ -65,6 +66,7 @@ export class MemberApi implements MemberInterface {
   readonly getCaller: GetCaller;
   readonly #member: Member;
   readonly #credentials: Credentials;
+  #call: CallState | undefined;
   #byClient: WeakMap<ClientConnection, MemberApi> | undefined;
 
   private constructor(member: Member, credentials: Credentials, getCaller: GetCaller) {
@@ -141,6 +143,15 @@ export class MemberApi implements MemberInterface {
     return new MemberApi(this.#member, credentials, () => caller);
   }
 
+  withCall(call: CallState | undefined): MemberInterface {
+    const scoped = new MemberApi(this.#member, this.#credentials, () => {
+      const { user, authRevision, client } = this.getCaller();
+      return { user, authRevision, client, call };
+    });
+    scoped.#call = call;
+    return scoped;
+  }
+
   async releases(feature?: string): Promise<readonly MemberRelease[]> {
     await this.#member.core.reads.wait();
     if (feature !== undefined) this.#member.core.state.cluster.checkFinalized(feature);
@@ -149,6 +160,12 @@ export class MemberApi implements MemberInterface {
 
   checkRoot(): void {
     this.#member.auth.checkRoot(this.getCaller);
+  }
+
+  /** For the changes that go to Raft at once, without waiting in the proposal queue. */
+  #checkClusterChange(): void {
+    this.checkRoot();
+    checkNotCanceled(this.#call);
   }
 
   checkUser(): void {
@@ -279,22 +296,22 @@ export class MemberApi implements MemberInterface {
   }
 
   async memberAdd(peerURLs: string[], isLearner: boolean): Promise<AddedMember> {
-    this.checkRoot();
+    this.#checkClusterChange();
     return this.#member.membership.memberAdd(peerURLs, isLearner);
   }
 
   async memberRemove(id: bigint): Promise<MemberMessage[]> {
-    this.checkRoot();
+    this.#checkClusterChange();
     return this.#member.membership.memberRemove(id);
   }
 
   async memberUpdate(id: bigint, peerURLs: string[]): Promise<MemberMessage[]> {
-    this.checkRoot();
+    this.#checkClusterChange();
     return this.#member.membership.memberUpdate(id, peerURLs);
   }
 
   async memberPromote(id: bigint): Promise<MemberMessage[]> {
-    this.checkRoot();
+    this.#checkClusterChange();
     return this.#member.membership.memberPromote(id);
   }
 
@@ -329,7 +346,7 @@ export class MemberApi implements MemberInterface {
   }
 
   async moveLeader(targetId: bigint): Promise<void> {
-    this.checkRoot();
+    this.#checkClusterChange();
     return this.#member.maintenance.moveLeader(targetId);
   }
 

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EtcdErrors } from "@kvorum/proto";
+import { checkNotCanceled } from "../../lib/call-state.ts";
+import { createDeferred } from "../../lib/deferred.ts";
 import { type LocalMember, openLocalMember, ASSIGNED_LEASE } from "../testing/local-member.ts";
 import { type HeldKey, WaitQueue } from "./wait-queue.ts";
 
@@ -134,3 +136,31 @@ test("a compaction does not interrupt the wait", async () => {
   local.watch.t.delete("q/1");
   assert.equal((await second.held).lease, 2n);
 });
+
+for (const isHeld of [false, true]) {
+  test(`cleanup that waited for a leader ${isHeld ? "spares a key that now holds the lock" : "deletes a waiting key"}`, async () => {
+    const local = await openLocalMember(1n, 2n);
+    await new Contender(local, 1n).held;
+    const healed = createDeferred<void>();
+    const member = { ...local.member, leaderId: 0n };
+    member.withCall = (call) => ({
+      ...member,
+      txn: async (request) => {
+        checkNotCanceled(call);
+        await healed.promise;
+        return member.txn(request);
+      },
+    });
+    const cutOff = new Contender({ ...local, member }, 2n);
+    await local.watch.settle();
+    cutOff.abort();
+    await local.watch.settle();
+    if (isHeld) {
+      local.revokeLease(1n);
+      await new Contender(local, 2n).held;
+    }
+    healed.resolve();
+    await assert.rejects(cutOff.held, { message: "context canceled" });
+    assert.deepEqual(local.keys(), [isHeld ? "q/2" : "q/1"]);
+  });
+}

@@ -7,12 +7,14 @@
  * other waiters.
  */
 import {
+  compare,
   enterQueue,
   EtcdError,
   EtcdErrors,
   type EtcdStatus,
   LeaseGrantRequest,
   leaveQueue,
+  prefixRange,
   queueBefore,
   type QueueEntry,
   queueKey,
@@ -22,9 +24,11 @@ import {
   type ResponseHeader,
   updateInQueue,
   toQueueEntry,
+  txnOp,
   TxnRequest,
   WatchCreateRequest_FilterType,
 } from "@kvorum/proto";
+import { CALL_CANCELED } from "../../lib/call-state.ts";
 import type { AsyncResult } from "../../lib/reply.ts";
 import type { MemberInterface } from "../../member/interfaces.ts";
 import { watchKeys } from "./watch-keys.ts";
@@ -85,7 +89,7 @@ export class WaitQueue {
     try {
       return await this.#acquire({ ...params, lease }, signal);
     } catch (error) {
-      await ignoreFailure(this.#member.leaseRevoke({ ID: lease }));
+      await ignoreFailure(this.#member.withCall(undefined).leaseRevoke({ ID: lease }));
       throw error;
     }
   }
@@ -102,12 +106,36 @@ export class WaitQueue {
       const header = await this.#waitForHead(waiter, entry, signal);
       return { name, key, lease, entry, header };
     } catch (error) {
-      await ignoreFailure(this.#member.txn(leaveQueue(key, entry.createRevision)));
+      await ignoreFailure(this.#leave(waiter, entry));
       // The key already existed, so an earlier call with the same lease may have deleted it while cleaning up. That
       // happens when a client retries right after canceling. Enqueue this call again.
       const wasSharedKey = entry.existing !== undefined && this.#isLostError(error);
       if (wasSharedKey && !signal.aborted) return this.#acquire(params, signal);
       throw error;
+    }
+  }
+
+  /**
+   * Deletes the key of a failed call. If that has to wait for a leader, the client may meanwhile repeat its call on
+   * another member, and acquire the lock with the same key. A delayed deletion therefore spares the head of the queue.
+   */
+  async #leave({ prefix, key }: Waiter, { createRevision }: QueueEntry): Promise<void> {
+    const member = this.#member;
+    const leave = leaveQueue(key, createRevision);
+    const { raftTerm } = member.headerFields();
+    const untilLeaderChange = {
+      get isCanceled(): boolean {
+        return member.leaderId === 0n || member.headerFields().raftTerm !== raftTerm;
+      },
+    };
+    try {
+      await member.withCall(untilLeaderChange).txn(leave);
+    } catch (error) {
+      if (error !== CALL_CANCELED) throw error;
+      const isHead = compare(prefixRange(prefix), "createRevision", ">", createRevision - 1);
+      await member
+        .withCall(undefined)
+        .txn(TxnRequest.create({ compare: [isHead], failure: [txnOp(leave)] }));
     }
   }
 

@@ -95,6 +95,7 @@ export function createScriptedMember(script: Partial<ScriptedMember> = {}): Scri
     withClient: (_client, credentials) =>
       credentials ? member.withCredentials(credentials) : member,
     withMeter: () => member,
+    withCall: () => member,
     releases: notScripted,
     checkLinearizable: () => Promise.resolve(),
     verifyCredentials: () => undefined,

@@ -9,6 +9,7 @@ import { quote } from "@kvorum/proto/go";
 import { ResponseHeaders } from "../../api/response-headers.ts";
 import { scopedUnary } from "../../api/caller-scope.ts";
 import { MEMBER } from "../../auth/caller.ts";
+import type { CallState } from "../../lib/call-state.ts";
 import { LOCAL_BUILD, supports } from "../../lib/capabilities.ts";
 import { toError } from "../../lib/error-code.ts";
 import { failedPrecondition } from "../../lib/status-errors.ts";
@@ -66,9 +67,9 @@ function migrationMethods(
   kept: KeptFiles,
 ): ApiExtension {
   const headers = new ResponseHeaders(member);
-  const finalize = scopedUnary(member, Migration.finalize, async (scoped) => {
+  const finalize = scopedUnary(member, Migration.finalize, async (scoped, _request, call) => {
     scoped.checkRoot();
-    const changed = await finalizeMigration(host);
+    const changed = await finalizeMigration(host, call);
     return FinalizeResponse.create({ header: headers.create(0), changed });
   });
   const cleanup = scopedUnary(member, Migration.cleanup, async (scoped) => {
@@ -93,7 +94,7 @@ async function finalizeMigration({
   opened,
   settings,
   deps,
-}: FeatureHost): Promise<boolean> {
+}: FeatureHost, call: CallState): Promise<boolean> {
   const memberID = opened.identity.memberId;
   await core.reads.wait();
   if (!state.cluster.isMigrating) return false;
@@ -111,7 +112,7 @@ async function finalizeMigration({
     capabilities: [...LOCAL_BUILD.capabilities],
     finalizedMembers: members.map(({ id }) => id),
   });
-  await core.proposals.submit("clusterMemberAttrSet", request, MEMBER);
+  await core.proposals.submit("clusterMemberAttrSet", request, { ...MEMBER, call });
   if (state.cluster.isMigrating) {
     throw failedPrecondition("the members have changed in the meantime: try again");
   }

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { EtcdError, EtcdErrors, InternalRaftRequest, PutRequest } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, type EtcdStatus, InternalRaftRequest, PutRequest } from "@kvorum/proto";
 import { ANONYMOUS, MEMBER } from "../../auth/caller.ts";
 import type { Reply } from "../../lib/reply.ts";
 import { Scheduler } from "../../mvcc/scheduler.ts";
 import { SimTime } from "../../testing/sim/sim-clock.ts";
 import { encodeRaftRequest } from "../../state/raft-request.ts";
+import { LostProposals } from "./lost-proposals.ts";
 import { Proposals } from "./proposals.ts";
 import { RequestIds } from "./request-ids.ts";
 
@@ -19,7 +20,7 @@ interface Fixture {
   readonly queued: () => number;
 }
 
-function setUp(requestBytesMax = 1_000): Fixture {
+function setUp(requestBytesMax = 1_000, timeout: EtcdStatus = EtcdErrors.timeout): Fixture {
   const time = new SimTime();
   const scheduler = new Scheduler(time.createClock());
   let queued = 0;
@@ -32,7 +33,7 @@ function setUp(requestBytesMax = 1_000): Fixture {
     onQueued: () => queued++,
     authorize: () => 0,
     reads: { runLinearizable: () => assert.fail("no request is denied") },
-    timeoutError: () => EtcdError.from(EtcdErrors.timeout),
+    timeoutError: () => EtcdError.from(timeout),
   });
   return { time, proposals, scheduler, queued: () => queued };
 }
@@ -175,4 +176,51 @@ test("pending proposals count as foreground work", async () => {
   proposals.expire(time.createClock().monotonicMs() + TIMEOUT_MS);
   await assert.rejects(asPromise(late), hasStatus(EtcdErrors.timeout));
   assert.equal(scheduler.isBusy, false);
+});
+
+for (const place of ["in the queue", "at the gate", "after Raft dropped it", "after it was lost"]) {
+  for (const ticks of [false, true]) {
+    test(`a canceled proposal is dropped ${place}, ${ticks ? "on" : "before"} the next tick`, async () => {
+      const { proposals } = setUp();
+      if (place === "at the gate") void proposals.submit("put", put("x"), ANONYMOUS, { cost: 5000 });
+      const ahead = proposals.takeQueued(1);
+      const call = { isCanceled: false };
+      const abandoned = proposals.submit("put", put("a"), { ...ANONYMOUS, call }, { cost: 500 });
+      void proposals.submit("put", put("b"), ANONYMOUS, { cost: 500 });
+      const taken = place.startsWith("after") ? proposals.takeQueued(1) : [];
+      call.isCanceled = true;
+      if (place === "after it was lost") new LostProposals(proposals).onApplied(2);
+      else proposals.requeue(taken);
+      if (ticks) proposals.expire(0);
+      assert.equal(abandoned.isSettled, ticks);
+      for (const pending of ahead) proposals.settle(pending, undefined, undefined);
+      assert.deepEqual(decodeKeys(proposals.takeQueued(2)), ["b"]);
+      await assert.rejects(asPromise(abandoned), hasStatus(EtcdErrors.contextCanceled));
+      assert.deepEqual([proposals.pendingCount, proposals.failedTotal], [1, 0]);
+    });
+  }
+}
+
+test("a canceled proposal that Raft has stays pending, so that its handler can undo it", () => {
+  const { proposals } = setUp();
+  const call = { isCanceled: false };
+  const reply = proposals.submit("put", put("a"), { ...ANONYMOUS, call });
+  proposals.takeQueued(1);
+  call.isCanceled = true;
+  proposals.expire(0);
+  assert.ok(!reply.isSettled);
+});
+
+test("only a proposal that cannot be applied fails with `no leader`", async () => {
+  const { proposals } = setUp(1_000, EtcdErrors.noLeader);
+  const sent = [proposals.submit("put", put("a"), ANONYMOUS), proposals.register(1n)];
+  proposals.takeQueued(1);
+  const unsent = proposals.submit("put", put("b"), ANONYMOUS);
+  proposals.requeue(proposals.takeQueued(1));
+  proposals.expire(TIMEOUT_MS);
+  for (const reply of sent) {
+    await assert.rejects(async () => reply, hasStatus(EtcdErrors.timeoutDueToLeaderFail));
+  }
+  await assert.rejects(asPromise(unsent), hasStatus(EtcdErrors.noLeader));
+  assert.deepEqual(proposals.takeQueued(2), []);
 });

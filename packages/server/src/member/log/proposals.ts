@@ -1,6 +1,10 @@
 /**
  * Tracks pending proposals. Each is queued until Raft accepts it, then awaited until its entry is applied locally or it
  * times out. After a timeout the outcome is unknown, as the error indicates, because the entry may still be applied.
+ * Only a proposal that certainly will not be applied fails with `no leader`, because clients then send it again.
+ *
+ * A proposal whose call is canceled is dropped unless Raft has it. Otherwise it could overwrite what its client has
+ * since written through another member.
  *
  * A client's proposal is authorized first, and then waits its turn in `proposal-gate.ts`. Pending proposals are limited
  * by count and bytes. Beyond that, those of the client with the most waiting are rejected with `too many requests`.
@@ -8,6 +12,7 @@
 import { EtcdError, EtcdErrors, type EtcdStatus } from "@kvorum/proto";
 import { ANONYMOUS, type Caller } from "../../auth/caller.ts";
 import type { Clock } from "../../env/env.ts";
+import { CALL_CANCELED } from "../../lib/call-state.ts";
 import { Reply } from "../../lib/reply.ts";
 import { RingBuffer } from "../../lib/ring-buffer.ts";
 import type { Scheduler } from "../../mvcc/scheduler.ts";
@@ -86,6 +91,10 @@ const WAIT_FRACTION_MAX = 0.75;
 const LOST_MS = 1_000;
 /** `findByData` searches this many of the oldest proposals. */
 const LOOK_AHEAD = 8;
+
+function isAbandoned({ request }: PendingProposal): boolean {
+  return request?.caller.call?.isCanceled === true;
+}
 
 export class Proposals {
   readonly #options: ProposalsOptions;
@@ -201,9 +210,11 @@ export class Proposals {
     while (this.#gate.hasNext) {
       const pending = this.#gate.next(nowMs);
       const isLate = pending.deadlineMs - nowMs < timeoutMs * (1 - WAIT_FRACTION_MAX);
-      if (isLate) this.#rejectAsOverload(pending);
+      if (isAbandoned(pending)) this.#drop(pending);
+      else if (isLate) this.#rejectAsOverload(pending);
       else this.#enqueue(pending);
     }
+    this.#pruneQueue();
     const taken = this.#queue;
     this.#queue = [];
     for (const pending of taken) pending.term = term;
@@ -262,7 +273,7 @@ export class Proposals {
     return this.#count;
   }
 
-  /** Number of requests that timed out. */
+  /** Number of requests that timed out, here or in their client. */
   get failedTotal(): number {
     return this.#failedTotal;
   }
@@ -348,16 +359,33 @@ export class Proposals {
   expire(nowMs: number): void {
     this.#gate.tick(nowMs);
     const isDue = ({ deadlineMs }: PendingProposal): boolean => deadlineMs <= nowMs;
+    for (const pending of this.#gate.removeWhile(isAbandoned)) this.#drop(pending);
     const admitted = this.#inOrder.size === 0 ? [] : this.#listInOrder().filter(isDue);
     for (const pending of admitted.concat(this.#gate.removeWhile(isDue))) this.#timeOut(pending);
     while (this.#inOrder.at(0)?.reply.isSettled === true) this.#inOrder.shift();
     for (const pending of this.#outOfOrder.values()) {
       if (pending.deadlineMs <= nowMs) this.#timeOut(pending);
     }
-    // Filter the queue in one pass, because without a leader it may hold tens of thousands of proposals.
-    if (this.#queue.some(({ reply }) => reply.isSettled)) {
-      this.#queue = this.#queue.filter(({ reply }) => !reply.isSettled);
+    this.#pruneQueue();
+  }
+
+  /** Removes abandoned and settled proposals in one pass, because without a leader there may be tens of thousands. */
+  #pruneQueue(): void {
+    let hasSettled = false;
+    for (const pending of this.#queue) {
+      if (isAbandoned(pending)) this.#drop(pending);
+      hasSettled ||= pending.reply.isSettled;
     }
+    if (hasSettled) this.#queue = this.#queue.filter(({ reply }) => !reply.isSettled);
+  }
+
+  #drop(pending: PendingProposal): void {
+    if (pending.reply.isSettled) return;
+    const { clock, timeoutMs } = this.#options;
+    // A client that cancels at once is no sign of trouble in the cluster.
+    const waitedMs = clock.monotonicMs() - (pending.deadlineMs - timeoutMs);
+    if (waitedMs >= LOST_MS) this.#failedTotal += 1;
+    this.settle(pending, undefined, CALL_CANCELED);
   }
 
   /** Rejects all pending proposals, whose outcome is unknown, and rejects future ones with `reason`. */
@@ -427,6 +455,11 @@ export class Proposals {
     if (pending.reply.isSettled) return;
     this.#failedTotal += 1;
     const startMs = pending.deadlineMs - this.#options.timeoutMs;
-    this.settle(pending, undefined, this.#options.timeoutError(startMs));
+    let error = this.#options.timeoutError(startMs);
+    const mayBeApplied = pending.term > 0 || pending.request === undefined;
+    if (mayBeApplied && error.is(EtcdErrors.noLeader)) {
+      error = EtcdError.from(EtcdErrors.timeoutDueToLeaderFail);
+    }
+    this.settle(pending, undefined, error);
   }
 }

@@ -18,6 +18,7 @@ import { type Caller, type GetCaller, MEMBER } from "../../auth/caller.ts";
 import type { Clock, Random } from "../../env/env.ts";
 import { sleep } from "../../env/sleep.ts";
 import { listKeys, listLeases, reserveForLeases } from "../../lease/lease-lists.ts";
+import { checkNotCanceled } from "../../lib/call-state.ts";
 import { FairLimiter } from "../../lib/fair-limiter.ts";
 import { type ReadMemory, runWithAdmission } from "../../lib/read-memory.ts";
 import { type AsyncResult, listenTo, Reply, type ReplyListener } from "../../lib/reply.ts";
@@ -201,6 +202,7 @@ export class LeaseService {
     const { driver, transport, clock, timeoutMs, reads } = this.#options;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     const send = async (): Promise<T> => {
+      checkNotCanceled(caller.call);
       // The leader may have changed while the request was queued.
       const leader = transport.peer(driver.leader);
       const isLate = clock.monotonicMs() >= deadlineMs;
@@ -208,6 +210,8 @@ export class LeaseService {
       return this.#rejectOnLeaderChange(forward(leader));
     };
     while (!reads.isStopped) {
+      // A late renewal would extend the lease of a client that is gone.
+      checkNotCanceled(caller.call);
       try {
         if (driver.isLeader) return await runLocally();
         const leader = transport.peer(driver.leader);

@@ -1,6 +1,7 @@
 /** Serves membership changes: validates them, proposes them, and waits until they are applied. */
 import { EtcdError, EtcdErrors, Member as MemberMessage, sharesUrl } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
+import { type CallState, checkNotCanceled } from "../../lib/call-state.ts";
 import { checkSupport } from "../../lib/capabilities.ts";
 import type { Cluster } from "../../membership/cluster.ts";
 import {
@@ -9,7 +10,7 @@ import {
   type MemberChange,
 } from "../../membership/member-change.ts";
 import { computeMemberId, isPlainLearner, type Member, toVoter } from "../../membership/member.ts";
-import type { ConfChangeType } from "../../raft/messages.ts";
+import { type ConfChangeType, NONE } from "../../raft/messages.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";
 import type { ProposedChange } from "../hooks.ts";
 import type { Proposals } from "../log/proposals.ts";
@@ -85,9 +86,11 @@ export class MembershipService implements ClusterInterface {
   async addReadReplica(
     peerURLs: string[],
     id: bigint = this.newId(peerURLs),
+    call?: CallState,
   ): Promise<AddedMember> {
     // The recorded builds of the other members must be current.
     await this.#options.reads.wait();
+    checkNotCanceled(call);
     this.checkLearner(id, peerURLs, true);
     const member = newLearner(id, peerURLs, true);
     const members = await this.#change("ConfChangeAddLearnerNode", member, false);
@@ -176,7 +179,11 @@ export class MembershipService implements ClusterInterface {
     });
     const change: MemberChange = { requestId: ids.next(), isPromote, member };
     cluster().validate(toChangeKind(type), change, learnersMax);
+    // Raft would drop the change, and a timeout would leave the caller in doubt about its outcome.
+    if (driver.basicStatus().lead === NONE) throw EtcdError.from(EtcdErrors.noLeader);
     const applied = proposals.register(change.requestId);
+    // A change that has been rejected must not be proposed.
+    if (applied.isSettled) await applied;
     driver.proposeConfChange({
       type,
       nodeId: member.id,

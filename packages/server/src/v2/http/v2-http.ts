@@ -5,6 +5,7 @@ import type { Socket } from "node:net";
 import { type KeyRange, PROTECTED_PREFIX_MESSAGE, toKeyRange } from "@kvorum/proto";
 import type { Clock } from "../../env/env.ts";
 import { keyToBytes } from "../../lib/bytes.ts";
+import type { CallState } from "../../lib/call-state.ts";
 import type { ReadMemory } from "../../lib/read-memory.ts";
 import type { Slicer } from "../../lib/steps.ts";
 import { slicedText, waitForDrain } from "../../lib/sliced-text.ts";
@@ -57,6 +58,7 @@ export interface V2HttpOptions {
 /** The state of one request. */
 interface Exchange {
   readonly client: ClientConnection;
+  readonly call: CallState;
   readonly audit: V2Audit | undefined;
   readonly meter: RequestMeter | undefined;
   credentials?: Credentials;
@@ -87,9 +89,14 @@ export class V2Http {
     const memory = new ResponseMemory(this.#options.reads, response, delivery);
     const client = getClient(request.socket);
     const meter = this.#options.openMeter?.(client);
-    response.once("close", () => meter?.close());
+    const call = { isCanceled: false };
+    response.once("close", () => {
+      // Cleanup that follows a complete response goes on.
+      call.isCanceled = !response.writableEnded;
+      meter?.close();
+    });
     const audit = this.#options.audit?.(client);
-    const exchange = { client, audit, meter, response, delivery, memory };
+    const exchange = { client, call, audit, meter, response, delivery, memory };
     this.#handle(request, exchange)
       .then((result) => {
         reportDenial(request, result, exchange);
@@ -178,7 +185,8 @@ export class V2Http {
     });
     const { certificateName } = client;
     meter?.identify(exchange.credentials ?? { token: undefined, certificateName });
-    const scoped = meter === undefined ? authenticated : authenticated.withMeter(meter);
+    const metered = meter === undefined ? authenticated : authenticated.withMeter(meter);
+    const scoped = metered.withCall(exchange.call);
     await meter?.admit(...describeRequest(method, path), url.length + body.length);
     const member = path.startsWith(KEYS_PATH) ? scoped : (audit?.observe(scoped) ?? scoped);
     const slicer = this.#options.slicerFor(client, exchange.credentials);
