@@ -110,7 +110,8 @@ auto-compaction-retention: "1h"
 # Limit on the size of a client request, in bytes.
 #max-request-bytes: 1572864
 
-# Limit on the number of open streams per client connection.
+# Limit on the number of open streams per client connection. 0 and values above 16384, such as the default,
+# mean 16384.
 #max-concurrent-streams: 4294967295
 
 # Shortest allowed interval between a client's keepalive pings.

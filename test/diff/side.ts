@@ -261,6 +261,8 @@ export class Side {
     });
     this.#streams.set(name, { call, path });
     void call.finished.then(({ code, text }) => {
+      // Kvorum ends a half-closed stream without watchers, which etcd leaves open and silent.
+      if (path === WATCH && code === 0) return;
       if (this.#streams.get(name)?.call === call) {
         this.#record(`${name}, end`, normalizeStatus({ code, text }));
       }

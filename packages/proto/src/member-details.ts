@@ -42,6 +42,8 @@ export interface MemberDetails {
   readonly listeners?: readonly ListenerDetails[];
   /** The use of each connection limit. Absent before 0.3.0. */
   readonly connections?: readonly ConnectionCount[];
+  /** The first few client connections that are at their stream limit. Absent if there are none, and before 0.6.0. */
+  readonly fullConnections?: readonly FullConnection[];
   /** Absent if the cluster has never had continuous backup, and before 0.3.0. */
   readonly backup?: BackupStatus;
   /** Present if the data was restored from a cluster with continuous backup, and this one has no location for it. */
@@ -187,6 +189,12 @@ export interface ConnectionCount {
   readonly open: number;
   /** At this count, the member closes existing connections to admit new ones. */
   readonly limit: number;
+}
+
+export interface FullConnection {
+  /** The connection's ID in `Traffic.ClientList`. */
+  readonly id: number;
+  readonly openStreams: number;
 }
 
 /**

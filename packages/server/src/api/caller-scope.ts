@@ -55,9 +55,9 @@ export function scopedUnary<Request, Response>(
     const verified = scoped.verifyCredentials();
     if (verified === undefined) return handler(scoped, request, call);
     return Promise.resolve(verified).then(() => {
-checkNotCanceled(call);
-return handler(scoped, request, call);
-});
+      checkNotCanceled(call);
+      return handler(scoped, request, call);
+    });
   };
   return unary(method, handle, complete);
 }
@@ -84,7 +84,7 @@ export function scopedServerStream<Request, Response>(
   return serverStream(method, async (request, call, sink) => {
     const scoped = member.withCredentials(getCredentials(call), call.client).withCall(call);
     await scoped.verifyCredentials();
-checkNotCanceled(call);
+    checkNotCanceled(call);
     return handler(scoped, request, { call, sink });
   });
 }

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { test } from "node:test";
 import { Watch, WatchCreateRequest, type WatchRequest, WatchResponse } from "@kvorum/proto";
 import { nodeClock } from "../env/node-env.ts";
@@ -167,6 +168,33 @@ test("a client half-close does not close the stream", () =>
     assert.equal((await watch.next()).created, false);
     assert.equal(memberStream.isClosed, false);
   }));
+
+const LAST_WATCHER_ENDINGS: Record<string, (fixture: Fixture) => void | Promise<void>> = {
+  "is canceled by the client": ({ watch }) => {
+    watch.send({ cancelRequest: { watchId: 0 } });
+    watch.duplex.end();
+  },
+  "is compacted": async ({ api, watch, memberStream }) => {
+    await once(watch.duplex.end(), "finish");
+    // A later stream on the connection shows that the half-close has arrived.
+    await once(api.stream(Watch.watch).duplex.end(), "status");
+    memberStream.sink.send(WatchResponse.create({ canceled: true, compactRevision: 5 }));
+  },
+};
+
+for (const [ending, endWatcher] of Object.entries(LAST_WATCHER_ENDINGS)) {
+  test(`a half-closed stream ends when its last watcher ${ending}`, () =>
+    withWatch(async (fixture) => {
+      const { watch, memberStream } = fixture;
+      const status = once(watch.duplex, "status") as Promise<[{ code: number }]>;
+      create(watch);
+      await watch.next();
+      await endWatcher(fixture);
+      assert.equal((await watch.next()).canceled, true);
+      assert.equal((await status)[0].code, 0);
+      assert.equal(memberStream.isClosed, true);
+    }));
+}
 
 test("a client disconnect closes the member's stream", () =>
   withWatch(async ({ watch, memberStream }) => {

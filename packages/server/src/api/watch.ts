@@ -27,12 +27,18 @@ import { getCredentials } from "./caller-scope.ts";
 const NO_WATCH_ID = -1;
 
 export function watchMethods(member: MemberInterface, clock: Clock): MethodRegistration[] {
-  const shared = { member, headers: new ResponseHeaders(member), budget: new TimeBudget(clock) };
+  const shared = {
+    member,
+    clock,
+    headers: new ResponseHeaders(member),
+    budget: new TimeBudget(clock),
+  };
   return [bidi(Watch.watch, (call, sink) => new WatchSession(shared, { call, sink }))];
 }
 
 interface SharedState {
   readonly member: MemberInterface;
+  readonly clock: Clock;
   readonly headers: ResponseHeaders;
   readonly budget: TimeBudget;
 }
@@ -57,16 +63,24 @@ class WatchSession implements RequestReceiver<WatchRequest> {
   readonly #sink: ResponseSink<WatchResponse>;
   readonly #watchers: WatchStreamInterface;
   #drained: Deferred<void> | undefined;
+  #watcherCount = 0;
+  #isHalfClosed = false;
 
-  constructor({ member, headers, budget }: SharedState, { call, sink }: Stream) {
+  constructor({ member, clock, headers, budget }: SharedState, { call, sink }: Stream) {
     this.#member = member.withCredentials(getCredentials(call), call.client);
     this.#headers = headers;
     this.#budget = budget;
     this.#call = call;
     this.#sink = sink;
     this.#watchers = this.#member.openWatchStream({
-      send: (response, encoded) =>
-        encoded === undefined ? sink.write(response) : sink.writeEncoded(encoded, response),
+      send: (response, encoded) => {
+        if (response.canceled) {
+          this.#watcherCount -= 1;
+          // The store is still removing the watcher.
+          if (this.#watcherCount === 0) clock.defer(() => this.#endIfExhausted());
+        }
+        return encoded === undefined ? sink.write(response) : sink.writeEncoded(encoded, response);
+      },
     });
     sink.onDrain(() => this.#resume());
     call.onCancel(() => this.#close());
@@ -93,7 +107,15 @@ class WatchSession implements RequestReceiver<WatchRequest> {
 
   /** The client may half-close the stream and keep receiving events. */
   onEnd(): void {
-    return undefined;
+    this.#isHalfClosed = true;
+    this.#endIfExhausted();
+  }
+
+  /** jetcd opens a stream for each watcher and never resets it, so such streams would fill its connection. */
+  #endIfExhausted(): void {
+    if (!this.#isHalfClosed || this.#watcherCount > 0) return;
+    this.#close();
+    this.#sink.end();
   }
 
   /** A request of an unknown kind is ignored. */
@@ -105,7 +127,10 @@ class WatchSession implements RequestReceiver<WatchRequest> {
 
   #create(request: WatchCreateRequest): void {
     try {
-      this.#watchers.create(request, (watchId) => this.#respond({ watchId, created: true }));
+      this.#watchers.create(request, (watchId) => {
+        this.#watcherCount += 1;
+        this.#respond({ watchId, created: true });
+      });
     } catch (error) {
       const cancelReason = toCancelReason(error);
       this.#respond({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason });
@@ -114,7 +139,9 @@ class WatchSession implements RequestReceiver<WatchRequest> {
 
   /** Unknown IDs are ignored, because the member may have just canceled the watcher. */
   #cancel({ watchId }: WatchCancelRequest): void {
-    if (this.#watchers.cancel(watchId)) this.#respond({ watchId, canceled: true });
+    if (!this.#watchers.cancel(watchId)) return;
+    this.#watcherCount -= 1;
+    this.#respond({ watchId, canceled: true });
   }
 
   #respond(response: Partial<WatchResponse>): void {

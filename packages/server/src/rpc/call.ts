@@ -110,7 +110,7 @@ export abstract class ServerCall extends BaseCall implements Expiring {
     const { timeoutMs } = this.request;
     if (timeoutMs !== Infinity) {
       this.deadlineMs = this.stream.openedMs + timeoutMs;
-      if (timeoutMs <= 0) {
+      if (timeoutMs <= this.stream.delayMs) {
         this.onDeadline();
         return false;
       }

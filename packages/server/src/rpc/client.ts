@@ -17,6 +17,8 @@ export class Client {
   readonly #socket: Socket;
   /** `host:port`, or `unknown`. */
   readonly address: string;
+  /** See `CallClient`. */
+  streamsAtLimit: number | undefined = undefined;
   /**
    * Empty if the client has no verified certificate. Cached, because parsing a certificate costs more than a small
    * call.

@@ -23,7 +23,15 @@ const REASONS = {
   accept: ["failed to accept a connection", "check the system limits on open files and memory"],
   streams: [
     "rejected an RPC: too many concurrent streams on its connection",
-    "spread the RPCs over more connections, or raise --max-concurrent-streams",
+    "spread the RPCs over more connections, or raise --max-concurrent-streams if it is below 16384",
+  ],
+  stream_limit: [
+    "a client connection reached its stream limit: its new RPCs wait until a stream closes",
+    "make the client close the watches that it no longer needs, or use more connections",
+  ],
+  cancellations: [
+    "delaying the new RPCs of a connection: its client cancels too many RPCs right after sending them",
+    "make the client wait for its RPCs, or give them longer deadlines",
   ],
   connection_limits: [
     "closed a connection that exceeded a transport limit",

@@ -40,6 +40,8 @@ export interface CallClient {
   readonly address: string;
   /** The common name in the client's certificate; undefined without a verified certificate. */
   readonly certificateName: string | undefined;
+  /** The number of open streams while the connection can open no more; otherwise undefined. */
+  readonly streamsAtLimit?: number | undefined;
   /** Drops the connection, which cancels its calls. */
   close?(): void;
   /** Calls the listener once the connection has closed, or immediately if it already has. */

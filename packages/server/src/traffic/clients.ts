@@ -6,6 +6,7 @@ import {
   ClientKillResponse,
   type ClientListRequest,
   ClientListResponse,
+  type FullConnection,
 } from "@kvorum/proto";
 import { invalidArgument } from "../lib/status-errors.ts";
 import { BLOCK_MS_MAX, type BlockTarget } from "./blocks.ts";
@@ -38,6 +39,14 @@ export function listClients(
       isCaller: connection.transport.id === callerId,
     }));
   return ClientListResponse.create({ connections, count: matching.length, blocks });
+}
+
+export function listFullConnections(control: TrafficControl): FullConnection[] {
+  const full: FullConnection[] = [];
+  for (const { id = 0, streamsAtLimit } of control.connections.keys()) {
+    if (streamsAtLimit !== undefined) full.push({ id, openStreams: streamsAtLimit });
+  }
+  return full;
 }
 
 /** Changes nothing if it throws. */

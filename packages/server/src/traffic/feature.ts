@@ -1,11 +1,16 @@
 /** Traffic control: counts each client's load, and enforces limits and blocks before a request reaches the member. */
 import type { Feature, RunningFeature } from "../member/feature.ts";
+import { gauge } from "../metrics/metric-family.ts";
 import { NONE } from "../raft/messages.ts";
+import { listFullConnections } from "./clients.ts";
 import { countEtcdWrite } from "./etcd-writes.ts";
 import { Metering } from "./metering.ts";
 import { trafficMethods } from "./methods.ts";
 import type { TrafficControl } from "./traffic-control.ts";
 import { TrafficService } from "./traffic-service.ts";
+
+/** The details travel in a response header, whose size clients limit. */
+const FULL_CONNECTIONS_MAX = 5;
 
 export interface TrafficDeps {
   /** Returns the total time for which the event loop has been busy. */
@@ -38,7 +43,18 @@ export function trafficFeature({ readBusyMs }: TrafficDeps): Feature<RunningTraf
             wrap: (method) => metering.wrap(method),
           };
         },
-        metrics: () => control.throttle.metrics(),
+        metrics: () => [
+          ...control.throttle.metrics(),
+          gauge(
+            "kvorum_connections_at_stream_limit",
+            "Client connections that cannot open another stream.",
+            listFullConnections(control).length,
+          ),
+        ],
+        details() {
+          const fullConnections = listFullConnections(control).slice(0, FULL_CONNECTIONS_MAX);
+          return fullConnections.length === 0 ? {} : { fullConnections };
+        },
         hooks: {
           checkPassword: (check) => control.timePassword(check),
           // Several voters would each count the same writes.

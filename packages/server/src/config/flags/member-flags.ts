@@ -146,7 +146,7 @@ export const LISTENERS = {
     kind: "uint32",
     default: "4294967295",
     scope: "shared",
-    help: "Limit on the number of open streams per client connection.",
+    help: "Limit on the number of open streams per client connection. 0 and values above 16384, such as the default, mean 16384.",
   },
   "grpc-keepalive-min-time": {
     kind: "duration",

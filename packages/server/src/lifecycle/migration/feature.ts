@@ -88,13 +88,10 @@ function migrationMethods(
   return { methods: [finalize, cleanup] };
 }
 
-async function finalizeMigration({
-  state,
-  core,
-  opened,
-  settings,
-  deps,
-}: FeatureHost, call: CallState): Promise<boolean> {
+async function finalizeMigration(
+  { state, core, opened, settings, deps }: FeatureHost,
+  call: CallState,
+): Promise<boolean> {
   const memberID = opened.identity.memberId;
   await core.reads.wait();
   if (!state.cluster.isMigrating) return false;

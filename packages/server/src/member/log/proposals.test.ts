@@ -1,6 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { EtcdError, EtcdErrors, type EtcdStatus, InternalRaftRequest, PutRequest } from "@kvorum/proto";
+import {
+  EtcdError,
+  EtcdErrors,
+  type EtcdStatus,
+  InternalRaftRequest,
+  PutRequest,
+} from "@kvorum/proto";
 import { ANONYMOUS, MEMBER } from "../../auth/caller.ts";
 import type { Reply } from "../../lib/reply.ts";
 import { Scheduler } from "../../mvcc/scheduler.ts";
@@ -182,7 +188,9 @@ for (const place of ["in the queue", "at the gate", "after Raft dropped it", "af
   for (const ticks of [false, true]) {
     test(`a canceled proposal is dropped ${place}, ${ticks ? "on" : "before"} the next tick`, async () => {
       const { proposals } = setUp();
-      if (place === "at the gate") void proposals.submit("put", put("x"), ANONYMOUS, { cost: 5000 });
+      if (place === "at the gate") {
+        void proposals.submit("put", put("x"), ANONYMOUS, { cost: 5000 });
+      }
       const ahead = proposals.takeQueued(1);
       const call = { isCanceled: false };
       const abandoned = proposals.submit("put", put("a"), { ...ANONYMOUS, call }, { cost: 500 });

@@ -1,5 +1,5 @@
 /**
- * Rate-limits client actions that are cheap for the client but expensive for the server. Throws when a limit
+ * Rate-limits client actions that are cheap for the client but expensive for the server. Throws when a fatal limit
  * is exceeded.
  */
 import type { Clock } from "../../env/env.ts";
@@ -7,10 +7,13 @@ import { enhanceYourCalm } from "./error-codes.ts";
 import {
   GLITCHES_BURST,
   GLITCHES_PER_SECOND,
+  RESET_FLOOD_BURST,
+  RESET_FLOOD_PER_SECOND,
   RESETS_BURST,
   RESETS_PER_SECOND,
   SETTINGS_BURST,
   SETTINGS_PER_SECOND,
+  SLOWDOWN_MS,
   WINDOW_UPDATES_FREE,
   WINDOW_UPDATES_PER_DATA,
   WINDOW_UPDATES_PER_STREAM,
@@ -19,18 +22,42 @@ import { TokenBucket } from "./token-bucket.ts";
 
 export class AbuseGuard {
   readonly #clock: Pick<Clock, "monotonicMs">;
-  readonly #resets = new TokenBucket(RESETS_BURST, RESETS_PER_SECOND);
+  readonly #onSlowdown: () => void;
+  readonly #resets = new TokenBucket(RESET_FLOOD_BURST, RESET_FLOOD_PER_SECOND);
+  readonly #wastedCalls = new TokenBucket(RESETS_BURST, RESETS_PER_SECOND);
+  readonly #streamErrors = new TokenBucket(RESETS_BURST, RESETS_PER_SECOND);
   readonly #settings = new TokenBucket(SETTINGS_BURST, SETTINGS_PER_SECOND);
   readonly #glitches = new TokenBucket(GLITCHES_BURST, GLITCHES_PER_SECOND);
   #windowUpdates = 0;
+  #slowedUntilMs = -Infinity;
 
-  constructor(clock: Pick<Clock, "monotonicMs">) {
+  constructor(clock: Pick<Clock, "monotonicMs">, onSlowdown: () => void) {
     this.#clock = clock;
+    this.#onSlowdown = onSlowdown;
   }
 
-  /** Called when a stream is reset, either by the client or because of a client error. */
-  recordReset(): void {
-    if (!this.#resets.take(this.#clock.monotonicMs())) throw enhanceYourCalm("too many resets");
+  /** Reports whether a stream that is opened at this time has to wait for its handler. */
+  isSlowed(nowMs: number): boolean {
+    return nowMs < this.#slowedUntilMs;
+  }
+
+  /**
+   * Called when the client resets a stream. Only wasted work prolongs a slowdown. Otherwise it would never end for a
+   * client whose deadlines are shorter than the delay.
+   */
+  recordReset(wastesWork: boolean): void {
+    const nowMs = this.#clock.monotonicMs();
+    if (!this.#resets.take(nowMs)) throw enhanceYourCalm("too many resets");
+    if (!wastesWork || this.#wastedCalls.take(nowMs)) return;
+    if (!this.isSlowed(nowMs)) this.#onSlowdown();
+    this.#slowedUntilMs = nowMs + SLOWDOWN_MS;
+  }
+
+  /** Called when a stream is reset because of a client error. */
+  recordStreamError(): void {
+    if (!this.#streamErrors.take(this.#clock.monotonicMs())) {
+      throw enhanceYourCalm("too many resets");
+    }
   }
 
   recordSettings(): void {

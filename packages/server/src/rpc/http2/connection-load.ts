@@ -86,10 +86,12 @@ export class ConnectionLoad {
     this.#abandonedHandlers += handlers;
   }
 
-  get canOpenStream(): boolean {
-    return (
-      this.#abandonedHandlers < ABANDONED_HANDLERS_MAX && this.#streamBytes < OPEN_STREAMS_BYTES_MAX
-    );
+  get hasTooManyAbandoned(): boolean {
+    return this.#abandonedHandlers >= ABANDONED_HANDLERS_MAX;
+  }
+
+  get hasStreamMemory(): boolean {
+    return this.#streamBytes < OPEN_STREAMS_BYTES_MAX;
   }
 
   get isOverBudget(): boolean {

@@ -21,6 +21,7 @@ import { AbuseGuard } from "./abuse-guard.ts";
 import { BandwidthProbe } from "./bandwidth-probe.ts";
 import { ConnectionInput } from "./connection-input.ts";
 import { ConnectionLoad } from "./connection-load.ts";
+import { DelayedStream } from "./delayed-stream.ts";
 import { enhanceYourCalm, ConnectionError, Http2Code } from "./error-codes.ts";
 import { type ConnectionParts, FrameDispatcher, type FrameEvents } from "./dispatcher.ts";
 import { FrameReader } from "./frame-reader.ts";
@@ -119,7 +120,9 @@ export class Http2Connection implements StreamHost, FrameEvents {
         this.#wideWindow.onDemand(isLarge),
       ),
       table: new StreamTable(),
-      guard: new AbuseGuard(clock),
+      guard: new AbuseGuard(clock, () =>
+        server.onRejection?.("cancellations", this.client.address),
+      ),
       probe: new BandwidthProbe(clock, writer, sender),
       keepalive: new Keepalive(
         {
@@ -261,8 +264,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
 
   onRequest(id: number, head: RequestHead, isLast: boolean): void {
     const { clock, flow, peer, table, writer } = this.#parts;
-    const { concurrentStreamsMax } = this.#server.options;
-    const isFull = table.open.size >= concurrentStreamsMax || !this.load.canOpenStream;
+    const isFull = this.#isAtStreamLimit || this.load.hasTooManyAbandoned;
     if (this.#state !== "open" || isFull || this.load.isOverBudget) {
       const reason = isFull ? "streams" : "request_memory";
       if (this.#state === "open") this.#server.onRejection?.(reason, this.client.address);
@@ -283,8 +285,28 @@ export class Http2Connection implements StreamHost, FrameEvents {
     table.add(stream);
     this.#usage.lastRequestMs = stream.openedMs;
     this.#usage.openRequests += 1;
-    stream.owner = this.#server.openStream(stream, head, this);
+    if (this.#isAtStreamLimit) this.#reportStreamLimit();
+    stream.owner = this.#parts.guard.isSlowed(stream.openedMs)
+      ? this.#delay(stream, head)
+      : this.#server.openStream(stream, head, this);
     if (isLast && !stream.isClosed) stream.owner.onEnd();
+  }
+
+  get #isAtStreamLimit(): boolean {
+    const { size } = this.#parts.table.open;
+    return size >= this.#server.options.concurrentStreamsMax || !this.load.hasStreamMemory;
+  }
+
+  /** A client that obeys the limit queues its next calls, so no refusal would reveal that it is stuck. */
+  #reportStreamLimit(): void {
+    this.client.streamsAtLimit = this.#parts.table.open.size;
+    this.#server.onRejection?.("stream_limit", this.client.address);
+  }
+
+  #delay(stream: Http2Stream, head: RequestHead): StreamOwner {
+    const { clock, flow } = this.#parts;
+    const open = (): StreamOwner => this.#server.openStream(stream, head, this);
+    return new DelayedStream({ clock, flow, input: this.input, stream, open });
   }
 
   onReset(stream: Http2Stream): void {
@@ -294,7 +316,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
 
   onStreamError(id: number, stream: Http2Stream | undefined, code: number): void {
     const { guard, table, writer } = this.#parts;
-    guard.recordReset();
+    guard.recordStreamError();
     writer.reply(encodeRstStream(id, code));
     if (stream === undefined) table.close(id, "server");
     else {
@@ -416,6 +438,7 @@ export class Http2Connection implements StreamHost, FrameEvents {
     this.load.streamClosed(stream);
     table.close(stream.id, closedBy);
     this.#usage.openRequests -= 1;
+    this.client.streamsAtLimit = undefined;
     flow.release(stream);
     sender.drop(stream);
     if (this.#state === "draining" && table.open.size === 0) this.#end();

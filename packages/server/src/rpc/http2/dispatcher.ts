@@ -5,6 +5,7 @@
 import type { Clock, Timer } from "../../env/env.ts";
 import type { AbuseGuard } from "./abuse-guard.ts";
 import { type BandwidthProbe, isBandwidthProbe } from "./bandwidth-probe.ts";
+import { DelayedStream } from "./delayed-stream.ts";
 import {
   enhanceYourCalm,
   ConnectionError,
@@ -268,9 +269,11 @@ export class FrameDispatcher implements FrameHandler {
     if (length !== 4) throw frameSizeError(`RST_STREAM of ${length} bytes`);
     if (id === 0 || table.isIdle(id)) throw protocolError(`RST_STREAM on stream ${id}`);
     const stream = table.open.get(id);
-    if (stream === undefined) return guard.recordGlitch();
+    if (stream === undefined) return guard.recordReset(false);
     const isRapid = clock.monotonicMs() - stream.openedMs < RAPID_RESET_MS;
-    if (isRapid && !hasReceivedResponse(stream)) guard.recordReset();
+    if (isRapid && !hasReceivedResponse(stream)) {
+      guard.recordReset(!(stream.owner instanceof DelayedStream));
+    }
     this.#events.onReset(stream);
   }
 

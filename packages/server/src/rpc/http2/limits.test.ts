@@ -21,6 +21,7 @@ import * as limits from "./limits.ts";
 import { Setting } from "./settings.ts";
 
 const echo = unary(Toy.echo, (request) => request);
+const FLOOD_RESETS = 2 * limits.RESET_FLOOD_BURST;
 const hang = new Promise<void>(() => undefined);
 
 test("rapid reset: abandoned handlers are bounded, and further streams are refused", () => {
@@ -57,13 +58,17 @@ test("rapid reset: abandoned handlers are bounded, and further streams are refus
 test("resetting streams before sending their request closes the connection", () =>
   attack(async ({ attacker }) => {
     const block = attacker.block(GRPC_HEADERS);
-    await flood(attacker, (iteration) => {
-      const id = 2 * iteration + 1;
-      return Buffer.concat([
-        encodeFrame(FrameType.HEADERS, Flag.END_HEADERS, id, block),
-        encodeRstStream(id, Http2Code.CANCEL),
-      ]);
-    });
+    await flood(
+      attacker,
+      (iteration) => {
+        const id = 2 * iteration + 1;
+        return Buffer.concat([
+          encodeFrame(FrameType.HEADERS, Flag.END_HEADERS, id, block),
+          encodeRstStream(id, Http2Code.CANCEL),
+        ]);
+      },
+      FLOOD_RESETS,
+    );
     await assertEnhanceYourCalm(attacker, /too many resets/);
   }));
 
@@ -71,14 +76,18 @@ test("resetting calls whose response is blocked on flow control closes the conne
   attack(async ({ attacker }) => {
     attacker.write(encodeSettings([[Setting.INITIAL_WINDOW_SIZE, 0]]));
     const block = attacker.block(GRPC_HEADERS);
-    await flood(attacker, (iteration) => {
-      const id = 2 * iteration + 1;
-      return Buffer.concat([
-        encodeFrame(FrameType.HEADERS, Flag.END_HEADERS, id, block),
-        encodeFrame(FrameType.DATA, Flag.END_STREAM, id, grpcMessage("x")),
-        encodeRstStream(id, Http2Code.CANCEL),
-      ]);
-    });
+    await flood(
+      attacker,
+      (iteration) => {
+        const id = 2 * iteration + 1;
+        return Buffer.concat([
+          encodeFrame(FrameType.HEADERS, Flag.END_HEADERS, id, block),
+          encodeFrame(FrameType.DATA, Flag.END_STREAM, id, grpcMessage("x")),
+          encodeRstStream(id, Http2Code.CANCEL),
+        ]);
+      },
+      FLOOD_RESETS,
+    );
     await assertEnhanceYourCalm(attacker, /too many resets/);
   }));
 
@@ -93,18 +102,78 @@ test("resetting streams without waiting for their response closes the connection
   attack(
     async ({ attacker }) => {
       const block = attacker.block(CHAT_HEADERS);
-      await flood(attacker, (iteration) => {
-        const id = 2 * iteration + 1;
-        return Buffer.concat([
-          encodeFrame(FrameType.HEADERS, Flag.END_HEADERS, id, block),
-          encodeFrame(FrameType.DATA, 0, id, grpcMessage("x")),
-          encodeRstStream(id, Http2Code.CANCEL),
-        ]);
-      });
+      await flood(
+        attacker,
+        (iteration) => {
+          const id = 2 * iteration + 1;
+          return Buffer.concat([
+            encodeFrame(FrameType.HEADERS, Flag.END_HEADERS, id, block),
+            encodeFrame(FrameType.DATA, 0, id, grpcMessage("x")),
+            encodeRstStream(id, Http2Code.CANCEL),
+          ]);
+        },
+        FLOOD_RESETS,
+      );
       await assertEnhanceYourCalm(attacker, /too many resets/);
     },
     [echo, chat],
   ));
+
+test("a client that cancels many calls is slowed down for a while, and keeps its connection", () => {
+  const handled: string[] = [];
+  const reasons: string[] = [];
+  const recordingEcho = unary(Toy.echo, (request) => {
+    handled.push(request);
+    return request;
+  });
+  return attack(
+    async ({ attacker: client, clock, checkBystander }) => {
+      let lastId = -1;
+      const call = (text: string, headers = {}): number => {
+        client.call((lastId += 2), text, { ...GRPC_HEADERS, ...headers });
+        return lastId;
+      };
+      const statusOf = async (id: number) => (await client.waitForTrailers(id))["grpc-status"];
+      for (let count = 0; count <= limits.RESETS_BURST; count++) {
+        client.send(FrameType.HEADERS, Flag.END_HEADERS, (lastId += 2), client.block(GRPC_HEADERS));
+        client.write(encodeRstStream(lastId, Http2Code.CANCEL));
+      }
+      client.write(encodeRstStream(call("canceled"), Http2Code.CANCEL));
+      const delayed = [
+        call("delayed"),
+        call("streamed", CHAT_HEADERS),
+        call("expired", { "grpc-timeout": "50m" }),
+      ];
+      await client.roundTrip();
+      await checkBystander();
+      assert.equal(handled.length, 0);
+      clock.advance(limits.RAPID_RESET_MS);
+      for (const [index, id] of delayed.entries()) {
+        assert.equal(await statusOf(id), ["0", "0", "4"][index]);
+      }
+      for (let count = 0; count < 100; count++) {
+        client.write(encodeRstStream(call("canceled"), Http2Code.CANCEL));
+      }
+      await client.roundTrip();
+      clock.advance(limits.SLOWDOWN_MS - limits.RAPID_RESET_MS);
+      assert.equal(await statusOf(call("prompt")), "0");
+      assert.deepEqual(handled, ["delayed", "prompt"]);
+      assert.deepEqual(reasons, ["cancellations"]);
+    },
+    [recordingEcho, chat],
+    { onRejection: (reason) => reasons.push(reason) },
+  );
+});
+
+test("a thousand cancellations per second that arrive after the response keep the connection", () =>
+  attack(async ({ attacker: client, clock }) => {
+    for (let id = 1; id < 40; id += 2) {
+      client.call(id, "x");
+      assert.equal((await client.waitForTrailers(id))["grpc-status"], "0");
+      clock.advance(1000);
+      client.write(Buffer.concat(Array<Buffer>(1000).fill(encodeRstStream(id, Http2Code.CANCEL))));
+    }
+  }));
 
 /** The ways in which a client can end a stream once it has its response. */
 const STREAM_ENDINGS: [what: string, frames: (id: number) => Uint8Array[]][] = [

@@ -43,7 +43,7 @@ export const BOMB_FACTOR = 4;
 /** Size of the dynamic table that clients may fill. */
 export const HEADER_TABLE_BYTES_MAX: number = 4 * KIB;
 
-/** Maximum concurrent streams if the operator sets no limit. */
+/** Maximum concurrent streams. The operator can only lower it. */
 export const STREAMS_MAX = 16_384;
 /**
  * HTTP/2 bomb, CVE-2026-49975: memory of the open streams, each charged `STREAM_BYTES` plus its header list.
@@ -59,13 +59,18 @@ export const FORWARDED_BYTES: number = 16 * KIB;
  */
 export const ABANDONED_HANDLERS_MAX = 256;
 /**
- * Rate of resets sent by the client (CVE-2023-44487) or provoked by its errors (CVE-2025-8671, MadeYouReset).
- * Fatal. The burst lets a client cancel a thousand calls at once.
+ * Rate of resets that waste a handler's work (CVE-2023-44487). Above it, the streams that the client opens in the next
+ * `SLOWDOWN_MS` wait `RAPID_RESET_MS` for their handlers. For resets that the client's errors provoke (CVE-2025-8671,
+ * MadeYouReset), the same rate is fatal.
  */
 export const RESETS_BURST = 1000;
 export const RESETS_PER_SECOND = 33;
+export const SLOWDOWN_MS = 1_000;
+/** Rate of resets sent by the client, including those of waiting and closed streams. Fatal. */
+export const RESET_FLOOD_BURST = 10_000;
+export const RESET_FLOOD_PER_SECOND = 2_000;
 /**
- * A reset counts toward the two limits above only if the stream is younger than this. Resetting an older stream cancels
+ * A reset counts toward the limits above only if the stream is younger than this. Resetting an older stream cancels
  * a slow call, which the concurrent stream limit already covers.
  */
 export const RAPID_RESET_MS = 100;

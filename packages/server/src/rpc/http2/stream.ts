@@ -82,6 +82,8 @@ export class Http2Stream implements QueueItem {
 
   /** The monotonic time at which the stream was opened. */
   openedMs: number = Infinity;
+  /** How long the stream was held back before its call began. */
+  delayMs = 0;
   /** Memory charged for the headers and other data retained with the stream. */
   headBytes = 0;
 

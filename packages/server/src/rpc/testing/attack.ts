@@ -91,12 +91,13 @@ export const nextIteration = (): Promise<void> => new Promise((resolve) => setIm
 export async function flood(
   attacker: RawClient,
   chunk: (iteration: number) => Uint8Array,
+  count = 2000,
 ): Promise<void> {
   let isClosed = false;
   void attacker.closed.then(() => {
     isClosed = true;
   });
-  for (let iteration = 0; iteration < 2000 && !isClosed; iteration += 20) {
+  for (let iteration = 0; iteration < count && !isClosed; iteration += 20) {
     attacker.write(
       Buffer.concat(Array.from({ length: 20 }, (_, index) => chunk(iteration + index))),
     );
