@@ -1,5 +1,6 @@
 // Command linearizability sends gets, puts and compare-and-swaps to every endpoint until its stdin closes, and then
-// checks the history with Porcupine. It prints the number of operations that each endpoint completed.
+// checks the history with Porcupine. It prints the number of operations that each endpoint completed. With --recorded,
+// it checks another client's history, which it reads from stdin.
 package main
 
 import (
@@ -30,7 +31,7 @@ const (
 // request reads a key. It also writes value, unless that is empty, or isSwap is set and the key does not hold expected.
 type request struct {
 	key, value, expected string
-	isSwap               bool
+	isSwap, isDelete     bool
 }
 
 // response holds the value that the key had before the request.
@@ -56,6 +57,9 @@ var model = porcupine.Model{
 	Step: func(state, input, output any) (bool, any) {
 		in, out := input.(request), output.(response)
 		isLegal := out.isUnknown || out.previous == state
+		if in.isDelete {
+			return isLegal, ""
+		}
 		if in.value == "" || (in.isSwap && in.expected != state) {
 			return isLegal, state
 		}
@@ -67,7 +71,12 @@ var start = time.Now()
 
 func main() {
 	endpoints := flag.String("endpoints", "", "of the cluster, separated by commas")
+	isRecorded := flag.Bool("recorded", false, "check the history on stdin")
 	flag.Parse()
+	if *isRecorded {
+		json.NewEncoder(os.Stdout).Encode(map[string]any{"result": check(readHistory(os.Stdin))})
+		return
+	}
 	ctx, stop := context.WithCancel(context.Background())
 	var mu sync.Mutex
 	var clients sync.WaitGroup
@@ -85,8 +94,11 @@ func main() {
 	io.Copy(io.Discard, os.Stdin)
 	stop()
 	clients.Wait()
-	result := porcupine.CheckOperationsTimeout(model, withoutUnobserved(history), 2*time.Minute)
-	json.NewEncoder(os.Stdout).Encode(map[string]any{"result": result, "completed": completed})
+	json.NewEncoder(os.Stdout).Encode(map[string]any{"result": check(history), "completed": completed})
+}
+
+func check(history []porcupine.Operation) porcupine.CheckResult {
+	return porcupine.CheckOperationsTimeout(model, withoutUnobserved(history), 2*time.Minute)
 }
 
 func runClient(ctx context.Context, id int, endpoint string) (history []porcupine.Operation, completed int) {
@@ -152,7 +164,7 @@ func send(client *clientv3.Client, in request) (previous string, err error) {
 }
 
 // withoutUnobserved drops the failed requests whose value nobody has read. They cannot make a history linearizable, and
-// each would double the search.
+// each would double the search. Deletes stay, because a missing key does not tell which of them took effect.
 func withoutUnobserved(history []porcupine.Operation) []porcupine.Operation {
 	observed := map[string]bool{}
 	for _, operation := range history {
@@ -160,6 +172,7 @@ func withoutUnobserved(history []porcupine.Operation) []porcupine.Operation {
 	}
 	delete(observed, "")
 	return slices.DeleteFunc(history, func(operation porcupine.Operation) bool {
-		return operation.Output.(response).isUnknown && !observed[operation.Input.(request).value]
+		in := operation.Input.(request)
+		return operation.Output.(response).isUnknown && !in.isDelete && !observed[in.value]
 	})
 }
