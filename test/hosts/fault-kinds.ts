@@ -31,7 +31,7 @@ export const REFUSED = /connection refused/;
 const PADDING_BYTES = 64 * 1024;
 const SHORT_TTL_SECONDS = 30;
 
-function block(host: Host, match: string, verdict: Target["verdict"]): Promise<void> {
+export function block(host: Host, match: string, verdict: Target["verdict"]): Promise<void> {
   // The resets that the other host's rule sends must get through.
   const statement = verdict === "drop" ? "drop" : "tcp flags & rst == 0 reject with tcp reset";
   const chain = "add chain inet faults input { type filter hook input priority 0; }";
@@ -44,7 +44,7 @@ export async function unblock({ members }: FaultCluster): Promise<void> {
 }
 
 const link = (from: Host, to: Host): string => `${from.name} -> ${to.name}`;
-const bothLinks = (a: Host, b: Host): string[] => [link(a, b), link(b, a)];
+export const bothLinks = (a: Host, b: Host): string[] => [link(a, b), link(b, a)];
 const finding = (host: Host, problem: string): Cause => ({
   pattern: new RegExp(`^${host.name}: .*${problem}`),
   needs: [host],

@@ -5,6 +5,7 @@ import { MEMBER_ACTIONS, ONLINE_ACTIONS } from "./cluster-actions.ts";
 import { DATA_ACTIONS } from "./data-actions.ts";
 import { COMPOUND_FAULTS, SIMPLE_FAULTS, STAGED_FAULTS } from "./fault-kinds.ts";
 import { REVERTED_DISKS } from "./reverted-disks.ts";
+import { STREAM_FAULTS } from "./stream-faults.ts";
 import { TRAFFIC_ACTIONS } from "./traffic-actions.ts";
 
 export const ACTIONS = {
@@ -13,7 +14,7 @@ export const ACTIONS = {
   ...MEMBER_ACTIONS,
   ...TRAFFIC_ACTIONS,
 };
-const STAGED = { ...STAGED_FAULTS, ...REVERTED_DISKS, ...CLOCK_JUMPS };
+const STAGED = { ...STAGED_FAULTS, ...REVERTED_DISKS, ...CLOCK_JUMPS, ...STREAM_FAULTS };
 export const FAULTS = { ...SIMPLE_FAULTS, ...COMPOUND_FAULTS, ...STAGED };
 
 /** When the action runs, relative to the fault. */

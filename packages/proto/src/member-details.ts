@@ -155,6 +155,7 @@ export interface MemberFault {
     | "fenced"
     | "diverged"
     | "noLeader"
+    | "replicationStalled"
     | "diskFull"
     | "diskStalled"
     | "diskError"
@@ -234,8 +235,11 @@ export interface PeerLink {
   readonly canReceive: boolean;
   /** Why the last dial failed, or why the stream is unusable. Present only if `canSend` is false. */
   readonly error?: string;
-  /** Present with `error` since 0.4.0. `refused` means that the peer responded, but did not accept the stream. */
-  readonly errorKind?: "network" | "tls" | "otherCluster" | "refused";
+  /**
+   * Present with `error` since 0.4.0. `refused` means that the peer responded, but did not accept the stream, and `stalled`
+   * that heartbeats reach it but entries do not.
+   */
+  readonly errorKind?: "network" | "tls" | "otherCluster" | "refused" | "stalled";
 }
 
 /** The `error` of a link whose peer URL is served by a member of another cluster. */

@@ -1,4 +1,4 @@
-import { EtcdError, EtcdErrors, findMethod } from "@kvorum/proto";
+import { EtcdError, EtcdErrors, findMethod, Lease } from "@kvorum/proto";
 import type { MemberInterface } from "../member/interfaces.ts";
 import type { Call, Interceptor } from "../rpc/service.ts";
 import { RpcError } from "../rpc/status.ts";
@@ -38,17 +38,24 @@ export const clientVersionGuard: Interceptor = {
  * Enforces `hasleader: true`. New calls are rejected while there is no leader. Open streams and blocking
  * calls (such as Lock) are aborted only after a longer leaderless period, because a closed stream costs the
  * client far more than a rejected call.
+ *
+ * A stuck member counts as having no leader, so that clients move to another one. It still forwards lease renewals, which
+ * need no log entry, and whose rejection could cost a client its lease.
  */
 export function leaderGuard(member: MemberInterface): Interceptor {
   const openEndedCalls = new Set<Call>();
+  const lacksLeader = ({ path }: Call): boolean =>
+    member.leaderId === 0n || (member.isStuck && path !== Lease.leaseKeepAlive.path);
   member.onLeaderLost(() => {
     const { code, message } = EtcdErrors.noLeader;
-    for (const call of [...openEndedCalls]) call.abort(new RpcError(code, message));
+    for (const call of [...openEndedCalls]) {
+      if (!member.isStuck || lacksLeader(call)) call.abort(new RpcError(code, message));
+    }
   });
   return {
     begin(call) {
       if (call.get(REQUIRE_LEADER) !== "true") return;
-      if (member.leaderId === 0n) throw EtcdError.from(EtcdErrors.noLeader);
+      if (lacksLeader(call)) throw EtcdError.from(EtcdErrors.noLeader);
       if (call.isOpenEnded) openEndedCalls.add(call);
     },
     end(call) {

@@ -250,6 +250,8 @@ export interface MemberInterface
   readonly id: bigint;
   /** 0n when no leader is known. */
   readonly leaderId: bigint;
+  /** True if the member is far behind its leader, or its links do not carry entries. */
+  readonly isStuck: boolean;
   /** True for a learner that is catching up, and serves few RPCs. False for a read replica. */
   readonly isLearner: boolean;
   /** Tests the member's disks and files, and resolves to all of its faults. Never rejects. */
@@ -257,8 +259,8 @@ export interface MemberInterface
   /** Rejects unless linearizable reads can be served. Unlike such a read, it does not wait for a long apply. */
   checkLinearizable(): Promise<void>;
   /**
-   * Calls `listener` whenever there has been no leader for three election timeouts. The returned function
-   * removes the listener.
+   * Calls `listener` whenever the member has had no leader, or has been stuck, for three election timeouts. The returned
+   * function removes the listener.
    */
   onLeaderLost(listener: () => void): () => void;
 }
@@ -387,6 +389,12 @@ export interface TransportReceiver {
 }
 
 /**
+ * `stalled`: in either direction, one stream delivers nothing although the other works. `down`: the peer does not confirm
+ * what this member sends.
+ */
+export type LinkFault = "stalled" | "down";
+
+/**
  * The peer network: unreliable, but ordered per peer within a connection. Appends, proposals and MsgTimeoutNow share one
  * connection. All other messages share a second one, and may overtake them.
  */
@@ -406,6 +414,8 @@ export interface Transport {
   removePeer(id: NodeId): void;
   /** The monotonic time since which this peer has been continuously active, or undefined if it is inactive. */
   activeSince(id: NodeId): number | undefined;
+  /** Undefined if the link to this peer is not known to be faulty. */
+  linkFault(id: NodeId): LinkFault | undefined;
   /** The peer's `--leader-priority`, or 0 if it has not reported one (older releases do not). */
   leaderPriority(id: NodeId): number;
   /** The build that a peer runs, or undefined if it is not connected. */

@@ -184,6 +184,10 @@ export class MemberApi implements MemberInterface {
     return this.#member.leaderId;
   }
 
+  get isStuck(): boolean {
+    return this.#member.core.replication.isStuck;
+  }
+
   get isLearner(): boolean {
     return this.#member.isLearner && !this.#member.isReadReplica && !this.#member.isShadow;
   }

@@ -21,6 +21,7 @@ import { LostProposals } from "./log/lost-proposals.ts";
 import { Proposals } from "./log/proposals.ts";
 import { RaftDriver } from "./log/raft-driver.ts";
 import { createRaftNode } from "./log/raft-node.ts";
+import { ReplicationMonitor } from "./log/replication-monitor.ts";
 import { RequestIds } from "./log/request-ids.ts";
 import { timed } from "./measurements.ts";
 import {
@@ -67,6 +68,7 @@ export class MemberCore {
   readonly reads: LinearizableReads;
   readonly lookahead: LogLookahead;
   readonly driver: RaftDriver;
+  readonly replication: ReplicationMonitor;
   readonly failover: Failover;
   readonly applyQueue: ApplyQueue;
   readonly checkpointer: Checkpointer;
@@ -113,6 +115,13 @@ export class MemberCore {
     this.catchUps = this.#createCatchUpTracker();
     this.lookahead = this.#createLookahead();
     this.transport = deps.connect(identity, context.host);
+    this.replication = new ReplicationMonitor({
+      node: this.node,
+      transport: this.transport,
+      settings,
+      durableIndex: () => stableLog.lastIndex(),
+      log,
+    });
     this.snapshots = new SnapshotTransfer({
       state,
       transport: this.transport,
@@ -288,7 +297,7 @@ export class MemberCore {
       node: this.node,
       stableLog: opened.stableLog,
       wal: opened.wal,
-      transport: this.transport,
+      peers: this.replication,
       clock: deps.env.clock,
       proposals: this.proposals,
       reads: this.reads,
@@ -300,6 +309,7 @@ export class MemberCore {
       onLeaderChange: (leader, isLeader) => this.#onLeaderChange(leader, isLeader),
       onTick: (nowMs) => {
         this.#pacer.tick();
+        this.replication.tick();
         onTick(nowMs);
       },
       onFatal,

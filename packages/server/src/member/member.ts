@@ -161,6 +161,7 @@ export class Member<F extends Features = Features> {
     this.leaderLoss = new LeaderLossMonitor({
       electionTimeoutMs: electionTimeoutMs(settings),
       hasLeader: () => this.leaderId !== NONE,
+      isStuck: () => core.replication.isStuck,
     });
     this.leaderTransfer = createLeaderTransfer(parts, this.maintenance);
     this.#publisher = createPublisher(parts);

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as nextIteration } from "node:timers/promises";
+import { ManualClock } from "../env/testing/manual-clock.ts";
 import { createMessage, type Message, type MessageType } from "../raft/messages.ts";
 import { startPeer } from "./testing/peer-fixture.ts";
 import { Relay } from "./testing/relay.ts";
@@ -36,4 +37,34 @@ test("heartbeats, votes, reads and renewals overtake entries, which stay in orde
   resume();
   await assertReceived(bulk);
   assert.equal(relay.accepted, 2);
+});
+
+test("both ends report a link that loses large packets, until a probe gets through", async () => {
+  const clock = new ManualClock();
+  const [one, two] = [await startPeer({ id: 1n, clock }), await startPeer({ id: 2n, clock })];
+  const relay = await Relay.to(two.port);
+  const advanceUntil = async (condition: () => boolean): Promise<void> => {
+    for (; !condition(); await nextIteration()) clock.advance(5);
+  };
+  const bothReport = (fault: string | undefined): boolean =>
+    one.transport.linkFault(2n) === fault && two.transport.linkFault(1n) === fault;
+  const large = message("MsgApp", 20_000);
+  relay.chunkBytesMax = 1400;
+  one.transport.addPeer(2n, [relay.url]);
+  await advanceUntil(() => one.transport.send([large]).length === 0);
+  await advanceUntil(() => bothReport("stalled"));
+  const { accepted } = relay;
+  await advanceUntil(() => {
+    assert.ok(bothReport("stalled"), "a new connection proves nothing");
+    return relay.accepted > accepted + 1;
+  });
+  assert.equal(one.transport.links[0]?.canSend, false);
+  assert.equal(one.transport.send([large]).length, 1);
+  one.transport.send([message("MsgProp", 10)]);
+  assert.equal((await two.host.messages.next()).type, "MsgProp");
+
+  relay.chunkBytesMax = Infinity;
+  await advanceUntil(() => bothReport(undefined));
+  one.transport.send([large]);
+  assert.equal((await two.host.messages.next()).type, "MsgApp");
 });

@@ -2,16 +2,25 @@
  * Sends Raft messages to one peer on two streams, so that heartbeats, votes and calls do not wait behind entries. Priorities
  * on one connection would not do, because the kernel's send buffer holds seconds of data for a thin link.
  *
- * Every release accepts a second stream. Only the control stream reports the link's state and round-trip time.
+ * Every release accepts a second stream. A bulk stream that has timed out beside a working control stream is probed, and the
+ * link is reported as stalled until a probe gets through.
  */
 import type { ServerResponse } from "node:http";
 import { payloadsSize } from "../raft/log/entry-size.ts";
 import type { Message } from "../raft/messages.ts";
-import { OutgoingStream, type OutgoingStreamOptions } from "./outgoing-stream.ts";
+import { type LinkFailure, OutgoingStream, type OutgoingStreamOptions } from "./outgoing-stream.ts";
+import { LINK_HEARTBEAT_INTERVAL_MS } from "./protocol.ts";
 import { Traffic } from "./traffic.ts";
 
 /** While the bulk stream is being dialed, a batch with at most this payload uses the control stream. */
 const CONTROL_PAYLOAD_BYTES_MAX = 16 * 1024;
+/** While it is being probed, the batch must fit into a small packet, or it could block the control stream too. */
+const SMALL_PAYLOAD_BYTES_MAX = 512;
+
+const STALLED: LinkFailure = {
+  error: "heartbeats arrive, but large messages do not",
+  errorKind: "stalled",
+};
 
 /**
  * True for the messages that carry entries, and for those that must not overtake them. An empty append would be rejected,
@@ -45,6 +54,17 @@ export class MessageLanes {
     });
   }
 
+  /** Why some or all messages do not reach the peer. */
+  get failure(): LinkFailure | undefined {
+    const { clock, traffic } = this.#options;
+    const sinceMs = this.#bulk?.probingSinceMs ?? Infinity;
+    const isOverdue =
+      clock.monotonicMs() - sinceMs > LINK_HEARTBEAT_INTERVAL_MS + traffic.recoveryMs;
+    // If the bulk stream cannot be dialed, the control stream carries everything.
+    const isStalled = isOverdue && this.#bulk?.hasDialFailed === false;
+    return this.control.failure ?? (isStalled ? STALLED : undefined);
+  }
+
   /** Returns the messages that were dropped. */
   send(messages: readonly Message[]): readonly Message[] {
     const bulk = messages.filter(isBulk);
@@ -63,16 +83,18 @@ export class MessageLanes {
     this.#bulk?.close();
   }
 
-  #chooseStream(messages: readonly Message[]): OutgoingStream {
+  #chooseStream(messages: readonly Message[]): OutgoingStream | undefined {
     const bulk = this.#bulk;
-    if (bulk?.isConnected === true) return bulk;
     if (bulk === undefined || bulk.hasDialFailed) return this.control;
+    const isProbing = bulk.probingSinceMs !== undefined;
+    if (bulk.isConnected && !isProbing) return bulk;
     const bytes = messages.reduce((total, { entries }) => total + payloadsSize(entries), 0);
-    return bytes > CONTROL_PAYLOAD_BYTES_MAX ? bulk : this.control;
+    const bytesMax = isProbing ? SMALL_PAYLOAD_BYTES_MAX : CONTROL_PAYLOAD_BYTES_MAX;
+    return bytes > bytesMax ? undefined : this.control;
   }
 
-  #write(stream: OutgoingStream, messages: readonly Message[]): readonly Message[] {
-    const bytes = stream.send(messages);
+  #write(stream: OutgoingStream | undefined, messages: readonly Message[]): readonly Message[] {
+    const bytes = stream?.send(messages);
     if (bytes === undefined) return messages;
     this.#options.traffic.sentBytes += bytes;
     return [];
@@ -83,6 +105,9 @@ export class MessageLanes {
     this.#bulk = new OutgoingStream([url], {
       ...this.#options,
       traffic: new Traffic(),
+      onUnconfirmed: () => {
+        if (this.control.failure === undefined) this.#bulk?.probe();
+      },
       onUp: ignore,
       onDown: ignore,
       onDialFailed: ignore,

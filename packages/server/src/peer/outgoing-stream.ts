@@ -16,7 +16,7 @@ import { KVORUM_VERSION } from "../lib/version.ts";
 import { formatId } from "../membership/member.ts";
 import type { Message } from "../raft/messages.ts";
 import type { Dialer } from "./dialer.ts";
-import { FrameWriter, LINK_ACK, LINK_HEARTBEAT } from "./framing.ts";
+import { FrameWriter, LINK_ACK, LINK_HEARTBEAT, LINK_PROBE } from "./framing.ts";
 import { clusterHeaders, isOtherCluster, parseHex, type PeerIdentity } from "./identity.ts";
 import { callPeer } from "./peer-client.ts";
 import { isGatewayError } from "./peer-error.ts";
@@ -65,6 +65,8 @@ export interface OutgoingStreamOptions {
   /** Called once per outage, when the connection breaks or cannot be established. */
   readonly onDown: (reason: string) => void;
   readonly onUp: (url: string) => void;
+  /** Called when a connection ends after the peer has stopped acknowledging its heartbeats. */
+  readonly onUnconfirmed?: () => void;
   /** Called for each dial that fails or is rejected. */
   readonly onDialFailed: () => void;
   /** Called when the peer reports that this member was removed from the cluster. */
@@ -147,6 +149,7 @@ export class OutgoingStream {
   #confirmedMs = 0;
   /** Why there is no connection. */
   #failure = networkFailure("not connected yet");
+  #probingSinceMs: number | undefined;
   #isDown = false;
   #hasDialFailed = false;
   #isClosed = false;
@@ -177,6 +180,16 @@ export class OutgoingStream {
   /** True if a dial has failed since the last connection. */
   get hasDialFailed(): boolean {
     return this.#hasDialFailed;
+  }
+
+  /** Set from `probe` until the peer acknowledges a probe. */
+  get probingSinceMs(): number | undefined {
+    return this.#probingSinceMs;
+  }
+
+  /** Starts the next connections with full-sized packets, because a handshake proves only that small ones arrive. */
+  probe(): void {
+    this.#probingSinceMs ??= this.#options.clock.monotonicMs();
   }
 
   /** Keeps a connection to one of the URLs. */
@@ -315,17 +328,25 @@ export class OutgoingStream {
     traffic.isActive = true;
     socket.on("data", (chunk: Buffer) => this.#onData(chunk));
     socket.on("error", () => socket.destroy());
+    // Otherwise the socket would stay open until its pending writes complete, which they may never do.
+    socket.once("end", () => socket.destroy());
     socket.once("close", () => {
       this.#socket = undefined;
       this.#heartbeatSentMs = undefined;
       traffic.isActive = false;
       traffic.disconnects += 1;
       this.#timer?.cancel();
-      const reason = isRecent(clock, this.#confirmedMs) ? "connection closed" : "no response";
+      const isConfirmed = isRecent(clock, this.#confirmedMs);
+      if (!isConfirmed) this.#options.onUnconfirmed?.();
+      const reason = isConfirmed ? "connection closed" : "no response";
       // The next dial shows whether the peer is down, so it waits only if the connection was short-lived.
       const delayMs = Math.max(0, connectedMs + REDIAL_DELAY_MS - clock.monotonicMs());
       this.#redial(networkFailure(reason), delayMs);
     });
+    if (this.#probingSinceMs !== undefined) {
+      this.#heartbeatSentMs = connectedMs;
+      socket.write(LINK_PROBE);
+    }
     this.#options.onUp(url);
     this.#scheduleHeartbeat(url);
   }
@@ -341,7 +362,7 @@ export class OutgoingStream {
     const { clock, traffic } = this.#options;
     this.#confirmedMs = clock.monotonicMs();
     traffic.recordRoundTrip(this.#confirmedMs - this.#heartbeatSentMs);
-    this.#heartbeatSentMs = undefined;
+    this.#heartbeatSentMs = this.#probingSinceMs = undefined;
   }
 
   /**

@@ -99,7 +99,7 @@ export class Peer {
 
   /** Why messages do not reach the peer; undefined if they do. */
   get sendFailure(): LinkFailure | undefined {
-    return this.#lanes.control.failure;
+    return this.#lanes.failure;
   }
 
   get hasDialFailed(): boolean {

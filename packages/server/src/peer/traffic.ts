@@ -3,6 +3,8 @@ import { formatId } from "../membership/member.ts";
 import { counter, type MetricFamily, gauge, histogram, labels } from "../metrics/metric-family.ts";
 import { exponentialBounds, Histogram } from "../metrics/histogram.ts";
 
+const RECOVERY_ROUND_TRIPS = 5;
+
 export class Traffic {
   isActive = false;
   disconnects = 0;
@@ -15,6 +17,11 @@ export class Traffic {
   unsent = 0;
   readonly roundTripSeconds: Histogram = new Histogram(exponentialBounds(0.0001, 16));
   readonly roundTripMs: RunningStats = new RunningStats();
+
+  /** The time to allow for retransmissions or a new connection, by the latest round trip, which includes queueing. */
+  get recoveryMs(): number {
+    return RECOVERY_ROUND_TRIPS * this.roundTripMs.last;
+  }
 
   recordRoundTrip(ms: number): void {
     this.roundTripSeconds.observe(ms / 1000);

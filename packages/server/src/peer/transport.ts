@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { PeerLink, RejectedMember } from "@kvorum/proto";
 import type { Clock, Env } from "../env/env.ts";
 import type { Build } from "../lib/capabilities.ts";
-import type { PeerHandler, PeerRequests, Transport } from "../member/interfaces.ts";
+import type { LinkFault, PeerHandler, PeerRequests, Transport } from "../member/interfaces.ts";
 import { formatId } from "../membership/member.ts";
 import { encodeMessage } from "../raft/codec.ts";
 import type { MetricFamily } from "../metrics/metric-family.ts";
@@ -18,12 +18,15 @@ import { bodyOrThrow } from "./peer-error.ts";
 import { Peer } from "./peer.ts";
 import { PATHS } from "./protocol.ts";
 import { callBack, type PeerStream } from "./response-pair.ts";
+import { SilentStreamDetector } from "./silent-stream-detector.ts";
 import { type PeerTraffic, trafficMetrics } from "./traffic.ts";
 
 /** Maximum number of connected members that are not in the local membership yet. Normally there is at most one. */
 const UNKNOWN_PEERS_MAX = 8;
 /** A snapshot upload that makes no progress for this long has failed. */
 const SNAPSHOT_IDLE_TIMEOUT_MS = 30_000;
+/** A silent stream is noticed well before it is closed, which leaves time for an election. */
+const SILENCE_SHARE_OF_IDLE_TIMEOUT = 0.6;
 
 export interface PeerTransportOptions {
   readonly env: Pick<Env, "clock" | "log" | "random">;
@@ -158,6 +161,16 @@ export class PeerTransport implements Transport {
 
   activeSince(id: NodeId): number | undefined {
     return this.#incoming.activeSince(id);
+  }
+
+  linkFault(id: NodeId): LinkFault | undefined {
+    const peer = this.#peers.get(id);
+    if (peer === undefined) return undefined;
+    const { sendFailure, traffic } = peer;
+    const silenceMs = SILENCE_SHARE_OF_IDLE_TIMEOUT * this.#options.streamIdleTimeoutMs;
+    const isSilent = this.#incoming.hasSilentStream(id, silenceMs + traffic.recoveryMs);
+    if (isSilent || sendFailure?.errorKind === "stalled") return "stalled";
+    return sendFailure && "down";
   }
 
   /**
@@ -316,6 +329,7 @@ async function* withMessage(
 interface PeerStreams {
   /** The control stream and the bulk stream, and briefly their predecessors when the peer redials. */
   readonly sockets: Set<PeerStream>;
+  readonly silence: SilentStreamDetector;
   readonly sinceMs: number;
   receivedMs: number;
 }
@@ -334,16 +348,26 @@ class IncomingStreams {
 
   add(id: NodeId, socket: PeerStream): void {
     const nowMs = this.#clock.monotonicMs();
-    const streams = this.#streams.get(id) ?? { sockets: new Set(), sinceMs: nowMs, receivedMs: 0 };
+    const streams = this.#streams.get(id) ?? {
+      sockets: new Set(),
+      silence: new SilentStreamDetector(),
+      sinceMs: nowMs,
+      receivedMs: 0,
+    };
     this.#streams.set(id, streams);
     streams.sockets.add(socket);
     streams.receivedMs = nowMs;
-    socket.on("data", () => (streams.receivedMs = this.#clock.monotonicMs()));
+    streams.silence.onOpen(socket, nowMs);
+    socket.on("data", () => {
+      streams.receivedMs = this.#clock.monotonicMs();
+      streams.silence.onData(socket, streams.receivedMs);
+    });
   }
 
   remove(id: NodeId, socket: PeerStream): void {
     const streams = this.#streams.get(id);
     streams?.sockets.delete(socket);
+    streams?.silence.onClose(socket, this.#clock.monotonicMs());
     if (streams?.sockets.size === 0) this.#streams.delete(id);
   }
 
@@ -358,6 +382,11 @@ class IncomingStreams {
   isReceiving(id: NodeId): boolean {
     const streams = this.#streams.get(id);
     return streams !== undefined && isRecent(this.#clock, streams.receivedMs);
+  }
+
+  hasSilentStream(id: NodeId, timeoutMs: number): boolean {
+    const nowMs = this.#clock.monotonicMs();
+    return this.#streams.get(id)?.silence.hasSilentStream(nowMs, timeoutMs) === true;
   }
 
   /** Bytes received on the streams that are still open. */

@@ -49,6 +49,7 @@ function describeFault(
     return { problem, next: [save, replace] };
   }
   const steps: Partial<Record<MemberFault["kind"], string>> = {
+    replicationStalled: "check the MTU, and any firewall or proxy, between it and its peers",
     diskFull: FREE_DISK_STEP,
     diskStalled: CHECK_DISKS_STEP,
     diskError: CHECK_DISKS_STEP,

@@ -60,6 +60,7 @@ function brokenLink(
     otherCluster: "compare the data directories and flags of both members",
     tls: "check the peer certificates and CAs of both members",
     refused: "check the releases and the logs of both members",
+    stalled: `check the MTU of each hop from ${from.name} to ${port}, and any firewall or proxy`,
     network: `check the network and firewall from ${from.name} to ${port}, and the logs of both`,
   };
   // A later release may add kinds.

@@ -1,7 +1,7 @@
 /** The transport of a migrating cluster. Kvorum members use their own protocol with each other, and etcd's with etcd. */
 import type { PeerLink } from "@kvorum/proto";
 import type { Build } from "../../lib/capabilities.ts";
-import type { PeerHandler, PeerRequests, Transport } from "../../member/interfaces.ts";
+import type { LinkFault, PeerHandler, PeerRequests, Transport } from "../../member/interfaces.ts";
 import type { Message, NodeId } from "../../raft/messages.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import { exportDatabase } from "./database.ts";
@@ -123,6 +123,10 @@ export class MixedTransport implements Transport {
 
   activeSince(id: NodeId): number | undefined {
     return this.#options.native.activeSince(id) ?? this.#peers.get(id)?.activeSince;
+  }
+
+  linkFault(id: NodeId): LinkFault | undefined {
+    return this.#options.native.linkFault(id);
   }
 
   leaderPriority(id: NodeId): number {

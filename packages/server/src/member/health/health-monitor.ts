@@ -69,6 +69,8 @@ export class HealthMonitor {
     if (divergence.isHalted) return [{ kind: "diverged", message: DIVERGED.message }];
     const faults: MemberFault[] = [];
     if (leaderLoss.isLost) faults.push({ kind: "noLeader", message: EtcdErrors.noLeader.message });
+    const { fault } = this.#options.core.replication;
+    if (fault !== undefined) faults.push(fault);
     if (this.#options.disk.isFull) {
       const message = "the disk is full: writes are waiting for free space";
       faults.push({ kind: "diskFull", message });

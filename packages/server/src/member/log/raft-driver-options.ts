@@ -2,9 +2,9 @@ import type { Clock } from "../../env/env.ts";
 import type { Entry, Message, NodeId } from "../../raft/messages.ts";
 import type { RawNode } from "../../raft/raw-node.ts";
 import type { Wal } from "../../wal/wal.ts";
-import type { Transport } from "../interfaces.ts";
 import type { LinearizableReads } from "./linearizable-reads.ts";
 import type { Proposals } from "./proposals.ts";
+import type { ReplicationMonitor } from "./replication-monitor.ts";
 import type { StableLog } from "./stable-log.ts";
 
 export interface RaftDriverOptions {
@@ -12,7 +12,7 @@ export interface RaftDriverOptions {
   readonly node: RawNode;
   readonly stableLog: StableLog;
   readonly wal: Wal;
-  readonly transport: Transport;
+  readonly peers: Pick<ReplicationMonitor, "send" | "admit">;
   readonly clock: Clock;
   readonly proposals: Proposals;
   readonly reads: LinearizableReads;

@@ -10,7 +10,6 @@ import { createWal } from "../../wal/open-wal.ts";
 import { createTestEnv } from "../../wal/testing/wal-fixture.ts";
 import type { Wal } from "../../wal/wal.ts";
 import type { MemberSettings } from "../member-options.ts";
-import type { Transport } from "../interfaces.ts";
 import { LinearizableReads } from "./linearizable-reads.ts";
 import { Proposals } from "./proposals.ts";
 import { RaftDriver } from "./raft-driver.ts";
@@ -104,7 +103,7 @@ class TestLeader {
       node: createRaftNode({ id: LOCAL, settings, stableLog, applied: 0, env }),
       stableLog,
       wal,
-      transport: { send } as Transport,
+      peers: { send, admit: () => true },
       clock: this.#clock,
       proposals,
       reads,

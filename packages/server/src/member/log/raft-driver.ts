@@ -131,7 +131,7 @@ export class RaftDriver {
   receive(messages: readonly Message[]): void {
     if (this.#isStopped) return;
     this.#runOrFail(() => {
-      for (const message of messages) this.step(message);
+      for (const message of messages) if (this.#options.peers.admit(message)) this.step(message);
     });
     this.#wakeIfReady();
   }
@@ -336,8 +336,8 @@ export class RaftDriver {
   /** Proposals for an unreachable leader are requeued and forwarded again on the next tick. */
   #send(messages: Message[]): void {
     if (this.#isStopped || messages.length === 0) return;
-    const { transport, proposals } = this.#options;
-    for (const unsent of transport.send(coalesceMessages(messages, MESSAGE_BYTES_MAX))) {
+    const { peers, proposals } = this.#options;
+    for (const unsent of peers.send(coalesceMessages(messages, MESSAGE_BYTES_MAX))) {
       if (unsent.type === "MsgAppResp") this.#acks.reset();
       if (unsent.type !== "MsgProp") continue;
       proposals.requeueUnsent(unsent.entries);

@@ -5,7 +5,11 @@ import { LeaderLossMonitor } from "./leader-loss-monitor.ts";
 test("listeners are called once per loss, after three election timeouts", () => {
   let hasLeader = false;
   let notified = 0;
-  const loss = new LeaderLossMonitor({ electionTimeoutMs: 1_000, hasLeader: () => hasLeader });
+  const loss = new LeaderLossMonitor({
+    electionTimeoutMs: 1_000,
+    hasLeader: () => hasLeader,
+    isStuck: () => false,
+  });
   const unsubscribe = loss.onLost(() => notified++);
   loss.tick(500_000);
   loss.tick(502_999);

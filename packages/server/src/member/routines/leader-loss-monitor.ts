@@ -1,7 +1,9 @@
-/** Notifies listeners when this member has been without a leader for three election timeouts. */
+/** Notifies listeners when this member has been without a leader, or stuck, for three election timeouts. */
 export interface LeaderLossMonitorOptions {
   readonly electionTimeoutMs: number;
   readonly hasLeader: () => boolean;
+  /** See `ReplicationMonitor.isStuck`. */
+  readonly isStuck: () => boolean;
 }
 
 const ELECTION_TIMEOUTS = 3;
@@ -12,6 +14,8 @@ export class LeaderLossMonitor {
   /** Undefined before the first tick. */
   #leaderSeenMs: number | undefined;
   #isLost = false;
+  /** When to report that the member is stuck. Undefined while it is not, and infinite once reported. */
+  #stuckDeadlineMs: number | undefined;
 
   constructor(options: LeaderLossMonitorOptions) {
     this.#options = options;
@@ -38,12 +42,29 @@ export class LeaderLossMonitor {
     } else if (nowMs - this.#leaderSeenMs >= ELECTION_TIMEOUTS * electionTimeoutMs) {
       this.declareLost();
     }
+    this.#checkStuck(nowMs);
+  }
+
+  #checkStuck(nowMs: number): void {
+    const { electionTimeoutMs, isStuck } = this.#options;
+    if (!isStuck()) {
+      this.#stuckDeadlineMs = undefined;
+      return;
+    }
+    this.#stuckDeadlineMs ??= nowMs + ELECTION_TIMEOUTS * electionTimeoutMs;
+    if (nowMs < this.#stuckDeadlineMs) return;
+    this.#stuckDeadlineMs = Infinity;
+    this.#notify();
   }
 
   /** Notifies the listeners without waiting for the timeout. */
   declareLost(): void {
     if (this.#isLost) return;
     this.#isLost = true;
+    this.#notify();
+  }
+
+  #notify(): void {
     for (const listener of [...this.#listeners]) listener();
   }
 }

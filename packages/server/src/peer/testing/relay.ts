@@ -7,6 +7,8 @@ export class Relay {
   readonly #sockets = new Set<Socket>();
   readonly #clients: Socket[] = [];
   isBlackholed = false;
+  /** A larger read is lost, and blocks its direction of the connection, as with a wrong MTU. */
+  chunkBytesMax: number = Infinity;
 
   private constructor(target: number) {
     this.#server = createServer((client) => {
@@ -51,8 +53,10 @@ export class Relay {
 
   #pipe(from: Socket, to: Socket): void {
     this.#sockets.add(from);
+    let isBlocked = false;
     from.on("data", (bytes: Buffer) => {
-      if (!this.isBlackholed) to.write(bytes);
+      isBlocked ||= bytes.length > this.chunkBytesMax;
+      if (!this.isBlackholed && !isBlocked) to.write(bytes);
     });
     from.on("error", () => from.destroy());
     from.once("close", () => {

@@ -1,6 +1,6 @@
 /**
- * Injects the faults of a run: crashes, pauses, disk failures and stalls, partitions, flapping links, an
- * unreliable network, and membership changes.
+ * Injects the faults of a run: crashes, pauses, disk failures and stalls, partitions, flapping links, lost
+ * streams and large packets, an unreliable network, and membership changes.
  */
 import type { Prng } from "../../lib/testing/prng.ts";
 import type { SimClock } from "./sim-clock.ts";
@@ -21,6 +21,9 @@ export interface NemesisOptions {
 
 export const FAULT_INTERVAL_MS_MAX = 1_500;
 const STRIKE_WRITES = 12;
+/** Within the sizes of the workload's appends. */
+const LARGE_BYTES_MAX = 400;
+const STREAM_LOSS_MS_MAX = 6_000;
 const FLAPS_MAX = 12;
 const FLAP_MS_MAX = 300;
 
@@ -86,6 +89,7 @@ export class Nemesis {
     else if (roll < 61) void this.#flapLink();
     else if (roll < 64) this.#stallLeaderDisk();
     else if (roll < 75) network.heal();
+    else if (roll < 80) await this.#loseStreams();
     else if (roll < 90) network.faults = this.#randomNetworkFaults();
     else if (changeMembership !== undefined) await changeMembership();
     else network.faults = NO_NETWORK_FAULTS;
@@ -116,6 +120,25 @@ export class Nemesis {
       if (prng.chance(0.8)) network.resetStream(b, a, downMs);
       await clock.sleep(downMs + prng.nextFloat() * FLAP_MS_MAX);
     }
+  }
+
+  /** Loses one stream, or the large packets, on most links of one member. */
+  async #loseStreams(): Promise<void> {
+    const { network, members, clock, prng, report } = this.#options;
+    const victim = prng.chance(0.5) ? this.#findLeader() : this.#randomMember();
+    const id = victim?.member?.identity.memberId;
+    if (id === undefined) return;
+    const bytesMin = prng.chance(0.5) ? prng.nextInt(LARGE_BYTES_MAX) : 0;
+    const connection = bytesMin === 0 && prng.chance(0.5) ? "control" : "bulk";
+    report(`${victim?.name} loses ${connection} messages of ${bytesMin} bytes or more`);
+    for (const { member } of members()) {
+      const peer = member?.identity.memberId;
+      if (peer === undefined || peer === id) continue;
+      if (prng.chance(0.7)) network.streamLosses.add(id, peer, { connection, bytesMin });
+      if (prng.chance(0.7)) network.streamLosses.add(peer, id, { connection, bytesMin });
+    }
+    // Otherwise the network would usually heal before any member has noticed.
+    await clock.sleep(prng.nextFloat() * STREAM_LOSS_MS_MAX);
   }
 
   #stopOne(): void {

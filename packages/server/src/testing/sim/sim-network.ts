@@ -11,12 +11,13 @@ import type {
 } from "@kvorum/proto";
 import { type Build, LOCAL_BUILD } from "../../lib/capabilities.ts";
 import type { Prng } from "../../lib/testing/prng.ts";
-import type { PeerHandler, PeerRequests, Transport } from "../../member/interfaces.ts";
+import type { LinkFault, PeerHandler, PeerRequests, Transport } from "../../member/interfaces.ts";
 import { isBulk } from "../../peer/message-lanes.ts";
 import { decodeMessage, encodeMessage } from "../../raft/codec.ts";
 import type { Message, NodeId } from "../../raft/messages.ts";
 import type { SimClock } from "./sim-clock.ts";
 import { type Connection, type LinkProfile, SimLink } from "./sim-link.ts";
+import { StreamLosses } from "./stream-losses.ts";
 
 export interface NetworkFaults {
   /** The fractions of messages that are dropped and that are delivered twice. */
@@ -60,6 +61,7 @@ export class SimNetwork {
   drawProfile: ((a: NodeId, b: NodeId) => LinkProfile) | undefined;
   /** The members that claim to run another release. */
   readonly releases: Map<NodeId, string> = new Map();
+  readonly streamLosses: StreamLosses = new StreamLosses(() => this.#clock.monotonicMs());
   readonly #prng: Prng;
   readonly #clock: SimClock;
   readonly #nodes = new Map<NodeId, SimNode>();
@@ -134,6 +136,7 @@ export class SimNetwork {
 
   heal(): void {
     this.#disconnected.clear();
+    this.streamLosses.clear();
   }
 
   isDisconnected(from: NodeId, to: NodeId): boolean {
@@ -247,11 +250,13 @@ export class SimTransport implements Transport {
         continue;
       }
       const bytes = Buffer.from(encodeMessage(message));
+      const connection = isBulk(message) ? "bulk" : "control";
+      if (this.#network.streamLosses.drops(this.#id, to, connection, bytes.length)) continue;
       // A real stream delivers at most once. Raft tolerates duplicates, but a duplicate proposal would be
       // applied twice.
       const isAtMostOnce = message.type === "MsgProp";
       this.#network.transmit(this.#id, to, (host) => host.receive([decodeMessage(bytes)]), {
-        connection: isBulk(message) ? "bulk" : "control",
+        connection,
         bytes: bytes.length,
         isAtMostOnce,
       });
@@ -300,6 +305,17 @@ export class SimTransport implements Transport {
     return activity !== undefined && now - activity.last < PEER_TIMEOUT_MS
       ? activity.since
       : undefined;
+  }
+
+  /** A member that claims an earlier release detects nothing. */
+  linkFault(id: NodeId): LinkFault | undefined {
+    const { streamLosses, releases } = this.#network;
+    if (releases.has(this.#id)) return undefined;
+    if (!this.#network.node(id) || this.#network.isDisconnected(this.#id, id)) return "down";
+    const isStalled =
+      streamLosses.isNoticed(this.#id, id, "sender") ||
+      streamLosses.isNoticed(id, this.#id, "receiver");
+    return isStalled ? "stalled" : undefined;
   }
 
   leaderPriority(id: NodeId): number {

@@ -1,0 +1,141 @@
+/** Lost streams and slow links in a simulated cluster. Durations are simulated time. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { get, put, SimWorld } from "../../testing/sim/sim-cluster.ts";
+import type { SimMember } from "../../testing/sim/sim-member.ts";
+import type { StreamLoss } from "../../testing/sim/stream-losses.ts";
+
+const LARGE = "x".repeat(20_000);
+const LARGE_PACKETS: StreamLoss = { connection: "bulk", bytesMin: 1400 };
+const LOSSES: Readonly<Record<string, StreamLoss>> = {
+  "large packets": LARGE_PACKETS,
+  "bulk streams": { connection: "bulk", bytesMin: 0 },
+  "control streams": { connection: "control", bytesMin: 0 },
+};
+const SETTLE_MS = 15_000;
+
+async function start(world: SimWorld) {
+  const cluster = await world.startCluster({}, {}, {});
+  const { machines, network } = cluster;
+  await Promise.all(machines.map(({ api }) => get(api!, "k")));
+  const leader = machines.find(({ member }) => member === cluster.leader)!;
+  const followers = machines.filter((machine) => machine !== leader) as [SimMember, SimMember];
+  const lose = (from: SimMember, to: SimMember, loss = LARGE_PACKETS): void =>
+    network.streamLosses.add(from.api!.id, to.api!.id, loss);
+  const tryLargePuts = async (...through: SimMember[]): Promise<void> => {
+    const puts = through.map(({ api }) => put(api!, "large", LARGE));
+    await Promise.allSettled([...puts, world.clock.sleep(SETTLE_MS)]);
+  };
+  return { machines, network, leader, followers, lose, tryLargePuts };
+}
+
+const faultsOf = ({ member }: SimMember): string[] => member!.health.faults.map(({ kind }) => kind);
+
+for (const [name, loss] of Object.entries(LOSSES)) {
+  for (const direction of ["outgoing", "incoming"]) {
+    test(`a leader that loses its ${direction} ${name} is replaced for good`, () =>
+      SimWorld.run(async (world) => {
+        const { machines, network, leader, followers, lose, tryLargePuts } = await start(world);
+        for (const follower of followers) {
+          if (direction === "outgoing") lose(leader, follower, loss);
+          else lose(follower, leader, loss);
+        }
+        await tryLargePuts(...machines);
+        const { node } = followers[0].member!.core;
+        const { term } = node;
+        await world.clock.sleep(SETTLE_MS);
+        for (const { api } of followers) await put(api!, "k", LARGE);
+        assert.equal(node.term, term);
+        assert.notDeepEqual(faultsOf(leader), []);
+        assert.deepEqual(followers.flatMap(faultsOf), []);
+
+        network.heal();
+        assert.equal(await get(leader.api!, "k"), LARGE);
+        await world.waitFor("health", () => faultsOf(leader).length === 0 && !leader.api!.isStuck);
+      }));
+  }
+}
+
+for (const old of ["leader", "followers"]) {
+  test(`a leader that cannot replicate is replaced, with 0.5.0 on the ${old}`, () =>
+    SimWorld.run(async (world) => {
+      const { network, leader, followers, lose, tryLargePuts } = await start(world);
+      for (const { api } of old === "leader" ? [leader] : followers) {
+        network.releases.set(api!.id, "0.5.0");
+      }
+      for (const follower of followers) lose(leader, follower);
+      await tryLargePuts(leader);
+      await put(followers[0].api!, "k", LARGE);
+      assert.equal(leader.member!.isLeader, false);
+    }));
+}
+
+test("a follower whose proposals vanish gives up its leader, until the quorum needs it", () =>
+  SimWorld.run(async (world) => {
+    const { leader, followers, lose, tryLargePuts } = await start(world);
+    const [victim, other] = followers;
+    lose(victim, leader);
+    await tryLargePuts(victim);
+    assert.deepEqual([leader, victim, other].map(faultsOf), [[], ["noLeader"], []]);
+    assert.ok(leader.member!.isLeader);
+
+    other.kill();
+    await world.clock.sleep(SETTLE_MS);
+    await put(victim.api!, "k", "small");
+    assert.equal(await get(leader.api!, "k"), "small");
+  }));
+
+test("a leader that nobody can replace serves reads, and reports that it cannot commit", () =>
+  SimWorld.run(async (world) => {
+    const { leader, followers, lose, tryLargePuts } = await start(world);
+    followers[1].kill();
+    lose(leader, followers[0]);
+    await tryLargePuts(leader);
+    for (const machine of [leader, followers[0]]) {
+      assert.deepEqual(faultsOf(machine), ["replicationStalled"]);
+      assert.ok(machine.api!.isStuck);
+      assert.equal(await get(machine.api!, "large"), undefined);
+    }
+  }));
+
+test("a follower that hears its leader but cannot send to it reports a fault", () =>
+  SimWorld.run(async (world) => {
+    const { network, leader, followers } = await start(world);
+    network.disconnect(followers[0].api!.id, leader.api!.id);
+    await world.clock.sleep(SETTLE_MS);
+    assert.deepEqual(followers.map(faultsOf), [["replicationStalled"], []]);
+  }));
+
+for (const cause of ["links", "disks"]) {
+  test(`a leader stays and nobody is stuck if all followers have slow ${cause}`, () =>
+    SimWorld.run(async (world) => {
+      const { machines, network, leader, followers, tryLargePuts } = await start(world);
+      const profile = { roundTripMs: 300, bytesPerMs: 2, jitterMs: 0, loss: 0 };
+      if (cause === "links") network.drawProfile = () => profile;
+      else for (const follower of followers) follower.stallDisk(10_000);
+      void tryLargePuts(leader);
+      await world.waitFor("the commit", () => {
+        assert.ok(leader.member!.isLeader && machines.every(({ api }) => !api!.isStuck));
+        return leader.api!.currentRevision > 1;
+      });
+    }));
+}
+
+test("a follower that is far behind is stuck and ends its streams, but has no fault", () =>
+  SimWorld.run(async (world) => {
+    const { network, leader, followers } = await start(world);
+    const api = followers[0].api!;
+    network.drawProfile = (...ends) => {
+      return { roundTripMs: 1, bytesPerMs: ends.includes(api.id) ? 2 : 1e5, jitterMs: 0, loss: 0 };
+    };
+    let losses = 0;
+    api.onLeaderLost(() => losses++);
+    await put(leader.api!, "k", LARGE);
+    await world.waitFor("the streams to end", () => losses > 0);
+    assert.deepEqual(
+      [api.isStuck, api.leaderId, faultsOf(followers[0])],
+      [true, leader.api!.id, []],
+    );
+    await world.waitFor("it to catch up", () => !api.isStuck);
+    assert.equal(losses, 1);
+  }));
