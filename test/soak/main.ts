@@ -27,6 +27,7 @@ const samples = await soak({
   quotas: values.minutes === undefined ? Number(values.quotas) : Infinity,
   minutes: Number(values.minutes ?? Infinity),
   faultInterval: 1,
+  hasRestarts: true,
   seed: Number(values.seed),
   kubeApiserver,
   log: (line) => console.log(`${Math.round(performance.now() / 1000)} s: ${line}`),

@@ -16,8 +16,10 @@ export interface SoakOptions {
   readonly quotas: number;
   /** It also stops after this time. */
   readonly minutes?: number;
-  /** Data written between faults, as a multiple of the quota. Kills alternate with a snapshot and a rolling restart. */
+  /** Data written between faults, as a multiple of the quota. Kills and snapshots alternate. */
   readonly faultInterval: number;
+  /** Adds a rolling restart after each snapshot. A short run would then end before its last kind of kill. */
+  readonly hasRestarts?: boolean;
   readonly seed: number;
   /** The path of the kube-apiserver binary. Without it, the run has no Kubernetes load. */
   readonly kubeApiserver?: string | undefined;
@@ -197,6 +199,7 @@ class SoakRun {
 
   /** The first member keeps running, because a restart would hide a leak from the samples. */
   async #restart(): Promise<void> {
+    if (!this.#options.hasRestarts) return;
     for (const member of this.#deployment.cluster.members.slice(1)) {
       await member.stop();
       member.spawn();
