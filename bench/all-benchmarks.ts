@@ -2,6 +2,7 @@ import { backupBenchmarks } from "./rows/backup.ts";
 import { bulkCommandsBenchmark } from "./rows/bulk-commands.ts";
 import { distanceBenchmark } from "./rows/distance.ts";
 import { disturbancesBenchmark } from "./rows/disturbances.ts";
+import { failedMemberBenchmark } from "./rows/failed-member.ts";
 import { failoverBenchmark } from "./rows/failover.ts";
 import { fleetBenchmark } from "./rows/fleet.ts";
 import { migrationBenchmark } from "./rows/migration.ts";
@@ -24,6 +25,7 @@ import type { Benchmark } from "./benchmark.ts";
 export const benchmarks: readonly Benchmark[] = [
   ...lightLoadBenchmarks,
   failoverBenchmark,
+  failedMemberBenchmark,
   migrationBenchmark,
   distanceBenchmark,
   fleetBenchmark,

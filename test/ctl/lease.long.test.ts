@@ -41,7 +41,6 @@ compare("leases", [
   line("lease keep-alive {lease} --once"),
   line("lease keep-alive {lease} --once -w protobuf"),
   line("lease keep-alive 123 --once"),
-  line("lease keep-alive 123"),
   line("lease keep-alive"),
   line("lease revoke {lease}"),
   line("lease revoke {lease}"),

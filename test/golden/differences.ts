@@ -15,6 +15,7 @@ export interface Difference {
 }
 
 const GTE_TXN = 'txn <<< "mod(\\"foo\\") >= \\"1\\"\\n\\nget yes\\n\\nget no\\n\\n"';
+const LEASE_LOST = "! Error: the lease is lost, and so are its keys; grant a new one\nexit 1\n";
 
 export const DIFFERENCES: readonly Difference[] = [
   {
@@ -28,6 +29,18 @@ export const DIFFERENCES: readonly Difference[] = [
     title: "$ lease revoke {fifth} -w protobuf",
     program: "kvorumctl",
     output: "| 1: {1: {clusterDec} 2: {memberDec} 3: 6 4: <n>}\n",
+  },
+  {
+    scenario: "lease",
+    title: "$ lease keep-alive 123",
+    program: "kvorumctl",
+    output: `| lease 0000000000000123 expired or revoked.\n${LEASE_LOST}`,
+  },
+  {
+    scenario: "lease",
+    title: "$ lease keep-alive 123 -w json",
+    program: "kvorumctl",
+    output: LEASE_LOST,
   },
   {
     scenario: "concurrency",
