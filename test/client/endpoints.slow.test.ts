@@ -52,19 +52,15 @@ describe("endpoints", () => {
     assert.equal(later.has(first ?? 0n), false);
   });
 
-  test("a stalled member delays one request, then other members respond", async (t) => {
+  test("a stalled member fails no read", async (t) => {
     const cluster = await startCluster(t, { size: 3 });
     const client = connect(t, cluster);
     await waitForResponders(client, 3);
     const leader = await cluster.leader();
     const stalled = cluster.members.find((member) => member !== leader);
     stalled?.pause();
-    let failed = 0;
-    for (let i = 0; i < 6; i++) {
-      await client.kv.range({ key: "k" }, { timeoutMs: 2_000 }).catch(() => failed++);
-    }
-    stalled?.resume();
-    assert.equal(failed, 1);
+    assert.ok((await sampleMemberIds(client, 6)).size <= 2);
+    await waitForResponders(client, 2);
   });
 
   test("a client with one endpoint discovers the other members", async (t) => {

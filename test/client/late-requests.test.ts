@@ -10,6 +10,7 @@ import {
   Group,
   Mutex,
   prefixRange,
+  type WriteOptions,
 } from "@kvorum/client";
 import { waitFor } from "../harness/wait-for.ts";
 import { connect, startCluster } from "./connect.ts";
@@ -36,9 +37,10 @@ function stall({ kv }: Client, responses = 0): StalledMember {
   const deleteRange = kv.deleteRange.bind(kv);
   const receive =
     <Input, Output>(write: (input: Input) => Promise<Output>) =>
-    (input: Input): Promise<Output> => {
+    (input: Input, options?: WriteOptions): Promise<Output> => {
       if (remaining-- > 0) return write(input);
       received.push(() => write(input));
+      options?.onOutcomeUnknown?.();
       return Promise.reject(EtcdError.from(EtcdErrors.contextDeadlineExceeded));
     };
   Object.assign(kv, { txn: receive(txn), put: receive(put), deleteRange: receive(deleteRange) });

@@ -159,10 +159,8 @@ export function testFailover(
 
     await STATES[state](scene, victim, id);
     await scene.leaderOf(voters.filter((member) => member !== victim));
-    if (state === "cut off") {
-      // A write that a member accepts before it can notice its isolation has an unknown outcome. This read ends then.
-      await scene.connect(victim).kv.get("k/0");
-    }
+    // A write that a member accepts before it notices its isolation has an unknown outcome. A read outlasts that.
+    if (state === "cut off") await scene.connect(victim).kv.get("k/0");
     if (kind === "etcd" && (state === "cut off" || state === "removed")) {
       const hasNoLeader = async () =>
         (await scene.admin.maintenance.status(victim.endpoint)).leader === 0n;

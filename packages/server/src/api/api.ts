@@ -10,7 +10,7 @@ import { clusterMethods } from "./cluster.ts";
 import { electionMethods } from "./concurrency/election.ts";
 import { lockMethods } from "./concurrency/lock.ts";
 import { healthMethods } from "./health.ts";
-import { clientVersionGuard, leaderGuard, learnerGuard } from "./interceptors.ts";
+import { clientVersionGuard, failoverGuard, leaderGuard, learnerGuard } from "./interceptors.ts";
 import { kvMethods } from "./kv.ts";
 import { leaseMethods } from "./lease.ts";
 import { maintenanceMethods } from "./maintenance.ts";
@@ -67,6 +67,7 @@ export function createApi(options: ApiOptions): Api {
       learnerGuard(member),
       clientVersionGuard,
       leaderGuard(member),
+      failoverGuard(member),
     ],
     errorToStatus: (error) => errorToStatus(error, options),
     stopStatus: new RpcError(EtcdErrors.stopped.code, EtcdErrors.stopped.message),

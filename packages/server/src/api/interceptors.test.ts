@@ -24,3 +24,18 @@ test("a stuck member rejects calls that require a leader, except lease renewals"
     member.loseLeader();
   }
 });
+
+test("a member that may be slow refuses only the clients that can fail over", async (t) => {
+  const member = createScriptedMember({
+    failoverReason: "lags",
+    range: () => RangeResponse.create(),
+  });
+  const api = await serveApi(member);
+  t.after(() => api.close());
+  const key = Buffer.from("k");
+  assert.deepEqual(await api.failure(KV.put, { key }, { "kvorum-failover": "true" }), {
+    code: 14,
+    text: "kvorum: use another member: lags",
+  });
+  assert.equal((await api.call(KV.range, { key }, { hasleader: "true" })).count, 0);
+});

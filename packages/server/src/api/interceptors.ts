@@ -1,4 +1,13 @@
-import { EtcdError, EtcdErrors, findMethod, Lease } from "@kvorum/proto";
+import {
+  CLUSTER_ID_METADATA,
+  EtcdError,
+  EtcdErrors,
+  FAILOVER_METADATA,
+  FAILOVER_REFUSAL,
+  findMethod,
+  GrpcCode,
+  Lease,
+} from "@kvorum/proto";
 import type { MemberInterface } from "../member/interfaces.ts";
 import type { Call, Interceptor } from "../rpc/service.ts";
 import { RpcError } from "../rpc/status.ts";
@@ -13,6 +22,25 @@ export function learnerGuard(member: MemberInterface): Interceptor {
     begin(call) {
       if (member.isLearner && findMethod(call.path)?.options.isOnLearner !== true) {
         throw EtcdError.from(EtcdErrors.notSupportedForLearner);
+      }
+    },
+  };
+}
+
+/**
+ * Refuses a call that is meant for another cluster, or that its client had better send to another member. Once a write
+ * has been forwarded, its client can no longer send it elsewhere.
+ */
+export function failoverGuard(member: MemberInterface): Interceptor {
+  return {
+    begin(call) {
+      const clusterId = call.get(CLUSTER_ID_METADATA);
+      if (clusterId !== undefined && clusterId !== member.headerFields().clusterId.toString(16)) {
+        throw EtcdError.from(EtcdErrors.clusterIdMismatch);
+      }
+      const reason = call.get(FAILOVER_METADATA) === "true" ? member.failoverReason : undefined;
+      if (reason !== undefined) {
+        throw new EtcdError(GrpcCode.Unavailable, FAILOVER_REFUSAL + reason);
       }
     },
   };

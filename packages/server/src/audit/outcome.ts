@@ -3,6 +3,7 @@ import {
   EtcdError,
   EtcdErrors,
   findEtcdStatus,
+  FAILOVER_REFUSAL,
   GrpcCode,
   isOutcomeUnknown,
   PROTECTED_PREFIX_MESSAGE,
@@ -48,7 +49,9 @@ export function isDenial({ isInvited }: Action, code: number, message: string): 
 export function getOutcome(action: Action, { code, message }: Status): Outcome {
   if (code === GrpcCode.OK) return "success";
   if (isDenial(action, code, message)) return "denied";
-  if (message === EtcdErrors.unhealthy.message) return "failure";
+  if (message === EtcdErrors.unhealthy.message || message.startsWith(FAILOVER_REFUSAL)) {
+    return "failure";
+  }
   const isUncertain =
     isOutcomeUnknown({ code }) || message === EtcdErrors.timeoutLeaderTransfer.message;
   return isUncertain ? "unknown" : "failure";

@@ -252,6 +252,8 @@ export interface MemberInterface
   readonly leaderId: bigint;
   /** True if the member is far behind its leader, or its links do not carry entries. */
   readonly isStuck: boolean;
+  /** Why a client with other endpoints should use one of those, if it should. */
+  readonly failoverReason: string | undefined;
   /** True for a learner that is catching up, and serves few RPCs. False for a read replica. */
   readonly isLearner: boolean;
   /** Tests the member's disks and files, and resolves to all of its faults. Never rejects. */
@@ -416,6 +418,8 @@ export interface Transport {
   activeSince(id: NodeId): number | undefined;
   /** Undefined if the link to this peer is not known to be faulty. */
   linkFault(id: NodeId): LinkFault | undefined;
+  /** The last round-trip time to this peer, or the current one if that is longer already. */
+  roundTripMs?(id: NodeId): number | undefined;
   /** The peer's `--leader-priority`, or 0 if it has not reported one (older releases do not). */
   leaderPriority(id: NodeId): number;
   /** The build that a peer runs, or undefined if it is not connected. */

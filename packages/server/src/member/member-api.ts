@@ -184,6 +184,10 @@ export class MemberApi implements MemberInterface {
     return this.#member.leaderId;
   }
 
+  get failoverReason(): string | undefined {
+    return this.#member.health.failoverReason;
+  }
+
   get isStuck(): boolean {
     return this.#member.core.replication.isStuck;
   }

@@ -182,6 +182,15 @@ export class OutgoingStream {
     return this.#hasDialFailed;
   }
 
+  /** See `Transport.roundTripMs`. */
+  get roundTripMs(): number {
+    const { clock, traffic } = this.#options;
+    return Math.max(
+      traffic.roundTripMs.last,
+      clock.monotonicMs() - (this.#heartbeatSentMs ?? Infinity),
+    );
+  }
+
   /** Set from `probe` until the peer acknowledges a probe. */
   get probingSinceMs(): number | undefined {
     return this.#probingSinceMs;

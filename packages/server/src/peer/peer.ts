@@ -97,6 +97,10 @@ export class Peer {
     return this.#requests;
   }
 
+  get roundTripMs(): number {
+    return this.#lanes.control.roundTripMs;
+  }
+
   /** Why messages do not reach the peer; undefined if they do. */
   get sendFailure(): LinkFailure | undefined {
     return this.#lanes.failure;

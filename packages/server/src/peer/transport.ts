@@ -173,6 +173,10 @@ export class PeerTransport implements Transport {
     return sendFailure && "down";
   }
 
+  roundTripMs(id: NodeId): number | undefined {
+    return this.#peers.get(id)?.roundTripMs;
+  }
+
   /**
    * Call when a member of our cluster opens a stream to us. If the member is unknown, our membership is stale, and the
    * member may be the leader that has to catch us up, so we connect to the URLs that it advertises.

@@ -200,6 +200,7 @@ class ClaimedItem {
     const claim = this.#idempotencyKey.toHeldKey();
     try {
       await work(this.#item, claim.signal);
+      if (!claim.isHeld) throw EtcdError.from(EtcdErrors.sessionExpired);
       await withSessionScope(this.#session, {}, (scope) =>
         retryTransient(scope, (options) => this.#session.client.kv.txn(removal, options)),
       );

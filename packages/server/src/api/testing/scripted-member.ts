@@ -74,6 +74,7 @@ export function createScriptedMember(script: Partial<ScriptedMember> = {}): Scri
     id: MEMBER_ID,
     leaderId: MEMBER_ID,
     isStuck: false,
+    failoverReason: undefined,
     isLearner: false,
     checkHealth: () => Promise.resolve([]),
     currentRevision: 42,

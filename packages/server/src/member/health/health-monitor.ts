@@ -62,6 +62,13 @@ export class HealthMonitor {
     return this.#knownFaults()[0]?.message;
   }
 
+  /** See `MemberInterface.failoverReason`. */
+  get failoverReason(): string | undefined {
+    const { core, opened } = this.#options;
+    if (this.#apply.isStalled) return APPLY_STALLED.message;
+    return this.unavailableReason ?? core.replication.findDelay(opened.state.applied.index);
+  }
+
   #knownFaults(): MemberFault[] {
     const { divergence, leaderLoss, leaderTransfer } = this.#sources;
     const haltFault = this.#options.hooks.haltFault();

@@ -139,3 +139,21 @@ test("a follower that is far behind is stuck and ends its streams, but has no fa
     await world.waitFor("it to catch up", () => !api.isStuck);
     assert.equal(losses, 1);
   }));
+
+test("a member sends clients elsewhere before it loses its leader, and not while it is healthy", () =>
+  SimWorld.run(async (world) => {
+    const { machines, leader, followers, lose } = await start(world);
+    const reasons = () => [leader, ...followers].map(({ api }) => api!.failoverReason);
+    for (let round = 0; round < 50; round++) {
+      await Promise.all([put(leader.api!, "k", "v"), world.clock.sleep(round * 10)]);
+      assert.deepEqual(reasons(), [undefined, undefined, undefined]);
+    }
+    for (const follower of followers) lose(leader, follower, LOSSES["control streams"]);
+    await world.waitFor("the reasons", () => !reasons().includes(undefined));
+    assert.deepEqual(reasons(), [
+      "no contact with a quorum",
+      "no contact with the leader",
+      "no contact with the leader",
+    ]);
+    assert.ok(machines.every(({ api }) => api!.leaderId === leader.api!.id));
+  }));

@@ -17,7 +17,7 @@ import type { MemberSettings } from "../member-options.ts";
 
 export interface ReplicationMonitorOptions {
   readonly node: RawNode;
-  readonly transport: Pick<Transport, "send" | "linkFault">;
+  readonly transport: Pick<Transport, "send" | "linkFault" | "roundTripMs">;
   readonly settings: Pick<MemberSettings, "electionTicks" | "tickMs">;
   /** The last index that this member has synced. */
   readonly durableIndex: () => number;
@@ -29,6 +29,9 @@ const WITHDRAWAL_TIMEOUTS = 10;
 /** A follower is far behind, or cut off from its leader, after this many election timeouts and at least `STUCK_MS_MIN`. */
 const STUCK_TIMEOUTS = 3;
 const STUCK_MS_MIN = 5_000;
+
+/** The heartbeats that a member may miss before it sends clients elsewhere. */
+const MISSED_HEARTBEATS_MAX = 3;
 
 const CANNOT_COMMIT: MemberFault = {
   kind: "replicationStalled",
@@ -55,6 +58,9 @@ export class ReplicationMonitor {
   /** `#leaderCommit` at each of the last `#stuckTicks` ticks. The oldest is at `#position`. */
   readonly #leaderCommits: Float64Array;
   #position = 0;
+  #ticks = 0;
+  /** The tick at which each peer was last heard. */
+  readonly #heardAt = new Map<NodeId, number>();
 
   constructor(options: ReplicationMonitorOptions) {
     this.#options = options;
@@ -78,6 +84,31 @@ export class ReplicationMonitor {
     return this.fault !== undefined || index < this.#leaderCommits[this.#position]!;
   }
 
+  /**
+   * Returns why a request would probably be slower here than on another member. This reacts sooner than `isStuck`, and
+   * may be wrong, because it only costs a client one round trip.
+   */
+  findDelay(appliedIndex: number): string | undefined {
+    const { node, transport, settings } = this.#options;
+    const { lead, id, tracker } = node.raft;
+    const { electionTicks, tickMs } = settings;
+    if (lead === NONE) return "no leader";
+    const isSilent = (peer: NodeId): boolean =>
+      peer !== id && this.#ticks - (this.#heardAt.get(peer) ?? 0) > MISSED_HEARTBEATS_MAX;
+    if (lead === id) {
+      const silent = tracker.ordered.map((peer) => peer.id).filter(isSilent);
+      return silent.length === 0 || this.#hasQuorumWithout(silent)
+        ? undefined
+        : "no contact with a quorum";
+    }
+    if (isSilent(lead) || this.#unsentTicks > 0) return "no contact with the leader";
+    if ((transport.roundTripMs?.(lead) ?? 0) > electionTicks * tickMs) {
+      return "slow link to the leader";
+    }
+    const commit = this.#leaderCommits.at(this.#position - electionTicks)!;
+    return appliedIndex < commit ? "lags behind the leader" : undefined;
+  }
+
   /** Like `Transport.send`. */
   send(messages: Message[]): Message[] {
     const { node, transport } = this.#options;
@@ -97,13 +128,17 @@ export class ReplicationMonitor {
       this.#leaderCommit = Math.max(this.#leaderCommit, commit, type === "MsgApp" ? 0 : index);
     }
     // Nobody would send a proposal again, and it does not count as contact.
-    return type === "MsgProp" || !this.#isIgnored(from);
+    if (type === "MsgProp") return true;
+    if (this.#isIgnored(from)) return false;
+    this.#heardAt.set(from, this.#ticks);
+    return true;
   }
 
   /** Call on every Raft tick. */
   tick(): void {
     const { node, transport } = this.#options;
     const { lead, id } = node.raft;
+    this.#ticks += 1;
     this.#leaderCommits[this.#position] = this.#leaderCommit;
     this.#position = (this.#position + 1) % this.#stuckTicks;
     const cannotSend = lead !== NONE && lead !== id && transport.linkFault(lead) !== undefined;

@@ -102,7 +102,8 @@ export class MembershipService implements ClusterInterface {
     isLearner: boolean,
     id: bigint = this.newId(peerURLs),
   ): Promise<AddedMember> {
-    this.#options.guard.checkAdd(isLearner);
+    if (isLearner) this.#options.guard.checkAddLearner();
+    else this.#options.guard.checkAdd(false);
     this.#checkUrlsUnused(id, peerURLs);
     const member: Member = { id, name: "", peerURLs, clientURLs: [], isLearner };
     const type = isLearner ? "ConfChangeAddLearnerNode" : "ConfChangeAddNode";

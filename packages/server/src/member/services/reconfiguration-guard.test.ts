@@ -53,6 +53,9 @@ test("a voter is added only if there is a quorum without it", async () => {
   (await createGuard([])).checkAdd(false);
   (await createGuard([{}, {}])).checkAdd(false);
   const oneDown = await createGuard([{}, DISCONNECTED]);
+  oneDown.checkAddLearner();
+  const twoDown = await createGuard([DISCONNECTED, DISCONNECTED]);
+  assert.throws(() => twoDown.checkAddLearner(), hasStatus(EtcdErrors.unhealthy));
   assert.throws(() => oneDown.checkAdd(false), hasStatus(EtcdErrors.unhealthy));
   const justConnected = await createGuard([{}, { connectedMs: 1_000 }]);
   assert.throws(() => justConnected.checkAdd(false), hasStatus(EtcdErrors.unhealthy));

@@ -49,6 +49,14 @@ export class ReconfigurationGuard {
     }
   }
 
+  /** A learner that only an operator promotes leaves the quorum as it is, so a voter may be down. */
+  checkAddLearner(): void {
+    const voters = this.#options.cluster().voters();
+    if (this.#options.strict && this.#connectedCount(voters) < quorumSize(voters.length)) {
+      throw EtcdError.from(EtcdErrors.unhealthy);
+    }
+  }
+
   /**
    * Throws if removing this member would risk quorum. For a disconnected member, only the number of remaining
    * started voters matters.
