@@ -3,6 +3,7 @@ import { connect } from "node:http2";
 import { test } from "node:test";
 import { Watch } from "@kvorum/proto";
 import { startCluster } from "../client/connect.ts";
+import { kvorumctl } from "../harness/ctl.ts";
 import { waitFor } from "../harness/wait-for.ts";
 
 test("a connection at its stream limit is reported until a stream closes", async (t) => {
@@ -24,6 +25,8 @@ test("a connection at its stream limit is reported until a stream closes", async
   );
   await member.waitForLog("reached its stream limit");
   assert.ok(await hasFull(1));
+  const { stdout } = await kvorumctl(member.endpoint).run(["status"]);
+  assert.match(stdout, /client connection \d+ is at its limit of 8 open streams/);
   streams[0]!.end();
   await waitFor(() => hasFull(0), "the half-closed stream to be released");
 });

@@ -24,6 +24,7 @@ import { clocks, diskSpace, diskLatency, fileLimit, memory } from "./checks/host
 import { peers, timeouts } from "./checks/latency.ts";
 import { connections, links, reads } from "./checks/network.ts";
 import { compaction, fragmentation, growth, space } from "./checks/storage.ts";
+import { streams } from "./checks/streams.ts";
 import { splitBrain } from "./checks/split-brain.ts";
 import { withoutUnsafeAdvice } from "./unsafe-advice.ts";
 import { leases, watchers } from "./checks/workload.ts";
@@ -47,6 +48,7 @@ export const CHECKS: readonly Check[] = [
   reads,
   revisions,
   connections,
+  streams,
   alarms,
   hashes,
   corruption,
