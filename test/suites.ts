@@ -1,6 +1,7 @@
 /**
  * Finds the suites. A file's name gives its tier: `*.test.ts` is core, `*.slow.test.ts` extended, `*.long.test.ts` long.
- * A line `// @repeat KIND` in a file makes the extended tier run it again in another environment.
+ * A line `// @repeat KIND` in a file makes the extended tier run it again in another environment, and a line
+ * `// @minutes N` replaces its time limit.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
@@ -76,6 +77,11 @@ function repeatsOf(file: string): Repeat[] {
   });
 }
 
+function timeoutOf(file: string): Pick<Suite, "timeoutMs"> {
+  const minutes = /^\/\/ @minutes (\d+)$/m.exec(readFileSync(join(root, file), "utf8"))?.[1];
+  return minutes === undefined ? {} : { timeoutMs: Number(minutes) * 60_000 };
+}
+
 /** All suites, in start order. unit.ts runs the tests beside the code and those directly in `test/`. */
 export function allSuites(): TieredSuite[] {
   const files = readdirSync(join(root, "test"), { recursive: true, withFileTypes: true })
@@ -91,6 +97,7 @@ export function allSuites(): TieredSuite[] {
       name: file,
       tier: tierOf(file),
       repeats: repeatsOf(file),
+      ...timeoutOf(file),
       script: ["test/suite.ts", file],
     })),
   ];

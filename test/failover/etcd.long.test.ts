@@ -1,3 +1,4 @@
+// @minutes 15
 import { goTools } from "../harness/go-tools.ts";
 import { SITUATIONS, testFailover } from "./matrix.ts";
 import { AUTH_KINDS } from "./scene.ts";

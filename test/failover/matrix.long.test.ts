@@ -1,3 +1,4 @@
+// @minutes 40
 import { SITUATIONS, testFailover } from "./matrix.ts";
 import { AUTH_KINDS } from "./scene.ts";
 
