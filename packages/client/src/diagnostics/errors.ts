@@ -79,11 +79,11 @@ export class NoLeaderError extends Error {
   /** Names of the voting members that do not respond. An unnamed member is listed by its client URLs. */
   readonly missing: readonly string[];
 
-  constructor(memberCount: number, missing: readonly string[]) {
+  constructor(memberCount: number, missing: readonly string[], remedy?: string) {
     const reachable = memberCount - missing.length;
     const count = `${reachable} of ${memberCount} members reachable`;
     const others = missing.length === 0 ? "" : ` (missing: ${missing.join(", ")})`;
-    super(`no leader: ${count}${others}`);
+    super(`no leader: ${count}${others}${remedy === undefined ? "" : `; ${remedy}`}`);
     this.memberCount = memberCount;
     this.missing = missing;
   }

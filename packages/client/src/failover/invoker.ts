@@ -117,6 +117,7 @@ export class Invoker {
       isOpenEnded: path === Lock.lock.path || path === Election.campaign.path,
       options,
       check,
+      requestBytes: () => method.requestType.encode(message).length,
       send: (connection, metadata, scope) =>
         connection.unary(
           method,

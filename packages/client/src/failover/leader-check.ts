@@ -137,5 +137,8 @@ async function diagnoseLeaderLoss(
   );
   const missing = others.filter((_, index) => found[index]?.length === 0);
   const names = missing.map(({ name, clientURLs }) => name || clientURLs.join(" "));
-  return new NoLeaderError(voters.length, names.toSorted());
+  const led = others.filter((_, index) => found[index]?.some(({ leader }) => leader !== 0n));
+  const urls = led.flatMap(({ clientURLs }) => clientURLs).toSorted();
+  const remedy = `the leader is out of reach from ${endpoints.join(", ")}; add the endpoints ${urls.join(",")}`;
+  return new NoLeaderError(voters.length, names.toSorted(), led.length > 0 ? remedy : undefined);
 }

@@ -34,12 +34,15 @@ export interface CallSpec<Result> {
   readonly isOpenEnded: boolean;
   readonly options: WriteOptions;
   readonly check?: EndpointCheck | undefined;
+  readonly requestBytes?: () => number;
   readonly send: Send<Result>;
 }
 
 const ATTEMPTS_MAX = 100;
 const BACKOFF_MS = 25;
 const BACKOFF_JITTER = 0.1;
+/** A larger request may itself be what delays the probes, and a second copy would halve its bandwidth. */
+const HEDGED_BYTES_MAX = 32 * 1024;
 /** The writes that a member can serve without a quorum. */
 const LOCAL_WRITE = /^\/kvorumpb\.Certificates\/|\/(ClientKill|Defragment|Greet|Cleanup)$/;
 
@@ -148,6 +151,7 @@ export class RetryingCall<Result> {
     const { send, isWrite, isOpenEnded, options } = this.#spec;
     const { endpoints, monitor } = this.#router;
     const hedge = (): void => {
+      if ((this.#spec.requestBytes?.() ?? 0) > HEDGED_BYTES_MAX) return;
       this.#faults.set(connection.endpoint.text, toFault(connection, "no response"));
       this.#markOutcomeUnknown();
       hedging?.start();

@@ -13,16 +13,23 @@ interface Transfer {
   readonly response: MoveLeaderResponse;
 }
 
-/** Only the leader accepts the request, so it must be among the endpoints. */
+/** Only the leader accepts the request, so it must be among the endpoints. All are asked at once, as one may be down. */
 async function transfer({ client, call, endpoints }: Session, to: bigint): Promise<Transfer> {
-  for (const endpoint of endpoints) {
-    const status = await call((options) => client.maintenance.status(endpoint, options));
-    const from = status.leader;
-    if (status.header?.memberId !== from) continue;
-    const response = await call((options) => client.maintenance.moveLeader(endpoint, to, options));
-    return { from, response };
-  }
-  throw badArguments(`no leader endpoint given at [${endpoints.join(" ")}]`);
+  const notListed = badArguments(`no leader endpoint given at [${endpoints.join(" ")}]`);
+  const found = new AbortController();
+  const candidates = endpoints.map(async (endpoint) => {
+    const { header, leader } = await call((options) =>
+      client.maintenance.status(endpoint, { ...options, signal: found.signal }),
+    );
+    if (header?.memberId !== leader) throw notListed;
+    return { endpoint, from: leader };
+  });
+  const { endpoint, from } = await Promise.any(candidates).catch(({ errors }: AggregateError) => {
+    throw (errors as Error[]).find((error) => error !== notListed) ?? notListed;
+  });
+  found.abort();
+  const response = await call((options) => client.maintenance.moveLeader(endpoint, to, options));
+  return { from, response };
 }
 
 /** Keeps etcdctl's message as the last line, because scripts may match it. */
