@@ -174,7 +174,9 @@ export class Member {
 
   /** Sends SIGKILL and waits for the process to exit. */
   async kill(): Promise<void> {
-    this.#signal("SIGKILL");
+    if (this.#child === undefined) throw new Error(`member ${this.name} is not running`);
+    // Unlike `process.kill`, this tolerates a member that has just exited by itself.
+    this.#child.kill("SIGKILL");
     await this.exited();
   }
 
