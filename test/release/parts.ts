@@ -22,7 +22,7 @@ const TASK_TIMEOUT_MS = 4 * 3_600_000;
 
 /** These run on RocksDB in addition to the suites that CI repeats on it. */
 const FAULT_SUITES =
-  /^test\/(failover\/|soak\/soak\.|e2e\/(failover|leader-step-down|paused-member|split-brain)\.)/;
+  /^test\/(failover\/(?!etcd)|linearizability\/|soak\/soak\.|e2e\/(failover|leader-step-down|paused-member|split-brain)\.)/;
 
 /** Runs `pnpm test NAME FLAGS`. */
 function task(name: string, flags = ""): Step {
