@@ -37,6 +37,16 @@ test("a lease is renewed across the invalidation and the expiry of a JWT", async
   assert.equal(command.errors(), "");
 });
 
+test("a failover before the login causes no denied request", async (t) => {
+  const scene = await Scene.start(t, "password", "kvorum", 1);
+  const member = scene.cluster.member(0);
+  const ctl = scene.ctl(member).withEndpoints(`127.0.0.1:1,${member.endpoint}`);
+  assert.equal(await ctl.out("put", "k", "v"), "OK\n");
+  const metrics = await (await fetch(`${member.clientUrl}/metrics`)).text();
+  assert.match(metrics, /^grpc_server_started_total\{grpc_method="Check".* [1-9]/m);
+  assert.doesNotMatch(metrics, /^grpc_server_started_total\{grpc_method="Watch".* [1-9]/m);
+});
+
 test("lock reports a deleted key while its program runs, and fails although the program succeeds", async (t) => {
   const cluster = await getCluster();
   const done = join(makeTempDir("lock"), "done");

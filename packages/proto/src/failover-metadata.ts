@@ -8,3 +8,9 @@ export const FAILOVER_REFUSAL = "kvorum: use another member: ";
 
 /** The ID of the client's cluster, in hex. A member of another cluster refuses the call with `clusterIdMismatch`. */
 export const CLUSTER_ID_METADATA = "kvorum-cluster-id";
+
+/**
+ * The service name in the health check of a client that has no token. A member responds without checking its disk, and
+ * with `CLUSTER_ID_METADATA` in its headers. Other servers respond with NotFound.
+ */
+export const PROBE_SERVICE = "kvorum.probe";

@@ -105,6 +105,8 @@ export class EndpointHealth {
   /** Records a failed call or stream. */
   fail(error: EtcdError): void {
     if (error.is(EtcdErrors.clusterIdMismatch)) this.clusterId = undefined;
+    // A probe has found the reason for the timeout.
+    if (error.code === GrpcCode.DeadlineExceeded && this.#fault?.confirmedAt !== undefined) return;
     this.#setFault(error, false);
   }
 

@@ -8,6 +8,7 @@ import {
   type StatusResponse,
 } from "@kvorum/proto";
 import { CallError, NoLeaderError, UnreachableError } from "../diagnostics/errors.ts";
+import { parseEndpoint } from "../net/endpoint.ts";
 import type { CallOptions, TransportOptions } from "../transport/options.ts";
 
 /** A response slower than this triggers a check for a missing leader. */
@@ -139,6 +140,9 @@ async function diagnoseLeaderLoss(
   const names = missing.map(({ name, clientURLs }) => name || clientURLs.join(" "));
   const led = others.filter((_, index) => found[index]?.some(({ leader }) => leader !== 0n));
   const urls = led.flatMap(({ clientURLs }) => clientURLs).toSorted();
+  const targetOf = (endpoint: string): string => parseEndpoint(endpoint, false).target;
+  // One of the endpoints has a leader after all, and was only slow to say so.
+  if (urls.some((url) => endpoints.map(targetOf).includes(targetOf(url)))) return undefined;
   const remedy = `the leader is out of reach from ${endpoints.join(", ")}; add the endpoints ${urls.join(",")}`;
   return new NoLeaderError(voters.length, names.toSorted(), led.length > 0 ? remedy : undefined);
 }

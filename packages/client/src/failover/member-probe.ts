@@ -1,9 +1,11 @@
 /** The requests that establish whether an endpoint serves, and for which cluster. They also work with etcd. */
 import {
   Cluster,
+  CLUSTER_ID_METADATA,
   EtcdError,
   GrpcCode,
   Health,
+  PROBE_SERVICE,
   type ResponseHeader,
   Watch,
   WatchCreateRequest,
@@ -47,12 +49,7 @@ export class MemberProbe {
    */
   async check(scope: CallScope, canFailOver: boolean): Promise<bigint | undefined> {
     const clusterId = await this.#listMembers(true, { hasLeader: true, canFailOver }, scope);
-    if (clusterId !== undefined) return clusterId;
-    const metadata = { hasLeader: true, canFailOver: true };
-    await this.#connection
-      .unary(Health.check, { service: "" }, metadata, { scope })
-      .catch(throwIfEndpointFailure);
-    return undefined;
+    return clusterId ?? this.#checkHealth({ hasLeader: true, canFailOver: true }, scope);
   }
 
   /** Resolves to the cluster ID, also without a leader. It is 0 for learners and proxies, which do not report one. */
@@ -60,6 +57,7 @@ export class MemberProbe {
     try {
       return (
         (await this.#listMembers(false, {}, scope)) ??
+        (await this.#checkHealth({}, scope)) ??
         (await readHeaderAnonymously(this.#connection, {}, scope))?.clusterId ??
         0n
       );
@@ -68,6 +66,18 @@ export class MemberProbe {
       if (isUnavailable(error) || error.code === GrpcCode.DeadlineExceeded) throw error;
       return 0n;
     }
+  }
+
+  /** Resolves to the cluster ID, which only Kvorum reports here. */
+  async #checkHealth(metadata: RequestMetadata, scope: CallScope): Promise<bigint | undefined> {
+    let id = "";
+    await this.#connection
+      .unary(Health.check, { service: PROBE_SERVICE }, metadata, {
+        scope,
+        onHeaders: (headers) => (id = headers.get(CLUSTER_ID_METADATA).join()),
+      })
+      .catch(throwIfEndpointFailure);
+    return /^[0-9a-f]{1,16}$/.test(id) ? BigInt(`0x${id}`) : undefined;
   }
 
   /** Resolves to the cluster ID, or to undefined if the client may not list the members. */

@@ -9,7 +9,7 @@ import {
   UnreachableError,
   type UnreachableReason,
 } from "@kvorum/client";
-import { EtcdErrors } from "@kvorum/proto";
+import { Auth, EtcdErrors } from "@kvorum/proto";
 import { Explanation } from "../ctl-error.ts";
 import type { Io } from "../io/io.ts";
 
@@ -52,6 +52,7 @@ const CHECKS: readonly (readonly [RegExp, string])[] = [
   [/Traffic\/Limit/, "limit list"],
   [/Traffic\/Protection/, "protect list"],
   [/\.History\//, "history"],
+  [/\.Certificates\//, "cert status"],
   [/\.Backup\//, "backup status"],
 ];
 
@@ -89,6 +90,12 @@ function remedyLines(error: CallError): string[] {
     return [
       "the endpoints belong to different clusters; list those of one in --endpoints or the context",
     ];
+  }
+  if (
+    error.method === Auth.authenticate.path &&
+    error.faults.some(({ text }) => text === "no leader")
+  ) {
+    return ["a password login needs a quorum; without one, use --cert and --key instead of --user"];
   }
   if (!error.isOutcomeUnknown) return [];
   const check = CHECKS.find(([pattern]) => pattern.test(error.method))?.[1] ?? "status";

@@ -1,9 +1,11 @@
 import {
+  CLUSTER_ID_METADATA,
   EtcdError,
   GrpcCode,
   Health,
   HealthCheckResponse,
   HealthCheckResponse_ServingStatus as ServingStatus,
+  PROBE_SERVICE,
 } from "@kvorum/proto";
 import type { Clock } from "../env/env.ts";
 import { sleep } from "../env/sleep.ts";
@@ -21,12 +23,18 @@ const WATCH_INTERVAL_MS = 1_000;
 export function healthMethods(member: MemberInterface, clock: Clock): MethodRegistration[] {
   const check = async (): Promise<HealthCheckResponse> => {
     const faults = await member.checkHealth();
-    const isServing = faults.every(({ kind }) => kind === "noLeader" || kind === "diskFull");
+    const isServing = faults.every(({ kind }) =>
+      ["noLeader", "replicationStalled", "diskFull"].includes(kind),
+    );
     const status = isServing ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
     return HealthCheckResponse.create({ status });
   };
   return [
-    unary(Health.check, ({ service }) => {
+    unary(Health.check, ({ service }, call) => {
+      if (service === PROBE_SERVICE) {
+        call.setHeader(CLUSTER_ID_METADATA, member.headerFields().clusterId.toString(16));
+        return HealthCheckResponse.create({ status: ServingStatus.SERVING });
+      }
       if (service !== OVERALL_HEALTH) throw new EtcdError(GrpcCode.NotFound, "unknown service");
       return check();
     }),

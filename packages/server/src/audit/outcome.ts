@@ -46,10 +46,16 @@ export function isDenial({ isInvited }: Action, code: number, message: string): 
   return DENIALS.has(message) || message.startsWith(PROTECTED_PREFIX_MESSAGE);
 }
 
+/** These have the code of a timeout, but the request was not proposed. */
+const REFUSALS: ReadonlySet<string> = new Set([
+  EtcdErrors.unhealthy.message,
+  EtcdErrors.noLeader.message,
+]);
+
 export function getOutcome(action: Action, { code, message }: Status): Outcome {
   if (code === GrpcCode.OK) return "success";
   if (isDenial(action, code, message)) return "denied";
-  if (message === EtcdErrors.unhealthy.message || message.startsWith(FAILOVER_REFUSAL)) {
+  if (REFUSALS.has(message) || message.startsWith(FAILOVER_REFUSAL)) {
     return "failure";
   }
   const isUncertain =

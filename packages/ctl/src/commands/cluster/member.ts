@@ -1,4 +1,4 @@
-import { areSameUrls, type Member, quorumSize } from "@kvorum/proto";
+import { areSameUrls, EtcdError, EtcdErrors, type Member, quorumSize } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
 import { checkPeerUrls } from "./peer-urls.ts";
 import {
@@ -13,7 +13,7 @@ import {
 import { badArguments, isSerializable } from "../shared/arguments.ts";
 import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";
 import { REPLICAS_UNSUPPORTED_MESSAGE } from "./replicas-unsupported.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { CtlError, Explanation } from "../../ctl-error.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { valueOf } from "../../diagnosis/observations.ts";
 import { ExitCode } from "../../exit-codes.ts";
@@ -23,6 +23,8 @@ import type { Session } from "../../session/session.ts";
 import { ClusterView } from "./replacement/cluster-view.ts";
 import { countVoters, type VoterCounts } from "./replacement/plan.ts";
 
+const UNHEALTHY_MESSAGE =
+  "unhealthy cluster: a voter is down or has just connected, so another would risk the quorum; see kvorumctl status, or use --learner";
 const NO_PEER_URLS_MESSAGE = "member peer urls not provided";
 
 export const memberAdd: Command = async ({ args, flags, io, session }) => {
@@ -60,7 +62,10 @@ export const memberAdd: Command = async ({ args, flags, io, session }) => {
         ? cluster.memberAddReplica(request.peerURLs, options)
         : cluster.memberAdd(request, options),
     (members) => members.some(isAdded),
-  );
+  ).catch((error: unknown) => {
+    if (!isVoter || !(error instanceof EtcdError) || !error.is(EtcdErrors.unhealthy)) throw error;
+    throw EtcdError.from(EtcdErrors.unhealthy, { cause: new Explanation(UNHEALTHY_MESSAGE) });
+  });
   const added = await (isReadReplica
     ? withUnsupportedMessage(adding, REPLICAS_UNSUPPORTED_MESSAGE)
     : adding);

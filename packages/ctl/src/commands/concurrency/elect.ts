@@ -4,7 +4,7 @@ import { toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
-import { type HeldLease, waitWhileHeld, withLease } from "./held-lease.ts";
+import { type HeldLease, lossError, waitWhileHeld, withLease } from "./held-lease.ts";
 import { badArguments } from "../shared/arguments.ts";
 
 interface Campaign extends HeldLease {
@@ -34,7 +34,7 @@ async function campaign(
   const response = await call((options) => client.kv.range({ key: election.key }, options));
   await context.print({ kind: "get", response, valueOnly: false });
   if (!(await waitWhileHeld(election.signal, interruption))) {
-    throw new CtlError(ExitCode.error, "elect: session expired", { cause: lease.loss });
+    throw lossError("elect: session expired", lease);
   }
   await election.resign();
 }

@@ -1,6 +1,8 @@
 /** Lease handling for commands such as `lock` and `elect`, which hold a resource until interrupted. */
 import { once } from "node:events";
 import { Session as LeaseSession, type SessionOptions } from "@kvorum/client";
+import { CtlError, Explanation } from "../../ctl-error.ts";
+import { ExitCode } from "../../exit-codes.ts";
 import { type SignalTrap, trapSignals } from "../../io/signals.ts";
 import type { Session } from "../../session/session.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
@@ -35,6 +37,12 @@ export async function withLease(
     // A lost lease expires on its own, and a failed revoke would mask the original error.
     if (lease?.isAlive) await lease.close();
   }
+}
+
+/** Returns the error for a lost resource. A session that is still alive has no cause of its own. */
+export function lossError(message: string, { loss }: LeaseSession): CtlError {
+  const cause = loss ?? new Explanation(`${message}: the key was deleted, or its lease revoked`);
+  return new CtlError(ExitCode.error, message, { cause });
 }
 
 /** Resolves to true on an interruption, and to false if the resource is lost first. */

@@ -7,6 +7,7 @@ import { runProgram } from "../../io/run-program.ts";
 import {
   type HeldLease,
   isStillHeld,
+  lossError,
   waitWhileHeld,
   withLease,
   leaseTimingFromFlags,
@@ -70,7 +71,7 @@ async function holdUntilSignal(
   const response = await call((options) => client.kv.range({ key: mutex.key }, options));
   if (response.kvs.length === 0) throw lockError("lock lost on init");
   await context.print({ kind: "get", response, valueOnly: false });
-  if (!(await waitWhileHeld(mutex.signal, interruption))) throw lockError("session expired", lease);
+  if (!(await waitWhileHeld(mutex.signal, interruption))) throw lossError("session expired", lease);
 }
 
 /** Acquires a lock and holds it while the program runs, or until interrupted if there is no program. */
