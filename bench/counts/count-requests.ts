@@ -34,7 +34,7 @@ export interface Workload {
   readonly role: "leader" | "follower";
   /** The number of requests that are sent together. */
   readonly batch: number;
-  /** The time between batches. Without it, the speed of the host decides whether a delayed commit notice is sent. */
+  /** The time between batches. Without it, the speed of the host decides which messages are coalesced. */
   readonly pauseMs?: number;
 }
 
