@@ -17,8 +17,24 @@ jobs:
       fail-fast: false
       matrix:
         part:
-          [core, extended, long, rocksdb, runtimes, simulators, storage, hosts, upgrade, migration, differential, etcd,
-           install, deploy, soak, vm]
+          [
+            core,
+            extended,
+            long,
+            rocksdb,
+            runtimes,
+            simulators,
+            storage,
+            hosts,
+            upgrade,
+            migration,
+            differential,
+            etcd,
+            install,
+            deploy,
+            soak,
+            vm,
+          ]
         include:
           - part: install
             packages: wine wine64
