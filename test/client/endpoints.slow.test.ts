@@ -47,6 +47,8 @@ describe("endpoints", () => {
     );
     await cluster.member(ids.indexOf(String(first))).kill();
     await client.kv.put({ key: "k" }, { retry: "repeatable" });
+    // Unlike a repeatable write, this waits for a member that has passed a probe since the election.
+    await client.kv.put({ key: "k" });
     const later = await sampleMemberIds(client, 6);
     assert.equal(later.size, 1);
     assert.equal(later.has(first ?? 0n), false);

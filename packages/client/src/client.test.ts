@@ -162,31 +162,6 @@ describe("unary calls", () => {
     assert.equal(puts, 2);
   });
 
-  test("an endpoint that times out is avoided", async (t) => {
-    let isUnresponsive = false;
-    const unresponsive = await start(
-      t,
-      new ScriptedServer().unary(rpc.KV.range, () => (isUnresponsive ? never : rangeResponse(2))),
-    );
-    const good = await start(
-      t,
-      new ScriptedServer().unary(rpc.KV.range, () => rangeResponse(1)),
-    );
-    for (const balancing of ["roundRobin", "pinned"] as const) {
-      const client = connect(t, { endpoints: [unresponsive.endpoint, good.endpoint], balancing });
-      // Connect first: a timeout counts against an endpoint only if the request was sent, and a call waits only briefly
-      // for another endpoint to connect.
-      isUnresponsive = false;
-      for (const { endpoint } of [unresponsive, good]) await client.kv.range({}, { endpoint });
-      isUnresponsive = true;
-      const timedOut = client.kv.range({}, { timeoutMs: 200, endpoint: unresponsive.endpoint });
-      await assert.rejects(timedOut, withStatus(EtcdErrors.contextDeadlineExceeded));
-      for (let i = 0; i < 4; i++) {
-        assert.equal((await client.kv.range({}, { timeoutMs: 10_000 })).count, 1);
-      }
-    }
-  });
-
   test("endpoints can be replaced while calls continue", async (t) => {
     let reply = (): void => undefined;
     let arrive = (): void => undefined;

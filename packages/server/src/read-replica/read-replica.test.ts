@@ -58,7 +58,7 @@ test("replicas can be added while a voter is down, and a dead one blocks no chan
     const follower = cluster.machines.slice(1, 3).find(({ member }) => !member!.isLeader)!;
     follower.crash();
     await world.clock.sleep(SETTLE_MS);
-    await assert.rejects(membership.memberAdd(["http://x:1"], true), {
+    await assert.rejects(membership.memberAdd(["http://x:1"], false), {
       message: EtcdErrors.unhealthy.message,
     });
     const { member } = await membership.addReadReplica(["http://x:1"]);

@@ -18,7 +18,7 @@ class FakeMember {
   /** The names of the RPCs received. */
   readonly calls: string[] = [];
   readonly watchStarts: number[] = [];
-  state: "healthy" | "leaderless" | "frozen" | "learner" = "healthy";
+  state: "healthy" | "leaderless" | "frozen" | "stalled" | "learner" = "healthy";
   clusterId = 7n;
   puts = 0;
   /** The status with which it responds after applying a write. */
@@ -73,7 +73,7 @@ class FakeMember {
 
   async #admit(name: string, metadata: Metadata, isLocal: boolean): Promise<void> {
     this.calls.push(name);
-    if (this.state === "frozen") await never;
+    if (this.state === "frozen" || (this.state === "stalled" && name === "Range")) await never;
     if (this.state === "learner") throw toStatus(EtcdErrors.notSupportedForLearner);
     if (this.state !== "leaderless") return;
     if (metadata.get("hasleader").length > 0) throw toStatus(EtcdErrors.noLeader);
@@ -148,6 +148,12 @@ describe("failover", () => {
     await until(() => members.some(({ watchStarts }) => watchStarts.includes(6)));
     watcher.cancel();
     assert.equal((await next).done, true);
+  });
+
+  test("a read that stalls on a member that passes its probes is hedged", async (t) => {
+    const { client, members } = await setUp(t);
+    members[0].state = "stalled";
+    assert.notEqual((await client.kv.range({}, { timeoutMs: 6000 })).header?.memberId, 0n);
   });
 
   test("a write without a response is not sent again, and its error names the endpoint", async (t) => {
