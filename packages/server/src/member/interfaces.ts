@@ -368,7 +368,7 @@ export interface PeerHandler extends PeerRequests, TransportReceiver {
   readonly neededRelease: string;
   readonly neededCapabilities: readonly string[];
   /** Called when the peer `reporterId` reports that this member was removed from the cluster. */
-  removedFromCluster(reporterId: bigint): void;
+  removedFromCluster(reporterId: bigint, isEtcd?: boolean): void;
   /** Called when a member of another cluster responds at the URL of member `id`, once per such member. */
   reportClusterMismatch(id: bigint, clusterId: bigint): void;
 }

@@ -176,7 +176,7 @@ export class MixedTransport implements Transport {
         else if (!this.#removed.has(id)) native.addPeer(id, peer.urls);
       },
       onMessages: (messages) => host.receive(messages),
-      onRemoved: () => host.removedFromCluster(id),
+      onRemoved: () => host.removedFromCluster(id, true),
     });
     return peer;
   }
