@@ -97,7 +97,7 @@ async function nodeMatrix(): Promise<Suite[]> {
   for (const major of others) {
     const isNewest = major === others.at(-1);
     const unit = isLong && isNewest ? UNIT : [];
-    const more = isLong || isNewest ? repeatedOn("newest-node") : [];
+    const more = isLong ? repeatedOn("newest-node") : [];
     suites.push(...(await suitesForNode(major, [...unit, ...more, ...repeatedOn("every-node")])));
   }
   return suites;

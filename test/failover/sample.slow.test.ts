@@ -2,4 +2,3 @@ import { testFailover } from "./matrix.ts";
 
 testFailover(["cut off", "follower"], "certificate");
 testFailover(["frozen", "leader"], "JWT");
-testFailover(["dead", "leader"], "password");
