@@ -122,7 +122,9 @@ for (const kind of ["kvorum", "etcd"] as const) {
       const target = `--endpoints=${survivor.endpoint}`;
       const { code, stderr } = await runCommand(node, [program, target, ...put]);
       const cause = "Error: no leader: 1 of 3 members reachable (missing: m1, m2)";
-      assert.equal(stderr, `${cause}\n${LAST_LINE}\n`);
+      const outcome =
+        "Error: the outcome is unknown: the change may have been applied, or may still be; check with kvorumctl get";
+      assert.equal(stderr, `${cause}\n${outcome}\n${LAST_LINE}\n`);
       assert.equal(code, 1);
     });
   });

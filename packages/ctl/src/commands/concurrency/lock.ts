@@ -45,11 +45,9 @@ async function holdWhileRunning(
   const terminates = terminatesOnLoss(context);
   const warn = (): void =>
     io.err(
-      terminates
-        ? "Warning: lost the lock; terminating the program\n"
-        : "Warning: lost the lock, and the program is still running; use --grace to have it terminated\n",
+      "Warning: lost the lock, and the program is still running; use --grace to have it terminated\n",
     );
-  held.addEventListener("abort", warn);
+  if (!terminates) held.addEventListener("abort", warn);
   const failure = await (terminates
     ? runWhileHeld(flags, { held, interruption: interruption.signal }, program, env)
     : runProgram(program, env));
