@@ -34,7 +34,7 @@ test("adding a peer URL that points to another cluster does not stop any member"
   await put("1");
   await client.call(ClusterService.memberAdd, { peerURLs: [other.member(0).peerUrl] });
   await member.waitForLog("a new member's URL points to another cluster");
-  // The only live member of two has no leader, and reports that when the request times out.
+  // One member of two is no quorum. The error depends on whether it was still the leader when the put arrived.
   await assert.rejects(put("2"), /etcdserver: (no leader|request timed out)/);
   const { kvs } = await client.call(KV.range, { key, serializable: true });
   assert.equal(Buffer.from(kvs[0]?.value ?? []).toString(), "1");
