@@ -1,4 +1,4 @@
-/** What kvorumctl reports after a lost lock, lease or response, and with an endpoint of another cluster. */
+/** Tests kvorumctl's output after a lost lock, lease or response, and with an endpoint of another cluster. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-/** What the failover must not mistake for a failure or a gap: a thin link, and a compaction behind an idle watch. */
+/** Tests that low bandwidth causes no failover, and that an idle watch resumes after a compaction. */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { toText } from "@kvorum/client";

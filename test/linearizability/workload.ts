@@ -8,7 +8,7 @@ import { text } from "../client/connect.ts";
 export const PREFIX = "/linearizable/";
 const KEYS = 4;
 const PAUSE_MS_MAX = 40;
-/** Some requests outlast an election, and others give up during it. */
+/** Some requests wait through an election, and others time out during it. */
 const TIMEOUTS_MS = [500, 5000];
 
 /** The fields are those that `test/clients/go/cmd/linearizability` reads. */

@@ -1,4 +1,4 @@
-/** What a failed attempt says about its endpoint, and about whether the request took effect. */
+/** Classifies a failed attempt: whether its endpoint is at fault, and whether the request may have taken effect. */
 import {
   type EtcdError,
   EtcdErrors,

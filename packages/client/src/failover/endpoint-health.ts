@@ -1,4 +1,4 @@
-/** What the client knows about one endpoint. Any failure takes it out of use, and only a probe puts it back. */
+/** Tracks the health of one endpoint. Any failure takes it out of use, and only a probe puts it back. */
 import { Backoff, EtcdError, EtcdErrors, GrpcCode } from "@kvorum/proto";
 import { CallScope } from "../transport/call-scope.ts";
 import type { Connection } from "../transport/connection.ts";

@@ -13,7 +13,7 @@ import { EndpointSet } from "./endpoint-set.ts";
 import { HealthMonitor } from "./health-monitor.ts";
 import { NO_TOKEN, type Token, TokenCache } from "./token-cache.ts";
 
-/** What an attempt needs from its endpoint. */
+/** Restricts the endpoints that an attempt may use. */
 export interface Demand {
   /** If no endpoint is healthy, any that responds will do: the request needs no quorum, or can move on later. */
   readonly canFallBack: boolean;

@@ -12,7 +12,7 @@ import { type Context, contextsPath } from "./context-file.ts";
 
 type Ids = Readonly<Record<string, unknown>>;
 
-/** Whether any endpoint of the context has reported the ID, or all of them. */
+/** Selects the cache entry: the ID that any endpoint of the context has reported, or the one that all have. */
 type Reporters = "any" | "all";
 
 const OWNER_ONLY = 0o600;
