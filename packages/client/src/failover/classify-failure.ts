@@ -42,7 +42,17 @@ export function mayBeApplied(error: EtcdError, elapsedMs: number): boolean {
   if (isNotSent(error) || isRefusal(error, elapsedMs) || error.is(EtcdErrors.unhealthy)) {
     return false;
   }
-  return isOutcomeUnknown(error) || isReset(error) || RESPONSE_LOST.test(error.message);
+  return (
+    isOutcomeUnknown(error) ||
+    isReset(error) ||
+    isResponseTooLarge(error) ||
+    RESPONSE_LOST.test(error.message)
+  );
+}
+
+/** A server rejects a large request with the same status, so only grpc-js's own text shows that it was the response. */
+function isResponseTooLarge({ cause }: EtcdError): boolean {
+  return cause instanceof Error && cause.message.includes("Received message larger than max");
 }
 
 /** True if the stream or its connection ended without a status from the server. */

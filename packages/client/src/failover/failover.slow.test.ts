@@ -167,6 +167,14 @@ describe("failover", () => {
     assert.deepEqual(puts(), [1, 0, 0]);
   });
 
+  test("a write whose response exceeds the size limit may have been applied", async (t) => {
+    const { members, puts } = await setUp(t);
+    const client = createClient({ endpoints: [members[0].server.endpoint], maxRecvBytes: 1 });
+    t.after(() => client.close());
+    await assert.rejects(client.kv.put({}), isOutcomeUnknown);
+    assert.deepEqual(puts(), [1, 0, 0]);
+  });
+
   test("without a quorum, serializable reads and watches work, and a write certainly fails", async (t) => {
     const { client, members } = await setUp(t);
     for (const member of members) member.state = "leaderless";
