@@ -87,6 +87,34 @@ for (const line of [
   });
 }
 
+test("a holder that cannot reach the cluster does not report a revocation", async (t) => {
+  const cluster = await startCluster(t, { size: 1 });
+  const ctl = kvorumctl(cluster.endpoints);
+  await ctl.out("queue", "add", "job", "item");
+  const consumer = runInBackground(
+    ctl,
+    "queue",
+    "take",
+    "job",
+    "--ttl=6",
+    "--",
+    "sh",
+    "-c",
+    "echo started; exec sleep 600",
+  );
+  await waitFor(() => consumer.output() !== "", "the consumer");
+  const { ID } = await connect(t, cluster).lease.grant({ TTL: 6 });
+  const keepAlive = runInBackground(ctl, "lease", "keep-alive", ID.toString(16));
+  await waitFor(() => keepAlive.output() !== "", "a renewal");
+  await cluster.member(0).kill();
+  assert.deepEqual([await consumer.exited, await keepAlive.exited], [1, 1]);
+  await waitFor(
+    () => consumer.errors().includes("unreachable for too long: the program"),
+    "the cause",
+  );
+  await waitFor(() => keepAlive.errors().includes("the lease may have expired"), "the advice");
+});
+
 /** Starts a relay that closes a connection instead of passing on the response to a request with "lost" in it. */
 async function loseResponses(t: TestContext, port: number): Promise<string> {
   const relay = createServer((client) => {

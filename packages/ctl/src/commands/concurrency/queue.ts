@@ -1,4 +1,4 @@
-import { Queue, type WaitOptions } from "@kvorum/client";
+import { CallError, Queue, type WaitOptions } from "@kvorum/client";
 import { type KeyValue, RangeResponse } from "@kvorum/proto";
 import { toBytes } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
@@ -9,8 +9,7 @@ import { withLease, leaseTimingFromFlags } from "./held-lease.ts";
 import { badArguments } from "../shared/arguments.ts";
 
 const PRIORITY_MAX = 65_535;
-const LOST_MESSAGE =
-  "the cluster was unreachable for too long, or the claim was revoked: the program was terminated, and the item goes to the next consumer";
+const LOST_MESSAGE = "the program was terminated, and the item goes to the next consumer";
 
 /** Returns the value argument, or reads stdin if there is none. */
 async function readValue({ args, io }: CommandContext): Promise<Uint8Array> {
@@ -71,7 +70,13 @@ async function processNext(
     const signal = AbortSignal.any([lost, options.signal]);
     const termination = { signal, graceMs: flags.number("grace") * 1000 };
     const failure = await runUntilAborted(termination, program, { env: io.env, input: value });
-    if (lost.aborted) throw new CtlError(ExitCode.error, LOST_MESSAGE);
+    if (lost.aborted) {
+      const reason =
+        lost.reason instanceof CallError
+          ? "the cluster was unreachable for too long"
+          : "the claim was revoked";
+      throw new CtlError(ExitCode.error, `${reason}: ${LOST_MESSAGE}`);
+    }
     if (failure !== undefined) throw new CtlError(failure.exitCode, failure.message);
   };
   if (flags.bool("no-wait")) return queue.tryProcess(work, options);

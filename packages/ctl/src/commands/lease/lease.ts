@@ -1,4 +1,4 @@
-import { randomLeaseId } from "@kvorum/client";
+import { CallError, randomLeaseId } from "@kvorum/client";
 import type { EtcdError } from "@kvorum/proto";
 import { parseInt64, toSafeNumber } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
@@ -95,7 +95,11 @@ export const leaseKeepAlive: Command = async ({ path, args, flags, session, prin
     await print({ kind: "leaseLost", id });
     // etcdctl exits with 0 here.
     if (path[0]?.name !== "etcdctl") {
-      const text = "the lease is lost, and so are its keys; grant a new one";
+      // A cluster without a leader expires no lease.
+      const text =
+        error instanceof CallError
+          ? "no renewal succeeded within the TTL, so the lease may have expired; check with kvorumctl lease timetolive"
+          : "the lease is lost, and so are its keys; grant a new one";
       throw new CtlError(ExitCode.error, text, { cause: error });
     }
   }
