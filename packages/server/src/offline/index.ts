@@ -55,9 +55,12 @@ async function createDeps(logLevel: LogLevel, engine?: StorageEngine): Promise<R
 }
 
 /** Throws if the file is missing or is not a valid bbolt database. */
-export async function snapshotStatus(path: string): Promise<SnapshotStatus> {
+export async function snapshotStatus(
+  path: string,
+  onProgress?: (fraction: number) => void,
+): Promise<SnapshotStatus> {
   const { readStatus } = await import("../snapshot-file/offline/status.ts");
-  return readStatus(createNodeEnv({ logLevel: "warn" }).fs, path);
+  return readStatus(createNodeEnv({ logLevel: "warn" }).fs, path, onProgress);
 }
 
 /**

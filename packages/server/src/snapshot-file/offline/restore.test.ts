@@ -310,3 +310,18 @@ test("the status of a snapshot file can be read", async () => {
   const { env } = await RestoreHost.withSnapshot(etcdSnapshot());
   assert.equal((await readStatus(env.fs, "/file.db")).hash, 3918859694);
 });
+
+test("status and restore report progress that rises to 1", async () => {
+  const host = await RestoreHost.withSnapshot(etcdSnapshot());
+  const [status, restore]: [number[], number[]] = [[], []];
+  await readStatus(host.env.fs, "/file.db", (fraction) => status.push(fraction));
+  await host.restore({ onProgress: (fraction) => restore.push(fraction) });
+  for (const fractions of [status, restore]) {
+    assert.ok(fractions.some((fraction) => fraction > 0 && fraction < 1));
+    assert.deepEqual(
+      fractions,
+      fractions.toSorted((a, b) => a - b),
+    );
+    assert.equal(fractions.indexOf(1), fractions.length - 1);
+  }
+});

@@ -35,6 +35,7 @@ import { openBackend } from "../../storage/open-backend.ts";
 import { StoreBulkLoader } from "../../storage/store-bulk-loader.ts";
 import { storeName, writePointer } from "../../storage/store-pointer.ts";
 import { createWal } from "../../wal/open-wal.ts";
+import { type ProgressListener, readWithProgress } from "./read-progress.ts";
 import { RestoreTargets, type TryLock } from "./restore-targets.ts";
 
 export interface RestoreOptions {
@@ -57,12 +58,18 @@ export interface RestoreOptions {
   /** Must be true if and only if the revision is bumped. All revisions up to the new one then read as compacted. */
   readonly markCompacted: boolean;
   readonly log: (message: string, fields: Readonly<Record<string, string>>) => void;
+  readonly onProgress?: ProgressListener | undefined;
 }
 
 /** The options that describe the new member. */
 export type MemberOptions = Omit<
   RestoreOptions,
-  "snapshotPath" | "storageEngine" | "skipHashCheck" | "bumpRevision" | "markCompacted"
+  | "snapshotPath"
+  | "storageEngine"
+  | "skipHashCheck"
+  | "bumpRevision"
+  | "markCompacted"
+  | "onProgress"
 >;
 
 export interface RestoreDeps {
@@ -81,9 +88,9 @@ export interface StoreContents {
 }
 
 export function restoreInto(deps: RestoreDeps, options: RestoreOptions): Promise<void> {
-  const { snapshotPath, skipHashCheck, markCompacted, bumpRevision: bump } = options;
+  const { snapshotPath, skipHashCheck, markCompacted, bumpRevision: bump, onProgress } = options;
   return createDataDir(deps, options, snapshotPath, async (directory) => {
-    const imported = await importFile(deps, snapshotPath, directory, skipHashCheck);
+    const imported = await importFile(deps, snapshotPath, directory, skipHashCheck, onProgress);
     return { ...imported, bump: markCompacted ? bump : 0n };
   });
 }
@@ -115,11 +122,13 @@ export async function importFile(
   path: string,
   directory: string,
   skipHashCheck = false,
+  onProgress?: ProgressListener,
 ): Promise<ImportResult> {
   const source = await FileSource.open(env.fs, path);
   try {
     const target = new StoreImport(new StoreBulkLoader(createBulkLoader(engines, directory)));
-    return await (skipHashCheck ? importSnapshot : importVerifiedSnapshot)(source, target);
+    const read = skipHashCheck ? importSnapshot : importVerifiedSnapshot;
+    return await readWithProgress(source, onProgress, (file) => read(file, target));
   } finally {
     await source.close();
   }

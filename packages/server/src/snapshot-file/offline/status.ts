@@ -4,12 +4,17 @@ import { readSnapshotStatus, type SnapshotStatus } from "../snapshot-status.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { StoreImport } from "../store-import.ts";
 import { StoreBulkLoader } from "../../storage/store-bulk-loader.ts";
+import { type ProgressListener, readWithProgress } from "./read-progress.ts";
 import { readVerified } from "./read-snapshot.ts";
 
 export type { SnapshotStatus } from "../snapshot-status.ts";
 
-export function readStatus(fs: FileSystem, path: string): Promise<SnapshotStatus> {
-  return readVerified(fs, path, dryRun);
+export function readStatus(
+  fs: FileSystem,
+  path: string,
+  onProgress?: ProgressListener,
+): Promise<SnapshotStatus> {
+  return readVerified(fs, path, (source) => readWithProgress(source, onProgress, dryRun));
 }
 
 const discard = (): Promise<void> => Promise.resolve();
