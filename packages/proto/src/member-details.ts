@@ -24,6 +24,8 @@ export interface MemberDetails {
   readonly lastLogIndex?: number;
   /** The time of the latest revision, in milliseconds since the Unix epoch; absent if unknown. */
   readonly lastWriteMs?: number;
+  /** See `SnapshotProvenance.originId`. */
+  readonly originId?: string | undefined;
   /** An absolute path. */
   readonly dataDir?: string;
   /** Absent before 0.3.0, when every member ran on LevelDB. */

@@ -139,9 +139,11 @@ test("reports a week without a backup, unless a member may have served one", () 
     [],
     "m2 started recently and may have served a backup before that",
   );
-  const etcd = longRunning({ etcd_disk_backend_snapshot_duration_seconds_count: 1 });
+  const unconfirmed = longRunning({ etcd_disk_backend_snapshot_duration_seconds_count: 1 });
+  assert.match(listFindings(cluster([unconfirmed])).join(), /^cluster, backups: no snapshot/);
+  const etcd = { ...unconfirmed, about: undefined };
   const { findings, gaps } = diagnose(cluster([etcd]), CHECKS);
-  assert.deepEqual([findings, gaps.map(({ check }) => check)], [[], ["backups"]]);
+  assert.deepEqual([findings, gaps.map(({ check }) => check)], [[], ["faults", "backups"]]);
 });
 
 test("reports operating system resource limits", () => {

@@ -21,6 +21,7 @@ export function getMemberDetails(
     lastLogIndex: lastEntry.index,
     ...(lastWriteMs !== undefined && { lastWriteMs }),
     dataDir,
+    originId: member.originId?.toString(16),
     storageEngine: member.storageEngine,
     divergence: member.divergence.details,
     health: member.health.details,

@@ -360,7 +360,7 @@ export class MemberApi implements MemberInterface {
 
   async snapshot(isPartial = false): Promise<SnapshotFileStream> {
     this.checkRoot();
-    return this.#member.maintenance.snapshot(isPartial);
+    return this.#member.maintenance.currentSnapshot(isPartial);
   }
 
   openWatchStream(sink: WatchSink): WatchStreamInterface {

@@ -322,7 +322,7 @@ function maintenanceMetrics({ measurements }: OpenedMember): MetricFamily[] {
   return [
     gauge(
       "kvorum_last_backup_time_seconds",
-      "Unix time when a client last fetched a complete snapshot from this member since startup.",
+      "Unix time when a client last fetched a complete, confirmed snapshot from this member since startup.",
       snapshotSavedAtMs === undefined ? [] : [[labels({}), Math.floor(snapshotSavedAtMs / 1000)]],
     ),
     histogram(

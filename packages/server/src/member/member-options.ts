@@ -1,6 +1,6 @@
 import type { PasswordHasher } from "../auth/passwords.ts";
 import type { TokenSigner } from "../auth/signed-token-provider.ts";
-import type { SnapshotFile } from "../snapshot-file/snapshot-stream.ts";
+import type { SnapshotFile, SnapshotFileOptions } from "../snapshot-file/snapshot-stream.ts";
 import type { DiskSpaceMonitor } from "../env/disk-space-monitor.ts";
 import type { Env } from "../env/env.ts";
 import type { Entry } from "../raft/messages.ts";
@@ -114,14 +114,14 @@ export interface MemberDeps {
   readonly tokenSigner?: TokenSigner | undefined;
   /**
    * Creates a snapshot file off the event loop. It calls `checkpoint`, then reads that checkpoint or a later one from
-   * `directory`. `responseCount` counts the requests served in the meantime. `isPartial` omits corrupt records. If this
+   * `directory`. `responseCount` counts the requests served in the meantime. If this
    * function is unset or returns undefined, the member creates the snapshot file on the event loop, in time slices.
    */
   readonly openSnapshotFile?: (
     directory: string,
     checkpoint: () => Promise<unknown>,
     responseCount: Int32Array,
-    isPartial: boolean,
+    options: SnapshotFileOptions,
   ) => Promise<SnapshotFile> | undefined;
   readonly observer?: MemberObserver;
   /**

@@ -103,9 +103,11 @@ export function createMaintenance(parts: MemberParts): MaintenanceService {
     measurements,
     driver: core.driver,
     clock: deps.env.clock,
+    clusterId: opened.identity.clusterId,
+    log: deps.env.log,
     transferTimeoutMs: requestTimeoutMs(settings),
-    openSnapshotFile: (checkpoint, isPartial) =>
-      deps.openSnapshotFile?.(store.directory, checkpoint, state.scheduler.completed, isPartial),
+    openSnapshotFile: (checkpoint, options) =>
+      deps.openSnapshotFile?.(store.directory, checkpoint, state.scheduler.completed, options),
   });
 }
 

@@ -291,6 +291,10 @@ export class Member<F extends Features = Features> {
   }
 
   /** When the latest revision was written, in ms since the Unix epoch, or undefined if unknown. */
+  get originId(): bigint | undefined {
+    return this.#opened.state.cluster.originId;
+  }
+
   get lastWriteMs(): number | undefined {
     return this.#opened.state.revisionMeta.lastWriteMs;
   }

@@ -1,7 +1,9 @@
 /** Loads a stopped member's data into temporary files, without changing its directory. */
+import type { SnapshotProvenance } from "@kvorum/proto";
 import { openSnapshotStream } from "../snapshot-file/snapshot-stream.ts";
 import { CREATE_NEW, withFile, writeChunks } from "../env/file-io.ts";
 import { ValueError } from "../lib/value-error.ts";
+import { KVORUM_VERSION } from "../lib/version.ts";
 import { encodeApplied } from "../state/applied.ts";
 import { checkStoreNotStale, reconcileLog } from "../member/continue-log.ts";
 import { ENTRY_KINDS } from "../state/entry-kinds.ts";
@@ -9,21 +11,31 @@ import { decodeRaftRequest } from "../state/raft-request.ts";
 import { etcdBuckets } from "../snapshot-file/etcd-buckets.ts";
 import type { Entry } from "../raft/messages.ts";
 import { hasWal } from "../wal/open-wal.ts";
-import { readWal } from "../wal/wal-reader.ts";
+import { readWal, type WalContent } from "../wal/wal-reader.ts";
 import type { RestoredState } from "../backup/restore/api.ts";
 import { ReplayedStore } from "../backup/restore/replayed-store.ts";
 import { createStoreDirectory, toRestoredState } from "../backup/restore/restored-state.ts";
 import { type DataLocation, withDirectory } from "../lifecycle/rescue/offline/opened-directory.ts";
 import { importFile, type RestoreDeps } from "../snapshot-file/offline/restore.ts";
 
+export interface StoppedMemberState extends RestoredState {
+  readonly provenance: SnapshotProvenance;
+}
+
+interface LogTail {
+  readonly metadata: WalContent["metadata"];
+  readonly lastIndex: number;
+  readonly entries: readonly Entry[];
+}
+
 /** Includes the whole log, because the last entries may have been acknowledged without this member's knowledge. */
 export async function loadDataDirectory(
   deps: RestoreDeps,
   location: DataLocation,
   workDirectory: string,
-): Promise<RestoredState> {
+): Promise<StoppedMemberState> {
   const checkpointFile = `${workDirectory}/checkpoint.db`;
-  const entries = await copyCheckpoint(deps, location, checkpointFile);
+  const { metadata, lastIndex, entries } = await copyCheckpoint(deps, location, checkpointFile);
   const directory = await createStoreDirectory(deps, workDirectory);
   await importFile(deps, checkpointFile, directory);
   await deps.env.fs.remove(checkpointFile);
@@ -35,11 +47,21 @@ export async function loadDataDirectory(
     throw error;
   }
   const point = { timeline: "", revision: store.revision, timeMs: 0, keys: store.keys };
-  return toRestoredState(store, { ...point, replayedEntries: entries.length });
+  const provenance = {
+    timeMs: Math.floor(deps.env.clock.wallMs()),
+    clusterId: metadata.clusterId.toString(16),
+    memberId: metadata.nodeId.toString(16),
+    release: `Kvorum ${KVORUM_VERSION}`,
+    isConfirmed: false,
+    isPartial: false,
+    revision: store.revision,
+    index: lastIndex,
+  };
+  return { ...toRestoredState(store, { ...point, replayedEntries: entries.length }), provenance };
 }
 
 /** Writes the store as a snapshot file, and returns the entries that follow it. */
-function copyCheckpoint(deps: RestoreDeps, location: DataLocation, path: string): Promise<Entry[]> {
+function copyCheckpoint(deps: RestoreDeps, location: DataLocation, path: string): Promise<LogTail> {
   const { fs } = deps.env;
   return withDirectory(deps, location, async ({ store, state: { applied } }) => {
     if (!(await hasWal(fs, location.walDir))) {
@@ -55,7 +77,9 @@ function copyCheckpoint(deps: RestoreDeps, location: DataLocation, path: string)
     } finally {
       await view.close();
     }
-    return stableLog.entries(applied.index + 1, stableLog.lastIndex() + 1, Infinity);
+    const lastIndex = stableLog.lastIndex();
+    const entries = stableLog.entries(applied.index + 1, lastIndex + 1, Infinity);
+    return { metadata: content.metadata, lastIndex, entries };
   });
 }
 

@@ -11,6 +11,8 @@ import type { IssuedClientCertificate } from "../pki/issuer.ts";
 import type { ArchiveOptions, BackupArchive, RestoredState } from "../backup/restore/api.ts";
 import type { FileDifference } from "../snapshot-file/offline/compare-files.ts";
 import type { DefragmentResult } from "./defragment.ts";
+import type { SnapshotDescription } from "../snapshot-file/offline/describe-snapshot.ts";
+import type { StoppedMemberState } from "./export-data-dir.ts";
 import type { FileHash } from "../snapshot-file/offline/hash-kv.ts";
 import type { IssueHostOptions, IssueOptions } from "./issue-certificate.ts";
 import type {
@@ -33,6 +35,8 @@ export type { TimelineSummary } from "../backup/format/summary.ts";
 export type * from "../backup/restore/api.ts";
 export type { FileDifference } from "../snapshot-file/offline/compare-files.ts";
 export type { DefragmentResult } from "./defragment.ts";
+export type { SnapshotDescription } from "../snapshot-file/offline/describe-snapshot.ts";
+export type { StoppedMemberState } from "./export-data-dir.ts";
 export type { FileHash } from "../snapshot-file/offline/hash-kv.ts";
 export type { ArchiveComparison } from "../lifecycle/rescue/offline/compare-archive.ts";
 export type { DataPlace, Defragmented, RecoverableData, Remains, Survivor } from "./deprecated.ts";
@@ -69,6 +73,12 @@ export async function snapshotStatus(
 export async function hashKv(path: string, revision: number): Promise<FileHash> {
   const { readHashKv } = await import("../snapshot-file/offline/hash-kv.ts");
   return readHashKv(createNodeEnv({ logLevel: "warn" }).fs, path, revision);
+}
+
+/** Returns a snapshot file's provenance and members. Ignores the digest. */
+export async function describeSnapshot(path: string): Promise<SnapshotDescription> {
+  const { readDescription } = await import("../snapshot-file/offline/describe-snapshot.ts");
+  return readDescription(createNodeEnv({ logLevel: "warn" }).fs, path);
 }
 
 /** Returns a snapshot file's users and roles, and its versions that the purges cover. Ignores the digest. */
@@ -121,7 +131,7 @@ export async function loadSnapshot(
 export async function loadDataDirectory(
   location: DataLocation,
   workDirectory: string,
-): Promise<RestoredState> {
+): Promise<StoppedMemberState> {
   const exported = await import("./export-data-dir.ts");
   return exported.loadDataDirectory(await createDeps("error"), location, workDirectory);
 }

@@ -3,6 +3,7 @@
  * file is written, regardless of the size of the store.
  */
 import { createHash } from "node:crypto";
+import { type SnapshotProvenance, writeProvenance } from "@kvorum/proto";
 import type { BucketSource } from "./bolt/bucket-source.ts";
 import { planImage, writeImage } from "./bolt/image-writer.ts";
 import { PageSlabs } from "./bolt/page-slabs.ts";
@@ -30,23 +31,36 @@ export interface SnapshotStream {
 export async function openSnapshotStream(
   buckets: readonly BucketSource[],
   chunkBytes?: number,
+  provenance?: SnapshotProvenance,
 ): Promise<SnapshotStream> {
   const plan = await planImage(buckets);
   const slabs = new PageSlabs(chunkBytes);
   return {
     totalBytes: plan.bytes + DIGEST_BYTES,
-    chunks: withDigest(writeImage(buckets, plan, slabs)),
+    chunks: withDigest(writeImage(buckets, plan, slabs), provenance),
     release: (chunk) => slabs.release(chunk),
   };
 }
 
-async function* withDigest(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+async function* withDigest(
+  chunks: AsyncIterable<Buffer>,
+  provenance: SnapshotProvenance | undefined,
+): AsyncGenerator<Buffer> {
   const hash = createHash("sha256");
+  let isFirst = true;
   for await (const chunk of chunks) {
+    if (isFirst && provenance !== undefined) writeProvenance(chunk, provenance);
+    isFirst = false;
     hash.update(chunk);
     yield chunk;
   }
   yield hash.digest();
+}
+
+export interface SnapshotFileOptions {
+  /** True to skip corrupt records instead of failing. */
+  readonly isPartial?: boolean;
+  readonly provenance?: SnapshotProvenance;
 }
 
 /** A snapshot file that is being written. */

@@ -65,10 +65,10 @@ port.on("message", (message: FileRequest | StopRequest | Uint8Array) => {
   }
 });
 
-async function createFile({ directory, requestCounter, isPartial }: FileRequest): Promise<void> {
-  const engine = await openSecondary(host, directory);
+async function createFile(request: FileRequest): Promise<void> {
+  const engine = await openSecondary(host, request.directory);
   try {
-    await send(engine, requestCounter, isPartial);
+    await send(engine, request);
   } catch (error) {
     if (!(error instanceof CorruptRecordError)) throw error;
     port!.postMessage({ corruptVersions: error.versions } satisfies FileCorruption);
@@ -79,14 +79,17 @@ async function createFile({ directory, requestCounter, isPartial }: FileRequest)
   }
 }
 
-async function send(engine: Engine, requestCounter: Int32Array, isPartial: boolean): Promise<void> {
+async function send(
+  engine: Engine,
+  { requestCounter, isPartial, provenance }: FileRequest,
+): Promise<void> {
   const omitted: VersionId[] = [];
   const view = new EngineView(engine);
   const buckets = await etcdBuckets(view, isPartial ? omitted : undefined);
   const throttled = buckets.map((bucket) =>
     throttledSource(bucket, requestCounter, shutdown.signal),
   );
-  const stream = await openSnapshotStream(throttled, CHUNK_BYTES);
+  const stream = await openSnapshotStream(throttled, CHUNK_BYTES, provenance);
   chunksInFlight = 0;
   release = (chunk) => stream.release(chunk);
   const header = { totalBytes: stream.totalBytes, position: readCheckpointPosition(view) };

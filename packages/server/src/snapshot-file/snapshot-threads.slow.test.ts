@@ -137,7 +137,7 @@ test("corrupt records fail a snapshot file, and a partial one omits them", async
   });
   await file.close();
 
-  const partial = await threads.open(directory, checkpoint, requestCounter, true);
+  const partial = await threads.open(directory, checkpoint, requestCounter, { isPartial: true });
   assert.ok(partial !== undefined);
   assert.deepEqual(partial.omitted, [{ key: "lost", main, sub: 0 }]);
   const image = await readAll(partial);

@@ -6,7 +6,7 @@ import type { Clock, Timer } from "../env/env.ts";
 import { onProcessExit } from "../env/process-exit.ts";
 import { assert } from "../lib/assert.ts";
 import { errorCode } from "../lib/error-code.ts";
-import type { SnapshotFile } from "./snapshot-stream.ts";
+import type { SnapshotFile, SnapshotFileOptions } from "./snapshot-stream.ts";
 import { CorruptRecordError, type VersionId } from "../mvcc/records/corrupt-records.ts";
 import type { EngineSharing } from "../storage/engine.ts";
 
@@ -29,11 +29,9 @@ const BUNDLED_SCRIPT: ThreadScript = {
 };
 
 /** Asks a thread to create a snapshot file. */
-export interface FileRequest {
+export interface FileRequest extends SnapshotFileOptions {
   readonly directory: string;
   readonly requestCounter: Int32Array;
-  /** True to skip corrupt records instead of failing. */
-  readonly isPartial: boolean;
 }
 
 /** The thread's first response to a request: the file size and the records that were skipped. */
@@ -103,7 +101,7 @@ export class SnapshotThreads implements EngineSharing {
     directory: string,
     checkpoint: () => Promise<unknown>,
     requestCounter: Int32Array,
-    isPartial = false,
+    options: SnapshotFileOptions = {},
   ): Promise<SnapshotFile> | undefined {
     const threads = this.#threads.get(directory);
     if (threads === undefined) return undefined;
@@ -113,7 +111,7 @@ export class SnapshotThreads implements EngineSharing {
     if (thread === undefined) return undefined;
     thread.isIdle = false;
     thread.idleTimer?.cancel();
-    return requestFile(thread, checkpoint, { directory, requestCounter, isPartial });
+    return requestFile(thread, checkpoint, { ...options, directory, requestCounter });
   }
 
   #start(threads: Set<Thread>): Thread | undefined {

@@ -252,8 +252,11 @@ function lastBackupTime({ metrics }: MemberState): number {
   return (valueOf(metrics)?.value(LAST_BACKUP_METRIC) ?? 0) * 1000;
 }
 
+/** A Kvorum member that reports no time has served only failed or unconfirmed snapshots. */
 function hasUndatedBackup(member: MemberState): boolean {
   return (
-    lastBackupTime(member) === 0 && (valueOf(member.metrics)?.value(SNAPSHOT_COUNT_METRIC) ?? 0) > 0
+    member.about === undefined &&
+    lastBackupTime(member) === 0 &&
+    (valueOf(member.metrics)?.value(SNAPSHOT_COUNT_METRIC) ?? 0) > 0
   );
 }

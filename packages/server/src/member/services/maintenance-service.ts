@@ -15,10 +15,14 @@ import {
   StatusResponse,
 } from "@kvorum/proto";
 import type { GetCaller } from "../../auth/caller.ts";
-import { openSnapshotStream, type SnapshotFile } from "../../snapshot-file/snapshot-stream.ts";
-import type { Clock } from "../../env/env.ts";
+import {
+  openSnapshotStream,
+  type SnapshotFile,
+  type SnapshotFileOptions,
+} from "../../snapshot-file/snapshot-stream.ts";
+import type { Clock, Log } from "../../env/env.ts";
 import { sleep } from "../../env/sleep.ts";
-import { ETCD_VERSION, STORAGE_VERSION } from "../../lib/version.ts";
+import { ETCD_VERSION, KVORUM_VERSION, STORAGE_VERSION } from "../../lib/version.ts";
 import {
   CorruptRecordError,
   formatVersions,
@@ -43,11 +47,13 @@ export interface MaintenanceServiceOptions extends ServiceOptions {
   readonly space: SpaceGuard;
   readonly disk: Pick<LowDiskMonitor, "isLow" | "freeBytes">;
   readonly clock: Clock;
+  readonly log: Log;
+  readonly clusterId: bigint;
   readonly transferTimeoutMs: number;
   /** See `MemberDeps.openSnapshotFile`. */
   readonly openSnapshotFile: (
     checkpoint: () => Promise<unknown>,
-    isPartial: boolean,
+    options: SnapshotFileOptions,
   ) => Promise<SnapshotFile> | undefined;
 }
 
@@ -202,7 +208,39 @@ export class MaintenanceService {
     await reopening;
   }
 
-  async snapshot(isPartial = false): Promise<SnapshotFileStream> {
+  /** Serves a client. A member without a quorum serves it too, because it may hold the only copy of the data. */
+  async currentSnapshot(isPartial: boolean): Promise<SnapshotFileStream> {
+    const { clock, clusterId, driver, log, state } = this.#options;
+    const isConfirmed = await this.#catchUp();
+    if (!isConfirmed) log.warn("no quorum confirmed the snapshot; it may lack acknowledged writes");
+    const provenance = {
+      timeMs: Math.floor(clock.wallMs()),
+      clusterId: clusterId.toString(16),
+      memberId: driver.basicStatus().id.toString(16),
+      originId: state.cluster.originId?.toString(16),
+      release: `Kvorum ${KVORUM_VERSION}`,
+      isConfirmed,
+      isPartial: false,
+      revision: state.store.currentRevision,
+      index: state.applied.index,
+    };
+    return this.snapshot({ isPartial, provenance });
+  }
+
+  /** Resolves to true once the member has applied every write that the cluster has acknowledged. */
+  async #catchUp(): Promise<boolean> {
+    const { driver, reads } = this.#options;
+    if (driver.leader === NONE) return false;
+    try {
+      await reads.wait();
+      return true;
+    } catch (error) {
+      if (error instanceof EtcdError) return false;
+      throw error;
+    }
+  }
+
+  async snapshot(options: SnapshotFileOptions = {}): Promise<SnapshotFileStream> {
     const { clock, measurements, state } = this.#options;
     const startMs = clock.monotonicMs();
     const hasLostFiles = (await state.backend.findDamage()).some(({ kind }) => kind === "lost");
@@ -211,7 +249,7 @@ export class MaintenanceService {
     const snapshot = new AbortController();
     this.#snapshots.add(snapshot);
     const { backend } = state;
-    const file = await this.#openFile(isPartial, hasLostFiles).catch((error: unknown) => {
+    const file = await this.#openFile(options, hasLostFiles).catch((error: unknown) => {
       backend.noteError(error);
       this.#snapshots.delete(snapshot);
       throw error;
@@ -223,7 +261,8 @@ export class MaintenanceService {
       else backend.noteError(error);
     };
     const read = trackOutcome(file.chunks, onError, () => {
-      measurements.snapshotSavedAtMs = clock.wallMs();
+      const isBackup = options.provenance?.isConfirmed !== false && file.omitted.length === 0;
+      if (isBackup) measurements.snapshotSavedAtMs = clock.wallMs();
     });
     const chunks = withCleanup(read, snapshot.signal, async () => {
       this.#snapshots.delete(snapshot);
@@ -236,18 +275,21 @@ export class MaintenanceService {
     return { totalBytes, version: STORAGE_VERSION, omitted, position, chunks, release };
   }
 
-  async #openFile(isPartial: boolean, hasLostFiles: boolean): Promise<SnapshotFile> {
+  async #openFile(options: SnapshotFileOptions, hasLostFiles: boolean): Promise<SnapshotFile> {
     const { state } = this.#options;
     await this.#reopening;
-    return openBoundSnapshotFile(state, () => this.#openCurrentFile(isPartial, hasLostFiles));
+    return openBoundSnapshotFile(state, () => this.#openCurrentFile(options, hasLostFiles));
   }
 
-  async #openCurrentFile(isPartial: boolean, hasLostFiles: boolean): Promise<SnapshotFile> {
+  async #openCurrentFile(
+    options: SnapshotFileOptions,
+    hasLostFiles: boolean,
+  ): Promise<SnapshotFile> {
     const { openSnapshotFile, state } = this.#options;
     // A thread opens the files by name, whereas the member can still read deleted ones through its descriptors.
-    if (hasLostFiles) return this.#openFileInline(await this.#viewDamagedStore(), isPartial);
-    const file = openSnapshotFile(() => state.checkpoint(), isPartial);
-    return file ?? this.#openFileInline(await state.freeze(), isPartial);
+    if (hasLostFiles) return this.#openFileInline(await this.#viewDamagedStore(), options);
+    const file = openSnapshotFile(() => state.checkpoint(), options);
+    return file ?? this.#openFileInline(await state.freeze(), options);
   }
 
   /** Avoids a checkpoint if it can, because one that fails terminates the member, which may hold the only copy. */
@@ -259,11 +301,14 @@ export class MaintenanceService {
   }
 
   /** Creates the snapshot file in time slices on the event loop. */
-  async #openFileInline(view: FrozenView, isPartial: boolean): Promise<SnapshotFile> {
+  async #openFileInline(
+    view: FrozenView,
+    { isPartial, provenance }: SnapshotFileOptions,
+  ): Promise<SnapshotFile> {
     const omitted: VersionId[] = [];
     try {
       const buckets = await etcdBuckets(view, isPartial ? omitted : undefined);
-      const stream = await openSnapshotStream(buckets);
+      const stream = await openSnapshotStream(buckets, undefined, provenance);
       const position = readCheckpointPosition(view);
       return { ...stream, omitted, position, close: () => view.close() };
     } catch (error) {
