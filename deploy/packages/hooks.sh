@@ -53,9 +53,11 @@ before_remove() {
   is_removal "$1" || return 0
   if has_systemd; then
     # A unit in /etc belongs to the operator, and may run another installation.
-    case "$(systemctl show --property=FragmentPath --value kvorum.service)" in
-      /usr/lib/* | /lib/*) systemctl disable --now kvorum.service ;;
-    esac
+    for unit in kvorum-snapshot.timer kvorum.service; do
+      case "$(systemctl show --property=FragmentPath --value "$unit")" in
+        /usr/lib/* | /lib/*) systemctl disable --now "$unit" ;;
+      esac
+    done
   fi
   rm -f "$home/lib-current"
   prune_copies

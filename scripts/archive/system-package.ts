@@ -9,7 +9,7 @@ import { mustReplace, type Tree } from "./tree.ts";
 const root = join(import.meta.dirname, "../..");
 const NFPM_VERSION = "v2.45.2";
 const HOME = "/usr/lib/kvorum";
-const UNIT = "/usr/lib/systemd/system/kvorum.service";
+const UNITS = "/usr/lib/systemd/system";
 
 export type PackageFormat = "deb" | "rpm";
 
@@ -36,15 +36,19 @@ async function findNfpm(): Promise<string> {
 
 /** Returns where a file of the tree is installed. */
 export function installedPath(file: string, format: PackageFormat): string {
-  if (file === "kvorum.service") return UNIT;
+  if (/^[^/]+\.(service|timer)$/.test(file)) return `${UNITS}/${file}`;
   if (!file.startsWith("share/")) return `${HOME}/${file}`;
   return `/usr/${format === "deb" ? file.replace("site-functions", "vendor-completions") : file}`;
 }
 
-function listContents({ directory }: Tree, format: PackageFormat, unit: string): object[] {
+function listContents(
+  { directory }: Tree,
+  format: PackageFormat,
+  rewriteService: (file: string) => string,
+): object[] {
   const files = listFiles(directory).map((file) => {
     const dst = installedPath(file, format);
-    const src = dst === UNIT ? unit : join(directory, file);
+    const src = file.endsWith(".service") ? rewriteService(file) : join(directory, file);
     return { src, dst, file_info: { mode: statSync(join(directory, file)).mode & 0o777 } };
   });
   // rpm removes only the directories that a package lists.
@@ -86,11 +90,15 @@ export async function packSystemPackage(
     const hooks = readFileSync(join(root, "deploy/packages/hooks.sh"), "utf8");
     const hook = (call: string): string => write(call, `${hooks}\n${call} "$@"\n`);
     // A leftover installation in /usr/local/bin would come first on the PATH.
-    const unit = mustReplace(
-      readFileSync(join(tree.directory, "kvorum.service"), "utf8"),
-      /^#.*\nExecStart=\/usr\/bin\/env kvorum/m,
-      "ExecStart=/usr/bin/kvorum",
-    );
+    const rewriteService = (unit: string): string =>
+      write(
+        unit,
+        mustReplace(
+          readFileSync(join(tree.directory, unit), "utf8"),
+          /^#.*\nExecStart=\/usr\/bin\/env kvorum/m,
+          "ExecStart=/usr/bin/kvorum",
+        ),
+      );
     const config = {
       name: "kvorum",
       version,
@@ -102,7 +110,7 @@ export async function packSystemPackage(
       mtime: date.toISOString(),
       depends: DEPENDENCIES[format],
       disable_globbing: true,
-      contents: listContents(tree, format, write("kvorum.service", unit)),
+      contents: listContents(tree, format, rewriteService),
       scripts: {
         ...(format === "deb" && { postinstall: hook("after_install") }),
         preremove: hook("before_remove"),

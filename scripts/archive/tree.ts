@@ -83,6 +83,9 @@ export async function buildTree(runtime: Runtime, parent: string): Promise<Tree>
 
   // The unit's header explains how to install it from a clone.
   write("kvorum.service", mustReplace(read("deploy/kvorum.service"), /^(#.*\n)+\n/, ""));
+  for (const unit of ["kvorum-snapshot.service", "kvorum-snapshot.timer"]) {
+    write(unit, read(`deploy/${unit}`));
+  }
   write("kvorum.conf.yml", guardedConfiguration());
   for (const shell of ["bash", "zsh", "fish"] as const) {
     write(COMPLETIONS[shell], completionScript("kvorumctl", shell));

@@ -106,8 +106,8 @@ export async function checkPackage(file: string, format: PackageFormat, tree: Tr
   assert.deepEqual(readdirSync(join(root, "usr/bin")), ["kvorum", "kvorumctl"]);
   for (const [index, each] of files.entries()) {
     const contents = readFileSync(join(root, paths[index]!));
-    if (each === "kvorum.service") {
-      assert.match(contents.toString(), /^ExecStart=\/usr\/bin\/kvorum /m);
+    if (each.endsWith(".service")) {
+      assert.match(contents.toString(), /^ExecStart=\/usr\/bin\/kvorum(ctl)? /m);
     } else assert.ok(contents.equals(readFileSync(join(tree.directory, each))), each);
   }
   if (tree.arch !== process.arch) return;
