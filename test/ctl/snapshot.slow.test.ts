@@ -22,10 +22,6 @@ compare("snapshot save", [
   line("snapshot save"),
   line("snapshot save a b"),
   line("snapshot save no/such/folder/a.db", { inWorkDir, masks }),
-  line("snapshot save a.db --endpoints={endpoint},127.0.0.1:1", {
-    omitEndpoints: true,
-    inWorkDir,
-  }),
   line("snapshot save c.db --command-timeout=300ms --endpoints=127.0.0.1:1", {
     omitEndpoints: true,
     inWorkDir,

@@ -78,12 +78,13 @@ interface Mistake {
 async function makeMistake(round: Round): Promise<Mistake> {
   const { cluster, workload } = round;
   const { operator, endpoints } = cluster;
-  await editConfig(round);
+  const acknowledged = await editConfig(round);
   const expected = await readConfig(cluster);
-  await cluster.catchUp();
   const file = join(operator.dir, "before-mistake.db");
-  await operator.retry("snapshot", "save", file, `--endpoints=${endpoints[0]!.clientUrl}`);
+  const urls = endpoints.map(({ clientUrl }) => clientUrl).join();
+  await operator.retry("snapshot", "save", file, "--require-quorum", `--endpoints=${urls}`);
   const { revision } = await operator.json<{ revision: number }>("snapshot", "status", file);
+  assert.ok(revision >= acknowledged, `the snapshot lacks revision ${acknowledged}`);
   await workload.waitForLockTurn();
   await waitUntilArchived(cluster, await editConfig(round));
   await cluster.catchUp();

@@ -42,6 +42,28 @@ for (const s3Kind of S3_SERVER_KINDS) {
     const { server } = started;
     after(() => server.kill());
 
+    test("a prefix keeps the newest snapshots, and a survivor can save", async (t) => {
+      const cluster = await Cluster.start({ size: 3 });
+      t.after(() => cluster.dispose());
+      const save = (name: string, ...flags: string[]) =>
+        kvorumctl(cluster.endpoints).run(
+          ["snapshot", "save", server.url(name), "-ojson", ...flags],
+          {
+            env: server.environment,
+          },
+        );
+      const first = JSON.parse((await save("kept/", "--keep=1")).stdout);
+      assert.deepEqual(JSON.parse((await save("kept/", "--keep=1")).stdout).deleted, [first.file]);
+      await cluster.member(0).stop();
+      await kvorumctl(cluster.endpoints).out("put", "k", "v");
+      assert.equal((await save("newer.db")).code, 0);
+      await Promise.all([cluster.member(1).kill(), cluster.member(2).kill()]);
+      cluster.member(0).spawn();
+      const [refused, saved] = await Promise.all([save("newer.db"), save("survivor.db")]);
+      assert.match(refused.stderr, /holds newer data/);
+      assert.equal(JSON.parse(saved.stdout).confirmed, false);
+    });
+
     for (const kind of ["kvorum", "etcd"] as const) {
       const skip = kind === "etcd" && etcd.skip;
       test(`a snapshot of ${kind} is saved, inspected and restored`, { skip }, async (t) => {

@@ -128,7 +128,6 @@ export const threeMembers: Scenario = {
     `${ALL_ENDPOINTS} defrag`,
     { run: "--endpoints={endpoint} defrag --cluster", sorted: true },
     { run: "--endpoints={endpoint1} snapshot save {dir}/three.db", masks: SNAPSHOT_MASKS },
-    `${ALL_ENDPOINTS} snapshot save {dir}/three.db`,
     `${ALL_ENDPOINTS} alarm list`,
     "--endpoints={endpoint1} move-leader {member2}",
     `${ALL_ENDPOINTS} move-leader 123`,

@@ -104,7 +104,6 @@ export const grammar: Scenario = {
     "downgrade enable a b",
     "snapshot save",
     "snapshot save a b",
-    "snapshot save a --endpoints=a:1,b:2",
     "lock",
     "lock a --ttl=x",
     "elect",

@@ -85,28 +85,34 @@ export const EXAMPLES: Readonly<Record<string, string>> = {
   defrag: `  kvorumctl defrag --cluster
 
   # Defragment a stopped member
-  kvorumctl defrag --data-dir=/var/lib/kvorum`,
+  kvorumctl defrag --data-dir=/var/lib/kvorum/data`,
   "move-leader": `  # Send the request to the current leader
   kvorumctl move-leader 8e9e05c52164694d --endpoints=10.0.0.1:2379`,
   snapshot: `  kvorumctl snapshot save backup.db
   kvorumctl snapshot status backup.db
-  kvorumctl snapshot restore backup.db --data-dir=/var/lib/kvorum`,
+  kvorumctl snapshot restore backup.db --data-dir=/var/lib/kvorum/data`,
   "snapshot save": `  kvorumctl snapshot save backup.db
+
+  # A backup job that keeps the newest seven
+  kvorumctl snapshot save backups/ --keep 7 --require-quorum --quiet
 
   # Back up a specific member over mTLS
   kvorumctl snapshot save backup.db --endpoints=https://10.0.0.1:2379 --cacert=ca.pem --cert=ops.pem --key=ops-key.pem`,
-  "snapshot status": `  kvorumctl snapshot status backup.db -w table
+  "snapshot status": `  kvorumctl snapshot status backup.db
+
+  # All fields, for a script
+  kvorumctl snapshot status backup.db -o json
 
   # Read from stdin, optionally gzip-compressed
   kvorumctl snapshot status - < backup.db.gz`,
   "snapshot restore": `  # Restore a single-member cluster
-  kvorumctl snapshot restore backup.db --data-dir=/var/lib/kvorum
+  kvorumctl snapshot restore backup.db --data-dir=/var/lib/kvorum/data
 
   # Restore one member of three; repeat for each with its own name and URL
   kvorumctl snapshot restore backup.db --name=m1 --initial-advertise-peer-urls=https://m1:2380 --initial-cluster=m1=https://m1:2380,m2=https://m2:2380,m3=https://m3:2380
 
   # Read from stdin, optionally gzip-compressed
-  kvorumctl snapshot restore - --data-dir=/var/lib/kvorum < backup.db.gz
+  kvorumctl snapshot restore - --data-dir=/var/lib/kvorum/data < backup.db.gz
 
   # Replace the contents of the running cluster with a snapshot in S3
   kvorumctl snapshot restore s3://backups/monday.db --live

@@ -20,6 +20,8 @@ export interface Io {
   /** True if stderr is a terminal that a user probably reads, rather than a pipe or another program. */
   readonly stderrIsTTY: boolean;
   readonly stdinIsTerminal: boolean;
+  /** True to show neither progress nor informational log lines. */
+  readonly isQuiet?: boolean;
   /** A string is treated as one line, and `escapingIo` escapes its control characters. Bytes are written verbatim. */
   out(data: string | Uint8Array): void;
   err(text: string): void;

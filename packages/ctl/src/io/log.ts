@@ -10,6 +10,7 @@ export function logLine(
   message: string,
   fields: Readonly<Record<string, string>> = {},
 ): void {
+  if (level === "info" && io.isQuiet === true) return;
   const values = Object.entries(fields).map(([name, value]) => [name, jsonString(value)]);
   const line = jsonObject({
     level: jsonString(level),
@@ -18,4 +19,15 @@ export function logLine(
     ...(Object.fromEntries(values) as Record<string, string>),
   });
   io.err(`${line}\n`);
+}
+
+/** Prints a sentence on a terminal, and a log line elsewhere. */
+export function logWarning(
+  io: Io,
+  message: string,
+  fields: Readonly<Record<string, string>> = {},
+): void {
+  if (!io.stderrIsTTY) return logLine(io, "warn", message, fields);
+  const details = Object.values(fields).join(", ");
+  io.err(`Warning: ${message}${details && ` (${details})`}\n`);
 }

@@ -6,10 +6,11 @@ import type { Ora } from "ora";
 import { humanizeBytes } from "../go/humanize.ts";
 import { escapeCell } from "./escape.ts";
 import type { Io } from "./io.ts";
-import { logLine } from "./log.ts";
+import { logLine, logWarning } from "./log.ts";
 
 export interface Progress {
   log(message: string, fields: Readonly<Record<string, string>>): void;
+  warn(message: string): void;
   /** `done` and `total` are bytes. */
   advance(done: number, total: number): void;
   end(): void;
@@ -23,9 +24,14 @@ export interface Spinner {
 
 const MIN_SECONDS = 0.001;
 
+type ProgressIo = Pick<Io, "stderrIsTTY" | "isQuiet">;
+
+const showsProgress = (io: ProgressIo): boolean => io.stderrIsTTY && io.isQuiet !== true;
+
 function createLogProgress(io: Io): Progress {
   return {
     log: (message, fields) => logLine(io, "info", message, fields),
+    warn: (message) => logWarning(io, message),
     advance: () => undefined,
     end: () => undefined,
   };
@@ -37,8 +43,8 @@ async function startSpinner(title: string): Promise<Ora> {
 }
 
 /** Loads ora only if stderr is a terminal. */
-export async function openSpinner(io: Pick<Io, "stderrIsTTY">, title: string): Promise<Spinner> {
-  if (!io.stderrIsTTY) return { show: () => undefined, end: () => undefined };
+export async function openSpinner(io: ProgressIo, title: string): Promise<Spinner> {
+  if (!showsProgress(io)) return { show: () => undefined, end: () => undefined };
   const spinner = await startSpinner(title);
   return {
     show: (text) => void (spinner.text = escapeCell(`${title}: ${text}`)),
@@ -48,11 +54,15 @@ export async function openSpinner(io: Pick<Io, "stderrIsTTY">, title: string): P
 
 /** Loads ora only if stderr is a terminal. */
 export async function openProgress(io: Io, title: string): Promise<Progress> {
-  if (!io.stderrIsTTY) return createLogProgress(io);
+  if (!showsProgress(io)) return createLogProgress(io);
   const spinner = await startSpinner(title);
   const start = performance.now();
   return {
     log: () => undefined,
+    warn: (message) => {
+      spinner.clear();
+      logWarning(io, message);
+    },
     advance: (done, total) => {
       const seconds = Math.max((performance.now() - start) / 1000, MIN_SECONDS);
       const rate = humanizeBytes(Math.round(done / seconds));
@@ -79,11 +89,11 @@ function formatBar(done: number, total: number | undefined, format: (n: number) 
 
 /** Shows a bar on a terminal while `work` runs. `work` must print nothing. */
 export async function withProgressBar<T>(
-  io: Pick<Io, "stderrIsTTY">,
+  io: ProgressIo,
   { title, unit }: { readonly title: string; readonly unit: "keys" | "bytes" },
   work: (bar: ProgressBar) => Promise<T>,
 ): Promise<T> {
-  if (!io.stderrIsTTY) return work({ advance: () => undefined });
+  if (!showsProgress(io)) return work({ advance: () => undefined });
   const format = unit === "bytes" ? humanizeBytes : String;
   const start = performance.now();
   let spinner: Promise<Spinner> | undefined;

@@ -33,7 +33,7 @@ export const auth: CommandSpec = {
       long: `Give the root user a new random password, and print it. The command needs no credentials. Instead, run it on the
 host of a running member, as root or as the user that runs the member. The cluster must have a quorum, and keeps
 serving clients. The member logs the reset.`,
-      example: "  kvorumctl auth reset-root --data-dir /var/lib/kvorum",
+      example: "  kvorumctl auth reset-root --data-dir /var/lib/kvorum/data",
       extension: true,
       flags: [
         { name: "data-dir", kind: "string", usage: "the data directory of a running member" },

@@ -119,7 +119,7 @@ again. By default it becomes the second multiple of 1000000000 above the archive
 
 ${LIVE_HELP}`,
   example: `  # Rebuild a lost cluster: restore one member, start it, and invite the others
-  kvorumctl backup restore --from s3://backups/prod --data-dir /var/lib/kvorum
+  kvorumctl backup restore --from s3://backups/prod --data-dir /var/lib/kvorum/data
 
   # Write the state of yesterday afternoon to a snapshot file
   kvorumctl backup restore --from /mnt/backups --to 'yesterday 14:00' --output yesterday.db

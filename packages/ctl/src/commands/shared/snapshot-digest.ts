@@ -9,25 +9,32 @@ export function hasDigest(snapshotBytes: number): boolean {
   return snapshotBytes % SECTOR_BYTES === DIGEST_BYTES;
 }
 
+export class DigestError extends Error {}
+
 /** Hashes all bytes except the last 32, which are the expected digest. */
 export class DigestVerifier {
   readonly #hash = createHash("sha256");
   #tail: Buffer = Buffer.alloc(0);
   size = 0;
 
-  add(bytes: Uint8Array): void {
+  /** Returns a copy of the bytes that it has newly hashed. */
+  add(bytes: Uint8Array): Buffer {
     this.size += bytes.length;
     const all = Buffer.concat([this.#tail, bytes]);
     const tailOffset = Math.max(0, all.length - DIGEST_BYTES);
-    this.#hash.update(all.subarray(0, tailOffset));
+    const hashed = all.subarray(0, tailOffset);
+    this.#hash.update(hashed);
     this.#tail = all.subarray(tailOffset);
+    return hashed;
   }
 
-  /** Throws unless the snapshot is complete and matches its digest. */
-  verify(): void {
-    if (!hasDigest(this.size)) throw new Error(`sha256 checksum not found [bytes: ${this.size}]`);
+  /** Returns the digest. Throws unless the snapshot is complete and matches it. */
+  verify(): Buffer {
+    if (!hasDigest(this.size)) {
+      throw new DigestError(`sha256 checksum not found [bytes: ${this.size}]`);
+    }
     const actual = this.#hash.digest();
-    if (actual.equals(this.#tail)) return;
-    throw new Error(`expected sha256 [${this.#tail.join(" ")}], got [${actual.join(" ")}]`);
+    if (actual.equals(this.#tail)) return actual;
+    throw new DigestError(`expected sha256 [${this.#tail.join(" ")}], got [${actual.join(" ")}]`);
   }
 }

@@ -11,6 +11,7 @@ import { withWorkDirectory } from "../../io/work-directory.ts";
 import { withOffline } from "../../offline.ts";
 import { formatKeyCount } from "../../printers/format-key.ts";
 import type { Listing } from "../../report.ts";
+import { badArguments } from "../shared/arguments.ts";
 import { DIGEST_BYTES, DigestVerifier, hasDigest } from "../shared/snapshot-digest.ts";
 import {
   checkLiveRestore,
@@ -21,6 +22,8 @@ import {
 import { warnAboutPurgedPrefix } from "../shared/restore/restore-effects.ts";
 import type { Upload } from "../shared/restore/restore-steps.ts";
 import { writeBackPrefix } from "../shared/restore/write-back-prefix.ts";
+import { compareOrigin } from "./compare-origin.ts";
+import { verifyFile } from "./file-progress.ts";
 
 const READ_BYTES = 1024 * 1024;
 
@@ -69,7 +72,9 @@ async function restorePrefix(context: CommandContext, file: string, name: string
       offline.loadSnapshot(file, { workDirectory, skipHashCheck }),
     );
     try {
-      context.io.err(`Read revision ${state.point.revision} of ${name}\n`);
+      if (context.io.isQuiet !== true) {
+        context.io.err(`Read revision ${state.point.revision} of ${name}\n`);
+      }
       await warnAboutPurgedPrefix(context, state);
       await writeBackPrefix(context, state, "run the command again");
     } finally {
@@ -85,23 +90,30 @@ export async function restoreFile(
   const { flags, io } = context;
   checkPreviewFlags(context);
   const isDryRun = flags.bool("dry-run");
+  if (io.isQuiet === true && (isDryRun || !flags.bool("yes"))) {
+    throw badArguments(
+      "--quiet hides the preview, so with --live it requires --yes and excludes --dry-run",
+    );
+  }
   const skipsHashCheck = flags.bool("skip-hash-check");
   const live = flags.changed("prefix") ? undefined : await checkLiveRestore(context);
   if (live === undefined && !isDryRun) await (await context.session()).checkWritable();
   const name = path === "-" ? "stdin" : path;
   return withSnapshotFile({ io, path, operation: "open", spoolFallbacks: ["."] }, async (file) => {
     if (!skipsHashCheck) await verifyDigest(file, name);
+    const origin = await withOffline((offline) => offline.describeSnapshot(file));
+    const { isOtherCluster, warnings } = await compareOrigin(await context.session(), name, origin);
     if (live === undefined) {
+      for (const warning of warnings) io.err(`Warning: ${warning}\n`);
       await restorePrefix(context, file, name);
       return undefined;
     }
-    const { revision, totalKey: keys } = await withOffline((offline) =>
-      offline.snapshotStatus(file),
-    );
+    const { revision, totalKey: keys } = await verifyFile(io, file);
     const description = `revision ${revision} of ${name}, ${formatKeyCount(keys)}`;
-    const fields = { dryRun: isDryRun, file: path, revision, keys };
+    const fields = { dryRun: isDryRun, file: path, revision, keys, otherCluster: isOtherCluster };
     const plan = await planLiveRestore(live, {
       description,
+      warnings,
       revisionMin: revision,
       upload: await (skipsHashCheck ? openWithNewDigest(file) : openUnchanged(file)),
       readContents: (purges) => withOffline((offline) => offline.snapshotContents(file, purges)),

@@ -1,14 +1,23 @@
 import { existsSync } from "node:fs";
 import { readdir, realpath, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import type { RestoreOptions } from "@kvorum/server/offline";
-import type { Command } from "../../command.ts";
-import { logLine } from "../../io/log.ts";
+import type { RestoreOptions, SnapshotDescription } from "@kvorum/server/offline";
+import type { Command, CommandContext } from "../../command.ts";
+import { logLine, logWarning } from "../../io/log.ts";
+import { shellQuote } from "../../io/shell-quote.ts";
 import { hasDigest } from "../shared/snapshot-digest.ts";
 import { withSnapshotFile } from "../../input/snapshot-input.ts";
 import { withOffline } from "../../offline.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { checkLiveFlags, readDataDirFlags } from "../shared/restore/restore-options.ts";
+import { withFileProgress } from "./file-progress.ts";
+import {
+  descriptionRows,
+  printSummary,
+  provenanceWarnings,
+  wantsSummary,
+} from "./snapshot-summary.ts";
+import { withQuiet } from "./with-quiet.ts";
 
 /**
  * Returns a warning if the database file is inside a data directory. Such a file may lack recent writes, because etcd
@@ -27,7 +36,41 @@ async function dataDirectoryWarning(path: string): Promise<string | undefined> {
   return `recent writes may be missing: etcd's WAL (${hasWal ? walDir : "its --wal-dir"}) is not replayed; to include them, start etcd on that data directory and use "snapshot save"`;
 }
 
-export const snapshotRestore: Command = async (context) => {
+function printRestored(
+  context: CommandContext,
+  { name, dataDir, walDir, initialCluster, bumpRevision }: Omit<RestoreOptions, "snapshotPath">,
+  description: SnapshotDescription,
+): void {
+  const names = new Set(initialCluster.split(",").map((member) => member.split("=")[0]));
+  const others = [...names].filter((other) => other !== name).join(", ");
+  const start = [
+    "kvorum",
+    "--name",
+    name,
+    "--data-dir",
+    dataDir,
+    ...(walDir ? ["--wal-dir", walDir] : []),
+  ];
+  const revision =
+    bumpRevision > 0n
+      ? `raised by ${bumpRevision}`
+      : "not raised, so restart the clients that watch or cache keys";
+  const title = `Restored member ${name} of a new cluster into ${dataDir}, from this snapshot:`;
+  printSummary(
+    context,
+    title,
+    [...descriptionRows(description), ["revision", revision]],
+    [
+      ...(others
+        ? [`Restore the same file for ${others}, changing only the name and peer URL.`]
+        : []),
+      "Start the member's service, or run this with its usual URL and TLS flags:",
+      `  ${start.map((word) => shellQuote(word)).join(" ")}`,
+    ],
+  );
+}
+
+export const snapshotRestore: Command = withQuiet(async (context) => {
   const { args, flags, io } = context;
   const [path] = args;
   if (path === undefined || args.length !== 1) {
@@ -51,16 +94,23 @@ export const snapshotRestore: Command = async (context) => {
     bumpRevision,
     markCompacted,
     // Log the path that the user passed instead of its temporary copy.
-    log: (message, fields) =>
-      logLine(io, "info", message, "path" in fields ? { ...fields, path } : fields),
+    log: (message, fields) => {
+      if (io.stderrIsTTY) return;
+      logLine(io, "info", message, "path" in fields ? { ...fields, path } : fields);
+    },
   };
   const spoolFallbacks = [dirname(dataDir), dataDir];
   await withSnapshotFile({ io, path, operation: "open", spoolFallbacks }, async (file) => {
     const warning = hasDigest((await stat(file)).size)
       ? undefined
       : await dataDirectoryWarning(path);
-    if (warning !== undefined) logLine(io, "warn", warning, { path });
-    await withOffline((offline) => offline.restoreSnapshot({ ...options, snapshotPath: file }));
+    if (warning !== undefined) logWarning(io, warning, { path });
+    await withFileProgress(io, "restoring", file, (offline, onProgress) =>
+      offline.restoreSnapshot({ ...options, snapshotPath: file, onProgress }),
+    );
+    const description = await withOffline((offline) => offline.describeSnapshot(file));
+    for (const text of provenanceWarnings(description.provenance)) logWarning(io, text);
+    if (wantsSummary(context)) printRestored(context, options, description);
   });
   return undefined;
-};
+});

@@ -1,50 +1,68 @@
 /** `snapshot save --data-dir`: reads a stopped member, for example one whose history differs from the cluster's. */
 import { dirname, join, resolve } from "node:path";
+import type { StoppedMemberState } from "@kvorum/server/offline";
 import type { CommandContext } from "../../command.ts";
-import { AtomicFile } from "../../io/atomic-file.ts";
-import { openOutputStream } from "../../io/output-stream.ts";
+import type { FlagValues } from "../../grammar/flag-values.ts";
+import type { Io } from "../../io/io.ts";
+import { logWarning } from "../../io/log.ts";
 import { withWorkDirectory } from "../../io/work-directory.ts";
 import { isObjectUrl } from "../../input/object-url.ts";
 import { withOffline } from "../../offline.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { printResult } from "../shared/print-result.ts";
+import { SnapshotWriter } from "../shared/snapshot/snapshot-writer.ts";
+import { protectNewer } from "./protect-newer.ts";
+import type { SaveTarget } from "./save-target.ts";
+import { provenanceWarnings } from "./snapshot-summary.ts";
 
-export async function saveDataDirectory(context: CommandContext, path: string): Promise<void> {
-  const { flags } = context;
+export function checkDataDirFlags(flags: FlagValues, path: string): void {
   if (flags.string("data-dir") === "") throw badArguments("--wal-dir requires --data-dir");
   if (isObjectUrl(path)) throw badArguments("--data-dir saves to a file or to stdout, not to S3");
   if (flags.bool("skip-corrupt") || flags.bool("skip-damaged")) {
     throw badArguments("--skip-corrupt needs a running member, so it excludes --data-dir");
   }
+  if (flags.bool("require-quorum") || flags.changed("keep")) {
+    throw badArguments("--require-quorum and --keep need a quorum, so they exclude --data-dir");
+  }
+}
+
+async function writeState(io: Io, state: StoppedMemberState, target: SaveTarget): Promise<void> {
+  const { provenance } = state;
+  const { chunks, totalBytes } = await state.snapshot(0);
+  const destination = await target.open(provenance);
+  try {
+    const writer = new SnapshotWriter(destination, provenance);
+    for await (const chunk of chunks) await writer.write(chunk, totalBytes);
+    await writer.finish();
+    if (!target.stream) await protectNewer(io, target.pathOf(provenance), provenance);
+    await destination.commit();
+  } finally {
+    await destination.close();
+  }
+}
+
+export async function saveDataDirectory(
+  context: CommandContext,
+  target: SaveTarget,
+  path: string,
+): Promise<void> {
+  const { flags, io } = context;
   const dataDir = resolve(flags.string("data-dir"));
   const walDir = resolve(flags.string("wal-dir") || join(dataDir, "member", "wal"));
-  const stream = await openOutputStream(path);
-  try {
-    if (stream?.isTerminal === true) {
-      throw badArguments(
-        "cannot write a snapshot to a terminal; redirect the output or specify a file",
-      );
+  const provenance = await withWorkDirectory([dirname(path)], async (workDirectory) => {
+    const state = await withOffline((offline) =>
+      offline.loadDataDirectory({ dataDir, walDir }, workDirectory),
+    );
+    try {
+      await writeState(io, state, target);
+      return state.provenance;
+    } finally {
+      await state.close();
     }
-    const { revision } = await withWorkDirectory([dirname(path)], async (workDirectory) => {
-      const state = await withOffline((offline) =>
-        offline.loadDataDirectory({ dataDir, walDir }, workDirectory),
-      );
-      try {
-        const { chunks } = await state.snapshot(0);
-        const write = async (destination: Pick<AtomicFile, "append">): Promise<void> => {
-          for await (const chunk of chunks) await destination.append(chunk);
-        };
-        if (stream === undefined) await AtomicFile.write(path, write);
-        else await write(stream).then(() => stream.commit());
-        return state.point;
-      } finally {
-        await state.close();
-      }
-    });
-    if (stream?.isStdout === true) return;
-    const text = `Snapshot of revision ${revision} saved at ${path}`;
-    await printResult(context, text, { file: path, revision });
-  } finally {
-    await stream?.close();
-  }
+  });
+  for (const warning of provenanceWarnings(provenance)) logWarning(io, warning);
+  if (target.stream?.isStdout === true) return;
+  const [file, { revision }] = [target.pathOf(provenance), provenance];
+  const text = `Snapshot of revision ${revision} saved at ${file}`;
+  await printResult(context, text, { file, revision });
 }

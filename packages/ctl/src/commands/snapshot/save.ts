@@ -1,118 +1,64 @@
 import { EtcdError, GrpcCode } from "@kvorum/proto";
-import type { OpenedObject } from "@kvorum/server/offline";
 import { MILLISECOND } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { formatError } from "../../format-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
-import { isObjectUrl, openObjectUrl } from "../../input/object-url.ts";
 import { LINE_BREAK } from "../../io/escape.ts";
 import type { Io } from "../../io/io.ts";
-import { openOutputStream, type OutputStream } from "../../io/output-stream.ts";
-import { openProgress, type Progress } from "../../io/progress.ts";
-import { AtomicFile } from "../../io/atomic-file.ts";
-import { DigestVerifier } from "../shared/snapshot-digest.ts";
-import { ObjectUpload } from "./object-upload.ts";
+import { logWarning } from "../../io/log.ts";
+import type { OutputStream } from "../../io/output-stream.ts";
+import { openProgress } from "../../io/progress.ts";
+import { shellQuote } from "../../io/shell-quote.ts";
 import { openSession, type Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { elapsedSince, printResult } from "../shared/print-result.ts";
+import { type DownloadedSnapshot, downloadSnapshot } from "../shared/snapshot/download-snapshot.ts";
+import { protectNewer } from "./protect-newer.ts";
+import { openTarget, type SaveTarget } from "./save-target.ts";
+import { pruneDirectory } from "./snapshot-directory.ts";
+import {
+  acceptsNewFields,
+  printSummary,
+  provenanceFields,
+  provenanceRows,
+  provenanceWarnings,
+  type SummaryRow,
+  wantsSummary,
+} from "./snapshot-summary.ts";
+import { withQuiet } from "./with-quiet.ts";
 
-interface Download {
-  readonly session: Session;
-  readonly endpoint: string;
-  readonly path: string;
-  readonly progress: Progress;
-}
-
-/** Metadata that the server sent with the snapshot. */
-interface SnapshotInfo {
-  version: string;
-  /** The corrupt records omitted from the snapshot; empty if it is complete. */
-  skipped: string;
-}
-
-/** Copies the server's snapshot to the destination, verifies it and commits it. */
-async function receive(
-  { session, endpoint, path, progress }: Download,
-  destination: Pick<ObjectUpload, "append" | "commit">,
-): Promise<SnapshotInfo> {
-  const { client, flags } = session;
-  // A large database takes longer than the default timeout, so only an explicit --command-timeout applies.
-  const hasTimeout = flags.changed("command-timeout");
-  const timeoutMs = hasTimeout ? flags.number("command-timeout") / MILLISECOND : 0;
-  const received: SnapshotInfo = { version: "", skipped: "" };
-  const onSkipped = (names: string): void => void (received.skipped = names);
-  const skipsCorrupt = flags.bool("skip-corrupt") || flags.bool("skip-damaged");
-  const skipOptions = skipsCorrupt ? { onSkipped } : {};
+/** The log lines are etcdctl's. */
+async function download(session: Session, io: Io, target: SaveTarget): Promise<DownloadedSnapshot> {
+  const { flags, endpoints } = session;
+  const progress = await openProgress(io, `saving snapshot of ${endpoints.join(",")}`);
   const start = process.hrtime.bigint();
-  const digest = new DigestVerifier();
-  for await (const part of client.maintenance.snapshot(endpoint, { timeoutMs, ...skipOptions })) {
-    if (digest.size === 0) {
-      received.version = part.version;
-      progress.log("opened snapshot stream; downloading", {});
-      progress.log("fetching snapshot", { endpoint });
-    }
-    digest.add(part.blob);
-    const totalBytes = digest.size + part.remainingBytes;
-    await destination.append(part.blob, totalBytes);
-    progress.advance(digest.size, totalBytes);
-  }
-  progress.log("completed snapshot read; closing", {});
-  digest.verify();
-  progress.log("fetched snapshot", {
-    endpoint,
-    size: humanizeBytes(digest.size),
-    took: elapsedSince(start),
-    "etcd-version": received.version,
-  });
-  await destination.commit();
-  progress.log("saved", { path });
-  return received;
-}
-
-async function receiveFile(download: Download): Promise<SnapshotInfo> {
-  const { path, progress } = download;
-  const file = await AtomicFile.create(path).catch((error: unknown) => {
-    throw new Error(`could not open ${path}.part (${formatError(error)})`, { cause: error });
-  });
-  progress.log("created temporary db file", { path: file.partPath });
+  // A large database takes longer than the default timeout, so only an explicit --command-timeout applies.
+  const timeout = flags.changed("command-timeout") ? flags.number("command-timeout") : 0;
   try {
-    return await receive(download, file);
-  } finally {
-    await file.close();
-  }
-}
-
-async function receiveObject(download: Download, object: OpenedObject): Promise<SnapshotInfo> {
-  const upload = new ObjectUpload(object);
-  try {
-    return await receive(download, upload);
-  } finally {
-    await upload.close();
-  }
-}
-
-async function save(
-  context: CommandContext,
-  path: string,
-  receiveSnapshot: (download: Download) => Promise<SnapshotInfo>,
-  isStdout = false,
-): Promise<void> {
-  const { io, session } = context;
-  const openedSession = await session();
-  const [endpoint, ...others] = openedSession.endpoints;
-  if (endpoint === undefined || others.length > 0) {
-    const all = openedSession.endpoints.join(" ");
-    throw new CtlError(
-      ExitCode.interrupted,
-      `snapshot must be requested to one selected node, not multiple [${all}]`,
-    );
-  }
-  const progress = await openProgress(io, `saving snapshot of ${endpoint}`);
-  let received: SnapshotInfo;
-  try {
-    received = await receiveSnapshot({ session: openedSession, endpoint, path, progress });
+    if (target.prepare) progress.log("created temporary db file", { path: await target.prepare() });
+    const snapshot = await downloadSnapshot(session, {
+      open: (provenance, endpoint) => {
+        progress.log("opened snapshot stream; downloading", {});
+        progress.log("fetching snapshot", { endpoint });
+        return target.open(provenance);
+      },
+      beforeCommit: async ({ endpoint, bytes, version, provenance }) => {
+        progress.log("completed snapshot read; closing", {});
+        const [size, took] = [humanizeBytes(bytes), elapsedSince(start)];
+        progress.log("fetched snapshot", { endpoint, size, took, "etcd-version": version });
+        if (!target.stream) await protectNewer(io, target.pathOf(provenance), provenance);
+      },
+      canRestart: target.stream === undefined,
+      requiresQuorum: flags.bool("require-quorum"),
+      skipsCorrupt: flags.bool("skip-corrupt") || flags.bool("skip-damaged"),
+      timeoutMs: timeout / MILLISECOND || undefined,
+      onProgress: (bytes, totalBytes) => progress.advance(bytes, totalBytes),
+      onWarning: (text) => progress.warn(text),
+    });
+    progress.log("saved", { path: target.pathOf(snapshot.provenance) });
+    return snapshot;
   } catch (error) {
     const isCorrupt = error instanceof EtcdError && error.code === GrpcCode.DataLoss;
     const hint = isCorrupt
@@ -122,12 +68,61 @@ async function save(
   } finally {
     progress.end();
   }
-  const { version, skipped } = received;
-  const versionLine = version === "" ? "" : `${LINE_BREAK}Server version ${version}`;
-  if (!isStdout) {
-    await printResult(context, `Snapshot saved at ${path}${versionLine}`, { file: path, version });
+}
+
+/** Resolves to the deleted files. */
+async function prune(
+  { flags, io }: CommandContext,
+  { directory, pathOf }: SaveTarget,
+  { provenance }: DownloadedSnapshot,
+): Promise<readonly string[]> {
+  if (directory === undefined || !flags.changed("keep")) return [];
+  try {
+    const { deleted, ahead } = await pruneDirectory(directory, provenance, flags.number("keep"));
+    for (const path of ahead) {
+      logWarning(
+        io,
+        `${path} has a higher revision than the new snapshot, and was kept; if the cluster was recreated or reverted, move it elsewhere`,
+      );
+    }
+    return deleted;
+  } catch (error) {
+    const text = `${pathOf(provenance)} is saved, but older snapshots could not be deleted: ${formatError(error)}`;
+    throw new CtlError(ExitCode.io, text, { cause: error });
   }
+}
+
+async function save(context: CommandContext, target: SaveTarget): Promise<void> {
+  const { io } = context;
+  const snapshot = await download(await context.session(), io, target);
+  const { endpoint, provenance, bytes, version, skipped } = snapshot;
+  const file = target.pathOf(provenance);
+  for (const warning of provenanceWarnings(provenance)) logWarning(io, warning);
   if (skipped !== "") io.err(`Skipped corrupt records: ${skipped}\n`);
+  const deleted = await prune(context, target, snapshot);
+  if (target.stream?.isStdout === true) return;
+  const title = `Snapshot saved at ${file}`;
+  if (wantsSummary(context)) {
+    const rows: SummaryRow[] = [
+      ...provenanceRows(provenance, endpoint),
+      ["revision", String(provenance.revision)],
+      ["size", humanizeBytes(bytes)],
+      ...deleted.map((path) => ["deleted", path] as const),
+    ];
+    return printSummary(context, title, rows, [
+      "Keep a copy away from the members' hosts, and verify it there:",
+      `  kvorumctl snapshot status ${target.stream ? "FILE" : shellQuote(file)}`,
+    ]);
+  }
+  const lines = [
+    title,
+    ...(version === "" ? [] : [`Server version ${version}`]),
+    ...deleted.map((path) => `Deleted ${path}`),
+  ];
+  // An empty array would be taken for the list of results, for which a template prints nothing.
+  const details = { ...provenanceFields(provenance), ...(deleted.length > 0 && { deleted }) };
+  const fields = { file, version, ...(acceptsNewFields(context) && details) };
+  await printResult(context, lines.join(LINE_BREAK), fields);
 }
 
 /** Returns an `Io` whose output, including the password prompt, cannot end up in the snapshot stream. */
@@ -139,56 +134,32 @@ function divertOutput(io: Io, stream: OutputStream): Io {
   return Object.assign(Object.create(io) as Io, { out, err });
 }
 
-async function saveToStream(
-  context: CommandContext,
-  path: string,
-  stream: OutputStream,
-): Promise<void> {
-  if (stream.isTerminal) {
-    throw badArguments(
-      "cannot write a snapshot to a terminal; redirect the output or specify a file",
-    );
-  }
-  const io = divertOutput(context.io, stream);
-  const session = await openSession(context.path, context.flags, io);
+async function saveFromCluster(context: CommandContext, target: SaveTarget): Promise<void> {
+  if (target.stream === undefined) return save(context, target);
+  const session = await openSession(context.path, context.flags, context.io);
   try {
-    const diverted = { ...context, io, session: () => Promise.resolve(session) };
-    await save(diverted, path, (download) => receive(download, stream), stream.isStdout);
+    await save({ ...context, session: () => Promise.resolve(session) }, target);
   } finally {
     session.close();
   }
 }
 
-async function saveToObject(context: CommandContext, url: string): Promise<void> {
-  const object = await openObjectUrl(url, context.io.env);
-  try {
-    await save(context, url, (download) => receiveObject(download, object));
-  } finally {
-    object.store.close();
-  }
-}
-
-export const snapshotSave: Command = async (context) => {
-  const [path] = context.args;
-  if (path === undefined || context.args.length !== 1) {
+export const snapshotSave: Command = withQuiet(async (context) => {
+  const { args, flags } = context;
+  const [path] = args;
+  if (path === undefined || args.length !== 1) {
     throw badArguments("snapshot save expects one argument <filename>");
   }
-  if (context.flags.changed("data-dir") || context.flags.changed("wal-dir")) {
-    await (await import("./save-data-dir.ts")).saveDataDirectory(context, path);
-    return undefined;
-  }
-  if (isObjectUrl(path)) {
-    await saveToObject(context, path);
-    return undefined;
-  }
-  // Open a FIFO before connecting, so that its reader sees EOF after any failure.
-  const stream = await openOutputStream(path);
+  const isOffline = flags.changed("data-dir") || flags.changed("wal-dir");
+  const offline = isOffline ? await import("./save-data-dir.ts") : undefined;
+  offline?.checkDataDirFlags(flags, path);
+  const target = await openTarget(context, path);
+  const io = target.stream ? divertOutput(context.io, target.stream) : context.io;
   try {
-    await (stream === undefined
-      ? save(context, path, receiveFile)
-      : saveToStream(context, path, stream));
+    if (offline) await offline.saveDataDirectory({ ...context, io }, target, path);
+    else await saveFromCluster({ ...context, io }, target);
   } finally {
-    await stream?.close();
+    await target.close();
   }
   return undefined;
-};
+});

@@ -1,17 +1,26 @@
 /** The snapshot commands. `save` comes from etcdctl. `status` and `restore` come from etcdutl and need no server. */
-import type { CommandSpec } from "../../grammar/command-spec.ts";
+import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
 import { DATA_DIR_FLAGS, LIVE_FLAGS, LIVE_HELP } from "../shared/restore/restore-flags.ts";
 
 const SOURCE_HELP = `The snapshot is a file, an s3://BUCKET/KEY URL, or - for stdin, and may be compressed with gzip.`;
 
+const QUIET: FlagSpec = {
+  name: "quiet",
+  shorthand: "q",
+  extension: true,
+  kind: "bool",
+  usage: "print only errors and warnings",
+};
+
 export const status: CommandSpec = {
   name: "status",
   use: "status <filename>",
-  short: "Show the hash, revision, key count and size of a snapshot",
-  long: `Show the hash, revision, key count and size of a snapshot.
+  short: "Verify a snapshot, and show its origin and contents",
+  long: `Verify a snapshot, and show when and where it was taken and what it holds.
 ${SOURCE_HELP}
 
-The default output is one comma-separated line. Use -w table to see the column names.`,
+In a pipe, the output is one comma-separated line: hash, revision, keys, size and storage version.`,
+  flags: [QUIET],
   extension: true,
   load: async () => (await import("./status.ts")).snapshotStatus,
 };
@@ -44,6 +53,7 @@ ${LIVE_HELP}`,
       kind: "bool",
       usage: "mark the bumped revision as compacted (requires --bump-revision)",
     },
+    QUIET,
     ...LIVE_FLAGS,
   ],
   load: async () => (await import("./restore.ts")).snapshotRestore,
@@ -74,8 +84,27 @@ export const snapshot: CommandSpec = {
       name: "save",
       use: "save <filename>",
       short: "Download a snapshot from a member to a file",
-      long: "Download a snapshot from a member to a file, to an s3://BUCKET/KEY URL, or to stdout (-).",
+      long: `Download a snapshot to a file, to an s3://BUCKET/KEY URL, or to stdout (-). In a directory or
+an S3 prefix, which ends with /, the file is named by its cluster and time.
+
+The snapshot holds every write that was acknowledged before the command began. It comes from a
+healthy member, preferably a follower, or from another if that one fails. If no endpoint has a
+quorum, it is marked as unconfirmed, and never replaces a newer snapshot of the same cluster.`,
       flags: [
+        {
+          name: "keep",
+          extension: true,
+          kind: "uint",
+          usage:
+            "keep this many of the cluster's snapshots in the directory, and delete older ones",
+        },
+        {
+          name: "require-quorum",
+          extension: true,
+          kind: "bool",
+          usage: "fail instead of saving an unconfirmed snapshot",
+        },
+        QUIET,
         {
           name: "skip-corrupt",
           extension: true,

@@ -1,28 +1,61 @@
 import { stat } from "node:fs/promises";
 import type { Command } from "../../command.ts";
-import { logLine } from "../../io/log.ts";
+import { humanizeBytes } from "../../go/humanize.ts";
+import { logWarning } from "../../io/log.ts";
+import { shellQuote } from "../../io/shell-quote.ts";
 import { hasDigest } from "../shared/snapshot-digest.ts";
 import { withSnapshotFile } from "../../input/snapshot-input.ts";
 import { withOffline } from "../../offline.ts";
 import { choosePrinter } from "../../session/choose-printer.ts";
 import { badArguments } from "../shared/arguments.ts";
+import { verifyFile } from "./file-progress.ts";
+import {
+  acceptsNewFields,
+  descriptionFields,
+  descriptionRows,
+  printSummary,
+  provenanceWarnings,
+  type SummaryRow,
+  wantsSummary,
+} from "./snapshot-summary.ts";
+import { withQuiet } from "./with-quiet.ts";
 
 const NO_DIGEST_WARNING =
   "snapshot has no digest, so its values cannot be verified: it is truncated, or a copy of etcd's database file; restoring it requires --skip-hash-check";
 
-export const snapshotStatus: Command = async ({ args, flags, io, path: command, print }) => {
+export const snapshotStatus: Command = withQuiet(async (context) => {
+  const { args, flags, io, path: command, print } = context;
   const [path] = args;
   if (path === undefined || args.length !== 1) {
     throw badArguments("snapshot status requires exactly one argument");
   }
   await withSnapshotFile({ io, path, operation: "stat" }, async (file) => {
     await choosePrinter(command, flags); // Report an unknown format before reading the file.
-    const status = await withOffline((offline) => offline.snapshotStatus(file));
-    if (!hasDigest((await stat(file)).size)) logLine(io, "warn", NO_DIGEST_WARNING, { path });
-    await print({ kind: "snapshotStatus", status });
+    const status = await verifyFile(io, file);
+    const description = await withOffline((offline) => offline.describeSnapshot(file));
+    const isVerified = hasDigest((await stat(file)).size);
+    if (!isVerified) logWarning(io, NO_DIGEST_WARNING, { path });
+    for (const warning of provenanceWarnings(description.provenance)) logWarning(io, warning);
+    if (!wantsSummary(context)) {
+      const details = acceptsNewFields(context) && descriptionFields(description);
+      return print({ kind: "snapshotStatus", status: { ...status, ...details } });
+    }
+    const rows: SummaryRow[] = [
+      ...descriptionRows(description),
+      ["revision", String(status.revision)],
+      ["keys", String(status.totalKey)],
+      ["size", humanizeBytes(status.totalSize)],
+      ["hash", status.hash.toString(16)],
+      ["storage version", status.version || "none"],
+    ];
+    const title = `${path === "-" ? "The snapshot" : path} ${isVerified ? "matches its digest" : "has no digest"}`;
+    printSummary(context, title, rows, [
+      "To preview a restore into the running cluster:",
+      `  kvorumctl snapshot restore ${shellQuote(path)} --live --dry-run${isVerified ? "" : " --skip-hash-check"}`,
+    ]);
   });
   return undefined;
-};
+});
 
 export const hashKv: Command = async ({ args: [path = ""], flags, io, path: command, print }) => {
   await choosePrinter(command, flags); // Report an unknown format before an invalid file.

@@ -43,6 +43,8 @@ export interface LiveRestore {
 export interface LiveSource {
   /** Describes the restored state, such as "revision 7 of backup.db, 3 keys". */
   readonly description: string;
+  /** Facts about the source that the preview, the prompt and the result repeat. */
+  readonly warnings?: readonly string[];
   /** The highest revision that clients of the backed-up cluster may have seen. */
   readonly revisionMin: number;
   readonly upload: Upload;
@@ -54,6 +56,7 @@ export interface LiveSource {
 /** Describes the effects of a restore before it runs. */
 interface LivePreview {
   readonly description: string;
+  readonly warnings?: readonly string[];
   /** Absent if the backup was not read. */
   readonly upload?: Upload;
   /** Undefined if they are unknown. */
@@ -134,15 +137,21 @@ export function unreadPlan({ memberNames }: LiveRestore, description: string): L
   return { description, effects: undefined, uncheckedMembers: [...memberNames.values()] };
 }
 
-function describeChecks({ effects, uncheckedMembers: names, upload }: LivePreview): string[] {
+function describeChecks({
+  effects,
+  uncheckedMembers: names,
+  upload,
+  warnings = [],
+}: LivePreview): string[] {
   if (upload === undefined) {
     return [
       "Not checked without --identity: which users, roles and purged values come back, and the members' free disk space.",
     ];
   }
-  if (names.length === 0) return formatEffects(effects);
+  const lines = [...formatEffects(effects), ...warnings.map((text) => `Warning: ${text}`)];
+  if (names.length === 0) return lines;
   return [
-    ...formatEffects(effects),
+    ...lines,
     `Warning: the free disk space of ${names.join(", ")} is unknown; ` +
       `every member needs about ${humanizeBytes(DISK_FACTOR * upload.totalBytes)} for the restore`,
   ];
@@ -259,6 +268,9 @@ export async function replaceContents(
   plan: LivePlan,
 ): Promise<LiveOutcome> {
   if (!flags.bool("yes")) await confirm(io, live, plan);
+  if (io.isQuiet === true) {
+    for (const line of describeChecks(plan)) if (line.startsWith("Warning")) io.err(`${line}\n`);
+  }
   // A closed pipe or terminal must not end the process between the steps.
   io.ignoreClosedPipes?.();
   const spinner = await openSpinner(io, "restoring");

@@ -1,7 +1,7 @@
 /** Saves the state that a live restore is about to replace, as a verified snapshot file. */
 import { lstat } from "node:fs/promises";
 import { retryTransient } from "@kvorum/client";
-import { isTransient } from "@kvorum/proto";
+import { EtcdError, GrpcCode } from "@kvorum/proto";
 import { CtlError } from "../../../ctl-error.ts";
 import { ExitCode } from "../../../exit-codes.ts";
 import { formatError } from "../../../format-error.ts";
@@ -10,7 +10,7 @@ import { AtomicFile } from "../../../io/atomic-file.ts";
 import { withOffline } from "../../../offline.ts";
 import type { Session } from "../../../session/session.ts";
 import { badArguments } from "../arguments.ts";
-import { DigestVerifier } from "../snapshot-digest.ts";
+import { downloadSnapshot, SourceError } from "../snapshot/download-snapshot.ts";
 import { STEP_LIMIT_MS } from "./restore-steps.ts";
 
 const REMEDY = "name another file with --save-previous, or pass --no-save-previous";
@@ -59,42 +59,26 @@ interface Download {
   readonly onProgress: (bytes: number, total: number) => void;
 }
 
-/** Returns the first endpoint that serves a linearizable read, which also makes a lagging member catch up. */
-async function findCurrentEndpoint(
-  { client, call, endpoints }: Session,
-  signal: AbortSignal,
-): Promise<{ readonly endpoint: string; readonly revision: number }> {
-  const request = { key: Buffer.of(0), countOnly: true };
-  const reads = endpoints.map(async (endpoint) => {
-    const { header } = await call((options) =>
-      client.kv.range(request, { ...options, endpoint, signal }),
-    );
-    return { endpoint, revision: header?.revision ?? 0 };
-  });
-  try {
-    return await Promise.any(reads);
-  } catch (error) {
-    const errors = (error as AggregateError).errors as unknown[];
-    throw errors.find((error) => isTransient(error, "overloaded")) ?? errors[0];
-  }
-}
-
 async function download(session: Session, { path, signal, onProgress }: Download): Promise<number> {
-  const { client } = session;
-  const { endpoint, revision: storeRevision } = await findCurrentEndpoint(session, signal);
-  return AtomicFile.write(path, async (file) => {
-    const digest = new DigestVerifier();
-    for await (const part of client.maintenance.snapshot(endpoint, { timeoutMs: 0, signal })) {
-      digest.add(part.blob);
-      await file.append(part.blob);
-      onProgress(digest.size, digest.size + part.remainingBytes);
-    }
-    digest.verify();
-    const { revision } = await withOffline((offline) => offline.snapshotStatus(file.partPath));
-    await requireNew(path);
-    // The file's revision is that of its newest key, which is lower than the store's after a bump.
-    return Math.max(revision, storeRevision);
+  let fileRevision = 0;
+  const { provenance } = await downloadSnapshot(session, {
+    open: () => AtomicFile.create(path),
+    beforeCommit: async () => {
+      const status = await withOffline((offline) => offline.snapshotStatus(`${path}.part`));
+      fileRevision = status.revision;
+      await requireNew(path);
+    },
+    canRestart: true,
+    requiresQuorum: true,
+    signal,
+    onProgress,
+    onWarning: () => undefined,
+  }).catch((error: unknown) => {
+    // The restore is already staged, so it is worth waiting for the members to return.
+    throw error instanceof SourceError ? new EtcdError(GrpcCode.Unavailable, error.message) : error;
   });
+  // The file's revision is that of its newest key, which is lower than the store's after a bump.
+  return Math.max(fileRevision, provenance.revision);
 }
 
 /** Resolves to the saved revision. */

@@ -1,0 +1,43 @@
+/** Keeps an unconfirmed snapshot from replacing a newer one of the same cluster. */
+import type { SnapshotProvenance } from "@kvorum/proto";
+import { formatError } from "../../format-error.ts";
+import { isObjectUrl } from "../../input/object-url.ts";
+import { withSnapshotFile } from "../../input/snapshot-input.ts";
+import { tryStat } from "../../io/file-identity.ts";
+import type { Io } from "../../io/io.ts";
+import { withOffline } from "../../offline.ts";
+
+/** Resolves to the file's revision if the file is newer. */
+function findNewerRevision(file: string, saved: SnapshotProvenance): Promise<number | undefined> {
+  return withOffline(async (offline) => {
+    const { provenance, members, removedMemberIds, index } = await offline.describeSnapshot(file);
+    // Older files have no cluster ID, and a restore changes it.
+    const knownIds = [...members.map(({ id }) => id), ...removedMemberIds];
+    if (provenance?.clusterId !== saved.clusterId && !knownIds.includes(saved.memberId)) {
+      return undefined;
+    }
+    const status = await offline.snapshotStatus(file);
+    const revision = Math.max(status.revision, provenance?.revision ?? 1);
+    // Changes to users and leases raise only the index.
+    const lead = revision - saved.revision || Math.max(index, provenance?.index ?? 0) - saved.index;
+    return lead > 0 ? revision : undefined;
+  });
+}
+
+/** Also rejects if the existing file cannot be read, because it may be the newer one. */
+export async function protectNewer(io: Io, path: string, saved: SnapshotProvenance): Promise<void> {
+  if (saved.isConfirmed || (!isObjectUrl(path) && !(await tryStat(path))?.size)) return;
+  const revision = await withSnapshotFile({ io, path, operation: "open" }, (file) =>
+    findNewerRevision(file, saved),
+  ).catch((error: unknown) => {
+    if ((error as { cause?: { kind?: string } }).cause?.kind === "not-found") return undefined;
+    const [reason] = formatError(error).split(";");
+    throw new Error(
+      `the snapshot is unconfirmed, and cannot be compared with the one that it would replace (${reason}); save it under another name`,
+    );
+  });
+  if (revision === undefined) return;
+  throw new Error(
+    `${path} holds newer data of this cluster (revision ${revision}) than the unconfirmed snapshot (revision ${saved.revision}), and was kept; use a member that has a quorum, or another name`,
+  );
+}

@@ -1,0 +1,108 @@
+/** The destinations of `snapshot save`: a file, an S3 object, a directory of either, or a stream. */
+import type { SnapshotProvenance } from "@kvorum/proto";
+import type { CommandContext } from "../../command.ts";
+import { formatError } from "../../format-error.ts";
+import { isObjectUrl, openObjectUrl } from "../../input/object-url.ts";
+import { AtomicFile } from "../../io/atomic-file.ts";
+import { tryStat } from "../../io/file-identity.ts";
+import { openOutputStream, type OutputStream } from "../../io/output-stream.ts";
+import { badArguments } from "../shared/arguments.ts";
+import type { SnapshotDestination } from "../shared/snapshot/snapshot-writer.ts";
+import { ObjectUpload } from "./object-upload.ts";
+import {
+  openLocalDirectory,
+  openObjectPrefix,
+  type SnapshotDirectory,
+  snapshotName,
+} from "./snapshot-directory.ts";
+
+export interface SaveTarget {
+  readonly stream?: OutputStream;
+  readonly directory?: SnapshotDirectory;
+  readonly pathOf: (provenance: SnapshotProvenance) => string;
+  /** Creates the temporary file before a member does any work, and resolves to its path. */
+  readonly prepare?: () => Promise<string>;
+  readonly open: (provenance: SnapshotProvenance) => Promise<SnapshotDestination>;
+  readonly close: () => Promise<void> | void;
+}
+
+function createFile(path: string): Promise<AtomicFile> {
+  return AtomicFile.create(path).catch((error: unknown) => {
+    throw new Error(`could not open ${path}.part (${formatError(error)})`, { cause: error });
+  });
+}
+
+function fileTarget(path: string): SaveTarget {
+  const prepared: AtomicFile[] = [];
+  return {
+    pathOf: () => path,
+    prepare: async () => {
+      const file = await createFile(path);
+      prepared.push(file);
+      return file.partPath;
+    },
+    open: async () => prepared.pop() ?? createFile(path),
+    close: () => prepared.pop()?.close(),
+  };
+}
+
+async function objectTarget(url: string, env: NodeJS.ProcessEnv): Promise<SaveTarget> {
+  const object = await openObjectUrl(url, env);
+  return {
+    pathOf: () => url,
+    open: () => Promise.resolve(new ObjectUpload(object)),
+    close: () => object.store.close(),
+  };
+}
+
+async function directoryTarget(path: string, env: NodeJS.ProcessEnv): Promise<SaveTarget> {
+  const isRemote = isObjectUrl(path);
+  const directory = await (isRemote ? openObjectPrefix(path, env) : openLocalDirectory(path));
+  const pathOf: SaveTarget["pathOf"] = (provenance) => directory.pathOf(snapshotName(provenance));
+  let current: SaveTarget | undefined;
+  return {
+    directory,
+    pathOf,
+    open: async (provenance) => {
+      await current?.close();
+      const file = pathOf(provenance);
+      current = isRemote ? await objectTarget(file, env) : fileTarget(file);
+      return current.open(provenance);
+    },
+    close: () => {
+      directory.close();
+      return current?.close();
+    },
+  };
+}
+
+async function streamTarget(path: string, stream: OutputStream): Promise<SaveTarget> {
+  if (stream.isTerminal) {
+    await stream.close();
+    throw badArguments(
+      "cannot write a snapshot to a terminal; redirect the output or specify a file",
+    );
+  }
+  return {
+    stream,
+    pathOf: () => path,
+    open: () => Promise.resolve({ ...stream, close: () => Promise.resolve() }),
+    close: () => stream.close(),
+  };
+}
+
+/** Opens a FIFO at once, so that its reader sees EOF after any later failure. */
+export async function openTarget({ flags, io }: CommandContext, path: string): Promise<SaveTarget> {
+  const hasKeep = flags.changed("keep");
+  if (hasKeep && flags.number("keep") < 1) {
+    throw badArguments("--keep must be at least 1; omit it to keep all snapshots");
+  }
+  const isDirectory = isObjectUrl(path)
+    ? /^[^?]*\/(\?|$)/.test(path)
+    : path.endsWith("/") || (hasKeep && (await tryStat(path))?.isDirectory() === true);
+  if (isDirectory) return directoryTarget(path, io.env);
+  if (hasKeep) throw badArguments("--keep needs a directory; end its name with /");
+  if (isObjectUrl(path)) return objectTarget(path, io.env);
+  const stream = await openOutputStream(path);
+  return stream === undefined ? fileTarget(path) : streamTarget(path, stream);
+}

@@ -1,0 +1,98 @@
+/** Describes snapshots to people and to scripts. */
+import type { SnapshotProvenance } from "@kvorum/proto";
+import type { SnapshotDescription } from "@kvorum/server/offline";
+import type { CommandContext } from "../../command.ts";
+import { alignLines } from "../../printers/columns.ts";
+import { formatAge } from "../../printers/format-age.ts";
+import { formatZonedTime } from "../../printers/wall-time.ts";
+
+export type SummaryRow = readonly [label: string, value: string];
+
+/** Reports whether a person reads the result, and has asked for no format. */
+export function wantsSummary({ flags, io }: Pick<CommandContext, "flags" | "io">): boolean {
+  const hasFormat = ["write-out", "output"].some((name) => flags.has(name) && flags.changed(name));
+  return io.columns !== undefined && !hasFormat;
+}
+
+/** Scripts read the other formats by position, so those keep their released fields. */
+export function acceptsNewFields({ flags }: Pick<CommandContext, "flags">): boolean {
+  return flags.has("output") && /^(json|yaml|template)/.test(flags.string("output"));
+}
+
+export function printSummary(
+  { io }: Pick<CommandContext, "io">,
+  title: string,
+  rows: readonly SummaryRow[],
+  nextSteps: readonly string[],
+): void {
+  const cells = rows.map(([label, value]) => [`  ${label}:`, value]);
+  const lines = [title, ...alignLines(cells, () => false), "", ...nextSteps];
+  for (const line of lines) io.out(`${line.trimEnd()}\n`);
+}
+
+export function formatMembers({ members }: SnapshotDescription): string {
+  return members.map(({ id, name }) => name || id).join(", ");
+}
+
+function findMemberName({ provenance, members }: SnapshotDescription): string | undefined {
+  return members.find(({ id }) => id === provenance?.memberId)?.name || undefined;
+}
+
+/** `member` is a name or an address. */
+export function provenanceRows(provenance: SnapshotProvenance, member?: string): SummaryRow[] {
+  const { timeMs, clusterId, memberId, release, isConfirmed } = provenance;
+  const age = formatAge(timeMs, Date.now());
+  return [
+    ["taken", formatZonedTime(timeMs - (timeMs % 1000)) + (age === "now" ? "" : ` (${age} ago)`)],
+    ["cluster", clusterId],
+    ["member", member === undefined ? memberId : `${member} (${memberId})`],
+    ["release", release],
+    ["confirmed", isConfirmed ? "yes, by a quorum" : "NO: it may lack acknowledged writes"],
+  ];
+}
+
+export function descriptionRows(description: SnapshotDescription): SummaryRow[] {
+  const { provenance, isAuthEnabled } = description;
+  return [
+    ...(provenance === undefined
+      ? [["taken", "not recorded in the file"] as const]
+      : provenanceRows(provenance, findMemberName(description))),
+    ["members", formatMembers(description) || "not recorded in the file"],
+    ["auth", isAuthEnabled ? "enabled" : "disabled"],
+  ];
+}
+
+/** A field is null if the file does not record it. */
+export function provenanceFields(provenance?: SnapshotProvenance): Record<string, unknown> {
+  return {
+    time: provenance === undefined ? null : new Date(provenance.timeMs).toISOString(),
+    clusterId: provenance?.clusterId ?? null,
+    memberId: provenance?.memberId ?? null,
+    release: provenance?.release ?? null,
+    confirmed: provenance?.isConfirmed ?? null,
+    partial: provenance?.isPartial ?? null,
+  };
+}
+
+export function descriptionFields(description: SnapshotDescription): Record<string, unknown> {
+  return {
+    ...provenanceFields(description.provenance),
+    memberName: findMemberName(description) ?? null,
+    members: description.members,
+    authEnabled: description.isAuthEnabled,
+  };
+}
+
+/** Returns the reasons why a snapshot may lack data. */
+export function provenanceWarnings(provenance: SnapshotProvenance | undefined): string[] {
+  const warnings: string[] = [];
+  if (provenance?.isConfirmed === false) {
+    warnings.push(
+      `the snapshot is unconfirmed: it was taken without a quorum, and lacks any writes that the cluster acknowledged after revision ${provenance.revision}`,
+    );
+  }
+  if (provenance?.isPartial === true) {
+    warnings.push("the snapshot is partial: it was saved with --skip-corrupt, and omits records");
+  }
+  return warnings;
+}
