@@ -10,11 +10,11 @@
  */
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { crc32c } from "../../lib/crc32c.ts";
+import { EntrySlice } from "../../lib/entry-slice.ts";
 import type { VersionId } from "../../mvcc/records/corrupt-records.ts";
 import { storedRecords } from "../../mvcc/records/etcd-records.ts";
 import type { FrozenView } from "../../storage/backend.ts";
 import { type Bucket, buckets, isBucket, isInternalBucket } from "../../storage/buckets.ts";
-import type { EngineEntry } from "../../storage/engine.ts";
 import { entryBatches } from "../../storage/entry-batches.ts";
 
 const RECORD_HEADER_BYTES = 9;
@@ -40,10 +40,13 @@ export async function* encodeSnapshot(
   const chunk = new ChunkBuffer();
   for (const bucket of stateBuckets()) {
     const batches =
-      bucket === buckets.keyValue ? records(view, onCorrupt) : bucketEntries(view, bucket);
+      bucket === buckets.keyValue ? storedRecords(view, onCorrupt) : bucketEntries(view, bucket);
     for await (const entries of batches) {
-      for (const [key, value] of entries) {
-        for (const part of [recordHeader(bucket, key.length, value.length), key, value]) {
+      for (const entry of entries) {
+        if (chunk.tryAddRecord(bucket, entry)) continue;
+        const header = Buffer.allocUnsafe(RECORD_HEADER_BYTES);
+        writeRecordHeader(header, 0, bucket, entry);
+        for (const part of [header, entry.key, entry.value]) {
           for (let offset = chunk.add(part, 0); chunk.isFull; offset = chunk.add(part, offset)) {
             yield chunk.take();
           }
@@ -57,16 +60,9 @@ export async function* encodeSnapshot(
   yield end;
 }
 
-function bucketEntries(view: FrozenView, bucket: Bucket): AsyncGenerator<readonly EngineEntry[]> {
-  return entryBatches(view.iterate(bucket));
-}
-
-async function* records(
-  view: FrozenView,
-  onCorrupt: (version: VersionId) => void,
-): AsyncGenerator<readonly EngineEntry[]> {
-  for await (const batch of storedRecords(view, onCorrupt)) {
-    yield batch.map(({ key, value }) => [key, value]);
+async function* bucketEntries(view: FrozenView, bucket: Bucket): AsyncGenerator<EntrySlice[]> {
+  for await (const batch of entryBatches(view.iterate(bucket))) {
+    yield batch.map(([key, value]) => EntrySlice.of(key, value));
   }
 }
 
@@ -83,6 +79,15 @@ class ChunkBuffer {
 
   get isFull(): boolean {
     return this.#used === CHUNK_BYTES;
+  }
+
+  /** Copies a whole record. Returns false, and copies nothing, if it would fill the chunk. */
+  tryAddRecord(bucket: Bucket, entry: EntrySlice): boolean {
+    const keyStart = this.#used + RECORD_HEADER_BYTES;
+    if (keyStart + entry.end - entry.start >= CHUNK_BYTES) return false;
+    writeRecordHeader(this.#bytes, this.#used, bucket, entry);
+    this.#used = entry.copyTo(this.#bytes, keyStart);
+    return true;
   }
 
   /** Copies as much of `part`, starting at `start`, as fits. Returns the offset after the last copied byte. */
@@ -104,12 +109,15 @@ class ChunkBuffer {
   }
 }
 
-function recordHeader(bucket: Bucket, keyLength: number, valueLength: number): Buffer {
-  const header = Buffer.allocUnsafe(RECORD_HEADER_BYTES);
-  header[0] = bucket;
-  header.writeUInt32LE(keyLength, 1);
-  header.writeUInt32LE(valueLength, 5);
-  return header;
+function writeRecordHeader(
+  target: Buffer,
+  offset: number,
+  bucket: Bucket,
+  entry: EntrySlice,
+): void {
+  target[offset] = bucket;
+  target.writeUInt32LE(entry.keyLength, offset + 1);
+  target.writeUInt32LE(entry.valueLength, offset + 5);
 }
 
 export type SnapshotVisitor = (bucket: Bucket, key: Uint8Array, value: Uint8Array) => void;
@@ -123,7 +131,9 @@ export class SnapshotReader {
   /** Bytes needed to make progress on that record: first its header, then the whole record. */
   #needed = 0;
   #offset = 0;
+  /** The checksum of the stream up to `#runStart`, an offset in the buffer that is being consumed. */
   #crc = 0;
+  #runStart = 0;
   #hasEnded = false;
 
   constructor(visit: SnapshotVisitor) {
@@ -136,15 +146,7 @@ export class SnapshotReader {
    */
   push(chunk: Uint8Array): void {
     const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
-    let offset = this.#continueRecord(bytes);
-    while (offset < bytes.length) {
-      const length = this.#consume(bytes, offset);
-      if (length === 0) {
-        this.#buffer(bytes.subarray(offset));
-        return;
-      }
-      offset += length;
-    }
+    this.#consumeAll(bytes, this.#continueRecord(bytes));
   }
 
   /** Call at the end of the stream. Throws if the snapshot is incomplete. */
@@ -164,9 +166,22 @@ export class SnapshotReader {
       this.#parts = [];
       this.#buffered = 0;
       // If only the header was buffered, it may show that more bytes are needed.
-      if (this.#consume(joined, 0) === 0) this.#buffer(joined);
+      this.#consumeAll(joined, 0);
     }
     return offset;
+  }
+
+  /** Visits the complete records from `start` on, checksums them in one call, and buffers the rest. */
+  #consumeAll(bytes: Buffer, start: number): void {
+    this.#runStart = start;
+    let offset = start;
+    while (offset < bytes.length) {
+      const length = this.#consume(bytes, offset);
+      if (length === 0) break;
+      offset += length;
+    }
+    this.#crc = crc32c(bytes, this.#crc, start, offset);
+    if (offset < bytes.length) this.#buffer(bytes.subarray(offset));
   }
 
   #buffer(part: Buffer): void {
@@ -199,7 +214,6 @@ export class SnapshotReader {
   }
 
   #consumeRecord(bytes: Buffer, start: number, end: number): void {
-    this.#crc = crc32c(bytes, this.#crc, start, end);
     const keyStart = start + RECORD_HEADER_BYTES;
     const keyEnd = keyStart + bytes.readUInt32LE(start + 1);
     const bucket = bytes[start] as Bucket;
@@ -207,7 +221,7 @@ export class SnapshotReader {
   }
 
   #consumeEnd(bytes: Buffer, offset: number): void {
-    if (bytes.readUInt32LE(offset + 1) !== this.#crc) {
+    if (bytes.readUInt32LE(offset + 1) !== crc32c(bytes, this.#crc, this.#runStart, offset)) {
       this.#fail("snapshot checksum does not match");
     }
     this.#hasEnded = true;

@@ -65,6 +65,7 @@ export class SnapshotTransfer {
    */
   async send(message: Message, onSent: (bytes: number) => void = () => {}): Promise<void> {
     const { state } = this.#options;
+    useNativeChecksums();
     await state.store.repairPages();
     const view = await state.freeze();
     const snapshot = { metadata: decodeApplied(view.applied), data: new Uint8Array(0) };

@@ -14,7 +14,7 @@ import { useNativeChecksums } from "../../env/native-checksums.ts";
 import { isOutOfSpace } from "../../env/out-of-space.ts";
 import { yieldToEventLoop } from "../../env/sleep.ts";
 import { assert } from "../../lib/assert.ts";
-import { bytesToKey } from "../../lib/bytes.ts";
+import { bytesToKey, compareBytes, EMPTY } from "../../lib/bytes.ts";
 import { toError } from "../../lib/error-code.ts";
 import { Mutex } from "../../lib/mutex.ts";
 import type { SlabArena } from "../../lib/slab-arena.ts";
@@ -331,12 +331,15 @@ class BlobEngine implements Engine {
     const { keys, values } = await this.#collect(batch);
     const holdsAll = this.#parts.options.holdsAllBlocks === true;
     const appended = holdsAll ? 0 : this.#countSeparated(batch, keys, values);
+    const isBlockAt = (i: number): boolean => i < appended || (holdsAll && isBlobKey(keys[i]!));
+    if (putsBlocksInOrder(keys, values, isBlockAt))
+      return this.#writeInOrder(keys, values, isBlockAt);
     const separated = new Map<string, EngineEntry>();
     const changes = new Map<string, BlobChange>();
     const inline = new ListBatch();
     for (const [i, key] of keys.entries()) {
       const value = values[i];
-      const isBlock = i < appended || (holdsAll && isBlobKey(key));
+      const isBlock = isBlockAt(i);
       if (isBlock && value !== undefined) {
         separated.set(bytesToKey(key), [key, value]);
         continue;
@@ -351,6 +354,24 @@ class BlobEngine implements Engine {
       changes.set(bytesToKey(handle.key), { key: handle.key, handle });
     }
     await this.#state.commit([...changes.values()], inline);
+  }
+
+  /** No write in such a batch overrides another's block, so it needs no maps, which are costly in a bulk load. */
+  async #writeInOrder(
+    keys: Uint8Array[],
+    values: Values,
+    isBlockAt: (i: number) => boolean,
+  ): Promise<void> {
+    const blocks: EngineEntry[] = [];
+    const inline = new ListBatch();
+    keys.forEach((key, i) => {
+      const value = values[i];
+      if (value === undefined) inline.delete(key);
+      else if (isBlockAt(i)) blocks.push([key, value]);
+      else inline.put(key, value);
+    });
+    const changes = (await this.#append(blocks)).map((handle) => ({ key: handle.key, handle }));
+    await this.#state.commit(changes, inline);
   }
 
   async #append(blocks: readonly EngineEntry[]): Promise<BlobEntry[]> {
@@ -450,6 +471,21 @@ class BlobEngine implements Engine {
     const message = `storage engine in ${this.#parts.directory}: ${error.message}`;
     return new EngineError("engine/io", message, error);
   }
+}
+
+/** True if all of a batch's writes to blocks are puts into a blob file, under increasing keys. */
+function putsBlocksInOrder(
+  keys: Uint8Array[],
+  values: Values,
+  isBlockAt: (i: number) => boolean,
+): boolean {
+  let last = EMPTY;
+  return keys.every((key, i) => {
+    if (!isBlobKey(key)) return true;
+    const isInOrder = compareBytes(last, key) < 0;
+    last = key;
+    return isInOrder && isBlockAt(i) && values[i] !== undefined;
+  });
 }
 
 function unwrap(snapshot: EngineSnapshot | undefined): EngineSnapshot | undefined {

@@ -58,6 +58,12 @@ export class BlobIndex {
     return this.#pages.length === 0;
   }
 
+  /** True if `key` is greater than every key in the index. */
+  endsBefore(key: Uint8Array): boolean {
+    const page = this.#pages.at(-1);
+    return page === undefined || compareAt(page, page.length - ENTRY_BYTES, KEY_BYTES, key, 0) < 0;
+  }
+
   find(key: Uint8Array): BlobHandle | undefined {
     const page = isBlobKey(key) ? this.#pages[this.#findPage(key)] : undefined;
     if (page === undefined) return undefined;
@@ -118,8 +124,10 @@ export class BlobIndex {
 
   #groupByPage(changes: readonly BlobChange[]): Map<number, BlobChange[]> {
     const groups = new Map<number, BlobChange[]>();
+    let position = 0;
     for (const change of changes) {
-      const position = this.#findPage(change.key);
+      // The keys increase, so the rest belong to the last page once one does.
+      if (position < this.#pages.length - 1) position = this.#findPage(change.key);
       if (groups.get(position)?.push(change) === undefined) groups.set(position, [change]);
     }
     return groups;
@@ -137,7 +145,7 @@ function applyChanges(page: Buffer, changes: readonly BlobChange[]): Buffer {
   let copied = 0;
   let length = 0;
   for (const { key, handle } of changes) {
-    const start = seek(page, key);
+    const start = copied === page.length ? copied : seek(page, key);
     if (start > copied) length += page.copy(result, length, copied, start);
     copied = isEntryOf(page, start, key) ? start + ENTRY_BYTES : start;
     if (handle === undefined) continue;

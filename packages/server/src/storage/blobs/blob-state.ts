@@ -111,7 +111,8 @@ export class BlobState {
     await this.#engine.write(batch);
     this.#pending = undefined;
     this.current = next;
-    for (const { key } of changes) {
+    for (const { key } of sorted) {
+      if (previous.endsBefore(key)) break;
       const replaced = previous.find(key);
       if (replaced !== undefined) this.files.release(replaced, generation);
     }

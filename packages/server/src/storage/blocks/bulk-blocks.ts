@@ -18,6 +18,8 @@ import { BLOCK_BYTES, RECORD_OVERHEAD_BYTES, sealRecord, writeHeader } from "./r
 const SLAB_BYTES = 512 * 1024;
 /** The source buffer is usually a page of a snapshot file. */
 const STAGING_BYTES = 16 * 1024;
+/** Copying a longer record twice costs more than its `subarray`. */
+const STAGED_RECORD_BYTES_MAX = 1024;
 /** Enough for the blocks of 2 MiB of records. */
 const POOLED_SLABS_MAX = 5;
 
@@ -93,7 +95,7 @@ export class BulkBlocks implements EngineBatch {
   }
 
   #copy({ bytes, start, end }: EntrySlice, slab: Buffer, offset: number): void {
-    if (bytes.length > STAGING_BYTES) {
+    if (bytes.length > STAGING_BYTES || end - start > STAGED_RECORD_BYTES_MAX) {
       slab.set(bytes.subarray(start, end), offset);
       return;
     }
