@@ -61,6 +61,7 @@ export async function buildModules(root: string, target: string): Promise<string
       "snapshot-thread": "packages/server/src/snapshot-file/snapshot-thread.ts",
       "age-thread": "packages/server/src/backup/format/age-thread.ts",
       "audit-thread": "packages/server/src/audit/audit-thread.ts",
+      "sha256-thread": "packages/server/src/env/sha256-thread.ts",
       index: "packages/server/src/embed/index.ts",
       client: "packages/client/src/index.ts",
       offline: "packages/server/src/offline/index.ts",

@@ -69,3 +69,22 @@ export function toEntrySlice(entry: {
 }): EntrySlice {
   return entry instanceof EntrySlice ? entry : EntrySlice.of(entry.key, entry.value);
 }
+
+/** Visits the keys and values of all entries in order, with one call for each run that is adjacent in memory. */
+export function forEachRun(
+  entries: readonly EntrySlice[],
+  visit: (bytes: Buffer, start: number, end: number) => void,
+): void {
+  for (let next = 0; next < entries.length; ) {
+    const { bytes, start } = entries[next]!;
+    let end = start;
+    while (
+      next < entries.length &&
+      entries[next]!.bytes === bytes &&
+      entries[next]!.start === end
+    ) {
+      end = entries[next++]!.end;
+    }
+    visit(bytes, start, end);
+  }
+}

@@ -4,7 +4,10 @@
  * a data directory has no trailer.
  */
 import { createHash } from "node:crypto";
-import type { EntrySlice } from "../lib/entry-slice.ts";
+import { createSha256, type Sha256 } from "../env/sha256.ts";
+import { putUint32 } from "../lib/bytes.ts";
+import { type EntrySlice, forEachRun } from "../lib/entry-slice.ts";
+import { Mutex } from "../lib/mutex.ts";
 import type { RandomAccessSource } from "../env/random-access-source.ts";
 
 export const DIGEST_BYTES = 32;
@@ -13,6 +16,8 @@ export const DIGEST_BYTES = 32;
 const SECTOR_BYTES = 512;
 const READ_BYTES = 1024 * 1024;
 const GAP_BYTES_MAX = 64 * 1024;
+/** Reads that the digest cannot use may add up to this size before it reads for itself. */
+const SCATTERED_BYTES_MAX = 4 * READ_BYTES;
 
 export function hasDigest(fileBytes: number): boolean {
   return fileBytes % SECTOR_BYTES === DIGEST_BYTES;
@@ -38,16 +43,24 @@ export class SnapshotDigestError extends Error {
 
 /**
  * Hashes the bytes read through it as long as the reads are sequential, so that an import does not have to
- * reread the file to verify it.
+ * reread the file to verify it. If they are scattered, it reads the file in order at the same pace, so that hashing
+ * still overlaps with the caller's work. The caller must call `verify`, even after a failure.
  */
 export class DigestSource implements RandomAccessSource {
   readonly #inner: RandomAccessSource;
   readonly #imageBytes: number;
-  readonly #hash = createHash("sha256");
+  readonly #hash: Sha256;
+  readonly #hashing = new Mutex();
+  readonly #onHashed: ((bytes: number) => void) | undefined;
+  #buffer: Buffer | undefined;
+  /** The size of the reads since the last one that was hashed. */
+  #scatteredBytes = 0;
   /** All bytes before this offset are hashed. */
   #hashedBytes = 0;
 
-  constructor(inner: RandomAccessSource) {
+  constructor(inner: RandomAccessSource, onHashed?: (bytes: number) => void) {
+    this.#onHashed = onHashed;
+    this.#hash = createSha256(inner.size);
     this.#inner = inner;
     this.#imageBytes = sizeWithoutDigest(inner.size);
   }
@@ -61,24 +74,32 @@ export class DigestSource implements RandomAccessSource {
   }
 
   async read(offset: number, length: number, into?: Buffer): Promise<Uint8Array> {
-    // If this read skips a few bytes, read and hash them too. Otherwise none of the sequential reads that often follow
-    // could be hashed.
-    if (offset > this.#hashedBytes && offset - this.#hashedBytes <= GAP_BYTES_MAX) {
-      await this.#hashUpTo(offset);
-    }
     const bytes = await this.#inner.read(offset, length, into);
-    this.#hashBytes(bytes, offset);
+    await this.#hashing.run(async () => {
+      // If this read skips a few bytes, read and hash them too. Otherwise none of the sequential reads that often follow
+      // could be hashed.
+      if (offset - this.#hashedBytes <= GAP_BYTES_MAX) await this.#hashUpTo(offset);
+      this.#scatteredBytes += length;
+      await this.#hashBytes(bytes, offset);
+      if (this.#scatteredBytes > SCATTERED_BYTES_MAX) {
+        await this.#hashUpTo(this.#hashedBytes + this.#scatteredBytes);
+      }
+    });
     return bytes;
   }
 
   /** Hashes the remaining bytes. Throws `SnapshotDigestError` if the digest is missing or does not match. */
-  async verify(): Promise<void> {
+  verify(): Promise<void> {
+    return this.#hashing.run(() => this.#verify().finally(() => this.#hash.close()));
+  }
+
+  async #verify(): Promise<void> {
     if (!hasDigest(this.size)) {
       throw new SnapshotDigestError("snapshot missing hash but --skip-hash-check=false");
     }
     await this.#hashUpTo(this.#imageBytes);
     const expected = await this.#inner.read(this.#imageBytes, DIGEST_BYTES);
-    const actual = this.#hash.digest();
+    const actual = await this.#hash.digest();
     if (!actual.equals(expected)) {
       throw new SnapshotDigestError(
         `expected sha256 ${formatGoSlice(expected)}, got ${formatGoSlice(actual)}`,
@@ -86,19 +107,24 @@ export class DigestSource implements RandomAccessSource {
     }
   }
 
-  async #hashUpTo(end: number): Promise<void> {
+  async #hashUpTo(limit: number): Promise<void> {
+    const end = Math.min(limit, this.#imageBytes);
     while (this.#hashedBytes < end) {
       const offset = this.#hashedBytes;
       const length = Math.min(READ_BYTES, end - offset);
-      this.#hashBytes(await this.#inner.read(offset, length), offset);
+      const into = (this.#buffer ??= Buffer.allocUnsafeSlow(READ_BYTES)).subarray(0, length);
+      await this.#hashBytes(await this.#inner.read(offset, length, into), offset);
     }
   }
 
-  #hashBytes(bytes: Uint8Array, offset: number): void {
+  async #hashBytes(bytes: Uint8Array, offset: number): Promise<void> {
     const end = Math.min(offset + bytes.length, this.#imageBytes);
     if (offset <= this.#hashedBytes && this.#hashedBytes < end) {
       this.#hash.update(bytes.subarray(this.#hashedBytes - offset, end - offset));
       this.#hashedBytes = end;
+      this.#scatteredBytes = 0;
+      this.#onHashed?.(end);
+      await this.#hash.ready();
     }
   }
 }
@@ -112,7 +138,7 @@ function formatGoSlice(bytes: Uint8Array): string {
  * snapshot files of the same data from different members have the same digest.
  */
 export class ContentDigest {
-  readonly #data = createHash("sha256");
+  readonly #data: Sha256;
   /**
    * Bucket names and entry lengths are hashed separately from the data, so that entries adjacent in memory need only
    * one `update` call.
@@ -120,26 +146,31 @@ export class ContentDigest {
   readonly #framing = createHash("sha256");
   #bucket = "";
 
+  constructor(data: Sha256) {
+    this.#data = data;
+  }
+
   add(bucket: string, entries: readonly EntrySlice[]): void {
     if (entries.length === 0) return;
     // Keys are never empty, so a zero length marks the start of a bucket.
     if (bucket !== this.#bucket) this.#framing.update(`\0\0\0\0${bucket}\0`);
     this.#bucket = bucket;
     const lengths = Buffer.allocUnsafe(8 * entries.length);
-    let runStart: number | undefined;
     entries.forEach((entry, index) => {
-      lengths.writeUInt32BE(entry.keyLength, 8 * index);
-      lengths.writeUInt32BE(entry.valueLength, 8 * index + 4);
-      runStart ??= entry.start;
-      const next = entries[index + 1];
-      if (next?.bytes === entry.bytes && next.start === entry.end) return;
-      this.#data.update(entry.bytes.subarray(runStart, entry.end));
-      runStart = undefined;
+      putUint32(lengths, 8 * index, entry.keyLength);
+      putUint32(lengths, 8 * index + 4, entry.valueLength);
     });
     this.#framing.update(lengths);
+    forEachRun(entries, (bytes, start, end) => this.#data.update(bytes.subarray(start, end)));
   }
 
-  finish(): Uint8Array {
-    return this.#data.update(this.#framing.digest()).digest();
+  /** The caller awaits this between calls to `add`, which bounds the memory. */
+  ready(): Promise<void> {
+    return this.#data.ready();
+  }
+
+  finish(): Promise<Uint8Array> {
+    this.#data.update(this.#framing.digest());
+    return this.#data.digest();
   }
 }

@@ -3,16 +3,18 @@
  * that also validates its structure. The caller verifies the digest.
  */
 import { DecodeError, KeyValue } from "@kvorum/proto";
-import { bytesToKey } from "../lib/bytes.ts";
+import { useNativeChecksums } from "../env/native-checksums.ts";
 import { CorruptionError } from "../lib/corruption-error.ts";
 import { crc32c } from "../lib/crc32c.ts";
-import type { EntrySlice } from "../lib/entry-slice.ts";
+import { type EntrySlice, forEachRun } from "../lib/entry-slice.ts";
+import { RecordHeader } from "../mvcc/records/record-header.ts";
 import type { BucketEntry } from "./bolt/bucket-source.ts";
 import { ImageReader, type BucketReference } from "./bolt/image-reader.ts";
 import { PageUsage } from "./bolt/page-usage.ts";
 import { parseRevisionKey } from "./buckets/key-bucket.ts";
 import { META_KEY } from "./buckets/meta-bucket.ts";
 import { BUCKET_NAME } from "./buckets/names.ts";
+import { LiveKeyCounter } from "./live-key-counter.ts";
 import type { RandomAccessSource } from "../env/random-access-source.ts";
 
 /** The fields are in the same order as in etcd's JSON output. */
@@ -35,6 +37,7 @@ export async function readSnapshotStatus(
   validate?: (bucket: string, entries: readonly EntrySlice[]) => Promise<void>,
 ): Promise<SnapshotStatus> {
   const image = await ImageReader.open(source);
+  useNativeChecksums();
   const usage = new PageUsage(image.meta.highWater);
   const accumulator = new StatusAccumulator(source.name);
   for await (const bucket of image.buckets(usage)) {
@@ -48,12 +51,10 @@ export async function readSnapshotStatus(
   return accumulator.result(image.bytes);
 }
 
-/** Live keys are sharded over this many sets, because a V8 `Set` holds at most 2^24 elements. */
-const KEY_SETS = 256;
-
 class StatusAccumulator {
   readonly #file: string;
-  readonly #liveKeys: Set<string>[] = Array.from({ length: KEY_SETS }, () => new Set<string>());
+  readonly #liveKeys = new LiveKeyCounter();
+  readonly #header = new RecordHeader();
   #hash = 0;
   #revision = 0;
   #version = "";
@@ -66,14 +67,14 @@ class StatusAccumulator {
     this.#hash = crc32c(bucket.element.key, this.#hash);
   }
 
-  addEntries(bucket: BucketReference, entries: readonly BucketEntry[]): void {
-    for (const entry of entries) {
-      this.#hash = crc32c(entry.value, crc32c(entry.key, this.#hash));
-      if (bucket.name === BUCKET_NAME.key) {
-        this.#addVersion(entry);
-      } else if (bucket.name === BUCKET_NAME.meta) {
-        this.#readStorageVersion(entry);
-      }
+  addEntries(bucket: BucketReference, entries: readonly EntrySlice[]): void {
+    forEachRun(entries, (bytes, start, end) => {
+      this.#hash = crc32c(bytes, this.#hash, start, end);
+    });
+    if (bucket.name === BUCKET_NAME.key) {
+      for (const entry of entries) this.#addVersion(entry);
+    } else if (bucket.name === BUCKET_NAME.meta) {
+      for (const entry of entries) this.#readStorageVersion(entry);
     }
   }
 
@@ -81,22 +82,23 @@ class StatusAccumulator {
     return {
       hash: this.#hash,
       revision: this.#revision,
-      totalKey: this.#liveKeys.reduce((total, keys) => total + keys.size, 0),
+      totalKey: this.#liveKeys.count,
       totalSize,
       version: this.#version,
     };
   }
 
-  #addVersion({ key, value }: BucketEntry): void {
-    const revision = parseRevisionKey(key);
-    if (revision === undefined) throw this.#corrupt(key, "cannot parse revision key");
+  #addVersion(entry: EntrySlice): void {
+    const { bytes, start, valueStart, end } = entry;
+    const revision = parseRevisionKey(bytes, start, valueStart);
+    if (revision === undefined) throw this.#corrupt(entry.key, "cannot parse revision key");
     this.#revision = revision.main;
-    const userKey = this.#userKey(key, value);
-    const keys = this.#liveKeys[crc32c(userKey) % KEY_SETS];
-    if (revision.isTombstone) {
-      keys?.delete(bytesToKey(userKey));
+    const header = this.#header;
+    if (header.read(bytes, valueStart, end)) {
+      this.#liveKeys.add(bytes, header.keyStart, header.keyEnd, !revision.isTombstone);
     } else {
-      keys?.add(bytesToKey(userKey));
+      const userKey = this.#userKey(entry.key, entry.value);
+      this.#liveKeys.add(userKey, 0, userKey.length, !revision.isTombstone);
     }
   }
 

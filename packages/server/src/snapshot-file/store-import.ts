@@ -7,7 +7,7 @@
  */
 import { readImage } from "./bolt/image-reader.ts";
 import { BUCKET_NAME } from "./buckets/names.ts";
-import { ContentDigest, DigestSource } from "./digest.ts";
+import { type ContentDigest, DigestSource } from "./digest.ts";
 import type { RandomAccessSource } from "../env/random-access-source.ts";
 import type { EntrySlice } from "../lib/entry-slice.ts";
 import {
@@ -68,8 +68,6 @@ export function toImportTarget(backend: Backend, flush: () => Promise<void>): Im
 export interface ImportResult {
   /** The main revision of the last write, or 0 if there was none. */
   readonly revision: number;
-  /** The digest of the imported entries. Omitted entries are not included. */
-  readonly digest: Uint8Array;
   /** Empty if the file has none. */
   readonly storageVersion: string;
 }
@@ -88,14 +86,16 @@ export interface BucketImport {
 
 export class StoreImport implements BucketImport {
   readonly #store: ImportTarget;
-  readonly #digest = new ContentDigest();
+  readonly #digest: ContentDigest | undefined;
   /** The size of the buffered entries that have not been written to the engine. */
   #bufferedBytes = 0;
   #revision = 0;
   #storageVersion = "";
   #bumpedRevision: Uint8Array | undefined;
 
-  constructor(store: ImportTarget) {
+  /** `digest` receives the imported entries, but not the omitted ones. */
+  constructor(store: ImportTarget, digest?: ContentDigest) {
+    this.#digest = digest;
     this.#store = store;
   }
 
@@ -115,11 +115,7 @@ export class StoreImport implements BucketImport {
     }
     await this.#flush();
     await this.#store.finish();
-    return {
-      revision: this.#revision,
-      digest: this.#digest.finish(),
-      storageVersion: this.#storageVersion,
-    };
+    return { revision: this.#revision, storageVersion: this.#storageVersion };
   }
 
   close(): Promise<void> {
@@ -129,6 +125,7 @@ export class StoreImport implements BucketImport {
   async #flush(): Promise<void> {
     this.#bufferedBytes = 0;
     await this.#store.flush();
+    await this.#digest?.ready();
   }
 
   #importKeys(entries: readonly EntrySlice[]): void {
@@ -143,7 +140,7 @@ export class StoreImport implements BucketImport {
         this.#bumpedRevision = Buffer.from(entry.key);
       }
     }
-    this.#digest.add(BUCKET_NAME.key, entries);
+    this.#digest?.add(BUCKET_NAME.key, entries);
     const last = entries.at(-1);
     if (last !== undefined) this.#revision = revisionMain(last.key);
   }
@@ -159,7 +156,7 @@ export class StoreImport implements BucketImport {
       if (bucket === buckets.meta) checkRevisionKey(value);
       this.#bufferedBytes += key.length + value.length;
       this.#store.put(bucket, key, value);
-      this.#digest.add(name, [entry]);
+      this.#digest?.add(name, [entry]);
     }
   }
 }
@@ -197,8 +194,9 @@ export async function importSnapshot(
 export async function importVerifiedSnapshot(
   source: RandomAccessSource,
   bucketImport: BucketImport,
+  onHashed?: (bytes: number) => void,
 ): Promise<ImportResult> {
-  const digest = new DigestSource(source);
+  const digest = new DigestSource(source, onHashed);
   const importing = importSnapshot(digest, bucketImport);
   await importing.catch(() => undefined);
   await digest.verify();

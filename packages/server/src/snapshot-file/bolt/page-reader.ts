@@ -53,10 +53,11 @@ export class PageReader {
     const first = this.#streams.readBuffered(offset, this.#meta.pageSize);
     if (first === undefined) return undefined;
     const page = this.#decodeHeader(id, offset, first);
-    const bytes = this.#pageLength(page);
-    if (bytes !== first.length) return undefined;
-    visitor?.visit(page, 1);
-    return page;
+    const length = this.#pageLength(page);
+    const bytes = length === first.length ? first : this.#streams.readBuffered(offset, length);
+    if (bytes === undefined) return undefined;
+    visitor?.visit(page, length / first.length);
+    return bytes === first ? page : { header: page.header, bytes, file: page.file, offset };
   }
 
   #pageOffset(id: number, referenceOffset: number): number {

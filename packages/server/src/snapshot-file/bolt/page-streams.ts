@@ -81,6 +81,22 @@ class PageStream {
   async read(offset: number, length: number): Promise<Buffer> {
     const buffered = this.readBuffered(offset, length);
     if (buffered !== undefined) return buffered;
+    if (this.#prefetch === undefined || offset === this.#prefetch.offset)
+      return this.#advance(offset, length);
+    // The range continues in the prefetched window. Joining the parts avoids reading that window again.
+    const joined = Buffer.allocUnsafe(length);
+    for (let done = this.#window.copy(joined, 0, offset - this.#windowStart); done < length; ) {
+      const part = await this.#advance(
+        offset + done,
+        Math.min(length - done, READ_AHEAD_BYTES_MAX),
+      );
+      done += part.copy(joined, done);
+    }
+    return joined;
+  }
+
+  /** Moves the window to `offset`, and returns its first `length` bytes. */
+  async #advance(offset: number, length: number): Promise<Buffer> {
     const readLength = Math.max(length, Math.min(this.#readAheadBytes, this.#end - offset));
     const previousWindow = this.#window;
     this.#window = asBuffer(await this.#readWindow(offset, readLength));

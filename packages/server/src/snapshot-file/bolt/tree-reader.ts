@@ -5,7 +5,7 @@
  * ensures that the whole tree is ordered. It also terminates the traversal if page references form a cycle,
  * because a page that is reached twice cannot satisfy both ranges.
  */
-import { asBuffer } from "../../lib/bytes.ts";
+import { asBuffer, compareBytes } from "../../lib/bytes.ts";
 import {
   type BranchElement,
   corruptPageError,
@@ -100,11 +100,11 @@ function assertInRange(
 ): void {
   const first = elements[0]?.key;
   const last = elements.at(-1)?.key;
-  if (first !== undefined && range.from !== undefined && Buffer.compare(first, range.from) < 0) {
+  if (first !== undefined && range.from !== undefined && compareBytes(first, range.from) < 0) {
     const keys = `${asBuffer(first).toString("hex")} < ${range.from.toString("hex")}`;
     throw corruptPageError(page, 0, `first key is less than its branch key: ${keys}`);
   }
-  if (last !== undefined && range.to !== undefined && Buffer.compare(last, range.to) >= 0) {
+  if (last !== undefined && range.to !== undefined && compareBytes(last, range.to) >= 0) {
     const keys = `${asBuffer(last).toString("hex")} >= ${range.to.toString("hex")}`;
     throw corruptPageError(page, 0, `last key overlaps the range of the next page: ${keys}`);
   }

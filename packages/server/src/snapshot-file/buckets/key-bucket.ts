@@ -22,14 +22,21 @@ export interface RevisionKey {
   readonly isTombstone: boolean;
 }
 
-/** Returns undefined if the bytes are not a revision key. */
-export function parseRevisionKey(key: Uint8Array): RevisionKey | undefined {
-  const isMarked = key.length === TOMBSTONE_KEY_BYTES;
-  if ((!isMarked && key.length !== REVISION_KEY_BYTES) || key[SEPARATOR_OFFSET] !== SEPARATOR) {
+/** Returns undefined if `key[start, end)` is not a revision key. */
+export function parseRevisionKey(
+  key: Uint8Array,
+  start = 0,
+  end: number = key.length,
+): RevisionKey | undefined {
+  const isMarked = end - start === TOMBSTONE_KEY_BYTES;
+  if (
+    (!isMarked && end - start !== REVISION_KEY_BYTES) ||
+    key[start + SEPARATOR_OFFSET] !== SEPARATOR
+  ) {
     return undefined;
   }
-  const main = tryGetUint64(key, 0);
-  const sub = tryGetUint64(key, SUB_OFFSET);
+  const main = tryGetUint64(key, start);
+  const sub = tryGetUint64(key, start + SUB_OFFSET);
   if (main === undefined || sub === undefined) return undefined;
-  return { main, sub, isTombstone: isMarked && key[REVISION_KEY_BYTES] === TOMBSTONE_MARK };
+  return { main, sub, isTombstone: isMarked && key[start + REVISION_KEY_BYTES] === TOMBSTONE_MARK };
 }

@@ -3,27 +3,32 @@ import type { RandomAccessSource } from "../../env/random-access-source.ts";
 /** Receives the completed fraction of the work, which never decreases. It is 1 once the file is read and verified. */
 export type ProgressListener = (fraction: number) => void;
 
-/** Some pages are read twice, so the count of bytes cannot tell when the work is complete. */
+/** The count of bytes cannot tell when the work is complete. */
 const FRACTION_MAX = 0.99;
 
-/** Runs `read`, and reports how much of the source it has read. */
-export async function readWithProgress<T>(
-  source: RandomAccessSource,
+/** Runs `work`, which reports how many of `totalBytes` it has processed so far. */
+export async function withProgress<T>(
+  totalBytes: number,
   onProgress: ProgressListener | undefined,
-  read: (source: RandomAccessSource) => Promise<T>,
+  work: (report: (bytes: number) => void) => Promise<T>,
 ): Promise<T> {
-  if (onProgress === undefined) return read(source);
-  const { name, size } = source;
+  const result = await work((bytes) => onProgress?.(Math.min(bytes / totalBytes, FRACTION_MAX)));
+  onProgress?.(1);
+  return result;
+}
+
+/** Reports the bytes requested so far. They measure the progress if no digest is computed. */
+export function countReads(
+  source: RandomAccessSource,
+  report: (bytes: number) => void,
+): RandomAccessSource {
   let readBytes = 0;
-  const result = await read({
-    name,
-    size,
+  return {
+    name: source.name,
+    size: source.size,
     read: (offset, length, into) => {
-      onProgress(Math.min(readBytes / size, FRACTION_MAX));
-      readBytes += length;
+      report((readBytes += length));
       return source.read(offset, length, into);
     },
-  });
-  onProgress(1);
-  return result;
+  };
 }

@@ -4,6 +4,7 @@ import { DigestSource, hasDigest, isBareImage, SnapshotDigestError } from "../di
 import { FileSource, type RandomAccessSource } from "../../env/random-access-source.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
+import { countReads, type ProgressListener, withProgress } from "./read-progress.ts";
 
 /**
  * Reads a snapshot file and verifies its digest in the same pass. Resolves to the result of `read`, or rejects if the
@@ -13,26 +14,39 @@ export async function readVerified<T>(
   fs: FileSystem,
   path: string,
   read: (source: RandomAccessSource) => Promise<T>,
+  onProgress?: ProgressListener,
 ): Promise<T> {
   const source = await FileSource.open(fs, path);
   try {
-    if (isBareImage(source.size)) return await read(source);
-    if (!hasDigest(source.size)) {
-      const reason = "the file is truncated or has extra bytes; use another backup";
-      throw new CorruptionError(path, source.size, reason);
-    }
-    const digest = new DigestSource(source);
-    try {
-      return await read(digest);
-    } finally {
-      // A wrong digest explains any other error, so it takes precedence.
-      await digest.verify().catch((cause: unknown) => {
-        if (!(cause instanceof SnapshotDigestError)) throw cause;
-        throw new Error(`${path} is corrupt; use another backup: ${cause.message}`, { cause });
-      });
-    }
+    return await withProgress(source.size, onProgress, (report) =>
+      isBareImage(source.size)
+        ? read(countReads(source, report))
+        : readAndVerify(source, read, report),
+    );
   } finally {
     await source.close();
+  }
+}
+
+async function readAndVerify<T>(
+  source: RandomAccessSource,
+  read: (source: RandomAccessSource) => Promise<T>,
+  onHashed: (bytes: number) => void,
+): Promise<T> {
+  const path = source.name;
+  if (!hasDigest(source.size)) {
+    const reason = "the file is truncated or has extra bytes; use another backup";
+    throw new CorruptionError(path, source.size, reason);
+  }
+  const digest = new DigestSource(source, onHashed);
+  try {
+    return await read(digest);
+  } finally {
+    // A wrong digest explains any other error, so it takes precedence.
+    await digest.verify().catch((cause: unknown) => {
+      if (!(cause instanceof SnapshotDigestError)) throw cause;
+      throw new Error(`${path} is corrupt; use another backup: ${cause.message}`, { cause });
+    });
   }
 }
 

@@ -12,6 +12,8 @@ import { quote } from "@kvorum/proto/go";
 import { FileSource } from "../../env/random-access-source.ts";
 import type { Env } from "../../env/env.ts";
 import { createPrivateDirectory } from "../../env/private-directory.ts";
+import { createSha256 } from "../../env/sha256.ts";
+import { ContentDigest } from "../digest.ts";
 import { parseInitialCluster } from "../../lib/initial-cluster.ts";
 import { parseUrlList } from "../../lib/member-url.ts";
 import { encodeApplied } from "../../state/applied.ts";
@@ -35,7 +37,7 @@ import { openBackend } from "../../storage/open-backend.ts";
 import { StoreBulkLoader } from "../../storage/store-bulk-loader.ts";
 import { storeName, writePointer } from "../../storage/store-pointer.ts";
 import { createWal } from "../../wal/open-wal.ts";
-import { type ProgressListener, readWithProgress } from "./read-progress.ts";
+import { countReads, type ProgressListener, withProgress } from "./read-progress.ts";
 import { RestoreTargets, type TryLock } from "./restore-targets.ts";
 
 export interface RestoreOptions {
@@ -90,8 +92,17 @@ export interface StoreContents {
 export function restoreInto(deps: RestoreDeps, options: RestoreOptions): Promise<void> {
   const { snapshotPath, skipHashCheck, markCompacted, bumpRevision: bump, onProgress } = options;
   return createDataDir(deps, options, snapshotPath, async (directory) => {
-    const imported = await importFile(deps, snapshotPath, directory, skipHashCheck, onProgress);
-    return { ...imported, bump: markCompacted ? bump : 0n };
+    const source = await FileSource.open(deps.env.fs, snapshotPath);
+    const hash = createSha256(source.size);
+    try {
+      const digest = new ContentDigest(hash);
+      const target = createImport(deps.engines, directory, digest);
+      const { revision } = await importSource(source, target, skipHashCheck, onProgress);
+      return { revision, digest: await digest.finish(), bump: markCompacted ? bump : 0n };
+    } finally {
+      hash.close();
+      await source.close();
+    }
   });
 }
 
@@ -122,16 +133,30 @@ export async function importFile(
   path: string,
   directory: string,
   skipHashCheck = false,
-  onProgress?: ProgressListener,
 ): Promise<ImportResult> {
   const source = await FileSource.open(env.fs, path);
   try {
-    const target = new StoreImport(new StoreBulkLoader(createBulkLoader(engines, directory)));
-    const read = skipHashCheck ? importSnapshot : importVerifiedSnapshot;
-    return await readWithProgress(source, onProgress, (file) => read(file, target));
+    return await importSource(source, createImport(engines, directory), skipHashCheck);
   } finally {
     await source.close();
   }
+}
+
+function createImport(engines: Engines, directory: string, digest?: ContentDigest): StoreImport {
+  return new StoreImport(new StoreBulkLoader(createBulkLoader(engines, directory)), digest);
+}
+
+function importSource(
+  source: FileSource,
+  target: StoreImport,
+  skipHashCheck: boolean,
+  onProgress?: ProgressListener,
+): Promise<ImportResult> {
+  return withProgress(source.size, onProgress, (report) =>
+    skipHashCheck
+      ? importSnapshot(countReads(source, report), target)
+      : importVerifiedSnapshot(source, target, report),
+  );
 }
 
 /** Rejects with `StartError` or `ValueError` when the options do not describe a cluster. */

@@ -2,9 +2,8 @@
 import type { RandomAccessSource } from "../../env/random-access-source.ts";
 import { readSnapshotStatus, type SnapshotStatus } from "../snapshot-status.ts";
 import type { FileSystem } from "../../env/file-system.ts";
-import { StoreImport } from "../store-import.ts";
-import { StoreBulkLoader } from "../../storage/store-bulk-loader.ts";
-import { type ProgressListener, readWithProgress } from "./read-progress.ts";
+import { type ImportTarget, StoreImport } from "../store-import.ts";
+import type { ProgressListener } from "./read-progress.ts";
 import { readVerified } from "./read-snapshot.ts";
 
 export type { SnapshotStatus } from "../snapshot-status.ts";
@@ -14,15 +13,21 @@ export function readStatus(
   path: string,
   onProgress?: ProgressListener,
 ): Promise<SnapshotStatus> {
-  return readVerified(fs, path, (source) => readWithProgress(source, onProgress, dryRun));
+  return readVerified(fs, path, dryRun, onProgress);
 }
 
-const discard = (): Promise<void> => Promise.resolve();
+const DISCARD: ImportTarget = {
+  put: () => undefined,
+  append: () => undefined,
+  tryExtendMeta: () => true,
+  packMeta: () => undefined,
+  flush: () => Promise.resolve(),
+  finish: () => Promise.resolve(),
+  close: () => Promise.resolve(),
+};
 
-/** Runs the restore's import without an engine, so that status and restore reject the same records. */
+/** Runs the restore's import without a store, so that status and restore reject the same records. */
 function dryRun(source: RandomAccessSource): Promise<SnapshotStatus> {
-  const store = new StoreImport(
-    new StoreBulkLoader({ write: discard, finish: discard, close: discard }),
-  );
+  const store = new StoreImport(DISCARD);
   return readSnapshotStatus(source, (bucket, entries) => store.write(bucket, entries));
 }
