@@ -31,6 +31,7 @@ const PACKAGES = {
   noisy: "./cmd/noisy",
   metricshape: "./cmd/metricshape",
   application: "./cmd/application",
+  informer: "./cmd/informer",
   linearizability: "./cmd/linearizability",
   "etcd-3.5": "go.etcd.io/etcd/server/v3",
   "etcd-3.6": "go.etcd.io/etcd/server/v3",

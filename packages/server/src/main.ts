@@ -220,6 +220,7 @@ async function runInit(args: readonly string[]): Promise<void> {
   const { initCommand } = await import("./lifecycle/init/init-command.ts");
   const result = await initCommand(args, process.env).catch(reportSubcommandError);
   if (result === undefined) return;
+  for (const warning of result.warnings) process.stderr.write(`Warning: ${warning}\n`);
   process.stdout.write(result.output);
   if (result.memberArgs !== undefined) await run(result.memberArgs);
 }

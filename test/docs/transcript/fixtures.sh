@@ -114,3 +114,42 @@ start_secure_cluster() {
       kvorumctl context add kvorum --cacert ca.pem --cert root.pem --key root-key.pem \
         --endpoints https://10.0.0.1:2379,https://10.0.0.2:2379,https://10.0.0.3:2379'
 }
+
+# Stands in for age-keygen.
+create_age_key() {
+  (cd "$CHECKOUT/packages/server" && node --input-type=module -e '
+    import { generateIdentity, identityToRecipient } from "age-encryption";
+    const identity = await generateIdentity();
+    console.log(`# ${await identityToRecipient(identity)}\n${identity}`);') >backup.key &&
+    sed -n 's/^# //p' backup.key >backup.pub
+}
+
+# Runs a Go client of the secure cluster on m4, as the user app. A context there caches the cluster ID.
+start_informer() {
+  on m1 'kvorumctl role add app; kvorumctl role grant-permission app read /app/ --prefix
+    kvorumctl user add app --no-password; kvorumctl user grant-role app app
+    kvorumctl cert issue app --output-dir "$TMPDIR/hosts/m4/home"; kvorumctl put /app/a saved' || return
+  on m4 'kvorumctl context add app --cacert ca.pem --cert app.pem --key app-key.pem \
+      --endpoints https://10.0.0.1:2379,https://10.0.0.2:2379,https://10.0.0.3:2379
+    for _ in 1 2 3; do kvorumctl --context app get /app/a; done' || return
+  on m4 '"$CHECKOUT/test/clients/go/bin/informer" -cacert ca.pem -cert app.pem -key app-key.pem \
+    -endpoints https://10.0.0.1:2379,https://10.0.0.2:2379,https://10.0.0.3:2379 /app/' >informer.log 2>&1 &
+  wait_for_informer 'listed saved'
+}
+
+# Waits until that client has printed exactly these lines, which commas separate.
+wait_for_informer() {
+  for _ in {1..600}; do
+    [ "$(paste -sd, informer.log)" != "$1" ] || return 0
+    sleep 0.2
+  done
+  cat informer.log && return 1
+}
+
+# Kills the members, and deletes their data and the admin's files.
+destroy_cluster() {
+  for m in m1 m2 m3; do
+    on $m 'pid=$(cat "$HOST/service.pid"); kill -9 -- -$pid; retry test ! -e /proc/$pid/cwd
+      rm -rf /var/lib/kvorum .config .cache' || return
+  done
+}

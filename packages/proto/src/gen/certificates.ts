@@ -662,6 +662,143 @@ function readBlockingMember(r: BinaryReader, end: number, target?: BlockingMembe
   return m;
 }
 
+export interface SaveCaRequest {
+  /** The age public keys to encrypt to. */
+  recipients: string[];
+}
+
+export const SaveCaRequest: MessageType<SaveCaRequest> = {
+  typeName: "kvorumpb.SaveCaRequest",
+  create: createSaveCaRequest,
+  write: writeSaveCaRequest,
+  read: readSaveCaRequest,
+  encode: (message) => encodeWith(message, writeSaveCaRequest),
+  decode: (bytes) => decodeWith(bytes, readSaveCaRequest),
+  fields: () => [
+    { name: "recipients", localName: "recipients", number: 1, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptySaveCaRequest(): SaveCaRequest {
+  return {
+    recipients: [],
+  };
+}
+
+function createSaveCaRequest(init?: Partial<SaveCaRequest>): SaveCaRequest {
+  if (init === undefined) {
+    return emptySaveCaRequest();
+  }
+  return {
+    recipients: init.recipients ?? [],
+  };
+}
+
+function writeSaveCaRequest(m: SaveCaRequest, w: BinaryWriter): void {
+  for (let i = 0; i < m.recipients.length; i++) {
+    const value = m.recipients[i] as string;
+    w.byte(10);
+    w.string(value);
+  }
+}
+
+function readSaveCaRequest(r: BinaryReader, end: number, target?: SaveCaRequest): SaveCaRequest {
+  const m = target ?? emptySaveCaRequest();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10:
+        m.recipients.push(r.string());
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
+export interface SaveCaResponse {
+  header: ResponseHeader | undefined;
+  /** The CA keys, the trusted CAs and the CRLs, encrypted with age. */
+  file: Uint8Array;
+  /** The SHA-256 fingerprint of the newest CA, in hexadecimal. */
+  ca: string;
+}
+
+export const SaveCaResponse: MessageType<SaveCaResponse> = {
+  typeName: "kvorumpb.SaveCaResponse",
+  create: createSaveCaResponse,
+  write: writeSaveCaResponse,
+  read: readSaveCaResponse,
+  encode: (message) => encodeWith(message, writeSaveCaResponse),
+  decode: (bytes) => decodeWith(bytes, readSaveCaResponse),
+  fields: () => [
+    { name: "header", localName: "header", number: 1, kind: "message", repeated: false, bigint: false, oneof: undefined, messageType: ResponseHeader as MessageType<unknown>, enumType: undefined },
+    { name: "file", localName: "file", number: 2, kind: "bytes", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "ca", localName: "ca", number: 3, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+  ],
+};
+
+function emptySaveCaResponse(): SaveCaResponse {
+  return {
+    header: undefined,
+    file: EMPTY_BYTES,
+    ca: "",
+  };
+}
+
+function createSaveCaResponse(init?: Partial<SaveCaResponse>): SaveCaResponse {
+  if (init === undefined) {
+    return emptySaveCaResponse();
+  }
+  return {
+    header: init.header,
+    file: init.file ?? EMPTY_BYTES,
+    ca: init.ca ?? "",
+  };
+}
+
+function writeSaveCaResponse(m: SaveCaResponse, w: BinaryWriter): void {
+  if (m.header !== undefined) {
+    w.byte(10);
+    const mark = w.fork(0);
+    ResponseHeader.write(m.header, w);
+    w.join(mark);
+  }
+  if (m.file.length !== 0) {
+    w.byte(18);
+    w.bytes(m.file);
+  }
+  if (m.ca.length !== 0) {
+    w.byte(26);
+    w.string(m.ca);
+  }
+}
+
+function readSaveCaResponse(r: BinaryReader, end: number, target?: SaveCaResponse): SaveCaResponse {
+  const m = target ?? emptySaveCaResponse();
+  while (r.pos < end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10:
+        m.header = ResponseHeader.read(r, r.enter(), m.header);
+        r.leave();
+        break;
+      case 18:
+        m.file = r.bytes();
+        break;
+      case 26:
+        m.ca = r.string();
+        break;
+      default:
+        r.skip(tag);
+    }
+  }
+  r.expectEnd(end);
+  return m;
+}
+
 export interface TrustRequest {
 }
 
@@ -899,6 +1036,8 @@ export const Certificates: {
    * request until `waiting_for` is empty.
    */
   readonly rotateCa: ApiMethod<RotateCaRequest, RotateCaResponse>;
+  /** Returns a CA backup for `kvorum init --restore`. The responding member must be a signer. Since 0.6.0. */
+  readonly saveCa: ApiMethod<SaveCaRequest, SaveCaResponse>;
   /**
    * Returns the CAs that clients should trust, and the clients of the responding member that still use a CA that is
    * being retired.
@@ -966,6 +1105,22 @@ export const Certificates: {
       routes: ["/v3/kvorum/cert/rotate-ca"],
       traffic: "admin",
       audit: {"category":"admin","name":"cert.rotate-ca","hasSecrets":false,"isInvited":false},
+      isOnLearner: false,
+    },
+  },
+  saveCa: {
+    path: "/kvorumpb.Certificates/SaveCa",
+    service: "kvorumpb.Certificates",
+    name: "SaveCa",
+    requestType: SaveCaRequest,
+    responseType: SaveCaResponse,
+    requestStream: false,
+    responseStream: false,
+    options: {
+      idempotency: "unknown",
+      routes: ["/v3/kvorum/cert/save-ca"],
+      traffic: "admin",
+      audit: {"category":"admin","name":"cert.save-ca","hasSecrets":false,"isInvited":false},
       isOnLearner: false,
     },
   },

@@ -155,6 +155,9 @@ const MEMBERSHIP = [
     hosts: firstItems(hosts).map(clientText),
     ttl,
   })),
+  row(Certificates.saveCa, ({ recipients }) => ({
+    recipients: firstItems(recipients.filter((key) => /^\s*age1\w+\s*$/.test(key))).map(clientText),
+  })),
   row(Certificates.addSigner, ({ memberId: ID }) => memberById({ ID })),
   row(
     Certificates.rotateCa,

@@ -50,6 +50,7 @@ import { MetricsPorts } from "./client-ports.ts";
 import { pooledConnectionsMax, ResourceLimits } from "./resource-limits.ts";
 import { getSecurityDetails } from "./security-details.ts";
 import { loadTlsConfigs, type TlsConfigs } from "./tls-configs.ts";
+import { createTrustStore } from "./trust-store.ts";
 import { serveRootPasswordResets } from "./root-password-reset.ts";
 import type { Tracing } from "./tracing/tracing.ts";
 import { reportWaiting, type WaitReason } from "./waiting-report.ts";
@@ -182,6 +183,7 @@ export class Daemon {
       "local-member-id": formatId(member.identity.memberId),
       "cluster-id": formatId(member.identity.clusterId),
     });
+    tls.pki?.recordTrust();
     this.#clients.serve();
     this.#rootResets = serveRootPasswordResets(member, env, this.#audit);
   }
@@ -396,6 +398,7 @@ export class Daemon {
     pki.start(
       cluster,
       [clients, peers].flatMap((side) => side ?? []),
+      createTrustStore(member),
     );
   }
 

@@ -16,6 +16,9 @@ export type PurposeForm = "uri" | "directoryName";
 /** Older releases would take a certificate of this form for the operator's own, and accept it for every purpose. */
 export const DIRECTORY_NAME_SINCE = "0.4.0";
 
+/** Older releases would admit the members from before a restore, and sign certificates without its time. */
+export const RESTORE_TIME_SINCE = "0.6.0";
+
 /** No member has this ID, so a certificate with it is not tied to one member's data. */
 export const ANY_MEMBER_ID = 0n;
 
@@ -30,6 +33,7 @@ export function formatPurpose(purpose: CertificatePurpose): string {
 const ENTRY =
   /(?:^|, )(URI:|DirName:CN=)urn:kvorum:(?:member:([0-9a-f]{1,16})|invitation:([\w-]+)|client)(?:, |$)/;
 const NAME_ENTRY = /(?:^|, )(?:URI:|DirName:CN=)urn:kvorum:name:([\w.-]+)(?:, |$)/;
+const RESTORE_ENTRY = /(?:^|, )(?:URI:|DirName:CN=)urn:kvorum:restored:(\d+)(?:, |$)/;
 
 type Named = { readonly subjectAltName?: string | undefined } | undefined;
 
@@ -49,6 +53,16 @@ export function formatMemberName(name: string): string {
 
 export function getMemberName(certificate: Named): string | undefined {
   return NAME_ENTRY.exec(certificate?.subjectAltName ?? "")?.[1];
+}
+
+/** A further entry tells the members of a restored cluster from those of the old one, which had the same CA. */
+export function formatRestoreTime(wallMs: number): string {
+  return `${PREFIX}restored:${wallMs}`;
+}
+
+export function getRestoreTime(certificate: Named): number | undefined {
+  const digits = RESTORE_ENTRY.exec(certificate?.subjectAltName ?? "")?.[1];
+  return digits === undefined ? undefined : Number(digits);
 }
 
 export function getPurposeForm(certificate: Named): PurposeForm | undefined {

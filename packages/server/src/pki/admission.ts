@@ -3,9 +3,14 @@ import { createPublicKey, type KeyObject } from "node:crypto";
 import { EtcdError, GrpcCode, isUnspecifiedHost, type JoinRequest } from "@kvorum/proto";
 import type { TlsSettings } from "../config/tls-settings.ts";
 import type { Env } from "../env/env.ts";
-import { DIRECTORY_NAME_SINCE, type PurposeForm } from "../lib/certificate-purpose.ts";
+import {
+  DIRECTORY_NAME_SINCE,
+  type PurposeForm,
+  RESTORE_TIME_SINCE,
+} from "../lib/certificate-purpose.ts";
 import { toError } from "../lib/error-code.ts";
 import { failedPrecondition } from "../lib/status-errors.ts";
+import { FIRST_VERSION, isReleaseBefore } from "../lib/version.ts";
 import { readConfiguredFile } from "../tls/certificate-files.ts";
 import { getFingerprint } from "../tls/fingerprint.ts";
 import { formatKeys } from "./certificates.ts";
@@ -119,6 +124,12 @@ export class Admission implements SignerOperations {
   async checkSigner({ joiner }: { readonly joiner?: Applicant } = {}): Promise<null> {
     const keystore = await this.#readSigner();
     if (joiner === undefined) return null;
+    const isOlder = isReleaseBefore(joiner.release || FIRST_VERSION, RESTORE_TIME_SINCE);
+    if (isOlder && keystore.restoredMs !== undefined) {
+      throw failedPrecondition(
+        `the cluster was restored with its CA, so its members need Kvorum ${RESTORE_TIME_SINCE} or newer: upgrade this host`,
+      );
+    }
     const form = this.#purposeForm(keystore);
     if (form === "directoryName" && !readsDirectoryName(joiner.release)) {
       throw failedPrecondition(
@@ -182,6 +193,7 @@ export class Admission implements SignerOperations {
       memberId: BigInt(`0x${joiner.memberId}`),
       ...this.#joinerNames(joiner),
       form: this.#purposeForm(keystore),
+      restoredMs: keystore.restoredMs,
       publicKey: decodePublicKey(Buffer.from(joiner.publicKey, "base64")),
       notAfterMs: isRenewed ? env.clock.wallMs() + ttlMs : undefined,
     };

@@ -6,9 +6,17 @@ import { CertificateError } from "../tls/certificate-error.ts";
 import { createCertificateRequest } from "../tls/certificate-request.ts";
 import { findGoRejection } from "../tls/go-compatibility.ts";
 import { SigningCa } from "../tls/signing-ca.ts";
-import { formatCertificates, formatKeys, parseCertificates, parseKeys } from "./certificates.ts";
+import {
+  formatCertificates,
+  formatKeys,
+  parseCertificates,
+  parseKeys,
+  uniqueCertificates,
+} from "./certificates.ts";
+import type { Keystore } from "./keystore.ts";
 import { signClient, signMember } from "./issuer.ts";
 import { CA_KEY_FLAG, sideFlag, SIDES } from "./managed-files.ts";
+import type { RestoredCa } from "./restored-ca.ts";
 
 const CA_VALIDITY_MS = 10 * 365 * 24 * 60 * 60 * 1000;
 
@@ -23,6 +31,8 @@ export interface ClusterPkiOptions {
   readonly adminUser: string;
   /** An existing CA, in PEM. `certificate` may hold other CAs too, which the cluster then trusts as well. */
   readonly ca?: { readonly certificate: string; readonly key: string } | undefined;
+  readonly restoredMs?: number;
+  readonly rotation?: Keystore["rotation"];
 }
 
 /** Everything is in PEM. */
@@ -52,14 +62,19 @@ export async function createClusterPki(
   const { privateKey, publicKey } = await createCertificateRequest(name);
   const notAfterMs = memberCertTtlMs > 0 ? env.clock.wallMs() + memberCertTtlMs : undefined;
   const form = ca.isConstrained ? "directoryName" : "uri";
-  const certificate = await signMember(ca, {
-    memberId,
-    commonName: name,
-    hosts,
-    publicKey,
-    notAfterMs,
-    form,
-  });
+  const certificate = await signMember(
+    ca,
+    {
+      memberId,
+      commonName: name,
+      hosts,
+      publicKey,
+      notAfterMs,
+      form,
+      restoredMs: options.restoredMs,
+    },
+    options.rotation,
+  );
   if (ca.isConstrained) await checkGoAccepts(certificate, trusted);
   const files = new Map([[CA_KEY_FLAG, formatKeys([ca.key])]]);
   for (const side of SIDES) {
@@ -76,6 +91,27 @@ export async function createClusterPki(
   return { files, admin: { ca: admin.trustedCas, certificate: admin.certificate, key } };
 }
 
+/** Like `createClusterPki`, for a cluster that keeps the CA of the one that it was restored from. */
+export async function restoreClusterPki(
+  options: ClusterPkiOptions,
+  { keys, trusted, rotation, crls }: RestoredCa,
+  env: CaEnv,
+): Promise<ClusterPki> {
+  const cas = uniqueCertificates(parseCertificates(trusted.peer + trusted.client));
+  const restored = {
+    ca: { certificate: formatCertificates(cas), key: keys },
+    restoredMs: Math.floor(env.clock.wallMs()),
+    rotation: rotation && { ...rotation, certificate: parseCertificates(rotation.ca)[0]! },
+  };
+  const created = await createClusterPki({ ...options, ...restored }, env);
+  const files = new Map(created.files).set(CA_KEY_FLAG, keys);
+  for (const side of SIDES) {
+    files.set(sideFlag(side, "trusted-ca-file"), trusted[side]);
+    if (crls[side].length > 0) files.set(`${side}-crl-file`, crls[side].join(""));
+  }
+  return { ...created, files };
+}
+
 async function checkGoAccepts(pem: string, trusted: readonly X509Certificate[]): Promise<void> {
   const rejection = await findGoRejection(parseCertificates(pem)[0]!, trusted);
   if (rejection === undefined) return;
@@ -84,7 +120,8 @@ async function checkGoAccepts(pem: string, trusted: readonly X509Certificate[]):
   );
 }
 
-function openCa(pem: NonNullable<ClusterPkiOptions["ca"]>, env: CaEnv): SigningCa {
+/** Throws `CertificateError` if the CA is unusable. */
+export function openCa(pem: NonNullable<ClusterPkiOptions["ca"]>, env: CaEnv): SigningCa {
   const [key] = parseOrThrow(
     () => parseKeys(pem.key),
     "the CA key is not an unencrypted private key in PEM format",

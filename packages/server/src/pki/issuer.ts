@@ -13,6 +13,7 @@ import {
   ANY_MEMBER_ID,
   formatMemberName,
   formatPurpose,
+  formatRestoreTime,
   type PurposeForm,
 } from "../lib/certificate-purpose.ts";
 import { toError } from "../lib/error-code.ts";
@@ -42,6 +43,8 @@ export interface MemberSubject {
   readonly form: PurposeForm;
   /** The only name under which the certificate may join. */
   readonly memberName?: string;
+  /** See `Keystore.restoredMs`. */
+  readonly restoredMs?: number | undefined;
 }
 
 /** A member whose certificate is kept outside its data directory, and outlives it. */
@@ -151,7 +154,7 @@ async function sign(
 /** Returns the certificate followed by its intermediates, in PEM. */
 export async function signMember(
   ca: SigningCa,
-  { memberId, notAfterMs, form, memberName, ...subject }: MemberSubject,
+  { memberId, notAfterMs, form, memberName, restoredMs, ...subject }: MemberSubject,
   rotation?: Keystore["rotation"],
 ): Promise<string> {
   const request: SigningRequest = {
@@ -161,6 +164,7 @@ export async function signMember(
   };
   const names = [formatPurpose({ kind: "member", memberId })];
   if (memberName !== undefined) names.push(formatMemberName(memberName));
+  if (restoredMs !== undefined) names.push(formatRestoreTime(restoredMs));
   const certificate = await sign(ca, request, names, form);
   return certificate + intermediates(ca.certificate, rotation);
 }
@@ -204,6 +208,7 @@ export async function signHost(
   const subject = {
     memberId: ANY_MEMBER_ID,
     memberName: name,
+    restoredMs: keystore.restoredMs,
     commonName,
     hosts,
     publicKey,

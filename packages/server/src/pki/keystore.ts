@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { TlsSettings } from "../config/tls-settings.ts";
 import type { Env } from "../env/env.ts";
 import { sharedPermissions } from "../env/private-directory.ts";
-import { getPurpose } from "../lib/certificate-purpose.ts";
+import { getPurpose, getRestoreTime } from "../lib/certificate-purpose.ts";
 import { toError } from "../lib/error-code.ts";
 import { CertificateError } from "../tls/certificate-error.ts";
 import { readChain, readConfiguredFile } from "../tls/certificate-files.ts";
@@ -94,6 +94,11 @@ export class Keystore implements KeystoreContents {
   /** True if the member can sign for both sides. */
   get isSigner(): boolean {
     return SIDES.every((side) => this.signingCa(side) !== undefined);
+  }
+
+  /** The time of the restore that created this cluster with an existing CA. Every member certificate repeats it. */
+  get restoredMs(): number | undefined {
+    return getRestoreTime(this.sides.peer.chain[0]);
   }
 
   get isRotating(): boolean {

@@ -1,12 +1,18 @@
 /** Connects a member's certificates to its TLS listeners, and runs the certificate service once the member exists. */
 import type { X509Certificate } from "node:crypto";
-import { EtcdError, GrpcCode, type PkiDetails, TrustResponse } from "@kvorum/proto";
+import {
+  EtcdError,
+  GrpcCode,
+  type PkiDetails,
+  type SaveCaResponse,
+  TrustResponse,
+} from "@kvorum/proto";
 import type { Config } from "../config/config.ts";
 import type { Env, Timer } from "../env/env.ts";
 import { FilePoller } from "../env/file-poller.ts";
 import { sharedPermissions } from "../env/private-directory.ts";
 import { assert } from "../lib/assert.ts";
-import { DIRECTORY_NAME_SINCE } from "../lib/certificate-purpose.ts";
+import { DIRECTORY_NAME_SINCE, RESTORE_TIME_SINCE } from "../lib/certificate-purpose.ts";
 import { toError } from "../lib/error-code.ts";
 import { isSocketUrl } from "../lib/member-url.ts";
 import type { MetricFamily } from "../metrics/metric-family.ts";
@@ -22,6 +28,7 @@ import { CA_KEY_FILE, ManagedFiles, type Side } from "./managed-files.ts";
 import { OPERATIONS, type PkiCluster } from "./peer-protocol.ts";
 import { hasDirectoryName } from "./purpose-form.ts";
 import { isSameRotation } from "./state.ts";
+import { TrustRecorder, type TrustStore } from "./trust-recorder.ts";
 
 /** Bounds how long a member with an expired certificate waits for a running signer. */
 const CHECK_INTERVAL_MS_MAX = 5_000;
@@ -35,6 +42,8 @@ export class Pki {
   #listeners: readonly TlsConfig[] = [];
   #cluster: PkiCluster | undefined;
   #service: CertificateService | undefined;
+  #recorder: TrustRecorder | undefined;
+  #restoredMs: number | undefined;
   #rotation: Keystore["rotation"];
   #timer: Timer | undefined;
   #poller: FilePoller | undefined;
@@ -95,6 +104,7 @@ export class Pki {
   policy(side: Side): CertificatePolicy {
     return {
       isRemoved: (id) => this.#isRemoved(id),
+      restoredMs: () => this.#restoredMs,
       isRenewed: () => this.#local.keystore.renews(side),
       isRenewedOnSchedule: () =>
         isRenewedOnSchedule(this.#local.keystore, side, this.#env.clock.wallMs()),
@@ -105,7 +115,7 @@ export class Pki {
     };
   }
 
-  start(cluster: PkiCluster, listeners: readonly TlsConfig[]): void {
+  start(cluster: PkiCluster, listeners: readonly TlsConfig[], store: TrustStore): void {
     const { clientTls, peerTls, flags, name } = this.#config;
     this.#cluster = cluster;
     this.#listeners = listeners;
@@ -118,7 +128,18 @@ export class Pki {
       sharesCaKey: flags["share-ca-key"],
       env: this.#env,
     });
-    const paths = [clientTls, peerTls].flatMap((tls) => [tls.certFile, tls.trustedCaFile]);
+    this.#recorder = new TrustRecorder({
+      store,
+      cluster,
+      keystore: () => this.#local.keystore,
+      crlFiles: { client: clientTls.crlFile, peer: peerTls.crlFile },
+      env: this.#env,
+    });
+    const paths = [clientTls, peerTls].flatMap((tls) => [
+      tls.certFile,
+      tls.trustedCaFile,
+      tls.crlFile,
+    ]);
     const watched = new Set([...paths.filter((path) => path !== ""), ...keyFiles(this.#config)]);
     this.#poller = new FilePoller(this.#env, [...watched], async () => {
       await this.#logFailure("read", this.#local.refresh());
@@ -174,8 +195,25 @@ export class Pki {
     });
   }
 
+  async saveCa(recipients: readonly string[]): Promise<SaveCaResponse> {
+    assert(this.#recorder !== undefined, "the member has started");
+    const { createCaBackup } = await import("./ca-backup.ts");
+    const timeMs = Math.floor(this.#env.clock.wallMs());
+    const cluster = { ...(await this.#recorder.describeCluster()), timeMs };
+    const saved = await createCaBackup(await this.#local.refresh(), cluster, recipients);
+    this.#env.log.info("sent an encrypted CA backup to a client", { ca: saved.ca, recipients });
+    return saved;
+  }
+
+  /** Starts to update the member's trust record. The periodic check retries after a failure. */
+  recordTrust(): void {
+    if (this.#recorder === undefined || this.#isClosed) return;
+    void this.#logFailure("record", this.#recorder.update());
+  }
+
   /** The oldest release that enforces the purposes of the cluster's certificates, if not all do. */
   get neededRelease(): string | undefined {
+    if (this.#restoredMs !== undefined) return RESTORE_TIME_SINCE;
     return this.#hasDirectoryName ? DIRECTORY_NAME_SINCE : undefined;
   }
 
@@ -196,6 +234,7 @@ export class Pki {
   #check(): void {
     if (this.#isClosed) return;
     this.#clients.closeRemoved((id) => this.#isRemoved(id));
+    this.recordTrust();
     void this.#logFailure("check", this.service.check()).then(() => {
       if (this.#isClosed) return;
       const delayMs = checkInterval(this.#config.flags["member-cert-ttl"], CHECK_INTERVAL_MS_MAX);
@@ -204,7 +243,7 @@ export class Pki {
   }
 
   /** Logs a lasting error once. */
-  async #logFailure(step: "check" | "read", work: Promise<unknown>): Promise<void> {
+  async #logFailure(step: "check" | "read" | "record", work: Promise<unknown>): Promise<void> {
     const error = await work.then(() => undefined, toError);
     if (error !== undefined && error.message !== this.#lastErrors.get(step) && !this.#isClosed) {
       this.#env.log.warn("failed to check the member certificates", { error });
@@ -223,7 +262,9 @@ export class Pki {
 
   #onChange(keystore: Keystore): void {
     this.#hasDirectoryName = hasDirectoryName(keystore);
+    this.#restoredMs = keystore.restoredMs;
     this.#followRotation(keystore);
+    this.recordTrust();
   }
 
   #followRotation({ rotation }: Keystore): void {

@@ -4,7 +4,12 @@
  */
 import type { X509Certificate } from "node:crypto";
 import type { Env } from "../env/env.ts";
-import { getPurpose, getPurposeForm, type PurposeForm } from "../lib/certificate-purpose.ts";
+import {
+  getPurpose,
+  getPurposeForm,
+  getRestoreTime,
+  type PurposeForm,
+} from "../lib/certificate-purpose.ts";
 import { toError } from "../lib/error-code.ts";
 import { getCommonName } from "../tls/certificate-names.ts";
 import { getFingerprint } from "../tls/fingerprint.ts";
@@ -111,6 +116,8 @@ export class Renewer {
         publicKey,
         notAfterMs,
         form,
+        // A signer with the operator's own certificate does not know the time.
+        restoredMs: keystore.restoredMs ?? getRestoreTime(leaf),
       };
       certificates[side] = await signMember(servingCa(keystore, side), subject, keystore.rotation);
     }

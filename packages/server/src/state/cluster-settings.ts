@@ -14,6 +14,8 @@ import { type PartialSettings, type RawSettings, parseSettings } from "./setting
 export const clusterSettingsKey: Buffer = Buffer.from("kvorumSettings");
 /** Followed by a member's name. The value holds the settings that its successor inherits. */
 export const MEMBER_SETTINGS_PREFIX = "member-settings/";
+/** Followed by a member's ID. It extends the prefix above, which release 0.5.0 also hides from its settings. */
+export const TRUST_RECORD_PREFIX: string = `${MEMBER_SETTINGS_PREFIX}/trust/`;
 
 export class ClusterSettings {
   readonly #backend: Backend;

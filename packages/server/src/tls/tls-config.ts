@@ -11,7 +11,8 @@ import {
 } from "node:tls";
 import type { TlsSettings } from "../config/tls-settings.ts";
 import type { Clock, Env } from "../env/env.ts";
-import { getPurpose } from "../lib/certificate-purpose.ts";
+import { parseOpensslTime } from "../env/timestamp.ts";
+import { getPurpose, getRestoreTime } from "../lib/certificate-purpose.ts";
 import type { HandshakeRejection, SecureClient, TlsListenerConfig } from "../rpc/tls.ts";
 import { type CertificateUse, daysLeft, getValidityError } from "./certificate-dates.ts";
 import type { CertificatePair, Certificates } from "./certificate-files.ts";
@@ -48,6 +49,8 @@ export interface CertificateExpiry {
 /** Connects a listener to cluster state that the certificate files lack, such as removals and renewals. */
 export interface CertificatePolicy {
   isRemoved(memberId: bigint): boolean;
+  /** Returns the time of the restore that the cluster's member certificates name, if there was one. */
+  restoredMs?(): number | undefined;
   /** Reports whether signers renew the served certificate. */
   isRenewed(): boolean;
   isRenewedOnSchedule(): boolean;
@@ -172,7 +175,11 @@ export class TlsConfig implements TlsListenerConfig {
         `x509: certificate has expired or is not valid for ${host}, and is not one that the cluster renews`,
       );
     }
-    return this.#checkRemoved(certificate) ?? this.#checkRevocation(certificate);
+    return (
+      this.#checkRemoved(certificate) ??
+      this.#checkRestore(certificate) ??
+      this.#checkRevocation(certificate)
+    );
   }
 
   close(): void {
@@ -226,6 +233,7 @@ export class TlsConfig implements TlsListenerConfig {
         const isListed = isIPv6(host) && isValidFor(parsed, host);
         return (
           this.#checkRevocation(certificate) ??
+          this.#checkRestore(parsed) ??
           (isListed ? undefined : checkServerIdentity(host, certificate))
         );
       },
@@ -251,6 +259,24 @@ export class TlsConfig implements TlsListenerConfig {
     );
   }
 
+  /**
+   * Rejects the members of the cluster that this one was restored from. A surviving signer keeps renewing their
+   * certificates, so the date decides only for the operator's own, which name no purpose.
+   */
+  #checkRestore(certificate: X509Certificate): Error | undefined {
+    const restoredMs = this.#policy?.restoredMs?.();
+    if (restoredMs === undefined) return undefined;
+    const purpose = getPurpose(certificate);
+    const isOldMember =
+      purpose === undefined
+        ? this.#settings.side === "peer" && parseOpensslTime(certificate.validFrom) < restoredMs
+        : purpose.kind === "member" && getRestoreTime(certificate) !== restoredMs;
+    if (!isOldMember) return undefined;
+    return new Error(
+      "tls: the certificate belongs to a member from before the cluster was restored",
+    );
+  }
+
   async #admit(client: SecureClient): Promise<Error | undefined> {
     const reason = await this.#verifyClient(client);
     if (reason === undefined) this.#policy?.onClient(client);
@@ -260,7 +286,7 @@ export class TlsConfig implements TlsListenerConfig {
   /** Checks a client whose certificate is signed by a trusted CA. Returns the reason to reject it, if any. */
   async #verifyClient({ certificate, host }: SecureClient): Promise<Error | undefined> {
     if (certificate === undefined) return NOT_ALLOWED;
-    const revocation = this.#checkRevocation(certificate);
+    const revocation = this.#checkRevocation(certificate) ?? this.#checkRestore(certificate);
     if (revocation !== undefined) return revocation;
     const kind = getPurpose(certificate)?.kind ?? "member";
     if (this.#settings.side === "peer") {

@@ -55,6 +55,7 @@ async function introduceCa(step: Step, signerNames: readonly string[]): Promise<
   const names = after
     .filter(({ id, pki }) => pki?.isSigner === true || signers.includes(id))
     .map(({ name }) => name);
+  report('Earlier CA backups lack the new CA: run "kvorumctl cert save-ca".');
   const problem = caller.findProblem(rotation);
   const context = caller.managedContext?.name;
   const lines = [

@@ -160,6 +160,29 @@ If the command is interrupted, rerun it to resume. It also works if the old CA k
   load: async () => (await import("./rotate-ca.ts")).certRotateCa,
 };
 
+const saveCa: CommandSpec = {
+  name: "save-ca",
+  use: "save-ca <file> --recipients <key>,... [options]",
+  short: "Save the CA in an encrypted file, for recovery",
+  long: `Save the CA key, the trusted CAs and the CRLs in a file that a signer encrypts with age. Snapshots hold no private
+key. With this file, "kvorum init --restore" brings back a lost cluster whose clients keep their certificates.
+
+Anyone who can decrypt the file can issue a certificate for any user. Save it again after "cert rotate-ca". Requires the
+root role and a running signer of Kvorum 0.6.0.`,
+  example: `  # "age-keygen -o backup.key" prints the public key
+  kvorumctl cert save-ca ca.age --recipients age1...`,
+  extension: true,
+  flags: [
+    {
+      name: "recipients",
+      kind: "strings",
+      usage: "age public keys; the private key of any one decrypts the file",
+    },
+    { name: "force", kind: "bool", usage: "overwrite an existing file" },
+  ],
+  load: async () => (await import("./save-ca.ts")).certSaveCa,
+};
+
 export const cert: CommandSpec = {
   name: "cert",
   use: "cert <subcommand>",
@@ -171,5 +194,5 @@ authority (CA); it issues client certificates and renews those of the members. R
   kvorumctl cert issue app`,
   group: "Authentication commands",
   extension: true,
-  commands: [issue, issueMember, status, addSigner, rotateCa],
+  commands: [issue, issueMember, status, addSigner, rotateCa, saveCa],
 };

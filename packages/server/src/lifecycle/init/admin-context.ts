@@ -70,7 +70,7 @@ export class AdminContext {
   /** Undoes a complete or partial `create` with this certificate. Leaves anything else alone. */
   async remove(certificate: string): Promise<void> {
     const { cacert, cert, key } = this.paths;
-    if ((await readText(this.#fs, cert)) !== certificate) return;
+    if (certificate === "" || (await readText(this.#fs, cert)) !== certificate) return;
     const { current, contexts } = await this.#read();
     if (contexts.get(this.#name)?.["cert"] === cert) {
       const others = new Map([...contexts].filter(([name]) => name !== this.#name));

@@ -129,6 +129,16 @@ export async function readMember(env: Env, location: DataLocation): Promise<Surv
   throw new ValueError(`${dataDir} holds unusable data (${member.reason}): ${OTHER_DIRECTORY}`);
 }
 
+/** Nothing proves that an existing member holds the requested backup, so a restore never reports it as done. */
+export async function checkNoMember(fs: FileSystem, dataDir: string): Promise<void> {
+  const names = await listDirectory(fs, dataDir);
+  if (!names.includes("member") && !names.includes(JOINED_DIR)) return;
+  throw new ValueError(
+    `${dataDir} already holds a member's files, so nothing was restored: ` +
+      `stop that member and move the directory aside, or ${OTHER_DIRECTORY}`,
+  );
+}
+
 /** Every election raises the term. */
 export function hasRun(member: Survivor): boolean {
   return member.lastEntry.term > BOOTSTRAP_TERM;

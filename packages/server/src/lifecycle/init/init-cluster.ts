@@ -21,18 +21,23 @@ import { joinUrls } from "../../lib/member-url.ts";
 import { ValueError } from "../../lib/value-error.ts";
 import { computeClusterId, computeMemberId, formatId } from "../../membership/member.ts";
 import type { Survivor } from "../rescue/offline/survivor.ts";
-import { createClusterPki } from "../../pki/bootstrap.ts";
-import { checkEngine, tryLock } from "../../storage/engines.ts";
+import { createClusterPki, restoreClusterPki } from "../../pki/bootstrap.ts";
+import { STATE_FILE } from "../../pki/managed-files.ts";
+import { restoreCa, type RestoredCa } from "../../pki/restored-ca.ts";
+import type { PkiState } from "../../pki/state.ts";
+import { checkEngine, createEngines, tryLock } from "../../storage/engines.ts";
 import { ADMIN_USER, AdminContext, type AdminCredentials } from "./admin-context.ts";
 import { enableAuth, loadMemberConfig } from "./enable-auth.ts";
 import {
   checkNewlyRestored,
+  checkNoMember,
   checkSameRequest,
   hasRun,
   INIT_INVITATION,
   readInitialized,
   readMember,
 } from "./existing-data.ts";
+import { checkConfiguredCrls, readCaBackup, readCaFiles, readIdentity } from "./init-ca.ts";
 import {
   checkCompatible,
   formatConfigFile,
@@ -44,12 +49,12 @@ import {
   listDirectory,
   matchTreeOwner,
   NewDirectories,
-  readText,
   writeText,
 } from "./init-files.ts";
 import { type InitJournal, readJournal, removeJournal, writeJournal } from "./init-journal.ts";
-import type { InitOptions } from "./init-options.ts";
+import type { InitOptions, RestoreRequest } from "./init-options.ts";
 import { certificateHosts, checkCanListen, chooseMemberUrls } from "./member-urls.ts";
+import { RESTORE_WORK_DIR, restoreData, type RestoredRevision } from "./restore-data.ts";
 
 const LOCK = "init.lock";
 const TOKEN_BYTES = 16;
@@ -63,9 +68,22 @@ export interface InitResult {
   readonly outcome: "created" | "restored" | "repaired" | "unchanged";
   readonly dataDir: string;
   readonly settings: JoinedSettings;
+  /** Present with `--restore`. */
+  readonly restored?: RestoredRevision & {
+    readonly keptCa: boolean;
+    readonly warnings: readonly string[];
+  };
+}
+
+interface NewMember {
+  readonly name: string;
+  readonly urls: Awaited<ReturnType<typeof chooseMemberUrls>>;
+  readonly peerUrls: readonly string[];
+  readonly token: string;
 }
 
 interface Plan {
+  readonly pkiState: PkiState | undefined;
   readonly settings: JoinedSettings;
   /** PEM files by flag. */
   readonly files: ReadonlyMap<string, string>;
@@ -112,6 +130,7 @@ class Initializer {
     const { fs } = this.#env;
     const dataDir = this.#dataDir;
     if ((await readJournal(fs, dataDir)) !== undefined) return undefined;
+    if (this.#options.restore !== undefined) await checkNoMember(fs, dataDir);
     const settings = await readInitialized(fs, dataDir);
     if (settings === undefined) return undefined;
     await checkSameRequest(fs, this.#options, this.#config, settings);
@@ -140,7 +159,14 @@ class Initializer {
     const { fs } = this.#env;
     const dataDir = this.#dataDir;
     const interrupted = await readJournal(fs, dataDir);
+    const { restore } = this.#options;
+    if (interrupted?.needsRestore === true && restore === undefined) {
+      throw new ValueError(
+        `a restore into ${dataDir} was interrupted: run init with --restore again, or remove the directory to create an empty cluster`,
+      );
+    }
     if (interrupted !== undefined) await this.#undo(interrupted);
+    if (restore !== undefined) await checkNoMember(fs, dataDir);
     if ((await listDirectory(fs, join(dataDir, JOINED_DIR))).length > 0) {
       throw new ValueError(
         `${dataDir}/${JOINED_DIR} holds another member's files: choose another data directory`,
@@ -149,17 +175,10 @@ class Initializer {
     const restored = await readMember(this.#env, { dataDir, walDir: this.#walDir });
     if (restored !== undefined && interrupted?.isRestored !== true) checkNewlyRestored(restored);
     for (const path of [dataDir, this.#walDir]) await checkFreeSpace(fs, path);
-    const plan = await this.#plan(restored);
-    try {
-      await this.#apply(plan);
-    } catch (error) {
-      if (await this.#undo(plan.journal).catch(() => false)) {
-        if (!this.#config.exists) await fs.remove(this.#options.configFile);
-        throw error;
-      }
-      const remedy = "the member cannot start until kvorum init is run again";
-      throw new Error(`${toError(error).message}; ${remedy}`, { cause: error });
-    }
+    const member = await this.#chooseMember(restored);
+    if (restore !== undefined) return this.#restore(restore, member);
+    const plan = await this.#plan(member, restored);
+    await this.#undoOnFailure(plan.journal, () => this.#apply(plan));
     await removeJournal(fs, dataDir);
     return {
       outcome: restored === undefined ? "created" : "restored",
@@ -168,8 +187,46 @@ class Initializer {
     };
   }
 
-  /** Validates the request and creates the keys, without writing anything. */
-  async #plan(restored: Survivor | undefined): Promise<Plan> {
+  /** The plan depends on the trust records in the data, so the data comes first, under a journal of its own. */
+  async #restore(request: RestoreRequest, member: NewMember): Promise<InitResult> {
+    const env = this.#env;
+    const { flags, dataDir } = this.#config;
+    const location = { dataDir, walDir: this.#walDir };
+    const deps = { env, engines: createEngines(env, getStorageEngine(flags)), tryLock };
+    const decryptor = await readIdentity(request);
+    const saved = await readCaBackup(this.#options, decryptor, env);
+    const journal = this.#createJournal(false, "");
+    const { plan, restored } = await this.#undoOnFailure(journal, async () => {
+      await writeJournal(env.fs, dataDir, journal);
+      const data = await restoreData({ deps, request, decryptor }, { ...member, ...location });
+      const ca = saved && restoreCa(saved.backup, data.records, { ...request, path: saved.path });
+      if (ca !== undefined) await checkConfiguredCrls(env.fs, flags, ca.crls);
+      const warnings = [...data.warnings, ...(ca?.warnings ?? [])];
+      return {
+        plan: await this.#plan(member, await readMember(env, location), ca),
+        restored: { ...data.point, keptCa: ca !== undefined, warnings },
+      };
+    });
+    await this.#undoOnFailure(plan.journal, () => this.#apply(plan));
+    await removeJournal(env.fs, dataDir);
+    return { outcome: "restored", dataDir, settings: plan.settings, restored };
+  }
+
+  async #undoOnFailure<T>(journal: InitJournal, write: () => Promise<T>): Promise<T> {
+    try {
+      return await write();
+    } catch (error) {
+      if (await this.#undo(journal).catch(() => false)) {
+        if (!this.#config.exists) await this.#env.fs.remove(this.#options.configFile);
+        throw error;
+      }
+      const remedy = "the member cannot start until kvorum init is run again";
+      throw new Error(`${toError(error).message}; ${remedy}`, { cause: error });
+    }
+  }
+
+  /** Validates the request, without writing anything. */
+  async #chooseMember(restored: Survivor | undefined): Promise<NewMember> {
     const options = this.#options;
     const { flags } = this.#config;
     const restoredName = restored?.self.name === "default" ? undefined : restored?.self.name;
@@ -196,12 +253,25 @@ class Initializer {
     await checkCanListen(urls);
     const peerUrls = urls["initial-advertise-peer-urls"].map(({ text }) => text);
     const token = Buffer.from(this.#env.random.bytes(TOKEN_BYTES)).toString("hex");
+    return { name, urls, peerUrls, token };
+  }
+
+  /** Creates the keys and the settings, without writing anything. */
+  async #plan(
+    { name, urls, peerUrls, token }: NewMember,
+    restored: Survivor | undefined,
+    ca?: RestoredCa,
+  ): Promise<Plan> {
+    const [options, env] = [this.#options, this.#env];
+    const { flags } = this.#config;
+    const memberCertTtlMs = flags.get("member-cert-ttl", "duration");
     const memberId = restored?.self.id ?? computeMemberId(peerUrls, token);
     const hosts = await certificateHosts(urls, options.sans);
-    const { files, admin } = await createClusterPki(
-      { name, memberId, hosts, memberCertTtlMs, adminUser: ADMIN_USER, ...(await this.#readCa()) },
-      this.#env,
-    );
+    const subject = { name, memberId, hosts, memberCertTtlMs, adminUser: ADMIN_USER };
+    const { files, admin } =
+      ca === undefined
+        ? await createClusterPki({ ...subject, ca: await readCaFiles(env.fs, options) }, env)
+        : await restoreClusterPki(subject, ca, env);
     const settings: JoinedSettings = {
       invitation: INIT_INVITATION,
       memberId: formatId(memberId),
@@ -224,42 +294,36 @@ class Initializer {
       sampleValues: this.#config.sampleValues,
       files: [...files.keys()],
     };
-    const { context, contextsFile } = options;
-    const isRestored = restored !== undefined;
-    const journal = {
+    const journal = this.#createJournal(restored !== undefined, admin.certificate);
+    const pkiState = ca?.rotation && { rotation: ca.rotation, holders: [] };
+    return { settings, files, admin, journal, pkiState };
+  }
+
+  #createJournal(hasData: boolean, adminCertificate: string): InitJournal {
+    const { context, contextsFile, restore } = this.#options;
+    const needsRestore = restore !== undefined;
+    const isRestored = hasData && !needsRestore;
+    return {
       isRestored,
+      needsRestore,
       walDir: this.#walDir,
       context,
       contextsFile,
-      adminCertificate: admin.certificate,
-    };
-    return { settings, files, admin, journal };
-  }
-
-  async #readCa(): Promise<{ ca?: { certificate: string; key: string } }> {
-    const { ca } = this.#options;
-    if (ca === undefined) return {};
-    const read = (flag: string, path: string): Promise<string> =>
-      readText(this.#env.fs, path).then((text) => {
-        if (text === undefined) throw new ValueError(`--${flag} ${path} does not exist`);
-        return text;
-      });
-    return {
-      ca: {
-        certificate: await read("ca-file", ca.certFile),
-        key: await read("ca-key-file", ca.keyFile),
-      },
+      adminCertificate,
     };
   }
 
   /** Auth comes last, because it is the only change to restored data that cannot be undone. */
-  async #apply({ settings, files, admin, journal }: Plan): Promise<void> {
+  async #apply({ settings, files, admin, journal, pkiState }: Plan): Promise<void> {
     const { fs } = this.#env;
     const dataDir = this.#dataDir;
     await writeJournal(fs, dataDir, journal);
     const directory = join(dataDir, JOINED_DIR);
     await this.#directories.create(directory);
     for (const [flag, pem] of files) await writeText(fs, join(directory, savedFileName(flag)), pem);
+    if (pkiState !== undefined) {
+      await writeText(fs, join(directory, STATE_FILE), JSON.stringify(pkiState));
+    }
     await writeText(
       fs,
       join(directory, JOINED_FILE),
@@ -299,6 +363,7 @@ class Initializer {
     const { walDir, isRestored } = journal;
     await new AdminContext(fs, journal).remove(journal.adminCertificate);
     await fs.remove(join(dataDir, JOINED_DIR));
+    await fs.remove(join(dataDir, RESTORE_WORK_DIR));
     if (isRestored) {
       const member = await readMember(this.#env, { dataDir, walDir });
       if (member !== undefined && hasRun(member)) return false;

@@ -13,6 +13,7 @@ import { type InitOptions, parseInitOptions, SERVICE_CONFIG_FILE } from "./init-
 
 export interface InitOutput {
   readonly output: string;
+  readonly warnings: readonly string[];
   /** The arguments to run the member with, or undefined without `--start`. */
   readonly memberArgs: readonly string[] | undefined;
 }
@@ -32,6 +33,7 @@ interface Summary {
   readonly cacert?: string;
   readonly cert?: string;
   readonly key?: string;
+  readonly restored?: InitResult["restored"];
 }
 
 /** `argv` starts with "init". Rejects with `UsageRequested`, or with an error whose message is for the operator. */
@@ -42,7 +44,9 @@ export async function initCommand(
   const env = createInitEnv();
   const options = parseInitOptions(argv, variables, env.fs.uid);
   const { configFile, context, contextsFile } = options;
-  const { outcome, dataDir, settings } = await initCluster(options, env).catch(explainSystemError);
+  const { outcome, dataDir, settings, restored } = await initCluster(options, env).catch(
+    explainSystemError,
+  );
   const urls = (flag: string): string[] => settings.flags[flag]?.split(",") ?? [];
   const clientURLs = urls("advertise-client-urls");
   const admin = new AdminContext(env.fs, options);
@@ -57,6 +61,7 @@ export async function initCommand(
     dataDir,
     configFile,
     ...(found && { context, contextsFile, ...admin.paths }),
+    restored,
   };
   const ctl = [
     ...(contextsPath(variables) === contextsFile
@@ -74,6 +79,7 @@ export async function initCommand(
       ];
   return {
     output: `${lines.join("\n")}\n`,
+    warnings: restored?.warnings ?? [],
     memberArgs: options.startsMember ? ["--config-file", configFile] : undefined,
   };
 }
@@ -112,11 +118,25 @@ function formatSummary(
     ...(context === undefined
       ? []
       : [`  context:  ${context}, as user ${ADMIN_USER}, with the files in ${adminDirectory}`]),
+    ...formatRestore(summary),
+  ];
+}
+
+function formatRestore({ restored }: Summary): string[] {
+  if (restored === undefined) return [];
+  const { keys, revision, newRevision, keptCa } = restored;
+  return [
+    `  restored: ${keys} ${keys === 1 ? "key" : "keys"} at revision ${revision}, now ${newRevision} and compacted so that watchers list again`,
+    "",
+    keptCa
+      ? "Clients keep their certificates. Those of the old members are rejected."
+      : "The CA is new, so every client needs new files from kvorumctl cert issue. --ca-backup would keep the old CA.",
+    "Changes after the backup are unknown: repeat any later revocation, CA rotation or change of users.",
   ];
 }
 
 function formatNextSteps(
-  { configFile, dataDir, context }: Summary,
+  { configFile, dataDir, context, restored }: Summary,
   options: InitOptions,
   ctl: string,
 ): string[] {
@@ -137,6 +157,13 @@ function formatNextSteps(
           `  ${ctl} status`,
           `  ${ctl} member invite`,
         ];
+  if (restored !== undefined) {
+    use.push(
+      "The other hosts need empty data directories. Then add a second signer, and resume any continuous backup:",
+      `  ${ctl} cert add-signer NAME`,
+      `  ${ctl} config set backup-to URL    # for an encrypted archive, add: backup-recipients KEYS`,
+    );
+  }
   return options.startsMember ? use : [...start, ...use];
 }
 

@@ -11,10 +11,12 @@ const JOURNAL_FILE = "init.json";
 export interface InitJournal {
   /** True if the member's data comes from a restore, and must survive an undo. */
   readonly isRestored: boolean;
+  /** True if the run had `--restore`. An undo removes its data, so a rerun needs the flag too. */
+  readonly needsRestore?: boolean;
   readonly walDir: string;
   readonly contextsFile: string;
   readonly context: string;
-  /** Identifies the admin's files as those of this run. */
+  /** Identifies the admin's files as those of this run. Empty until the run has issued it. */
   readonly adminCertificate: string;
 }
 

@@ -39,13 +39,29 @@ export const MEMBER_FLAGS: readonly string[] = [
 
 const text = (name: string, help: string) => supported(name, "string", "", help);
 
+/** These flags need `--restore`. */
+const RESTORE_FLAGS = [
+  text("ca-backup", "File from `kvorumctl cert save-ca`. Default: create a new CA."),
+  text("identity", "File with the age keys for --ca-backup and --restore, or - for stdin."),
+  supported(
+    "allow-other-ca",
+    "bool",
+    "false",
+    "Use the CA even if the restored data names another.",
+  ),
+  text("timeline", "Timeline of the continuous backup. Default: the current one."),
+  text("bump-revision", "Amount to raise the restored revision by. Default: more than a billion."),
+  supported("skip-hash-check", "bool", "false", "Accept a snapshot file without a valid digest."),
+];
+
 export const COMMAND: Subcommand = {
   words: "init",
   extension: true,
   summary:
     "Create the first member of a cluster with mTLS and auth: the CA, certificates, a configuration file and\n" +
     "a kvorumctl context. Also secures a single member that `kvorumctl snapshot restore` has just created.\n" +
-    "An existing configuration file is used but never modified. A rerun changes nothing.",
+    "An existing configuration file is used but never modified. A rerun changes nothing.\n" +
+    "With --restore, it brings back a lost cluster. With --ca-backup too, clients keep their certificates.",
   flags: [
     text("name", "Name of the member. Default: the host name."),
     text("advertise-address", "IP address or host name of this host. Default: its only address."),
@@ -62,6 +78,11 @@ export const COMMAND: Subcommand = {
     text("audit-log", "File or named pipe for the audit log, or 'stdout' or 'stderr'."),
     text("ca-file", "Certificate of an existing CA to use, with its chain up to the root."),
     text("ca-key-file", "Private key of --ca-file. It is copied to the data directory."),
+    text(
+      "restore",
+      "Snapshot file or continuous backup to restore: a path, or a file:// or s3:// URL.",
+    ),
+    ...RESTORE_FLAGS,
     supported("start", "bool", "false", "Run the member afterward, instead of exiting."),
     {
       ...supported("write-out", "choice", "simple", "Output format, also as -w: simple or json."),
@@ -69,6 +90,18 @@ export const COMMAND: Subcommand = {
     },
   ],
 };
+
+export interface RestoreRequest {
+  readonly location: string;
+  readonly caBackup: string | undefined;
+  readonly identity: string | undefined;
+  readonly allowsOtherCa: boolean;
+  readonly timeline: string | undefined;
+  readonly bump: number | undefined;
+  readonly skipsHashCheck: boolean;
+  /** Holds the credentials and settings for S3. */
+  readonly environment: Environment;
+}
 
 /** Paths are absolute. A setting that the operator did not give is undefined. */
 export interface InitOptions {
@@ -83,6 +116,7 @@ export interface InitOptions {
   readonly context: string;
   readonly contextsFile: string;
   readonly ca: { readonly certFile: string; readonly keyFile: string } | undefined;
+  readonly restore: RestoreRequest | undefined;
   readonly startsMember: boolean;
   readonly printsJson: boolean;
 }
@@ -119,6 +153,7 @@ export function parseInitOptions(
     context: parseContextName(flags),
     contextsFile: resolve(flags.getRaw("contexts-file") ?? findContextsFile(variables, configFile)),
     ca: parseCaFiles(flags),
+    restore: parseRestore(flags, variables),
     startsMember: flags.get("start", "bool"),
     printsJson: flags.get("write-out", "choice") === "json",
   };
@@ -161,6 +196,41 @@ function parseCaFiles(flags: FlagSet): InitOptions["ca"] {
   if (certFile === undefined && keyFile === undefined) return undefined;
   if (certFile !== undefined && keyFile !== undefined) return { certFile, keyFile };
   throw new ValueError("--ca-file and --ca-key-file must be given together");
+}
+
+function parseRestore(flags: FlagSet, environment: Environment): RestoreRequest | undefined {
+  const location = flags.getRaw("restore");
+  if (location === undefined) {
+    const stray = RESTORE_FLAGS.find(({ name }) => flags.isSet(name));
+    if (stray === undefined) return undefined;
+    throw new ValueError(`--${stray.name} requires --restore`);
+  }
+  const [caBackup, identity, timeline, bump] = [
+    "ca-backup",
+    "identity",
+    "timeline",
+    "bump-revision",
+  ].map((name) => flags.getRaw(name));
+  if (caBackup !== undefined && flags.isSet("ca-file")) {
+    throw new ValueError("--ca-backup and --ca-file are mutually exclusive");
+  }
+  // The error for a missing file would print the key.
+  if (/AGE-SECRET-KEY-/i.test(identity ?? "")) {
+    throw new ValueError("--identity takes a file name, not a key; to pipe the key in, pass -");
+  }
+  if (bump !== undefined && !/^[1-9]\d{0,14}$/.test(bump)) {
+    throw new ValueError("--bump-revision must be a positive integer of at most 15 digits");
+  }
+  return {
+    location,
+    caBackup,
+    identity,
+    allowsOtherCa: flags.get("allow-other-ca", "bool"),
+    timeline,
+    bump: bump === undefined ? undefined : Number(bump),
+    skipsHashCheck: flags.get("skip-hash-check", "bool"),
+    environment,
+  };
 }
 
 /** Provisioning tools often run without HOME. The user's later login shell has the home directory of the account. */

@@ -1,0 +1,19 @@
+/** The recovery of a destroyed secure cluster, under a Go client that keeps running. */
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { goTools } from "../harness/go-tools.ts";
+import { parsePage } from "./transcript/parse-page.ts";
+import { testPage } from "./transcript/test-page.ts";
+
+const PAGE = "docs/restore-secure-cluster.md";
+const { skip } = await goTools("informer");
+
+test("the recovery takes at most eight commands", { skip }, () => {
+  const page = readFileSync(join(import.meta.dirname, "../..", PAGE), "utf8");
+  const { length } = parsePage(page.slice(page.indexOf("## Recover"))).filter(({ shown }) => shown);
+  assert.ok(length > 0 && length <= 8, `${length} commands`);
+});
+
+if (skip === false) testPage(PAGE, "nsenter");
