@@ -17,6 +17,7 @@ import { noisyClientsBenchmark } from "./rows/noisy-clients.ts";
 import { putAmongWatchersBenchmark } from "./rows/put-among-watchers.ts";
 import { requestBenchmarks } from "./rows/requests.ts";
 import { secureRequestBenchmarks } from "./rows/secure-requests.ts";
+import { snapshotsBenchmark } from "./rows/snapshots.ts";
 import { steadyStateBenchmarks } from "./rows/steady-state.ts";
 import { watchersBenchmark } from "./rows/watchers.ts";
 import type { Benchmark } from "./benchmark.ts";
@@ -41,6 +42,7 @@ export const benchmarks: readonly Benchmark[] = [
   storeSizeBenchmark,
   historyDayBenchmark,
   millionKeysBenchmark,
+  snapshotsBenchmark,
   manyKeysBenchmark,
   bulkCommandsBenchmark,
   disturbancesBenchmark,

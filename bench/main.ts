@@ -7,6 +7,8 @@
  *   --seconds the duration of a run, instead of each benchmark's default
  *   --delay   a round-trip time in milliseconds for the `distance` benchmark, instead of 2 and 60 (repeatable)
  *   --mbit    the bandwidth of its links in Mbit/s, instead of no limit
+ *   --keys    the number of keys in the `snapshots` benchmark, instead of 300,000
+ *   --bytes   the size of each of its values, up to 15,000, instead of 3,000
  *   --against run that commit or release of Kvorum in etcd's place; the results are only printed
  *   --fresh   discard the saved results of this mode (quick or full)
  *   --publish publish the benchmarks of `--row` after measuring them, if the other published results are from this release
@@ -38,6 +40,8 @@ const { values: options } = parseArgs({
     seconds: { type: "string" },
     delay: { type: "string", multiple: true },
     mbit: { type: "string" },
+    keys: { type: "string" },
+    bytes: { type: "string" },
     against: { type: "string" },
     fresh: { type: "boolean", default: false },
     publish: { type: "boolean", default: false },
@@ -56,10 +60,19 @@ const runs = parseCount("runs", options.runs);
 const seconds = parseCount("seconds", options.seconds);
 const delaysMs = options.delay?.flatMap((delay) => parseCount("delay", delay) ?? []);
 const megabits = parseCount("mbit", options.mbit);
+const keys = parseCount("keys", options.keys);
+const valueBytes = parseCount("bytes", options.bytes);
 
 function configOf(benchmark: Benchmark): RunConfig {
   const defaults = options.quick ? QUICK : (benchmark.fullConfig ?? FULL);
-  return { runs: runs ?? defaults.runs, seconds: seconds ?? defaults.seconds, delaysMs, megabits };
+  return {
+    runs: runs ?? defaults.runs,
+    seconds: seconds ?? defaults.seconds,
+    delaysMs,
+    megabits,
+    keys,
+    valueBytes,
+  };
 }
 
 function selectBenchmarks(): readonly Benchmark[] {

@@ -34,6 +34,7 @@ export interface FillOptions {
 export async function fill(
   cluster: Cluster,
   { keys, puts, valueBytes }: FillOptions,
+  tlsFlags?: readonly string[],
 ): Promise<void> {
   const load: Load = {
     tool: "benchmark",
@@ -48,7 +49,7 @@ export async function fill(
       `--total=${total}`,
     ],
   };
-  await runLoad(load, cluster.endpoints, Math.ceil(puts / PUTS_PER_TXN));
+  await runLoad(load, cluster.endpoints, Math.ceil(puts / PUTS_PER_TXN), tlsFlags);
 }
 
 /** The content of the values that `load` generates: a repeated pattern, random bytes, or Kubernetes-like objects. */
