@@ -171,7 +171,7 @@ export class ReplaceableBackend implements Backend {
       },
       get: (bucket, key) => view().get(bucket, key),
       iterate: (bucket, range) => this.#iterator(view().iterate(bucket, range)),
-      scanRecords: (below) => this.#scanner(view().scanRecords(below)),
+      scanRecords: (below, memory) => this.#scanner(view().scanRecords(below, memory)),
       close: () => opened.close(),
     };
   }

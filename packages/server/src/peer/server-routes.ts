@@ -19,6 +19,7 @@ import type {
 } from "../member/interfaces.ts";
 import { encodeMember } from "../membership/member-codec.ts";
 import { decodeMessage } from "../raft/codec.ts";
+import { coalesceBody } from "./coalesce-body.ts";
 import { parseHex } from "./identity.ts";
 import { encodePeerError } from "./peer-error.ts";
 import { HEADERS, PATHS, REQUEST_BYTES_MAX, SNAPSHOT_MESSAGE_BYTES_MAX } from "./protocol.ts";
@@ -103,9 +104,9 @@ const handlers: Record<string, Handler> = {
     return JSON.stringify(await host.compareLog(report));
   },
   [`POST ${PATHS.snapshot}`]: async (host, request) => {
-    const { frame, chunks } = await readSnapshotUpload(request, FRAME_HEADER);
     // The connection is idle while the snapshot is synced.
     request.once("end", () => request.socket.setTimeout(0));
+    const { frame, chunks } = await readSnapshotUpload(coalesceBody(request), FRAME_HEADER);
     await host.receiveSnapshot(decodeMessage(frame), chunks);
     return "";
   },

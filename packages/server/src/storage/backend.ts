@@ -4,6 +4,7 @@ import type { EntrySlice } from "../lib/entry-slice.ts";
 import type { SlabArena } from "../lib/slab-arena.ts";
 import type { Bucket } from "./buckets.ts";
 import type { EngineIterator, KeyBounds } from "./engine.ts";
+import type { ScanMemory } from "./scan-memory.ts";
 
 /** The position in the replicated log that a checkpoint represents. */
 export interface AppliedState {
@@ -55,7 +56,7 @@ export interface FrozenView {
   /** Iterates over a bucket. For `keyValue`, only an upper bound is supported. */
   iterate(bucket: Bucket, range?: BucketRange): BucketIterator;
   /** Scans the `keyValue` bucket up to the key `below`. Some records beyond that bound may also be returned. */
-  scanRecords(below?: Uint8Array): RecordScanner;
+  scanRecords(below?: Uint8Array, memory?: ScanMemory): RecordScanner;
   close(): Promise<void>;
 }
 

@@ -5,6 +5,7 @@ import { BlockReader } from "./blocks/record-block.ts";
 import { type Bucket, buckets } from "./buckets.ts";
 import { isSealed, unsealValue } from "./checked-value.ts";
 import type { Engine, EngineEntry, EngineIterator, EngineSnapshot, KeyBounds } from "./engine.ts";
+import type { ScanMemory } from "./scan-memory.ts";
 
 /** Prefixes a key with its bucket. */
 export function engineKey(bucket: number, key: Uint8Array): Uint8Array {
@@ -103,6 +104,7 @@ export function scanRecords(
   engine: Engine,
   below: Uint8Array | undefined,
   snapshot?: EngineSnapshot,
+memory?: ScanMemory,
 ): RecordScanner {
   const bucket = buckets.keyValue;
   const inner = engine.iterate({
@@ -110,6 +112,7 @@ export function scanRecords(
     lt: below === undefined ? Uint8Array.of(bucket + 1) : engineKey(bucket, below),
     // The blocks contain the keys of their records.
     valuesOnly: true,
+memory,
     ...(snapshot === undefined ? {} : { snapshot }),
   });
   return new EngineRecordScanner(inner);

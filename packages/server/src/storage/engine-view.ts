@@ -12,6 +12,7 @@ import { type Bucket, buckets } from "./buckets.ts";
 import { unsealValue } from "./checked-value.ts";
 import type { Engine, EngineSnapshot } from "./engine.ts";
 import { appliedKey, decodeApplied, type AppliedRecord } from "./write-behind/applied-record.ts";
+import type { ScanMemory } from "./scan-memory.ts";
 
 /** Reads a value and verifies its checksum. Throws `CorruptionError`. */
 export function getChecked(
@@ -62,8 +63,8 @@ export class EngineView implements FrozenView {
     return iterateBucket(this.#engine, bucket, range, this.#snapshot);
   }
 
-  scanRecords(below?: Uint8Array): RecordScanner {
-    return scanRecords(this.#engine, below, this.#snapshot);
+  scanRecords(below?: Uint8Array, memory?: ScanMemory): RecordScanner {
+    return scanRecords(this.#engine, below, this.#snapshot, memory);
   }
 
   close(): Promise<void> {

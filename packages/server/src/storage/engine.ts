@@ -10,6 +10,7 @@ import type { Clock, Log } from "../env/env.ts";
 import type { FileDamage } from "../env/file-damage.ts";
 import type { FileSystem } from "../env/file-system.ts";
 import type { SlabArena } from "../lib/slab-arena.ts";
+import type { ScanMemory } from "./scan-memory.ts";
 
 /** A half-open key range. A missing bound means unbounded. */
 export interface KeyBounds {
@@ -23,6 +24,8 @@ export interface IterateOptions extends KeyBounds {
   readonly keysOnly?: boolean;
   /** Skips reading keys and returns empty ones. */
   readonly valuesOnly?: boolean;
+/** The engine may return values as views into this memory. */
+readonly memory?: ScanMemory | undefined;
   /** The snapshot to read. Defaults to the state at the time of the call. */
   readonly snapshot?: EngineSnapshot;
 }

@@ -141,8 +141,8 @@ export class SnapshotReader {
   }
 
   /**
-   * Visits each record that the chunk completes. The visited bytes alias the chunk, which must not be
-   * modified afterward.
+   * Visits each record that the chunk completes. The visited bytes alias the chunk, which the caller may
+   * reuse afterward.
    */
   push(chunk: Uint8Array): void {
     const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
@@ -185,7 +185,7 @@ export class SnapshotReader {
   }
 
   #buffer(part: Buffer): void {
-    this.#parts.push(part);
+    this.#parts.push(Buffer.from(part));
     this.#buffered += part.length;
   }
 

@@ -46,7 +46,7 @@ interface SnapshotHints {
 }
 
 /** Received records are flushed in batches of this size. Larger batches are slow to assemble. */
-const FLUSH_BYTES = 4 * 1024 * 1024;
+const FLUSH_BYTES = 8 * 1024 * 1024;
 
 export class SnapshotTransfer {
   readonly #options: SnapshotTransferOptions;
@@ -192,7 +192,7 @@ async function readStream(
 ): Promise<void> {
   const reader = new SnapshotReader((bucket, key, value) => {
     if (bucket === buckets.keyValue) backend.append(key, value);
-    else backend.put(bucket, key, value);
+    else backend.put(bucket, Buffer.from(key), Buffer.from(value));
   });
   useNativeChecksums();
   let flushed = Promise.resolve();

@@ -9,6 +9,7 @@ import { EntrySlice } from "../../lib/entry-slice.ts";
 import type { FrozenView, RecordScanner } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { entryBatches } from "../../storage/entry-batches.ts";
+import { ScanMemory } from "../../storage/scan-memory.ts";
 import { lengthDelimitedBytes, writeLengthDelimited } from "../change.ts";
 import { bumpedRevisionKey, readCompactRevision } from "../compaction/compact-marks.ts";
 import {
@@ -95,7 +96,10 @@ export function salvagedRecords(
   });
 }
 
-/** Yields the records of the key-value bucket in order. Corrupt records are skipped and reported to `onCorrupt`. */
+/**
+ * Yields the records of the key-value bucket in order. Corrupt records are skipped and reported to `onCorrupt`. A batch is
+ * valid only until the next is requested.
+ */
 export async function* storedRecords(
   view: FrozenView,
   onCorrupt: (version: VersionId) => void,
@@ -105,8 +109,10 @@ export async function* storedRecords(
     // The record at a bumped revision exists only in etcd's format.
     return meta.keyLength === 0 ? undefined : record;
   };
-  for await (const records of walkRecords(view, Infinity, mapRecord)) {
+const memory = new ScanMemory();
+  for await (const records of walkRecords(view, Infinity, mapRecord, memory)) {
     yield records.filter((record) => record !== undefined);
+memory.recycle();
   }
 }
 
@@ -141,9 +147,10 @@ async function* walkRecords<R>(
   view: FrozenView,
   belowMain: number,
   mapRecord: RecordMapper<R>,
+memory?: ScanMemory,
 ): AsyncGenerator<R[]> {
   const below = belowMain === Infinity ? undefined : encodeRevision(belowMain, 0);
-  const records = new OrderedRecords(view.scanRecords(below));
+  const records = new OrderedRecords(view.scanRecords(below, memory));
   const meta = new KeyMetaReader();
   const range = below === undefined ? {} : { lt: below };
   let bumpedRevision = readCompactRevision(view, bumpedRevisionKey) ?? Infinity;

@@ -82,7 +82,7 @@ export class RecordingHost implements PeerHandler {
   async receiveSnapshot(_message: Message, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const parts: Uint8Array[] = [];
     try {
-      for await (const chunk of chunks) parts.push(chunk);
+      for await (const chunk of chunks) parts.push(Buffer.from(chunk));
     } catch (error) {
       this.snapshots.add("cut off");
       throw error;

@@ -221,7 +221,7 @@ class BlobEngine implements Engine {
       {
         inline: this.#inner.iterate({ ...options, valuesOnly: false, snapshot: inner }),
         blobs: version.index.entries(options),
-        read: (handles) => this.#read(handles, version),
+        read: (handles) => this.#read(handles, version, options.memory?.startRead()),
         onClosed: () => (snapshot === given ? Promise.resolve() : snapshot.close()),
       },
       options,
@@ -298,10 +298,10 @@ class BlobEngine implements Engine {
     return snapshot instanceof BlobSnapshot ? snapshot.version : this.#state.current;
   }
 
-  async #read(handles: readonly (BlobHandle | undefined)[], version: BlobVersion): Promise<Values> {
+  async #read(handles: readonly (BlobHandle | undefined)[], version: BlobVersion, memory?: SlabArena): Promise<Values> {
     this.#requireOpen();
     const unpin = this.#state.pin(version);
-    const read = this.#reader.read(handles);
+    const read = this.#reader.read(handles, memory);
     this.#reads.add(read);
     try {
       return await read;

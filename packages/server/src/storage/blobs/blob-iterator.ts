@@ -60,7 +60,7 @@ export class BlobIterator implements EngineIterator {
       }
       // An inline entry that has not been read yet may precede the block.
       if (blob === undefined || (inline === undefined && this.#hasMoreInline)) break;
-      entries.push([Buffer.from(blob.key), EMPTY]);
+      entries.push([this.#options.valuesOnly === true ? EMPTY : Buffer.from(blob.key), EMPTY]);
       handles.push(blob);
       bytes += blob.length;
       this.#blob = this.#parts.blobs.next().value;

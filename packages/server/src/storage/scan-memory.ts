@@ -1,0 +1,26 @@
+import { SlabArena } from "../lib/slab-arena.ts";
+import { SlabPool } from "../lib/slab-pool.ts";
+
+/** One read of a scan usually fits in a slab. */
+const SLAB_BYTES = 320 * 1024;
+const POOLED_SLABS_MAX = 64;
+/** A scanner decodes one read while it prefetches the next. */
+const ACTIVE_READS = 2;
+
+/** Reusable memory for one scan. New buffers for a whole store would cause one full garbage collection after another. */
+export class ScanMemory {
+  readonly #pool = new SlabPool(SLAB_BYTES, POOLED_SLABS_MAX);
+  readonly #reads: SlabArena[] = [];
+
+  /** Returns the memory for the scanner's next read. */
+  startRead(): SlabArena {
+    const arena = new SlabArena(this.#pool);
+    this.#reads.push(arena);
+    return arena;
+  }
+
+  /** Invalidates the records that the scanner has returned, except for the last one. */
+  recycle(): void {
+    while (this.#reads.length > ACTIVE_READS) this.#reads.shift()!.release();
+  }
+}
