@@ -1,3 +1,4 @@
+// @minutes 15
 /** Installs, upgrades and removes the .deb and the .rpm, on a simulated host whose /usr is an overlay. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -38,6 +39,17 @@ kvorumctl backup now
 cd /run && kvorumctl snapshot restore saved.db --live --yes
 `;
 
+/** The test hosts do not boot, and keep root's contexts outside its home directory. */
+const SCHEDULE = `
+for unit in service timer; do
+  mkdir /run/systemd/system/kvorum-snapshot.$unit.d
+  printf '[Unit]\\nDefaultDependencies=no\\n' >/run/systemd/system/kvorum-snapshot.$unit.d/alone.conf
+done
+printf 'SNAPSHOT_KEEP=2\\nHOME=%s\\n' "$HOME" >/etc/kvorum/snapshot.env
+systemctl enable --now kvorum-snapshot.timer
+for run in 1 2 3; do systemctl start kvorum-snapshot; done
+`;
+
 async function checkLifecycle(host: Host, format: "deb" | "rpm", files: string[]): Promise<void> {
   const run = async (command: string): Promise<string> =>
     (await runOn(host, `PATH=/usr/sbin:/usr/bin:/sbin:/bin; ${command}`)).trim();
@@ -57,6 +69,10 @@ async function checkLifecycle(host: Host, format: "deb" | "rpm", files: string[]
   await run("mkdir /run/names && kvorumctl drop-in install /run/names");
   await run("echo '# edited' >>/etc/kvorum/kvorum.conf.yml");
 
+  assert.equal(await run("systemctl is-enabled kvorum-snapshot.timer || true"), "disabled");
+  await run(SCHEDULE);
+  assert.equal(await run("ls /var/lib/kvorum-snapshots | wc -l"), "2");
+
   const pid = await readPid();
   for (const file of [second, first, second]) await run(`${install} ${file}`);
   assert.equal(await readPid(), pid);
@@ -70,6 +86,7 @@ async function checkLifecycle(host: Host, format: "deb" | "rpm", files: string[]
   assert.equal(await countCopies(), 2);
 
   await run(remove);
+  await run("test ! -L /etc/systemd/system/timers.target.wants/kvorum-snapshot.timer");
   assert.equal(await readPid(), "0");
   await run("test ! -e /usr/lib/kvorum && test ! -L /usr/bin/kvorum");
   await run(`${install} ${second} && systemctl start kvorum`);

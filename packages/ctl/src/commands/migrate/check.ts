@@ -240,7 +240,7 @@ export const migrateCheck: Command = async (context) => {
   ];
   const isReady = problems.length + unsafe.length === 0;
   const trial = canShadow ? trialSteps(state, hasAuth === true, flags) : [];
-  const next = isReady ? [...routeSteps(route, session.endpoints), ...trial] : [];
+  const next = isReady ? [...routeSteps(route), ...trial] : [];
   const members = responsiveMembers(state).map(
     ([member]) => `${member.name} (${formatRelease(member)})`,
   );

@@ -9,7 +9,6 @@ import {
 } from "@kvorum/proto";
 import { listEtcdMembers } from "../../diagnosis/checks/migration.ts";
 import { type ClusterState, valueOf } from "../../diagnosis/observations.ts";
-import { shellQuote } from "../../io/shell-quote.ts";
 
 export interface Route {
   readonly kind: "rolling" | "stopped" | "snapshot";
@@ -58,10 +57,7 @@ export function chooseRoute(state: ClusterState, usage: EtcdUsage): Route {
 
 export function routeSteps(
   { kind, downtimeSeconds, reason }: Route,
-  [endpoint = "", ...others]: readonly string[],
 ): string[] {
-  // A snapshot needs a single endpoint, and a flag would conflict with the variable.
-  const single = others.length > 0 ? `ETCDCTL_ENDPOINTS=${shellQuote(endpoint)} ` : "";
   const together = kind === "stopped" ? " --all-at-once" : "";
   const command = `ssh {host} sudo kvorumctl migrate switch${together}`;
   const hasDowntime = downtimeSeconds !== 0;
@@ -70,7 +66,7 @@ export function routeSteps(
     `Route: ${how}, ${hasDowntime ? `with about ${downtimeSeconds} s of downtime` : "without downtime"}.`,
     ...(reason === undefined ? [] : [`${reason}.`]),
     "On systemd hosts, run these commands, and the last one once you are sure to stay:",
-    `  ${single}kvorumctl snapshot save before.db`,
+    "  kvorumctl snapshot save before.db",
     `  kvorumctl cluster exec -- ${command} --dry-run`,
     `  kvorumctl cluster roll${together}${hasDowntime ? " --allow-downtime" : ""} -- ${command}`,
     "  kvorumctl migrate finalize",
