@@ -16,6 +16,7 @@ import { goTools } from "../harness/go-tools.ts";
 import { minimalEnv, startCommand } from "../harness/run-command.ts";
 import { S3_SERVER_KINDS, S3Server } from "../harness/s3-server.ts";
 import type { ServerKind } from "../harness/server-kind.ts";
+import { PeerNetwork } from "../migration/peer-network.ts";
 
 const etcd = await goTools("etcd");
 /** Enough for a multipart upload. */
@@ -43,8 +44,14 @@ for (const s3Kind of S3_SERVER_KINDS) {
     after(() => server.kill());
 
     test("a prefix keeps the newest snapshots, and a survivor can save", async (t) => {
-      const cluster = await Cluster.start({ size: 3 });
-      t.after(() => cluster.dispose());
+      const cluster = await Cluster.create({ size: 3 });
+      const network = new PeerNetwork();
+      t.after(() => {
+        network.close();
+        return cluster.dispose();
+      });
+      await network.attach(cluster);
+      await cluster.startAll();
       const save = (name: string, ...flags: string[]) =>
         kvorumctl(cluster.endpoints).run(
           ["snapshot", "save", server.url(name), "-ojson", ...flags],
@@ -54,11 +61,12 @@ for (const s3Kind of S3_SERVER_KINDS) {
         );
       const first = JSON.parse((await save("kept/", "--keep=1")).stdout);
       assert.deepEqual(JSON.parse((await save("kept/", "--keep=1")).stdout).deleted, [first.file]);
-      await cluster.member(0).stop();
-      await kvorumctl(cluster.endpoints).out("put", "k", "v");
+      const leader = await cluster.leader();
+      const [survivor, other] = cluster.members.filter((member) => member !== leader);
+      network.isolate(survivor!, BigInt((await cluster.statusOf(survivor!)).id));
+      await kvorumctl(leader.endpoint).out("put", "k", "v");
       assert.equal((await save("newer.db")).code, 0);
-      await Promise.all([cluster.member(1).kill(), cluster.member(2).kill()]);
-      cluster.member(0).spawn();
+      await Promise.all([leader.kill(), other!.kill()]);
       const [refused, saved] = await Promise.all([save("newer.db"), save("survivor.db")]);
       assert.match(refused.stderr, /holds newer data/);
       assert.equal(JSON.parse(saved.stdout).confirmed, false);

@@ -62,6 +62,7 @@ function nextSteps({ name, dataDir, walDir, initialCluster }: DataDirTarget): st
   const names = new Set(initialCluster.split(",").map((member) => member.split("=")[0]));
   return [
     'For a cluster with TLS, run "kvorum init" on this directory before its first start.',
+    'To keep the CA and the client certificates, use "kvorum init --restore" instead.',
     "Next, start the member with its usual flags, including --backup-to:",
     `  kvorum --name ${shellQuote(name)} --data-dir ${shellQuote(dataDir)}${wal}`,
     ...(names.size > 1

@@ -55,9 +55,7 @@ export function chooseRoute(state: ClusterState, usage: EtcdUsage): Route {
   return { kind: "rolling", downtimeSeconds: voters < 3 ? voters * seconds : 0, problems };
 }
 
-export function routeSteps(
-  { kind, downtimeSeconds, reason }: Route,
-): string[] {
+export function routeSteps({ kind, downtimeSeconds, reason }: Route): string[] {
   const together = kind === "stopped" ? " --all-at-once" : "";
   const command = `ssh {host} sudo kvorumctl migrate switch${together}`;
   const hasDowntime = downtimeSeconds !== 0;

@@ -37,7 +37,11 @@ export async function protectNewer(io: Io, path: string, saved: SnapshotProvenan
     );
   });
   if (revision === undefined) return;
+  const difference =
+    revision > saved.revision
+      ? `revision ${revision}, not ${saved.revision}`
+      : "the same keys, but later log entries, such as changes to users or leases";
   throw new Error(
-    `${path} holds newer data of this cluster (revision ${revision}) than the unconfirmed snapshot (revision ${saved.revision}), and was kept; use a member that has a quorum, or another name`,
+    `${path} holds newer data of this cluster than the unconfirmed snapshot (${difference}), and was kept; use a member that has a quorum, or another name`,
   );
 }

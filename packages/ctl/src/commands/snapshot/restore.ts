@@ -64,6 +64,7 @@ function printRestored(
       ...(others
         ? [`Restore the same file for ${others}, changing only the name and peer URL.`]
         : []),
+      'For a cluster from "kvorum init", delete this directory and use "kvorum init --restore" instead.',
       "Start the member's service, or run this with its usual URL and TLS flags:",
       `  ${start.map((word) => shellQuote(word)).join(" ")}`,
     ],

@@ -93,6 +93,9 @@ async function streamTarget(path: string, stream: OutputStream): Promise<SaveTar
 
 /** Opens a FIFO at once, so that its reader sees EOF after any later failure. */
 export async function openTarget({ flags, io }: CommandContext, path: string): Promise<SaveTarget> {
+  if (/^file:\/\//i.test(path)) {
+    throw badArguments("give the destination as a path, without file://");
+  }
   const hasKeep = flags.changed("keep");
   if (hasKeep && flags.number("keep") < 1) {
     throw badArguments("--keep must be at least 1; omit it to keep all snapshots");

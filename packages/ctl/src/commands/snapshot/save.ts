@@ -61,6 +61,11 @@ async function download(session: Session, io: Io, target: SaveTarget): Promise<D
     return snapshot;
   } catch (error) {
     const isCorrupt = error instanceof EtcdError && error.code === GrpcCode.DataLoss;
+    if (timeout === 0 && error instanceof EtcdError && error.code === GrpcCode.DeadlineExceeded) {
+      progress.warn(
+        "a member does not respond if it is stopped, or has had no quorum since it started; to save its data, stop it and use --data-dir",
+      );
+    }
     const hint = isCorrupt
       ? "; use --skip-corrupt to save everything except the corrupt records"
       : "";

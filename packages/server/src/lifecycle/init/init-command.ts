@@ -124,9 +124,10 @@ function formatSummary(
 
 function formatRestore({ restored }: Summary): string[] {
   if (restored === undefined) return [];
-  const { keys, revision, newRevision, keptCa } = restored;
+  const { keys, revision, newRevision, keptCa, time, timeline } = restored;
   return [
     `  restored: ${keys} ${keys === 1 ? "key" : "keys"} at revision ${revision}, now ${newRevision} and compacted so that watchers list again`,
+    `  as of:    ${time ?? "an unknown time"}${timeline === undefined ? "" : `, in timeline ${timeline}`}`,
     "",
     keptCa
       ? "Clients keep their certificates. Those of the old members are rejected."

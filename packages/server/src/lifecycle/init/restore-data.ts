@@ -1,6 +1,7 @@
 /** Builds the `member` directory for `kvorum init --restore`. The caller's journal covers the removal of what it writes. */
 import { join } from "node:path";
 import { defaultRestoreRevision } from "@kvorum/proto";
+import { formatTime } from "../../backup/format/branches.ts";
 import type { Decryptor } from "../../backup/format/cipher.ts";
 import type { RestoredPoint } from "../../backup/restore/api.ts";
 import { ArchiveReader } from "../../backup/restore/archive-reader.ts";
@@ -35,6 +36,9 @@ export interface RestoreTarget extends DataLocation {
 
 export interface RestoredRevision extends Pick<RestoredPoint, "revision" | "keys"> {
   readonly newRevision: number;
+  /** The time of the restored state, if the backup records it. */
+  readonly time?: string | undefined;
+  readonly timeline?: string;
 }
 
 export interface RestoredData {
@@ -109,8 +113,8 @@ async function replayArchive(job: Job, url: string): Promise<RestoredRevision> {
     if (plan.isSuspect) warn(`the last "backup verify" of timeline ${plan.timeline} failed`);
     const newRevision = chooseRevision(request, plan.highestRevision);
     const options = { ...member, workDirectory, newRevision, warn, advance: () => undefined };
-    const { revision, keys } = await archive.restoreDataDir(plan, options);
-    return { revision, keys, newRevision };
+    const { revision, keys, timeMs, timeline } = await archive.restoreDataDir(plan, options);
+    return { revision, keys, newRevision, time: formatTime(timeMs), timeline };
   } finally {
     archive.close();
   }
@@ -126,7 +130,10 @@ async function loadFile(
   let point!: RestoredRevision;
   await createDataDir(deps, member, name, async (directory) => {
     await importFile(deps, path, directory, request.skipsHashCheck).catch((cause: unknown) => {
-      const reason = toError(cause).message.replaceAll(path, name);
+      const { message } = toError(cause);
+      const reason = message.startsWith("snapshot missing hash")
+        ? "it has no digest, so it is truncated: use another backup; only a copy of etcd's database file needs --skip-hash-check"
+        : message.replaceAll(path, name);
       throw new Error(`cannot restore ${name}: ${reason}`, { cause });
     });
     // This clears the old members' alarms, as the replay of an archive does.
@@ -148,5 +155,5 @@ async function loadFile(
   if (provenance?.isPartial === true) {
     warn(`${name} was saved with --skip-corrupt, and omits records`);
   }
-  return point;
+  return { ...point, time: provenance && formatTime(provenance.timeMs) };
 }

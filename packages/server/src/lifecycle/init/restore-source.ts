@@ -1,6 +1,7 @@
 /** Finds out whether `--restore` names an archive or a snapshot, and turns a snapshot into a plain local file. */
 import { createReadStream } from "node:fs";
-import { stat, writeFile } from "node:fs/promises";
+import { readdir, stat, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { pipeline } from "node:stream";
 import { pathToFileURL } from "node:url";
 import { createGunzip } from "node:zlib";
@@ -49,7 +50,7 @@ async function openPath(path: string, options: SourceOptions): Promise<RestoreSo
   const stats = await stat(path).catch((error: unknown) => {
     throw unreadableError("restore", path, error);
   });
-  if (stats.isDirectory()) return { kind: "archive", url: pathToFileURL(path).href };
+  if (stats.isDirectory()) return openDirectory(path);
   const stream = createReadStream(path, { highWaterMark: CHUNK_BYTES });
   try {
     const input = await peek(stream).catch((error: unknown) => {
@@ -61,6 +62,19 @@ async function openPath(path: string, options: SourceOptions): Promise<RestoreSo
   } finally {
     stream.destroy();
   }
+}
+
+/** An archive keeps its timelines in subdirectories. */
+async function openDirectory(path: string): Promise<RestoreSource> {
+  const entries = await readdir(path, { withFileTypes: true }).catch((error: unknown) => {
+    throw unreadableError("restore", path, error);
+  });
+  const snapshots = entries.map(({ name }) => name).filter((name) => name.endsWith(".db"));
+  const last = snapshots.toSorted().at(-1);
+  if (last === undefined || entries.some((entry) => entry.isDirectory())) {
+    return { kind: "archive", url: pathToFileURL(path).href };
+  }
+  throw new ValueError(`${path} holds snapshot files: name one, such as ${join(path, last)}`);
 }
 
 async function openS3(url: string, options: SourceOptions): Promise<RestoreSource> {
