@@ -39,8 +39,8 @@ export class YieldingView implements FrozenView {
     return new YieldingIterator(this.#view.iterate(bucket, range), this.#slicer());
   }
 
-  scanRecords(below?: Uint8Array): RecordScanner {
-    return new YieldingScanner(this.#view.scanRecords(below), this.#slicer());
+  scanRecords(...args: Parameters<FrozenView["scanRecords"]>): RecordScanner {
+    return new YieldingScanner(this.#view.scanRecords(...args), this.#slicer());
   }
 
   close(): Promise<void> {

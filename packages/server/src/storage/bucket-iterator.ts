@@ -104,7 +104,7 @@ export function scanRecords(
   engine: Engine,
   below: Uint8Array | undefined,
   snapshot?: EngineSnapshot,
-memory?: ScanMemory,
+  memory?: ScanMemory,
 ): RecordScanner {
   const bucket = buckets.keyValue;
   const inner = engine.iterate({
@@ -112,7 +112,7 @@ memory?: ScanMemory,
     lt: below === undefined ? Uint8Array.of(bucket + 1) : engineKey(bucket, below),
     // The blocks contain the keys of their records.
     valuesOnly: true,
-memory,
+    memory,
     ...(snapshot === undefined ? {} : { snapshot }),
   });
   return new EngineRecordScanner(inner);

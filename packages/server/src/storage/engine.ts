@@ -24,8 +24,8 @@ export interface IterateOptions extends KeyBounds {
   readonly keysOnly?: boolean;
   /** Skips reading keys and returns empty ones. */
   readonly valuesOnly?: boolean;
-/** The engine may return values as views into this memory. */
-readonly memory?: ScanMemory | undefined;
+  /** The engine may return values as views into this memory. */
+  readonly memory?: ScanMemory | undefined;
   /** The snapshot to read. Defaults to the state at the time of the call. */
   readonly snapshot?: EngineSnapshot;
 }

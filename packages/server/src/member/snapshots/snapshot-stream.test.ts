@@ -49,10 +49,10 @@ function decode(stream: Buffer, chunkBytes: number): string[] {
     );
   });
   for (let offset = 0; offset < stream.length; offset += chunkBytes) {
-const chunk = Buffer.from(stream.subarray(offset, offset + chunkBytes));
-reader.push(chunk);
-// The transport reuses the memory of a chunk.
-chunk.fill(0xff);
+    const chunk = Buffer.from(stream.subarray(offset, offset + chunkBytes));
+    reader.push(chunk);
+    // The transport reuses the memory of a chunk.
+    chunk.fill(0xff);
   }
   reader.finish();
   return records;

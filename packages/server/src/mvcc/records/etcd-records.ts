@@ -109,10 +109,10 @@ export async function* storedRecords(
     // The record at a bumped revision exists only in etcd's format.
     return meta.keyLength === 0 ? undefined : record;
   };
-const memory = new ScanMemory();
+  const memory = new ScanMemory();
   for await (const records of walkRecords(view, Infinity, mapRecord, memory)) {
     yield records.filter((record) => record !== undefined);
-memory.recycle();
+    memory.recycle();
   }
 }
 
@@ -147,7 +147,7 @@ async function* walkRecords<R>(
   view: FrozenView,
   belowMain: number,
   mapRecord: RecordMapper<R>,
-memory?: ScanMemory,
+  memory?: ScanMemory,
 ): AsyncGenerator<R[]> {
   const below = belowMain === Infinity ? undefined : encodeRevision(belowMain, 0);
   const records = new OrderedRecords(view.scanRecords(below, memory));

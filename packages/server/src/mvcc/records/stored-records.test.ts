@@ -20,9 +20,17 @@ test("a scan of blob files reuses its memory, and keeps each batch intact until 
   for (const [sub, value] of values.entries()) {
     const [key, put] = [encodeRevision(2, sub), { createRevision: 2, version: 1, lease: 0n }];
     backend.append(key, value);
-    backend.pack(buckets.keyMeta, key, encodePutMeta({ main: 2, sub }, put, value.length, Buffer.alloc(400, sub)));
+    backend.pack(
+      buckets.keyMeta,
+      key,
+      encodePutMeta({ main: 2, sub }, put, value.length, Buffer.alloc(400, sub)),
+    );
   }
-  const view = await backend.frozenView(() => ({ index: 1, term: 1, confState: new Uint8Array(0) }));
+  const view = await backend.frozenView(() => ({
+    index: 1,
+    term: 1,
+    confState: new Uint8Array(0),
+  }));
   const memories = new Set<ArrayBufferLike>();
   for await (const batch of storedRecords(view, () => assert.fail())) {
     await new Promise((resolve) => setImmediate(resolve));

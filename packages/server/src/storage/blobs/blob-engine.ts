@@ -298,7 +298,11 @@ class BlobEngine implements Engine {
     return snapshot instanceof BlobSnapshot ? snapshot.version : this.#state.current;
   }
 
-  async #read(handles: readonly (BlobHandle | undefined)[], version: BlobVersion, memory?: SlabArena): Promise<Values> {
+  async #read(
+    handles: readonly (BlobHandle | undefined)[],
+    version: BlobVersion,
+    memory?: SlabArena,
+  ): Promise<Values> {
     this.#requireOpen();
     const unpin = this.#state.pin(version);
     const read = this.#reader.read(handles, memory);
