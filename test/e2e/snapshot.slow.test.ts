@@ -12,7 +12,7 @@ import { Cluster } from "../harness/cluster.ts";
 import { openCtl } from "../harness/ctl.ts";
 import { goTools } from "../harness/go-tools.ts";
 import { runCommand, type RunResult } from "../harness/run-command.ts";
-import { launcher, serverKind } from "../harness/server-kind.ts";
+import { engineFlags, launcher, serverKind } from "../harness/server-kind.ts";
 import { Writer } from "../harness/writer.ts";
 
 const restoreTool = await (async (): Promise<string[] | undefined> => {
@@ -35,6 +35,7 @@ async function restoreAll(cluster: Cluster, file: string): Promise<void> {
       "snapshot",
       "restore",
       file,
+      ...engineFlags(),
       ...["name", "data-dir", "initial-cluster", "initial-cluster-token"].map(
         (flag) => `--${flag}=${member.flags[flag] ?? ""}`,
       ),
