@@ -102,8 +102,9 @@ test("a cluster saves its CA and its data around a revocation and a rotation", a
       recipient,
     );
     await old.ctl("put", "a", "1");
-    for (const name of ["app", "revoked"])
+    for (const name of ["app", "revoked"]) {
       await old.ctl("cert", "issue", "root", "--output-dir", name);
+    }
     await old.ctl("cert", "issue-member", "m3", "--hosts=127.0.0.1");
     fs.cpSync(join(old.dataDir, "joined"), at("survivor/joined"), { recursive: true });
     fs.copyFileSync(at("survivor/joined/peer-cert-file.pem"), at("m1.pem"));
@@ -291,7 +292,9 @@ test("an S3 URL names an encrypted snapshot, or else an archive", async (t) => {
     return initCluster(options, createNodeEnv({ logLevel: "error" }));
   };
   await assert.rejects(init("prod"), /holds no backups/);
-  assert.deepEqual((await init("a.db")).restored, {
+  const { time, ...restored } = (await init("a.db")).restored;
+  assert.match(time, /^\d{4}-.*Z$/);
+  assert.deepEqual(restored, {
     revision: 2,
     keys: 1,
     newRevision: 9,

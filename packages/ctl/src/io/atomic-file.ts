@@ -18,6 +18,7 @@ import { removeOnExit } from "./remove-on-exit.ts";
 /** The file may contain secrets. */
 const OWNER_ONLY = 0o600;
 const COPY_BUFFER_BYTES = 1024 * 1024;
+const SYNC_AHEAD_BYTES = 32 * 1024 * 1024;
 /** On Windows, an unlinked file can keep its name for as long as another process has it open. */
 const CREATE_ATTEMPTS = 100;
 const UNIQUE_SUFFIX = /^\.[0-9a-f]{16}\.part$/;
@@ -65,6 +66,8 @@ export class AtomicFile implements Destination {
   readonly #uniquePath: string;
   readonly #file: FileHandle;
   readonly #cancelRemoval: () => void;
+  #unsyncedBytes = 0;
+  #syncing: Promise<void> = Promise.resolve();
 
   private constructor(file: FileHandle, path: string) {
     this.#file = file;
@@ -98,7 +101,24 @@ export class AtomicFile implements Destination {
     return withOsError("write", this.partPath, () => this.#file.writeFile(data));
   }
 
+  /** Syncs a large file in the background as it grows, so that the commit has little left to wait for. */
+  async appendAll(parts: readonly Uint8Array[]): Promise<void> {
+    const length = parts.reduce((sum, part) => sum + part.length, 0);
+    const { bytesWritten } = await withOsError("write", this.partPath, () =>
+      this.#file.writev([...parts]),
+    );
+    if (bytesWritten < length) await this.append(Buffer.concat(parts).subarray(bytesWritten));
+    this.#unsyncedBytes += length;
+    if (this.#unsyncedBytes < SYNC_AHEAD_BYTES) return;
+    this.#unsyncedBytes = 0;
+    await this.#syncing;
+    this.#syncing = withOsError("sync", this.partPath, () => this.#file.datasync());
+    this.#syncing.catch(() => undefined);
+  }
+
   async commit(): Promise<void> {
+    // The kernel reports a failed writeback only once.
+    await this.#syncing;
     await withOsError("sync", this.partPath, () => this.#file.sync());
     const movedOwnFile =
       (await this.#isSameFile(this.partPath)) &&

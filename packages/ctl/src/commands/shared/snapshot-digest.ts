@@ -17,14 +17,15 @@ export class DigestVerifier {
   #tail: Buffer = Buffer.alloc(0);
   size = 0;
 
-  /** Returns a copy of the bytes that it has newly hashed. */
-  add(bytes: Uint8Array): Buffer {
+  /** Returns the parts that it has newly hashed, which may share the memory of `bytes`. */
+  add(bytes: Uint8Array): Uint8Array[] {
     this.size += bytes.length;
-    const all = Buffer.concat([this.#tail, bytes]);
-    const tailOffset = Math.max(0, all.length - DIGEST_BYTES);
-    const hashed = all.subarray(0, tailOffset);
-    this.#hash.update(hashed);
-    this.#tail = all.subarray(tailOffset);
+    const parts =
+      bytes.length < DIGEST_BYTES ? [Buffer.concat([this.#tail, bytes])] : [this.#tail, bytes];
+    const last = parts.pop()!;
+    this.#tail = Buffer.from(last.subarray(-DIGEST_BYTES));
+    const hashed = [...parts, last.subarray(0, -DIGEST_BYTES)].filter(({ length }) => length > 0);
+    for (const part of hashed) this.#hash.update(part);
     return hashed;
   }
 

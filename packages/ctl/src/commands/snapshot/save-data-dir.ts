@@ -32,7 +32,7 @@ async function writeState(io: Io, state: StoppedMemberState, target: SaveTarget)
   const destination = await target.open(provenance);
   try {
     const writer = new SnapshotWriter(destination, provenance);
-    for await (const chunk of chunks) await writer.write(chunk, totalBytes);
+    for await (const chunk of chunks) await writer.write(Buffer.from(chunk), totalBytes);
     await writer.finish();
     if (!target.stream) await protectNewer(io, target.pathOf(provenance), provenance);
     await destination.commit();

@@ -54,7 +54,7 @@ function fakeSession(states: readonly State[]): Session {
     const state = states[Number(endpoint)];
     if (state === "denies") throw EtcdError.from(EtcdErrors.permissionDenied);
     const image = Buffer.alloc(8192).fill(endpoint, 4096);
-    yield { blob: image.subarray(0, 4096), remainingBytes: 4096 };
+    yield { blob: Buffer.from(image.subarray(0, 4096)), remainingBytes: 4096 };
     if (state === "breaks") throw EtcdError.from(EtcdErrors.stopped);
     if (state === "stalls") await hang(signal);
     yield { blob: image.subarray(4096), remainingBytes: 0 };

@@ -1,13 +1,17 @@
 /** Copies a snapshot to its destination, verifies its digest, and makes sure that it records its provenance. */
 import { createHash, type Hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import { readProvenance, type SnapshotProvenance, writeProvenance } from "@kvorum/proto";
+import { readProvenance, type SnapshotProvenance, toBuffer, writeProvenance } from "@kvorum/proto";
 import type { Destination } from "../../../io/output-stream.ts";
 import { DigestVerifier } from "../snapshot-digest.ts";
 
 export interface SnapshotDestination extends Destination {
   append(data: Uint8Array, totalBytes?: number): Promise<void>;
+  appendAll?(parts: readonly Uint8Array[]): Promise<void>;
 }
+
+/** Each write costs a round trip to the thread pool. */
+const BATCH_BYTES = 1024 * 1024;
 
 export class SnapshotWriter {
   readonly #destination: SnapshotDestination;
@@ -15,8 +19,11 @@ export class SnapshotWriter {
   readonly #verifier = new DigestVerifier();
   /** Hashes the output if it differs from the input, as it does for etcd, which writes no provenance. */
   #outputHash: Hash | undefined;
-  /** One write is in flight while the next chunk is received and hashed. */
+  /** One write is in flight while the next batch is received and hashed. */
   #writing: Promise<void> = Promise.resolve();
+  readonly #batch: Uint8Array[] = [];
+  #flushedSize = 0;
+  #totalBytes = 0;
 
   constructor(destination: SnapshotDestination, provenance: SnapshotProvenance) {
     this.#destination = destination;
@@ -27,25 +34,35 @@ export class SnapshotWriter {
     return this.#verifier.size;
   }
 
-  /** The first chunk must hold the first page. */
+  /** The first chunk must hold the first page. The writer takes ownership of the chunks. */
   async write(chunk: Uint8Array, totalBytes: number): Promise<void> {
     const isFirst = this.size === 0;
-    const image = this.#verifier.add(chunk);
-    if (isFirst && !isDeepStrictEqual(readProvenance(image), this.#provenance)) {
-      writeProvenance(image, this.#provenance);
+    const parts = this.#verifier.add(chunk);
+    if (isFirst && !isDeepStrictEqual(readProvenance(toBuffer(chunk)), this.#provenance)) {
+      writeProvenance(toBuffer(chunk), this.#provenance);
       this.#outputHash = createHash("sha256");
     }
-    this.#outputHash?.update(image);
-    await this.#writing;
-    this.#writing = this.#destination.append(image, totalBytes);
-    // The next call reports the error.
-    this.#writing.catch(() => undefined);
+    for (const part of parts) this.#outputHash?.update(part);
+    this.#batch.push(...parts);
+    this.#totalBytes = totalBytes;
+    if (this.size - this.#flushedSize >= BATCH_BYTES) await this.#flush();
   }
 
   /** Writes the digest only once the input is verified, so that a stream never carries a valid digest of corrupt data. */
   async finish(): Promise<void> {
-    await this.#writing;
     const digest = this.#verifier.verify();
-    await this.#destination.append(this.#outputHash?.digest() ?? digest);
+    this.#batch.push(this.#outputHash?.digest() ?? digest);
+    await this.#flush();
+    await this.#writing;
+  }
+
+  async #flush(): Promise<void> {
+    const [destination, parts] = [this.#destination, this.#batch.splice(0)];
+    this.#flushedSize = this.size;
+    await this.#writing;
+    this.#writing =
+      destination.appendAll?.(parts) ?? destination.append(Buffer.concat(parts), this.#totalBytes);
+    // The next call reports the error.
+    this.#writing.catch(() => undefined);
   }
 }
