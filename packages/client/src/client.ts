@@ -59,6 +59,10 @@ export class Client extends Namespace {
     return this.#invoker.endpoints;
   }
 
+  get isClosed(): boolean {
+    return this.#invoker.isClosed;
+  }
+
   /** Sends new calls to these endpoints, of which there must be at least one. In-flight calls continue. */
   setEndpoints(endpoints: readonly string[]): void {
     this.#invoker.setEndpoints(endpoints);

@@ -110,9 +110,11 @@ export class Invoker {
   ): Promise<Response> {
     const { message, check } = this.#applyGuard(method, request);
     const { path } = method;
+    const isWrite = isMutation(path, message as object);
+    const renewalMs = options.renewsTimeout === true && !isWrite ? options.timeoutMs : undefined;
     const call = new RetryingCall(this.#router, {
       path,
-      isWrite: isMutation(path, message as object),
+      isWrite,
       isRepeatable: policy === "repeatable",
       isOpenEnded: path === Lock.lock.path || path === Election.campaign.path,
       options,
@@ -123,7 +125,7 @@ export class Invoker {
           method,
           message,
           { ...metadata, extra: headers?.request },
-          { scope, onHeaders: headers?.onResponse },
+          { scope, renewalMs, onHeaders: headers?.onResponse },
         ),
     });
     return call.run(this.scope(options, this.commandTimeoutMs));

@@ -11,6 +11,7 @@ import type {
 import {
   CLUSTER_ID_METADATA,
   EtcdError,
+  EtcdErrors,
   FAILOVER_METADATA,
   GrpcCode,
   type MethodDefinition,
@@ -19,7 +20,7 @@ import { type EndpointFailure, NO_RESPONSE, toFailure } from "../diagnostics/err
 import { parseAddress, type Endpoint } from "../net/endpoint.ts";
 import { proxyFor } from "../net/proxy.ts";
 import { type TlsOptions, verifyHost } from "../net/verify-host.ts";
-import type { CallScope } from "./call-scope.ts";
+import { type CallScope, TIMER_MS_MAX } from "./call-scope.ts";
 import type { GrpcJs } from "./grpc-js.ts";
 import type { TransportOptions } from "./options.ts";
 import { readStream } from "./read-stream.ts";
@@ -34,6 +35,8 @@ const RECONNECT_INITIAL_MS = 50;
 const RECONNECT_MS_MAX = 1000;
 /** How long a diagnosis is cached. */
 const FAILURE_CACHE_MS = 1000;
+/** Pings and probes add up to less than this. */
+const PROGRESS_BYTES_MIN = 32 * 1024;
 
 export interface RequestMetadata {
   readonly token?: string | undefined;
@@ -45,6 +48,8 @@ export interface RequestMetadata {
 
 export interface UnaryScope {
   readonly scope: CallScope;
+  /** Extends the deadline by this much for as long as data arrives. */
+  readonly renewalMs?: number | undefined;
   /** Called with the metadata that precedes the response. */
   readonly onHeaders?: ((metadata: Metadata) => void) | undefined;
 }
@@ -113,8 +118,9 @@ export class Connection {
     method: MethodDefinition<Request, Response>,
     request: Request,
     metadata: RequestMetadata,
-    { scope, onHeaders }: UnaryScope,
+    { scope, renewalMs = 0, onHeaders }: UnaryScope,
   ): Promise<Response> {
+    const isRenewable = renewalMs > 0 && renewalMs <= TIMER_MS_MAX;
     return new Promise((resolve, reject) => {
       const call = this.#client.makeUnaryRequest(
         method.path,
@@ -122,8 +128,9 @@ export class Connection {
         method.responseType.decode,
         request,
         this.#encode(metadata),
-        { deadline: scope.deadline },
+        { deadline: isRenewable ? Infinity : scope.deadline },
         (error, response) => {
+          clearTimeout(timer);
           unsubscribe();
           if (error === null) {
             resolve(response as Response);
@@ -134,6 +141,16 @@ export class Connection {
       );
       if (onHeaders !== undefined) call.on("metadata", onHeaders);
       const unsubscribe = scope.onAbort(() => call.cancel());
+      const expireAfter = (ms: number, bytesBefore = this.bytesRead): NodeJS.Timeout =>
+        setTimeout(() => {
+          if (this.bytesRead - bytesBefore >= PROGRESS_BYTES_MIN) {
+            timer = expireAfter(renewalMs);
+          } else {
+            reject(EtcdError.from(EtcdErrors.contextDeadlineExceeded));
+            call.cancel();
+          }
+        }, ms);
+      let timer = isRenewable ? expireAfter(scope.remainingMs) : undefined;
     });
   }
 

@@ -85,6 +85,8 @@ export type ClientLog = (
 export interface CallOptions {
   /** The timeout for the whole call, including connecting and retries. 0 means no limit. */
   readonly timeoutMs?: number | undefined;
+  /** Gives a unary read another `timeoutMs` whenever its connection has received at least 32 KiB during the last. */
+  readonly renewsTimeout?: boolean | undefined;
   /** Aborting fails the call with Canceled; the server may have processed it nevertheless. */
   readonly signal?: AbortSignal | undefined;
   /** Fails the call or stream if no endpoint has a leader, like clientv3's `WithRequireLeader`. */

@@ -136,13 +136,17 @@ async function mergeChunks(chunks: AsyncIterable<RangeResponse>): Promise<RangeR
 
 async function readCluster(context: CommandContext, request: RangeRequest): Promise<RangeResponse> {
   const { flags, session } = context;
-  const { client, call } = await session();
+  const store = await session();
+  const { client, call } = store;
   const read = (query: RangeRequest): Promise<RangeResponse> =>
     call((options) =>
       flags.bool("stream")
         ? mergeChunks(client.kv.rangeStream(query, options))
         : client.kv.range(query, options),
-    );
+    ).catch(async (error: unknown) => {
+      if (query.rangeEnd.length === 0 || flags.changed("command-timeout")) throw error;
+      return (await import("./read-in-pages.ts")).readInPages(store, query, error);
+    });
   return flags.changed("at")
     ? (await import("./read-at.ts")).readAt(context, request, read)
     : read(request);
