@@ -8,7 +8,7 @@ import { countErrors, type Tally } from "./generator.ts";
 import { LoadedCluster, type Route, type StoreSize } from "./loaded-cluster.ts";
 import { type Noise, NOISES } from "./noises.ts";
 
-export interface NoisePlan extends RunConfig, StoreSize {
+export interface NoisePlan extends Omit<RunConfig, keyof StoreSize>, StoreSize {
   readonly kinds: readonly ServerKind[];
   /** The rows, of which undefined is the quiet one. */
   readonly noises: readonly (Noise | undefined)[];

@@ -292,7 +292,7 @@ test("an S3 URL names an encrypted snapshot, or else an archive", async (t) => {
     return initCluster(options, createNodeEnv({ logLevel: "error" }));
   };
   await assert.rejects(init("prod"), /holds no backups/);
-  const { time, ...restored } = (await init("a.db")).restored;
+  const { time = "", ...restored } = (await init("a.db")).restored!;
   assert.match(time, /^\d{4}-.*Z$/);
   assert.deepEqual(restored, {
     revision: 2,

@@ -229,10 +229,21 @@ const SUBCOMMANDS = new Map<string, (args: readonly string[]) => Promise<void>>(
   ["dev", (args) => runSubcommand(DEV, args)],
   ["gateway", (args) => runSubcommand(GATEWAY, args)],
   ["init", runInit],
+  ["version", ([, ...rest]) => run(["--version", ...rest])],
+  ["help", ([, ...topic]) => dispatch([...topic, "--help"])],
 ]);
+
+async function dispatch(args: readonly string[]): Promise<void> {
+  const [word = "-"] = args;
+  const subcommand = SUBCOMMANDS.get(word);
+  await (subcommand ?? run)(args);
+  if (subcommand !== undefined || word.startsWith("-")) return;
+  const names = [...SUBCOMMANDS.keys()].join(", ");
+  process.stderr.write(`The commands are ${names}. Without one, kvorum runs a member.\n`);
+}
 
 nameProcess();
 hideSecretArguments();
 const argv = process.argv.slice(2);
 // No top-level await: this module is bundled as CommonJS so that its compiled code can be cached.
-void stayAlive((SUBCOMMANDS.get(argv[0] ?? "") ?? run)(argv));
+void stayAlive(dispatch(argv));

@@ -16,10 +16,10 @@ export const USAGE = `Usage:
   kvorum [flags]
     Start a server.
 
-  kvorum --version
+  kvorum version | --version
     Show the version.
 
-  kvorum -h | --help
+  kvorum help | -h | --help
     Show all flags.
 
   kvorum --config-file FILE

@@ -156,7 +156,10 @@ for (const [argv, line] of syntaxErrors) {
   test(`command line: rejects ${argv.join(" ")} with exit code 2`, () => {
     const result = exit(argv);
     assert.equal(result.code, 2);
-    assert.equal(result.stderr, `${line}\n${USAGE}`);
+    assert.equal(
+      result.stderr.replace(/^Did you mean.*\n/m, ""),
+      `${line}\nRun 'kvorum --help' for usage.\n`,
+    );
     assert.deepEqual(result.notices, []);
   });
 }
@@ -196,7 +199,7 @@ for (const flag of ["-h", "-help", "--help"]) {
   test(`command line: ${flag} prints the flags on stdout and the usage on stderr`, () => {
     const result = exit([flag]);
     assert.equal(result.code, 0);
-    assert.equal(result.stderr, USAGE);
+    assert.ok(result.stdout.startsWith(USAGE));
     for (const { name } of FLAG_SECTIONS.flatMap((section) => section.flags)) {
       assert.ok(result.stdout.includes(`  --${name} '`), `${name} is missing`);
     }

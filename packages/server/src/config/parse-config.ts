@@ -16,6 +16,7 @@ import {
 import { ExitCode } from "./exit-codes.ts";
 import { FlagSet, FlagSyntaxError, HelpRequested } from "./flags/flag-set.ts";
 import { FLAGS } from "./flags/flags.ts";
+import { formatSyntaxError } from "./flags/subcommand.ts";
 import { ValueError } from "../lib/value-error.ts";
 import { redact, redactArguments } from "../lib/redact.ts";
 import { formatHelp, USAGE, type VersionInfo, formatVersion } from "./help.ts";
@@ -89,10 +90,11 @@ function parseCommandLine(flags: FlagSet, input: ConfigInput): Exit | readonly s
     return flags.parse(input.argv);
   } catch (error) {
     if (error instanceof HelpRequested) {
-      return exit(ExitCode.success, { stdout: formatHelp(), stderr: USAGE });
+      return exit(ExitCode.success, { stdout: USAGE + formatHelp() });
     }
     if (!(error instanceof FlagSyntaxError)) throw error;
-    return exit(ExitCode.usage, { stderr: `${error.message}\n${USAGE}` });
+    const stderr = formatSyntaxError(error, { words: "", flags: [...FLAGS.values()] });
+    return exit(ExitCode.usage, { stderr });
   }
 }
 

@@ -1,5 +1,6 @@
 /** Subcommands of the daemon, such as `kvorum gateway start` and `kvorum dev`. */
 import { redact } from "../../lib/redact.ts";
+import { nearestName } from "../nearest-name.ts";
 import type { FlagDefinition } from "./definition.ts";
 import { FlagSet, FlagSyntaxError, HelpRequested } from "./flag-set.ts";
 
@@ -34,6 +35,22 @@ function formatUsage({ words, summary, flags }: Subcommand): string {
   return `${intro}Usage:\n  kvorum ${words} [flags]\n\nFlags:\n${lines.join("")}`;
 }
 
+/** Adds a suggestion and a pointer to the help, whose full text would scroll the error off the screen. */
+export function formatSyntaxError(
+  { message }: FlagSyntaxError,
+  { words, flags }: Pick<Subcommand, "words" | "flags">,
+): string {
+  const typed = /^flag provided but not defined: -(.{2,})/.exec(message)?.[1];
+  const nearest =
+    typed &&
+    nearestName(
+      typed,
+      flags.map(({ name }) => name),
+    );
+  const suggestion = nearest ? `Did you mean --${nearest}?\n` : "";
+  return `${message}\n${suggestion}Run 'kvorum ${words && `${words} `}--help' for usage.\n`;
+}
+
 /** Flags may appear before, between and after the subcommand words. Throws `UsageRequested`. */
 export function parseSubcommand(command: Subcommand, argv: readonly string[]): FlagSet {
   const extension = command.extension === true;
@@ -50,7 +67,7 @@ export function parseSubcommand(command: Subcommand, argv: readonly string[]): F
   } catch (error) {
     if (error instanceof HelpRequested) throw new UsageRequested(0, formatUsage(command));
     if (!(error instanceof FlagSyntaxError)) throw error;
-    throw new UsageRequested(1, `Error: ${error.message}\n${formatUsage(command)}`);
+    throw new UsageRequested(1, `Error: ${formatSyntaxError(error, command)}`);
   }
   if (words.join(" ") === command.words) return flags;
   const isIncomplete = `${command.words} `.startsWith(`${words.join(" ")} `);
