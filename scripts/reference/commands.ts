@@ -9,7 +9,7 @@ import {
   isRunnable,
   fullCommandName,
 } from "../../packages/ctl/src/grammar/command-spec.ts";
-import { toEnvName } from "../../packages/ctl/src/grammar/environment.ts";
+import { variableNames } from "../../packages/ctl/src/grammar/environment.ts";
 import {
   defaultValue,
   isDefaultZero,
@@ -33,12 +33,18 @@ export function commandsPage(): string[] {
       ),
     ),
     "## Global flags",
-    "Every command accepts these flags. Setting both a flag and its environment variable is an error.",
+    "Every command accepts these flags. A flag [takes precedence](../cli.md#flags-and-variables) over its variables, and the first variable over the second.",
     table(
-      ["Flag", "Environment variable", "Type", "Default", "Description"],
-      (ROOT.persistentFlags ?? [])
-        .toSorted(byName)
-        .map((flag) => flagRow(flag).toSpliced(1, 0, code(toEnvName(flag.name)))),
+      ["Flag", "Environment variables", "Type", "Default", "Description"],
+      (ROOT.persistentFlags ?? []).toSorted(byName).map((flag) =>
+        flagRow(flag).toSpliced(
+          1,
+          0,
+          variableNames(flag)
+            .map((name) => code(name))
+            .join(", "),
+        ),
+      ),
     ),
     ...topLevel.flatMap(renderSection),
   ];

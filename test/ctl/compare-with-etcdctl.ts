@@ -1,12 +1,13 @@
 /**
- * Compares kvorumctl with the real etcdctl. Both run the same sequence of commands, each against its own
- * cluster. Output and exit codes must match.
+ * Compares kvorumctl, under the name etcdctl, with the real one. Both run the same sequence of commands, each against
+ * its own cluster. Output and exit codes must match.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { dropInEtcdctl } from "../golden/programs.ts";
 import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
-import { CAUSE_LINES, type Ctl, type CtlName, openCtl } from "../harness/ctl.ts";
+import { CAUSE_LINES, Ctl, type CtlName, openCtl } from "../harness/ctl.ts";
 import { toHelpStructure } from "../harness/help-structure.ts";
 import { minimalEnv, runCommand, type RunOptions, type RunResult } from "../harness/run-command.ts";
 
@@ -110,7 +111,11 @@ async function openSide(name: CtlName): Promise<Side | string> {
   const opened = await openCtl(name, "");
   if (opened.skip !== false) return opened.skip;
   const cluster = await startCluster();
-  const ctl = opened.ctl.withEndpoints(cluster.endpoints);
+  const ctl = new Ctl(
+    name,
+    name === "kvorumctl" ? dropInEtcdctl() : opened.ctl.command,
+    cluster.endpoints,
+  );
   const captured = new Map<string, string>();
   const first = cluster.member(0);
   const { id } = await cluster.statusOf(first);

@@ -84,6 +84,23 @@ export const DIFFERENCES: readonly Difference[] = [
   },
 ];
 
+/** These usage errors and ignored arguments match etcdctl only under its name, so they run under it. */
+export const DROP_IN_RUNS: ReadonlySet<string> = new Set([
+  "get a b c",
+  "put a b c",
+  "txn --bad",
+  "watch --from-key fo --rev=2",
+  "member list extra",
+  "defrag extra",
+  "member add new --peer-urls=http://127.0.0.1:1 --nosuch",
+  "downgrade cancel extra",
+  "make-mirror --dest-insecure-transport=maybe {endpoint}",
+  "hashkv",
+  "hashkv a b",
+  "hashkv {dir}/snap.db --rev=x",
+  "hashkv {dir}/snap.db --nosuch",
+]);
+
 /** Returns the expected output if an intentional difference is listed for this entry and combination. */
 export function intentionalDifference(
   scenario: string,

@@ -5,6 +5,7 @@ import type { Io } from "../../packages/ctl/src/io/io.ts";
 import { unstyled } from "../../packages/ctl/src/io/style.ts";
 import { run } from "../../packages/ctl/src/run.ts";
 import { minimalEnv, startCommand } from "../harness/run-command.ts";
+import { launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import type { CommandLine } from "./scenario.ts";
 
@@ -122,13 +123,22 @@ class CapturingIo implements Io {
   }
 }
 
-export async function runInProcess(command: CommandLine, input = ""): Promise<Outcome> {
+export async function runInProcess(
+  command: CommandLine,
+  input = "",
+  name?: string,
+): Promise<Outcome> {
   const io = new CapturingIo(command, input);
   let timer: NodeJS.Timeout | undefined;
   const timeout = new Promise<string>((resolve) => {
     timer = setTimeout(() => resolve("timed out"), TIMEOUT_MS);
   });
-  const exit = await Promise.race([run(io), timeout]);
+  const exit = await Promise.race([run(io, name), timeout]);
   clearTimeout(timer);
   return { stdout: Buffer.concat(io.stdout), stderr: Buffer.concat(io.stderr), exit };
+}
+
+/** Returns the command line of kvorumctl under the name etcdctl. */
+export function dropInEtcdctl(): string[] {
+  return launcher("kvorumctl").map((word) => word.replace(/kvorumctl$/, "drop-in/etcdctl.js"));
 }

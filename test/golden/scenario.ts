@@ -55,6 +55,8 @@ export interface Scenario {
   readonly omitEndpoints?: true;
   /** Set when the reference is etcdutl instead of etcdctl. */
   readonly usesEtcdutl?: true;
+  /** Runs kvorumctl under the name etcdctl, where it keeps etcdctl's help and usage errors. */
+  readonly isDropIn?: true;
   /** Set when only kvorumctl has the commands. The reference is kvorumctl with etcd. */
   readonly kvorumctlOnly?: true;
   readonly steps: readonly Step[];

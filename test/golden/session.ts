@@ -7,9 +7,16 @@ import { Cluster } from "../harness/cluster.ts";
 import { goTools } from "../harness/go-tools.ts";
 import { launcher, type ServerKind } from "../harness/server-kind.ts";
 import { toHelpStructure } from "../harness/help-structure.ts";
+import { DROP_IN_RUNS } from "./differences.ts";
 import { Placeholders } from "./placeholders.ts";
 import { normalize } from "./normalize.ts";
-import { type Outcome, runInProcess, RunningProcess, runProcess } from "./programs.ts";
+import {
+  dropInEtcdctl,
+  type Outcome,
+  runInProcess,
+  RunningProcess,
+  runProcess,
+} from "./programs.ts";
 import { formatProto } from "./proto-text.ts";
 import {
   type CommandLine,
@@ -122,9 +129,16 @@ class Session {
       invocation.input === undefined ? undefined : this.#placeholders.expand(invocation.input);
     const isInProcess =
       this.#combination.inProcess === true && pty !== true && invocation.process !== true;
+    const isDropIn =
+      this.#combination.ctl === "kvorumctl" &&
+      (this.#scenario.isDropIn === true || DROP_IN_RUNS.has(run));
     const outcome = isInProcess
-      ? await runInProcess(command, input)
-      : await runProcess(this.#program, command, { input, pty, cwd: this.#directory });
+      ? await runInProcess(command, input, isDropIn ? "etcdctl" : undefined)
+      : await runProcess(isDropIn ? dropInEtcdctl() : this.#program, command, {
+          input,
+          pty,
+          cwd: this.#directory,
+        });
     this.#captureIds(invocation, outcome.stdout.toString());
     const inputSuffix = input === undefined ? "" : ` <<< ${JSON.stringify(invocation.input)}`;
     this.#record(`${pty === true ? "pty" : ""}$ ${run}${inputSuffix}`, command, outcome, {

@@ -12,6 +12,9 @@ const ETCDCTL: CommandSpec = {
   ...ROOT,
   name: "etcdctl",
   use: "etcdctl",
+  isDropIn: true,
+  common: [],
+  flags: [],
   commands: (ROOT.commands ?? []).map((command) =>
     command === utility.version ? { ...command, ...etcdVersion } : command,
   ),
@@ -55,6 +58,7 @@ const offlineDefrag: CommandSpec = {
 const ETCDUTL: CommandSpec = {
   name: "etcdutl",
   use: "etcdutl",
+  isDropIn: true,
   short: "Work on snapshots and Kvorum data directories, with the commands of etcdutl",
   example: "  etcdutl snapshot status backup.db",
   persistentFlags: [

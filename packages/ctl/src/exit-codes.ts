@@ -18,7 +18,7 @@ export const EXIT_CODE_DESCRIPTIONS: Readonly<Record<ExitCode, string>> = {
   [ExitCode.success]: "Success.",
   [ExitCode.error]:
     "General failure: a request was rejected or timed out, no member was reachable, or a command or flag is unknown. " +
-    "As in etcdctl, an unknown subcommand of one of its groups, such as `member`, prints the help and exits 0.",
+    "Only under the name `etcdctl`, an unknown subcommand of one of its groups, such as `member`, prints the help and exits 0.",
   [ExitCode.badConnection]:
     "The client could not be set up, or could not authenticate. As in etcdctl, some failed `lease` requests and " +
     "malformed `txn` comparisons also use this code.",
@@ -27,9 +27,8 @@ export const EXIT_CODE_DESCRIPTIONS: Readonly<Record<ExitCode, string>> = {
   [ExitCode.badFeature]:
     "An unsupported flag value or output format, or a feature that the server or terminal does not support.",
   [ExitCode.interrupted]:
-    "The operation was interrupted: the server canceled a watch, a snapshot transfer failed, a signal stopped a " +
-    "bulk change, a live restore or a roll, or a confirmation prompt was declined. As in etcdctl, `snapshot save` also uses this code if it " +
-    "is given several endpoints.",
+    "The operation was interrupted: the server canceled a watch, a snapshot was not saved, a signal stopped a " +
+    "bulk change, a live restore or a roll, or a confirmation prompt was declined.",
   [ExitCode.io]: "A local file could not be read or written, or writing to stdout failed.",
   [ExitCode.attention]:
     "`status`, `doctor`, `backup status`, `cert status` or `cluster rescue` found something that needs attention, `member ok-to-stop` found an obstacle, or the output of `top`, `client list` or `limit list` lacks a member. etcdctl does not have this code.",

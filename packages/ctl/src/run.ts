@@ -1,6 +1,6 @@
 /** Runs a command line: resolves the command, parses its flags, calls its handler and returns the exit code. */
 import { DecodeError, EtcdError } from "@kvorum/proto";
-import type { Command, CommandContext } from "./command.ts";
+import type { Command, CommandContext, ShellLine } from "./command.ts";
 import { CtlError, SilentExit } from "./ctl-error.ts";
 import { selectProgram } from "./etcd-programs.ts";
 import { formatError } from "./format-error.ts";
@@ -15,16 +15,19 @@ import {
   isExtensionCommand,
   fullCommandName,
 } from "./grammar/command-spec.ts";
+import { applyVariables } from "./grammar/environment.ts";
+import { countExtraArguments } from "./grammar/extra-arguments.ts";
+import { suggest } from "./grammar/suggest.ts";
 import { findCommand, unknownCommand } from "./grammar/find-command.ts";
 import { type ScannedArguments, toFlagValues, scanCommand } from "./grammar/scan-arguments.ts";
 import type { FlagValues } from "./grammar/flag-values.ts";
 import { markLineBreaks } from "./io/escape.ts";
 import { type EscapePolicy, escapingIo } from "./io/escaping-io.ts";
-import type { Io } from "./io/io.ts";
+import { deriveIo, type Io } from "./io/io.ts";
 import { Output } from "./printers/output.ts";
 import type { Printer } from "./printers/printer.ts";
 import type { Report } from "./report.ts";
-import { choosePrinter } from "./session/choose-printer.ts";
+import { choosePrinter, loadPrinter } from "./session/choose-printer.ts";
 import type { OpenSession } from "./session/session.ts";
 
 /** An invalid command line. `usage` is printed below the message. */
@@ -37,34 +40,66 @@ class UsageError extends Error {
   }
 }
 
+/** etcdctl prints these reports as rows without a header. */
+const TABULAR_REPORTS: readonly Report["kind"][] = [
+  "memberList",
+  "endpointStatus",
+  "endpointHashKv",
+  "hashKv",
+];
+
+interface Run {
+  readonly io: Io;
+  readonly policy: EscapePolicy;
+  /** Undefined outside a shell. */
+  readonly line: ShellLine | undefined;
+  readonly runLine: CommandContext["runLine"];
+}
+
 /** One command invocation. It opens at most one session and closes it. */
 class Invocation {
   readonly #io: Io;
   readonly #path: CommandPath;
   readonly #flags: FlagValues;
-  readonly #policy: EscapePolicy;
+  readonly #run: Run;
   readonly #printedCauses = new Set<string>();
   #session: Promise<OpenSession> | undefined;
   #printer: Promise<Printer> | undefined;
+  #extraArguments = 0;
+  #isCanceled = false;
 
-  constructor(io: Io, path: CommandPath, flags: FlagValues, policy: EscapePolicy) {
-    this.#io = io;
+  constructor(run: Run, path: CommandPath, flags: FlagValues) {
+    const { io } = run;
+    this.#io = deriveIo(io, {
+      assumesYes: flags.has("yes") && flags.bool("yes"),
+      // A canceled command would only report that its connection was closed.
+      out: (data) => (this.#isCanceled ? undefined : io.out(data)),
+      err: (text) => (this.#isCanceled ? undefined : io.err(text)),
+    });
     this.#path = path;
     this.#flags = flags;
-    this.#policy = policy;
+    this.#run = run;
+    run.line?.signal?.addEventListener("abort", () => {
+      this.#isCanceled = this.#session !== undefined;
+      void this.#end("close");
+    });
   }
 
   async command(scanned: ScannedArguments): Promise<void> {
     const load = leafCommand(this.#path).load;
     if (load === undefined) return;
     const command = (await load()) as Command;
+    if (this.#path[0].isDropIn !== true) {
+      this.#extraArguments = countExtraArguments(leafCommand(this.#path), scanned);
+    }
     const context: CommandContext = {
       path: this.#path,
       args: scanned.args,
       dashIndex: scanned.dashIndex,
       flags: this.#flags,
       io: this.#io,
-      session: () => this.#open(),
+      session: (io) => this.#open(io),
+      runLine: this.#run.runLine,
       print: (report) => this.#print(report),
       explain: (error) => this.#explain(error),
     };
@@ -72,14 +107,17 @@ class Invocation {
       const report = await command(context);
       if (report !== undefined) await this.#print(report);
       await this.#endOutput();
+      this.#warnAboutArguments();
+      await this.#end("release");
     } catch (error) {
+      this.#throwIfCanceled();
       const isExplained = await this.#explain(error);
       // Scripts look for etcdctl's last line. On a terminal it is omitted, because the printed causes are
       // more specific.
       const omitsMessage = isExplained && this.#io.stderrIsTTY;
       throw omitsMessage ? new SilentExit(describeError(error).code) : error;
     } finally {
-      await this.#close();
+      await this.#end("close");
     }
   }
 
@@ -90,17 +128,37 @@ class Invocation {
     return printCauses(this.#io, error, this.#printedCauses);
   }
 
-  #open(): Promise<OpenSession> {
-    // The client is imported lazily, because offline commands do not need it.
-    this.#session ??= import("./session/session.ts").then(({ openSession }) =>
-      openSession(this.#path, this.#flags, this.#io),
-    );
-    return this.#session;
+  #throwIfCanceled(): void {
+    if (this.#run.line?.signal?.aborted === true) throw new SilentExit(ExitCode.interrupted);
   }
 
-  async #close(): Promise<void> {
+  /** Runs once the command has accepted its arguments. The warning omits them, because they may be part of a secret. */
+  #warnAboutArguments(): void {
+    const count = this.#extraArguments;
+    if (count === 0) return;
+    this.#extraArguments = 0;
+    this.#io.err(
+      `Warning: the last ${count === 1 ? "argument is" : `${count} arguments are`} ignored; ` +
+        `quote text that has spaces, or see '${fullCommandName(this.#path)} --help'\n`,
+    );
+  }
+
+  async #open(io: Io | undefined): Promise<OpenSession> {
+    this.#throwIfCanceled();
+    this.#warnAboutArguments();
+    const sharing = { cache: this.#run.line?.cache, isShared: io === undefined };
+    // The client is imported lazily, because offline commands do not need it.
+    this.#session ??= import("./session/session.ts").then(({ openSession }) =>
+      openSession(this.#path, this.#flags, io ?? this.#io, sharing),
+    );
+    const session = await this.#session;
+    this.#throwIfCanceled();
+    return session;
+  }
+
+  async #end(how: "close" | "release"): Promise<void> {
     try {
-      (await this.#session)?.close();
+      (await this.#session)?.[how]();
     } catch {
       // The session never opened, and the command already received that error.
     }
@@ -114,10 +172,20 @@ class Invocation {
     return this.#printer;
   }
 
+  async #needsHeader({ kind }: Report): Promise<boolean> {
+    if (this.#io.columns === undefined || this.#path[0].isDropIn === true) return false;
+    const flags = (await this.#session)?.flags ?? this.#flags;
+    return (
+      TABULAR_REPORTS.includes(kind) && !flags.changed("write-out") && !flags.changed("output")
+    );
+  }
+
   async #print(report: Report): Promise<void> {
-    const printer = await this.#openPrinter();
+    const printer = await ((await this.#needsHeader(report))
+      ? loadPrinter("table", false)
+      : this.#openPrinter());
     // Listings are always Kvorum's own output, even when an etcdctl command prints one for a Kvorum flag.
-    const isExtension = this.#policy.escapesInPipes || report.kind === "listing";
+    const isExtension = this.#run.policy.escapesInPipes || report.kind === "listing";
     await this.#write((output) => printer.print(report, output), isExtension);
   }
 
@@ -138,7 +206,26 @@ class Invocation {
   }
 }
 
+const usageHint = (path: CommandPath): string =>
+  `Run '${fullCommandName(path)} --help' for usage.\n`;
+
+function suggestFlags(message: string, path: CommandPath): string {
+  const typed = /^unknown (?:flag: --|shorthand flag: .* in -)([^=]{2,})/.exec(message)?.[1];
+  const names =
+    typed === undefined
+      ? []
+      : suggest(
+          typed,
+          allFlags(path).map(({ name }) => name),
+        );
+  return names.length === 0 ? "" : `Did you mean --${names.join(" or --")}?\n`;
+}
+
 async function createUsageError(message: string, path: CommandPath): Promise<UsageError> {
+  // The whole usage text, which etcdctl prints, would scroll the message off the screen.
+  if (path[0].isDropIn !== true) {
+    return new UsageError(message, suggestFlags(message, path) + usageHint(path));
+  }
   const { formatUsage } = await import("./grammar/help-text.ts");
   return new UsageError(message, `${formatUsage(path)}\n`);
 }
@@ -150,34 +237,48 @@ async function showHelp(io: Io, path: CommandPath): Promise<void> {
   io.out(markLineBreaks(formatHelp(path, strong, getExamples(path))));
 }
 
-async function dispatch(root: CommandSpec, io: Io, policy: EscapePolicy): Promise<void> {
-  if (io.args[0] === COMPLETE_COMMAND) {
+function resolveFlags({ io, line }: Run, path: CommandPath, scanned: ScannedArguments): FlagValues {
+  const given = toFlagValues(allFlags(path), scanned);
+  // etcdutl reads no variables. Its commands also ignore etcdctl's format under other names, so only a session applies that.
+  if (path[0].name === "etcdutl") return given;
+  const env = { ...io.env, ETCDCTL_WRITE_OUT: undefined };
+  return applyVariables(path, line?.inherit(path, given) ?? given, env);
+}
+
+async function dispatch(root: CommandSpec, run: Run, words: readonly string[]): Promise<void> {
+  const { io, policy } = run;
+  if (words[0] === COMPLETE_COMMAND) {
     return (await import("./completion/print-completions.ts")).printCompletions(root, io);
   }
-  const { path, args, error } = findCommand(root, io.args);
+  const { path, args, error } = findCommand(root, words);
   policy.escapesInPipes = isExtensionCommand(path);
-  const usageHint = `Run '${fullCommandName(path)} --help' for usage.\n`;
-  if (error !== undefined) throw new UsageError(markLineBreaks(error), usageHint);
-  const flags = allFlags(path);
   const scanned = scanCommand(path, args);
-  if (scanned.error !== undefined) throw await createUsageError(scanned.error, path);
   const command = leafCommand(path);
-  const isHelp = scanned.given.findLast(({ flag }) => flag.name === HELP_FLAG)?.value === true;
-  const [subcommand] = scanned.args;
-  // etcdctl's own groups print their help and exit 0 for an unknown subcommand, and must keep doing so.
-  if (
-    !isHelp &&
-    command.load === undefined &&
-    subcommand !== undefined &&
-    isExtensionCommand(path)
-  ) {
-    throw new UsageError(markLineBreaks(unknownCommand(path, subcommand)), usageHint);
+  const isSet = (name: string): boolean =>
+    scanned.given.findLast(({ flag }) => flag.name === name)?.value === true;
+  const [subcommand] = command.load === undefined ? scanned.args : [];
+  const isStrict = root.isDropIn !== true || isExtensionCommand(path);
+  // An unknown flag swallows the command that follows it, so the flag is the real error.
+  if (error !== undefined && (!isStrict || subcommand !== undefined)) {
+    throw new UsageError(markLineBreaks(error), usageHint(path));
   }
-  if (isHelp || command.load === undefined) return showHelp(io, path);
+  // etcdctl's own groups print their help and exit 0 for an unknown subcommand.
+  if (isStrict && subcommand !== undefined && !isSet(HELP_FLAG)) {
+    throw new UsageError(markLineBreaks(unknownCommand(path, subcommand)), usageHint(path));
+  }
+  if (scanned.error !== undefined) throw await createUsageError(scanned.error, path);
+  if (command === root && isSet("version")) {
+    return dispatch(root, run, [
+      "version",
+      ...args.filter((word) => !word.startsWith("--version")),
+    ]);
+  }
+  if (isSet(HELP_FLAG) || command.load === undefined) return showHelp(io, path);
   const argumentError = command.argumentRule?.(scanned.args, fullCommandName(path));
   if (argumentError !== undefined) throw await createUsageError(argumentError, path);
-  policy.escapesInPipes ||= scanned.given.some(({ flag }) => flag.name === "output");
-  return new Invocation(io, path, toFlagValues(flags, scanned), policy).command(scanned);
+  const flags = resolveFlags(run, path, scanned);
+  policy.escapesInPipes ||= flags.changed("output");
+  return new Invocation(run, path, flags).command(scanned);
 }
 
 function describeError(error: unknown): { message: string; code: number; usage: string } {
@@ -195,11 +296,20 @@ function describeError(error: unknown): { message: string; code: number; usage: 
 }
 
 /** Runs one command line; resolves to its exit code and never rejects. */
-export async function run(rawIo: Io, programName = "kvorumctl"): Promise<number> {
+export async function run(rawIo: Io, programName = "kvorumctl", line?: ShellLine): Promise<number> {
   const policy: EscapePolicy = { escapesInPipes: false };
   const io = escapingIo(rawIo, policy);
+  const runLine = (next: ShellLine): Promise<number> => {
+    const lineIo = deriveIo(rawIo, {
+      args: next.args,
+      get stdin() {
+        return next.getStdin();
+      },
+    });
+    return run(lineIo, programName, next);
+  };
   try {
-    await dispatch(selectProgram(programName), io, policy);
+    await dispatch(selectProgram(programName), { io, policy, line, runLine }, io.args);
     return ExitCode.success;
   } catch (error) {
     if (error instanceof SilentExit) return error.exitCode;

@@ -8,6 +8,7 @@ const SIZE_MASKS = [[/\(\d+ vs\. 5\)/g, "(<size> vs. 5)"]] as const;
 /** Covers ETCDCTL_* variables, their conflicts with flags, flag positions and command abbreviations. */
 export const environment: Scenario = {
   name: "environment",
+  isDropIn: true,
   members: 1,
   omitEndpoints: true,
   steps: [

@@ -3,6 +3,7 @@ import type { Scenario } from "../scenario.ts";
 /** Invalid command lines that fail without a server. */
 export const grammar: Scenario = {
   name: "grammar",
+  isDropIn: true,
   members: 0,
   steps: [
     "nosuch",

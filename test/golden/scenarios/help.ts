@@ -77,6 +77,7 @@ const SCRIPT_MASKS = [[/[\s\S]+/g, "<script>"]] as const;
 
 export const help: Scenario = {
   name: "help",
+  isDropIn: true,
   members: 0,
   steps: [
     "",

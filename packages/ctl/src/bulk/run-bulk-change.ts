@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { EtcdError, isOutcomeUnknown, isTransient } from "@kvorum/proto";
 import type { CommandContext } from "../command.ts";
-import { CtlError } from "../ctl-error.ts";
+import { CtlError, SilentExit } from "../ctl-error.ts";
 import { formatError } from "../format-error.ts";
 import { ExitCode } from "../exit-codes.ts";
 import { type ProgressBar, withProgressBar } from "../io/progress.ts";
@@ -142,6 +142,8 @@ async function write(
     await io.flush();
     // A shell aborts its script only if the command was terminated by the signal itself.
     process.kill(process.pid, signal.reason as NodeJS.Signals);
+    // `kvorumctl shell` survives the signal.
+    throw new SilentExit(ExitCode.interrupted);
   }
   if (error !== undefined) throw error;
 }

@@ -17,6 +17,7 @@ import { lease } from "./lease/specs.ts";
 import * as maintenance from "./maintenance/specs.ts";
 import { makeMirror } from "./mirror/specs.ts";
 import * as rescue from "./rescue/specs.ts";
+import { shell } from "./shell/specs.ts";
 import * as snapshot from "./snapshot/specs.ts";
 import * as traffic from "./traffic/specs.ts";
 import { ui } from "./ui/specs.ts";
@@ -40,6 +41,21 @@ export const ROOT: CommandSpec = {
   name: "kvorumctl",
   use: "kvorumctl",
   short: "Read and write keys, and manage a Kvorum or etcd cluster",
+  common: [
+    "put",
+    "get",
+    "del",
+    "watch",
+    "lease grant",
+    "status",
+    "member list",
+    "member add",
+    "snapshot save",
+    "snapshot restore",
+    "context use",
+    "shell",
+  ],
+  flags: [{ name: "version", kind: "bool", usage: "show the version", hidden: true }],
   persistentFlags: GLOBAL_FLAGS,
   commands: [
     kv.get,
@@ -100,6 +116,7 @@ export const ROOT: CommandSpec = {
     traffic.limit,
     traffic.protect,
     dropIn,
+    shell,
     utility.options,
     utility.help,
   ],

@@ -20,6 +20,8 @@ import { isPrintable } from "./shell-line.ts";
 
 const LOOKUP_TIMEOUT_MS = 1000;
 
+type Connect = typeof openSession;
+
 /** The word being completed: a flag value or an argument. */
 interface CompletionTarget {
   readonly path: CommandPath;
@@ -77,7 +79,7 @@ function findTarget(root: CommandSpec, words: readonly string[]): CompletionTarg
 /** Returns an `Io` with empty stdin that discards all output. */
 const quietIo = (io: Io): Io => ({
   args: io.args,
-  env: io.env,
+  env: { ...io.env },
   stdin: Readable.from([]),
   stdinIsTerminal: false,
   stdoutIsTerminal: false,
@@ -89,7 +91,11 @@ const quietIo = (io: Io): Io => ({
 });
 
 /** Looks up names in a dedicated session. `close` may be called at any time. */
-function lookUp(io: Io, { path, precedingArgs, text, resource }: CompletionTarget) {
+function lookUp(
+  io: Io,
+  { path, precedingArgs, text, resource }: CompletionTarget,
+  connect: Connect,
+) {
   let session: Promise<OpenSession> | undefined;
   const open = (): Promise<OpenSession> => {
     const flags = allFlags(path);
@@ -97,7 +103,7 @@ function lookUp(io: Io, { path, precedingArgs, text, resource }: CompletionTarge
       flags,
       scanArguments(flags, precedingArgs, isExtensionCommand(path)),
     );
-    session ??= openSession(path, flagValues, quietIo(io));
+    session ??= connect(path, flagValues, quietIo(io));
     return session;
   };
   const names = async (): Promise<readonly string[]> => {
@@ -109,12 +115,16 @@ function lookUp(io: Io, { path, precedingArgs, text, resource }: CompletionTarge
 }
 
 /** Returns no names if the lookup fails or times out. */
-async function lookUpWithTimeout(io: Io, target: CompletionTarget): Promise<readonly string[]> {
+async function lookUpWithTimeout(
+  io: Io,
+  target: CompletionTarget,
+  connect: Connect,
+): Promise<readonly string[]> {
   let timer: NodeJS.Timeout | undefined;
   const timeout = new Promise<readonly string[]>((resolve) => {
     timer = setTimeout(() => resolve([]), LOOKUP_TIMEOUT_MS);
   });
-  const { names, close } = lookUp(io, target);
+  const { names, close } = lookUp(io, target, connect);
   try {
     return await Promise.race([names, timeout]);
   } catch {
@@ -130,17 +140,18 @@ export async function complete(
   root: CommandSpec,
   words: readonly string[],
   io: Io,
+  connect: Connect = openSession,
 ): Promise<readonly string[]> {
   const [, flag, value] = /^(--[\w-]+)=(.*)$/s.exec(words.at(-1) ?? "") ?? [];
   if (flag !== undefined && value !== undefined) {
-    const completions = await complete(root, [...words.slice(0, -1), flag, value], io);
+    const completions = await complete(root, [...words.slice(0, -1), flag, value], io, connect);
     return completions.map((candidate) => `${flag}=${candidate}`);
   }
   const target = findTarget(root, words);
   const staticCandidates = target.usesGrammar
     ? await (await import("./grammar-completions.ts")).grammarCompletions(root, words)
     : [];
-  const names = target.keywords ?? (await lookUpWithTimeout(io, target));
+  const names = target.keywords ?? (await lookUpWithTimeout(io, target, connect));
   const matching = names.filter((name) => name.startsWith(target.text) && isPrintable(name));
   return [...staticCandidates, ...matching.toSorted()];
 }

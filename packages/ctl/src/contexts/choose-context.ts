@@ -1,5 +1,5 @@
 /**
- * Selects a command's context: the one named by `--context` or $KVORUMCTL_CONTEXT, or else the current
+ * Selects a command's context: the one named by `--context` or its variables, or else the current
  * context. Flags and environment variables override its settings, but cannot redirect it to another cluster.
  */
 import { canonicalUrl } from "@kvorum/proto";
@@ -33,7 +33,7 @@ export const ENDPOINT_FLAGS: readonly string[] = [
 export interface ContextSelection {
   readonly all?: readonly Context[];
   readonly warnings?: readonly string[];
-  /** The context named by `--context` or $KVORUMCTL_CONTEXT. */
+  /** The context named by `--context` or its variables. */
   readonly named?: Context | undefined;
   readonly current?: Context | undefined;
   /** The context whose settings apply to the command. */
@@ -69,9 +69,8 @@ export function targetsOtherCluster(flags: FlagValues, context: Context): boolea
 
 /** Throws CtlError if the named context does not exist. */
 export function chooseContexts(flags: FlagValues, env: NodeJS.ProcessEnv): ContextSelection {
-  const isExplicit = flags.changed("context");
-  const name = isExplicit ? flags.string("context") : env["KVORUMCTL_CONTEXT"];
-  if (isExplicit && name === "") return {};
+  const name = flags.string("context");
+  if (flags.changed("context") && name === "") return {};
   const path = contextsPath(env);
   const contexts = path === undefined ? undefined : readContexts(path);
   const current = contexts?.all.get(contexts.current ?? "");
@@ -109,9 +108,12 @@ export function withContextEndpoints(flags: FlagValues, context: Context): FlagV
   return overrideFlags(flags, context, endpointFlags);
 }
 
+/** Reports whether the flags set a connection setting, or another that replaces it. */
+export function isOverridden(flags: FlagValues, name: string): boolean {
+  return [name, ...(OVERRIDDEN_BY[name] ?? [])].some((given) => flags.changed(given));
+}
+
 /** Returns the flags with the context's settings filled in where no flag or environment variable is set. */
 export function withContextDefaults(flags: FlagValues, context: Context): FlagValues {
-  const isUnset = (name: string): boolean =>
-    ![name, ...(OVERRIDDEN_BY[name] ?? [])].some((given) => flags.changed(given));
-  return flags.with(new Map([...context.flags].filter(([name]) => isUnset(name))));
+  return flags.with(new Map([...context.flags].filter(([name]) => !isOverridden(flags, name))));
 }

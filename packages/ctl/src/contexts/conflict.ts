@@ -12,7 +12,6 @@ import { MILLISECOND } from "@kvorum/proto/go";
 import { CtlError } from "../ctl-error.ts";
 import { formatError } from "../format-error.ts";
 import { ExitCode } from "../exit-codes.ts";
-import { toEnvName } from "../grammar/environment.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
 import { clientOptions } from "../connection/client-options.ts";
@@ -55,12 +54,11 @@ async function fetchClusterAddresses(conflict: Conflict, io: Io): Promise<readon
   }
 }
 
-function conflictError({ context, cliFlags }: Conflict, io: Io, reason: string): CtlError {
-  const sources = ENDPOINT_FLAGS.flatMap((name) => {
-    if (cliFlags.changed(name)) return [`--${name}`];
-    return io.env[toEnvName(name)] ? [toEnvName(name)] : [];
-  }).join(" and ");
-  const contextSource = cliFlags.changed("context") ? "--context" : "KVORUMCTL_CONTEXT";
+function conflictError({ context, cliFlags }: Conflict, reason: string): CtlError {
+  const sources = ENDPOINT_FLAGS.filter((name) => cliFlags.changed(name))
+    .map((name) => cliFlags.sourceOf(name))
+    .join(" and ");
+  const contextSource = cliFlags.sourceOf("context");
   const text = `${sources} and ${contextSource}=${context.name} conflict: ${reason}; remove one of them`;
   return new CtlError(ExitCode.badArgs, text);
 }
@@ -104,7 +102,7 @@ async function checkClusterId(conflict: Conflict, io: Io): Promise<void> {
     ),
   );
   const mismatch = options.endpoints.find((_, i) => (ids[i] ?? expected) !== expected);
-  if (mismatch !== undefined) throw conflictError(conflict, io, noMemberMessage(mismatch));
+  if (mismatch !== undefined) throw conflictError(conflict, noMemberMessage(mismatch));
 }
 
 /** Throws CtlError if the endpoints do not belong to the context's cluster. */
@@ -113,12 +111,12 @@ export async function checkConflict(conflict: Conflict, io: Io): Promise<void> {
     conflict.options.endpoints.find((endpoint) => !hasAddress(known, endpoint));
   const unlisted = findUnknown(contextEndpoints(conflict.context));
   if (unlisted === undefined) return;
-  if (conflict.cliFlags.changed("endpoints")) return checkClusterId(conflict, io);
+  if (conflict.cliFlags.isGiven("endpoints")) return checkClusterId(conflict, io);
   const known = await fetchClusterAddresses(conflict, io).catch((error: unknown) => {
     const reason = `the context does not list ${unlisted}, and its cluster cannot confirm it`;
-    throw conflictError(conflict, io, `${reason} (${describeFailure(error)})`);
+    throw conflictError(conflict, `${reason} (${describeFailure(error)})`);
   });
   const mismatch = findUnknown(known);
   if (mismatch === undefined) return;
-  throw conflictError(conflict, io, noMemberMessage(mismatch));
+  throw conflictError(conflict, noMemberMessage(mismatch));
 }

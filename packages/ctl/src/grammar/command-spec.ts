@@ -47,6 +47,10 @@ export interface CommandSpec {
   readonly commands?: readonly CommandSpec[];
   /** True if etcdctl has no such command. An ambiguous abbreviation resolves to the etcdctl command. */
   readonly extension?: boolean;
+  /** True for a program that has the name of one of etcd's, and so keeps its usage errors and exit codes. */
+  readonly isDropIn?: boolean;
+  /** The commands that a program's help lists first, such as "lease grant". */
+  readonly common?: readonly string[];
   /** Omits "[flags]" from the usage line. */
   readonly plainUseLine?: boolean;
   readonly argumentRule?: ArgumentRule;

@@ -1,37 +1,54 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { flagsFromEnvironment } from "./environment.ts";
+import { allFlags, type CommandPath, type FlagSpec } from "./command-spec.ts";
+import { applyVariables, describeIgnored, findConflict, findUnrecognized } from "./environment.ts";
 import { scanArguments, toFlagValues } from "./scan-arguments.ts";
 import { GLOBAL_FLAGS } from "./global-flags.ts";
 
-const read = (args: string[], env: NodeJS.ProcessEnv) => {
-  const given = toFlagValues(GLOBAL_FLAGS, scanArguments(GLOBAL_FLAGS, args));
-  return flagsFromEnvironment(GLOBAL_FLAGS, given, env);
-};
+const pathWith = (flags: FlagSpec[]): CommandPath => [
+  { name: "ctl", use: "", short: "", persistentFlags: GLOBAL_FLAGS },
+  { name: "get", use: "", short: "", flags },
+];
+const PATH = pathWith([]);
 
-test("a variable sets its flag", () => {
-  const { values, conflict, unrecognized } = read([], {
-    ETCDCTL_WRITE_OUT: "json",
-    ETCDCTL_ENDPOINTS: "a:1,b:2",
-    PATH: "/bin",
-  });
-  assert.deepEqual(Object.fromEntries(values), { "write-out": "json", endpoints: ["a:1", "b:2"] });
-  assert.equal(conflict, undefined);
-  assert.deepEqual(unrecognized, []);
+const read = (args: string[], env: NodeJS.ProcessEnv, path = PATH) =>
+  applyVariables(path, toFlagValues(allFlags(path), scanArguments(allFlags(path), args)), env);
+
+test("the flag comes first, then KVORUMCTL_, then ETCDCTL_", () => {
+  const env = { KVORUMCTL_CONTEXT: "own", ETCDCTL_CONTEXT: "etcd" };
+  assert.equal(read(["--context=flag"], env).string("context"), "flag");
+  assert.equal(read([], env).string("context"), "own");
+  assert.equal(read([], { ...env, KVORUMCTL_CONTEXT: "" }).string("context"), "etcd");
+  assert.match(describeIgnored(PATH, env).join(), /ETCDCTL_CONTEXT is ignored/);
 });
 
-test("setting both a flag and its variable is a conflict", () => {
-  const { conflict } = read(["--write-out=json"], { ETCDCTL_WRITE_OUT: "json" });
-  assert.equal(conflict, "ETCDCTL_WRITE_OUT");
+test("only a flag and etcdctl's variable for it conflict", () => {
+  const conflict = (args: string[], env: NodeJS.ProcessEnv) =>
+    findConflict(PATH, read(args, env), env);
+  assert.equal(conflict(["--write-out=json"], { ETCDCTL_WRITE_OUT: "json" }), "ETCDCTL_WRITE_OUT");
+  assert.equal(conflict([], { ETCDCTL_HEX: "1", KVORUMCTL_HEX: "1" }), undefined);
+  assert.equal(conflict(["--hex", "-y"], { KVORUMCTL_HEX: "1", ETCDCTL_YES: "1" }), undefined);
 });
 
-test("a value that cannot be parsed is ignored", () => {
-  const { values, unrecognized } = read([], { ETCDCTL_DIAL_TIMEOUT: "soon" });
-  assert.equal(values.size, 0);
-  assert.deepEqual(unrecognized, []);
+test("a format variable yields to the other format flag, and never names a file", () => {
+  const env = { KVORUMCTL_OUTPUT: "json" };
+  assert.equal(read(["-wtable"], env).string("output"), "");
+  const exportPath = pathWith([{ name: "output", kind: "string", usage: "" }]);
+  assert.equal(read([], env, exportPath).string("output"), "");
+});
+
+test("a value that cannot be parsed is ignored only in etcdctl's variables", () => {
+  const env = { ETCDCTL_DIAL_TIMEOUT: "soon" };
+  assert.equal(read([], env).changed("dial-timeout"), false);
+  assert.equal(describeIgnored(PATH, env).length, 1);
+  assert.throws(
+    () => read([], { KVORUMCTL_DIAL_TIMEOUT: "soon" }),
+    /invalid KVORUMCTL_DIAL_TIMEOUT/,
+  );
 });
 
 test("empty variables and variables that match no flag are reported as unrecognized", () => {
-  assert.deepEqual(read([], { ETCDCTL_HEX: "" }).unrecognized, ["ETCDCTL_HEX="]);
-  assert.deepEqual(read([], { ETCDCTL_PREFIX: "1" }).unrecognized, ["ETCDCTL_PREFIX=1"]);
+  const unknown = { ETCDCTL_HEX: "", ETCDCTL_PREFIX: "1", KVORUMCTL_CONTXT: "a" };
+  const env = { ...unknown, KVORUMCTL_CONTEXT: "", KVORUMCTL_CONTEXTS: "f", PATH: "/bin" };
+  assert.deepEqual(findUnrecognized(PATH, env), Object.keys(unknown));
 });

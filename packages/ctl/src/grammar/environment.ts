@@ -1,49 +1,94 @@
-/**
- * Each global flag can be set by an ETCDCTL_* variable. Setting both the flag and its variable is an
- * error. A variable that matches no flag causes a warning.
- */
-import type { FlagSpec, FlagValue } from "./command-spec.ts";
-import { type FlagValues, parseFlagValue } from "./flag-values.ts";
+/** Each global flag has a KVORUMCTL_* and an ETCDCTL_* variable. The flag comes first, then the variables in that order. */
+import { CtlError } from "../ctl-error.ts";
+import { ExitCode } from "../exit-codes.ts";
+import { type CommandPath, type FlagSpec, inheritedFlags, leafCommand } from "./command-spec.ts";
+import { type FlagValues, parseFlagValue, unitHint } from "./flag-values.ts";
 
-const PREFIX = "ETCDCTL_";
+const OWN_PREFIX = "KVORUMCTL_";
+const ETCD_PREFIX = "ETCDCTL_";
 
-export interface EnvironmentFlags {
-  readonly values: ReadonlyMap<string, FlagValue>;
-  /** A variable whose flag is also set on the command line. */
-  readonly conflict?: string;
-  /** ETCDCTL_* variables that match no flag, as NAME=value. */
-  readonly unrecognized: readonly string[];
+/** The variables that do not correspond to a global flag. */
+const OTHER_VARIABLES = ["KVORUMCTL_CONTEXTS", "KVORUMCTL_IDENTITY", "ETCDCTL_IDENTITY"];
+const WATCH_VARIABLES = ["ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END"];
+
+export function toEnvName(flag: string, prefix: string = ETCD_PREFIX): string {
+  return prefix + flag.toUpperCase().replaceAll("-", "_");
 }
 
-export function toEnvName(flag: string): string {
-  return PREFIX + flag.toUpperCase().replaceAll("-", "_");
+/** Returns a flag's variables in order of precedence. */
+export function variableNames({ name }: FlagSpec): [own: string, etcd: string] {
+  return [toEnvName(name, OWN_PREFIX), toEnvName(name)];
 }
 
-/** Reads the variables of `flags`. Ignores a value that cannot be parsed, as etcdctl does. */
-export function flagsFromEnvironment(
-  flags: readonly FlagSpec[],
+/** Returns the inherited flags that the command line leaves to a default from elsewhere. */
+export function unsetFlags(path: CommandPath, flags: FlagValues): FlagSpec[] {
+  // `export` has its own --output, which names a file.
+  const hasOutputFile = leafCommand(path).flags?.some(({ name }) => name === "output") === true;
+  return inheritedFlags(path).filter(({ name }) => {
+    if (name === "output" && (hasOutputFile || flags.isGiven("write-out"))) return false;
+    if (name === "write-out" && !hasOutputFile && flags.isGiven("output")) return false;
+    return !flags.changed(name);
+  });
+}
+
+/** Throws for an invalid value, unless it is in one of etcdctl's own variables, where etcdctl ignores it. */
+export function applyVariables(
+  path: CommandPath,
   cliFlags: FlagValues,
   env: NodeJS.ProcessEnv,
-): EnvironmentFlags {
-  const values = new Map<string, FlagValue>();
-  const used = new Set<string>();
-  const shadowed = new Set<string>();
-  for (const flag of flags) {
-    const variable = toEnvName(flag.name);
-    const text = env[variable];
-    if (cliFlags.changed(flag.name)) {
-      shadowed.add(variable);
-    } else if (text !== undefined && text !== "") {
-      used.add(variable);
-      const parsed = parseFlagValue(flag, text);
-      if (parsed.error === undefined) values.set(flag.name, parsed.value);
+): FlagValues {
+  let flags = cliFlags;
+  for (const flag of unsetFlags(path, cliFlags)) {
+    const variable = variableNames(flag).find((name) => env[name]);
+    if (variable === undefined) continue;
+    const parsed = parseFlagValue(flag, env[variable]!);
+    if (parsed.error === undefined) flags = flags.withVariable(flag.name, parsed.value, variable);
+    else if (variable.startsWith(OWN_PREFIX) || flag.extension === true) {
+      throw new CtlError(
+        ExitCode.badArgs,
+        `invalid ${variable}: ${unitHint(flag) ?? parsed.error}`,
+      );
     }
   }
-  const unrecognized: string[] = [];
-  for (const [name, text] of Object.entries(env)) {
-    if (used.has(name)) continue;
-    if (shadowed.has(name)) return { values, conflict: name, unrecognized };
-    if (name.startsWith(PREFIX)) unrecognized.push(`${name}=${text}`);
-  }
-  return { values, unrecognized };
+  return flags;
+}
+
+/** Returns one of etcdctl's variables whose flag is given too, which etcdctl rejects. */
+export function findConflict(
+  path: CommandPath,
+  flags: FlagValues,
+  env: NodeJS.ProcessEnv,
+): string | undefined {
+  const shadowed = inheritedFlags(path)
+    .filter(({ name, extension }) => extension !== true && flags.isGiven(name))
+    .map(({ name }) => toEnvName(name));
+  return Object.keys(env).find((name) => shadowed.includes(name));
+}
+
+/** Returns the variables that match no flag. As in etcdctl, that includes its own if they are empty. */
+export function findUnrecognized(path: CommandPath, env: NodeJS.ProcessEnv): string[] {
+  const known = new Set([
+    ...OTHER_VARIABLES,
+    ...(leafCommand(path).name === "watch" ? WATCH_VARIABLES : []),
+    ...inheritedFlags(path).flatMap((flag) => {
+      const [own, etcd] = variableNames(flag);
+      return env[etcd] || flag.extension === true ? [own, etcd] : [own];
+    }),
+  ]);
+  return Object.keys(env).filter(
+    (name) =>
+      [OWN_PREFIX, ETCD_PREFIX].some((prefix) => name.startsWith(prefix)) && !known.has(name),
+  );
+}
+
+/** Explains which ETCDCTL_* variables have no effect although they match a flag. It never quotes a value. */
+export function describeIgnored(path: CommandPath, env: NodeJS.ProcessEnv): string[] {
+  return inheritedFlags(path).flatMap((flag) => {
+    const [own, etcd] = variableNames(flag);
+    const text = env[etcd];
+    if (!text || text === env[own]) return [];
+    if (env[own]) return `${etcd} is ignored, because ${own} takes precedence`;
+    if (parseFlagValue(flag, text).error === undefined) return [];
+    return `${etcd} is ignored, because it is not a valid value of --${flag.name}`;
+  });
 }

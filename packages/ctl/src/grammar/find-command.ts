@@ -12,6 +12,7 @@ import {
   isRunnable,
   fullCommandName,
 } from "./command-spec.ts";
+import { suggest } from "./suggest.ts";
 
 const SUGGESTION_DISTANCE_MAX = 2;
 
@@ -80,7 +81,9 @@ function suggestions(root: CommandSpec, name: string): string[] {
 }
 
 export function unknownCommand(path: CommandPath, name: string): string {
-  const known = suggestions(leafCommand(path), name);
+  const parent = leafCommand(path);
+  const names = (parent.commands ?? []).map((command) => command.name);
+  const known = path[0].isDropIn === true ? suggestions(parent, name) : suggest(name, names);
   const hint = known.map((suggestion) => `\t${suggestion}\n`).join("");
   const text = `unknown command ${quote(name)} for ${quote(fullCommandName(path))}`;
   return hint === "" ? text : `${text}\n\nDid you mean this?\n${hint}`;

@@ -81,10 +81,30 @@ export function formatFlagValue(kind: FlagKind, value: FlagValue): string {
 export class FlagValues {
   readonly #values: ReadonlyMap<string, FlagValue>;
   readonly #changed: ReadonlySet<string>;
+  readonly #variables: ReadonlyMap<string, string>;
 
-  constructor(values: ReadonlyMap<string, FlagValue>, changed: ReadonlySet<string>) {
+  constructor(
+    values: ReadonlyMap<string, FlagValue>,
+    changed: ReadonlySet<string>,
+    variables: ReadonlyMap<string, string> = new Map(),
+  ) {
     this.#values = values;
     this.#changed = changed;
+    this.#variables = variables;
+  }
+
+  /** Reports whether the flag was set, and not by a variable. */
+  isGiven(name: string): boolean {
+    return this.#changed.has(name) && !this.#variables.has(name);
+  }
+
+  given(): Map<string, FlagValue> {
+    return new Map([...this.#values].filter(([name]) => this.isGiven(name)));
+  }
+
+  /** Names the flag, or the variable that set it. */
+  sourceOf(name: string): string {
+    return this.#variables.get(name) ?? `--${name}`;
   }
 
   /** Reports whether the flag was set on the command line or in the environment. */
@@ -125,7 +145,15 @@ export class FlagValues {
   /** Returns a copy with the given flags set. */
   with(overrides: ReadonlyMap<string, FlagValue>): FlagValues {
     const changed = new Set([...this.#changed, ...overrides.keys()]);
-    return new FlagValues(new Map([...this.#values, ...overrides]), changed);
+    return new FlagValues(new Map([...this.#values, ...overrides]), changed, this.#variables);
+  }
+
+  withVariable(name: string, value: FlagValue, variable: string): FlagValues {
+    return new FlagValues(
+      new Map(this.#values).set(name, value),
+      new Set(this.#changed).add(name),
+      new Map(this.#variables).set(name, variable),
+    );
   }
 
   #get(name: string): FlagValue {

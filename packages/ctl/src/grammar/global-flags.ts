@@ -22,7 +22,8 @@ const connection: readonly FlagSpec[] = [
     name: "command-timeout",
     kind: "duration",
     default: 5 * SECOND,
-    usage: "timeout for each request; does not apply to streams such as watch",
+    usage:
+      "timeout for each request, except streams such as watch; unless it is set, a read that makes progress continues",
   },
   {
     name: "keepalive-time",
@@ -134,6 +135,13 @@ const context: readonly FlagSpec[] = [
     extension: true,
     kind: "bool",
     usage: "allow writes even if the context is read-only",
+  },
+  {
+    name: "yes",
+    shorthand: "y",
+    extension: true,
+    kind: "bool",
+    usage: "skip confirmation prompts",
   },
 ];
 

@@ -10,6 +10,7 @@ import {
   localFlags,
   fullCommandName,
 } from "./command-spec.ts";
+import { findCommand } from "./find-command.ts";
 import { defaultValue, isDefaultZero, formatFlagValue } from "./flag-values.ts";
 
 const NAME_WIDTH_MIN = 11;
@@ -112,12 +113,23 @@ export function formatUsage(
   return `${parts.join("")}\n`;
 }
 
+function commonSection(root: CommandSpec, strong: Emphasis): string {
+  const { common = [] } = root;
+  if (common.length === 0) return "";
+  const commands = common.map((name) => ({
+    ...leafCommand(findCommand(root, name.split(" ")).path),
+    name,
+  }));
+  const width = Math.max(...common.map((name) => name.length)) + 1;
+  return `${strong("Common commands:")}${commandLines(commands, width)}\n\n`;
+}
+
 /** Returns a command's help page. */
 export function formatHelp(path: CommandPath, strong: Emphasis = plain, example?: string): string {
   const command = leafCommand(path);
   const description = (command.long ?? command.short).trimEnd();
   const [root] = path;
-  const page = `${description}\n\n${formatUsage(path, strong, example)}`;
+  const page = `${description}\n\n${commonSection(command, strong)}${formatUsage(path, strong, example)}`;
   if (root.commands?.some(({ name }) => name === "options") !== true) return page;
   return `${page}Run "${root.name} options" to list the flags that every command accepts.\n`;
 }

@@ -12,14 +12,14 @@ export function isInteractive(io: Io): boolean {
 
 /** Throws unless the user can be prompted, for changes that a script must confirm with `--yes`. */
 export function requireInteractive(io: Io): void {
-  if (isInteractive(io)) return;
+  if (isInteractive(io) || io.assumesYes === true) return;
   const text = "nothing was changed: pass --yes to continue without a prompt";
   throw new CtlError(ExitCode.badArgs, text);
 }
 
 /** Prompts the user and returns true on confirmation. Always true in a non-interactive run. */
 export async function promptYesNo(io: Io, prompt: string): Promise<boolean> {
-  if (!isInteractive(io)) return true;
+  if (!isInteractive(io) || io.assumesYes === true) return true;
   io.err(`${prompt} [y/N] `);
   const lines = new StdinLines(io.stdin);
   const response = await lines.readLineOrRemainder();

@@ -1,6 +1,6 @@
 /** Wraps a command's stdout and stderr so that all text passes through `escapeLine`. */
 import { escapeLine, renderMarkers } from "./escape.ts";
-import type { Io } from "./io.ts";
+import { deriveIo, type Io } from "./io.ts";
 
 export interface EscapePolicy {
   /**
@@ -24,9 +24,5 @@ export function escapingIo(io: Io, policy: Readonly<EscapePolicy>): Io {
     io.out(finalize(data, policy.escapesInPipes || io.columns !== undefined));
   };
   const err: Io["err"] = (text) => io.err(finalize(text, policy.escapesInPipes || io.stderrIsTTY));
-  // Copy property descriptors, because a spread would invoke the `stdin` getter and open the stream.
-  return Object.create(Object.getPrototypeOf(io) as object, {
-    ...Object.getOwnPropertyDescriptors(io),
-    ...Object.getOwnPropertyDescriptors({ out, err }),
-  }) as Io;
+  return deriveIo(io, { out, err });
 }

@@ -22,6 +22,8 @@ export interface Io {
   readonly stdinIsTerminal: boolean;
   /** True to show neither progress nor informational log lines. */
   readonly isQuiet?: boolean;
+  /** True if `--yes` answers every confirmation prompt. */
+  readonly assumesYes?: boolean;
   /** A string is treated as one line, and `escapingIo` escapes its control characters. Bytes are written verbatim. */
   out(data: string | Uint8Array): void;
   err(text: string): void;
@@ -33,6 +35,14 @@ export interface Io {
   /** After this call, a closed stdout or stderr pipe does not terminate the process. Further output is dropped. */
   ignoreClosedPipes?(): void;
   loadStyle(output: "stdout" | "stderr"): Promise<Style>;
+}
+
+/** Copies property descriptors, because a spread would invoke the `stdin` getter and open the stream. */
+export function deriveIo(io: Io, overrides: Partial<Io>): Io {
+  return Object.create(Object.getPrototypeOf(io) as object, {
+    ...Object.getOwnPropertyDescriptors(io),
+    ...Object.getOwnPropertyDescriptors(overrides),
+  }) as Io;
 }
 
 const REPLACEMENT_CHAR = "\ufffd";

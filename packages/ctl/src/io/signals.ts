@@ -13,18 +13,37 @@ export interface SignalTrap {
   release(): void;
 }
 
+const activeTraps = new Set<AbortController>();
+let trappedSignal: NodeJS.Signals | undefined;
+
+export function isTrappingSignals(): boolean {
+  return activeTraps.size > 0;
+}
+
+/** Returns the last signal that a trap has received since the previous call. */
+export function takeTrappedSignal(): NodeJS.Signals | undefined {
+  const signal = trappedSignal;
+  trappedSignal = undefined;
+  return signal;
+}
+
 export function trapSignals(signals: readonly NodeJS.Signals[] = SIGNALS): SignalTrap {
   const controller = new AbortController();
   const { signal } = controller;
   const interrupted = new Promise<void>((resolve) => {
     signal.addEventListener("abort", () => resolve(), { once: true });
   });
-  const abort = (name: NodeJS.Signals): void => controller.abort(name);
+  const abort = (name: NodeJS.Signals): void => {
+    trappedSignal = name;
+    controller.abort(name);
+  };
+  activeTraps.add(controller);
   for (const name of signals) process.on(name, abort);
   return {
     signal,
     interrupted,
     release: () => {
+      activeTraps.delete(controller);
       for (const name of signals) process.off(name, abort);
     },
   };

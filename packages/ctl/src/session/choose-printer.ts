@@ -6,7 +6,7 @@ import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Printer } from "../printers/printer.ts";
 
 /**
- * `cliFlags` holds only the command-line flags; `flags` also includes those from the environment. Throws CtlError for
+ * `flags` are those of the session, which also include ETCDCTL_WRITE_OUT. Throws CtlError for
  * an unknown format, so call this before reading any input files.
  */
 export async function choosePrinter(
@@ -20,7 +20,7 @@ export async function choosePrinter(
   const hasOwnOutputFlag = leafCommand(path).flags?.some(({ name }) => name === "output") === true;
   const output = hasOwnOutputFlag ? "" : cliFlags.string("output");
   if (output === "") return loadPrinter(flags.string("write-out"), flags.bool("hex"));
-  if (cliFlags.changed("write-out")) {
+  if (cliFlags.isGiven("write-out")) {
     throw new CtlError(
       ExitCode.badArgs,
       "-w and -o are mutually exclusive: -w selects an etcdctl format, -o a kvorumctl format",

@@ -8,6 +8,7 @@ import { EtcdError, EtcdErrors, isTransient } from "@kvorum/proto";
 import { MILLISECOND } from "@kvorum/proto/go";
 import {
   chooseContexts,
+  type ContextSelection,
   withContextDefaults,
   targetsOtherCluster,
 } from "../contexts/choose-context.ts";
@@ -21,10 +22,18 @@ import {
   inheritedFlags,
   isExtensionCommand,
 } from "../grammar/command-spec.ts";
-import { flagsFromEnvironment, toEnvName } from "../grammar/environment.ts";
+import {
+  applyVariables,
+  describeIgnored,
+  findConflict,
+  findUnrecognized,
+  toEnvName,
+} from "../grammar/environment.ts";
 import type { FlagValues } from "../grammar/flag-values.ts";
 import type { Io } from "../io/io.ts";
+import { logLine, logWarning } from "../io/log.ts";
 import type { Printer } from "../printers/printer.ts";
+import type { Connection, ConnectionCache } from "./connection-cache.ts";
 import { choosePrinter } from "./choose-printer.ts";
 import {
   authTokenSource,
@@ -34,9 +43,6 @@ import {
 } from "../connection/client-options.ts";
 import type { Login } from "../connection/token-source.ts";
 import { guardExplicitEndpoints, guardSession, recordClusterId } from "./write-guard.ts";
-
-/** Environment variables of the watch command that do not correspond to a flag. */
-const WATCH_VARIABLES = ["ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END"];
 
 /** These commands diagnose a cluster that may be unable to issue a token, which takes a quorum. */
 const DIAGNOSTIC_COMMANDS = [
@@ -59,6 +65,9 @@ const MEMBER_LOCAL_COMMANDS = [
   "block list",
   "limit list",
 ];
+
+/** These global flags do not affect the connection. */
+const PER_COMMAND_FLAGS = ["write-out", "output", "hex", "yes", "command-timeout"];
 
 const ENV_CONFLICT_MESSAGE =
   "conflicting environment variable is shadowed by corresponding command-line flag " +
@@ -85,6 +94,8 @@ export interface Session {
 
 export interface OpenSession extends Session {
   readonly close: () => void;
+  /** Like `close`, but returns the connection to its cache. The command must have left no call running. */
+  readonly release: () => void;
 }
 
 /** The global flags that have ETCDCTL_* variables. */
@@ -92,36 +103,42 @@ function etcdctlFlags(path: CommandPath): FlagSpec[] {
   return inheritedFlags(path).filter((flag) => flag.extension !== true);
 }
 
-/**
- * Merges in flags from the environment. If a flag is set both ways, etcdctl-compatible commands fail, and
- * Kvorum's own commands use the command-line flag.
- */
-export async function withEnvironment(
-  path: CommandPath,
-  flags: FlagValues,
-  io: Io,
-): Promise<FlagValues> {
-  const fromEnv = flagsFromEnvironment(etcdctlFlags(path), flags, io.env);
-  const isExtension = isExtensionCommand(path);
-  if (fromEnv.conflict === undefined ? fromEnv.unrecognized.length === 0 : isExtension) {
-    return flags.with(fromEnv.values);
+/** The environments whose problems have been reported, so that a shell reports them once. */
+const checkedEnvironments = new WeakSet<NodeJS.ProcessEnv>();
+
+function warnAboutVariables(path: CommandPath, io: Io): void {
+  const { env } = io;
+  if (checkedEnvironments.has(env)) return;
+  checkedEnvironments.add(env);
+  for (const name of findUnrecognized(path, env)) {
+    // etcdctl logs the value too. A mistyped variable may hold a secret.
+    const showsValue = !io.stderrIsTTY && /^ETCDCTL_(?!.*(?:PAS|PW|USE|TOK|JWT))/.test(name);
+    const variable = showsValue ? `${name}=${env[name]}` : name;
+    logWarning(io, "unrecognized environment variable", { "environment-variable": variable });
   }
-  const { logLine } = await import("../io/log.ts");
-  if (fromEnv.conflict !== undefined) {
+  if (path[0].isDropIn !== true) {
+    for (const text of describeIgnored(path, env)) logWarning(io, text);
+  }
+}
+
+/**
+ * Merges in flags from the environment. If a flag is also set by etcdctl's variable, etcdctl-compatible commands fail,
+ * and Kvorum's own commands use the command-line flag.
+ */
+export function withEnvironment(path: CommandPath, flags: FlagValues, io: Io): FlagValues {
+  const conflict = findConflict(path, flags, io.env);
+  if (conflict === undefined) warnAboutVariables(path, io);
+  else if (!isExtensionCommand(path)) {
     if (io.stderrIsTTY) {
-      const text = `both ${fromEnv.conflict} and its flag are set; remove one of them`;
-      throw new CtlError(ExitCode.error, text);
+      throw new CtlError(
+        ExitCode.error,
+        `both ${conflict} and its flag are set; remove one of them`,
+      );
     }
-    logLine(io, "fatal", ENV_CONFLICT_MESSAGE, { "environment-variable": fromEnv.conflict });
+    logLine(io, "fatal", ENV_CONFLICT_MESSAGE, { "environment-variable": conflict });
     throw new SilentExit(ExitCode.error);
   }
-  const isWatch = path.some((command) => command.name === "watch");
-  for (const variable of fromEnv.unrecognized) {
-    if (isWatch && WATCH_VARIABLES.some((name) => variable.startsWith(`${name}=`))) continue;
-    const fields = { "environment-variable": variable };
-    logLine(io, "warn", "unrecognized environment variable", fields);
-  }
-  return flags.with(fromEnv.values);
+  return applyVariables(path, flags, io.env);
 }
 
 /** Prints every flag under the name of its variable, for `--debug`. */
@@ -237,22 +254,22 @@ export async function withDestination<T>(
   }
 }
 
-/** Throws CtlError or SilentExit with etcdctl's exit status for each error. */
-export async function openSession(
-  path: CommandPath,
-  cliFlags: FlagValues,
+interface Target {
+  readonly commandName: string;
+  readonly contexts: ContextSelection;
+  /** The flags from the command line and the environment. */
+  readonly flagsWithEnv: FlagValues;
+  /** Those flags, completed from the context. */
+  readonly flags: FlagValues;
+}
+
+async function connect(
+  { commandName, contexts, flagsWithEnv, flags }: Target,
+  authentication: Awaited<ReturnType<typeof readAuthentication>>,
   io: Io,
-): Promise<OpenSession> {
-  const flagsWithEnv = await withEnvironment(path, cliFlags, io);
-  const contexts = chooseContexts(flagsWithEnv, io.env);
-  for (const warning of contexts.warnings ?? []) io.err(warning);
+): Promise<Connection> {
   const context = contexts.applied;
-  const flags = context === undefined ? flagsWithEnv : withContextDefaults(flagsWithEnv, context);
-  const debug = flags.bool("debug");
-  if (debug) printFlags(path, flags, io);
-  checkConnectionFlags(flags);
-  const { login, authToken } = await readAuthentication(flags, io);
-  const printer = await choosePrinter(path, cliFlags, flags);
+  const { login, authToken } = authentication;
   const baseOptions = await clientOptions(flags, io, authToken);
   if (baseOptions.endpoints.length === 0) {
     throw new CtlError(ExitCode.badConnection, "etcdclient: no available endpoints");
@@ -260,16 +277,12 @@ export async function openSession(
   const hasEndpointOverride = context !== undefined && targetsOtherCluster(flagsWithEnv, context);
   if (hasEndpointOverride) {
     const { checkConflict } = await import("../contexts/conflict.ts");
-    await checkConflict({ context, cliFlags, flags, options: baseOptions }, io);
+    await checkConflict({ context, cliFlags: flagsWithEnv, flags, options: baseOptions }, io);
   }
   // The overriding endpoints may belong to a cluster that a read-only context protects.
   const createGuard =
     hasEndpointOverride && !context.isReadOnly ? guardExplicitEndpoints : guardSession;
   const writeGuard = await createGuard(contexts, baseOptions, flags, io);
-  const commandName = path
-    .slice(1)
-    .map(({ name }) => name)
-    .join(" ");
   const isDiagnostic = DIAGNOSTIC_COMMANDS.includes(commandName);
   const { endpoints } = baseOptions;
   // A diagnosis reports endpoints of other clusters by itself.
@@ -284,24 +297,95 @@ export async function openSession(
   if (context?.isReadOnly === true && !hasEndpointOverride) {
     await recordClusterId(context, client, io);
   }
+  const checkWritable = (): Promise<void> => writeGuard.checkWritable(client);
+  const close = (): void => {
+    writeGuard.close();
+    client.close();
+  };
+  return { endpoints, ...(login && { login }), client, createExtra, checkWritable, close };
+}
+
+/** Returns a text that is equal for commands that can share a connection. */
+function connectionKey(path: CommandPath, { commandName, contexts, flags }: Target): string {
+  const settings = (path[0].persistentFlags ?? []).filter(
+    ({ name }) => !PER_COMMAND_FLAGS.includes(name),
+  );
+  return JSON.stringify([
+    DIAGNOSTIC_COMMANDS.includes(commandName),
+    [contexts.applied, contexts.current].map((context) => [context?.name, context?.isReadOnly]),
+    settings.map((flag) => flags.text(flag)),
+  ]);
+}
+
+function toSession(
+  connection: Connection,
+  flags: FlagValues,
+  printer: Printer,
+  release: () => void,
+): OpenSession {
+  const { endpoints, login, client, checkWritable } = connection;
   const timeoutMs = flags.number("command-timeout") / MILLISECOND;
+  const renewsTimeout = !flags.changed("command-timeout");
   const others: Client[] = [];
+  let isClosed = false;
+  const end = (endConnection: () => void): void => {
+    if (!isClosed) endConnection();
+    isClosed = true;
+    for (const other of others.splice(0)) other.close();
+  };
   return {
     flags,
-    checkWritable: () => writeGuard.checkWritable(client),
+    checkWritable,
     printer,
     endpoints,
     login,
     client,
     createExtraClient: (overrides) => {
-      const extraClient = createExtra(overrides);
-      others.push(extraClient);
+      const extraClient = connection.createExtra(overrides);
+      // An interrupted command must not reach the cluster through a new client.
+      if (isClosed) extraClient.close();
+      else others.push(extraClient);
       return extraClient;
     },
-    call: (rpc) => rpc({ timeoutMs }),
-    close: () => {
-      writeGuard.close();
-      for (const item of [client, ...others]) item.close();
-    },
+    call: (rpc) => rpc({ timeoutMs, renewsTimeout }),
+    close: () => end(connection.close),
+    release: () => end(release),
   };
+}
+
+/**
+ * Throws CtlError or SilentExit with etcdctl's exit status for each error. The session uses the logins of `cache`, and
+ * with `isShared` its connections too. A shared connection reports to the `io` of the command that opened it.
+ */
+export async function openSession(
+  path: CommandPath,
+  cliFlags: FlagValues,
+  io: Io,
+  {
+    cache,
+    isShared = false,
+  }: { readonly cache?: ConnectionCache | undefined; readonly isShared?: boolean } = {},
+): Promise<OpenSession> {
+  const flagsWithEnv = withEnvironment(path, cliFlags, io);
+  const contexts = chooseContexts(flagsWithEnv, io.env);
+  const context = contexts.applied;
+  const flags = context === undefined ? flagsWithEnv : withContextDefaults(flagsWithEnv, context);
+  const commandName = path
+    .slice(1)
+    .map(({ name }) => name)
+    .join(" ");
+  const target = { commandName, contexts, flagsWithEnv, flags };
+  const shared = isShared ? cache : undefined;
+  const key = shared === undefined ? "" : connectionKey(path, target);
+  const finish = (printer: Printer, connection: Connection): OpenSession =>
+    toSession(connection, flags, printer, () =>
+      shared ? shared.release(key, connection) : connection.close(),
+    );
+  if (shared?.has(key)) return finish(await choosePrinter(path, cliFlags, flags), shared.take(key));
+  for (const warning of contexts.warnings ?? []) io.err(warning);
+  if (flags.bool("debug")) printFlags(path, flags, io);
+  checkConnectionFlags(flags);
+  const authentication = await (cache?.authenticate(flags, io) ?? readAuthentication(flags, io));
+  const printer = await choosePrinter(path, cliFlags, flags);
+  return finish(printer, await connect(target, authentication, io));
 }

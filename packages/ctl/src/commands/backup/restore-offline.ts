@@ -119,7 +119,7 @@ export async function withOutput<T>(
         "cannot write a snapshot to a terminal; redirect the output or specify a file",
       );
     }
-    if (stream?.isStdout === true && flags.changed("write-out")) {
+    if (stream?.isStdout === true && flags.isGiven("write-out")) {
       throw badArguments("-w cannot be combined with writing the snapshot to stdout");
     }
     return await work(stream);

@@ -81,7 +81,7 @@ export async function appliedCredentials({
   flags,
   io,
 }: CommandContext): Promise<ContextCredentials | undefined> {
-  const { applied } = chooseContexts(await withEnvironment(path, flags, io), io.env);
+  const { applied } = chooseContexts(withEnvironment(path, flags, io), io.env);
   const file = contextsPath(io.env);
   return applied === undefined || file === undefined
     ? undefined

@@ -110,7 +110,7 @@ export const memberMove: Command = async (command) => {
   const empty = given.find((name) => flags.string(name) === "");
   if (empty !== undefined) throw badArguments(`--${empty} must not be empty`);
   await checkOutputFormat(command);
-  const { applied } = chooseContexts(await withEnvironment(path, flags, io), io.env);
+  const { applied } = chooseContexts(withEnvironment(path, flags, io), io.env);
   const urlFlags = URL_FLAGS.filter((name) => flags.changed(name));
   const result = await withOffline((offline) =>
     offline.moveMembers({

@@ -90,7 +90,7 @@ export const contextAdd: Command = async (command) => {
       "a context name may contain only letters, digits and . _ @ -, and must not start with -",
     );
   }
-  const flags = await withEnvironment(command.path, command.flags, command.io);
+  const flags = withEnvironment(command.path, command.flags, command.io);
   if (!flags.changed("endpoints") && !flags.changed("discovery-srv")) {
     throw badArguments("context add requires --endpoints or --discovery-srv");
   }

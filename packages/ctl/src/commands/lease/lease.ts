@@ -94,7 +94,7 @@ export const leaseKeepAlive: Command = async ({ path, args, flags, session, prin
     if (!isLeaseNotFound(error)) throw error;
     await print({ kind: "leaseLost", id });
     // etcdctl exits with 0 here.
-    if (path[0]?.name !== "etcdctl") {
+    if (path[0].isDropIn !== true) {
       // A cluster without a leader expires no lease.
       const text =
         error instanceof CallError

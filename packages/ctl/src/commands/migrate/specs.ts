@@ -6,6 +6,7 @@ const SHADOW_HELP =
 
 const YES = {
   name: "yes",
+  shorthand: "y",
   kind: "bool",
   usage: "do not ask for confirmation; required without a terminal",
 } as const;

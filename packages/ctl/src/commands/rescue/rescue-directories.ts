@@ -143,7 +143,7 @@ async function confirmRecovery(
 /** Most rescues need no certificate, so variables that name unusable files do not prevent one. */
 async function readCertificate({ path, flags, io }: CommandContext): ReturnType<typeof tlsOptions> {
   try {
-    return await tlsOptions(await withEnvironment(path, flags, io));
+    return await tlsOptions(withEnvironment(path, flags, io));
   } catch (error) {
     const fromFlags = await tlsOptions(flags);
     io.err(`Warning: ignoring the ETCDCTL_ variables: ${sanitize((error as Error).message)}\n`);

@@ -25,7 +25,7 @@ rehearse on a copy without affecting them, delete member/RESCUES in the rescued 
   kvorumctl cluster rescue 10.0.0.1:2379 10.0.0.2:2379`,
   extension: true,
   flags: [
-    { name: "yes", kind: "bool", usage: "skip the confirmation prompt" },
+    { name: "yes", shorthand: "y", kind: "bool", usage: "skip the confirmation prompt" },
     {
       name: "dry-run",
       kind: "bool",

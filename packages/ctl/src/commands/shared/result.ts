@@ -20,7 +20,7 @@ export function resultReport(lines: readonly string[], fields: Fields): Listing 
 
 /** Rejects a format that cannot print the result, so that a command does not fail after it has made its change. */
 export async function checkOutputFormat({ path, flags, io }: CommandContext): Promise<void> {
-  const { format } = await choosePrinter(path, flags, await withEnvironment(path, flags, io));
+  const { format } = await choosePrinter(path, flags, withEnvironment(path, flags, io));
   const name = flags.string("output") || format;
   if (!["fields", "protobuf", "raw"].includes(name)) return;
   const text = `${name} not supported as output format; use -o json, yaml or table`;

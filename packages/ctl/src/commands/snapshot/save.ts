@@ -6,12 +6,12 @@ import { formatError } from "../../format-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import { LINE_BREAK } from "../../io/escape.ts";
-import type { Io } from "../../io/io.ts";
+import { deriveIo, type Io } from "../../io/io.ts";
 import { logWarning } from "../../io/log.ts";
 import type { OutputStream } from "../../io/output-stream.ts";
 import { openProgress } from "../../io/progress.ts";
 import { shellQuote } from "../../io/shell-quote.ts";
-import { openSession, type Session } from "../../session/session.ts";
+import type { Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { elapsedSince, printResult } from "../shared/print-result.ts";
 import { type DownloadedSnapshot, downloadSnapshot } from "../shared/snapshot/download-snapshot.ts";
@@ -99,7 +99,7 @@ async function prune(
 
 async function save(context: CommandContext, target: SaveTarget): Promise<void> {
   const { io } = context;
-  const snapshot = await download(await context.session(), io, target);
+  const snapshot = await download(await context.session(target.stream && io), io, target);
   const { endpoint, provenance, bytes, version, skipped } = snapshot;
   const file = target.pathOf(provenance);
   for (const warning of provenanceWarnings(provenance)) logWarning(io, warning);
@@ -135,18 +135,7 @@ function divertOutput(io: Io, stream: OutputStream): Io {
   const err = (text: string): void => (stream.isStderr ? undefined : io.err(text));
   const out: Io["out"] = (data) =>
     stream.isStdout ? err(Buffer.from(data).toString()) : io.out(data);
-  // Prototype inheritance keeps the stdin getter lazy; a spread would invoke it and open stdin.
-  return Object.assign(Object.create(io) as Io, { out, err });
-}
-
-async function saveFromCluster(context: CommandContext, target: SaveTarget): Promise<void> {
-  if (target.stream === undefined) return save(context, target);
-  const session = await openSession(context.path, context.flags, context.io);
-  try {
-    await save({ ...context, session: () => Promise.resolve(session) }, target);
-  } finally {
-    session.close();
-  }
+  return deriveIo(io, { out, err });
 }
 
 export const snapshotSave: Command = withQuiet(async (context) => {
@@ -162,7 +151,7 @@ export const snapshotSave: Command = withQuiet(async (context) => {
   const io = target.stream ? divertOutput(context.io, target.stream) : context.io;
   try {
     if (offline) await offline.saveDataDirectory({ ...context, io }, target, path);
-    else await saveFromCluster({ ...context, io }, target);
+    else await save({ ...context, io }, target);
   } finally {
     await target.close();
   }

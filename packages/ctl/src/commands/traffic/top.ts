@@ -19,7 +19,7 @@ import {
 } from "../../diagnosis/traffic/top-sample.ts";
 import { alignLines } from "../../printers/columns.ts";
 import type { Listing } from "../../report.ts";
-import { openSession } from "../../session/session.ts";
+import { deriveIo } from "../../io/io.ts";
 import { isDumbTerminal } from "../../ui/terminal/terminal.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { printAnswers, requireAnyAnswer } from "./answers.ts";
@@ -75,19 +75,14 @@ function isLive({ flags, io }: CommandContext): boolean {
   return !wantsSample && io.stdinIsTerminal && io.stdoutIsTerminal && !isDumbTerminal(io.env);
 }
 
-async function showLive({ path, flags, io }: CommandContext, order: Order): Promise<undefined> {
+async function showLive({ io, session }: CommandContext, order: Order): Promise<undefined> {
   let isOnScreen = false;
   // Client messages would garble the screen, and the view names the members that fail.
   const err = (text: string): void => (isOnScreen ? undefined : io.err(text));
-  const session = await openSession(path, flags, { ...io, err });
-  try {
-    const finder = await openMemberFinder(session);
-    const { runTop } = await import("../../ui/top/run-top.ts");
-    isOnScreen = true;
-    await runTop(finder, order);
-  } finally {
-    session.close();
-  }
+  const finder = await openMemberFinder(await session(deriveIo(io, { err })));
+  const { runTop } = await import("../../ui/top/run-top.ts");
+  isOnScreen = true;
+  await runTop(finder, order);
   return undefined;
 }
 

@@ -5,12 +5,12 @@ import { openCollector } from "../../diagnosis/collect.ts";
 import { requireTerminal } from "../../io/require-terminal.ts";
 import { unstyled } from "../../io/style.ts";
 import { chooseDecoder } from "../../session/choose-decoder.ts";
-import { openSession, type Session } from "../../session/session.ts";
+import type { Session } from "../../session/session.ts";
 import type { EditKey } from "../../ui/keys/key-writer.ts";
 import { runUi } from "../../ui/run.ts";
 import { isDumbTerminal } from "../../ui/terminal/terminal.ts";
 import { badArguments, optionalPrefix } from "../shared/arguments.ts";
-import type { Io } from "../../io/io.ts";
+import { deriveIo, type Io } from "../../io/io.ts";
 import { openMemberFinder } from "../../diagnosis/traffic/member-finder.ts";
 
 function createEditor(io: Io, session: Session): EditKey {
@@ -20,7 +20,7 @@ function createEditor(io: Io, session: Session): EditKey {
   };
 }
 
-export const ui: Command = async ({ args, flags, io, path }) => {
+export const ui: Command = async ({ args, flags, io, session: open }) => {
   requireTerminal(io, "ui", "in scripts, use ls, get and status instead");
   const prefix = optionalPrefix("ui", args);
   const separator = flags.string("separator");
@@ -29,25 +29,21 @@ export const ui: Command = async ({ args, flags, io, path }) => {
   let isOnScreen = false;
   // Client messages would garble the screen, and the UI shows the connection state itself.
   const err = (text: string): void => (isOnScreen ? undefined : io.err(text));
-  const session = await openSession(path, flags, { ...io, err });
-  try {
-    const collector = await openCollector(session);
-    const collect = () => collector.collect();
-    const finder = await openMemberFinder(session);
-    const findMembers = () => finder.find();
-    // If the cluster does not respond, start in writable mode. The write guard checks again before the first write.
-    const isReadOnly =
-      flags.bool("read-only") ||
-      (await session.checkWritable().then(
-        () => false,
-        (error: unknown) => error instanceof CtlError,
-      ));
-    const edit = isReadOnly ? undefined : createEditor(io, session);
-    const isDumb = isDumbTerminal(io.env);
-    isOnScreen = true;
-    await runUi({ session, collect, findMembers, prefix, separator, edit, decoder, isDumb });
-  } finally {
-    session.close();
-  }
+  const session = await open(deriveIo(io, { err }));
+  const collector = await openCollector(session);
+  const collect = () => collector.collect();
+  const finder = await openMemberFinder(session);
+  const findMembers = () => finder.find();
+  // If the cluster does not respond, start in writable mode. The write guard checks again before the first write.
+  const isReadOnly =
+    flags.bool("read-only") ||
+    (await session.checkWritable().then(
+      () => false,
+      (error: unknown) => error instanceof CtlError,
+    ));
+  const edit = isReadOnly ? undefined : createEditor(io, session);
+  const isDumb = isDumbTerminal(io.env);
+  isOnScreen = true;
+  await runUi({ session, collect, findMembers, prefix, separator, edit, decoder, isDumb });
   return undefined;
 };

@@ -51,5 +51,7 @@ export const help: CommandSpec = {
   use: "help [command]",
   short: "Show the usage, flags and examples of a command",
   group,
+  // The name of a subcommand has several words.
+  argumentRule: () => undefined,
   load: async () => (await import("./help.ts")).help,
 };

@@ -44,7 +44,7 @@ export function readStorageEngine(flags: FlagValues): StorageEngine {
 
 /** Throws if any of the flags is set. `reason` follows the flag's name in the message. */
 export function rejectFlags(flags: FlagValues, names: readonly string[], reason: string): void {
-  const given = names.find((name) => flags.changed(name));
+  const given = names.find((name) => flags.isGiven(name));
   if (given !== undefined) throw badArguments(`--${given} ${reason}`);
 }
 
@@ -71,7 +71,7 @@ export function readBump(flags: FlagValues): number | undefined {
 /** `liveOnly` names the command's own flags that require `--live`. */
 export function checkLiveFlags(flags: FlagValues, liveOnly: readonly string[]): void {
   if (!flags.bool("live")) {
-    const names = [...WHOLE_STORE_FLAG_NAMES, "prefix", ...PREFIX_FLAG_NAMES, "yes", ...liveOnly];
+    const names = [...WHOLE_STORE_FLAG_NAMES, "prefix", ...PREFIX_FLAG_NAMES, ...liveOnly];
     return rejectFlags(flags, names, "requires --live");
   }
   rejectFlags(flags, DATA_DIR_FLAG_NAMES, "cannot be combined with --live");

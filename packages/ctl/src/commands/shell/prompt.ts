@@ -1,0 +1,71 @@
+/** Reads lines from the terminal. It releases the terminal between lines, because commands use it too. */
+import { type CompleterResult, createInterface } from "node:readline";
+import { setImmediate } from "node:timers/promises";
+import { callbackify } from "node:util";
+import { HISTORY_LINES } from "./history.ts";
+import type { LineSource } from "./line-source.ts";
+
+export interface PromptOptions {
+  readonly label: () => string;
+  readonly history: readonly string[];
+  readonly complete: (line: string) => Promise<CompleterResult>;
+}
+
+export class Prompt implements LineSource {
+  readonly #options: PromptOptions;
+  /** Pasted text can hold several lines, the start of another, and Ctrl-D, which is undefined. */
+  #lines: (string | undefined)[] = [];
+  #unfinished = "";
+
+  constructor(options: PromptOptions) {
+    this.#options = options;
+  }
+
+  /** Ctrl-C discards the line, and within a block ends the input. */
+  async next(block?: string): Promise<string | undefined> {
+    if (this.#lines.length === 0) await this.#read(block);
+    return this.#lines.shift();
+  }
+
+  /** Drops the pasted lines that have not run, and returns their number. */
+  discard(): number {
+    const count = this.#lines.filter(Boolean).length;
+    this.#lines = this.#lines.filter((line) => line === undefined);
+    this.#unfinished = "";
+    return count;
+  }
+
+  async #read(block: string | undefined): Promise<void> {
+    const { label, history, complete } = this.#options;
+    if (process.stdin.readableEnded) return;
+    const editor = createInterface({
+      input: process.stdin,
+      output: process.stderr,
+      prompt: `${block ?? label()}> `,
+      history: [...history],
+      historySize: HISTORY_LINES,
+      completer: callbackify(complete),
+    });
+    let [isCanceled, isDone] = [false, false];
+    await new Promise<unknown>((resolve) => {
+      const cancel = (line: string | undefined): void => {
+        if (isDone) return;
+        isCanceled = true;
+        process.stderr.write("\n");
+        resolve(this.#lines.push(line));
+      };
+      editor
+        .on("line", (line) => resolve(this.#lines.push(line)))
+        .on("SIGINT", () => cancel(block === undefined ? "" : undefined))
+        .on("SIGCONT", () => editor.prompt(true))
+        .on("close", () => cancel(undefined));
+      editor.prompt();
+      editor.write(this.#unfinished);
+    });
+    this.#unfinished = isCanceled ? "" : editor.line;
+    isDone = true;
+    editor.close();
+    // Node.js stops reading a paused stdin only in the next iteration.
+    await setImmediate();
+  }
+}

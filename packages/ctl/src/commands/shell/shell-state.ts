@@ -1,0 +1,130 @@
+/** Holds the flags and the connections that the commands of a shell share, and runs one command. */
+import { Readable } from "node:stream";
+import { toBytes } from "@kvorum/proto/go";
+import type { CommandContext } from "../../command.ts";
+import { chooseContexts, ENDPOINT_FLAGS, isOverridden } from "../../contexts/choose-context.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import {
+  allFlags,
+  type CommandPath,
+  type FlagValue,
+  HELP_FLAG,
+} from "../../grammar/command-spec.ts";
+import { unsetFlags } from "../../grammar/environment.ts";
+import { findCommand } from "../../grammar/find-command.ts";
+import type { FlagValues } from "../../grammar/flag-values.ts";
+import { CONTEXT_FLAGS } from "../../grammar/global-flags.ts";
+import { scanArguments } from "../../grammar/scan-arguments.ts";
+import { ConnectionCache } from "../../session/connection-cache.ts";
+import { badArguments } from "../shared/arguments.ts";
+import type { LineSource } from "./line-source.ts";
+import { parseLine } from "./parse-line.ts";
+
+const TXN_BLOCKS = ["compares", "success", "failure"];
+/** These flags are meant for one cluster. */
+const CLUSTER_FLAGS = [...CONTEXT_FLAGS.map(({ name }) => name), "allow-changes"];
+
+export interface CommandInput {
+  readonly source: LineSource;
+  /** Opens the command's stdin. It is called only if the command reads it. */
+  readonly openStdin: () => Readable;
+  readonly signal?: AbortSignal;
+}
+
+export class ShellState {
+  readonly cache: ConnectionCache = new ConnectionCache();
+  readonly #context: CommandContext;
+  readonly #inherited: Map<string, FlagValue>;
+  readonly #endpoints: string;
+
+  /** Pins the context, so that `context use` in another terminal cannot redirect the next command. */
+  constructor(context: CommandContext) {
+    const { flags, io } = context;
+    this.#context = context;
+    this.#inherited = flags.given();
+    this.#endpoints = flags.string("discovery-srv") || flags.strings("endpoints").join();
+    const { applied } = chooseContexts(flags, io.env);
+    if (applied !== undefined || !ENDPOINT_FLAGS.some((name) => flags.changed(name))) {
+      this.#inherited.set("context", applied?.name ?? "");
+    }
+  }
+
+  /** The context, or the endpoints if there is none. */
+  get target(): string {
+    return String(this.#inherited.get("context") ?? "") || this.#endpoints;
+  }
+
+  /** Adds the shell's flags to those of a line. A line with its own context gets none of the shell's credentials. */
+  readonly inherit = (path: CommandPath, flags: FlagValues): FlagValues => {
+    const values = new Map<string, FlagValue>();
+    for (const { name } of unsetFlags(path, flags)) {
+      const value = this.#inherited.get(name);
+      if (value === undefined || isOverridden(flags, name)) continue;
+      if (flags.changed("context") && CLUSTER_FLAGS.includes(name)) continue;
+      values.set(name, value);
+    }
+    return flags.with(values);
+  };
+
+  /** Also accepts a line that starts with the program's name, as in the manual. */
+  parse(line: string): string[] {
+    const words = parseLine(line);
+    return words[0] === this.#context.path[0].name ? words.slice(1) : words;
+  }
+
+  /** Resolves to the exit status. Rejects with CtlError if the command was not started. */
+  async run(
+    words: readonly string[],
+    { source, openStdin, signal }: CommandInput,
+  ): Promise<number> {
+    const { path, args } = findCommand(this.#context.path[0], words);
+    const name = path
+      .slice(1)
+      .map((command) => command.name)
+      .join(" ");
+    const scan = () => scanArguments(allFlags(path), args, true);
+    const runs = (command: string): boolean =>
+      name === command && !scan().given.some(({ flag }) => flag.name === HELP_FLAG);
+    if (runs("shell")) throw badArguments("this is already a shell; leave it with exit");
+    let stdin = runs("txn") ? await readTxn(source) : undefined;
+    const { inherit, cache } = this;
+    const getStdin = (): Readable => (stdin ??= openStdin());
+    const status = await this.#context.runLine({ args: words, getStdin, inherit, cache, signal });
+    if (status === ExitCode.success && runs("context use")) this.#switchTo(scan().args[0] ?? "");
+    return status;
+  }
+
+  /** Without a context, the shell returns to the connection flags that it was started with. */
+  #switchTo(context: string): void {
+    const given = this.#context.flags.given();
+    const wasDirect = !given.has("context");
+    for (const name of CLUSTER_FLAGS) {
+      const value = given.get(name);
+      const applies = context === "" && (wasDirect || ENDPOINT_FLAGS.includes(name));
+      if (value !== undefined && applies) this.#inherited.set(name, value);
+      else this.#inherited.delete(name);
+    }
+    this.#inherited.set("context", context);
+  }
+}
+
+/** Reads the whole transaction first, so that none of its requests can run as a command of its own. */
+async function readTxn(source: LineSource): Promise<Readable> {
+  let text = "";
+  for (const block of TXN_BLOCKS) {
+    for (let line; line !== ""; text += `${line}\n`) {
+      line = (await source.next(block))?.trim();
+      if (line === undefined) {
+        const message =
+          "the txn is incomplete and was not sent; end each of its three blocks with an empty line";
+        throw new CtlError(ExitCode.invalidInput, message);
+      }
+    }
+  }
+  return Readable.from([Buffer.from(toBytes(text))]);
+}
+
+export function isExit(words: readonly string[]): boolean {
+  return words.length === 1 && ["exit", "quit"].includes(words[0]!);
+}

@@ -1,0 +1,65 @@
+/** Lets the commands of a shell share connections and logins. */
+import type { Client, ClientOptions } from "@kvorum/client";
+import { readAuthentication } from "../connection/client-options.ts";
+import type { FlagValues } from "../grammar/flag-values.ts";
+import { CONTEXT_FLAGS } from "../grammar/global-flags.ts";
+import type { Io } from "../io/io.ts";
+
+type Authentication = Awaited<ReturnType<typeof readAuthentication>>;
+
+/** The part of a session that can outlive a command. */
+export interface Connection extends Pick<Authentication, "login"> {
+  readonly endpoints: readonly string[];
+  readonly client: Client;
+  readonly createExtra: (overrides?: Partial<ClientOptions>) => Client;
+  readonly checkWritable: () => Promise<void>;
+  readonly close: () => void;
+}
+
+export class ConnectionCache {
+  readonly #connections = new Map<string, Connection>();
+  readonly #logins = new Map<string, Authentication & { readonly token: string | undefined }>();
+
+  has(key: string): boolean {
+    return this.#connections.has(key);
+  }
+
+  /** Removes an idle connection from the cache, and returns it. */
+  take(key: string): Connection {
+    const connection = this.#connections.get(key)!;
+    this.#connections.delete(key);
+    return connection;
+  }
+
+  /** Keeps a connection for the next command, unless the last one has closed or redirected its client. */
+  release(key: string, connection: Connection): void {
+    const { client, endpoints } = connection;
+    const isIntact = !client.isClosed && client.endpoints.join() === [...new Set(endpoints)].join();
+    if (isIntact) this.#connections.set(key, connection);
+    else connection.close();
+  }
+
+  /** Like `readAuthentication`, but reuses the password and the token of the last successful login. */
+  async authenticate(flags: FlagValues, io: Io): Promise<Authentication> {
+    const key = JSON.stringify(CONTEXT_FLAGS.map((flag) => flags.text(flag)));
+    const cached = this.#logins.get(key);
+    const authentication = cached ?? (await readAuthentication(flags, io));
+    const { authToken: logIn } = authentication;
+    if (logIn === undefined) return authentication;
+    const unused = cached === undefined ? [] : [cached.token];
+    const authToken: typeof logIn = async (client, endpoint) => {
+      if (unused.length > 0) return unused.pop();
+      // If the password has changed, the next command must ask for it again.
+      this.#logins.delete(key);
+      const token = await logIn(client, endpoint);
+      this.#logins.set(key, { ...authentication, token });
+      return token;
+    };
+    return { ...authentication, authToken };
+  }
+
+  close(): void {
+    for (const connection of this.#connections.values()) connection.close();
+    this.#connections.clear();
+  }
+}
