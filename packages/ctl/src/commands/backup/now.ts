@@ -1,5 +1,4 @@
 /** `backup now`: requests a full snapshot and waits until it is archived. */
-import { setTimeout as sleep } from "node:timers/promises";
 import { type BackupProgress, BackupState, type BackupStatus, isTransient } from "@kvorum/proto";
 import { MILLISECOND } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
@@ -8,6 +7,7 @@ import { isoTime } from "../../diagnosis/backup-summary.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { formatError } from "../../format-error.ts";
 import { openSpinner } from "../../io/progress.ts";
+import { pause } from "../../io/pause.ts";
 import type { Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { readBackupStatus } from "../shared/read-backup-status.ts";
@@ -30,7 +30,7 @@ async function waitForSnapshot(session: Session, index: number): Promise<BackupP
   const timeoutMs =
     flags.changed("command-timeout") && flags.number("command-timeout") / MILLISECOND;
   const start = performance.now();
-  for (let lastHealthy = start; ; await sleep(POLL_MS)) {
+  for (let lastHealthy = start; ; await pause(POLL_MS)) {
     let problem: string | undefined;
     try {
       const status = await readBackupStatus(session, "continuous backup");

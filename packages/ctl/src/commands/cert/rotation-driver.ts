@@ -1,8 +1,8 @@
 /** Repeats the `RotateCa` request until a step of the rotation is done. The cluster holds all the state. */
-import { setTimeout as pause } from "node:timers/promises";
 import { Certificates, type RotateCaRequest, type RotateCaResponse } from "@kvorum/proto";
 import { CtlError } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
+import { pause } from "../../io/pause.ts";
 import { isConnectionErrorOrTimeout, summarizeError } from "../../session/error-summary.ts";
 import { CERTIFICATES_UNSUPPORTED, type MemberPki } from "../shared/signers.ts";
 import { withUnsupportedMessage } from "../shared/with-unsupported-message.ts";

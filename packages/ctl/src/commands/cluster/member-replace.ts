@@ -1,5 +1,4 @@
 /** `member replace`: replaces a member without cluster downtime. */
-import { setTimeout as pause } from "node:timers/promises";
 import type { Command, CommandContext } from "../../command.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { usesAutoJoin } from "../../diagnosis/auto-join.ts";
@@ -8,6 +7,7 @@ import { ExitCode } from "../../exit-codes.ts";
 import { promptYesNo } from "../../io/confirm.ts";
 import { LINE_BREAK } from "../../io/escape.ts";
 import { shellQuote } from "../../io/shell-quote.ts";
+import { pause } from "../../io/pause.ts";
 import type { Fields } from "../../plain-json.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { findMembers } from "../shared/find-members.ts";

@@ -1,5 +1,4 @@
 /** `member wait`: waits until a member is a running voter or read replica that has caught up. */
-import { setTimeout as pause } from "node:timers/promises";
 import { type CatchUp, classifyError } from "@kvorum/proto";
 import { formatDuration, MILLISECOND } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
@@ -9,6 +8,7 @@ import { LAG_ENTRIES_MAX } from "../../diagnosis/checks/membership.ts";
 import { formatFault } from "../../diagnosis/checks/faults.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import { ExitCode } from "../../exit-codes.ts";
+import { pause } from "../../io/pause.ts";
 import { hexId } from "../../printers/table-data.ts";
 import { summarizeError } from "../../session/error-summary.ts";
 import { badArguments } from "../shared/arguments.ts";
@@ -117,7 +117,7 @@ async function poll(
     if (typeof result !== "string") return result;
     signal.throwIfAborted();
     onWait(result, transfer);
-    await pause(POLL_MS, undefined, { signal });
+    await pause(POLL_MS, signal);
   }
 }
 
@@ -166,7 +166,7 @@ export const memberWait: Command = async ({ args, flags, io, session }) => {
   const expire = async (): Promise<never> => {
     const timeoutMs = Math.min(timeout / MILLISECOND, TIMEOUT_MS_MAX);
     for (let leftMs = timeoutMs; leftMs > 0; ) {
-      await pause(leftMs, undefined, { signal });
+      await pause(leftMs, signal);
       leftMs = flags.changed("timeout") ? 0 : reporter.progressMs + timeoutMs - performance.now();
     }
     const text = `${label} is not ready after ${formatDuration(timeout)}: ${reporter.reason}`;

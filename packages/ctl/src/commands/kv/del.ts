@@ -1,4 +1,3 @@
-import { setTimeout as pause } from "node:timers/promises";
 import { DeleteRangeRequest } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
@@ -11,6 +10,7 @@ import {
   rangeBetween,
   prefixRange,
 } from "../../input/key-range.ts";
+import { pause } from "../../io/pause.ts";
 import { badArguments, TOO_MANY_ARGUMENTS, PREFIX_FROM_KEY_CONFLICT } from "../shared/arguments.ts";
 import { DECODE_FLAGS } from "../shared/flags.ts";
 

@@ -1,6 +1,6 @@
-import { setTimeout as pause } from "node:timers/promises";
 import { CallError, type CallOptions, type Client, NoLeaderError } from "@kvorum/client";
 import { MILLISECOND } from "@kvorum/proto/go";
+import { pause } from "../../io/pause.ts";
 import type { Session } from "../../session/session.ts";
 
 const POLL_MS = 250;

@@ -7,6 +7,7 @@ import { CtlError, SilentExit } from "../../ctl-error.ts";
 import { ExitCode } from "../../exit-codes.ts";
 import { escapeCell } from "../../io/escape.ts";
 import type { Io } from "../../io/io.ts";
+import { cancelPausesOn } from "../../io/pause.ts";
 import { isTrappingSignals, takeTrappedSignal } from "../../io/signals.ts";
 import { pluralize } from "../../printers/format-key.ts";
 import { openSession } from "../../session/session.ts";
@@ -63,10 +64,12 @@ class Interrupter {
 
   async run(work: (signal: AbortSignal) => Promise<number>): Promise<number> {
     this.#running = new AbortController();
+    cancelPausesOn(this.#running.signal);
     try {
       return await work(this.#running.signal);
     } finally {
       clearTimeout(this.#timer);
+      cancelPausesOn(undefined);
       this.#running = undefined;
       this.#exitsOnSignal = false;
     }

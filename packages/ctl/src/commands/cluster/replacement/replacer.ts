@@ -2,8 +2,8 @@
  * Executes a replacement step by step. It rereads the membership after each step and each failure, so it
  * survives the loss of a leader, and rerunning the command resumes where it stopped.
  */
-import { setTimeout as pause } from "node:timers/promises";
 import { classifyError, EtcdError, EtcdErrors, sharesUrl } from "@kvorum/proto";
+import { pause } from "../../../io/pause.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import { summarizeError } from "../../../session/error-summary.ts";
 import type { Session } from "../../../session/session.ts";

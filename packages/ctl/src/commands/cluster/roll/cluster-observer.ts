@@ -1,5 +1,4 @@
 /** Observes a cluster repeatedly while its members restart. */
-import { setTimeout as pause } from "node:timers/promises";
 import { parseEndpoint } from "@kvorum/client";
 import { CtlError } from "../../../ctl-error.ts";
 import { type Collector, openCollector } from "../../../diagnosis/collect.ts";
@@ -13,6 +12,7 @@ import {
 } from "../../../diagnosis/observations.ts";
 import { describeUnlisted, type Obstacle } from "../../../diagnosis/stop-safety.ts";
 import { ExitCode } from "../../../exit-codes.ts";
+import { pause } from "../../../io/pause.ts";
 import type { Session } from "../../../session/session.ts";
 
 export interface Sample {
@@ -22,8 +22,7 @@ export interface Sample {
 
 const POLL_MS = 500;
 
-export const pausePolling = (signal?: AbortSignal): Promise<void> =>
-  pause(POLL_MS, undefined, { signal });
+export const pausePolling = (signal?: AbortSignal): Promise<void> => pause(POLL_MS, signal);
 
 export const formatObstacles = (obstacles: readonly Obstacle[]): string =>
   obstacles.map(({ where, problem }) => `${where}: ${problem}`).join("; ");
