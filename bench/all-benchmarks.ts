@@ -1,5 +1,6 @@
 import { backupBenchmarks } from "./rows/backup.ts";
 import { bulkCommandsBenchmark } from "./rows/bulk-commands.ts";
+import { cliBenchmark } from "./rows/cli.ts";
 import { distanceBenchmark } from "./rows/distance.ts";
 import { disturbancesBenchmark } from "./rows/disturbances.ts";
 import { failedMemberBenchmark } from "./rows/failed-member.ts";
@@ -45,6 +46,7 @@ export const benchmarks: readonly Benchmark[] = [
   snapshotsBenchmark,
   manyKeysBenchmark,
   bulkCommandsBenchmark,
+  cliBenchmark,
   disturbancesBenchmark,
   noisyClientsBenchmark,
   ...backupBenchmarks,

@@ -1,12 +1,14 @@
 const { statSync } = require("node:fs");
 const path = require("node:path");
 
-/** Reports whether the server bundle from `pnpm build` is at least as new as the compiler's output and the version. */
+/** Reports whether a checkout's bundle is at least as new as the compiler's output, the version and the dependencies. */
 module.exports = function isCurrent(bundle) {
   try {
     const { mtimeMs } = statSync(bundle);
-    const built = ["proto", "client", "server"].map((name) => `packages/${name}/dist/.tsbuildinfo`);
-    return ["package.json", ...built].every(
+    const built = ["proto", "client", "server", "ctl"].map(
+      (name) => `packages/${name}/dist/.tsbuildinfo`,
+    );
+    return ["package.json", "pnpm-lock.yaml", ...built].every(
       (file) => statSync(path.join(__dirname, "..", file)).mtimeMs <= mtimeMs,
     );
   } catch {

@@ -36,6 +36,8 @@ after_install() {
   new=$(mktemp -d "$home/lib.XXXXXX")
   cp -al "$home/lib/." "$new"
   chmod 755 "$new"
+  # Users who cannot write a code cache read this one.
+  "$new/bin/node" "$new/dist/warm-cache.cjs" || true
   ln -sfn "$new" "$home/lib-next"
   mv -T "$home/lib-next" "$home/lib-current"
   # A launcher may have just resolved the previous copy.

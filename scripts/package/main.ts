@@ -2,22 +2,28 @@
  * Builds the `kvorum` npm package into `dist/`: both executables and the library, bundled with all pure-JavaScript
  * dependencies. Only native dependencies, such as classic-level and bcrypt, are installed separately.
  *
- * `npm pack` runs this first, as does `npm install` of the repository URL. In a checkout, `bin/kvorum` also runs the
- * bundle, unless a module has changed since it was built.
+ * `npm pack` runs this first, as does `npm install` of the repository URL. In a checkout, the launchers also run the
+ * bundles, unless a module has been compiled since they were built.
  */
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, renameSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { copyDeclarations } from "./declarations.ts";
 import { thirdPartyNotices } from "./notices.ts";
 import { buildPrograms } from "./programs.ts";
 
 const root = join(import.meta.dirname, "../..");
-const target = join(root, "dist");
+// The launchers must not see a partial build.
+const target = join(root, `dist.${process.pid}`);
+process.once("exit", () => rmSync(target, { recursive: true, force: true }));
 
-rmSync(target, { recursive: true, force: true });
-mkdirSync(target);
+const startTime = new Date();
+mkdirSync(target, { recursive: true });
 const inputs = await buildPrograms(root, target);
 for (const entry of ["server/dist/embed/index.d.ts", "client/dist/index.d.ts"]) {
   copyDeclarations(join(root, "packages"), entry, join(target, "types"));
 }
 writeFileSync(join(target, "THIRD-PARTY-NOTICES.txt"), thirdPartyNotices(root, new Set(inputs)));
+// A module that was compiled during the build makes the bundles stale.
+for (const name of readdirSync(target)) utimesSync(join(target, name), startTime, startTime);
+rmSync(join(root, "dist"), { recursive: true, force: true });
+renameSync(target, join(root, "dist"));

@@ -1,5 +1,5 @@
 /**
- * Bundles each executable into one file for `env/code-cache.ts`, which caches its compiled code between runs.
+ * Bundles each executable into one script for `env/code-cache.ts`, which caches its compiled code between runs.
  * Otherwise most of the startup time would be spent resolving and compiling modules.
  */
 import { createHash } from "node:crypto";
@@ -13,7 +13,11 @@ import {
   QUIET_AWS_SDK,
   WITH_SOURCE_MAP,
 } from "./bundles.ts";
+import { deferLibraryWork } from "./defer-library-work.ts";
+import { lazyCodecs } from "./lazy-codecs.ts";
 import { writeLineTable } from "./line-tables.ts";
+import { linkChunks } from "./link-chunks.ts";
+import { narrowIndexes } from "./narrow-indexes.ts";
 
 /**
  * These libraries are most of the daemon's code, but few members need them. Loading them lazily, from the file that
@@ -70,8 +74,10 @@ export async function buildCodeCache(root: string, target: string): Promise<stri
   const { metafile } = await bundle({
     ...commonOptions(root),
     format: "cjs",
-    entryPoints: ["packages/server/src/env/code-cache.ts"],
-    outfile: join(target, "code-cache.cjs"),
+    entryPoints: ["packages/server/src/env/code-cache.ts", "scripts/package/warm-cache.ts"],
+    entryNames: "[name]",
+    outExtension: { ".js": ".cjs" },
+    outdir: target,
   });
   return listInputs(metafile);
 }
@@ -119,17 +125,60 @@ async function buildDaemon(root: string, target: string): Promise<string[]> {
   return inputs;
 }
 
-async function buildCli(root: string, target: string): Promise<string[]> {
-  const { metafile, outputFiles } = await bundle({
+/** The entry point, and the modules that the most common commands import dynamically. */
+const COMMON_CLI_SOURCES = [
+  "packages/ctl/src/main.ts",
+  "packages/ctl/src/session/session.ts",
+  "packages/ctl/src/connection/read-tls-options.ts",
+  "packages/ctl/src/printers/simple.ts",
+  "packages/ctl/src/commands/kv/put.ts",
+  "packages/ctl/src/commands/kv/get.ts",
+  "packages/ctl/src/commands/lease/lease.ts",
+  "scripts/package/grpc-js-client.ts",
+];
+
+export async function buildCli(root: string, target: string): Promise<string[]> {
+  const options = {
     ...scriptOptions(root, commonOptions(root).define),
-    ...AS_FUNCTION,
+    // grpc-js needs the loader only to serve channelz.
+    external: [...(commonOptions(root).external ?? []), "@grpc/proto-loader"],
+  };
+  const split = await bundle({
+    ...options,
+    format: "esm",
+    splitting: true,
+    supported: {},
     entryPoints: { kvorumctl: "packages/ctl/src/main.ts" },
-    outdir: target,
-    plugins: [externalModules, fastNet, lazyStringWidth],
+    // The hash in a chunk's name covers the paths from here to its sources, which must be the same in every checkout.
+    outdir: join(root, "dist"),
+    inject: ["scripts/package/performance-now.ts"],
+    plugins: [
+      externalModules,
+      fastNet,
+      lazyStringWidth,
+      grpcClientOnly,
+      deferLibraryWork,
+      lazyCodecs,
+      narrowIndexes,
+    ],
   });
-  writeProgram(join(target, "kvorumctl.cjs"), outputFiles[0]!.text);
-  return listInputs(metafile);
+  const { script, pack } = await linkChunks(split, COMMON_CLI_SOURCES, options);
+  writeFileSync(join(target, pack.file), pack.contents);
+  writeProgram(
+    join(target, "kvorumctl.cjs"),
+    `${AS_FUNCTION.banner.js}${script}${AS_FUNCTION.footer.js}\n`,
+  );
+  return listInputs(split.metafile);
 }
+
+const grpcClientOnly: Plugin = {
+  name: "grpc-client-only",
+  setup(build) {
+    build.onResolve({ filter: /\/grpc-js-library\.ts$/ }, () => ({
+      path: join(import.meta.dirname, "grpc-js-client.ts"),
+    }));
+  },
+};
 
 /** V8 validates cached code only by source length, so the last line holds a content hash that keys the cache. */
 function writeProgram(file: string, text: string): void {
@@ -172,8 +221,8 @@ const externalModules: Plugin = {
 };
 
 /**
- * Node 20 compiles a long regular expression on the first `isIPv6` call, which takes 5% of a short command's
- * run time. grpc-js calls it for every address, so skip it for addresses without a colon.
+ * Node.js compiles a long regular expression on the first `isIPv6` call, which takes 5% of a short command's
+ * run time. grpc-js calls it for every address, so skip it for addresses with fewer than two colons.
  */
 const fastNet: Plugin = {
   name: "fast-net",
@@ -189,8 +238,10 @@ const fastNet: Plugin = {
 
 const FAST_NET = `
   const net = require("node:net");
+  const isIPv6 = (text) => /:.*:/.test(text) && net.isIPv6(text);
   module.exports = Object.create(net, {
-    isIPv6: { value: (text) => String(text).includes(":") && net.isIPv6(text), enumerable: true },
+    isIPv6: { value: isIPv6, enumerable: true },
+    isIP: { value: (text) => (net.isIPv4(text) ? 4 : isIPv6(text) ? 6 : 0), enumerable: true },
   });
 `;
 

@@ -28,7 +28,7 @@ export function engineFlags(): string[] {
   return engine === undefined ? [] : [`--storage-engine=${engine}`];
 }
 
-/** `pnpm test` bundles the binaries once for all suites. A suite run on its own uses the compiler's output. */
+/** `pnpm test` bundles the binaries once for all suites. A suite run on its own uses the checkout's launchers. */
 export const PROGRAMS_DIR: string =
   process.env["KVORUM_TEST_PROGRAMS"] ?? join(import.meta.dirname, "../../bin");
 

@@ -90,6 +90,19 @@ test("the bundle runs even if the code cache cannot be saved", async () => {
   assert.equal(readdirSync(join(dir, "cache/kvorum")).length, 1);
 });
 
+test("a run that cannot save the code cache does not create one", async () => {
+  const { dir, cacheDir, run } = createBundle("one");
+  const spy = join(dir, "spy.cjs");
+  writeFileSync(
+    spy,
+    'require("node:vm").Script.prototype.createCachedData = () => console.log("created");',
+  );
+  writeFileSync(cacheDir, "in the way");
+  const env = { NODE_OPTIONS: `--require=${spy}` };
+  assert.equal(await run({ ...env, HOME: cacheDir }), "one\n");
+  assert.equal(await run({ ...env, HOME: dir }), "one\ncreated\n");
+});
+
 test("a failed cache write leaves no partial file", async () => {
   const { dir, cacheDir, run } = createBundle("one");
   const rename = join(dir, "no-rename.cjs");
@@ -118,20 +131,23 @@ test("a bundle that is older than a module is not used", async () => {
   const checkIsCurrent = async (): Promise<string> =>
     (await runCommand(process.execPath, ["-e", script], { cwd: dir })).stdout.trim();
   assert.equal(await checkIsCurrent(), "false", "without build info, the bundle is not current");
-  const compiled = ["proto", "client", "server"].map((name) => join(dir, "packages", name));
+  const compiled = ["proto", "client", "server", "ctl"].map((name) => join(dir, "packages", name));
   for (const module of compiled) {
     mkdirSync(join(module, "dist"), { recursive: true });
     writeFileSync(join(module, "dist/.tsbuildinfo"), "");
     utimesSync(join(module, "dist/.tsbuildinfo"), 1, 1);
   }
-  const manifest = join(dir, "package.json");
-  writeFileSync(manifest, "{}");
-  utimesSync(manifest, 1, Date.now() / 1000 + 60);
-  assert.equal(await checkIsCurrent(), "false", "the version may have changed");
-  utimesSync(manifest, 1, 1);
+  const manifests = ["package.json", "pnpm-lock.yaml"].map((name) => join(dir, name));
+  for (const file of manifests) {
+    writeFileSync(file, "{}");
+    utimesSync(file, 1, 1);
+  }
   assert.equal(await checkIsCurrent(), "true");
-  utimesSync(join(compiled[1]!, "dist/.tsbuildinfo"), 1, Date.now() / 1000 + 60);
-  assert.equal(await checkIsCurrent(), "false");
+  for (const file of [...manifests, ...compiled.map((path) => join(path, "dist/.tsbuildinfo"))]) {
+    utimesSync(file, 1, Date.now() / 1000 + 60);
+    assert.equal(await checkIsCurrent(), "false", file);
+    utimesSync(file, 1, 1);
+  }
 });
 
 test("a bundle handles non-ASCII characters", async () => {

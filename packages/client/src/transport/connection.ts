@@ -325,12 +325,13 @@ function tlsCredentials(grpc: GrpcJs, tls: TlsOptions): ChannelCredentials {
     tls.insecureSkipVerify === true
       ? { rejectUnauthorized: false }
       : { checkServerIdentity: verifyHost };
-  let credentials = grpc.credentials.createSsl(ca, key, cert, verify);
-  if (ca !== null) {
-    // Go trusts an intermediate CA without its root, and an invitation pins one. Node.js needs this option for that.
-    const options = { ca, key: tls.key, cert: tls.cert, allowPartialTrustChain: true };
-    credentials = grpc.credentials.createFromSecureContext(createSecureContext(options), verify);
-  }
+  // Go trusts an intermediate CA without its root, and an invitation pins one. Node.js needs this option for that.
+  const options = { ca: tls.ca, key: tls.key, cert: tls.cert, allowPartialTrustChain: true };
+  // `createSsl` finds the default CAs, and rejects half of a key pair.
+  const credentials =
+    ca === null || (key === null) !== (cert === null)
+      ? grpc.credentials.createSsl(ca, key, cert, verify)
+      : grpc.credentials.createFromSecureContext(createSecureContext(options), verify);
   omitAddressFromSni(credentials);
   return credentials;
 }

@@ -1,5 +1,6 @@
 /** Reads and validates the certificate and key files given by flags. */
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
+import { readFileSync, statSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { pemToUtf8 } from "@kvorum/proto/text";
 import type { TlsOptions } from "@kvorum/client";
@@ -22,7 +23,9 @@ function badFile(message: string, explanation?: string): CtlError {
 async function read(path: string): Promise<TlsFile | undefined> {
   if (path === "") return undefined;
   try {
-    return { path, content: pemToUtf8(await readFile(path)) };
+    // An asynchronous read starts the thread pool, which only pays off for a pipe, because that may block.
+    const content = statSync(path).isFile() ? readFileSync(path) : await readFile(path);
+    return { path, content: pemToUtf8(content) };
   } catch (error) {
     throw badFile(formatOpenError(error, path));
   }

@@ -15,7 +15,6 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
-import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { Script } from "node:vm";
@@ -79,10 +78,13 @@ function read({ file }: Location): Cache | undefined {
 }
 
 /** Returns true on success. Writes a temporary file and renames it, so other runs never read a partial file. */
-function write({ file, mode }: Location, coverage: number, data: Buffer): boolean {
+function write({ file, mode }: Location, coverage: number, script: Script): boolean {
   const unfinished = `${file}.${process.pid}`;
   try {
     mkdirSync(dirname(file), { recursive: true, mode });
+    // Serializing takes a tenth of a short command's run time, so an unwritable or full disk must fail before it.
+    writeFileSync(unfinished, Buffer.of(coverage), { mode: 0o644 });
+    const data = script.createCachedData();
     writeFileSync(unfinished, Buffer.concat([Buffer.of(coverage), digest(data), data]));
     chmodSync(unfinished, 0o644);
     renameSync(unfinished, file);
@@ -117,8 +119,7 @@ export function run(program: string): () => void {
   const keep = (reached: number): void => {
     if (content === undefined || kept >= reached) return;
     kept = reached;
-    const data = script.createCachedData();
-    locations.some((location) => write(location, reached, data));
+    locations.some((location) => write(location, reached, script));
   };
   process.once("exit", () => {
     const { moduleLoadList } = process as unknown as { moduleLoadList: string[] };
@@ -128,7 +129,8 @@ export function run(program: string): () => void {
   const moduleUrl = pathToFileURL(program);
   // Node 20 cannot resolve dynamic imports from cached code, so pass in an import function.
   const importBeside = (name: string): unknown => import(new URL(name, moduleUrl).href);
-  (script.runInThisContext() as Bundle)(createRequire(program), importBeside, moduleUrl.href);
+  // The bundles share a directory, so this one's `require` serves them all.
+  (script.runInThisContext() as Bundle)(require, importBeside, moduleUrl.href);
   return () => keep(SERVING);
 }
 
@@ -145,7 +147,10 @@ function compile(
   locations: readonly Location[],
 ): { script: Script; coverage: number } {
   let kept: Cache | undefined;
-  for (const location of locations) kept ??= read(location);
+  for (const location of locations) {
+    // The user's cache may cover more than the package's, which the user cannot replace.
+    if (kept === undefined || kept.coverage < CONNECTED) kept = read(location) ?? kept;
+  }
   const script = new Script(source, { filename, cachedData: kept?.data });
   const used = script.cachedDataRejected === false ? kept : undefined;
   return { script, coverage: used?.coverage ?? NOTHING };
