@@ -15,6 +15,7 @@ const PUBLIC = [Health.check, Health.watch, Invitations.greet, Auth.authenticate
 const ANY_USER = [
   Lease.leaseGrant,
   Cluster.memberList,
+  rpc.Members.listNames,
   Maintenance.status,
   Maintenance.alarm,
   History.revisionAt,

@@ -1,6 +1,7 @@
 /** The operator actions that change members, releases or certificates, or start another cluster. */
 import { launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
+import { addAndRemove } from "./add-and-remove.ts";
 import { TRIAL_KEY, waitUntilArchived } from "./archive-checks.ts";
 import { tryCommand } from "./data-actions.ts";
 import { type Host, LONG_WAIT, succeeded } from "./network.ts";
@@ -226,6 +227,7 @@ export const MEMBER_ACTIONS: Readonly<Record<string, Prepare>> = {
   replace,
   "self-replacement": selfReplacement,
   move,
+  "add-and-remove": addAndRemove,
   "address-change": addressChange,
   upgrade,
   roll,

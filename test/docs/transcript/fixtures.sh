@@ -17,10 +17,10 @@ start_member() {
 
 stop_member() { kill $member && { wait $member || true; }; }
 
-# Creates the hosts m1 to m4 at 10.0.0.1 to 10.0.0.4, each with its own /etc, /var/lib and home directory.
+# Creates the hosts m1 to m5 at 10.0.0.1 to 10.0.0.5, each with its own /etc, /var/lib and home directory.
 start_hosts() {
   mkdir "$TMPDIR/hosts" && mount -t tmpfs tmpfs "$TMPDIR/hosts" && ip link add br0 up type bridge || return
-  for n in 1 2 3 4; do
+  for n in 1 2 3 4 5; do
     local host=$TMPDIR/hosts/m$n
     mkdir -p "$host/home" && ln -s "$CHECKOUT/deploy" "$host/home/deploy" || return
     unshare --net --mount --uts sh -c 'echo $$ >"$0/pid"; exec sleep infinity' "$host" &
@@ -45,13 +45,16 @@ on() {
   HOST=$host HOME=$host/home nsenter --target "$(cat "$host/pid")" --net --mount --uts bash -ec "cd; $2"
 }
 
+is_active() { [ -s "$HOST/service.pid" ] && [ -e "/proc/$(cat "$HOST/service.pid")/cwd" ]; }
+
 # Stands in for systemd: it runs the unit's command, and waits for readiness as Type=notify does.
 systemctl() {
   case $1 in stop | disable | restart)
-    kill "$(cat "$HOST/service.pid")"
+    ! is_active || kill "$(cat "$HOST/service.pid")" || ! is_active
     retry test ! -e "/proc/$(cat "$HOST/service.pid")/cwd" ;;
   esac
   case $1 in start | enable | restart)
+    ! is_active || return 0
     mkdir -p /var/lib/kvorum
     : >"$HOST/service.log"
     setsid env $(cat /etc/kvorum/join.env 2>/dev/null) $(sed -n 's/^ExecStart=//p' /etc/systemd/system/kvorum.service) \
@@ -66,14 +69,14 @@ systemctl() {
 
 scp() { cp "$1" "$TMPDIR/hosts/${2%:}/home/"; }
 
-export -f on retry scp set_up_host systemctl
+export -f is_active on retry scp set_up_host systemctl
 
 # Prints the first block of the language $2 in the page $1.
 first_block() { awk -v fence="\`\`\`$2" 'on && /^```/ { exit } on; $0 == fence { on = 1 }' "$CHECKOUT/docs/$1"; }
 
 install_hosts() {
   start_hosts || return
-  for n in 1 2 3 4; do on m$n "$(first_block secure-cluster.md sh)" || return; done
+  for n in 1 2 3 4 5; do on m$n "$(first_block secure-cluster.md sh)" || return; done
 }
 
 configure_hosts() {
@@ -87,7 +90,7 @@ configure_hosts() {
 # Installs stand-ins for ssh and sudo on the hosts. A command that kvorumctl starts cannot be a shell function.
 install_ssh() {
   mkdir "$TMPDIR/ssh" && PATH=$TMPDIR/ssh:$PATH || return
-  printf '#!/bin/bash\non "m${1##*.}" "${*:2}"\n' >"$TMPDIR/ssh/ssh"
+  printf '#!/bin/bash\non "m${1##*[.m]}" "${*:2}"\n' >"$TMPDIR/ssh/ssh"
   printf '#!/bin/bash\n"$@"\n' >"$TMPDIR/ssh/sudo"
   chmod +x "$TMPDIR"/ssh/*
 }

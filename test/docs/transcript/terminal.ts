@@ -69,6 +69,13 @@ export class Terminal {
     return Number(mark[1]);
   }
 
+  /** Resolves to what the script has printed, and rejects unless it succeeds. */
+  async output(script: string): Promise<string> {
+    const status = await this.run(script);
+    if (status !== 0) throw new Error(`${script}\nexited with ${status}:\n${this.screen}`);
+    return this.screen;
+  }
+
   /** Starts a command on a second terminal, as the job `$!`. Resolves to a function that reads that screen. */
   async start(command: string): Promise<() => string> {
     const file = join(this.#dir, `terminal-${++this.#terminals}`);

@@ -8,24 +8,15 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { netnsSkipReason } from "../../harness/netns.ts";
-import { runCommand } from "../../harness/run-command.ts";
 import { waitFor } from "../../harness/wait-for.ts";
 import { matchOutput } from "./match-output.ts";
+import { openTerminal } from "./open-terminal.ts";
 import { parsePage, type Step } from "./parse-page.ts";
-import { quote, Terminal } from "./terminal.ts";
+import { quote, type Terminal } from "./terminal.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const isRewriting = process.env["REWRITE"] === "1";
 const INTERRUPT = "^C\n";
-
-async function getSkipReason(tools: readonly string[]): Promise<string | false> {
-  for (const tool of ["bash", "script", "ip", ...tools]) {
-    const { code } = await runCommand("sh", ["-c", `command -v ${tool}`]);
-    if (code !== 0) return `${tool} is not installed`;
-  }
-  return netnsSkipReason();
-}
 
 /** Resolves to the output. */
 async function runStep(terminal: Terminal, { line, host, command, shown }: Step): Promise<string> {
@@ -87,12 +78,7 @@ async function follow(terminal: Terminal, path: string): Promise<void> {
 /** `tools` are the other programs that the page's commands need. */
 export function testPage(page: string, ...tools: string[]): void {
   test(`the commands of ${page} print what it shows`, async (t) => {
-    const reason = await getSkipReason(tools);
-    if (reason !== false) return t.skip(reason);
-    const terminal = new Terminal();
-    t.after(() => terminal.close());
-    const status = await terminal.run(`. ${quote(join(import.meta.dirname, "fixtures.sh"))}`);
-    assert.equal(status, 0, terminal.screen);
-    await follow(terminal, join(root, page));
+    const terminal = await openTerminal(t, tools);
+    if (terminal !== undefined) await follow(terminal, join(root, page));
   });
 }

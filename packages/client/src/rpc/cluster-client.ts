@@ -9,8 +9,10 @@ import {
   type MemberAddRequest,
   type MemberAddResponse,
   type MemberListResponse,
+  type MemberNamesResponse,
   type MemberPromoteResponse,
   type MemberRemoveResponse,
+  Members,
   type MemberUpdateRequest,
   type MemberUpdateResponse,
   Replicas,
@@ -52,8 +54,17 @@ export class ClusterClient {
   }
 
   /** Adds a read replica. Requires Kvorum 0.4.0 on all members; etcd returns Unimplemented. */
-  memberAddReplica(peerUrls: readonly string[], options?: CallOptions): Promise<MemberAddResponse> {
-    return this.#invoker.unary(Replicas.add, { peerUrls: [...peerUrls] }, "nonRepeatable", options);
+  memberAddReplica(
+    peerUrls: readonly string[],
+    options?: CallOptions & { readonly name?: string },
+  ): Promise<MemberAddResponse> {
+    const request = { peerUrls: [...peerUrls], name: options?.name ?? "" };
+    return this.#invoker.unary(Replicas.add, request, "nonRepeatable", options);
+  }
+
+  /** Unlike `memberList`, this also names the members that have not started. Requires Kvorum 0.6.0. */
+  memberNames(options?: CallOptions): Promise<MemberNamesResponse> {
+    return this.#invoker.unary(Members.listNames, {}, "repeatable", options);
   }
 
   memberRemove(ID: bigint, options?: CallOptions): Promise<MemberRemoveResponse> {

@@ -56,7 +56,13 @@ const LOOKUPS: Readonly<Record<Exclude<ResourceKind, "context" | "setting">, Loo
   key: listKeys,
   member: async ({ client, call }) => {
     const { members } = await call((options) => client.cluster.memberList(options));
-    return members.map(({ ID, name }) => name || hexId(ID)); // A member that never started has no name.
+    // The list has no name for a member that has not started, and only Kvorum 0.6.0 and later report it.
+    const added = members.some(({ name }) => name === "")
+      ? await call((options) => client.cluster.memberNames(options)).catch(() => undefined)
+      : undefined;
+    return members.map(
+      ({ ID, name }) => name || added?.names.find(({ id }) => id === ID)?.name || hexId(ID),
+    );
   },
   lease: async ({ client, call }) => {
     const { leases } = await call((options) => client.lease.leases(options));

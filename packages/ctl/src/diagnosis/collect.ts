@@ -22,6 +22,7 @@ import {
 import { type CallerCertificate, parseCallerCertificate } from "./caller-certificate.ts";
 import { agreement } from "./checks/agreement.ts";
 import { abortIfCatchingUp } from "./abort-if-catching-up.ts";
+import { AddedNames } from "./added-names.ts";
 import { compareRecords } from "./compare-records.ts";
 import { EndpointProber, type EndpointView } from "./endpoint-prober.ts";
 import { parseMetrics, type Page, readPage } from "./member-http.ts";
@@ -94,6 +95,7 @@ export class Collector {
     checkPassword(configured);
     const list = await this.#listMembers(configured);
     const known = valueOf(list);
+    const naming = new AddedNames(this.#session, this.#prober).annotate(known?.members ?? []);
     const probed = await Promise.all(
       known === undefined
         ? configured.map((view) =>
@@ -105,7 +107,8 @@ export class Collector {
     const refreshed = await this.#refreshAfterFailure(probed);
     const views = refreshed.map(({ view }) => view);
     const members = refreshed.map(async (item): Promise<MemberState> => {
-      const state = toMemberState(item, ids);
+      const addedName = (await naming).find(({ ID }) => ID === item.member.ID)?.addedName;
+      const state = { ...toMemberState(item, ids), addedName };
       if ("value" in state.status) return state;
       return { ...state, relayed: await this.#endpoints.relay(state.id, views) };
     });

@@ -49,6 +49,8 @@ export interface MemberState {
   readonly id: bigint;
   /** The member's name, falling back to its address or its ID. */
   readonly name: string;
+  /** The name under which a member that has not started was added. */
+  readonly addedName?: string | undefined;
   /** True if the member does not vote, so also for a read replica. */
   readonly isLearner: boolean;
   readonly isReadReplica: boolean;

@@ -7,6 +7,7 @@ import { Health } from "./health.ts";
 import { History } from "./history.ts";
 import { Invitations } from "./invitation.ts";
 import { Lock } from "./lock.ts";
+import { Members } from "./members.ts";
 import { Migration } from "./migration.ts";
 import { Replicas } from "./replica.ts";
 import { KV } from "./rpc.ts";
@@ -28,6 +29,7 @@ export * from "./internal.ts";
 export * from "./invitation.ts";
 export * from "./kv.ts";
 export * from "./lock.ts";
+export * from "./members.ts";
 export * from "./membership.ts";
 export * from "./migration.ts";
 export * from "./profile.ts";
@@ -46,6 +48,7 @@ export const SERVICES: readonly Readonly<Record<string, ApiMethod>>[] = [
   History,
   Invitations,
   Lock,
+  Members,
   Migration,
   Replicas,
   KV,

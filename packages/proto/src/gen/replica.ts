@@ -7,6 +7,8 @@ import { MemberAddResponse } from "./rpc.ts";
 
 export interface ReplicaAddRequest {
   peerUrls: string[];
+  /** See MemberAddRequest.name. */
+  name: string;
 }
 
 export const ReplicaAddRequest: MessageType<ReplicaAddRequest> = {
@@ -18,12 +20,14 @@ export const ReplicaAddRequest: MessageType<ReplicaAddRequest> = {
   decode: (bytes) => decodeWith(bytes, readReplicaAddRequest),
   fields: () => [
     { name: "peer_urls", localName: "peerUrls", number: 1, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "name", localName: "name", number: 2, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
 function emptyReplicaAddRequest(): ReplicaAddRequest {
   return {
     peerUrls: [],
+    name: "",
   };
 }
 
@@ -33,6 +37,7 @@ function createReplicaAddRequest(init?: Partial<ReplicaAddRequest>): ReplicaAddR
   }
   return {
     peerUrls: init.peerUrls ?? [],
+    name: init.name ?? "",
   };
 }
 
@@ -41,6 +46,10 @@ function writeReplicaAddRequest(m: ReplicaAddRequest, w: BinaryWriter): void {
     const value = m.peerUrls[i] as string;
     w.byte(10);
     w.string(value);
+  }
+  if (m.name.length !== 0) {
+    w.byte(18);
+    w.string(m.name);
   }
 }
 
@@ -51,6 +60,9 @@ function readReplicaAddRequest(r: BinaryReader, end: number, target?: ReplicaAdd
     switch (tag) {
       case 10:
         m.peerUrls.push(r.string());
+        break;
+      case 18:
+        m.name = r.string();
         break;
       default:
         r.skip(tag);

@@ -3389,6 +3389,8 @@ function readMember(r: BinaryReader, end: number, target?: Member): Member {
 export interface MemberAddRequest {
   peerURLs: string[];
   isLearner: boolean;
+  /** A Kvorum extension: the name that Members.ListNames reports until the member starts. Releases before 0.6.0 ignore it. */
+  name: string;
 }
 
 export const MemberAddRequest: MessageType<MemberAddRequest> = {
@@ -3401,6 +3403,7 @@ export const MemberAddRequest: MessageType<MemberAddRequest> = {
   fields: () => [
     { name: "peerURLs", localName: "peerURLs", number: 1, kind: "string", repeated: true, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
     { name: "isLearner", localName: "isLearner", number: 2, kind: "bool", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
+    { name: "name", localName: "name", number: 1000, kind: "string", repeated: false, bigint: false, oneof: undefined, messageType: undefined, enumType: undefined },
   ],
 };
 
@@ -3408,6 +3411,7 @@ function emptyMemberAddRequest(): MemberAddRequest {
   return {
     peerURLs: [],
     isLearner: false,
+    name: "",
   };
 }
 
@@ -3418,6 +3422,7 @@ function createMemberAddRequest(init?: Partial<MemberAddRequest>): MemberAddRequ
   return {
     peerURLs: init.peerURLs ?? [],
     isLearner: init.isLearner ?? false,
+    name: init.name ?? "",
   };
 }
 
@@ -3431,6 +3436,10 @@ function writeMemberAddRequest(m: MemberAddRequest, w: BinaryWriter): void {
     w.byte(16);
     w.bool(m.isLearner);
   }
+  if (m.name.length !== 0) {
+    w.uint32(8002);
+    w.string(m.name);
+  }
 }
 
 function readMemberAddRequest(r: BinaryReader, end: number, target?: MemberAddRequest): MemberAddRequest {
@@ -3443,6 +3452,9 @@ function readMemberAddRequest(r: BinaryReader, end: number, target?: MemberAddRe
         break;
       case 16:
         m.isLearner = r.bool();
+        break;
+      case 8002:
+        m.name = r.string();
         break;
       default:
         r.skip(tag);

@@ -16,8 +16,8 @@ import { normalizePeerUrls } from "./validate.ts";
 export function clusterMethods(member: MemberInterface): MethodRegistration[] {
   const headers = new ResponseHeaders(member);
   return [
-    scopedUnary(member, Cluster.memberAdd, async (scoped, { peerURLs, isLearner }) => {
-      const added = await scoped.memberAdd(normalizePeerUrls(peerURLs), isLearner);
+    scopedUnary(member, Cluster.memberAdd, async (scoped, { peerURLs, isLearner, name }) => {
+      const added = await scoped.memberAdd(normalizePeerUrls(peerURLs), isLearner, { name });
       return MemberAddResponse.create({ header: headers.create(0), ...added });
     }),
     scopedUnary(member, Cluster.memberRemove, async (scoped, { ID }) => {

@@ -27,6 +27,7 @@ import {
   type RestoreRequest,
   Settings,
   Traffic,
+  Members,
   Replicas,
 } from "@kvorum/proto";
 import type { Target } from "./record.ts";
@@ -130,6 +131,7 @@ const MEMBERSHIP = [
     ...memberById(request),
     peer_urls: urlList(request.peerURLs),
   })),
+  row(Members.setName, ({ id }) => memberById({ ID: id })),
   row(Cluster.memberRemove, memberById),
   row(Cluster.memberPromote, memberById),
   row(Invitations.create, ({ name, ttl, peerUrls, readReplica }, response) => ({

@@ -82,8 +82,10 @@ function auditMethods(
       run(Auth.authenticate, request, () => member.authenticate(request, call)),
     changeAuth: (kind, request) =>
       run(AUTH_METHODS[kind], request, () => member.changeAuth(kind, request)),
-    memberAdd: (peerURLs, isLearner) =>
-      run(Cluster.memberAdd, { peerURLs, isLearner }, () => member.memberAdd(peerURLs, isLearner)),
+    memberAdd: (peerURLs, isLearner, options) =>
+      run(Cluster.memberAdd, { peerURLs, isLearner, name: options?.name ?? "" }, () =>
+        member.memberAdd(peerURLs, isLearner, options),
+      ),
     memberUpdate: (ID, peerURLs) =>
       run(Cluster.memberUpdate, { ID, peerURLs }, () => member.memberUpdate(ID, peerURLs)),
     memberRemove: (ID) => run(Cluster.memberRemove, { ID }, () => member.memberRemove(ID)),

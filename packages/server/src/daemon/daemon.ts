@@ -58,6 +58,7 @@ import { EtcdMigration } from "./etcd-migration.ts";
 import type { ConfigInput } from "../config/parse-config.ts";
 import type { ConversionTarget } from "../lifecycle/migration/adopt/adopt.ts";
 import type { BootstrapState } from "../member/bootstrap/bootstrap.ts";
+import { getMemberName } from "../state/member-names.ts";
 
 const LOOPBACK_OR_UNSPECIFIED = /^(127\.|::1$|0\.0\.0\.0$|::$)/;
 
@@ -357,7 +358,10 @@ export class Daemon {
       dataDir: member.dataDirectory,
       localId: member.identity.memberId,
       localUrls: config.flags["initial-advertise-peer-urls"].map(({ text }) => text),
-      members: () => core.state.cluster.members(),
+      members: () =>
+        core.state.cluster
+          .members()
+          .map((item) => ({ ...item, name: getMemberName(core.state.invitations, item) })),
       ready: member.ready,
       progress: () => ({
         appliedIndex: core.state.applied.index,

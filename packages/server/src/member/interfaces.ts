@@ -98,7 +98,11 @@ export interface AddedMember {
 }
 
 export interface ClusterInterface {
-  memberAdd(peerURLs: string[], isLearner: boolean): Promise<AddedMember>;
+  memberAdd(
+    peerURLs: string[],
+    isLearner: boolean,
+    options?: { readonly name?: string },
+  ): Promise<AddedMember>;
   memberRemove(id: bigint): Promise<MemberMessage[]>;
   memberUpdate(id: bigint, peerURLs: string[]): Promise<MemberMessage[]>;
   memberPromote(id: bigint): Promise<MemberMessage[]>;

@@ -303,9 +303,13 @@ export class MemberApi implements MemberInterface {
     return this.#member.auth.roleList(this.getCaller);
   }
 
-  async memberAdd(peerURLs: string[], isLearner: boolean): Promise<AddedMember> {
+  async memberAdd(
+    peerURLs: string[],
+    isLearner: boolean,
+    options?: { readonly name?: string },
+  ): Promise<AddedMember> {
     this.#checkClusterChange();
-    return this.#member.membership.memberAdd(peerURLs, isLearner);
+    return this.#member.membership.memberAdd(peerURLs, isLearner, { ...options, call: this.#call });
   }
 
   async memberRemove(id: bigint): Promise<MemberMessage[]> {

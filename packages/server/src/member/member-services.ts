@@ -70,7 +70,13 @@ export function createMembership(
   const guard = new ReconfigurationGuard({ localId, clock, transport, cluster, strict });
   const parts = { clock, ids, cluster, driver, proposals, reads, transport, guard, releases };
   const checkForEtcd = (change: ProposedChange): void => components.hooks.checkForEtcd(change);
-  return new MembershipService({ ...parts, checkForEtcd, learnersMax: flags["max-learners"] });
+  const invitations = () => opened.state.invitations;
+  return new MembershipService({
+    ...parts,
+    invitations,
+    checkForEtcd,
+    learnersMax: flags["max-learners"],
+  });
 }
 
 export function createLeaderTransfer(

@@ -87,9 +87,9 @@ class RoleMismatch {
 
 function replicaMethods(member: MemberInterface, { membership }: FeatureHost): ApiExtension {
   const headers = new ResponseHeaders(member);
-  const add = scopedUnary(member, Replicas.add, async (scoped, { peerUrls }, call) => {
+  const add = scopedUnary(member, Replicas.add, async (scoped, { peerUrls, name }, call) => {
     scoped.checkRoot();
-    const added = await membership.addReadReplica(normalizePeerUrls(peerUrls), undefined, call);
+    const added = await membership.addReadReplica(normalizePeerUrls(peerUrls), { name, call });
     return MemberAddResponse.create({ header: headers.create(0), ...added });
   });
   return { methods: [add] };

@@ -2,6 +2,7 @@
  * Resolves a member argument, which is an ID (as in etcdctl) or a name. Any argument that parses as a hexadecimal
  * number is treated as an ID, so that a script written for etcdctl never selects a member by name.
  */
+import { setTimeout as pause } from "node:timers/promises";
 import type { CallOptions } from "@kvorum/client";
 import { EtcdError, EtcdErrors, type Member, type MemberListResponse } from "@kvorum/proto";
 import { parseUint64 } from "@kvorum/proto/go";
@@ -16,6 +17,11 @@ import type { MemberOutcome } from "../../report.ts";
 import type { Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { findOutcome } from "../shared/find-outcome.ts";
+import { AddedNames, type NamedMember, nameOf } from "../../diagnosis/added-names.ts";
+
+/** A cluster rejects changes until its members have been connected for five seconds, as just after `member wait`. */
+const SETTLE_MS = 8000;
+const POLL_MS = 500;
 
 export const INVALID_ID_MESSAGE = "bad member ID arg (%s), expecting ID in Hex";
 
@@ -71,6 +77,18 @@ export function applyChange<T>(
   });
 }
 
+/** Retries for a few seconds while the cluster calls itself unhealthy. */
+export async function retryUnhealthy<T>(send: () => Promise<T>): Promise<T> {
+  for (const deadlineMs = performance.now() + SETTLE_MS; ; await pause(POLL_MS)) {
+    try {
+      return await send();
+    } catch (error) {
+      const isUnhealthy = error instanceof EtcdError && error.is(EtcdErrors.unhealthy);
+      if (!isUnhealthy || performance.now() >= deadlineMs) throw error;
+    }
+  }
+}
+
 /** The error keeps etcdctl's message as its last line, because scripts may match it. */
 async function resolveMemberName(
   session: Session,
@@ -85,17 +103,18 @@ async function resolveMemberName(
     const hint = ` while looking up the member named ${sanitize(name)}: check the cluster with kvorumctl status`;
     throw lookupError(list.missing + (list.missing === NO_RESPONSE ? hint : ""));
   }
-  const member = findByName(list.value, name);
+  const members = await new AddedNames(session).annotate(list.value);
+  const member = findByName(members, name);
   if (member !== undefined) return member.ID;
-  const names = list.value.map((item) => sanitize(item.name) || hexId(item.ID)).toSorted();
+  const names = members.map((item) => sanitize(nameOf(item)) || hexId(item.ID)).toSorted();
   throw lookupError(
     `${sanitize(name)}: no member has this name; the members are ${names.join(", ")}`,
   );
 }
 
 /** Throws if the name is ambiguous. An empty name, such as an unset variable, never selects an unstarted member. */
-export function findByName(members: readonly Member[], name: string): Member | undefined {
-  const [member, ...others] = members.filter((item) => name !== "" && item.name === name);
+export function findByName(members: readonly NamedMember[], name: string): Member | undefined {
+  const [member, ...others] = members.filter((item) => name !== "" && nameOf(item) === name);
   if (member === undefined || others.length === 0) return member;
   const ids = [member, ...others].map(({ ID }) => hexId(ID)).join(" or ");
   const text = `${others.length + 1} members are named ${sanitize(name)}: specify one by ID, ${ids}`;
@@ -109,7 +128,8 @@ async function addNameHint(session: Session, argument: string, error: unknown): 
     (error.is(EtcdErrors.memberNotFound) || error.is(EtcdErrors.badLeaderTransferee));
   if (!isNotFound) return error;
   const list = await listMembers(session);
-  const named = "value" in list ? list.value.find(({ name }) => name === argument) : undefined;
+  const members = "value" in list ? await new AddedNames(session).annotate(list.value) : [];
+  const named = members.find((member) => nameOf(member) === argument);
   if (named === undefined) return error;
   const reason = `${argument}: no member has this ID (a hexadecimal argument is always treated as an ID); the member with this name has ID ${hexId(named.ID)}`;
   return new CtlError(ExitCode.error, formatError(error), { cause: new Explanation(reason) });

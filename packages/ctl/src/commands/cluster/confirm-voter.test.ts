@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { describeQuorumRisk } from "./member.ts";
+import { describeQuorumRisk } from "./member-add.ts";
 
 test("adding an unstarted voter is a risk when it removes the cluster's fault tolerance", () => {
   const risk = (voters: number, running = voters): string | undefined =>

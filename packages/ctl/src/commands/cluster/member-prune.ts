@@ -15,6 +15,7 @@ import { prepareRemoval } from "./member-remove.ts";
 import { checkPeerUrls } from "./peer-urls.ts";
 import { ClusterView, type MemberInfo } from "./replacement/cluster-view.ts";
 import { displayName } from "./replacement/next-step.ts";
+import { nameOf } from "../../diagnosis/added-names.ts";
 
 const POLL_MS = 500;
 
@@ -45,7 +46,7 @@ const isListed = (entries: readonly Entry[], member: MemberInfo): boolean =>
   entries.some(({ name, url }) =>
     member.name === "" && url !== undefined
       ? sharesUrl([url], member.peerUrls)
-      : name === member.name,
+      : name === nameOf(member),
   );
 
 export interface PrunePlan {

@@ -1,22 +1,26 @@
 /** `member remove`: removes a member, after it has passed on the CA key if it is the only signer. */
-import { setTimeout as pause } from "node:timers/promises";
 import {
   EtcdError,
   EtcdErrors,
   type MemberDetails,
   type MemberListResponse,
   type MemberRemoveResponse,
+  Members,
 } from "@kvorum/proto";
 import { parseUint64 } from "@kvorum/proto/go";
 import type { Command } from "../../command.ts";
+import { CtlError } from "../../ctl-error.ts";
+import { AddedNames, type NamedMember, nameOf } from "../../diagnosis/added-names.ts";
 import { sanitize } from "../../diagnosis/format-findings.ts";
 import type { Observation } from "../../diagnosis/observations.ts";
 import { Prober } from "../../diagnosis/prober.ts";
+import { ExitCode } from "../../exit-codes.ts";
 import type { Io } from "../../io/io.ts";
 import { hexId } from "../../printers/table-data.ts";
 import type { Report } from "../../report.ts";
 import type { Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
+import { MEMBER_ID } from "../shared/find-members.ts";
 import {
   applyChange,
   changeMember,
@@ -25,19 +29,26 @@ import {
   isName,
   outcomeFor,
   parseMemberArgument,
+  retryUnhealthy,
 } from "./change-member.ts";
+import { dryRun } from "./dry-run.ts";
+import {
+  countAfterChange,
+  countRunning,
+  formatToleranceWarning,
+  printsWarnings,
+} from "./fault-tolerance.ts";
+import { roleOf } from "./find-added.ts";
 import { formatRejoinWarning } from "./rejoin-warning.ts";
 import {
   adviseRotation,
   asHolder,
+  checkCanHandOver,
   handOverKey,
+  isLastSigner,
   type RotationAdvice,
 } from "./replacement/ca-key.ts";
 import { ClusterView } from "./replacement/cluster-view.ts";
-
-/** A cluster rejects removals until its members have been connected for five seconds, as just after `member wait`. */
-const SETTLE_MS = 8000;
-const POLL_MS = 500;
 
 export const memberRemove: Command = async (context) => {
   const { args, flags, io } = context;
@@ -47,73 +58,109 @@ export const memberRemove: Command = async (context) => {
   const session = await context.session();
   const { client, call } = session;
   // The list is linearizable, whereas a lagging member may reject the removal of a new member as not found.
-  const list = (): Promise<MemberListResponse> =>
-    call((options) => client.cluster.memberList(options));
-  const before = ifExists ? await list() : undefined;
-  if (before !== undefined && isAbsent(before, argument)) {
-    return reportAbsent(session, io, before, argument);
-  }
+  const reportIfAbsent = async (): Promise<Report | undefined> => {
+    if (!ifExists) return undefined;
+    const list = await call((options) => client.cluster.memberList(options));
+    const members = await new AddedNames(session).annotate(list.members);
+    return isAbsent(members, argument) ? reportAbsent(session, list, argument) : undefined;
+  };
+  const absent = await reportIfAbsent();
+  if (absent !== undefined) return absent;
   const isForced = flags.bool("force");
+  if (flags.bool("dry-run")) {
+    const apply = (id: bigint): Promise<Report> => preview(session, io, id, isForced);
+    return (await changeMember(session, argument, { invalidIdMessage: INVALID_ID_MESSAGE, apply }))
+      .response;
+  }
   const isExtension = ifExists || isForced || isName(argument);
   let rotateCa: RotationAdvice | undefined;
   let rejoins = false;
+  let warns = false;
   try {
     const { id, response } = await changeMember(session, argument, {
       invalidIdMessage: INVALID_ID_MESSAGE,
       apply: async (ID) => {
-        ({ rotateCa, rejoins } = await prepareRemoval(session, io, ID, isForced));
-        return remove(session, ID, isExtension ? SETTLE_MS : 0);
+        [{ rotateCa, rejoins }, warns] = await Promise.all([
+          prepareRemoval(session, io, ID, isForced),
+          printsWarnings(context) && mayBeVoter(session, ID),
+        ]);
+        return isExtension ? retryUnhealthy(() => remove(session, ID)) : remove(session, ID);
       },
     });
     if (rotateCa !== undefined) io.err(`Warning: ${rotateCa.message}\n`);
     if (rejoins) io.err(`${formatRejoinWarning(argument)}\n`);
+    if (warns) io.err(formatToleranceWarning(await countAfterChange(session, response)));
     const outcome = outcomeFor(session, isExtension || rotateCa !== undefined);
     return { kind: "memberRemove", id, response, outcome: outcome && { ...outcome, rotateCa } };
   } catch (error) {
-    const isNotFound = error instanceof EtcdError && error.is(EtcdErrors.memberNotFound);
-    const after = ifExists && isNotFound ? await list() : undefined;
-    if (after === undefined || !isAbsent(after, argument)) throw error;
-    return reportAbsent(session, io, after, argument);
+    // A concurrent or killed run can remove the member before this one looks up its name or sends its request.
+    const isNotFound =
+      error instanceof CtlError ||
+      (error instanceof EtcdError && error.is(EtcdErrors.memberNotFound));
+    const removed = isNotFound ? await reportIfAbsent() : undefined;
+    if (removed === undefined) throw error;
+    return removed;
   }
 };
 
-/** Retries for `settleMs` while the cluster calls itself unhealthy. */
-async function remove(
-  session: Session,
-  id: bigint,
-  settleMs: number,
-): Promise<MemberRemoveResponse> {
-  for (const deadlineMs = performance.now() + settleMs; ; await pause(POLL_MS)) {
-    try {
-      return await applyChange(
-        session,
-        (options) => session.client.cluster.memberRemove(id, options),
-        (members) => members.every(({ ID }) => ID !== id),
-      );
-    } catch (error) {
-      const isUnhealthy = error instanceof EtcdError && error.is(EtcdErrors.unhealthy);
-      if (!isUnhealthy || performance.now() >= deadlineMs) throw error;
-    }
-  }
+async function mayBeVoter(session: Session, id: bigint): Promise<boolean> {
+  const list = await new Prober(session).probe(undefined, (client, options) =>
+    client.cluster.memberList({ ...options, linearizable: false }),
+  );
+  return (
+    "missing" in list || !list.value.members.some(({ ID, isLearner }) => ID === id && isLearner)
+  );
 }
 
-/** A member whose name looks like an ID is not absent: the removal then fails, and says how to select it. */
-function isAbsent({ members }: MemberListResponse, argument: string): boolean {
+function remove(session: Session, id: bigint): Promise<MemberRemoveResponse> {
+  return applyChange(
+    session,
+    (options) => session.client.cluster.memberRemove(id, options),
+    (members) => members.every(({ ID }) => ID !== id),
+  );
+}
+
+async function preview(session: Session, io: Io, id: bigint, isForced: boolean): Promise<Report> {
+  const members = await new ClusterView(session).read();
+  const leaving = members.find((member) => member.id === id);
+  if (leaving === undefined) throw EtcdError.from(EtcdErrors.memberNotFound);
+  if (!isForced) checkCanHandOver(members, leaving);
+  const holder = asHolder(members, leaving);
+  const handOver = isLastSigner(members, leaving) ? ", after it has passed on the CA key" : "";
+  const rotation = holder === undefined ? "" : "; the CA would then need a rotation";
+  const { peerUrls, isLearner, isReadReplica } = leaving;
+  const name = nameOf(leaving);
+  return dryRun(session, io, {
+    action: `remove the ${roleOf(leaving)} ${sanitize(name || peerUrls.join(","))} (${hexId(id)})${handOver}${rotation}`,
+    member: { id: hexId(id), name, peerUrls, isLearner, isReadReplica },
+    after: countRunning(members.filter((member) => member !== leaving)),
+    check: (client, options) => client.call(Members.checkRemove, { id }, options),
+  });
+}
+
+/**
+ * A member whose name looks like an ID is not absent: the removal then fails, and says how to select it. Throws if the
+ * argument may be the name of a member whose name is unknown.
+ */
+export function isAbsent(members: readonly NamedMember[], argument: string): boolean {
   const id = isName(argument) ? undefined : parseUint64(argument, 16).value;
-  return !members.some(({ ID }) => ID === id) && findByName(members, argument) === undefined;
+  if (members.some(({ ID }) => ID === id) || findByName(members, argument) !== undefined)
+    return false;
+  const unnamed = members.find((member) => nameOf(member) === "");
+  // A short name such as db2 is a hexadecimal number too.
+  if (unnamed === undefined || MEMBER_ID.test(argument.toLowerCase())) return true;
+  const label = `${hexId(unnamed.ID)} at ${sanitize(unnamed.peerURLs.join(","))}`;
+  throw new CtlError(
+    ExitCode.error,
+    `cannot tell whether ${sanitize(argument)} is a member: member ${label} has no name until it starts; to remove it, use its ID`,
+  );
 }
 
 function reportAbsent(
   session: Session,
-  io: Io,
   { header, members }: MemberListResponse,
   argument: string,
 ): Report {
-  const unstarted = members.filter(({ name }) => name === "" && isName(argument));
-  for (const { ID, peerURLs } of unstarted) {
-    const label = `${hexId(ID)} at ${sanitize(peerURLs.join(","))}`;
-    io.err(`Warning: member ${label} has no name until it starts; to remove it, use its ID\n`);
-  }
   if (session.printer.format !== "simple") {
     const outcome = { changed: false };
     return { kind: "memberRemove", id: 0n, response: { header, members }, outcome };

@@ -1,6 +1,8 @@
 /** Checks peer URLs like etcd's client, before a member is added or updated. */
 import { quote } from "@kvorum/proto/go";
 
+export const NO_PEER_URLS_MESSAGE = "member peer urls not provided";
+
 const SCHEME = /^([a-zA-Z][a-zA-Z0-9+.-]*):(?:\/\/([^/?#]*))?([^?#]*)/;
 const HOST_AND_PORT = /^(?:\[[^\]]*\]|[^:[\]]*):[^:]*$/;
 

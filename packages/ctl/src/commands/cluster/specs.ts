@@ -1,9 +1,16 @@
-import type { CommandSpec } from "../../grammar/command-spec.ts";
+import type { CommandSpec, FlagSpec } from "../../grammar/command-spec.ts";
 import { CONSISTENCY_FLAG } from "../shared/flags.ts";
 import { move } from "./move-spec.ts";
 import { invitation, invite } from "./join/specs.ts";
 import { prune } from "./prune-spec.ts";
 import { okToStop } from "./roll/specs.ts";
+
+const DRY_RUN_FLAG: FlagSpec = {
+  name: "dry-run",
+  extension: true,
+  kind: "bool",
+  usage: "check the change and show the resulting quorum, without making it",
+};
 
 const group = "Cluster maintenance commands";
 export const moveLeader: CommandSpec = {
@@ -125,8 +132,15 @@ export const member: CommandSpec = {
           kind: "bool",
           usage: "skip the confirmation prompt when the new voter puts quorum at risk",
         },
+        {
+          name: "if-not-exists",
+          extension: true,
+          kind: "bool",
+          usage: "if the cluster already has this member, print its ID and settings again",
+        },
+        DRY_RUN_FLAG,
       ],
-      load: async () => (await import("./member.ts")).memberAdd,
+      load: async () => (await import("./member-add.ts")).memberAdd,
     },
     invite,
     invitation,
@@ -148,6 +162,7 @@ export const member: CommandSpec = {
           kind: "bool",
           usage: "remove the only signer even if it cannot pass on the CA key",
         },
+        DRY_RUN_FLAG,
       ],
       load: async () => (await import("./member-remove.ts")).memberRemove,
     },

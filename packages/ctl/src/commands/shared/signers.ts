@@ -13,6 +13,7 @@ export const CERTIFICATES_UNSUPPORTED =
 export interface MemberPki {
   readonly id: bigint;
   readonly name: string;
+  readonly addedName?: string | undefined;
   /** The endpoint at which the member was probed; empty if it has never started. */
   readonly endpoint: string;
   /** Why the member could not be checked; undefined if it responded. */
@@ -23,9 +24,16 @@ export interface MemberPki {
   readonly pki: PkiDetails | undefined;
 }
 
-export function toMemberPki({ id, name, endpoint, status, about }: MemberState): MemberPki {
+export function toMemberPki({
+  id,
+  name,
+  addedName,
+  endpoint,
+  status,
+  about,
+}: MemberState): MemberPki {
   const problem = "missing" in status ? status.missing : undefined;
-  return { id, name, endpoint, problem, version: about?.version, pki: about?.pki };
+  return { id, name, addedName, endpoint, problem, version: about?.version, pki: about?.pki };
 }
 
 /** Queries every member, and needs no quorum. The result includes the members that did not respond. */

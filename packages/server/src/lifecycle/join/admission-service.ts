@@ -170,10 +170,10 @@ export class AdmissionService {
     { name, readReplica }: JoinRequest,
     { record, peerURLs }: Applicant,
   ): Promise<bigint> {
-    const { env, identity, joining, state } = this.#options;
+    const { env, identity, joining, membership, state } = this.#options;
     const unstarted = findUnstartedLearner(state, peerURLs);
     // An earlier attempt may have used the invitation but failed to add the member. If so, reuse the ID it recorded.
-    const memberId = unstarted?.id ?? record?.memberId ?? this.#newId(peerURLs);
+    const memberId = unstarted?.id ?? record?.memberId ?? membership.newId(peerURLs);
     const id = record?.id ?? UNINVITED_ID_PREFIX + formatId(memberId);
     const expires = record?.expiresMs ?? Math.floor(env.clock.wallMs());
     const redeem = (): Promise<void> => this.#submit({ id, name, memberId, expires });
@@ -192,14 +192,6 @@ export class AdmissionService {
       if (!areSameUrls(added.peerURLs, peerURLs)) throw alreadyUsedError();
     }
     return memberId;
-  }
-
-  /** IDs are derived from the time in seconds, so a prompt retry would get the ID of its withdrawn learner. */
-  #newId(peerURLs: readonly string[]): bigint {
-    const { membership, state } = this.#options;
-    let id = membership.newId(peerURLs);
-    while (state.cluster.isRemoved(id)) id = BigInt.asUintN(64, id + 1n);
-    return id;
   }
 
   async #submit(change: Partial<InvitationChange>): Promise<void> {

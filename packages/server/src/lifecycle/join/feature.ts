@@ -4,6 +4,7 @@ import type { Feature, RunningFeature } from "../../member/feature.ts";
 import { LeaderRoutine } from "../../member/routines/leader-routine.ts";
 import { InvitationService } from "./invitation-service.ts";
 import { JoiningMembers } from "./joining-members.ts";
+import { memberMethods } from "./member-methods.ts";
 import { invitationMethods, type JoinConfig } from "./methods.ts";
 
 export interface JoinDeps {
@@ -49,7 +50,10 @@ export function joinFeature({ joinConfig, auditMembership }: JoinDeps): Feature<
         joining,
         audit,
         tick: (nowMs) => promotion.tick(nowMs),
-        api: (member) => invitationMethods(member, { service, joinConfig, clock: env.clock }),
+        api: (member) => {
+          const api = invitationMethods(member, { service, joinConfig, clock: env.clock });
+          return { ...api, methods: [...api.methods, ...memberMethods(member, host)] };
+        },
       };
     },
   };

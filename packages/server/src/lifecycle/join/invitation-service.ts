@@ -14,6 +14,7 @@ import { encodeJoinToken, type JoinToken } from "../../lib/join-token.ts";
 import type { Member } from "../../membership/member.ts";
 import { AdmissionService, type AdmissionServiceOptions, checkName } from "./admission-service.ts";
 import { quoteInput } from "../../lib/value-error.ts";
+import { getMemberName } from "../../state/member-names.ts";
 
 const TTL_SECONDS = 60 * 60;
 const TTL_SECONDS_MAX = 30 * 24 * 60 * 60;
@@ -133,7 +134,8 @@ export class InvitationService {
     const pending = invitations.all.filter((item) => {
       return item.memberId === undefined && item.expiresMs > nowMs;
     });
-    const taken = new Set([...cluster.members(), ...pending].map((item) => item.name));
+    const names = cluster.members().map((member) => getMemberName(invitations, member));
+    const taken = new Set([...names, ...pending.map(({ name }) => name)]);
     let number = cluster.size + 1;
     while (taken.has(`m${number}`)) number += 1;
     return `m${number}`;

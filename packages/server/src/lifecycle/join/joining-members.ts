@@ -103,8 +103,8 @@ export class JoiningMembers {
       if (member === undefined) break;
       await this.#remove(member, replaces.includes(member) ? "replaced" : "abandoned", origin);
     }
-    if (isReadReplica) await membership.addReadReplica(peerURLs, id);
-    else await membership.memberAdd(peerURLs, true, id);
+    if (isReadReplica) await membership.addReadReplica(peerURLs, { id });
+    else await membership.memberAdd(peerURLs, true, { id });
   }
 
   /** Call periodically on every member, because any of them may receive a join. Only the leader changes anything. */

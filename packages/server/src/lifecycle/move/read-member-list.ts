@@ -54,8 +54,9 @@ async function readStopped(deps: RescueDeps, location: DataLocation): Promise<Me
   }
   return {
     localId: formatId(stopped.self.id),
-    members: stopped.members.map(({ id, name, peerURLs, clientURLs }) => {
-      return { id: formatId(id), name, peerURLs, clientURLs };
+    members: stopped.members.map((member) => {
+      const { id, peerURLs, clientURLs } = member;
+      return { id: formatId(id), name: stopped.getName(member), peerURLs, clientURLs };
     }),
   };
 }

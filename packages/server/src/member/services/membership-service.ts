@@ -1,8 +1,9 @@
 /** Serves membership changes: validates them, proposes them, and waits until they are applied. */
 import { EtcdError, EtcdErrors, Member as MemberMessage, sharesUrl } from "@kvorum/proto";
+import { MEMBER } from "../../auth/caller.ts";
 import type { Clock } from "../../env/env.ts";
 import { type CallState, checkNotCanceled } from "../../lib/call-state.ts";
-import { checkSupport } from "../../lib/capabilities.ts";
+import { checkSupport, supports } from "../../lib/capabilities.ts";
 import type { Cluster } from "../../membership/cluster.ts";
 import {
   encodeMemberChange,
@@ -11,6 +12,8 @@ import {
 } from "../../membership/member-change.ts";
 import { computeMemberId, isPlainLearner, type Member, toVoter } from "../../membership/member.ts";
 import { type ConfChangeType, NONE } from "../../raft/messages.ts";
+import type { Invitations } from "../../state/invitations.ts";
+import { createNameRecord } from "../../state/member-names.ts";
 import type { LinearizableReads } from "../log/linearizable-reads.ts";
 import type { ProposedChange } from "../hooks.ts";
 import type { Proposals } from "../log/proposals.ts";
@@ -22,11 +25,27 @@ import type { ReconfigurationGuard } from "./reconfiguration-guard.ts";
 
 /** A learner can be promoted once it has this fraction of the leader's log, as in etcd. */
 const READY_FRACTION = 0.9;
+/** Every change of the invitations rewrites the recorded names too. This length admits any host name. */
+const NAME_LENGTH_MAX = 255;
+
+export interface NewMember {
+  readonly peerURLs: readonly string[];
+  readonly isLearner: boolean;
+  readonly isReadReplica: boolean;
+}
+
+export interface AddOptions {
+  readonly id?: bigint;
+  /** Identifies the member until it starts. */
+  readonly name?: string;
+  readonly call?: CallState | undefined;
+}
 
 export interface MembershipServiceOptions {
   readonly clock: Clock;
   readonly ids: RequestIds;
   readonly cluster: () => Cluster;
+  readonly invitations: () => Invitations;
   readonly driver: RaftDriver;
   readonly proposals: Proposals;
   readonly reads: LinearizableReads;
@@ -50,9 +69,15 @@ export class MembershipService implements ClusterInterface {
     return this.#promotedTotal;
   }
 
-  /** Generates the ID for a member being added now. */
-  newId(peerURLs: readonly string[]): bigint {
-    return computeMemberId(peerURLs, "", Math.trunc(this.#options.clock.wallMs() / 1000));
+  /**
+   * Generates the ID for a member being added now. The name keeps concurrent additions of one URL from sharing a name
+   * record. The time is in seconds, so a prompt retry could otherwise get the ID of a member that was just removed.
+   */
+  newId(peerURLs: readonly string[], name = ""): bigint {
+    const { clock, cluster } = this.#options;
+    let id = computeMemberId(peerURLs, name, Math.trunc(clock.wallMs() / 1000));
+    while (cluster().isRemoved(id)) id = BigInt.asUintN(64, id + 1n);
+    return id;
   }
 
   /** Throws an `EtcdError` if this learner or read replica cannot be added once the `leaving` members are removed. */
@@ -83,40 +108,55 @@ export class MembershipService implements ClusterInterface {
   }
 
   /** Adds a learner that serves clients, and that only an operator promotes. */
-  async addReadReplica(
-    peerURLs: string[],
-    id: bigint = this.newId(peerURLs),
-    call?: CallState,
-  ): Promise<AddedMember> {
+  async addReadReplica(peerURLs: string[], options: AddOptions = {}): Promise<AddedMember> {
     // The recorded builds of the other members must be current.
     await this.#options.reads.wait();
-    checkNotCanceled(call);
-    this.checkLearner(id, peerURLs, true);
-    const member = newLearner(id, peerURLs, true);
-    const members = await this.#change("ConfChangeAddLearnerNode", member, false);
-    return { member: toMessage(member), members };
+    return this.#add({ peerURLs, isLearner: true, isReadReplica: true }, options);
   }
 
-  async memberAdd(
+  memberAdd(
     peerURLs: string[],
     isLearner: boolean,
-    id: bigint = this.newId(peerURLs),
+    options: AddOptions = {},
   ): Promise<AddedMember> {
-    if (isLearner) this.#options.guard.checkAddLearner();
-    else this.#options.guard.checkAdd(false);
-    this.#checkUrlsUnused(id, peerURLs);
-    const member: Member = { id, name: "", peerURLs, clientURLs: [], isLearner };
-    const type = isLearner ? "ConfChangeAddLearnerNode" : "ConfChangeAddNode";
-    const members = await this.#change(type, member, false);
-    return { member: toMessage(member), members };
+    return this.#add({ peerURLs, isLearner, isReadReplica: false }, options);
   }
 
-  async memberRemove(id: bigint): Promise<MemberMessage[]> {
+  /** Returns the record of the new member. Throws an `EtcdError` if it cannot be added now. */
+  checkAdd({ peerURLs, isLearner, isReadReplica }: NewMember, id: bigint = NONE): Member {
+    const { guard } = this.#options;
+    if (isReadReplica) this.checkLearner(id, peerURLs, true);
+    else if (isLearner) guard.checkAddLearner();
+    else guard.checkAdd(false);
+    this.#checkUrlsUnused(id, peerURLs);
+    const learner = newLearner(id, peerURLs, isReadReplica);
+    const member = isLearner || isReadReplica ? learner : toVoter(learner);
+    this.#validate(additionType(member), member, false);
+    return member;
+  }
+
+  /** Returns the member's record. Throws an `EtcdError` if it cannot be removed now. */
+  checkRemove(id: bigint): Member {
     const { cluster, guard } = this.#options;
     const existing = cluster().member(id);
     if (existing === undefined) throw EtcdError.from(EtcdErrors.memberNotFound);
     guard.checkRemove(id);
-    return this.#change("ConfChangeRemoveNode", existing, false);
+    this.#validate("ConfChangeRemoveNode", existing, false);
+    return existing;
+  }
+
+  async memberRemove(id: bigint): Promise<MemberMessage[]> {
+    return this.#change("ConfChangeRemoveNode", this.checkRemove(id), false);
+  }
+
+  /** Records the name of a member that has not started. Does nothing if the cluster cannot store the name. */
+  async recordName(id: bigint, name: string): Promise<void> {
+    const { cluster, invitations, releases, proposals, clock } = this.#options;
+    const isSupported =
+      !cluster().isMigrating && releases.list().every((build) => supports(build, "invitations"));
+    if (!isSupported || name === "" || name.length > NAME_LENGTH_MAX) return;
+    const record = createNameRecord(invitations(), { id, name }, clock.wallMs());
+    await proposals.submit("invitation", record, MEMBER);
   }
 
   async memberUpdate(id: bigint, peerURLs: string[]): Promise<MemberMessage[]> {
@@ -167,21 +207,41 @@ export class MembershipService implements ClusterInterface {
     }
   }
 
-  async #change(
-    type: ConfChangeType,
-    member: Member,
-    isPromote: boolean,
-  ): Promise<MemberMessage[]> {
-    const { ids, cluster, driver, proposals, learnersMax } = this.#options;
+  async #add(
+    added: NewMember,
+    { name = "", call, id = this.newId(added.peerURLs, name) }: AddOptions,
+  ): Promise<AddedMember> {
+    // The name comes first, because a new voter can cost the cluster its quorum until it starts.
+    if (name !== "") {
+      this.checkAdd(added, id);
+      await this.recordName(id, name);
+    }
+    checkNotCanceled(call);
+    const member = this.checkAdd(added, id);
+    const members = await this.#change(additionType(member), member, false);
+    return { member: toMessage(member), members };
+  }
+
+  #validate(type: ConfChangeType, member: Member, isPromote: boolean): void {
+    const { cluster, driver, learnersMax } = this.#options;
     this.#options.checkForEtcd({
       peerURLs: isPromote || type === "ConfChangeRemoveNode" ? [] : member.peerURLs,
       isLearnerUpdate:
         type === "ConfChangeUpdateNode" && cluster().member(member.id)?.isLearner === true,
     });
-    const change: MemberChange = { requestId: ids.next(), isPromote, member };
-    cluster().validate(toChangeKind(type), change, learnersMax);
+    cluster().validate(toChangeKind(type), { requestId: 0n, isPromote, member }, learnersMax);
     // Raft would drop the change, and a timeout would leave the caller in doubt about its outcome.
     if (driver.basicStatus().lead === NONE) throw EtcdError.from(EtcdErrors.noLeader);
+  }
+
+  async #change(
+    type: ConfChangeType,
+    member: Member,
+    isPromote: boolean,
+  ): Promise<MemberMessage[]> {
+    const { ids, cluster, driver, proposals } = this.#options;
+    this.#validate(type, member, isPromote);
+    const change: MemberChange = { requestId: ids.next(), isPromote, member };
     const applied = proposals.register(change.requestId);
     // A change that has been rejected must not be proposed.
     if (applied.isSettled) await applied;
@@ -194,6 +254,10 @@ export class MembershipService implements ClusterInterface {
     await applied;
     return cluster().members().map(toMessage);
   }
+}
+
+function additionType({ isLearner }: Member): ConfChangeType {
+  return isLearner ? "ConfChangeAddLearnerNode" : "ConfChangeAddNode";
 }
 
 function newLearner(id: bigint, peerURLs: readonly string[], isReadReplica: boolean): Member {

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Client } from "@kvorum/client";
-import type { KeyHolder, Member, MemberDetails, StatusResponse } from "@kvorum/proto";
+import type { KeyHolder, MemberDetails, MemberListResponse, StatusResponse } from "@kvorum/proto";
 import { MILLISECOND } from "@kvorum/proto/go";
 import { tlsOptions } from "../../../connection/client-options.ts";
 import { findCatchUp } from "../../../diagnosis/checks/catch-up.ts";
@@ -18,8 +18,9 @@ import {
   METRICS_POLL_MS,
   type Witness,
 } from "./liveness.ts";
+import { AddedNames, type Named, type NamedMember } from "../../../diagnosis/added-names.ts";
 
-export interface MemberInfo {
+export interface MemberInfo extends Named {
   readonly id: bigint;
   /** Empty until the member first starts. */
   readonly name: string;
@@ -78,8 +79,14 @@ export class ClusterView {
 
   /** Reads the member list linearizably and probes each member. */
   async read(): Promise<readonly MemberInfo[]> {
-    const { endpoints, call } = this.#session;
-    const { header, members } = await call((options) => this.client.cluster.memberList(options));
+    return this.inspect(
+      await this.#session.call((options) => this.client.cluster.memberList(options)),
+    );
+  }
+
+  /** Probes each member of the list. */
+  async inspect({ header, members }: MemberListResponse): Promise<readonly MemberInfo[]> {
+    const { endpoints } = this.#session;
     const urls = new Set([...endpoints, ...members.flatMap(({ clientURLs }) => clientURLs)]);
     const probeAll = async (): Promise<readonly StatusReply[]> =>
       (await Promise.all([...urls].map((endpoint) => this.#probe(endpoint))))
@@ -87,12 +94,13 @@ export class ClusterView {
         // An advertised URL such as http://localhost:2379 may reach a different cluster from this host.
         .filter(({ status }) => status.header?.clusterId === header?.clusterId)
         .filter((reply) => members.some(({ ID }) => ID === memberIdOf(reply)));
-    const first = await probeAll();
+    const names = new AddedNames(this.#session, this.#prober);
+    const [first, named] = await Promise.all([probeAll(), names.annotate(members)]);
     // The leader's view matters most, so a busy leader gets a second chance.
     const hasLeader = first.some((reply) => memberIdOf(reply) === findLeader(first));
     const replies = hasLeader ? first : await probeAll();
     const witnesses = await Promise.all(replies.map((reply) => this.#toWitness(reply)));
-    const infos = members.map((member) => toMemberInfo(member, replies, witnesses));
+    const infos = named.map((member) => toMemberInfo(member, replies, witnesses));
     // A voter that lags would let the next linearizable read time out.
     const reports = replies.map(({ details }) => details);
     const voterEndpoints = infos
@@ -170,7 +178,7 @@ export class ClusterView {
 const memberIdOf = ({ status }: StatusReply): bigint => status.header?.memberId ?? 0n;
 
 function toMemberInfo(
-  { ID, name, peerURLs, clientURLs, isLearner, isReadReplica }: Member,
+  { ID, name, addedName, peerURLs, clientURLs, isLearner, isReadReplica }: NamedMember,
   replies: readonly StatusReply[],
   witnesses: readonly Witness[],
 ): MemberInfo {
@@ -180,6 +188,7 @@ function toMemberInfo(
   return {
     id: ID,
     name,
+    addedName,
     peerUrls: peerURLs,
     clientUrls: clientURLs,
     isLearner,

@@ -12,6 +12,7 @@ import { ExitCode } from "../../../exit-codes.ts";
 import { hexId } from "../../../printers/table-data.ts";
 import { findMembers } from "../../shared/find-members.ts";
 import type { MemberInfo } from "./cluster-view.ts";
+import { nameOf } from "../../../diagnosis/added-names.ts";
 
 export interface Replacement {
   /** The name or ID of the old member. */
@@ -155,7 +156,7 @@ function checkCanAdd(
       throw replacementError(`${describeUnknown(old)}, ${alternative}`);
     }
   }
-  const sameName = members.find((member) => member.name === name);
+  const sameName = members.find((member) => nameOf(member) === name);
   if (sameName === undefined || (sameName === old && old.isRunning === false)) return;
   const conflict = sameName === old ? "is still running" : "is another member";
   throw replacementError(

@@ -28,6 +28,7 @@ import {
   revokeInvitations,
   type StartCommand,
 } from "./start-command.ts";
+import { AddedNames } from "../../../diagnosis/added-names.ts";
 
 export interface ReplacerOptions {
   readonly session: Session;
@@ -210,11 +211,12 @@ export class Replacer {
 
   async #add(): Promise<void> {
     const { view, session, report } = this.#options;
-    const request = { peerURLs: [...this.#replacement.peerUrls], isLearner: true };
+    const { name, peerUrls } = this.#replacement;
+    const request = { name, peerURLs: [...peerUrls], isLearner: true };
     const { cluster } = view.client;
-    const { member } = await session.call((options) =>
+    const { member, members } = await session.call((options) =>
       this.#replacement.isReadReplica === true
-        ? cluster.memberAddReplica(request.peerURLs, options)
+        ? cluster.memberAddReplica(peerUrls, { ...options, name })
         : cluster.memberAdd(request, options),
     );
     const id = member?.ID ?? 0n;
@@ -223,6 +225,7 @@ export class Replacer {
     this.#announced.add("add");
     // Scripts parse the progress lines on stdout, so their wording is fixed.
     report(`Added ${this.#replacement.name} (${hexId(id)}), without a vote.`);
+    await new AddedNames(session).complete(members, { id, name });
   }
 
   async #start(learner: MemberInfo, members: readonly MemberInfo[]): Promise<Wait | undefined> {

@@ -1,13 +1,11 @@
 /** Completes the arguments of `member replace` from the cluster's state, which may be that of an earlier run. */
 import { sharesUrl } from "@kvorum/proto";
 import { sanitize } from "../../../diagnosis/format-findings.ts";
-import { findMembers } from "../../shared/find-members.ts";
+import { findMembers, MEMBER_ID } from "../../shared/find-members.ts";
 import { asHolder, findRemovedHolder, type FormerHolder } from "./ca-key.ts";
 import type { MemberInfo } from "./cluster-view.ts";
 import { displayName, findOldAndNew, type Replacement, replacementError } from "./next-step.ts";
-
-/** Member IDs are random, so they are rarely shorter, and names rarely look like this. */
-const MEMBER_ID = /^[0-9a-f]{13,16}$/;
+import { nameOf } from "../../../diagnosis/added-names.ts";
 
 /** Fills in defaults: the new member inherits the old member's name and peer URLs unless they were specified. */
 export function resolveReplacement(
@@ -65,10 +63,15 @@ function resolvePeerUrls(
       `several members are named ${sanitize(old)}: also specify the new member's --peer-urls`,
     );
   }
-  const unstarted = members.filter((member) => member.isLearner && member.name === "");
+  // A learner that was added under another name belongs to another change.
+  const mayBeJoiner = ({ addedName }: MemberInfo): boolean =>
+    addedName === undefined || (name === "" && MEMBER_ID.test(old));
+  const unstarted = members
+    .filter((member) => member.isLearner && member.name === "")
+    .filter(mayBeJoiner);
   const joiner =
     oldMember ??
-    members.find((member) => name !== "" && member.name === name) ??
+    members.find((member) => name !== "" && nameOf(member) === name) ??
     unstarted.find((member) => member.isReadReplica === isReadReplica) ??
     unstarted[0];
   if (joiner === undefined) throw unknownMemberError(members, old);
@@ -78,8 +81,8 @@ function resolvePeerUrls(
 function defaultName(members: readonly MemberInfo[], old: string, urls: readonly string[]): string {
   const [oldMember] = findMembers(members, old);
   if (!MEMBER_ID.test(old)) return oldMember?.name || old;
-  const name = (oldMember ?? findAt(members, urls))?.name ?? "";
-  if (name !== "") return name;
+  const member = oldMember ?? findAt(members, urls);
+  if (member !== undefined && nameOf(member) !== "") return nameOf(member);
   throw replacementError(`the name of member ${old} is unknown: name the new member with --name`);
 }
 

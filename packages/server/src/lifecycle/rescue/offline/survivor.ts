@@ -12,6 +12,7 @@ import {
   uncommittedEntries,
 } from "../logged-members.ts";
 import type { LogHash } from "../../../state/log-hash.ts";
+import { getMemberName } from "../../../state/member-names.ts";
 import { StartError } from "../../../member/bootstrap/bootstrap.ts";
 import { findRecordedArchive, readArchiveFlag, type RecordedArchive } from "../recorded-archive.ts";
 import { readFence } from "../fence.ts";
@@ -42,6 +43,8 @@ export interface Survivor extends DataLocation {
    * new members.
    */
   readonly members: readonly Member[];
+  /** Also returns the name of a member that has not started. */
+  readonly getName: (member: Member) => string;
   /** Reports whether, according to this survivor's data, the cluster has removed the given member. */
   readonly hasRemoved: (id: bigint) => boolean;
   /** Reports whether a rescue that this survivor descends from excluded the given member. */
@@ -131,6 +134,7 @@ async function buildSurvivor(
     clusterId,
     originId: cluster.originId,
     members,
+    getName: (member) => getMemberName(state.invitations, member),
     hasRemoved: (id) =>
       cluster.isRemoved(id) || (cluster.member(id) !== undefined && !committed.has(id)),
     hasExcluded: (id) => rescues.some((rescue) => excludes(rescue, formatId(id))),

@@ -1,0 +1,42 @@
+/** Decides for `member add --if-not-exists` whether the cluster already has the member. */
+import { areSameUrls, sharesUrl } from "@kvorum/proto";
+import { CtlError } from "../../ctl-error.ts";
+import { type NamedMember, nameOf } from "../../diagnosis/added-names.ts";
+import { sanitize } from "../../diagnosis/format-findings.ts";
+import { ExitCode } from "../../exit-codes.ts";
+import { hexId } from "../../printers/table-data.ts";
+
+export type Addition = Pick<NamedMember, "name" | "peerURLs" | "isLearner" | "isReadReplica">;
+
+export function roleOf({
+  isLearner,
+  isReadReplica,
+}: Pick<Addition, "isLearner" | "isReadReplica">): string {
+  if (isReadReplica) return "read replica";
+  return isLearner ? "learner" : "voter";
+}
+
+/** Throws if a member has the name or a URL of `wanted`, but differs otherwise. */
+export function findAdded(
+  members: readonly NamedMember[],
+  wanted: Addition,
+): NamedMember | undefined {
+  const member =
+    members.find(({ peerURLs }) => sharesUrl(peerURLs, wanted.peerURLs)) ??
+    members.find((item) => nameOf(item) === wanted.name);
+  if (member === undefined) return undefined;
+  const name = nameOf(member);
+  // A script that is rerun may have promoted its learner already.
+  const isPromoted = roleOf(wanted) === "learner" && !member.isLearner && member.name !== "";
+  const isSame =
+    areSameUrls(member.peerURLs, wanted.peerURLs) &&
+    (name === "" || name === wanted.name) &&
+    (isPromoted || roleOf(member) === roleOf(wanted));
+  if (isSame) return member;
+  const found = `a ${roleOf(member)}${name && ` named ${name}`} at ${member.peerURLs.join(",")}`;
+  throw new CtlError(
+    ExitCode.error,
+    `no member was added, because the cluster already has ${sanitize(found)}: ` +
+      `choose another name and address, or first run kvorumctl member remove ${hexId(member.ID)}`,
+  );
+}
