@@ -76,12 +76,12 @@ export class Terminal {
     return this.screen;
   }
 
-  /** Starts a command on a second terminal, as the job `$!`. Resolves to a function that reads that screen. */
+  /** Starts a command on a second terminal, as the job `$!`. Resolves to a function that reads its screen, the file `$SCREEN`. */
   async start(command: string): Promise<() => string> {
     const file = join(this.#dir, `terminal-${++this.#terminals}`);
     writeFileSync(file, "");
     const script = quote(`stty cols 120 rows 50; exec </dev/null; ${command}`);
-    await this.run(`SHELL=$BASH script -qefc ${script} /dev/null >${file} 2>&1 &`);
+    await this.run(`export SCREEN=${file}; SHELL=$BASH script -qefc ${script} /dev/null >${file} 2>&1 &`);
     return () => render(readFileSync(file, "utf8"));
   }
 

@@ -65,8 +65,17 @@ export const EXAMPLES: Readonly<Record<string, string>> = {
   # Add a learner, then promote it once it has caught up
   kvorumctl member add m4 --peer-urls=http://10.0.0.4:2380 --learner
   kvorumctl member promote 8e9e05c52164694d`,
-  "member add": `  kvorumctl member add m4 --peer-urls=http://10.0.0.4:2380 --learner`,
-  "member remove": `  kvorumctl member remove 8e9e05c52164694d`,
+  "member add": `  kvorumctl member add m4 --peer-urls=http://10.0.0.4:2380 --learner
+
+  # From a script: a rerun prints the same ID and settings
+  kvorumctl member add m4 --peer-urls=http://10.0.0.4:2380 --learner --if-not-exists`,
+  "member remove": `  # Show the quorum that would remain
+  kvorumctl member remove m4 --dry-run
+
+  kvorumctl member remove 8e9e05c52164694d
+
+  # From a script: succeed if the member is already gone
+  kvorumctl member remove m4 --if-exists`,
   "member update": `  kvorumctl member update 8e9e05c52164694d --peer-urls=http://10.0.0.5:2380`,
   "member list": `  kvorumctl member list -w table`,
   "member promote": `  kvorumctl member promote 8e9e05c52164694d`,

@@ -30,7 +30,7 @@ const clusterGroup: CommandSpec = {
   use: "cluster <subcommand>",
   short: "Restart all members, or recover a lost quorum",
   example: `  kvorumctl cluster roll -- ssh {host} sudo systemctl restart kvorum
-  kvorumctl cluster rescue --dry-run /var/lib/kvorum/m1 /mnt/old-disk/m2`,
+  kvorumctl cluster rescue --dry-run /var/lib/kvorum/data /mnt/old-disk/m2`,
   group: "Cluster maintenance commands",
   extension: true,
   commands: [exec, rescue.rescue, roll],

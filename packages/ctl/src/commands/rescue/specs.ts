@@ -18,8 +18,8 @@ that the member lacks. If it finds writes that it cannot recover, --yes alone ch
 An interrupted recovery is safe to rerun. The excluded members stop serving when they hear of the rescue. To
 rehearse on a copy without affecting them, delete member/RESCUES in the rescued directory before starting it.`,
   example: `  # Compare the data directories, then recover from the most up-to-date one
-  kvorumctl cluster rescue --dry-run /var/lib/kvorum/m1 /mnt/old-disk/m2
-  kvorumctl cluster rescue /var/lib/kvorum/m1 /mnt/old-disk/m2
+  kvorumctl cluster rescue --dry-run /var/lib/kvorum/data /mnt/old-disk/m2
+  kvorumctl cluster rescue /var/lib/kvorum/data /mnt/old-disk/m2
 
   # Find the most up-to-date of the running members
   kvorumctl cluster rescue 10.0.0.1:2379 10.0.0.2:2379`,
