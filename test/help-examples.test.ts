@@ -20,7 +20,10 @@ function findCalls(line: string, program: string): string[][] {
   return tokens.flatMap((token, position) => {
     if (token !== program) return [];
     const rest = tokens.slice(position + 1);
-    const words = rest.slice(0, rest.findIndex((word) => OPERATOR.test(word)));
+    const words = rest.slice(
+      0,
+      rest.findIndex((word) => OPERATOR.test(word)),
+    );
     return [words.map((word) => word.replaceAll(/(['"])(.*?)\1/g, "$2"))];
   });
 }
@@ -47,17 +50,28 @@ test("every example in the help parses", () => {
 });
 
 test("an example with a wrong command, flag or value does not parse", () => {
-  const lines = ["kvorumctl snapshot svae f", "kvorumctl export | kvorumctl import --nosuch", "kvorumctl member wait m1 --timeout 'very long'", "kvorum --nosuch"];
+  const lines = [
+    "kvorumctl snapshot svae f",
+    "kvorumctl export | kvorumctl import --nosuch",
+    "kvorumctl member wait m1 --timeout 'very long'",
+    "kvorum --nosuch",
+  ];
   for (const line of lines) assert.equal(findErrors(line).length, 1, line);
 });
 
 test("every entry of the examples table appears in a command's help", () => {
-  const names = listCommands().filter((path) => leafCommand(path).example === undefined).map(fullCommandName);
-  assert.deepEqual(Object.keys(EXAMPLES).filter((key) => !names.includes(`kvorumctl ${key}`.trim())), []);
+  const names = listCommands()
+    .filter((path) => leafCommand(path).example === undefined)
+    .map(fullCommandName);
+  assert.deepEqual(
+    Object.keys(EXAMPLES).filter((key) => !names.includes(`kvorumctl ${key}`.trim())),
+    [],
+  );
 });
 
 test("test/docs/examples/scenarios.ts runs every example, or says why it cannot", () => {
   const { assigned, unassigned } = planExamples(listExamples(), SCENARIOS, EXCEPTIONS);
   assert.deepEqual(unassigned, []);
-  for (const [{ match }, lines] of assigned) assert.notEqual(lines.length, 0, `no example is left for ${match}`);
+  for (const [{ match }, lines] of assigned)
+    assert.notEqual(lines.length, 0, `no example is left for ${match}`);
 });

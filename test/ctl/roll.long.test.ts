@@ -95,6 +95,8 @@ test("one member needs consent, and a command that restarts nothing fails", OPTI
   const { code, stderr } = await roll("--allow-downtime");
   assert.deepEqual([code, restarted], [0, ["m0"]], stderr);
   assert.doesNotMatch(stderr, /Warning/);
+  const confirmed = await roll("-y");
+  assert.deepEqual([confirmed.code, restarted], [0, ["m0", "m0"]], confirmed.stderr);
 });
 
 for (const signal of ["SIGTERM", "SIGKILL"] as const) {

@@ -19,7 +19,10 @@ const onHost = ({ host = "m1" }: Step, script: string): string => `on ${host} ${
 
 async function runExample(terminal: Terminal, step: Step, line: string): Promise<void> {
   const { before = "", until, meanwhile, input } = step;
-  const typed = PLACEHOLDERS.reduce((text, [pattern, value]) => text.replaceAll(pattern, value), line);
+  const typed = PLACEHOLDERS.reduce(
+    (text, [pattern, value]) => text.replaceAll(pattern, value),
+    line,
+  );
   const command = `set -o pipefail; ${typed}`;
   const withInput = `printf ${quote(input ?? "")} | SHELL=$BASH script -qefc ${quote(`stty cols 120 rows 50; ${command}`)} /dev/null`;
   const script = onHost(step, `${before}\n${input === undefined ? command : withInput}`);
@@ -30,7 +33,8 @@ async function runExample(terminal: Terminal, step: Step, line: string): Promise
   const read = await terminal.start(script);
   try {
     if (meanwhile !== undefined) await terminal.output(onHost(step, meanwhile));
-    if (until !== undefined) await waitFor(() => until.test(read()), `output that matches ${until}`);
+    if (until !== undefined)
+      await waitFor(() => until.test(read()), `output that matches ${until}`);
     await terminal.output(until === undefined ? "wait $!" : "kill $!; wait $! || true");
   } catch (cause) {
     throw new Error(`${line}\nprinted:\n${read()}`, { cause });
@@ -41,11 +45,19 @@ test("every example is run or listed, also those in the help of kvorum's subcomm
   assert.deepEqual(unassigned, []);
   const [node = "", ...args] = launcher("kvorum");
   for (const line of examples.filter((example) => /^kvorum( [a-z]+)+$/.test(example))) {
-    const { stdout, stderr } = await runCommand(node, [...args, ...line.split(" ").slice(1), "--help"]);
-    assert.deepEqual(parseServerHelp(stdout + stderr).filter((shown) => !examples.includes(shown)), []);
+    const { stdout, stderr } = await runCommand(node, [
+      ...args,
+      ...line.split(" ").slice(1),
+      "--help",
+    ]);
+    assert.deepEqual(
+      parseServerHelp(stdout + stderr).filter((shown) => !examples.includes(shown)),
+      [],
+    );
   }
   for (const exception of EXCEPTIONS) {
-    for (const line of assigned.get(exception)!) t.diagnostic(`not run: ${line}: ${exception.reason}`);
+    for (const line of assigned.get(exception)!)
+      t.diagnostic(`not run: ${line}: ${exception.reason}`);
   }
 });
 
@@ -57,7 +69,8 @@ for (const { name, fixture, steps } of SCENARIOS) {
     await terminal.output(`${fixture}; on m1 add_files`);
     for (const step of steps) {
       if (step.setup !== undefined) await terminal.output(onHost(step, step.setup));
-      for (const line of assigned.get(step)!) await t.test(line, () => runExample(terminal, step, line));
+      for (const line of assigned.get(step)!)
+        await t.test(line, () => runExample(terminal, step, line));
     }
   });
 }

@@ -12,7 +12,10 @@ export function listCommands(path: CommandPath = [ROOT]): CommandPath[] {
 /** Each alternative of a usage line, as in `kvorum -h | --help`, counts as one example. */
 export function parseServerHelp(help: string): string[] {
   return [...help.matchAll(/^ {2}kvorum( .*)$/gm)].flatMap(([, rest = ""]) =>
-    rest.replace(" [flags]", "").split(" |").map((args) => `kvorum${args}`),
+    rest
+      .replace(" [flags]", "")
+      .split(" |")
+      .map((args) => `kvorum${args}`),
   );
 }
 

@@ -34,9 +34,18 @@ export interface Plan {
   readonly unassigned: readonly string[];
 }
 
-export function planExamples(examples: readonly string[], scenarios: readonly Scenario[], exceptions: readonly Exception[]): Plan {
+export function planExamples(
+  examples: readonly string[],
+  scenarios: readonly Scenario[],
+  exceptions: readonly Exception[],
+): Plan {
   const rules = [...exceptions, ...scenarios.flatMap(({ steps }) => steps)];
   const select = (rule: Step | Exception | undefined): string[] =>
-    examples.filter((line) => rule === rules.find(({ match }) => match.test(line.replace(/^kvorumctl /, ""))));
-  return { assigned: new Map(rules.map((rule) => [rule, select(rule)])), unassigned: select(undefined) };
+    examples.filter(
+      (line) => rule === rules.find(({ match }) => match.test(line.replace(/^kvorumctl /, ""))),
+    );
+  return {
+    assigned: new Map(rules.map((rule) => [rule, select(rule)])),
+    unassigned: select(undefined),
+  };
 }

@@ -2,10 +2,19 @@
 import type { Exception, Scenario, Step } from "./plan.ts";
 
 export const EXCEPTIONS: readonly Exception[] = [
-  { match: /(^|kvorumctl )migrate /, reason: "It needs etcd members, some under systemd: see test/migration and test/deploy." },
-  { match: /^check (perf|datascale)/, reason: "It loads the cluster for up to a minute, and the verdict depends on the machine." },
+  {
+    match: /(^|kvorumctl )migrate /,
+    reason: "It needs etcd members, some under systemd: see test/migration and test/deploy.",
+  },
+  {
+    match: /^check (perf|datascale)/,
+    reason: "It loads the cluster for up to a minute, and the verdict depends on the machine.",
+  },
   { match: /^downgrade /, reason: "Only etcd can downgrade to etcd 3.6." },
-  { match: /--drop-timeline/, reason: "It needs an archive with the timeline of an abandoned cluster." },
+  {
+    match: /--drop-timeline/,
+    reason: "It needs an archive with the timeline of an abandoned cluster.",
+  },
 ];
 
 /** Replaces the values that a reader would replace too, and the paths outside the hosts' own file systems. */
@@ -26,40 +35,79 @@ const READY = /ready to serve client requests/;
 
 const KEYS: readonly Step[] = [
   { match: /^(--)?(version|options|help)\b|kvorumctl completion/ },
-  { match: /^(put|txn|lease (grant|list|timetolive)|lease keep-alive --once)\b/, setup: "kvorumctl lease grant 600 | cut -d' ' -f2 >id" },
+  {
+    match: /^(put|txn|lease (grant|list|timetolive)|lease keep-alive --once)\b/,
+    setup: "kvorumctl lease grant 600 | cut -d' ' -f2 >id",
+  },
   { match: /^lease keep-alive/, until: /keepalived/ },
   { match: /^lease revoke/ },
-  { match: /^get (?!.*--context)|^(ls|tree|du|count|export|import|apply|cp)\b|(^|kvorumctl )(edit|shell)\b/, setup: "add_keys" },
-  { match: /^watch /, meanwhile: "until grep -q changed $SCREEN; do kvorumctl put /app/config changed-$RANDOM; done", until: /changed/ },
+  {
+    match:
+      /^get (?!.*--context)|^(ls|tree|du|count|export|import|apply|cp)\b|(^|kvorumctl )(edit|shell)\b/,
+    setup: "add_keys",
+  },
+  {
+    match: /^watch /,
+    meanwhile: "until grep -q changed $SCREEN; do kvorumctl put /app/config changed-$RANDOM; done",
+    until: /changed/,
+  },
   { match: /^ui\b/, input: "", until: /Keys/i },
   { match: /^make-mirror --once/ },
-  { match: /^make-mirror/, meanwhile: "kvorumctl put /app/new mirrored; until kvorumctl --endpoints 10.0.0.9:2379 get /app/new | grep mirrored; do :; done", until: /^/ },
-  { match: /^diff /, setup: "kvorumctl context add prod --endpoints 10.0.0.1:2379; for day in monday tuesday; do kvorumctl snapshot save $day.db; done" },
-  { match: /^(mv|del|undo|history(?! purge)) / },
+  {
+    match: /^make-mirror/,
+    meanwhile:
+      "kvorumctl put /app/new mirrored; until kvorumctl --endpoints 10.0.0.9:2379 get /app/new | grep mirrored; do :; done",
+    until: /^/,
+  },
+  {
+    match: /^diff /,
+    setup:
+      "kvorumctl context add prod --endpoints 10.0.0.1:2379; for day in monday tuesday; do kvorumctl snapshot save $day.db; done",
+  },
+  { match: /^mv / },
+  { match: /^(undo|history(?! purge)) / },
+  { match: /^del / },
   { match: /^history purge/, input: YES },
   { match: /^compaction/, setup: "reach_revision 1000" },
   { match: /^barrier (hold|release)|^(lock|rwlock|semaphore|lead|group join|queue add) / },
   { match: /^barrier wait|queue take/ },
-  { match: /^barrier enter/, meanwhile: "for _ in 1 2; do kvorumctl barrier enter load-test 3 -- true & done; wait" },
+  {
+    match: /^barrier enter/,
+    meanwhile: "for _ in 1 2; do kvorumctl barrier enter load-test 3 -- true & done; wait",
+  },
   { match: /^elect (?!--listen)/, until: /host-a/ },
-  { match: /^elect --listen|^group members .*--watch/, setup: "for name in primary scheduler; do detach kvorumctl elect $name host-b; done; detach kvorumctl group join web/host-b address -- sleep 600", until: /host-b/ },
+  {
+    match: /^elect --listen|^group members .*--watch/,
+    setup:
+      "for name in primary scheduler; do detach kvorumctl elect $name host-b; done; detach kvorumctl group join web/host-b address -- sleep 600",
+    until: /host-[ab]/,
+  },
   { match: /^group members/ },
   { match: /^(limit|protect|block) (set|list)|^drop-in / },
   { match: /^(limit|protect|block) unset/ },
   { match: /^protect remove/, before: "kvorumctl protect set /registry/" },
   { match: /^client unblock/, before: "kvorumctl block set user batch --for 1m" },
   { match: /^user add/, before: "kvorumctl user delete ops || true", input: PASSWORD.repeat(2) },
-  { match: /^user passwd/, before: "kvorumctl user delete ops; kvorumctl user add ops:old", input: PASSWORD.repeat(2) },
+  {
+    match: /^user passwd/,
+    before: "kvorumctl user delete ops; kvorumctl user add ops:old",
+    input: PASSWORD.repeat(2),
+  },
   { match: /^role (add|grant|get|list)/ },
   { match: /^user (grant|get|list|revoke)|^role revoke/ },
   { match: /^auth status/ },
   { match: /^auth enable/ },
-  { match: /^client (list|kill)/, setup: "add_batch_user", before: "connect_batch_user", input: YES },
+  {
+    match: /^client (list|kill)/,
+    setup: "add_batch_user",
+    before: "connect_batch_user",
+    input: YES,
+  },
   { match: /^auth disable/, input: PASSWORD },
   { match: /^(user|role) delete/ },
   { match: /^context add (?!.*https)/, setup: "kvorumctl context remove prod", input: PASSWORD },
-  { match: /^context (use|list|show)|--context=test/ },
-  { match: /^context remove/ },
+  { match: /^context (use prod|list|show)|--context=test/ },
+  { match: /^context (use|remove)/ },
 ];
 
 const SERVER: readonly Step[] = [
@@ -85,8 +133,15 @@ const BACKUPS: readonly Step[] = [
 
 const PLAIN: readonly Step[] = [
   { match: /^status --endpoints/ },
-  { match: /^move-leader/, setup: "kvorumctl move-leader m1 --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379; id_of m2 >id" },
-  { match: /^member add/, setup: "retry kvorumctl member add m4 --peer-urls http://10.0.0.4:2380 --learner --dry-run" },
+  {
+    match: /^move-leader/,
+    setup:
+      "kvorumctl move-leader m1 --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379; id_of m2 >id",
+  },
+  {
+    match: /^member add/,
+    setup: "retry kvorumctl member add m4 --peer-urls http://10.0.0.4:2380 --learner --dry-run",
+  },
   { match: /^member promote/, setup: "start_m4; id_of m4 >id" },
   { match: /^member (wait|update|remove .*--dry-run)/ },
   { match: /^member (remove|prune)/ },
@@ -103,13 +158,20 @@ const SECURE: readonly Step[] = [
   { match: /^context add/, input: PASSWORD },
   { match: /^member ok-to-stop|^cluster (roll|exec)/ },
   { match: /^cert rotate-ca$|^cert rotate-ca --finish/, input: YES },
-  { match: /^member replace m3$/, setup: "on m3 'systemctl stop kvorum; rm -r /var/lib/kvorum/data'; retry kvorumctl put ready 1", meanwhile: "join_from_screen m3" },
+  {
+    match: /^member replace m3$/,
+    setup: "on m3 'systemctl stop kvorum; rm -r /var/lib/kvorum/data'; retry kvorumctl put ready 1",
+    meanwhile: "join_from_screen m3",
+  },
   { match: /^cert rotate-ca/, input: YES },
   { match: /^member replace .*--no-wait/, setup: "kvorumctl cert rotate-ca --finish --force" },
   { match: /^member replace/, meanwhile: "join_from_screen m4" },
   { match: /^member (invite|invitation list)/ },
   { match: /^member invitation revoke/, setup: "kvorumctl member invite -o json | jq -r .id >id" },
-  { match: /^member move/, setup: "on m3 'systemctl stop kvorum; rm -r /var/lib/kvorum/data'; join_host m3" },
+  {
+    match: /^member move/,
+    setup: "on m3 'systemctl stop kvorum; rm -r /var/lib/kvorum/data'; join_host m3",
+  },
   { match: /^auth reset-root/, input: PASSWORD.repeat(2) },
 ];
 

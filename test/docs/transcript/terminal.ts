@@ -81,7 +81,9 @@ export class Terminal {
     const file = join(this.#dir, `terminal-${++this.#terminals}`);
     writeFileSync(file, "");
     const script = quote(`stty cols 120 rows 50; exec </dev/null; ${command}`);
-    await this.run(`export SCREEN=${file}; SHELL=$BASH script -qefc ${script} /dev/null >${file} 2>&1 &`);
+    await this.run(
+      `export SCREEN=${file}; SHELL=$BASH script -qefc ${script} /dev/null >${file} 2>&1 &`,
+    );
     return () => render(readFileSync(file, "utf8"));
   }
 

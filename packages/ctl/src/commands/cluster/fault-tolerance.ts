@@ -29,7 +29,7 @@ export function formatToleranceWarning({ voters, quorum, running }: VoterCounts)
 }
 
 /** Under the name `etcdctl`, a membership change prints only what etcdctl prints. */
-export const printsWarnings = ({ path }: CommandContext): boolean => path[0].name !== "etcdctl";
+export const printsWarnings = ({ path }: CommandContext): boolean => path[0].isDropIn !== true;
 
 /** Counts the voters in the response to a change, which has succeeded whatever the probes find. */
 export async function countAfterChange(

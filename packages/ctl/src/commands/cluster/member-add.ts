@@ -211,7 +211,7 @@ export function describeQuorumRisk({ voters, quorum, running }: VoterCounts): st
  * the user declines.
  */
 async function confirmVoter(io: Io, session: Session, name: string): Promise<void> {
-  if (!isInteractive(io)) return;
+  if (!isInteractive(io) || io.assumesYes === true) return;
   const risk = describeQuorumRisk(countVoters(await new ClusterView(session).read()));
   if (risk === undefined) return;
   await session.checkWritable();

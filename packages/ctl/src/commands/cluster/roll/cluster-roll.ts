@@ -61,6 +61,10 @@ function describeDowntime(state: ClusterState, isAllAtOnce: boolean): string | u
 
 async function requireConsent({ flags, io }: CommandContext, downtime: string): Promise<void> {
   if (flags.bool("allow-downtime")) return;
+  if (io.assumesYes === true) {
+    io.err(`Warning: ${downtime}.\n`);
+    return;
+  }
   if (!isInteractive(io)) throw badArguments(`${downtime}; to accept that, pass --allow-downtime`);
   if (await promptYesNo(io, `Warning: ${downtime}. Continue?`)) return;
   throw new CtlError(ExitCode.interrupted, "nothing was run");
