@@ -10,7 +10,7 @@ export const EXCEPTIONS: readonly Exception[] = [
     match: /^check (perf|datascale)/,
     reason: "It loads the cluster for up to a minute, and the verdict depends on the machine.",
   },
-  { match: /^downgrade /, reason: "Only etcd can downgrade to etcd 3.6." },
+  { match: /^downgrade (validate|enable)/, reason: "Only etcd can downgrade to etcd 3.6." },
   {
     match: /--drop-timeline/,
     reason: "It needs an archive with the timeline of an abandoned cluster.",
@@ -40,7 +40,7 @@ const KEYS: readonly Step[] = [
     setup: "kvorumctl lease grant 600 | cut -d' ' -f2 >id",
   },
   { match: /^lease keep-alive/, until: /keepalived/ },
-  { match: /^lease revoke/ },
+  { match: /^lease revoke|^downgrade cancel/ },
   {
     match:
       /^get (?!.*--context)|^(ls|tree|du|count|export|import|apply|cp)\b|(^|kvorumctl )(edit|shell)\b/,
@@ -143,7 +143,8 @@ const PLAIN: readonly Step[] = [
     setup: "retry kvorumctl member add m4 --peer-urls http://10.0.0.4:2380 --learner --dry-run",
   },
   { match: /^member promote/, setup: "start_m4; id_of m4 >id" },
-  { match: /^member (wait|update|remove .*--dry-run)/ },
+  { match: /^member (wait|remove .*--dry-run)/ },
+  { match: /^member update/ },
   { match: /^member (remove|prune)/ },
   { match: /^cluster rescue \d/, setup: "lose_quorum" },
   { match: /^cluster rescue /, setup: "mount_old_disk", input: YES },
