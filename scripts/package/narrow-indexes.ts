@@ -15,7 +15,7 @@ const listNames = (clause: string): string[] =>
 export const narrowIndexes: Plugin = {
   name: "narrow-indexes",
   setup(build) {
-    const filter = /^@kvorum\/(client|proto|proto\/text)$/;
+    const filter = /^@kvorum\/(client|proto\/text)$/;
     build.onResolve({ filter }, ({ path, importer, kind }) => {
       const source = readFileSync(importer, "utf8");
       const clauses = [...source.matchAll(NAMED_IMPORTS)].filter((match) => match[2] === path);

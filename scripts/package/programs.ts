@@ -15,6 +15,7 @@ import {
 } from "./bundles.ts";
 import { deferLibraryWork } from "./defer-library-work.ts";
 import { lazyCodecs } from "./lazy-codecs.ts";
+import { lazyImports } from "./lazy-imports.ts";
 import { writeLineTable } from "./line-tables.ts";
 import { linkChunks } from "./link-chunks.ts";
 import { narrowIndexes } from "./narrow-indexes.ts";
@@ -134,6 +135,7 @@ const COMMON_CLI_SOURCES = [
   "packages/ctl/src/commands/kv/put.ts",
   "packages/ctl/src/commands/kv/get.ts",
   "packages/ctl/src/commands/lease/lease.ts",
+  "packages/ctl/src/commands/cluster/member.ts",
   "scripts/package/grpc-js-client.ts",
 ];
 
@@ -159,6 +161,7 @@ export async function buildCli(root: string, target: string): Promise<string[]> 
       grpcClientOnly,
       deferLibraryWork,
       lazyCodecs,
+      lazyImports,
       narrowIndexes,
     ],
   });

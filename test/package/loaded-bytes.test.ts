@@ -8,7 +8,7 @@ import { makeTempDir } from "../harness/cleanup.ts";
 import { Cluster } from "../harness/cluster.ts";
 import { runCommand } from "../harness/run-command.ts";
 
-const BYTES_MAX = 750_000;
+const BYTES_MAX = 720_000;
 const UNUSED_BUILTINS = ["child_process", "dns", "perf_hooks", "readline", "zlib"];
 /** Reports the size of every script that is compiled, and the modules of Node.js that are loaded. */
 const PROBE = `
@@ -50,7 +50,7 @@ async function runWith(preload: string, dir: string, line: string) {
 
 test("the common commands load a bounded amount of code", async () => {
   const dir = install();
-  for (const line of ["put k v", "get k", "lease grant 60"]) {
+  for (const line of ["put k v", "get k", "lease grant 60", "member list"]) {
     const { stderr } = await runWith(PROBE, dir, line);
     const { bytes, builtins } = JSON.parse(stderr) as { bytes: number; builtins: string[] };
     assert.ok(bytes > BYTES_MAX / 2, `the probe saw only ${bytes} bytes`);

@@ -1,0 +1,38 @@
+/**
+ * Turns static imports that the common commands do not use into chunks that load on first use. Unlike `import()` in the
+ * sources, this keeps the callers synchronous, and leaves the client library as it is.
+ */
+import { readFileSync } from "node:fs";
+import { type Plugin, transform } from "esbuild";
+import { requireChunk } from "./link-chunks.ts";
+
+const LAZY_IMPORTS: readonly (readonly [importer: RegExp, specifier: RegExp])[] = [
+  [/client.src.namespace\.ts$/, /concurrency\/(?!session)/],
+  [/client.src.concurrency.session\.ts$/, /^\./],
+  [/client.src.rpc.keyspace-client\.ts$/, /watcher|txn-builder/],
+  [/client.src.failover.invoker\.ts$/, /resuming-stream/],
+  [/ctl.src.commands.cluster.member\.ts$/, /^\.(?!\.\/shared\/arguments)/],
+];
+const NAMED_IMPORTS = /^import \{([^}]*)\} from "([^"]*)";/gm;
+
+async function deferImports(path: string, lazy: RegExp): Promise<string> {
+  const define: Record<string, string> = {};
+  const defer = (text: string, clause: string, specifier: string, offset: number): string => {
+    if (!lazy.test(specifier)) return text;
+    for (const [, type, name, alias] of clause.matchAll(/(type )?(\w+)(?: as (\w+))?/g)) {
+      if (type === undefined) define[alias ?? name!] = `lazy${offset}.exports.${name}`;
+    }
+    return `const lazy${offset} = { get exports() { return (this.loaded ??= ${requireChunk(specifier)}); } };`;
+  };
+  const source = readFileSync(path, "utf8").replace(NAMED_IMPORTS, defer);
+  return (await transform(source, { loader: "ts", define })).code;
+}
+
+export const lazyImports: Plugin = {
+  name: "lazy-imports",
+  setup(build) {
+    for (const [filter, lazy] of LAZY_IMPORTS) {
+      build.onLoad({ filter }, async ({ path }) => ({ contents: await deferImports(path, lazy) }));
+    }
+  },
+};
