@@ -71,6 +71,10 @@ test("ignored arguments get a warning that does not repeat them", async () => {
   const { code, stderr } = await script("put a hello world");
   assert.equal(code, 0);
   assert.match(stderr, /^Warning: the last argument is ignored(?!.*world).*\n$/);
+  assert.match(
+    (await script("txn", "", "put a b c", "", "", "")).stderr,
+    /a put in the txn has extra/,
+  );
 });
 
 test("a terminal has a prompt, completion, Ctrl-C and a history without secrets", async () => {

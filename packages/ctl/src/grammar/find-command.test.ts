@@ -67,10 +67,10 @@ test("a typo gets suggestions", () => {
     findCommand(ROOT, ["gett"]).error,
     'unknown command "gett" for "kvorumctl"\n\nDid you mean this?\n\tget\n',
   );
-  // If etcdctl has suggestions for a typo, kvorumctl gives the same ones.
+  assert.match(findCommand({ ...ROOT, isDropIn: true }, ["dele"]).error ?? "", /\tdel\n\trole\n$/);
   assert.equal(
     findCommand(ROOT, ["dele"]).error,
-    'unknown command "dele" for "kvorumctl"\n\nDid you mean this?\n\tdel\n\trole\n',
+    'unknown command "dele" for "kvorumctl"\n\nDid you mean this?\n\tdel\n',
   );
   assert.equal(findCommand(ROOT, ["hashk"]).error, undefined);
   assert.match(findCommand(ROOT, ["hasskv"]).error ?? "", /this\?\n\thashkv\n$/);

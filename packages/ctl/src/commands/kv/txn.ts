@@ -1,6 +1,7 @@
 import { type Compare, RequestOp, TxnRequest } from "@kvorum/proto";
 import type { Command } from "../../command.ts";
-import { type CommandSpec, localFlags } from "../../grammar/command-spec.ts";
+import { type CommandSpec, leafCommand, localFlags } from "../../grammar/command-spec.ts";
+import { countExtraArguments } from "../../grammar/extra-arguments.ts";
 import { findCommand } from "../../grammar/find-command.ts";
 import { toFlagValues, scanArguments } from "../../grammar/scan-arguments.ts";
 import { formatUsage } from "../../grammar/help-text.ts";
@@ -15,14 +16,14 @@ import { buildRangeRequest } from "./get.ts";
 import { buildPutRequest } from "./put.ts";
 
 /** Returns the commands allowed in a transaction, without Kvorum's own flags. `--at` stays for its specific error. */
-function txnCommandSpec({ commands = [] }: CommandSpec): CommandSpec {
+function txnCommandSpec({ commands = [], isDropIn = false }: CommandSpec): CommandSpec {
   const operations = ["put", "get", "del"]
     .flatMap((name) => commands.filter((spec) => spec.name === name))
     .map(({ flags = [], ...spec }) => ({
       ...spec,
       flags: flags.filter(({ name, extension }) => name === "at" || extension !== true),
     }));
-  return { name: "", use: "", short: "", commands: operations };
+  return { name: "", use: "", short: "", isDropIn, commands: operations };
 }
 
 async function readBlock<T>(
@@ -52,6 +53,17 @@ async function parseOperation(line: string, operations: CommandSpec, io: Io): Pr
   }
   const flags = toFlagValues(localFlags(found.path), scanned);
   const { args } = scanned;
+  const command = leafCommand(found.path);
+  // `del` rejects extra arguments.
+  if (
+    operations.isDropIn !== true &&
+    command.name !== "del" &&
+    countExtraArguments(command, scanned) > 0
+  ) {
+    io.err(
+      `Warning: a ${command.name} in the txn has extra arguments, which are ignored; quote text that has spaces\n`,
+    );
+  }
   switch (found.path[1]?.name) {
     case "put": {
       const emptyInput = (): Promise<Uint8Array> => Promise.resolve(Buffer.alloc(0));
