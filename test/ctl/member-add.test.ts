@@ -37,5 +37,16 @@ test("adding a second voter prompts on a terminal, but not in a script", async (
   const [program = "", ...args] = add;
   const script = await runCommand(program, args);
   assert.match(script.stdout, /^Member +\w+ added to cluster/);
-  assert.deepEqual([script.code, script.stderr], [0, ""]);
+  assert.equal(script.code, 0);
+  assert.match(script.stderr, /^Warning: the cluster will be unavailable: .*\n$/);
+});
+
+test("-y skips the prompt and its advice, but not the warning", async (t) => {
+  const { endpoints } = await startCluster(t, { size: 1 });
+  const add = `--endpoints=${endpoints} member add m1 --peer-urls=http://127.0.0.1:1 -y`.split(" ");
+  const args = ["-c", SIZED_SHELL, ...launcher("kvorumctl"), ...add];
+  const { code, stdout } = await runCommand("sh", args, { pty: true });
+  assert.equal(code, 0, stdout);
+  assert.match(stdout, /the cluster will be unavailable/);
+  assert.doesNotMatch(stdout, /prompt|\[y\/N\]/);
 });

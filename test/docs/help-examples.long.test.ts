@@ -27,7 +27,7 @@ async function runExample(terminal: Terminal, step: Step, line: string): Promise
   const withInput = `printf ${quote(input ?? "")} | SHELL=$BASH script -qefc ${quote(`stty cols 120 rows 50; ${command}`)} /dev/null`;
   const script = onHost(step, `${before}\n${input === undefined ? command : withInput}`);
   if (until === undefined && meanwhile === undefined) {
-    await terminal.output(script);
+    assert.equal(await terminal.run(script), step.status ?? 0, terminal.screen);
     return;
   }
   const read = await terminal.start(script);

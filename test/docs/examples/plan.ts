@@ -13,6 +13,8 @@ export interface Step {
   readonly until?: RegExp;
   /** Runs on that host while the example does. `$SCREEN` is a file with the example's output. */
   readonly meanwhile?: string;
+  /** The documented exit status, if it is not 0. */
+  readonly status?: number;
   /** A format for printf with what the user types at the prompts. */
   readonly input?: string;
 }

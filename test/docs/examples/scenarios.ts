@@ -127,6 +127,7 @@ const BACKUPS: readonly Step[] = [
   { match: /^backup restore --live/, input: YES },
   { match: /^snapshot restore .*--live/, input: YES },
   { match: /^config set backup-to none/ },
+  { match: /^auth reset-root/, setup: "kvorumctl auth enable" },
   { match: /^defrag --data-dir/, setup: "systemctl stop kvorum" },
   { match: /^(snapshot|backup) restore/, before: "rm -rf /var/lib/kvorum/data" },
 ];
@@ -146,15 +147,19 @@ const PLAIN: readonly Step[] = [
   { match: /^member (wait|remove .*--dry-run)/ },
   { match: /^member update/ },
   { match: /^member (remove|prune)/ },
-  { match: /^cluster rescue \d/, setup: "lose_quorum" },
+  { match: /^cluster rescue \d/, setup: "lose_quorum", status: 7 },
   { match: /^cluster rescue /, setup: "mount_old_disk", input: YES },
 ];
 
 const SECURE: readonly Step[] = [
-  { match: /^status --watch|^top(?! -o)/, until: /m3/ },
+  { match: /^status --watch|^top(?! -o)/, input: "", until: /m3/ },
   { match: /^(status|top|endpoint|alarm|defrag|member list)\b/ },
   { match: /^doctor/ },
-  { match: /^cert (status|issue|add-signer|save-ca)/, setup: "prepare_certificates" },
+  {
+    match: /^cert (status|issue|add-signer|save-ca)/,
+    setup: "prepare_certificates",
+    before: "rm -f app.pem app-key.pem",
+  },
   { match: /^snapshot save/ },
   { match: /^context add/, input: PASSWORD },
   { match: /^member ok-to-stop|^cluster (roll|exec)/ },
@@ -173,7 +178,6 @@ const SECURE: readonly Step[] = [
     match: /^member move/,
     setup: "on m3 'systemctl stop kvorum; rm -r /var/lib/kvorum/data'; join_host m3",
   },
-  { match: /^auth reset-root/, input: PASSWORD.repeat(2) },
 ];
 
 export const SCENARIOS: readonly Scenario[] = [

@@ -118,7 +118,7 @@ export const EXAMPLES: Readonly<Record<string, string>> = {
   kvorumctl snapshot restore backup.db --data-dir=/var/lib/kvorum/data
 
   # Restore one member of three; repeat for each with its own name and URL
-  kvorumctl snapshot restore backup.db --name=m1 --initial-advertise-peer-urls=https://m1:2380 --initial-cluster=m1=https://m1:2380,m2=https://m2:2380,m3=https://m3:2380
+  kvorumctl snapshot restore backup.db --data-dir=/var/lib/kvorum/data --name=m1 --initial-advertise-peer-urls=https://m1:2380 --initial-cluster=m1=https://m1:2380,m2=https://m2:2380,m3=https://m3:2380
 
   # Read from stdin, optionally gzip-compressed
   kvorumctl snapshot restore - --data-dir=/var/lib/kvorum/data < backup.db.gz
@@ -129,9 +129,12 @@ export const EXAMPLES: Readonly<Record<string, string>> = {
   # Preview writing back one prefix
   kvorumctl snapshot restore backup.db --live --prefix /app/ --dry-run`,
   hashkv: `  kvorumctl hashkv backup.db`,
-  downgrade: `  kvorumctl downgrade validate 3.6`,
-  "downgrade validate": `  kvorumctl downgrade validate 3.6`,
-  "downgrade enable": `  kvorumctl downgrade enable 3.6`,
+  downgrade: `  # Only for a cluster of etcd members
+  kvorumctl downgrade validate 3.6`,
+  "downgrade validate": `  # Only for a cluster of etcd members
+  kvorumctl downgrade validate 3.6`,
+  "downgrade enable": `  # Only for a cluster of etcd members
+  kvorumctl downgrade enable 3.6`,
   "downgrade cancel": `  kvorumctl downgrade cancel`,
 
   "make-mirror": `  # Copy the keys, then replicate changes until Ctrl-C
