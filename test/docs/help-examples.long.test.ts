@@ -30,7 +30,7 @@ async function runExample(terminal: Terminal, step: Step, line: string): Promise
     assert.equal(await terminal.run(script), step.status ?? 0, terminal.screen);
     return;
   }
-  const read = await terminal.start(script);
+  const read = await terminal.start(until === undefined ? script : `${script} </dev/tty`);
   try {
     if (meanwhile !== undefined) await terminal.output(onHost(step, meanwhile));
     if (until !== undefined)

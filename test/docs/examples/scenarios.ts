@@ -51,7 +51,7 @@ const KEYS: readonly Step[] = [
     meanwhile: "until grep -q changed $SCREEN; do kvorumctl put /app/config changed-$RANDOM; done",
     until: /changed/,
   },
-  { match: /^ui\b/, input: "", until: /Keys/i },
+  { match: /^ui\b/, until: /Keys/i },
   { match: /^make-mirror --once/ },
   {
     match: /^make-mirror/,
@@ -134,6 +134,7 @@ const BACKUPS: readonly Step[] = [
 
 const PLAIN: readonly Step[] = [
   { match: /^status --endpoints/ },
+  { match: /^status --watch/, until: /m3/ },
   {
     match: /^move-leader/,
     setup:
@@ -152,7 +153,6 @@ const PLAIN: readonly Step[] = [
 ];
 
 const SECURE: readonly Step[] = [
-  { match: /^status --watch|^top(?! -o)/, input: "", until: /m3/ },
   { match: /^(status|top|endpoint|alarm|defrag|member list)\b/ },
   { match: /^doctor/ },
   {
