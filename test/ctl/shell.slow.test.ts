@@ -104,6 +104,7 @@ test("a terminal has a prompt, completion, Ctrl-C and a history without secrets"
   await type("\r", /hidden[^]*asks> /);
   for (const [line, started] of [
     ["watch a --rev 1", /PUT/],
+    ["watch --live a", /VALUE/i],
     ["lock l", /l\/\w+/],
     ["member wait nobody", /\n[^]*nobody/],
   ] as const) {
@@ -116,6 +117,7 @@ test("a terminal has a prompt, completion, Ctrl-C and a history without secrets"
     "user add bob:hidden\rmember list\rnosuch\rdel a\r",
     /CLIENT ADDRS[^]*Skipped 1 pasted[^]*asks> /,
   );
+  await type("put t 'x\ty'\rget t --hex\r", /\\x78\\x09\\x79[^]*asks> /);
   await type("context use prod\r", /prod> /);
   await type("del a\r", /read-only[^]*prod> /);
   screen.press(KEYS.ctrlD);

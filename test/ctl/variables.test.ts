@@ -66,6 +66,7 @@ for (const [, flag, ...names] of variables) {
   test(`${names.join(" and ")} act like --${flag}`, async () => {
     const [value, line] = CASES[flag!]!;
     const expected = await ctl.run(`${line} --${flag}=${value}`);
+    assert.doesNotMatch(expected.stderr, /secret|=token/);
     assert.notDeepEqual(await ctl.run(line), expected);
     for (const name of names) assert.deepEqual(await ctl.run(line, { [name]: value }), expected);
   });

@@ -210,6 +210,7 @@ const usageHint = (path: CommandPath): string =>
   `Run '${fullCommandName(path)} --help' for usage.\n`;
 
 function suggestFlags(message: string, path: CommandPath): string {
+  if (path.length === 1 && / in -v$/i.test(message)) return "Did you mean --version?\n";
   const typed = /^unknown (?:flag: --|shorthand flag: .* in -)([^=]{2,})/.exec(message)?.[1];
   const names =
     typed === undefined

@@ -239,7 +239,9 @@ async function dispatch(args: readonly string[]): Promise<void> {
   await (subcommand ?? run)(args);
   if (subcommand !== undefined || word.startsWith("-")) return;
   const names = [...SUBCOMMANDS.keys()].join(", ");
-  process.stderr.write(`The commands are ${names}. Without one, kvorum runs a member.\n`);
+  process.stderr.write(
+    `The commands are ${names}. Without one, kvorum runs a member; kvorumctl is the client.\n`,
+  );
 }
 
 nameProcess();

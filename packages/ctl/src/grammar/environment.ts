@@ -46,7 +46,7 @@ export function applyVariables(
     else if (variable.startsWith(OWN_PREFIX) || flag.extension === true) {
       throw new CtlError(
         ExitCode.badArgs,
-        `invalid ${variable}: ${unitHint(flag) ?? parsed.error}`,
+        `invalid ${variable}: ${flag.kind === "bool" ? "give true or false" : (unitHint(flag) ?? parsed.error)}`,
       );
     }
   }

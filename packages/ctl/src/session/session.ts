@@ -141,9 +141,19 @@ export function withEnvironment(path: CommandPath, flags: FlagValues, io: Io): F
   return applyVariables(path, flags, io.env);
 }
 
+const SECRET_PARTS: Readonly<Record<string, RegExp>> = {
+  password: /.+/s,
+  "auth-jwt-token": /.+/s,
+  user: /(?<=:).+/s,
+};
+
 /** Prints every flag under the name of its variable, for `--debug`. */
 function printFlags(path: CommandPath, flags: FlagValues, io: Io): void {
-  const lines = etcdctlFlags(path).map((flag) => `${toEnvName(flag.name)}=${flags.text(flag)}\n`);
+  const lines = etcdctlFlags(path).map((flag) => {
+    const secret = SECRET_PARTS[flag.name];
+    const text = secret === undefined ? flags.text(flag) : flags.text(flag).replace(secret, "***");
+    return `${toEnvName(flag.name)}=${text}\n`;
+  });
   for (const line of lines.toSorted()) io.err(line);
 }
 

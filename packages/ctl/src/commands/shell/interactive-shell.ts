@@ -1,5 +1,6 @@
 /** The shell on a terminal, where a failure or Ctrl-C ends only the current command. */
 import type { CompleterResult } from "node:readline";
+import type { Readable } from "node:stream";
 import type { CommandContext } from "../../command.ts";
 import { complete } from "../../completion/complete.ts";
 import { bashReply, splitLine } from "../../completion/shell-line.ts";
@@ -86,6 +87,15 @@ export async function runInteractive(context: CommandContext, state: ShellState)
     history: history.lines,
     complete: (line) => completeLine(context, state, line),
   });
+  const skipPasted = (): void => {
+    const count = source.discard();
+    if (count > 0) io.err(`Skipped ${pluralize(count, "pasted line")}.\n`);
+  };
+  // The following lines may be the answers to the command's prompts, and must not run as commands.
+  const openStdin = (): Readable => {
+    skipPasted();
+    return stdin.open();
+  };
   // The handler stays until the process exits, because a command may raise its signal again after it has cleaned up.
   process.on("SIGINT", interrupter.onSignal);
   io.err('Type "help" for the commands, and "exit" or Ctrl-D to leave.\n');
@@ -102,7 +112,7 @@ export async function runInteractive(context: CommandContext, state: ShellState)
           wasCanceled = true;
           stdin.close();
         });
-        return state.run(words, { source, openStdin: stdin.open, signal });
+        return state.run(words, { source, openStdin, signal });
       });
     } catch (error) {
       if (!(error instanceof CtlError)) throw error;
@@ -113,8 +123,8 @@ export async function runInteractive(context: CommandContext, state: ShellState)
     }
     const trapped = takeTrappedSignal();
     if (trapped !== undefined && trapped !== "SIGINT") throw new SilentExit(ExitCode.interrupted);
-    const skipped = status !== ExitCode.success || trapped || wasCanceled ? source.discard() : 0;
-    if (skipped > 0) io.err(`Skipped ${pluralize(skipped, "pasted line")}.\n`);
+    if (wasCanceled) io.err("Interrupted.\n");
+    if (status !== ExitCode.success || trapped || wasCanceled) skipPasted();
     if (wasCanceled) status = ExitCode.success;
   }
   // As in sh, the status is the last command's, so that a script that is fed through a terminal can fail.

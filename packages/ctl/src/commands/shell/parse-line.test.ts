@@ -16,6 +16,10 @@ test("the words of a printed command survive", () => {
   assert.deepEqual(parseLine(words.map((word) => shellQuote(word)).join(" ")), words);
 });
 
+test("lines that end with CR alone are rejected", () => {
+  assert.throws(() => parseLine("put a 1\rput b 2"), /carriage return/);
+});
+
 for (const line of [
   "put a 'b",
   'put a b"',

@@ -20,6 +20,9 @@ function unquote(part: string): string {
 
 /** Throws CtlError, which never quotes the line. */
 export function parseLine(line: string): string[] {
+  if (line.includes("\r")) {
+    throw badArguments("the line contains a carriage return; end lines with LF or CRLF");
+  }
   const words: string[] = [];
   for (let offset = matchAt(BLANKS, line, 0).length; offset < line.length; ) {
     const start = offset;

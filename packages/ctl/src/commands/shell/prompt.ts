@@ -1,5 +1,6 @@
 /** Reads lines from the terminal. It releases the terminal between lines, because commands use it too. */
 import { type CompleterResult, createInterface } from "node:readline";
+import { PassThrough } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 import { callbackify } from "node:util";
 import { HISTORY_LINES } from "./history.ts";
@@ -38,8 +39,12 @@ export class Prompt implements LineSource {
   async #read(block: string | undefined): Promise<void> {
     const { label, history, complete } = this.#options;
     if (process.stdin.readableEnded) return;
+    // Readline tells pasted tabs from typed ones only for the first interface on a stream.
+    const setRawMode = (isRaw: boolean): void => void process.stdin.setRawMode(isRaw);
+    // ink leaves stdin unreferenced, which would let the process exit at the prompt.
+    const input = process.stdin.ref().pipe(Object.assign(new PassThrough(), { setRawMode }));
     const editor = createInterface({
-      input: process.stdin,
+      input,
       output: process.stderr,
       prompt: `${block ?? label()}> `,
       history: [...history],
@@ -65,6 +70,7 @@ export class Prompt implements LineSource {
     this.#unfinished = isCanceled ? "" : editor.line;
     isDone = true;
     editor.close();
+    process.stdin.unpipe(input).pause();
     // Node.js stops reading a paused stdin only in the next iteration.
     await setImmediate();
   }

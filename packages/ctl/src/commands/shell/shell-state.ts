@@ -70,6 +70,7 @@ export class ShellState {
   /** Also accepts a line that starts with the program's name, as in the manual. */
   parse(line: string): string[] {
     const words = parseLine(line);
+    if (words[0] === "help" && isExit(words.slice(1))) return ["help", "shell"];
     return words[0] === this.#context.path[0].name ? words.slice(1) : words;
   }
 
@@ -87,6 +88,7 @@ export class ShellState {
     const runs = (command: string): boolean =>
       name === command && !scan().given.some(({ flag }) => flag.name === HELP_FLAG);
     if (runs("shell")) throw badArguments("this is already a shell; leave it with exit");
+    if (words.join() === "ex") throw badArguments("ex is ambiguous; type exit or export");
     let stdin = runs("txn") ? await readTxn(source) : undefined;
     const { inherit, cache } = this;
     const getStdin = (): Readable => (stdin ??= openStdin());
