@@ -20,6 +20,9 @@ let proxyPort: number;
 /** The CONNECT targets that the proxy received, with their credentials. It forwards all of them to the member. */
 const requested: string[] = [];
 
+// An await between two tests would let the `after` hook run before the second is declared.
+const etcdctl = await openCtl("etcdctl", "");
+
 before(async () => {
   const { certFile, keyFile } = testCa.issueFiles(dir, "member", { hosts: [HOST] });
   cluster = await Cluster.create({
@@ -54,7 +57,7 @@ async function put(name: CtlName, endpoint: string, env: NodeJS.ProcessEnv): Pro
 }
 
 for (const name of ["kvorumctl", "etcdctl"] as const) {
-  const { skip } = await openCtl(name, "");
+  const skip = name === "etcdctl" && etcdctl.skip;
   test(`${name} honors HTTPS_PROXY and NO_PROXY`, { skip }, async () => {
     requested.length = 0;
     const HTTPS_PROXY = `http://me:secret@127.0.0.1:${proxyPort}`;

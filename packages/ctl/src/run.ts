@@ -300,15 +300,8 @@ function describeError(error: unknown): { message: string; code: number; usage: 
 export async function run(rawIo: Io, programName = "kvorumctl", line?: ShellLine): Promise<number> {
   const policy: EscapePolicy = { escapesInPipes: false };
   const io = escapingIo(rawIo, policy);
-  const runLine = (next: ShellLine): Promise<number> => {
-    const lineIo = deriveIo(rawIo, {
-      args: next.args,
-      get stdin() {
-        return next.getStdin();
-      },
-    });
-    return run(lineIo, programName, next);
-  };
+  const runLine = (next: ShellLine): Promise<number> =>
+    run(deriveIo(rawIo, { args: next.args }, next.getStdin), programName, next);
   try {
     await dispatch(selectProgram(programName), { io, policy, line, runLine }, io.args);
     return ExitCode.success;

@@ -15,9 +15,16 @@ export function toEnvName(flag: string, prefix: string = ETCD_PREFIX): string {
   return prefix + flag.toUpperCase().replaceAll("-", "_");
 }
 
+type VariableNames = readonly [own: string, etcd: string];
+
+/** A shell looks up every flag's variables for each line. */
+const namesByFlag = new Map<string, VariableNames>();
+
 /** Returns a flag's variables in order of precedence. */
-export function variableNames({ name }: FlagSpec): [own: string, etcd: string] {
-  return [toEnvName(name, OWN_PREFIX), toEnvName(name)];
+export function variableNames({ name }: FlagSpec): VariableNames {
+  const names = namesByFlag.get(name) ?? [toEnvName(name, OWN_PREFIX), toEnvName(name)];
+  namesByFlag.set(name, names);
+  return names;
 }
 
 /** Returns the inherited flags that the command line leaves to a default from elsewhere. */

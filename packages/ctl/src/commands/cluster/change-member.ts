@@ -2,7 +2,6 @@
  * Resolves a member argument, which is an ID (as in etcdctl) or a name. Any argument that parses as a hexadecimal
  * number is treated as an ID, so that a script written for etcdctl never selects a member by name.
  */
-import { setTimeout as pause } from "node:timers/promises";
 import type { CallOptions } from "@kvorum/client";
 import { EtcdError, EtcdErrors, type Member, type MemberListResponse } from "@kvorum/proto";
 import { parseUint64 } from "@kvorum/proto/go";
@@ -18,6 +17,7 @@ import type { Session } from "../../session/session.ts";
 import { badArguments } from "../shared/arguments.ts";
 import { findOutcome } from "../shared/find-outcome.ts";
 import { AddedNames, type NamedMember, nameOf } from "../../diagnosis/added-names.ts";
+import { pause } from "../../io/pause.ts";
 
 /** A cluster rejects changes until its members have been connected for five seconds, as just after `member wait`. */
 const SETTLE_MS = 8000;

@@ -50,16 +50,30 @@ export const memberAdd: Command = async (context) => {
   checkPeerUrls(wanted.peerURLs);
   const ifNotExists = flags.bool("if-not-exists");
   const existing = ifNotExists ? await readExisting(session, wanted) : undefined;
-  if (existing !== undefined) return report(context, wanted, existing);
+  if (existing !== undefined) {
+    return flags.bool("dry-run")
+      ? previewExisting(wanted, existing)
+      : report(context, wanted, existing);
+  }
   if (flags.bool("dry-run")) return preview(session, io, wanted);
   if (!wanted.isLearner && !flags.bool("force")) await confirmVoter(io, session, wanted.name);
   return report(context, wanted, await (ifNotExists ? addOrFind : add)(session, wanted));
 };
 
+function previewExisting({ name }: Addition, { response }: Result): Report {
+  const id = (response.member?.ID ?? 0n).toString(16);
+  return {
+    kind: "listing",
+    lines: () => [`Would add nothing: ${name} is already member ${id}.`],
+    json: () => ({ member: { id, name }, dryRun: true, changed: false }),
+  };
+}
+
 function parseAddition({ args, flags }: CommandContext): Addition {
   const [name] = args;
-  if (name === undefined || (name === "" && flags.bool("if-not-exists")))
+  if (name === undefined || (name === "" && flags.bool("if-not-exists"))) {
     throw badArguments("member name not provided");
+  }
   if (args.length > 1) {
     const urls = args.filter((argument) => argument.toLowerCase().startsWith("http"));
     const hints = urls.map((url) => `, did you mean --peer-urls=${url}`).join("");
@@ -179,8 +193,9 @@ function warnIfNameInUse(
 async function preview(session: Session, io: Io, wanted: Addition): Promise<Report> {
   const { name, peerURLs: peerUrls, isLearner, isReadReplica } = wanted;
   const members = await new ClusterView(session).read();
-  if (members.some((member) => sharesUrl(member.peerUrls, peerUrls)))
+  if (members.some((member) => sharesUrl(member.peerUrls, peerUrls))) {
     throw EtcdError.from(EtcdErrors.peerUrlExists);
+  }
   warnIfNameInUse(
     io,
     members.map((member) => ({ ...member, ID: member.id })),

@@ -1,5 +1,4 @@
 /** `member prune`: removes the members that a new member list no longer has. */
-import { setTimeout as pause } from "node:timers/promises";
 import { classifyError, EtcdError, EtcdErrors, sharesUrl } from "@kvorum/proto";
 import { formatDuration, MILLISECOND } from "@kvorum/proto/go";
 import type { Command, CommandContext } from "../../command.ts";
@@ -16,6 +15,7 @@ import { checkPeerUrls } from "./peer-urls.ts";
 import { ClusterView, type MemberInfo } from "./replacement/cluster-view.ts";
 import { displayName } from "./replacement/next-step.ts";
 import { nameOf } from "../../diagnosis/added-names.ts";
+import { pause } from "../../io/pause.ts";
 
 const POLL_MS = 500;
 
