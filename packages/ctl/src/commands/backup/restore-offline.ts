@@ -4,6 +4,7 @@ import { defaultRestoreRevision } from "@kvorum/proto";
 import type { CommandContext } from "../../command.ts";
 import type { FlagValues } from "../../grammar/flag-values.ts";
 import { AtomicFile } from "../../io/atomic-file.ts";
+import { deriveIo } from "../../io/io.ts";
 import { type Destination, openOutputStream, type OutputStream } from "../../io/output-stream.ts";
 import { withProgressBar } from "../../io/progress.ts";
 import { shellQuote } from "../../io/shell-quote.ts";
@@ -139,10 +140,7 @@ export async function restoreToFile(
   if (flags.bool("dry-run")) return dryRunReport(source, newRevision, { file });
   // Messages must not end up in the snapshot if stderr is redirected to it.
   const silenced = { err: () => undefined, stderrIsTTY: false };
-  const io =
-    stream?.isStderr === true
-      ? Object.assign(Object.create(context.io) as typeof context.io, silenced)
-      : context.io;
+  const io = stream?.isStderr === true ? deriveIo(context.io, silenced) : context.io;
   const point = await withRestoredState(io, source, async (state) => {
     const { totalBytes, chunks } = await state.snapshot(newRevision);
     const write = (destination: Destination): Promise<void> =>

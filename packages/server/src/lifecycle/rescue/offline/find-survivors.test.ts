@@ -13,6 +13,7 @@ function survivor(id: number, size: number, [term, index]: [number, number]): Su
   return {
     dataDir: `/m${id}`,
     walDir: `/m${id}/member/wal`,
+    getName: () => "",
     self: createMember(id),
     clusterId: 7n,
     originId: 1n,
