@@ -100,9 +100,9 @@ test("a saved password is never sent to another cluster, and can be replaced", a
     const { stderr } = await run(`get a --debug --command-timeout=1s ${flags}`);
     return (stderr.match(/^ETCDCTL_(?:USER|PASSWORD)=.*$/gm) ?? []).join(" ");
   };
-  assert.equal(await debug(""), "ETCDCTL_PASSWORD=old ETCDCTL_USER=ops");
-  assert.equal(await debug("--password=new"), "ETCDCTL_PASSWORD=new ETCDCTL_USER=ops");
-  assert.equal(await debug("--user=me:x"), "ETCDCTL_PASSWORD= ETCDCTL_USER=me:x");
+  assert.equal(await debug(""), "ETCDCTL_PASSWORD=*** ETCDCTL_USER=ops");
+  assert.equal(await debug("--password="), "ETCDCTL_PASSWORD= ETCDCTL_USER=ops");
+  assert.equal(await debug("--user=me:x"), "ETCDCTL_PASSWORD= ETCDCTL_USER=me:***");
   const elsewhere = `--endpoints=${other.endpoints}`;
   assert.equal(await debug(elsewhere), "ETCDCTL_PASSWORD= ETCDCTL_USER=");
 });
