@@ -77,6 +77,11 @@ test("ignored arguments get a warning that does not repeat them", async () => {
   );
 });
 
+test("a shell without a context does not mirror into a read-only one", async () => {
+  const mirror = `make-mirror ${endpoints} --user=root:secret --prefix=x --dest-prefix=y --dest-user=root:secret ${cluster.endpoints}`;
+  assert.match((await script("context use --none", mirror)).stderr, READ_ONLY);
+});
+
 test("a terminal has a prompt, completion, Ctrl-C and a history without secrets", async () => {
   await ctl.out("context use asks");
   const env = { KVORUMCTL_CONTEXTS: ctl.file, XDG_STATE_HOME: cluster.dir };

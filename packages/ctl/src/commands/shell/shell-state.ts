@@ -44,10 +44,7 @@ export class ShellState {
     this.#context = context;
     this.#inherited = flags.given();
     this.#endpoints = flags.string("discovery-srv") || flags.strings("endpoints").join();
-    const { applied } = chooseContexts(flags, io.env);
-    if (applied !== undefined || !ENDPOINT_FLAGS.some((name) => flags.changed(name))) {
-      this.#inherited.set("context", applied?.name ?? "");
-    }
+    this.#pin(chooseContexts(flags, io.env).applied?.name ?? "");
   }
 
   /** The context, or the endpoints if there is none. */
@@ -107,7 +104,20 @@ export class ShellState {
       if (value !== undefined && applies) this.#inherited.set(name, value);
       else this.#inherited.delete(name);
     }
-    this.#inherited.set("context", context);
+    this.#pin(context);
+  }
+
+  /** Without a context it pins the endpoints, because `--context ''` would also lift the protection of read-only contexts. */
+  #pin(context: string): void {
+    const { flags } = this.#context;
+    if (context !== "" || flags.changed("context")) {
+      this.#inherited.set("context", context);
+      return;
+    }
+    this.#inherited.delete("context");
+    if (!ENDPOINT_FLAGS.some((name) => flags.changed(name))) {
+      this.#inherited.set("endpoints", flags.strings("endpoints"));
+    }
   }
 }
 
