@@ -25,6 +25,13 @@ export const DIFFERENCES: readonly Difference[] = [
     output: "! Error: Unknown result op\nexit 2\n",
   },
   {
+    scenario: "txn",
+    title: String.raw`$ txn <<< "\nput a b c\n\n\n"`,
+    program: "kvorumctl",
+    output:
+      "| SUCCESS\n|\n| OK\n! Warning: a put in the txn has extra arguments, which are ignored; quote text that has spaces\n",
+  },
+  {
     scenario: "lease",
     title: "$ lease revoke {fifth} -w protobuf",
     program: "kvorumctl",

@@ -1,4 +1,6 @@
 /** The operator actions that change members, releases or certificates, or start another cluster. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { launcher } from "../harness/server-kind.ts";
 import { waitFor } from "../harness/wait-for.ts";
 import { addAndRemove } from "./add-and-remove.ts";
@@ -168,7 +170,7 @@ function caRotation(round: Round): Action {
 
 /** Restores a second cluster from the archive, which it shares with production. Later it is reset to a fixture. */
 async function trialCopy(round: Round): Promise<Action> {
-  const { cluster, workload, log } = round;
+  const { cluster, workload, random, log } = round;
   const { trialHost: host, archive } = cluster;
   const ctl = async (...args: string[]): Promise<string> =>
     succeeded(await host.run("kvorumctl", [...args, "--command-timeout=60s"]), args.join(" "));
@@ -180,17 +182,15 @@ async function trialCopy(round: Round): Promise<Action> {
   };
   const dataDir = `--data-dir=${host.dataDir}`;
   await waitUntilArchived(cluster, await cluster.catchUp());
-  await ctl(
-    "backup",
-    "restore",
-    `--from=${archive.url}`,
-    `--timeline=${cluster.timeline}`,
-    dataDir,
-  );
-  await initMember(host, [], [archive.setting]);
-  await ctl("put", TRIAL_KEY, "yes");
-  await ctl("snapshot", "save", "fixture.db");
-  await ctl("backup", "now");
+  const timeline = `--timeline=${cluster.timeline}`;
+  const isOneStep = random.chance(0.5);
+  log(`  restoring the trial copy with ${isOneStep ? "init --restore" : "backup restore"}`);
+  if (!isOneStep) await ctl("backup", "restore", `--from=${archive.url}`, timeline, dataDir);
+  const restoreFlags = isOneStep ? [`--restore=${archive.url}`, timeline] : [];
+  await initMember(host, restoreFlags, [archive.setting]);
+  const script = join(host.dir, "fixture.txt");
+  writeFileSync(script, `put ${TRIAL_KEY} yes\nsnapshot save fixture.db\nbackup now\n`);
+  await ctl("shell", script);
   await recordTimeline();
   // A copy that production does not outlive would be its successor.
   await workload.waitForWrites(10);

@@ -154,8 +154,8 @@ test("a bundle handles non-ASCII characters", async () => {
   const [node = "", ...args] = commandLine("kvorum");
   for (const unit of ["µs", "μs", "us"]) {
     const flags = [`--warning-unary-request-duration=1${unit}`, "--help"];
-    const { code, stderr } = await runCommand(node, [...args, ...flags]);
-    assert.match(stderr, /^Usage:/);
+    const { code, stdout } = await runCommand(node, [...args, ...flags]);
+    assert.match(stdout, /^Usage:/);
     assert.equal(code, 0);
   }
 });
