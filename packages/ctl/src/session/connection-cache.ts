@@ -16,6 +16,17 @@ export interface Connection extends Pick<Authentication, "login"> {
   readonly close: () => void;
 }
 
+/** A script that gives each line other flags must not keep a connection and a password for each. */
+export const CACHE_ENTRIES_MAX = 8;
+
+/** Adds an entry. Removes and returns the oldest one if the map is then too large. */
+function addBounded<T>(map: Map<string, T>, key: string, value: T): T | undefined {
+  if (map.set(key, value).size <= CACHE_ENTRIES_MAX) return undefined;
+  const [oldestKey, oldest] = map.entries().next().value!;
+  map.delete(oldestKey);
+  return oldest;
+}
+
 export class ConnectionCache {
   readonly #connections = new Map<string, Connection>();
   readonly #logins = new Map<string, Authentication & { readonly token: string | undefined }>();
@@ -35,7 +46,7 @@ export class ConnectionCache {
   release(key: string, connection: Connection): void {
     const { client, endpoints } = connection;
     const isIntact = !client.isClosed && client.endpoints.join() === [...new Set(endpoints)].join();
-    if (isIntact) this.#connections.set(key, connection);
+    if (isIntact) addBounded(this.#connections, key, connection)?.close();
     else connection.close();
   }
 
@@ -52,7 +63,7 @@ export class ConnectionCache {
       // If the password has changed, the next command must ask for it again.
       this.#logins.delete(key);
       const token = await logIn(client, endpoint);
-      this.#logins.set(key, { ...authentication, token });
+      addBounded(this.#logins, key, { ...authentication, token });
       return token;
     };
     return { ...authentication, authToken };

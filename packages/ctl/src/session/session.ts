@@ -269,7 +269,7 @@ interface Target {
   readonly contexts: ContextSelection;
   /** The flags from the command line and the environment. */
   readonly flagsWithEnv: FlagValues;
-  /** Those flags, completed from the context. */
+  /** The context fills in the settings that `flagsWithEnv` leaves unset. */
   readonly flags: FlagValues;
 }
 
