@@ -1,6 +1,8 @@
 /** Reads that take longer than the default timeout, and members that fail while a shell runs. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { randomBytes } from "node:crypto";
+import { join } from "node:path";
 import { test } from "node:test";
 import { Scene } from "../failover/scene.ts";
 import { Cluster } from "../harness/cluster.ts";
@@ -19,6 +21,33 @@ test("a read over a thin link outlasts the default timeout, but not an explicit 
   const ctl = kvorumctl(`127.0.0.1:${relay.port}`);
   assert.ok((await ctl.out("get", "a")) === `a\n${value}\n`);
   assert.equal((await ctl.run(["get", "a", "--command-timeout=5s"])).code, 1);
+});
+
+test("a script saves a snapshot at 300 ms and 30 Mbit/s, with a member cut off and an expired token", async (t) => {
+  const scene = await Scene.start(t, "JWT");
+  const { admin, cluster, network } = scene;
+  for (let i = 0; i < 25; i++) await admin.kv.put({ key: `k${i}`, value: randomBytes(1_000_000) });
+  const leader = await scene.leaderOf(cluster.members);
+  const cutOff = cluster.members.find((member) => member !== leader)!;
+  network.isolate(cutOff, await scene.idOf(cutOff));
+  const { header } = await admin.kv.put({ key: "a", value: "1" }, { endpoint: leader.endpoint });
+  const shape = { roundTripMs: 300, bitsPerSecond: 30_000_000 };
+  const relays = await Promise.all(
+    [...new Set([cutOff, ...cluster.members])].map(({ clientPort: port }) =>
+      startLinkRelay({ host: "127.0.0.1", port }, shape),
+    ),
+  );
+  t.after(() => Promise.all(relays.map((relay) => relay.close())));
+  const ctl = scene.ctl(cutOff).withEndpoints(relays.map(({ port }) => `127.0.0.1:${port}`).join());
+  const file = join(cluster.dir, "a.db");
+  // Each transfer outlasts the token that it began with.
+  const input = `${`snapshot save ${file} --require-quorum -q\n`.repeat(2)}put a 2\n`;
+  const { code, stdout, stderr } = await ctl.run(["shell"], { input, timeoutMs: 120_000 });
+  assert.deepEqual([code, stdout], [0, "OK\n"], stderr);
+  assert.equal(
+    (await ctl.json<{ revision: number }>("snapshot", "status", file)).revision,
+    header!.revision,
+  );
 });
 
 test("a shell with mTLS and auth moves on when its member freezes", async (t) => {
