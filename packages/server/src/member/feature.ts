@@ -12,6 +12,7 @@ import type { MaintenanceService } from "./services/maintenance-service.ts";
 import type { MembershipService } from "./services/membership-service.ts";
 import type { ServiceOptions } from "./services/service-options.ts";
 import type { LowDiskMonitor } from "./space/low-disk-monitor.ts";
+import type { MemoryPressure } from "./space/memory-pressure.ts";
 import type { SpaceGuard } from "./space/space-guard.ts";
 
 export interface Feature<Running extends RunningFeature = RunningFeature> extends OpenSteps {
@@ -49,6 +50,7 @@ export interface MemberParts extends ServiceOptions {
   readonly core: MemberCore;
   readonly space: SpaceGuard;
   readonly disk: LowDiskMonitor;
+  readonly memory: MemoryPressure;
   /** Complete only once all features are attached. */
   readonly hooks: Readonly<MemberHooks>;
 }
