@@ -9,11 +9,10 @@ import { decodeLeaf, getFirstKey, type IndexLeaf, type LeafWriter } from "./leaf
 import { EntryReader, type KeySpan } from "./packed-entry.ts";
 
 export class BaseKeyCursor {
-  readonly #leaves: readonly IndexLeaf[];
+  /** The remaining leaves, last first. Passed ones are dropped, so that the index is never in memory twice. */
+  readonly #leaves: IndexLeaf[];
   /** Receives the keys that the cursor skips. */
   readonly #merged: LeafWriter;
-  /** Index of the next leaf. */
-  #next = 0;
   /** Reads the open leaf's entries. `#remaining` counts the unread ones. */
   readonly #entries = new EntryReader();
   #remaining = 0;
@@ -25,7 +24,7 @@ export class BaseKeyCursor {
   #isAtKey = false;
 
   constructor(leaves: readonly IndexLeaf[], merged: LeafWriter) {
-    this.#leaves = leaves;
+    this.#leaves = leaves.toReversed();
     this.#merged = merged;
   }
 
@@ -38,7 +37,7 @@ export class BaseKeyCursor {
   seek(key: KeySpan): boolean {
     this.#isAtKey = false;
     if (this.#remaining > 0) return this.#seekInLeaf(key);
-    const leaf = this.#leaves[this.#next];
+    const leaf = this.#leaves.at(-1);
     if (leaf === undefined) return true;
     const keyString = asBuffer(key.bytes).toString("latin1", key.start, key.end);
     if (this.#isNextBelow(keyString)) {
@@ -56,9 +55,8 @@ export class BaseKeyCursor {
   /** Skips the rest of a leaf. Returns false if no keys are left. */
   skipLeaf(): boolean {
     if (this.#remaining === 0) {
-      const leaf = this.#leaves[this.#next];
+      const leaf = this.#leaves.pop();
       if (leaf === undefined) return false;
-      this.#next++;
       this.#merged.addLeaf(leaf);
       return true;
     }
@@ -72,7 +70,7 @@ export class BaseKeyCursor {
 
   /** Returns the history of the key that `seek` found, and omits that key from the output. */
   take(): KeyIndex {
-    if (this.#remaining === 0) return decodeLeaf(this.#leaves[this.#next++]!).values[0]!;
+    if (this.#remaining === 0) return decodeLeaf(this.#leaves.pop()!).values[0]!;
     this.#entries.skipKey();
     const keyIndex = this.#entries.keyIndex();
     this.#start = this.#entries.offset;
@@ -82,14 +80,14 @@ export class BaseKeyCursor {
 
   /** True if all keys of the next leaf are known to be below `key`. Does not scan the leaf. */
   #isNextBelow(key: string): boolean {
-    const leaf = this.#leaves[this.#next]!;
+    const leaf = this.#leaves.at(-1)!;
     if (!(leaf instanceof FrozenBlock)) return leaf.keys[0]! < key;
-    const following = this.#leaves[this.#next + 1];
+    const following = this.#leaves.at(-2);
     return following !== undefined && getFirstKey(following) <= key;
   }
 
   #open({ bytes, size, hasLeases }: FrozenBlock): void {
-    this.#next++;
+    this.#leaves.pop();
     this.#entries.open(bytes, 0);
     this.#start = 0;
     this.#remaining = size;

@@ -46,7 +46,8 @@ export interface LoadedImage {
   readonly header: ImageHeader;
   /** The encoded header, which identifies the image. */
   readonly id: Uint8Array;
-  readonly blocks: readonly FrozenBlock[];
+  /** The loader of the index takes these, so that it can free the blocks that it replaces. */
+  readonly blocks: FrozenBlock[];
 }
 
 /**

@@ -1,12 +1,15 @@
 /**
  * An allocator for index leaves. A leaf outgrows its allocation every few keys, and a new buffer each time
  * would make V8 collect garbage constantly, so regions are carved from large chunks and reused.
+ *
+ * A chunk holds regions of one size, and is left to the garbage collector once it is empty. Leaves tend to grow and
+ * shrink together, so the regions of the sizes that they have passed would otherwise stay allocated.
  */
 
 /** Region sizes are multiples of this, so that there are few size classes. */
 const UNIT_BYTES = 512;
-const CHUNK_BYTES = 1024 * 1024;
-/** A larger region gets its own chunk, which the garbage collector frees. */
+const CHUNK_BYTES = 256 * 1024;
+/** A larger region gets its own chunk. */
 const SHARED_UNITS_MAX = 64;
 
 export interface Region {
@@ -18,38 +21,40 @@ export interface Region {
 }
 
 export class LeafAllocator {
-  /** Free lists, indexed by size in units. */
-  readonly #free: Region[][] = Array.from({ length: SHARED_UNITS_MAX + 1 }, () => []);
-  /** The unallocated part of the newest chunk. */
-  #unallocated: Region | undefined = undefined;
+  /** The free regions of each chunk that has any, indexed by size in units. */
+  readonly #free = Array.from({ length: SHARED_UNITS_MAX + 1 }, () => new Map<Buffer, Region[]>());
 
   /** Returns an uninitialized region of at least `length` bytes. */
   allocate(length: number): Region {
     const units = Math.ceil(length / UNIT_BYTES);
-    if (units > SHARED_UNITS_MAX) return createChunk(units * UNIT_BYTES);
-    const free = this.#free[units]!.pop();
-    if (free !== undefined) return free;
     const size = units * UNIT_BYTES;
-    let unallocated = this.#unallocated;
-    if (unallocated === undefined || unallocated.length < size) {
-      if (unallocated !== undefined) this.release(unallocated);
-      unallocated = createChunk(CHUNK_BYTES);
-    }
-    const { bytes, words, start } = unallocated;
-    const remaining = unallocated.length - size;
-    this.#unallocated =
-      remaining === 0 ? undefined : { bytes, words, start: start + size, length: remaining };
-    return { bytes, words, start, length: size };
+    const chunks = this.#free[units];
+    if (chunks === undefined) return createChunk(size, 1)[0]!;
+    const free = chunks.values().next().value ?? createChunk(size, regionsPerChunk(size));
+    const region = free.pop()!;
+    if (free.length === 0) chunks.delete(region.bytes);
+    else chunks.set(region.bytes, free);
+    return region;
   }
 
-  /** Returns a region to its free list. It must not be used afterward. */
+  /** Frees a region. It must not be used afterward. */
   release(region: Region): void {
-    const units = region.length / UNIT_BYTES;
-    if (units <= SHARED_UNITS_MAX) this.#free[units]!.push(region);
+    const chunks = this.#free[region.length / UNIT_BYTES];
+    if (chunks === undefined || region.length === 0) return;
+    const free = chunks.get(region.bytes) ?? [];
+    chunks.set(region.bytes, free);
+    const isEmpty = free.push(region) === regionsPerChunk(region.length);
+    // The last chunk of a size stays, because every new leaf passes through the small sizes.
+    if (isEmpty && chunks.size > 1) chunks.delete(region.bytes);
   }
 }
 
-function createChunk(length: number): Region {
-  const bytes = Buffer.allocUnsafeSlow(length);
-  return { bytes, words: new Int32Array(bytes.buffer), start: 0, length };
+function regionsPerChunk(size: number): number {
+  return Math.floor(CHUNK_BYTES / size);
+}
+
+function createChunk(length: number, count: number): Region[] {
+  const bytes = Buffer.allocUnsafeSlow(length * count);
+  const words = new Int32Array(bytes.buffer);
+  return Array.from({ length: count }, (_, i) => ({ bytes, words, start: i * length, length }));
 }

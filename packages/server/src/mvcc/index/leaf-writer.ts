@@ -1,12 +1,6 @@
 /** Builds the frozen (encoded) leaves of an index from keys in ascending order. */
 import { copyBytes } from "../../lib/bytes.ts";
-import {
-  type BlockContent,
-  BlockWriter,
-  FrozenBlock,
-  type PackedEntries,
-  REVISIONS_MAX,
-} from "./frozen-block.ts";
+import { type BlockContent, BlockWriter, FrozenBlock, type PackedEntries } from "./frozen-block.ts";
 import type { KeyIndex } from "./key-index.ts";
 import type { KeySpan, StoredVersion } from "./packed-entry.ts";
 
@@ -15,6 +9,8 @@ export type IndexLeaf = FrozenBlock | BlockContent;
 
 /** Blocks are copied to their own buffer once this many bytes have been written. */
 const CHUNK_BYTES = 256 * 1024;
+/** A longer history stays decoded, because every merge of further versions would decode it again. */
+const FROZEN_REVISIONS_MAX = 1024;
 
 export function getFirstKey(leaf: IndexLeaf): string {
   return leaf instanceof FrozenBlock ? leaf.firstKey : leaf.keys[0]!;
@@ -22,6 +18,13 @@ export function getFirstKey(leaf: IndexLeaf): string {
 
 export function decodeLeaf(leaf: IndexLeaf): BlockContent {
   return leaf instanceof FrozenBlock ? leaf.decode() : leaf;
+}
+
+export function sumFrozenBytes(leaves: readonly IndexLeaf[]): number {
+  return leaves.reduce(
+    (sum, leaf) => sum + (leaf instanceof FrozenBlock ? leaf.bytes.length : 0),
+    0,
+  );
 }
 
 export function mayHaveLeases(leaf: IndexLeaf): boolean {
@@ -45,7 +48,7 @@ export class LeafWriter {
   add(key: string, keyIndex: KeyIndex): void {
     this.size++;
     this.live += keyIndex.isDeleted ? 0 : 1;
-    if (keyIndex.length > REVISIONS_MAX) {
+    if (keyIndex.length > FROZEN_REVISIONS_MAX) {
       this.#flush();
       this.#leaves.push({ keys: [key], values: [keyIndex] });
       return;

@@ -23,7 +23,7 @@ import { TimeSlicer } from "../time-slicer.ts";
 import type { LeaseHooks } from "../txn/write-txn.ts";
 import { findImage, type IndexImageOptions } from "./image-policy.ts";
 import type { LoadedImage } from "./index-image.ts";
-import { mayHaveLeases, visitLeases } from "./leaf-writer.ts";
+import { mayHaveLeases, sumFrozenBytes, visitLeases } from "./leaf-writer.ts";
 import { addLaterVersion, addVersion, type AddVersion, type LoadedIndex, Merge } from "./merge.ts";
 import { VersionSorter } from "./version-sorter.ts";
 
@@ -101,7 +101,7 @@ async function tryLoadFromImage(
   pause: MaybeYield,
 ): Promise<StoreState | undefined> {
   const { currentRevision: revision, maxRevision = revision } = header;
-  const loader = new IndexLoader({ leaves: blocks, size: header.size, revision });
+  const loader = new IndexLoader({ leaves: blocks.splice(0), size: header.size, revision });
   try {
     await readPages(loader, await findPagesAfter(state.backend, revision), state.backend, pause);
   } catch (error) {
@@ -197,10 +197,11 @@ async function installIndex(
  * merged periodically, so memory use depends on the key count rather than the history length.
  */
 
-/** Pending versions are merged once they number max(this, twice the key count). */
-const MERGE_THRESHOLD_VERSIONS = 2 ** 20;
-/** Versions are also merged when their metadata reaches this size. */
-const MERGE_THRESHOLD_BYTES = 2 ** 29;
+/** Pending versions are merged once their number or the size of their metadata reaches these limits. */
+const MERGE_VERSIONS_MIN = 2 ** 20;
+const MERGE_BYTES_MIN = 2 ** 25;
+/** Each merge copies the index, so the limits grow with it. They stay well below it, to fit into the same memory. */
+const MERGE_INDEX_FRACTION = 1 / 4;
 /** Each merge step covers at most one leaf. */
 const STEPS_PER_YIELD = 128;
 
@@ -212,19 +213,24 @@ export interface BaseIndex extends Pick<LoadedIndex, "leaves" | "size"> {
 
 export class IndexLoader {
   #merged: Pick<LoadedIndex, "leaves" | "size">;
+  #mergedBytes: number;
   /** Versions that have not been merged yet. */
   readonly #versions: VersionSorter;
   readonly #addVersion: AddVersion;
 
   constructor(base?: BaseIndex) {
     this.#merged = base ?? { leaves: [], size: 0 };
+    this.#mergedBytes = sumFrozenBytes(this.#merged.leaves);
     this.#versions = new VersionSorter(base?.revision ?? 0);
     this.#addVersion = base === undefined ? addVersion : addLaterVersion;
   }
 
   get isFull(): boolean {
-    const threshold = Math.max(MERGE_THRESHOLD_VERSIONS, 2 * this.#merged.size);
-    return this.#versions.count >= threshold || this.#versions.length >= MERGE_THRESHOLD_BYTES;
+    const { count, length } = this.#versions;
+    return (
+      count >= Math.max(MERGE_VERSIONS_MIN, this.#merged.size * MERGE_INDEX_FRACTION) ||
+      length >= Math.max(MERGE_BYTES_MIN, this.#mergedBytes * MERGE_INDEX_FRACTION)
+    );
   }
 
   /** Main revision of the last version; 0 if there is none. */
@@ -242,12 +248,14 @@ export class IndexLoader {
   async mergePending(pause: MaybeYield): Promise<LoadedIndex> {
     const versions = await this.#versions.sorted(pause);
     const merge = new Merge(this.#merged.leaves, versions, this.#addVersion);
+    this.#merged = { leaves: [], size: 0 };
     for (let steps = 1; merge.step(); steps++) {
       if (steps % STEPS_PER_YIELD === 0) await pause();
     }
     this.#versions.clear();
     const merged = merge.finish();
     this.#merged = merged;
+    this.#mergedBytes = sumFrozenBytes(merged.leaves);
     return merged;
   }
 }
