@@ -58,9 +58,14 @@ export interface Log {
   enabled(level: LogLevel): boolean;
 }
 
+/** Compresses to raw deflate on another thread. */
+export type Deflate = (bytes: Uint8Array, options: { readonly level: number }) => Promise<Buffer>;
+
 export interface Env {
   readonly clock: Clock;
   readonly random: Random;
   readonly fs: FileSystem;
   readonly log: Log;
+  /** The simulator omits this, because it has no other threads. */
+  readonly deflate?: Deflate | undefined;
 }

@@ -1,6 +1,8 @@
 /** The real environment: system clock and timers, the kernel's random bytes, the disk, standard error. */
 import { randomBytes, randomFillSync, randomInt } from "node:crypto";
 import { writeSync } from "node:fs";
+import { promisify } from "node:util";
+import { deflateRaw } from "node:zlib";
 import { errorCode } from "../lib/error-code.ts";
 import type { Clock, Env, LogFormat, LogLevel, Random, Timer } from "./env.ts";
 import { JsonLog, type WriteLog } from "./json-log.ts";
@@ -90,6 +92,7 @@ export function createNodeEnv(options: NodeEnvOptions): Env {
   return {
     clock: nodeClock,
     random: nodeRandom,
+    deflate: promisify(deflateRaw),
     fs: new NodeFileSystem(),
     log: new JsonLog({ clock: nodeClock, level: logLevel, format: logFormat, write }),
   };

@@ -105,6 +105,7 @@ function loadState(
     cacheBytesMax: settings.cacheBytesMax,
     history: {
       fs: env.fs,
+      deflate: env.deflate,
       directory: `${store.dataDirectory}/member/history`,
       retentionMs,
       bytesMax,

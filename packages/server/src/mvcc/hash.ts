@@ -76,7 +76,11 @@ export async function hashKeyValues(
       if (main === skippedTo && !includesSkipped) continue;
       if (main <= scope.compactRevision) {
         const isOldTombstone = main === scope.compactRevision && isTombstone;
-        if (isOldTombstone || !isKept(record)) continue;
+        if (isOldTombstone || !isKept(record)) {
+          // The history must not link to a corrupt record.
+          if (entry === undefined) state.corruptRecords.report({ key, main, sub });
+          continue;
+        }
       }
       if (entry === undefined) throw state.corruptRecords.report({ key, main, sub });
       crc = crc32c(entry.bytes, crc, entry.start, entry.end);

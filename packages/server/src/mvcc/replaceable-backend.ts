@@ -19,6 +19,7 @@ import type {
   RecordScanner,
 } from "../storage/backend.ts";
 import type { Bucket } from "../storage/buckets.ts";
+import type { FileExtent } from "../storage/engine.ts";
 
 /** Unavailable, because clients retry reads that fail with that code. */
 export class StoreReplacedError extends EtcdError {
@@ -105,6 +106,10 @@ export class ReplaceableBackend implements Backend {
 
   get(bucket: Bucket, key: Uint8Array): Uint8Array | undefined {
     return this.#live.get(bucket, key);
+  }
+
+  locateRecord(key: Uint8Array): FileExtent | undefined {
+    return this.#live.locateRecord(key);
   }
 
   getMany(

@@ -65,7 +65,8 @@ export interface StateMachineOptions {
   readonly onFatal: (error: unknown) => void;
 }
 
-export type HistorySettings = Pick<HistoryStoreOptions, "fs" | "directory"> & HistoryLimits;
+export type HistorySettings = Pick<HistoryStoreOptions, "fs" | "directory" | "deflate"> &
+  HistoryLimits;
 
 interface SwitchOptions {
   /** The new store's key index, if it has been loaded ahead of time. */
@@ -127,7 +128,7 @@ export class StateMachine {
 
   #createHistory({ history, clock, log }: StateMachineOptions): HistoryStore | undefined {
     if (history === undefined) return undefined;
-    const { fs, directory, retentionMs, bytesMax } = history;
+    const { retentionMs, bytesMax, ...files } = history;
     const limits = (): HistoryLimits => {
       const { historyRetentionMs, historyBytesMax } = this.#settings.values;
       return {
@@ -136,7 +137,7 @@ export class StateMachine {
       };
     };
     const parts = { revisionMeta: () => this.#revisionMeta, purges: () => this.#purges };
-    return new HistoryStore({ fs, directory, limits, ...parts, clock, log });
+    return new HistoryStore({ ...files, limits, ...parts, clock, log });
   }
 
   /** Loads the state of the backend's last checkpoint. */

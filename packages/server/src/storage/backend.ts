@@ -3,7 +3,7 @@ import type { FileDamage } from "../env/file-damage.ts";
 import type { EntrySlice } from "../lib/entry-slice.ts";
 import type { SlabArena } from "../lib/slab-arena.ts";
 import type { Bucket } from "./buckets.ts";
-import type { EngineIterator, KeyBounds } from "./engine.ts";
+import type { EngineIterator, FileExtent, KeyBounds } from "./engine.ts";
 import type { ScanMemory } from "./scan-memory.ts";
 
 /** The position in the replicated log that a checkpoint represents. */
@@ -100,6 +100,8 @@ export interface Backend {
     keys: readonly Uint8Array[],
     memory?: SlabArena,
   ): Promise<(Uint8Array | undefined)[]>;
+  /** Locates the block of a durable `keyValue` record, if that block is in a blob file and has no other record. */
+  locateRecord(key: Uint8Array): FileExtent | undefined;
   /**
    * Iterates over a bucket's current contents. Allowed only while no writes are pending or in flight, as
    * during loading.

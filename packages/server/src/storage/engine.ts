@@ -146,8 +146,8 @@ export interface Engine {
    * `memory`. An undefined result does not prove that the key is absent; the caller must fall back to `getMany`.
    */
   getWarm?(key: Uint8Array, memory: SlabArena): Uint8Array | undefined;
-  /** Returns the length of a key's value if the engine knows it without reading. */
-  knownLength?(key: Uint8Array): number | undefined;
+  /** Returns the location of a key's value if it is in a blob file. */
+  locate?(key: Uint8Array): FileExtent | undefined;
   /** Writes one atomic batch, which is durable when the promise resolves. Calls are applied in order. */
   write(batch: EngineBatch): Promise<void>;
   /** Returns a snapshot that includes all completed writes. */
@@ -267,4 +267,12 @@ export class EngineError extends Error {
     this.name = "EngineError";
     this.code = code;
   }
+}
+
+/** Bytes that never change while their file exists, so that a hard link preserves them. */
+export interface FileExtent {
+  readonly directory: string;
+  readonly name: string;
+  readonly offset: number;
+  readonly length: number;
 }

@@ -16,6 +16,7 @@ import {
   EngineError,
   type EngineIterator,
   type EngineSnapshot,
+  type FileExtent,
   type IterateOptions,
   type KeyBounds,
 } from "./engine.ts";
@@ -150,8 +151,8 @@ export class ReopeningEngine implements Engine {
     return this.#generation.engine.getWarm?.(key, memory);
   }
 
-  knownLength(key: Uint8Array): number | undefined {
-    return this.#generation.engine.knownLength?.(key);
+  locate(key: Uint8Array): FileExtent | undefined {
+    return this.#generation.engine.locate?.(key);
   }
 
   write(batch: EngineBatch): Promise<void> {

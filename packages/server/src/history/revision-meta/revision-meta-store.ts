@@ -25,6 +25,7 @@ const PREFIX = revisionMetaPrefix;
 const PAGE_REVISIONS = 1500;
 /** The number of pages beyond the estimated need that are tolerated before pruning. */
 const SPARSE_PAGES_MAX = 32;
+const PRUNED_PAGES_PER_STEP = 8;
 /** Number of decoded pages to cache. */
 const CACHED_PAGES = 8;
 
@@ -159,9 +160,13 @@ export class RevisionMetaStore {
     return [...full, { span: undefined, read: () => open }];
   }
 
-  /** Yields the pages with revisions up to `revision`, oldest first. The last page may extend beyond it. */
-  *pagesUpTo(revision: number): Generator<RevisionMetaPage> {
+  /**
+   * Yields the pages with revisions up to `revision`, oldest first. The last page may extend beyond it. A page is skipped
+   * unless `isNeeded` returns true for the first revision after it.
+   */
+  *pagesUpTo(revision: number, isNeeded: (end: number) => boolean): Generator<RevisionMetaPage> {
     for (let pageIndex = 0; pageIndex <= this.#firstRevisions.length; pageIndex++) {
+      if (!isNeeded(this.#pageEnd(pageIndex))) continue;
       const page = this.#pageAt(pageIndex);
       if (page.length > 0 && page.mainAt(0) > revision) return;
       yield page;
@@ -180,18 +185,23 @@ export class RevisionMetaStore {
   async prune(live: Float64Array, revision: number, pause: () => Promise<void>): Promise<void> {
     let next = 0;
     const isLive = (main: number): boolean => {
+      // The next step reads an incomplete page again.
+      while (next > 0 && live[next - 1]! >= main) next--;
       while (live[next]! < main) next++;
       return live[next] === main;
     };
     for (let pageIndex = 0; this.#pageEnd(pageIndex) <= revision; await pause()) {
       const page = new RevisionMetaPage();
       let count = 0;
+      const canGrow = (): boolean =>
+        page.length < PAGE_REVISIONS / 2 && this.#pageEnd(pageIndex + count) <= revision;
       do {
         copyLive(this.#pageAt(pageIndex + count), page, isLive);
         count++;
-      } while (page.length < PAGE_REVISIONS / 2 && this.#pageEnd(pageIndex + count) <= revision);
+      } while (canGrow() && count < PRUNED_PAGES_PER_STEP);
+      const isComplete = !canGrow();
       this.#replace(pageIndex, count, page);
-      if (page.length > 0) pageIndex++;
+      if (page.length > 0 && isComplete) pageIndex++;
     }
   }
 

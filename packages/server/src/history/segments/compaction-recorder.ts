@@ -1,4 +1,4 @@
-/** Records the versions that one compaction drops, in a new segment. */
+/** Records the versions that one compaction drops, in a new segment for each window of revisions. */
 import type { Clock } from "../../env/env.ts";
 import { ChunkedNumberList } from "../../lib/chunked-list.ts";
 import type { MaybeYield } from "../../lib/key-order.ts";
@@ -6,25 +6,29 @@ import { readCompactRevision, writeCompactRevision } from "../../mvcc/compaction
 import type {
   CompactionContext,
   CompactionJob,
-  DroppedRevisionSink,
+  VersionRecording,
 } from "../../mvcc/compaction/compaction.ts";
 import { sortRevisions } from "../../mvcc/compaction/sort-revisions.ts";
-import type { DropRevision } from "../../mvcc/index/key-index.ts";
+import { withPageRepair } from "../../mvcc/records/repair-pages.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 import { TimeSlicer } from "../../mvcc/time-slicer.ts";
-import type { Backend } from "../../storage/backend.ts";
+import type { Backend, FrozenView } from "../../storage/backend.ts";
 import { RevisionMetaPage } from "../revision-meta/revision-meta-page.ts";
 import type { RevisionMetaStore } from "../revision-meta/revision-meta-store.ts";
-import { DroppedVersions } from "./dropped-versions.ts";
+import { DroppedVersions, type LinkedRecords } from "./dropped-versions.ts";
 import type { Purge, Purges } from "./purges.ts";
-import type { Segment } from "./segment-reader.ts";
-import type { SegmentWriter } from "./segment-writer.ts";
+import { planWindows, readWindow, type RevisionRange } from "./revision-window.ts";
+import type { WriteSegment } from "./segment-files.ts";
+import { SegmentTooLargeError } from "./segment-writer.ts";
 import type { Segments } from "./segments.ts";
 import type { LockGuard } from "./upgradable-lock.ts";
 
 const PAGE_REVISIONS = 8192;
 
 const SLICE_KEYS = 512;
+
+/** Fewer bytes are copied at once, which takes hardly longer than linking their files. */
+const LINKED_BYTES_MIN = 8 * 1024 * 1024;
 
 export interface CompactionRecorderOptions {
   readonly state: StoreState;
@@ -41,35 +45,25 @@ export interface CompactionRecorderOptions {
   readonly onDropped: () => Promise<void>;
 }
 
-export class CompactionRecorder implements DroppedRevisionSink {
-  readonly needsRevisions: boolean;
-  readonly add: DropRevision;
+export class CompactionRecorder implements VersionRecording {
   readonly #options: CompactionRecorderOptions;
-  readonly #versions: DroppedVersions;
-  /** The purges that are applied to the segment. */
+  /** The purges that are applied to the segments. */
   readonly #appliedPurges: readonly Purge[];
   readonly #slicer: TimeSlicer;
-  /** The segment after it is written and before it becomes visible to readers. */
-  #segment: Segment | undefined;
+  readonly #pause: MaybeYield = () => this.#slicer.pause();
 
   constructor(options: CompactionRecorderOptions) {
-    const { recordedTo, purges, clock, context, job } = options;
+    const { purges, clock, context } = options;
     this.#options = options;
-    this.needsRevisions = recordedTo < job.revision;
-    this.#versions = new DroppedVersions({ recordedTo, purges });
     this.#appliedPurges = purges.all;
     this.#slicer = new TimeSlicer(clock, context.scheduler);
-    this.add = this.#versions.add;
   }
 
-  endKey(key: string, nextMain: number | undefined): void {
-    this.#versions.endKey(key, nextMain);
-  }
-
-  async persist(): Promise<void> {
-    const { segments, context, guard } = this.#options;
+  async persist(isVerified: boolean): Promise<void> {
+    const { segments, context, guard, recordedTo, job } = this.#options;
     try {
-      if (this.needsRevisions) this.#segment = await this.#write();
+      const range = { previous: recordedTo, revision: job.revision };
+      if (recordedTo < job.revision) await this.#record(range, isVerified);
       await guard.upgrade();
     } catch (error) {
       await guard.upgrade();
@@ -81,8 +75,7 @@ export class CompactionRecorder implements DroppedRevisionSink {
 
   async commit(): Promise<void> {
     const { state, job, context, segments, revisionMeta, purges, onDropped } = this.#options;
-    if (this.#segment !== undefined) segments.add(this.#segment);
-    this.#segment = undefined;
+    segments.publish();
     await onDropped();
     if (context.isCanceled()) return;
     writeRemovalMark(state.backend, job.revision);
@@ -90,61 +83,125 @@ export class CompactionRecorder implements DroppedRevisionSink {
     await pruneRevisionMeta(revisionMeta, state, job.revision, this.#slicer);
   }
 
-  async close(): Promise<void> {
-    const { segments, guard } = this.#options;
-    if (this.#segment !== undefined) await segments.discard(this.#segment);
-    guard.release();
+  close(): void {
+    this.#options.guard.release();
   }
 
-  /** Resolves to undefined if the compaction is canceled. */
-  #write(): Promise<Segment | undefined> {
-    const {
+  /** Records the newest windows first, so that no time is spent on those that the limits would remove. */
+  async #record(range: RevisionRange, mayLink: boolean): Promise<void> {
+    const { state, context, guard, segments } = this.#options;
+    const windows = await withPageRepair(state, context, () =>
+      this.#withView((view) => planWindows(view, range, segments.targetBytes, this.#pause)),
+    );
+    await this.#withView(async (view) => {
+      for (let next = windows.pop(); next !== undefined; next = windows.pop()) {
+        const parts = await this.#recordWindow(view, next, mayLink);
+        if (context.isCanceled()) return;
+        if (parts === undefined) return guard.exclusive(() => segments.startAt(next.revision));
+        windows.push(...parts);
+      }
+    });
+  }
+
+  /** Resolves to the parts of the window that are left to record, or to undefined if the history has no room for it. */
+  async #recordWindow(
+    view: FrozenView,
+    range: RevisionRange,
+    mayLink: boolean,
+  ): Promise<RevisionRange[] | undefined> {
+    const { state, purges } = this.#options;
+    const window = await readWindow(view, range, this.#pause);
+    const versions = await DroppedVersions.collect({
       state,
-      job,
-      context,
-      guard,
-      segments,
-      recordedTo: previous,
-      clock,
-      revisionMeta,
-    } = this.#options;
-    const { revision } = job;
+      window,
+      purges: purges.all,
+      slicer: this.#slicer,
+    });
+    try {
+      return (await this.#write(range, versions, mayLink)) ? [] : undefined;
+    } catch (error) {
+      if (!(error instanceof SegmentTooLargeError)) throw error;
+      return divide(range, await versions.medianEnd());
+    }
+  }
+
+  async #withView<T>(read: (view: FrozenView) => Promise<T>): Promise<T> {
+    const view = await this.#options.context.freeze();
+    try {
+      return await read(view);
+    } finally {
+      await view.close();
+    }
+  }
+
+  async #write(
+    { previous, revision }: RevisionRange,
+    versions: DroppedVersions,
+    mayLink: boolean,
+  ): Promise<boolean> {
+    const { context, guard, segments, clock, revisionMeta } = this.#options;
     // Cap at the current time: a future timestamp would put all later segments in one merge window.
     const timeMs = Math.min(
       revisionMeta.highWaterFrom(revision) ?? Infinity,
       Math.floor(clock.wallMs()),
     );
     const span = { previous, revision, timeMs };
-    const pause = (): Promise<void> => this.#slicer.pause();
-    const write = async (writer: SegmentWriter): Promise<boolean> => {
-      const { isCanceled } = context;
-      await this.#versions.writeTo(writer, state, { slicer: this.#slicer, isCanceled });
-      if (isCanceled()) return false;
-      const mains = await this.#versions.earlierMains(pause);
-      for await (const page of segmentRevisionMeta(revisionMeta, mains, span, pause)) {
-        writer.addRevisionMeta(page);
-        await pause();
+    const writeWith =
+      (linked: LinkedRecords): WriteSegment =>
+      async (writer) => {
+        await versions.writeTo(writer, linked, context.isCanceled);
+        if (context.isCanceled()) return false;
+        const mains = await versions.earlierMains();
+        for await (const page of segmentRevisionMeta(revisionMeta, mains, span, this.#pause)) {
+          writer.addRevisionMeta(page);
+          await writer.maybeFlush();
+        }
+        return !context.isCanceled();
+      };
+    if (mayLink) {
+      const linked = await versions.findLinkable(LINKED_BYTES_MIN);
+      const paths = new Map<string, string>();
+      for (const { directory, name } of linked.values()) paths.set(name, `${directory}/${name}`);
+      if (paths.size > 0 && (await segments.tryWriteLinked(span, writeWith(linked), paths))) {
+        return true;
       }
-      return !context.isCanceled();
-    };
-    return segments.write(span, write, (work) => guard.exclusive(work));
+    }
+    return segments.write(span, writeWith(new Map()), (work) => guard.exclusive(work));
   }
 }
 
 /**
+ * Divides a window that is too large, as after deletes of large values. The revision by which half of its versions had
+ * ended is a part of its own, so that one huge delete is found at once.
+ */
+function divide(
+  { previous, revision }: RevisionRange,
+  median: number | undefined,
+): RevisionRange[] | undefined {
+  if (median === undefined || revision === previous + 1) return undefined;
+  const middle = Math.max(median, previous + 1);
+  return [
+    { previous, revision: middle - 1 },
+    { previous: middle - 1, revision: middle },
+    { previous: middle, revision },
+  ].filter((part) => part.previous < part.revision);
+}
+
+/**
  * Yields the revision metadata to store in a segment, because the store discards it. This covers all
- * revisions between the segment's two compactions (inclusive) and the earlier revisions at which its versions
+ * revisions of the segment's range (inclusive) and the earlier revisions at which its versions
  * were written (`mains`, sorted).
  */
 async function* segmentRevisionMeta(
   revisionMeta: RevisionMetaStore,
   mains: Float64Array,
-  { previous, revision }: { readonly previous: number; readonly revision: number },
+  { previous, revision }: RevisionRange,
   pause: MaybeYield,
 ): AsyncGenerator<RevisionMetaPage> {
   let page = new RevisionMetaPage();
   let next = 0;
-  for (const source of revisionMeta.pagesUpTo(revision)) {
+  const isNeeded = (end: number): boolean => end > previous || mains[next]! < end;
+  for (const source of revisionMeta.pagesUpTo(revision, isNeeded)) {
     for (
       let position = 0;
       position < source.length && source.mainAt(position) <= revision;

@@ -1,85 +1,102 @@
-/** The versions that a compaction drops from the index, ordered by key and revision. */
+/** The versions that a compaction drops in one window, ordered by key and revision. */
 import { ChunkedList, ChunkedNumberList } from "../../lib/chunked-list.ts";
+import type { MaybeYield } from "../../lib/key-order.ts";
 import { sortRevisions } from "../../mvcc/compaction/sort-revisions.ts";
+import type { KeyIndex } from "../../mvcc/index/key-index.ts";
+import { encodeRevision } from "../../mvcc/revision.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 import type { TimeSlicer } from "../../mvcc/time-slicer.ts";
+import type { FileExtent } from "../../storage/engine.ts";
 import { type Gap, extendGap } from "./gaps.ts";
 import { singleKey } from "./key-ranges.ts";
-import { type Purge, findPurge, type Purges, purgesForKey } from "./purges.ts";
+import { type Purge, findPurge, purgesForKey } from "./purges.ts";
 import { type VersionList, recordParts } from "./record-parts.ts";
+import type { RevisionWindow } from "./revision-window.ts";
 import type { SegmentWriter } from "./segment-writer.ts";
 
+/** Reading the clock for every version would cost as much as adding it. */
+const VERSIONS_PER_CHECK = 32;
+const SAMPLES_MAX = 64;
+
 export interface DroppedVersionsOptions {
-  /** The latest compaction whose versions are already recorded. */
-  readonly recordedTo: number;
-  readonly purges: Purges;
-}
-
-export interface WriteContext {
+  readonly state: StoreState;
+  readonly window: RevisionWindow;
+  readonly purges: readonly Purge[];
   readonly slicer: TimeSlicer;
-  readonly isCanceled: () => boolean;
 }
 
-export class DroppedVersions implements VersionList {
+/** The blocks that a segment references instead of copying their records, by the index of the version. */
+export type LinkedRecords = ReadonlyMap<number, FileExtent>;
+
+export class DroppedVersions {
   readonly #options: DroppedVersionsOptions;
+  readonly #pause: MaybeYield;
   readonly #keys = new ChunkedList<string>();
   readonly #mains = new ChunkedNumberList();
-  /** Sub revision × 2, plus 1 for a tombstone. */
   readonly #subs = new ChunkedNumberList();
+  readonly #created = new ChunkedNumberList();
+  /** 0 for a tombstone. */
+  readonly #versions = new ChunkedNumberList();
   /** The revision that replaced or deleted each version. */
   readonly #ends = new ChunkedNumberList();
   readonly #purged = new Map<Purge, Gap>();
-  /** The revisions before `recordedTo` at which versions were written. */
+  /** The revisions before the window at which versions were written. */
   readonly #earlierMains = new ChunkedNumberList();
-  /** Revisions of the current key as (main, sub) pairs, with sub encoded as in `#subs`. */
-  #current: number[] = [];
 
-  constructor(options: DroppedVersionsOptions) {
+  private constructor(options: DroppedVersionsOptions) {
     this.#options = options;
+    this.#pause = () => options.slicer.pause();
   }
 
-  /** Adds a revision of the current key. */
-  readonly add = (main: number, sub: number, isDeletion: boolean): void => {
-    this.#current.push(main, sub * 2 + (isDeletion ? 1 : 0));
-  };
-
-  /** Finishes the current key. `nextMain` is its oldest surviving revision, if any. */
-  endKey(key: string, nextMain: number | undefined): void {
-    const current = this.#current;
-    const keyPurges = current.length === 0 ? [] : purgesForKey(this.#options.purges.all, key);
-    for (let i = 0; i < current.length; i += 2) {
-      const main = current[i]!;
-      const sub = current[i + 1]!;
-      const endedAt = current[i + 2] ?? nextMain ?? main;
-      if (!this.#shouldRecord(keyPurges, main, sub % 2 === 1, endedAt)) continue;
-      if (main < this.#options.recordedTo) this.#earlierMains.push(main);
-      this.#keys.push(key);
-      this.#mains.push(main);
-      this.#subs.push(sub);
-      this.#ends.push(endedAt);
+  /** Concurrent writes do not affect the result, because they only append to a key's revisions. */
+  static async collect(options: DroppedVersionsOptions): Promise<DroppedVersions> {
+    const { state, window, purges, slicer } = options;
+    const dropped = new DroppedVersions(options);
+    for (const keys of window.keys) {
+      for (const key of keys) {
+        const keyIndex = state.index.peek(key);
+        if (keyIndex === undefined) continue;
+        const keyPurges = purgesForKey(purges, key);
+        const end = keyIndex.countCompactable(window.revision);
+        for (let position = keyIndex.countCompactable(window.previous); position < end; ) {
+          dropped.#add(key, keyIndex, position, keyPurges);
+          if (++position % VERSIONS_PER_CHECK === 0 && slicer.shouldYield) await slicer.pause();
+        }
+      }
+      await slicer.pause();
     }
-    this.#current = [];
+    return dropped;
   }
 
-  get length(): number {
-    return this.#keys.length;
+  /** Returns the revisions before the window at which versions were written, sorted. */
+  earlierMains(): Promise<Float64Array> {
+    return sortRevisions(this.#earlierMains, this.#pause);
   }
 
-  mainAt(index: number): number {
-    return this.#mains.at(index);
+  /** Returns the revision by which half of the versions had ended, if there are any. */
+  async medianEnd(): Promise<number | undefined> {
+    return (await sortRevisions(this.#ends, this.#pause))[this.#ends.length >>> 1];
   }
 
-  subAt(index: number): number {
-    return Math.floor(this.#subs.at(index) / 2);
-  }
-
-  isDeletion(index: number): boolean {
-    return this.#subs.at(index) % 2 === 1;
-  }
-
-  /** Returns the revisions before `recordedTo` at which versions were written, sorted. */
-  earlierMains(pause: () => Promise<void>): Promise<Float64Array> {
-    return sortRevisions(this.#earlierMains, pause);
+  /** Finds the records that have a block of their own in a blob file, unless a sample suggests less than `bytesMin`. */
+  async findLinkable(bytesMin: number): Promise<LinkedRecords> {
+    const { slicer } = this.#options;
+    const { length } = this.#keys;
+    const linkable = new Map<number, FileExtent>();
+    const step = Math.ceil(length / SAMPLES_MAX);
+    let bytes = 0;
+    for (let index = 0; index < length; index += step) {
+      // A deleted key has a put and a tombstone, and an even step could meet only the tombstones.
+      const put = this.#versions.at(index) === 0 ? Math.max(0, index - 1) : index;
+      bytes += (this.#locate(put)?.length ?? 0) * step;
+    }
+    if (bytes < bytesMin) return linkable;
+    for (let index = 0; index < length; index++) {
+      const extent = this.#locate(index);
+      if (extent !== undefined) linkable.set(index, extent);
+      if (slicer.shouldYield) await slicer.pause();
+    }
+    return linkable;
   }
 
   /**
@@ -88,21 +105,21 @@ export class DroppedVersions implements VersionList {
    */
   async writeTo(
     writer: SegmentWriter,
-    state: StoreState,
-    { slicer, isCanceled }: WriteContext,
+    linked: LinkedRecords,
+    isCanceled: () => boolean,
   ): Promise<void> {
-    const pause = (): Promise<void> => slicer.pause();
+    const { state, slicer } = this.#options;
+    const versions: VersionList = {
+      length: this.#keys.length,
+      mainAt: (index) => this.#mains.at(index),
+      subAt: (index) => this.#subs.at(index),
+      needsRecord: (index) => this.#versions.at(index) > 0 && !linked.has(index),
+    };
     for (const gap of this.#purged.values()) writer.addGap(gap);
-    for await (const part of recordParts(state, this, { pause })) {
+    for await (const part of recordParts(state, versions, { pause: this.#pause })) {
       for (let index = part.start; index < part.end; index++) {
-        const [key, main, sub] = [this.#keys.at(index), this.mainAt(index), this.subAt(index)];
-        const record = part.recordAt(index);
-        if (record === undefined) writer.addTombstone(key, main, sub);
-        else writer.addPut(key, main, sub, record);
-        if (record === undefined && !this.isDeletion(index)) {
-          writer.addGap({ ...singleKey(key), from: main, to: this.#ends.at(index) });
-        }
-        if (!slicer.shouldYield) continue;
+        this.#write(writer, index, part.recordAt(index), linked.get(index));
+        if (!writer.needsFlush && (index % VERSIONS_PER_CHECK > 0 || !slicer.shouldYield)) continue;
         await writer.maybeFlush();
         await slicer.pause();
         if (isCanceled()) return;
@@ -110,20 +127,48 @@ export class DroppedVersions implements VersionList {
     }
   }
 
-  /** Reports whether the version belongs in the segment. Records a gap for a purged value. */
-  #shouldRecord(
-    keyPurges: readonly Purge[],
-    main: number,
-    isDeletion: boolean,
-    endedAt: number,
-  ): boolean {
-    const { recordedTo } = this.#options;
-    // The version may already be recorded if the process crashed during the compaction that dropped it.
-    if (isDeletion) return main >= recordedTo && findPurge(keyPurges, main) === undefined;
-    if (endedAt <= recordedTo) return false;
+  #write(writer: SegmentWriter, index: number, record?: Uint8Array, link?: FileExtent): void {
+    const key = this.#keys.at(index);
+    const main = this.#mains.at(index);
+    const sub = this.#subs.at(index);
+    const version = this.#versions.at(index);
+    if (record !== undefined) return writer.addPut(key, main, sub, record);
+    if (link !== undefined) {
+      return writer.addLinkedPut(
+        key,
+        { main, sub, created: this.#created.at(index), version },
+        link,
+      );
+    }
+    writer.addTombstone(key, main, sub);
+    if (version > 0) writer.addGap({ ...singleKey(key), from: main, to: this.#ends.at(index) });
+  }
+
+  #locate(index: number): FileExtent | undefined {
+    const revision = encodeRevision(this.#mains.at(index), this.#subs.at(index));
+    return this.#options.state.backend.locateRecord(revision);
+  }
+
+  /** Adds a version, or a gap in place of a purged value. */
+  #add(key: string, keyIndex: KeyIndex, position: number, keyPurges: readonly Purge[]): void {
+    const main = keyIndex.mainAt(position);
+    const sub = keyIndex.subAt(position);
+    const created = keyIndex.createdAt(position);
+    const version = keyIndex.versionAt(position);
+    const endedAt = version === 0 ? main : keyIndex.mainAt(position + 1);
     const purge = findPurge(keyPurges, endedAt);
-    if (purge === undefined) return true;
-    this.#purged.set(purge, extendGap(this.#purged.get(purge), purge, main, endedAt));
-    return false;
+    if (purge !== undefined) {
+      if (version > 0) {
+        this.#purged.set(purge, extendGap(this.#purged.get(purge), purge, main, endedAt));
+      }
+      return;
+    }
+    if (main < this.#options.window.previous) this.#earlierMains.push(main);
+    this.#keys.push(key);
+    this.#mains.push(main);
+    this.#subs.push(sub);
+    this.#created.push(created);
+    this.#versions.push(version);
+    this.#ends.push(endedAt);
   }
 }

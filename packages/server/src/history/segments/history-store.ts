@@ -1,26 +1,26 @@
 /**
- * Retains the versions that compactions drop, in one segment per compaction. The oldest segments are removed
+ * Retains the versions that compactions drop, in one or more segments per compaction. The oldest segments are removed
  * when they exceed the retention period or the size limit, or when the disk is nearly full.
  *
  *     compactions       100        200        300          etcd API clients see 300 as the compacted revision
  *     segments        ←─┤ 0–100 ├──┤ 100–200 ├──┤ 200–300
  *     after a while                ┤ 100–200 ├──┤ 200–300   the history reaches back to revision 100
  *
- * A segment holds all versions that were overwritten or deleted between two consecutive compactions. The
+ * A segment holds all versions that were overwritten or deleted between two revisions. The
  * versions visible at revision R are therefore in the segments above R or in the store.
  *
  * A segment is durable before the compaction removes anything from the index or the store. Reads are served
  * while it is written and block only while the index changes. A compaction that restarts after a crash skips
  * versions that are already recorded. Errors in the segments can lose history but never stop the member.
  */
-import type { Clock, Log } from "../../env/env.ts";
+import type { Clock, Deflate, Log } from "../../env/env.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { createDeferred } from "../../lib/deferred.ts";
 import type {
   CompactionJob,
   CompactionContext,
-  DroppedRevisionSink,
   VersionRecorder,
+  VersionRecording,
 } from "../../mvcc/compaction/compaction.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 import type { Scheduler } from "../../mvcc/scheduler.ts";
@@ -47,6 +47,7 @@ import { UpgradableLock } from "./upgradable-lock.ts";
 export interface HistoryStoreOptions {
   readonly fs: FileSystem;
   readonly clock: Clock;
+  readonly deflate?: Deflate | undefined;
   readonly log?: Log | undefined;
   readonly directory: string;
   /** A getter, because the limits can change at run time. */
@@ -89,7 +90,7 @@ export class HistoryStore implements VersionRecorder {
   constructor(options: HistoryStoreOptions) {
     const { fs, clock, directory, limits } = options;
     this.#options = options;
-    this.#files = new SegmentFiles(fs, directory);
+    this.#files = new SegmentFiles(fs, directory, options.deflate);
     // The ages must survive the removal of the history's directory, which happens whenever the history restarts.
     const parent = directory.slice(0, directory.lastIndexOf("/"));
     const retentionMs = (): number => limits().retentionMs;
@@ -125,7 +126,10 @@ export class HistoryStore implements VersionRecorder {
 
   /** Total size of the segments on disk. */
   get bytes(): number {
-    return this.#segments.all.reduce((sum, { bytes }) => sum + bytes, 0);
+    return this.#segments.all.reduce(
+      (sum, { bytes, links }) => sum + bytes + (links?.bytes ?? 0),
+      0,
+    );
   }
 
   /**
@@ -191,7 +195,7 @@ export class HistoryStore implements VersionRecorder {
     void this.#lock.write(() => this.#segments.removeAll());
   }
 
-  /** Removes expired segments and merges small ones. Call it periodically. Never rejects. */
+  /** Removes expired segments, rewrites linked ones and merges small ones. Call it periodically. Never rejects. */
   async tick(scheduler: Scheduler): Promise<void> {
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs - this.#lastTickMs < Math.min(TICK_MS, this.#ages.intervalMs)) return;
@@ -200,9 +204,11 @@ export class HistoryStore implements VersionRecorder {
     await this.#lock.write(() => this.#trim());
     await this.#ages.saveIfDue();
     if (this.#rewriting !== undefined || this.#purging !== undefined) return;
-    const small = mergeCandidates(this.#segments.all, this.#options.limits().retentionMs);
-    if (small.length === 0) return;
-    await this.#rewrite(this.#merge(small, new TimeSlicer(this.#options.clock, scheduler)));
+    const inputs = mergeCandidates(this.#segments, this.#options.limits().retentionMs);
+    if (inputs.length === 0) return;
+    await this.#rewrite(this.#merge(inputs, new TimeSlicer(this.#options.clock, scheduler)));
+    // The next call applies the size limit to the copied records, and goes on with the next linked segment.
+    if (inputs[0]!.links !== undefined) this.#lastTickMs = -Infinity;
   }
 
   /** True if history is enabled, older history may exist, and `backfill` can start now. */
@@ -257,12 +263,14 @@ export class HistoryStore implements VersionRecorder {
   /** The segments that another member may fetch. */
   listOffered(): Promise<OfferedSegment[]> {
     return this.read(async () =>
-      this.#segments.all.map(({ previous, revision, timeMs, bytes }) => ({
-        previous,
-        revision,
-        timeMs,
-        bytes,
-      })),
+      this.#segments.all
+        .filter(({ links }) => links === undefined)
+        .map(({ previous, revision, timeMs, bytes }) => ({
+          previous,
+          revision,
+          timeMs,
+          bytes,
+        })),
     );
   }
 
@@ -280,9 +288,16 @@ export class HistoryStore implements VersionRecorder {
   /** Resolves once no file contains a purged version. Rejects if a file cannot be removed. */
   async sweep(): Promise<void> {
     await this.#started.promise;
-    while (this.#purging !== undefined || this.#rewriting !== undefined) {
+    const { clock } = this.#options;
+    const compactedTo = this.#compactedTo;
+    for (;;) {
       this.abortBackfill();
       await Promise.all([this.#purging, this.#rewriting]);
+      if (this.#purging !== undefined || this.#rewriting !== undefined) continue;
+      // A linked blob file also holds the records that its segment does not reference.
+      const linked = this.#segments.all.find(({ links }) => links !== undefined);
+      if (linked === undefined || linked.revision > compactedTo) break;
+      await this.#rewrite(this.#merge([linked], new TimeSlicer(clock)));
     }
     await this.#rewrite(this.#lock.write(() => this.#segments.sweep()));
   }
@@ -337,7 +352,7 @@ export class HistoryStore implements VersionRecorder {
     state: StoreState,
     job: CompactionJob,
     context: CompactionContext,
-  ): Promise<DroppedRevisionSink> {
+  ): Promise<VersionRecording> {
     await this.#started.promise;
     // Wait for pending purges. The compaction deletes their records, which a restart needs to finish an interrupted
     // purge.

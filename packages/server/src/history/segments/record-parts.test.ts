@@ -35,6 +35,10 @@ class Versions implements VersionList {
     return 0;
   }
 
+  needsRecord(index: number): boolean {
+    return !this.isDeletion(index);
+  }
+
   isDeletion(index: number): boolean {
     return this.#deletions.has(index);
   }

@@ -11,7 +11,7 @@ import { sortAllPositions } from "../../mvcc/range/sort-by-revision.ts";
 import type { StoreState } from "../../mvcc/store-state.ts";
 
 /** Maximum record bytes per part. */
-const PART_BYTES = 64 * 1024 * 1024;
+const PART_BYTES = 32 * 1024 * 1024;
 /** Each part reads the blocks of small records again, so those get at least this much, and few parts. */
 const SMALL_RECORDS_PART_BYTES_MIN = 8 * 1024 * 1024;
 const SMALL_RECORDS_PARTS = 4;
@@ -37,8 +37,7 @@ export interface VersionList {
   readonly length: number;
   mainAt(index: number): number;
   subAt(index: number): number;
-  /** Tombstones have no record. */
-  isDeletion(index: number): boolean;
+  needsRecord(index: number): boolean;
 }
 
 export interface RecordPartsOptions {
@@ -99,7 +98,7 @@ export class RecordPart {
     this.#memory = new SlabArena(slabs);
   }
 
-  /** Returns undefined for a tombstone or a corrupt record. */
+  /** Returns undefined if the record is not needed, or corrupt. */
   recordAt(index: number): Uint8Array | undefined {
     const pos = index - this.start;
     return this.#records.lengthAt(pos) > 0 ? this.#records.at(pos) : undefined;
@@ -141,7 +140,7 @@ export class RecordPart {
     versions: VersionList,
     positions: Uint32Array,
   ): Promise<number> {
-    const puts = [...positions].filter((pos) => !versions.isDeletion(this.start + pos));
+    const puts = [...positions].filter((pos) => versions.needsRecord(this.start + pos));
     const records = await source.readRecords(
       puts.map((pos) => versions.mainAt(this.start + pos)),
       puts.map((pos) => versions.subAt(this.start + pos)),

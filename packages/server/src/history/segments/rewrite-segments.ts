@@ -1,3 +1,4 @@
+import type { File } from "../../env/file-system.ts";
 import type { TimeSlicer } from "../../mvcc/time-slicer.ts";
 import { RevisionMetaPage } from "../revision-meta/revision-meta-page.ts";
 import { type Gap, extendGap } from "./gaps.ts";
@@ -47,13 +48,14 @@ export async function purgeSegment(
   const purged = await files.write(segment, Infinity, async (writer) => {
     if (gap !== undefined) writer.addGap(gap);
     await copyVersions([reader], writer, (key) => hasKey(keys, key), slicer);
-    for await (const page of reader.revisionMetaPages()) writer.addRevisionMeta(page);
+    await mergeRevisionMeta([reader], writer, slicer);
     return true;
   });
+  if (segment.links !== undefined) await files.remove([segment]);
   return { segment: purged!, removed };
 }
 
-/** Merges adjacent or overlapping segments into a new one. Does not remove the input files. */
+/** Merges adjacent or overlapping segments into a new one, which has no links. Does not remove the input files. */
 export async function mergeSegments(
   files: SegmentFiles,
   segments: readonly Segment[],
@@ -61,13 +63,18 @@ export async function mergeSegments(
 ): Promise<Segment> {
   const { previous } = segments[0]!;
   const { revision, timeMs } = segments.at(-1)!;
-  const readers = segments.map((segment) => new SegmentReader(files.fs, segment));
-  const merged = await files.write({ previous, revision, timeMs }, Infinity, async (writer) => {
-    await copyVersions(readers, writer, () => false, slicer);
-    await mergeRevisionMeta(readers, writer, slicer);
-    return true;
-  });
-  return merged!;
+  const openLinks = new Map<string, File>();
+  const readers = segments.map((segment) => new SegmentReader(files.fs, segment, openLinks));
+  try {
+    const merged = await files.write({ previous, revision, timeMs }, Infinity, async (writer) => {
+      await copyVersions(readers, writer, () => false, slicer);
+      await mergeRevisionMeta(readers, writer, slicer);
+      return true;
+    });
+    return merged!;
+  } finally {
+    for (const file of openLinks.values()) await file.close();
+  }
 }
 
 async function copyVersions(
@@ -87,9 +94,9 @@ async function copyVersions(
       if (isDuplicate || isOmitted(key)) continue;
       if (version.version === 0) writer.addTombstone(key, main, sub);
       else writer.addPut(key, main, sub, await segment!.readRecord(version));
-      await slicer.pause();
+      if (writer.needsFlush) await writer.maybeFlush();
+      if (slicer.shouldYield) await slicer.pause();
     }
-    await writer.maybeFlush();
   }
 }
 
@@ -99,24 +106,40 @@ async function mergeRevisionMeta(
   writer: SegmentWriter,
   slicer: TimeSlicer,
 ): Promise<void> {
-  const locations = new Map<number, readonly [RevisionMetaPage, number]>();
-  for (const reader of readers) {
-    for await (const page of reader.revisionMetaPages()) {
-      for (let position = 0; position < page.length; position++) {
-        locations.set(page.mainAt(position), [page, position]);
-      }
-      await slicer.pause();
-    }
-  }
+  const cursors = readers.map((reader) => new RevisionMetaCursor(reader));
+  for (const cursor of cursors) await cursor.readPage();
   let merged = new RevisionMetaPage();
-  for (const main of Float64Array.from(locations.keys()).sort()) {
-    const [page, position] = locations.get(main)!;
-    merged.copy(page, position);
-    if (merged.length === PAGE_REVISIONS) {
-      writer.addRevisionMeta(merged);
-      merged = new RevisionMetaPage();
-      await slicer.pause();
-    }
+  for (let last = -1; ; ) {
+    const cursor = cursors.reduce((one, other) => (other.main < one.main ? other : one));
+    if (cursor.main === Infinity) break;
+    if (cursor.main > last) merged.copy(cursor.page, cursor.position);
+    last = cursor.main;
+    if (++cursor.position === cursor.page.length) await cursor.readPage();
+    if (merged.length < PAGE_REVISIONS) continue;
+    writer.addRevisionMeta(merged);
+    merged = new RevisionMetaPage();
+    await writer.maybeFlush();
+    await slicer.pause();
   }
   if (merged.length > 0) writer.addRevisionMeta(merged);
+}
+
+class RevisionMetaCursor {
+  readonly #pages: AsyncIterator<RevisionMetaPage, undefined>;
+  page = new RevisionMetaPage();
+  position = 0;
+
+  constructor(reader: SegmentReader) {
+    this.#pages = reader.revisionMetaPages();
+  }
+
+  /** Infinity after the last revision. */
+  get main(): number {
+    return this.position < this.page.length ? this.page.mainAt(this.position) : Infinity;
+  }
+
+  async readPage(): Promise<void> {
+    this.page = (await this.#pages.next()).value ?? new RevisionMetaPage();
+    this.position = 0;
+  }
 }

@@ -1,6 +1,6 @@
 /**
- * A segment is an immutable file with the versions that one compaction dropped: those overwritten or deleted
- * after the previous compaction, up to this one.
+ * A segment is an immutable file with versions that compactions have dropped: those overwritten or deleted
+ * after one revision, up to another.
  *
  *     segment:    part … · directory · footer
  *     part:       a page of versions, a block of records or a page of revision metadata, compressed (raw deflate)
@@ -10,6 +10,8 @@
  *
  * Version pages use the encoding of the key-meta bucket but are ordered by key and revision. Their records
  * (`mvccpb.KeyValue`) are concatenated in the same order and split into blocks.
+ *
+ * A linked segment leaves large records in blob files, to which it has hard links, until it is rewritten.
  */
 import { constants, deflateRawSync, inflateRawSync } from "node:zlib";
 import { asBuffer, getUint32, getUint64, putUint32, putUint64 } from "../../lib/bytes.ts";
@@ -22,7 +24,7 @@ const FORMAT = 1;
 const MAGIC = Buffer.from("KVRMPAST");
 export const FOOTER_BYTES = 32;
 /** The fastest level. Higher levels save little and take several times as long. */
-const COMPRESSION_LEVEL = 1;
+export const COMPRESSION_LEVEL = 1;
 /** Large enough for a whole record block, which avoids concatenating chunks. */
 const INFLATE_CHUNK_BYTES = 33 * 1024;
 /** Encoding this much of the directory takes about a millisecond. */
@@ -44,6 +46,8 @@ export interface VersionPage {
 export interface RecordBlock {
   /** Offset of the block in the segment's record stream. */
   readonly start: number;
+  /** In a linked segment, the blob file to which `place` refers. The block has the store's format and checksum. */
+  readonly file?: string;
   readonly place: PartHandle;
 }
 
@@ -64,15 +68,11 @@ export interface SegmentDirectory {
   readonly gaps?: readonly Gap[];
 }
 
-export function compress(part: Uint8Array): Buffer {
-  return looksRandom(part) ? storeRaw(part) : deflateRawSync(part, { level: COMPRESSION_LEVEL });
-}
-
 const STORED_BYTES_MAX = 0xffff;
 const STORED_HEADER_BYTES = 5;
 
 /** Encodes stored deflate blocks (RFC 1951, section 3.2.4). Setting up zlib costs several times as much as the copy. */
-function storeRaw(part: Uint8Array): Buffer {
+export function storeRaw(part: Uint8Array): Buffer {
   const blocks = Math.ceil(part.length / STORED_BYTES_MAX);
   const bytes = Buffer.allocUnsafe(part.length + blocks * STORED_HEADER_BYTES);
   for (let block = 0, offset = 0; block < blocks; block++) {
@@ -84,17 +84,6 @@ function storeRaw(part: Uint8Array): Buffer {
     offset += STORED_HEADER_BYTES + data.length;
   }
   return bytes;
-}
-
-const SAMPLES = 512;
-/** `SAMPLES` random bytes contain about 221 distinct values; text and protobuf contain far fewer. */
-const DISTINCT_IF_RANDOM = 200;
-
-/** Detects encrypted or compressed values, on which deflate is slowest and gains nothing. */
-function looksRandom(part: Uint8Array): boolean {
-  const seen = new Set<number | undefined>();
-  for (let i = 0; i < SAMPLES; i++) seen.add(part[Math.floor((i * part.length) / SAMPLES)]);
-  return seen.size >= DISTINCT_IF_RANDOM;
 }
 
 /** Throws `CorruptionError`. */
@@ -156,9 +145,9 @@ export function decodeDirectory(
 
 /** The fields encoded in a segment's file name. */
 export interface SegmentSpan {
-  /** The previous compaction revision; 0 if there was none. */
+  /** The end of the preceding segment; 0 if there was none. */
   readonly previous: number;
-  /** The compaction that dropped the versions. */
+  /** A compaction to this revision drops all of the versions. */
   readonly revision: number;
   /** Timestamp of that revision, in ms since the Unix epoch. */
   readonly timeMs: number;

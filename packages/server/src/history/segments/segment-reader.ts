@@ -3,11 +3,13 @@
  * segments. All methods reject with `CorruptionError` or a file system error if the segment is unreadable.
  */
 import { readFully, withFile } from "../../env/file-io.ts";
-import type { FileSystem } from "../../env/file-system.ts";
+import type { File, FileSystem } from "../../env/file-system.ts";
 import { copyBytes } from "../../lib/bytes.ts";
 import { CorruptionError } from "../../lib/corruption-error.ts";
 import { searchLast } from "../../lib/partition-point.ts";
 import { KeyMetaReader } from "../../mvcc/records/key-meta.ts";
+import { encodeRevision } from "../../mvcc/revision.ts";
+import { findInBlock } from "../../storage/blocks/record-block.ts";
 import {
   type RevisionMeta,
   RevisionMetaPage,
@@ -29,6 +31,8 @@ import {
 export interface Segment extends SegmentSpan {
   readonly path: string;
   readonly bytes: number;
+  /** For a linked segment, the directory with it and its blob files, and the size of those. */
+  readonly links?: { readonly directory: string; readonly bytes: number };
 }
 
 /** A version of a key, or a tombstone, without the value. */
@@ -57,6 +61,7 @@ const READ_AHEAD_BYTES = 128 * 1024;
 export class SegmentReader {
   readonly segment: Segment;
   readonly #fs: FileSystem;
+  readonly #openLinks: Map<string, File> | undefined;
   #directory: SegmentDirectory | undefined = undefined;
   /** The most recently read record block, revision metadata page and version page. */
   #block: { readonly pos: number; readonly bytes: Buffer } | undefined = undefined;
@@ -69,7 +74,9 @@ export class SegmentReader {
   };
   #isUnreadable = false;
 
-  constructor(fs: FileSystem, segment: Segment) {
+  /** With `openLinks`, linked blob files stay open in that map, and the caller closes them. */
+  constructor(fs: FileSystem, segment: Segment, openLinks?: Map<string, File>) {
+    this.#openLinks = openLinks;
     this.#fs = fs;
     this.segment = segment;
   }
@@ -99,11 +106,13 @@ export class SegmentReader {
   }
 
   /** Reads the encoded `mvccpb.KeyValue` of a version. The caller owns the returned buffer. */
-  async readRecord({ recordStart, recordBytes }: HistoryVersion): Promise<Uint8Array> {
+  async readRecord(version: HistoryVersion): Promise<Uint8Array> {
+    const { recordStart, recordBytes } = version;
     const { records } = await this.#open();
     const pos = searchLast(records, ({ start }) => start <= recordStart);
     const block = records[pos];
     if (block === undefined) throw this.#corrupt(recordStart, "no such record");
+    if (block.file !== undefined) return this.#readLinked(block.file, block.place, version);
     if (this.#block?.pos !== pos) this.#block = { pos, bytes: await this.#readPart(block.place) };
     const start = recordStart - block.start;
     const record = this.#block.bytes.subarray(start, start + recordBytes);
@@ -212,6 +221,29 @@ export class SegmentReader {
     } catch (error) {
       this.#isUnreadable = true;
       throw error;
+    }
+  }
+
+  async #readLinked(
+    name: string,
+    [offset, length]: PartHandle,
+    { main, sub }: HistoryVersion,
+  ): Promise<Uint8Array> {
+    const path = `${this.segment.links?.directory}/${name}`;
+    let file = this.#openLinks?.get(path);
+    try {
+      file ??= await this.#fs.open(path);
+      this.#openLinks?.set(path, file);
+      const block = Buffer.allocUnsafe(length);
+      const read = block.subarray(0, await readFully(file, block, offset));
+      const record = findInBlock(read, encodeRevision(main, sub));
+      if (record === undefined) throw new CorruptionError(path, offset, "checksum mismatch");
+      return record;
+    } catch (error) {
+      this.#isUnreadable = true;
+      throw error;
+    } finally {
+      if (this.#openLinks === undefined) await file?.close();
     }
   }
 

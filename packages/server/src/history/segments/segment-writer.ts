@@ -1,14 +1,19 @@
 import { KeyValue } from "@kvorum/proto";
+import type { Deflate } from "../../env/env.ts";
 import { writevFully } from "../../env/file-io.ts";
 import type { File, FileSystem } from "../../env/file-system.ts";
-import { keyToBytes } from "../../lib/bytes.ts";
+import { copyBytes, keyToBytes } from "../../lib/bytes.ts";
 import { crc32c } from "../../lib/crc32c.ts";
+import type { KeyVersion } from "../../mvcc/index/packed-revisions.ts";
 import { encodePutMeta, encodeTombstoneMeta, type PutMeta } from "../../mvcc/records/key-meta.ts";
 import { RecordHeader } from "../../mvcc/records/record-header.ts";
+import { REVISION_BYTES } from "../../mvcc/revision.ts";
+import { RECORD_OVERHEAD_BYTES } from "../../storage/blocks/record-block.ts";
+import type { FileExtent } from "../../storage/engine.ts";
 import type { RevisionMetaPage } from "../revision-meta/revision-meta-page.ts";
 import { coalesceGaps, type Gap } from "./gaps.ts";
+import { PartCompressor } from "./part-compressor.ts";
 import {
-  compress,
   directoryParts,
   encodeFooter,
   type RevisionMetaHandle,
@@ -19,16 +24,25 @@ import {
 } from "./segment-format.ts";
 
 const PAGE_BYTES = 16 * 1024;
-/** Small enough that compressing a block takes only about 0.5 ms. */
+/** A reader decompresses a whole block for one record. */
 const BLOCK_BYTES = 32 * 1024;
 /** Parts are buffered and written in batches of this size. */
 const WRITE_BYTES = 256 * 1024;
 /** The file is synced each time this many bytes have been written, because one large fsync would stall WAL writes. */
 const SYNC_BYTES = 1024 * 1024;
+/** More concurrent compressions would take the threads that the WAL needs. */
+const COMPRESSIONS_MAX = 2;
 
 /** Thrown if the file would exceed its size limit. */
-class SegmentTooLargeError extends Error {
+export class SegmentTooLargeError extends Error {
   override readonly name = "SegmentTooLargeError";
+}
+
+interface QueuedPart {
+  readonly bytes: Uint8Array;
+  readonly compressor: PartCompressor;
+  /** The directory holds this handle already. It is filled in once the part is compressed. */
+  readonly place: [offset: number, length: number, crc: number];
 }
 
 /** Writes a segment. Add versions in key and revision order, and call `maybeFlush` periodically. */
@@ -40,6 +54,10 @@ export class SegmentWriter {
   readonly #revisionMeta: RevisionMetaHandle[] = [];
   readonly #gaps: Gap[] = [];
   readonly #head = new RecordHeader();
+  readonly #recordCompressor: PartCompressor;
+  readonly #pageCompressor: PartCompressor;
+  #key = "";
+  #keyBytes = keyToBytes("");
   #page = new PartBuffer();
   #firstKey = "";
   #oldest = Infinity;
@@ -48,38 +66,60 @@ export class SegmentWriter {
   #blockStart = 0;
   /** Total bytes of the records added so far. */
   #recordBytes = 0;
+  readonly #queued: QueuedPart[] = [];
+  #queuedBytes = 0;
   /** Compressed parts that have not been written yet. */
   #buffered: Buffer[] = [];
   #bufferedBytes = 0;
   #written = 0;
   #synced = 0;
 
-  private constructor(file: File, bytesMax: number) {
+  private constructor(file: File, bytesMax: number, deflate?: Deflate) {
+    this.#recordCompressor = new PartCompressor(deflate);
+    this.#pageCompressor = new PartCompressor(deflate);
     this.#file = file;
     this.#bytesMax = bytesMax;
   }
 
-  static async create(fs: FileSystem, path: string, bytesMax: number): Promise<SegmentWriter> {
+  static async create(
+    fs: FileSystem,
+    path: string,
+    bytesMax: number,
+    deflate?: Deflate,
+  ): Promise<SegmentWriter> {
     const file = await fs.open(path, {
       access: "read-write",
       create: "if-missing",
       truncate: true,
     });
-    return new SegmentWriter(file, bytesMax);
+    return new SegmentWriter(file, bytesMax, deflate);
   }
 
   addPut(key: string, main: number, sub: number, record: Uint8Array): void {
     this.#beginVersion(key, main);
     const meta = this.#decodeMeta(record);
-    this.#page.add(encodePutMeta({ main, sub }, meta, record.length, keyToBytes(key)));
+    this.#page.add(encodePutMeta({ main, sub }, meta, record.length, this.#keyBytes));
     if (this.#block.bytes > 0 && this.#block.bytes + record.length > BLOCK_BYTES) this.#endBlock();
     this.#block.add(record);
     this.#recordBytes += record.length;
   }
 
+  /** Adds a put whose record is alone in a block of a blob file. The segment must have a link to that file. */
+  addLinkedPut(key: string, put: KeyVersion, { name, offset, length }: FileExtent): void {
+    this.#beginVersion(key, put.main);
+    const recordBytes = length - RECORD_OVERHEAD_BYTES - REVISION_BYTES;
+    // Readers take the lease from the record.
+    const meta = { createRevision: put.created, version: put.version, lease: 0n };
+    this.#page.add(encodePutMeta(put, meta, recordBytes, this.#keyBytes));
+    this.#endBlock();
+    this.#blocks.push({ start: this.#recordBytes, file: name, place: [offset, length, 0] });
+    this.#recordBytes += recordBytes;
+    this.#blockStart = this.#recordBytes;
+  }
+
   addTombstone(key: string, main: number, sub: number): void {
     this.#beginVersion(key, main);
-    this.#page.add(encodeTombstoneMeta(main, sub, keyToBytes(key)));
+    this.#page.add(encodeTombstoneMeta(main, sub, this.#keyBytes));
   }
 
   addGap(gap: Gap): void {
@@ -91,8 +131,13 @@ export class SegmentWriter {
     this.#revisionMeta.push({ firstRevision: page.mainAt(0), span: page.span, place });
   }
 
+  get needsFlush(): boolean {
+    return this.#queuedBytes >= WRITE_BYTES;
+  }
+
   /** Writes the buffered parts if there are enough. Rejects with `SegmentTooLargeError` above the size limit. */
   async maybeFlush(): Promise<void> {
+    if (this.needsFlush) await this.#compressQueued();
     if (this.#bufferedBytes >= WRITE_BYTES) await this.#flush();
   }
 
@@ -100,6 +145,7 @@ export class SegmentWriter {
   async finish(): Promise<number> {
     this.#endPage();
     this.#endBlock();
+    await this.#compressQueued();
     const directory = {
       pages: this.#pages,
       records: this.#blocks,
@@ -132,6 +178,8 @@ export class SegmentWriter {
   }
 
   #beginVersion(key: string, main: number): void {
+    if (key !== this.#key) this.#keyBytes = keyToBytes(key);
+    this.#key = key;
     if (this.#page.bytes >= PAGE_BYTES) this.#endPage();
     if (this.#page.bytes === 0) {
       this.#firstKey = key;
@@ -158,12 +206,31 @@ export class SegmentWriter {
 
   #endBlock(): void {
     if (this.#block.bytes === 0) return;
-    this.#blocks.push({ start: this.#blockStart, place: this.#emit(this.#block.take()) });
+    this.#blocks.push({
+      start: this.#blockStart,
+      place: this.#emit(this.#block.take(), this.#recordCompressor),
+    });
     this.#blockStart = this.#recordBytes;
   }
 
-  #emit(part: Uint8Array): PartHandle {
-    return this.#append(compress(part));
+  #emit(part: Uint8Array, compressor = this.#pageCompressor): PartHandle {
+    const place: QueuedPart["place"] = [0, 0, 0];
+    this.#queued.push({ bytes: copyBytes(part), compressor, place });
+    this.#queuedBytes += part.length;
+    return place;
+  }
+
+  async #compressQueued(): Promise<void> {
+    while (this.#queued.length > 0) {
+      const parts = this.#queued.splice(0, COMPRESSIONS_MAX);
+      const compressed = await Promise.all(
+        parts.map(({ bytes, compressor }) => compressor.compress(bytes)),
+      );
+      for (const [i, { place }] of parts.entries()) {
+        Object.assign(place, this.#append(compressed[i]!));
+      }
+    }
+    this.#queuedBytes = 0;
   }
 
   #append(bytes: Buffer): PartHandle {

@@ -8,10 +8,9 @@ import { TimeSlicer } from "../../mvcc/time-slicer.ts";
 import type { OfferedSegment } from "./backfill.ts";
 import type { Purge } from "./purges.ts";
 import { type NextChange, purgeSegment } from "./rewrite-segments.ts";
-import type { SegmentFiles } from "./segment-files.ts";
+import type { BlobLinks, SegmentFiles, WriteSegment } from "./segment-files.ts";
 import type { SegmentSpan } from "./segment-format.ts";
 import type { Segment } from "./segment-reader.ts";
-import type { SegmentWriter } from "./segment-writer.ts";
 
 /**
  * The history leaves this much disk space free, or 5% of a small disk. The reserve is always large enough
@@ -19,6 +18,9 @@ import type { SegmentWriter } from "./segment-writer.ts";
  */
 const RESERVE_BYTES = 1024 ** 3;
 const RESERVE_FRACTION = 1 / 20;
+const SEGMENT_BYTES_MIN = 256 * 1024;
+const SEGMENT_BYTES_MAX = 128 * 1024 * 1024;
+const SEGMENT_FRACTION = 1 / 8;
 
 export interface HistoryLimits {
   /** How long compacted versions are retained; 0 disables the history. */
@@ -36,12 +38,15 @@ export interface SegmentsOptions {
   readonly expiredRevision: () => number;
 }
 
+/** Runs `work` while no reader is active. */
+type Exclusive = (work: () => Promise<void>) => Promise<void>;
+
 export class Segments {
   /** Incremented on every change. */
   version = 0;
   readonly #options: SegmentsOptions;
   #all: Segment[] = [];
-  /** Segments written by a compaction that the store has to retry. */
+  /** The segments of a compaction that is running, or that the store has to retry. Readers do not see them. */
   #pending: Segment[] = [];
 
   constructor(options: SegmentsOptions) {
@@ -76,41 +81,72 @@ export class Segments {
    */
   async resume({ previousRevision, revision }: CompactionJob, removedTo: number): Promise<number> {
     // `previousRevision` is −1 before the first compaction.
-    const previous = Math.max(0, previousRevision);
-    for (const segment of this.#pending.splice(0)) {
-      const isContiguous = segment.previous === (this.#all.at(-1)?.revision ?? previous);
-      if (isContiguous && segment.revision <= revision) this.#all.push(segment);
-      else await this.#options.files.remove([segment]).catch(() => undefined);
+    let recordedTo = Math.max(0, previousRevision, removedTo);
+    const written = [...this.#all, ...this.#pending.splice(0)];
+    for (const segment of written) {
+      const isContiguous = segment.previous <= recordedTo && segment.revision <= revision;
+      if (isContiguous) recordedTo = Math.max(recordedTo, segment.revision);
     }
-    const recordedTo = this.#all.at(-1)?.revision ?? previous;
-    const lostTo = Math.max(previous, removedTo);
-    if (recordedTo >= lostTo) return recordedTo;
-    await this.removeAll();
-    return lostTo;
+    this.#all = findChain(written, recordedTo);
+    const unused = written.filter((segment) => !this.#all.includes(segment));
+    if (unused.length > 0) this.version++;
+    await this.#options.files.remove(unused).catch(() => undefined);
+    return recordedTo;
+  }
+
+  /** The size at which a segment should end, because the size limit removes whole segments. */
+  get targetBytes(): number {
+    const share = this.#options.limits().bytesMax * SEGMENT_FRACTION;
+    return Math.max(SEGMENT_BYTES_MIN, Math.min(SEGMENT_BYTES_MAX, share));
   }
 
   /**
-   * Writes the next segment, to be passed to `add`. Resolves to undefined if `write` resolves to false.
-   * Readers may be active, so any removal of other segments runs inside `exclusive`.
+   * Writes the segment that precedes the others of the running compaction, and removes the oldest ones that no longer fit.
+   * Resolves to false if this one is not kept. Readers may be active, so any removal runs inside `exclusive`.
    */
-  write(
-    span: SegmentSpan,
-    write: (writer: SegmentWriter) => Promise<boolean>,
-    exclusive: (work: () => Promise<void>) => Promise<void>,
-  ): Promise<Segment | undefined> {
+  async write(span: SegmentSpan, write: WriteSegment, exclusive: Exclusive): Promise<boolean> {
     const { files, limits } = this.#options;
+    const room = this.#pending.reduce((left, { bytes }) => left - bytes, limits().bytesMax);
+    const segment = await this.#retryOnNoSpace(() => files.write(span, room, write), exclusive);
+    if (segment === undefined) return false;
+    this.#pending.unshift(segment);
+    const count = await this.countExpired([...this.#all, ...this.#pending]);
+    if (count > 0) await exclusive(() => this.drop(count));
+    return this.#pending[0] === segment;
+  }
+
+  /**
+   * Like `write`, for a linked segment. Resolves to false if the records must be copied instead: the disk has no room for
+   * their later copy, too many wait for theirs, or a link fails.
+   */
+  async tryWriteLinked(
+    span: SegmentSpan,
+    write: WriteSegment,
+    paths: BlobLinks["paths"],
+  ): Promise<boolean> {
+    const { files, limits, log } = this.#options;
     const { bytesMax } = limits();
-    return this.#retryOnNoSpace(() => files.write(span, bytesMax, write), exclusive);
+    try {
+      const bytes = await files.sumSizes(paths.values());
+      const total = [...this.#all, ...this.#pending].reduce(
+        (sum, { links }) => sum + (links?.bytes ?? 0),
+        bytes,
+      );
+      await files.createDirectory();
+      if (total > bytesMax || (await bytesToFree(files, total)) > 0) return false;
+      const segment = await files.writeLinked(span, bytesMax, write, { paths, bytes });
+      if (segment !== undefined) this.#pending.unshift(segment);
+      return true;
+    } catch (error) {
+      log?.debug("failed to link blob files into the history; copying their records", { error });
+      return false;
+    }
   }
 
-  add(segment: Segment): void {
-    this.#all.push(segment);
+  /** Shows the segments of the running compaction to readers. */
+  publish(): void {
+    this.#all.push(...this.#pending.splice(0));
     this.version++;
-  }
-
-  /** Removes the file of a segment that was never added. Never rejects. */
-  async discard(segment: Segment): Promise<void> {
-    await this.#options.files.remove([segment]).catch(() => undefined);
   }
 
   /**
@@ -172,22 +208,41 @@ export class Segments {
   }
 
   /** Counts the segments to drop because of their age, the size limit or low disk space. */
-  async countExpired(): Promise<number> {
+  async countExpired(segments: readonly Segment[] = this.#all): Promise<number> {
     const { files, limits, expiredRevision } = this.#options;
-    const { bytesMax } = limits();
-    const bytes = this.#all.reduce((sum, segment) => sum + segment.bytes, 0);
-    const toFree = bytes === 0 ? 0 : await bytesToFree(files);
-    return countExpired(this.#all, {
-      expiredRevision: expiredRevision(),
-      bytesMax: Math.min(bytesMax, bytes - toFree),
-    });
+    let excess = segments.reduce((sum, { bytes }) => sum + bytes, 0) - limits().bytesMax;
+    let toFree = segments.length === 0 ? 0 : await bytesToFree(files);
+    let count = 0;
+    for (const { revision, bytes, links } of segments) {
+      if (revision > expiredRevision() && excess <= 0 && toFree <= 0) break;
+      excess -= bytes;
+      toFree -= bytes + (links?.bytes ?? 0);
+      count++;
+    }
+    return count;
   }
 
-  /** Removes the oldest segments. */
+  /** Removes the oldest segments. Those of the running compaction come last. */
   async drop(count: number): Promise<void> {
     if (count === 0) return;
     this.version++;
-    await this.#options.files.remove(this.#all.splice(0, count));
+    const dropped = this.#all.splice(0, count);
+    dropped.push(...this.#pending.splice(0, count - dropped.length));
+    await this.#options.files.remove(dropped);
+  }
+
+  /** Removes the segments of earlier compactions, because the running one keeps nothing up to `revision`. */
+  async startAt(revision: number): Promise<void> {
+    const { log, expiredRevision } = this.#options;
+    if (revision > expiredRevision()) {
+      log?.warn(
+        "a compaction exceeds history-max-bytes or the free disk space; the history keeps its newest revisions",
+        {
+          "oldest-revision": revision,
+        },
+      );
+    }
+    await this.drop(this.#all.length);
   }
 
   /** Logs the error and removes all segments. Never rejects. */
@@ -217,16 +272,14 @@ export class Segments {
     this.version++;
   }
 
-  /** On ENOSPC, drops the older half of the segments and retries. */
-  async #retryOnNoSpace<T>(
-    write: () => Promise<T>,
-    exclusive: (work: () => Promise<void>) => Promise<void>,
-  ): Promise<T> {
+  /** On ENOSPC, drops the older half of the earlier segments and retries. Resolves to undefined if none is left. */
+  async #retryOnNoSpace<T>(write: () => Promise<T>, exclusive: Exclusive): Promise<T | undefined> {
     for (;;) {
       try {
         return await write();
       } catch (error) {
-        if (errorCode(error) !== "ENOSPC" || this.#all.length === 0) throw error;
+        if (errorCode(error) !== "ENOSPC") throw error;
+        if (this.#all.length === 0) return undefined;
         await exclusive(() => this.drop(Math.ceil(this.#all.length / 2)));
       }
     }
@@ -271,30 +324,24 @@ function findChain(segments: readonly Segment[], revision: number): Segment[] {
   return chain;
 }
 
-/** Returns how many of the oldest segments must be removed to satisfy the age and size limits. */
-function countExpired(
-  segments: readonly Segment[],
-  { expiredRevision, bytesMax }: { readonly expiredRevision: number; readonly bytesMax: number },
-): number {
-  let remaining = segments.reduce((sum, { bytes }) => sum + bytes, 0);
-  let count = 0;
-  for (const { revision, bytes } of segments) {
-    if (revision > expiredRevision && remaining <= bytesMax) break;
-    remaining -= bytes;
-    count++;
-  }
-  return count;
-}
-
-/** Returns the first run of two or more small segments in the same completed time window, or an empty array. */
-export function mergeCandidates(segments: readonly Segment[], retentionMs: number): Segment[] {
+/**
+ * Returns the oldest linked segment, or else the first run of two or more small segments in the same completed time
+ * window, or an empty array.
+ */
+export function mergeCandidates(
+  { all: segments, targetBytes }: Segments,
+  retentionMs: number,
+): Segment[] {
+  const linked = segments.find(({ links }) => links !== undefined);
+  if (linked !== undefined) return [linked];
   const windowIndex = ({ timeMs }: Segment): number => Math.floor((timeMs * WINDOWS) / retentionMs);
   const last = segments.at(-1);
   let run: Segment[] = [];
   for (const segment of segments) {
     const isSmall = segment.bytes <= MERGE_BYTES_MAX && windowIndex(segment) !== windowIndex(last!);
     const isSameWindow = run.length === 0 || windowIndex(segment) === windowIndex(run[0]!);
-    if (isSmall && isSameWindow) {
+    const runBytes = run.reduce((sum, { bytes }) => sum + bytes, segment.bytes);
+    if (isSmall && isSameWindow && runBytes <= targetBytes) {
       run.push(segment);
       continue;
     }

@@ -97,7 +97,7 @@ test("a later compaction looks only at what has changed, and still drops all of 
   t.delete(name(1000));
   await t.store.compact(t.store.currentRevision);
   const lookups = context.mock.method(TreeIndex.prototype, "hasRevision");
-  const visits = context.mock.method(KeyIndex.prototype, "needsCompaction");
+  const visits = context.mock.method(KeyIndex.prototype, "countCompactable");
   await t.store.compact(t.put(name(1999), "new"));
   await t.checkpoint();
   const keys = lookups.mock.calls.map((call) => call.arguments[0]);

@@ -4,12 +4,12 @@
  *
  * 1. Wait until no running read is pinned below N.
  * 2. Hash the versions up to N. Members compare these hashes.
- * 3. Scan the index and record the revisions that are invisible to readers at ≥ N (`VersionRecorder`).
- * 4. Scan the index again and drop them.
+ * 3. Record the revisions that are invisible to readers at ≥ N (`VersionRecorder`).
+ * 4. Scan the index and drop them.
  * 5. Scan the stored revisions up to N and drop those missing from the index (`compact-pages.ts`).
  * 6. Mark N as finished.
  *
- * Once `StoreState.lastRemoval` is set, steps 3 and 4 skip the index's leaves that are older, and step 5 looks up only
+ * Once `StoreState.lastRemoval` is set, step 4 skips the index's leaves that are older, and step 5 looks up only
  * the revisions that step 4 has touched.
  *
  * The marks in the meta bucket let a restart resume the compaction. Stored revisions are removed in ascending
@@ -21,12 +21,13 @@ import { finishedCompactKey, writeCompactRevision } from "./compact-marks.ts";
 import { CorruptRecordError } from "../records/corrupt-records.ts";
 import { type CompactionHash, hashForCompaction } from "../hash.ts";
 import { withPageRepair } from "../records/repair-pages.ts";
-import type { DropRevision, KeyIndex } from "../index/key-index.ts";
+import type { KeyIndex } from "../index/key-index.ts";
 import type { KeyGroup } from "../index/packed-leaf.ts";
 import type { StoreState } from "../store-state.ts";
 import { TimeSlicer } from "../time-slicer.ts";
 
 const KEYS_PER_SLICE = 256;
+const DROPPED_PER_SLICE = 8192;
 const FILTER_BYTES_MAX = 1024 * 1024;
 
 /** A set of main revisions in bounded memory. It can report a revision that was not added, but never misses one. */
@@ -67,26 +68,20 @@ export interface CompactionJob {
 /** Records the versions that compactions drop. */
 export interface VersionRecorder {
   /** Must be called before a compaction modifies the index. */
-  begin(
-    state: StoreState,
-    job: CompactionJob,
-    ctx: CompactionContext,
-  ): Promise<DroppedRevisionSink>;
+  begin(state: StoreState, job: CompactionJob, ctx: CompactionContext): Promise<VersionRecording>;
 }
 
-/** Receives the revisions that one compaction will drop from the index, ordered by key and revision. */
-export interface DroppedRevisionSink {
-  /** False if the sink does not need any revisions. */
-  readonly needsRevisions: boolean;
-  readonly add: DropRevision;
-  /** Finishes a key. `nextMain` is its oldest surviving revision, if any. */
-  endKey(key: string, nextMain: number | undefined): void;
-  /** Call after all revisions have been added. Resolves when the index may drop them. Never rejects. */
-  persist(): Promise<void>;
+/** Records the revisions that one compaction will drop from the index. */
+export interface VersionRecording {
+  /**
+   * Resolves when the index may drop them. Never rejects. `isVerified` is true if the checksums of all their records have
+   * just been verified.
+   */
+  persist(isVerified: boolean): Promise<void>;
   /** Call after the index has dropped them. Resolves when their records may be deleted. Never rejects. */
   commit(): Promise<void>;
   /** Must always be called, even after an error. */
-  close(): Promise<void>;
+  close(): void;
 }
 
 export interface CompactionContext extends JobContext {
@@ -114,7 +109,13 @@ export async function runCompaction(
     job.isHashed && !ctx.isCanceled()
       ? await withPageRepair(state, ctx, () => hashBeforeCompaction(state, job, ctx))
       : undefined;
-  const { removed, dropped, maxRemovedKeyRevision } = await recordAndCompactIndex(state, job, ctx);
+  const isVerified = hash !== undefined && state.corruptRecords.size === 0;
+  const { removed, dropped, maxRemovedKeyRevision } = await recordAndCompactIndex(
+    state,
+    job,
+    ctx,
+    isVerified,
+  );
   if (!ctx.isCanceled()) await ctx.beforeRemoval?.(job.revision, maxRemovedKeyRevision);
   if ((removed > 0 || job.isResumed === true) && !ctx.isCanceled()) {
     const isFirst = state.lastRemoval === 0;
@@ -160,16 +161,16 @@ async function recordAndCompactIndex(
   state: StoreState,
   job: CompactionJob,
   ctx: CompactionContext,
+  isVerified: boolean,
 ): Promise<IndexCompaction> {
-  const sink = await ctx.history?.begin(state, job, ctx);
+  const recording = await ctx.history?.begin(state, job, ctx);
   try {
-    if (sink?.needsRevisions === true) await reportDropped(state, job.revision, ctx, sink);
-    if (!ctx.isCanceled()) await sink?.persist();
+    if (!ctx.isCanceled()) await recording?.persist(isVerified);
     const compaction = await compactIndex(state, job.revision, ctx);
-    if (!ctx.isCanceled()) await sink?.commit();
+    if (!ctx.isCanceled()) await recording?.commit();
     return compaction;
   } finally {
-    await sink?.close();
+    recording?.close();
   }
 }
 
@@ -181,27 +182,10 @@ function visitUncompacted(
   visit: (key: string, keyIndex: KeyIndex) => void,
 ): string | undefined {
   const visitKey = (key: string, keyIndex: KeyIndex): void => {
-    if (keyIndex.needsCompaction(revision)) visit(key, keyIndex);
+    if (keyIndex.countCompactable(revision) > 0) visit(key, keyIndex);
   };
   const isUnchanged = ({ maxRevision }: KeyGroup): boolean => maxRevision < lastRemoval;
   return index.visitSlice(start, undefined, KEYS_PER_SLICE, visitKey, isUnchanged);
-}
-
-/** Reports the revisions that `compactIndex` will drop. Concurrent writes are newer and do not affect the result. */
-async function reportDropped(
-  state: StoreState,
-  revision: number,
-  { clock, scheduler, isCanceled }: CompactionContext,
-  sink: DroppedRevisionSink,
-): Promise<void> {
-  const slicer = new TimeSlicer(clock, scheduler);
-  let next: string | undefined = "";
-  while (next !== undefined && !isCanceled()) {
-    next = visitUncompacted(state, revision, next, (key, keyIndex) => {
-      sink.endKey(key, keyIndex.previewCompaction(revision, sink.add));
-    });
-    await slicer.pause();
-  }
 }
 
 /** Removes from the index all revisions that readers at `revision` or above cannot see. */
@@ -223,12 +207,19 @@ export async function compactIndex(
     const changed: string[] = [];
     next = visitUncompacted(state, revision, next, (key) => void changed.push(key));
     const removedKeys: string[] = [];
+    const removedMax = removed + DROPPED_PER_SLICE;
     const compact = (key: string, keyIndex: KeyIndex): void => {
-      if (keyIndex.compact(revision, onDrop)) return;
+      if (keyIndex.compact(revision, onDrop, removedMax - removed)) return;
       maxRemovedKeyRevision = Math.max(maxRemovedKeyRevision, keyIndex.main);
       removedKeys.push(key);
     };
-    for (const key of changed) state.index.update(key, compact);
+    for (const key of changed) {
+      state.index.update(key, compact);
+      if (removed < removedMax) continue;
+      // This key may have more revisions to drop.
+      next = key;
+      break;
+    }
     for (const key of removedKeys) state.index.delete(key);
     await slicer.pause();
   }

@@ -6,11 +6,12 @@
  *     compact(3)  →  3t 5                       a tombstone exactly at the compacted revision is kept
  *     compact(4)  →  5                          an older tombstone is dropped, with everything before it
  *
- * The newest revision is stored in fields, because most keys have only one. Older revisions are stored in
- * `history` as four numbers each, so that no revision needs an object. A generation, the span between two
- * tombstones, needs no structure of its own, because every entry stores its create revision and version.
+ * The newest revision is stored in fields, because most keys have only one. A few older revisions are stored in
+ * `history` as four numbers each, and more than that in `packed`, outside the heap. A generation, the span between two
+ * tombstones, needs no structure of its own, because every entry has its create revision and version.
  */
 import { assert, fail } from "../../lib/assert.ts";
+import { type KeyVersion, PackedRevisions } from "./packed-revisions.ts";
 
 const MAIN = 0;
 const SUB = 1;
@@ -18,21 +19,13 @@ const CREATED = 2;
 const VERSION = 3;
 const STRIDE = 4;
 
-/** Up to this length, `history` grows by copying to its exact size instead of over-allocating. */
-const EXACT_LENGTH_MAX = 8 * STRIDE;
+/** At this length, `history` takes as much of the heap as the objects that replace it. */
+const HISTORY_LENGTH_MAX = 8 * STRIDE;
 
 /** Decoding this many revisions takes as long as decoding a key with a single revision. */
 const REVISIONS_PER_WEIGHT = 128;
 
 export type DropRevision = (main: number, sub: number, tombstone: boolean) => void;
-
-/** `created` and `version` are 0 in a tombstone. */
-export interface KeyVersion {
-  readonly main: number;
-  readonly sub: number;
-  readonly created: number;
-  readonly version: number;
-}
 
 export class KeyIndex {
   /** Main revision of the newest entry. */
@@ -46,7 +39,9 @@ export class KeyIndex {
   lease = 0n;
   /** An opaque handle to the newest version's cached record. Used only by `RecordCache`. */
   cacheHandle = 0;
+  /** At most one of these two is set. */
   #history: number[] | undefined = undefined;
+  #packed: PackedRevisions | undefined = undefined;
 
   /** Number of revisions, including the newest; 0 before the first put. */
   get length(): number {
@@ -93,8 +88,24 @@ export class KeyIndex {
    * of each, oldest first. Takes ownership of the array.
    */
   restoreHistory(history: number[]): void {
-    assert(this.#history === undefined && this.main !== 0, "a history is restored twice");
+    assert(this.length === 1, "a history is restored twice");
     this.#history = history;
+  }
+
+  /** Moves a long history off the heap. A restored one needs this call if the object is kept. */
+  packHistory(): void {
+    const history = this.#history;
+    if (history === undefined || history.length <= HISTORY_LENGTH_MAX) return;
+    this.#history = undefined;
+    this.#packed = new PackedRevisions();
+    for (let offset = 0; offset < history.length; offset += STRIDE) {
+      this.#packed.push({
+        main: history[offset + MAIN]!,
+        sub: history[offset + SUB]!,
+        created: history[offset + CREATED]!,
+        version: history[offset + VERSION]!,
+      });
+    }
   }
 
   /**
@@ -104,6 +115,7 @@ export class KeyIndex {
   positionAt(atRevision: number): number {
     const older = this.#olderCount();
     if (this.main <= atRevision) return older;
+    if (this.#packed !== undefined) return this.#packed.positionAt(atRevision);
     let low = 0;
     let high = older;
     while (low < high) {
@@ -124,20 +136,24 @@ export class KeyIndex {
   }
 
   mainAt(position: number): number {
-    return this.#isNewest(position) ? this.main : this.#history![position * STRIDE + MAIN]!;
+    if (position === this.#olderCount()) return this.main;
+    return this.#packed?.at(position).main ?? this.#history![position * STRIDE + MAIN]!;
   }
 
   subAt(position: number): number {
-    return this.#isNewest(position) ? this.sub : this.#history![position * STRIDE + SUB]!;
+    if (position === this.#olderCount()) return this.sub;
+    return this.#packed?.at(position).sub ?? this.#history![position * STRIDE + SUB]!;
   }
 
   createdAt(position: number): number {
-    return this.#isNewest(position) ? this.created : this.#history![position * STRIDE + CREATED]!;
+    if (position === this.#olderCount()) return this.created;
+    return this.#packed?.at(position).created ?? this.#history![position * STRIDE + CREATED]!;
   }
 
   /** 0 for a tombstone. */
   versionAt(position: number): number {
-    return this.#isNewest(position) ? this.version : this.#history![position * STRIDE + VERSION]!;
+    if (position === this.#olderCount()) return this.version;
+    return this.#packed?.at(position).version ?? this.#history![position * STRIDE + VERSION]!;
   }
 
   has(main: number, sub: number): boolean {
@@ -160,40 +176,29 @@ export class KeyIndex {
     );
   }
 
-  needsCompaction(atRevision: number): boolean {
+  /** Counts the oldest revisions, which are invisible to readers at ≥ `atRevision`. */
+  countCompactable(atRevision: number): number {
     const position = this.positionAt(atRevision);
-    return position > 0 || (position === 0 && this.#isOldTombstone(position, atRevision));
+    if (position < 0) return 0;
+    return this.#isOldTombstone(position, atRevision) ? position + 1 : position;
   }
 
   /**
-   * Drops the revisions that are invisible to readers at ≥ `atRevision`. Returns false if none is left, in
-   * which case the caller removes the key from the index.
+   * Drops up to `limit` of the revisions that are invisible to readers at ≥ `atRevision`. Returns false if none is left,
+   * in which case the caller removes the key from the index.
    */
-  compact(atRevision: number, drop: DropRevision): boolean {
-    const firstKept = this.#reportDropped(atRevision, drop);
+  compact(atRevision: number, drop: DropRevision, limit: number = Infinity): boolean {
+    const count = Math.min(this.countCompactable(atRevision), limit);
+    for (let i = 0; i < count; i++) drop(this.mainAt(i), this.subAt(i), this.versionAt(i) === 0);
     const older = this.#olderCount();
-    if (firstKept > older) return false;
-    if (firstKept > 0) {
-      this.#history = firstKept === older ? undefined : this.#history!.slice(firstKept * STRIDE);
+    if (count >= older) {
+      this.#history = undefined;
+      this.#packed = undefined;
+    } else if (count > 0) {
+      this.#history = this.#history?.slice(count * STRIDE);
+      this.#packed?.dropOldest(count);
     }
-    return true;
-  }
-
-  /** Reports the revisions that `compact` would drop. Returns the oldest surviving revision, if any. */
-  previewCompaction(atRevision: number, drop: DropRevision): number | undefined {
-    const firstKept = this.#reportDropped(atRevision, drop);
-    return firstKept < this.length ? this.mainAt(firstKept) : undefined;
-  }
-
-  /** Returns the position of the first revision that a compaction keeps. */
-  #reportDropped(atRevision: number, drop: DropRevision): number {
-    const position = this.positionAt(atRevision);
-    if (position < 0) return 0;
-    const firstKept = this.#isOldTombstone(position, atRevision) ? position + 1 : position;
-    for (let i = 0; i < firstKept; i++) {
-      drop(this.mainAt(i), this.subAt(i), this.versionAt(i) === 0);
-    }
-    return firstKept;
+    return count <= older;
   }
 
   #isOldTombstone(position: number, atRevision: number): boolean {
@@ -204,14 +209,13 @@ export class KeyIndex {
     this.main = 0;
     this.sub = 0;
     this.#history = undefined;
+    this.#packed = undefined;
   }
 
   #olderCount(): number {
-    return this.#history === undefined ? 0 : this.#history.length / STRIDE;
-  }
-
-  #isNewest(position: number): boolean {
-    return this.#history === undefined || position * STRIDE === this.#history.length;
+    return this.#history === undefined
+      ? (this.#packed?.length ?? 0)
+      : this.#history.length / STRIDE;
   }
 
   #add(main: number, sub: number, created: number, version: number): void {
@@ -225,13 +229,10 @@ export class KeyIndex {
   }
 
   #pushNewestToHistory(): void {
+    if (this.#packed !== undefined) return this.#packed.push(this);
     const entry = [this.main, this.sub, this.created, this.version];
-    if (this.#history === undefined) {
-      this.#history = entry;
-    } else if (this.#history.length < EXACT_LENGTH_MAX) {
-      this.#history = this.#history.concat(entry);
-    } else {
-      this.#history.push(this.main, this.sub, this.created, this.version);
-    }
+    // Unlike `push`, `concat` allocates no spare capacity.
+    this.#history = this.#history?.concat(entry) ?? entry;
+    this.packHistory();
   }
 }

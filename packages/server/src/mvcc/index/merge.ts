@@ -1,5 +1,5 @@
 /** Merges versions, sorted by key, with the leaves of an index. */
-import { KeyMetaReader } from "../records/key-meta.ts";
+import { haveSameKey, KeyMetaReader } from "../records/key-meta.ts";
 import type { SortedVersions } from "./version-sorter.ts";
 import { KeyIndex } from "./key-index.ts";
 import { type IndexLeaf, LeafWriter } from "./leaf-writer.ts";
@@ -150,13 +150,4 @@ export function addLaterVersion(keyIndex: KeyIndex, meta: KeyMetaReader): void {
   if (main < keyIndex.main || (main === keyIndex.main && sub <= keyIndex.sub)) return;
   keyIndex.appendStored(meta);
   keyIndex.lease = meta.lease;
-}
-
-function haveSameKey(bytes: Uint8Array, left: KeyMetaReader, right: KeyMetaReader): boolean {
-  if (left.keyLength !== right.keyLength) return false;
-  const distance = right.end - left.end;
-  for (let i = left.end - left.keyLength; i < left.end; i++) {
-    if (bytes[i] !== bytes[i + distance]) return false;
-  }
-  return true;
 }

@@ -11,11 +11,14 @@
 import { assert } from "../../lib/assert.ts";
 import { getBigUint64, putBigUint64 } from "../../lib/bytes.ts";
 import { VARINT_BYTES_MAX, writeVarint } from "../../lib/varint.ts";
-import { KeyIndex, type KeyVersion } from "./key-index.ts";
+import { KeyIndex } from "./key-index.ts";
 import type { KeyRevisions } from "./key-revisions.ts";
+import type { KeyVersion } from "./packed-revisions.ts";
 
 /** Numbers per revision in a history: main, sub, created, version. */
 const REVISION_NUMBERS = 4;
+/** A key with a longer history stays loaded, because unpacking it is too slow. */
+export const PACKED_REVISIONS_MAX = 64;
 const LEASE_BYTES = 8;
 const FIRST_BYTES_MAX = 6 * VARINT_BYTES_MAX + LEASE_BYTES;
 const LATER_BYTES_MAX = 2 * VARINT_BYTES_MAX;
@@ -123,13 +126,19 @@ export class EntryReader {
   keyIndex(): KeyIndex {
     const keyIndex = new KeyIndex();
     const laterCount = this.#readHeader(keyIndex);
-    if (laterCount > 0) {
+    if (laterCount > 0 && laterCount < PACKED_REVISIONS_MAX) {
       this.#readRevisions(keyIndex, laterCount);
-    } else {
-      const main = this.varint();
-      const sub = this.varint();
-      const age = this.varint();
-      keyIndex.restore(main, sub, main - age, this.varint());
+      return keyIndex;
+    }
+    let main = this.varint();
+    const sub = this.varint();
+    const age = this.varint();
+    keyIndex.restore(main, sub, main - age, this.varint());
+    for (let remaining = laterCount; remaining > 0; remaining--) {
+      main += this.varint();
+      const subAndFlag = this.varint();
+      if (subAndFlag % 2 === 0) keyIndex.put(main, subAndFlag / 2);
+      else keyIndex.tombstone(main, (subAndFlag - 1) / 2);
     }
     return keyIndex;
   }

@@ -19,7 +19,7 @@ import { ImageError } from "./image-header.ts";
 import { KeyIndex } from "./key-index.ts";
 import { KeyRevisions } from "./key-revisions.ts";
 import type { Region, LeafAllocator } from "./leaf-allocator.ts";
-import { EntryReader, entryBytesMax, writeEntry } from "./packed-entry.ts";
+import { EntryReader, entryBytesMax, PACKED_REVISIONS_MAX, writeEntry } from "./packed-entry.ts";
 
 const TABLE_BYTES = 2 * 4 * BLOCK_KEYS_MAX;
 /** A larger leaf is split, because inserting a key moves half of its bytes on average. */
@@ -31,9 +31,6 @@ export interface KeyGroup {
   /** An upper bound on the keys' revisions. */
   readonly maxRevision: number;
 }
-
-/** A key with a longer history stays loaded, because unpacking it is too slow. */
-export const PACKED_REVISIONS_MAX = 64;
 
 /** Shared by all leaves, which is safe because they are only used synchronously. */
 const reader = new EntryReader();
@@ -185,6 +182,7 @@ export class PackedLeaf implements BlockStats {
   /** Loads a key's history. The caller owns it until it calls `store`. */
   load(slot: number): KeyIndex {
     const keyIndex = this.historyAt(slot);
+    keyIndex.packHistory();
     this.live -= keyIndex.isDeleted ? 0 : 1;
     this.#markLoaded(slot, keyIndex);
     if (keyIndex.length > PACKED_REVISIONS_MAX) {
@@ -234,10 +232,10 @@ export class PackedLeaf implements BlockStats {
   }
 
   remove(slot: number): void {
-    const { words, start } = this.#region;
     if (this.isLoadedAt(slot)) this.#markUnloaded(slot);
     else this.live -= this.#isLiveAt(slot) ? 1 : 0;
     this.#replace(slot, this.#lengthAt(slot), 0);
+    const { words, start } = this.#region;
     const table = start >>> 2;
     this.size--;
     for (let pos = slot; pos < this.size; pos++) {
@@ -395,6 +393,7 @@ export class PackedLeaf implements BlockStats {
       this.#used += length - old;
     }
     for (let i = 0; i < length; i++) bytes[pos + i] = scratch[i]!;
+    if (length < old && 2 * (TABLE_BYTES + this.#used) < this.#region.length) this.#shrink();
   }
 
   /** Ensures capacity for `count` more bytes of entries. */

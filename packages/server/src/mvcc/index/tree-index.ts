@@ -18,8 +18,8 @@ import type { PickKeys } from "./key-revisions.ts";
 import { KeyShards } from "./key-shards.ts";
 import { LeafAllocator } from "./leaf-allocator.ts";
 import { getFirstKey, type IndexLeaf } from "./leaf-writer.ts";
-import { EntryReader } from "./packed-entry.ts";
-import { type KeyGroup, PACKED_REVISIONS_MAX, PackedLeaf } from "./packed-leaf.ts";
+import { EntryReader, PACKED_REVISIONS_MAX } from "./packed-entry.ts";
+import { type KeyGroup, PackedLeaf } from "./packed-leaf.ts";
 
 /** Leaves added to the tree between yields. */
 const LEAVES_PER_YIELD = 256;
@@ -62,14 +62,17 @@ export class TreeIndex {
   }
 
   /**
-   * Like `get`, but does not load the history. The result is read-only and valid until the next call. Use it
+   * Like `get`, but loads only a long history. The result is read-only and valid until the next call. Use it
    * for one-off scans of many keys, which would otherwise evict the histories in use.
    */
   peek(key: string): KeyIndex | undefined {
     this.#insertPendingKey();
     const leaf = this.#findLeaf(key);
     const slot = leaf.find(key);
-    return slot < 0 ? undefined : leaf.historyAt(slot);
+    if (slot < 0) return undefined;
+    const keyIndex = leaf.historyAt(slot);
+    const isSlowToDecode = keyIndex.length > PACKED_REVISIONS_MAX && !leaf.isLoadedAt(slot);
+    return isSlowToDecode ? this.#load(leaf, slot, key) : keyIndex;
   }
 
   /** The caller must add a revision to a new key before the next call. */
@@ -187,7 +190,7 @@ export class TreeIndex {
     return next;
   }
 
-  /** Like `peek`, does not load the history. */
+  /** Does not load the history. */
   hasRevision(key: string, main: number, sub: number): boolean {
     this.#insertPendingKey();
     const leaf = this.#findLeaf(key);

@@ -7,7 +7,7 @@ import {
 } from "@kvorum/proto";
 import { compareBytes } from "../../lib/bytes.ts";
 import { type Meter, sortInSteps, type Steps } from "../../lib/steps.ts";
-import type { KeyVersion } from "../index/key-index.ts";
+import type { KeyVersion } from "../index/packed-revisions.ts";
 
 export interface Row extends KeyVersion {
   readonly key: string;

@@ -26,6 +26,8 @@ import { encodePutMeta, encodeTombstoneMeta, KeyMetaReader } from "./key-meta.ts
 import { RecordHeader } from "./record-header.ts";
 
 const KEY_TAG = 0x0a;
+/** A batch ends at this size, because one page can list hundreds of large records. */
+const BATCH_BYTES = 1024 * 1024;
 
 /** Yields the key and value lengths of all records in order, as flat pairs. Reads no values. */
 export async function* etcdRecordLengths(view: FrozenView): AsyncGenerator<number[]> {
@@ -116,17 +118,25 @@ export async function* storedRecords(
   }
 }
 
-/** Yields all records below `belowMain`, with user keys for revisions up to `keysThrough`. */
-export function keyedRecords(
+/**
+ * Yields all records below `belowMain`, with user keys for revisions up to `keysThrough`. A batch is valid only until the
+ * next is requested.
+ */
+export async function* keyedRecords(
   view: FrozenView,
   { belowMain, keysThrough }: { readonly belowMain: number; readonly keysThrough: number },
 ): AsyncGenerator<KeyedRecord[]> {
-  return walkRecords(view, belowMain, (record, meta) => {
+  const mapRecord: RecordMapper<KeyedRecord> = (record, meta) => {
     const { main, sub, isTombstone } = meta;
     const entry = isTombstone ? tombstoneEntry(meta) : record;
     const key = main <= keysThrough || entry === undefined ? meta.key : "";
     return { entry, main, sub, isTombstone, key };
-  });
+  };
+  const memory = new ScanMemory();
+  for await (const records of walkRecords(view, belowMain, mapRecord, memory)) {
+    yield records;
+    memory.recycle();
+  }
 }
 
 type RecordMeta = Pick<KeyMetaReader, "main" | "sub" | "isTombstone" | "keyLength" | "key">;
@@ -158,8 +168,15 @@ async function* walkRecords<R>(
     for await (const pages of entryBatches(view.iterate(buckets.keyMeta, range))) {
       for (const [, page] of pages) {
         meta.open(page);
-        const mapped: R[] = [];
+        let mapped: R[] = [];
+        let bytes = 0;
         while (meta.next() && meta.main < belowMain) {
+          if (bytes >= BATCH_BYTES) {
+            yield mapped;
+            mapped = [];
+            bytes = 0;
+          }
+          bytes += meta.recordBytes;
           if (meta.main > bumpedRevision) {
             mapped.push(mapBumpedRecord(bumpedRevision, mapRecord));
             bumpedRevision = Infinity;

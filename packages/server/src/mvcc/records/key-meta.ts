@@ -114,6 +114,16 @@ export class KeyMetaReader {
   }
 }
 
+/** Both readers must be open on `bytes`. */
+export function haveSameKey(bytes: Uint8Array, left: KeyMetaReader, right: KeyMetaReader): boolean {
+  if (left.keyLength !== right.keyLength) return false;
+  const distance = right.end - left.end;
+  for (let i = left.end - left.keyLength; i < left.end; i++) {
+    if (bytes[i] !== bytes[i + distance]) return false;
+  }
+  return true;
+}
+
 /** The fields of a put entry other than revision and key. */
 export interface PutMeta {
   readonly createRevision: number;

@@ -28,6 +28,7 @@ import {
   type Engines,
   type EngineSharing,
   type EngineSnapshot,
+  type FileExtent,
   type IterateOptions,
   type KeyBounds,
   ListBatch,
@@ -186,8 +187,9 @@ class BlobEngine implements Engine {
     return this.#reader.readWarm(handle, memory);
   }
 
-  knownLength(key: Uint8Array): number | undefined {
-    return this.#state.current.index.find(key)?.length;
+  locate(key: Uint8Array): FileExtent | undefined {
+    const handle = this.#state.current.index.find(key);
+    return handle && this.#state.files.locate(handle);
   }
 
   async write(batch: EngineBatch): Promise<void> {
@@ -336,8 +338,9 @@ class BlobEngine implements Engine {
     const holdsAll = this.#parts.options.holdsAllBlocks === true;
     const appended = holdsAll ? 0 : this.#countSeparated(batch, keys, values);
     const isBlockAt = (i: number): boolean => i < appended || (holdsAll && isBlobKey(keys[i]!));
-    if (putsBlocksInOrder(keys, values, isBlockAt))
+    if (putsBlocksInOrder(keys, values, isBlockAt)) {
       return this.#writeInOrder(keys, values, isBlockAt);
+    }
     const separated = new Map<string, EngineEntry>();
     const changes = new Map<string, BlobChange>();
     const inline = new ListBatch();

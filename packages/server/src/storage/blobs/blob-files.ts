@@ -12,6 +12,7 @@ import { yieldToEventLoop } from "../../env/sleep.ts";
 import { fail } from "../../lib/assert.ts";
 import { compareBytes, copyBytes } from "../../lib/bytes.ts";
 import { CorruptionError, REPLACE_MEMBER } from "../../lib/corruption-error.ts";
+import type { FileExtent } from "../engine.ts";
 import {
   type BlobEntry,
   type BlobHandle,
@@ -88,6 +89,11 @@ export class BlobFiles {
 
   get(number: number): BlobFile {
     return this.#files.get(number) ?? fail(`blob file ${number} is not open`);
+  }
+
+  locate({ file, offset, length }: BlobHandle): FileExtent | undefined {
+    const name = this.#files.get(file)?.name;
+    return name === undefined ? undefined : { directory: this.#directory, name, offset, length };
   }
 
   /** Opens the files that `index` references. Throws `CorruptionError` if one is missing or truncated. */

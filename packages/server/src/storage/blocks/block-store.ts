@@ -8,7 +8,13 @@ import type { SlabArena } from "../../lib/slab-arena.ts";
 import { engineKey, iterateBucket } from "../bucket-iterator.ts";
 import { buckets } from "../buckets.ts";
 import { sealValue } from "../checked-value.ts";
-import { type Engine, type EngineBatch, type EngineSnapshot, ListBatch } from "../engine.ts";
+import {
+  type Engine,
+  type EngineBatch,
+  type EngineSnapshot,
+  type FileExtent,
+  ListBatch,
+} from "../engine.ts";
 import { entryBatches } from "../entry-batches.ts";
 import { BlockDirectory, directoryEntry } from "./block-directory.ts";
 import { BlockView, readBlock, readBlocks } from "./read-blocks.ts";
@@ -118,6 +124,12 @@ export class BlockStore {
     return this.#directory.findBlock(key);
   }
 
+  /** Locates the block of a record if it is known, without reading it, to hold no other record. */
+  locateRecord(key: string): FileExtent | undefined {
+    const extent = this.#engine.locate?.(blockEngineKey(key));
+    return extent !== undefined && extent.length > BLOCK_BYTES ? extent : undefined;
+  }
+
   /** Synchronously returns a copy of a record's value, or undefined if it is missing or corrupt. */
   get(key: Uint8Array): Uint8Array | undefined {
     const blockKey = this.#directory.findBlock(key);
@@ -206,7 +218,7 @@ export class BlockStore {
       const blockKey = this.#directory.findBlock(keyToBytes(key));
       if (blockKey !== undefined && !seen.has(blockKey)) {
         seen.add(blockKey);
-        if (this.#holdsOnly(blockKey, key)) removeBlock(blockKey, ctx);
+        if (blockKey === key && this.locateRecord(key) !== undefined) removeBlock(blockKey, ctx);
         else affected.push(blockKey);
       }
       // Rewrite in slices, so that the engine reads yield to the event loop.
@@ -216,12 +228,6 @@ export class BlockStore {
       }
     }
     await this.#rewrite(affected, keys, ctx);
-  }
-
-  /** True if the block is known, without reading it, to hold no other record than `key`. */
-  #holdsOnly(blockKey: string, key: string): boolean {
-    if (blockKey !== key) return false;
-    return (this.#engine.knownLength?.(blockEngineKey(blockKey)) ?? 0) > BLOCK_BYTES;
   }
 
   /** Adds the rewritten blocks to the batch and tracks those that have become empty. */

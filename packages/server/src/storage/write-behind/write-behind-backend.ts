@@ -29,7 +29,13 @@ import { buckets, type Bucket } from "../buckets.ts";
 import { sealValue, unsealValue } from "../checked-value.ts";
 import { CorruptionLatch } from "../corruption-latch.ts";
 import { EngineView, getChecked } from "../engine-view.ts";
-import { ConcatBatch, ListBatch, type Engine, type EngineBatch } from "../engine.ts";
+import {
+  ConcatBatch,
+  ListBatch,
+  type Engine,
+  type EngineBatch,
+  type FileExtent,
+} from "../engine.ts";
 import {
   appliedKey,
   encodeApplied,
@@ -138,6 +144,10 @@ export class WriteBehindBackend implements Backend {
       values[indexes[index]!] = value;
     }
     return values;
+  }
+
+  locateRecord(key: Uint8Array): FileExtent | undefined {
+    return this.#blocks.locateRecord(bytesToKey(key));
   }
 
   iterate(bucket: Bucket, range: BucketRange = {}): BucketIterator {
