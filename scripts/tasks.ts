@@ -165,6 +165,12 @@ const test: Tasks = {
     needs: "bundle",
     programs: [["test/soak/main.ts"]],
   },
+  growth: {
+    usage: "[--limit-mib N] [--seed N] [--kinds KIND,...] [--members N] [--key-bytes N]",
+    summary: "members fill their memory, restart, compact and serve again; needs Linux",
+    needs: "bundle",
+    programs: [["test/growth/main.ts"]],
+  },
   "small-member": {
     usage: "[--minutes N] [--limit-mib N] [--data-mb N]",
     summary: "kube-apiserver on a member with a memory limit; needs micromamba or KUBE_APISERVER",

@@ -33,6 +33,7 @@ jobs:
             install,
             deploy,
             soak,
+            growth,
             vm,
           ]
         include:

@@ -41,6 +41,12 @@ tests:
         values: "1x40"
       - series: 'kvorum_overload_rejections_total{job="kvorum",instance="m1"}'
         values: "0+5x40"
+      - series: 'kvorum_memory_needed_bytes{job="kvorum",instance="m1",kind="heap"}'
+        values: "900x40"
+      - series: 'kvorum_memory_budget_bytes{job="kvorum",instance="m1",kind="heap"}'
+        values: "1000x40"
+      - series: 'kvorum_memory_rejecting{job="kvorum",instance="m1",request="watch"}'
+        values: "1x40"
       - series: 'process_open_fds{job="kvorum",instance="m1"}'
         values: "900x40"
       - series: 'process_max_fds{job="kvorum",instance="m1"}'
@@ -72,6 +78,10 @@ tests:
           - labels: '{alertname="KvorumMemberDown"}'
             value: 1
           - labels: '{alertname="KvorumMemberFault"}'
+            value: 1
+          - labels: '{alertname="KvorumMemoryExhausted"}'
+            value: 1
+          - labels: '{alertname="KvorumMemoryLow"}'
             value: 1
           - labels: '{alertname="KvorumNoLeader"}'
             value: 1

@@ -102,6 +102,7 @@ export function listParts(seed: number, scale = 1): Part[] {
       onRocksdb(seeded("soak", "--minutes 20")),
       task("small-member"),
     ],
+    growth: onBothEngines(seeded("growth --limit-mib 512"), seeded("growth --limit-mib 2048")),
     vm: [task("vm", `--artifacts ${VM_ARTIFACTS}`)],
   };
   const simulators = [

@@ -16,6 +16,7 @@ import { checkDocker } from "./docker.ts";
 import { checkEtcdTakeover } from "./etcd-takeover.ts";
 import { createBridge } from "./guest.ts";
 import { checkKubernetes } from "./kubernetes.ts";
+import { checkMemoryLimit } from "./memory.ts";
 import { installKubernetes } from "./node.ts";
 import { checkPackageLifecycle } from "./package-lifecycle.ts";
 import { checkStaticPod, findKubelet } from "./static-pod.ts";
@@ -46,6 +47,7 @@ const SCENARIOS: readonly Scenario[] = [
   { name: "takeover", programs: QEMU, artifacts: [DEB], run: checkEtcdTakeover },
   { name: "arm64", programs: ["qemu-aarch64"], artifacts: [X64, ARM64], run: checkArm64 },
   { name: "docker", programs: QEMU, artifacts: [X64], run: checkDocker },
+  { name: "memory", programs: QEMU, artifacts: [X64], run: checkMemoryLimit },
   {
     name: "kubelet",
     programs: [...QEMU, "micromamba"],

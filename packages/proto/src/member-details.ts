@@ -149,6 +149,25 @@ export interface MemberHealth {
   readonly corruptRecords: number;
   /** The free space, present only while the member is low on it. */
   readonly lowDiskBytes?: number;
+  /** Present only while the member is short of memory. */
+  readonly lowMemory?: MemoryDetails;
+}
+
+/** A member's usage of V8's heap, or of the memory of its host or cgroup. */
+export interface MemoryUsage {
+  readonly kind: "heap" | "process";
+  readonly neededBytes: number;
+  /** The part of the limit at which the member stops growing. */
+  readonly budgetBytes: number;
+  readonly limitBytes: number;
+}
+
+export interface MemoryDetails extends MemoryUsage {
+  /** An estimate. */
+  readonly watcherBytes: number;
+  /** True if the whole cluster rejects puts and lease grants because of this member. */
+  readonly rejectsWrites: boolean;
+  readonly rejectsWatchers: boolean;
 }
 
 export interface MemberFault {

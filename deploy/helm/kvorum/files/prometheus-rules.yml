@@ -162,6 +162,22 @@ groups:
           summary: "{{ $labels.instance }} fails its health checks"
           description: Its disk may be stalled, or a data file lost. Run kvorumctl status before you restart it.
 
+      - alert: KvorumMemoryLow
+        expr: kvorum_memory_needed_bytes{job="kvorum"} / kvorum_memory_budget_bytes{job="kvorum"} >= 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its {{ $labels.kind }} memory budget"
+          description: At 100%, the cluster rejects writes. Compact, remove keys, leases or watchers, or add memory.
+
+      - alert: KvorumMemoryExhausted
+        expr: kvorum_memory_rejecting{job="kvorum"} > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} rejects {{ $labels.request }} requests for lack of memory"
+          description: Run kvorumctl status, which names the member that is short of memory, and the remedy.
+
       - alert: KvorumFewFilesLeft
         expr: process_open_fds{job="kvorum"} / process_max_fds{job="kvorum"} > 0.8
         for: 10m

@@ -20,7 +20,7 @@ import {
   voters,
 } from "./checks/membership.ts";
 import { faults, revisions } from "./checks/faults.ts";
-import { clocks, diskSpace, diskLatency, fileLimit, memory } from "./checks/host.ts";
+import { clocks, diskSpace, diskLatency, fileLimit } from "./checks/host.ts";
 import { peers, timeouts } from "./checks/latency.ts";
 import { connections, links, reads } from "./checks/network.ts";
 import { compaction, fragmentation, growth, space } from "./checks/storage.ts";
@@ -29,6 +29,7 @@ import { splitBrain } from "./checks/split-brain.ts";
 import { withoutUnsafeAdvice } from "./unsafe-advice.ts";
 import { leases, watchers } from "./checks/workload.ts";
 import { settings, versions } from "./checks/configuration.ts";
+import { memory, memoryBudget } from "./checks/memory.ts";
 import { overload, withOverloadAdvice } from "./checks/overload.ts";
 import { etcdFiles, migration, withoutIgnoredPeerSymptoms } from "./checks/migration.ts";
 
@@ -67,6 +68,7 @@ export const CHECKS: readonly Check[] = [
   backups,
   fileLimit,
   memory,
+  memoryBudget,
   diskLatency,
   peers,
   timeouts,

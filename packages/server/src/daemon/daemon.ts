@@ -312,6 +312,7 @@ export class Daemon {
       openStore: () =>
         diskSpace.retryWhileFull(() => openStoreDir({ env, dataDir, engines, diskSpace })),
       disks,
+      memory: this.#limits.memory,
       joinConfig: createJoinConfig({ config, env, pki: this.#tls?.pki }),
       auditMembership: this.#audit?.beginMembershipChange.bind(this.#audit),
       readBusyMs: readEventLoopBusyMs,

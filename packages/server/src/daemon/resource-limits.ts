@@ -1,7 +1,9 @@
 /** Budgets the process's file descriptors and memory among its clients, and reports their usage. */
 import type { ConnectionCount } from "@kvorum/proto";
 import type { Env } from "../env/env.ts";
+import { processMemory } from "../env/process-memory.ts";
 import { memoryBytesMax, openFilesMax } from "../env/process-usage.ts";
+import type { MemoryMeterOptions } from "../member/space/memory-meter.ts";
 import { LOG_BYTES_MAX } from "../member/snapshots/checkpointer.ts";
 import { CACHE_BYTES_MAX } from "../mvcc/store-state.ts";
 import { counter, type MetricFamily, gauge, labels } from "../metrics/metric-family.ts";
@@ -21,6 +23,8 @@ const MIB = 1024 * 1024;
 const UNREPORTED_OPEN_FILES = 10_240;
 /** Used if the descriptor limit is unlimited. */
 const OPEN_FILES_MAX = 2 ** 30;
+/** A large store and one read together may take this fraction of the memory. */
+const READ_CEILING_FRACTION = 0.8;
 
 const LISTENER_KINDS = ["client", "peer", "metrics"] as const;
 type ListenerKind = (typeof LISTENER_KINDS)[number];
@@ -69,14 +73,18 @@ export class ResourceLimits {
   readonly onRejection: OnRejection;
   readonly #rejections: Rejections;
   readonly #limits: Record<ListenerKind, ConnectionLimit>;
+  #readBytesMax = this.budgets.singleRead;
 
   constructor({ clock, log }: Env) {
     this.#rejections = new Rejections(clock, log);
     const onRejection = this.#rejections.add;
     this.onRejection = onRejection;
+    const getReadBytesMax = (): number => this.#readBytesMax;
     this.reads = new ReadAdmission({
       bytesMax: this.budgets.reads,
-      readBytesMax: this.budgets.singleRead,
+      get readBytesMax() {
+        return getReadBytesMax();
+      },
       clock,
       onRejection,
     });
@@ -90,6 +98,19 @@ export class ResourceLimits {
   withConnectionLimit(port: ListenerKind, address: ListenAddress): ListenAddress {
     const memoryBytesMax = port === "client" ? this.budgets.connections : undefined;
     return { ...address, limit: this.#limits[port], onRejection: this.onRejection, memoryBytesMax };
+  }
+
+  get memory(): MemoryMeterOptions {
+    const { reads, budgets } = this;
+    const process = processMemory();
+    return {
+      process,
+      readBytes: () => reads.reservedBytes,
+      onHighUsage: (neededBytes) => {
+        const freeBytes = process.bytesMax * READ_CEILING_FRACTION - neededBytes;
+        this.#readBytesMax = clamp(freeBytes, budgets.reads, budgets.singleRead);
+      },
+    };
   }
 
   get connections(): ConnectionCount[] {

@@ -84,14 +84,25 @@ function readMemoryUsage(): Omit<NodeJS.MemoryUsage, "arrayBuffers"> {
   }
 }
 
+function readBytesField(status: string, name: string): number {
+  return Number(new RegExp(`^${name}:\\s+(\\d+)`, "m").exec(status)?.[1]) * 1024;
+}
+
+/** See `SystemUsage.anonymousBytes`. Returns undefined without `/proc` or a free file descriptor. */
+export function readAnonymousBytes(): number | undefined {
+  try {
+    return readBytesField(readFileSync("/proc/self/status", "latin1"), "RssAnon") || undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 function readSystemUsage(): SystemUsage | undefined {
   try {
     const status = readFileSync("/proc/self/status", "latin1");
-    const readBytesField = (name: string): number =>
-      Number(new RegExp(`^${name}:\\s+(\\d+)`, "m").exec(status)?.[1]) * 1024;
     return {
-      virtualBytes: readBytesField("VmSize"),
-      anonymousBytes: readBytesField("RssAnon"),
+      virtualBytes: readBytesField(status, "VmSize"),
+      anonymousBytes: readBytesField(status, "RssAnon"),
       memoryBytesMax: memoryBytesMax(),
       openFiles: readdirSync("/proc/self/fd").length,
       openFilesMax: openFilesMax(),

@@ -6,11 +6,10 @@ import {
 } from "node:perf_hooks";
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { type Heap, HeapSizer, QUIET_MS } from "./heap-sizer.ts";
+import { startCollection } from "./start-collection.ts";
 import { trimMalloc } from "./trim-malloc.ts";
 
 const V8_POOL_THREADS = 4;
-/** V8 starts incremental marking once buffers have grown by 64 MiB. */
-const MARKING_TRIGGER_BYTES = 65 * 1024 * 1024;
 
 /** A quarter of V8's default. Compiling still earlier costs more CPU time than it saves. */
 const INTERRUPT_BUDGET_BYTES = 16 * 1024;
@@ -45,15 +44,7 @@ const v8Heap: Omit<Heap, "restartQuietTimer"> = {
     setFlagsFromString(`--semi-space-growth-factor=${isAllowed ? 2 : 1}`),
   setHeadroom: (percent) => setFlag("heap-growing-percent", percent),
   setMemoryReducing: (isReducing) => setFlag("optimize-for-size", isReducing),
-  // Node.js can request only collections that block the event loop throughout, so a large buffer provokes an
-  // incremental one. Its pages are never touched.
-  collect() {
-    try {
-      Buffer.allocUnsafeSlow(MARKING_TRIGGER_BYTES);
-    } catch {
-      // The address space is limited. The next regular collection takes its place.
-    }
-  },
+  collect: startCollection,
 };
 
 function sizeHeap(memoryBytes: number): void {

@@ -427,3 +427,14 @@ test("expired leases match a reference model under random revocations and renewa
     { numRuns: 60 },
   );
 });
+
+test("the lessor knows its largest lease until that is revoked", async () => {
+  const { lessor } = await TestLessor.open();
+  for (const id of [5000, 6000]) {
+    lessor.grant(BigInt(id), 60);
+    for (let i = 0; i < id; i++) lessor.attach(BigInt(id), `${id}/${i}`);
+  }
+  assert.equal(lessor.largestLeaseKeys, 6000);
+  lessor.revoke(6000n);
+  assert.equal(lessor.largestLeaseKeys, 5000);
+});

@@ -29,6 +29,7 @@ const RENEWING_RECHECK_MS = 100;
 const CHECKPOINT_INTERVAL_MS = 5 * 60 * 1000;
 /** The number of leases that are refreshed or checked per event-loop iteration, which takes about a millisecond. */
 const BATCH_SIZE = 2048;
+const LARGE_LEASE_KEYS = 4096;
 
 export interface LessorOptions {
   readonly backend: Backend;
@@ -87,6 +88,8 @@ export class Lessor {
   #expired = new FairQueue<Lease>(0);
   #backend: Backend;
   #leases = new Map<bigint, Lease>();
+  /** The leases that have had `LARGE_LEASE_KEYS` keys. */
+  #large = new Set<Lease>();
   #isPrimary = false;
   /** Incremented on each promotion. */
   #epoch = 0;
@@ -110,6 +113,7 @@ export class Lessor {
   /** Reads the leases in `backend`, for example a received snapshot. The current leases stay in use until `adopt`. */
   async load(backend: Backend): Promise<LoadedLeases> {
     const leases = new Map<bigint, Lease>();
+    const large = new Set<Lease>();
     for await (const entries of entryBatches(backend.iterate(buckets.lease))) {
       for (const [, value] of entries) {
         const lease = decodeLease(value, this.#options.minTtlSeconds);
@@ -117,11 +121,12 @@ export class Lessor {
       }
     }
     return {
-      attach: (id, key) => leases.get(id)?.attach(key),
+      attach: (id, key) => attachKey(leases.get(id), key, large),
       detach: (id, key) => leases.get(id)?.detach(key),
       adopt: () => {
         this.#backend = backend;
         this.#leases = leases;
+        this.#large = large;
         this.#clearQueues();
         if (this.#isPrimary) this.promote(0);
       },
@@ -134,6 +139,13 @@ export class Lessor {
 
   get size(): number {
     return this.#leases.size;
+  }
+
+  /** The most keys that one lease has, or 0 if no lease has had thousands. */
+  get largestLeaseKeys(): number {
+    let largest = 0;
+    for (const { keys } of this.#large) largest = Math.max(largest, keys.size);
+    return largest;
   }
 
   /** Total number of entries in the two queues. */
@@ -179,6 +191,7 @@ export class Lessor {
     const lease = this.#leases.get(id);
     if (lease === undefined) throw EtcdError.from(EtcdErrors.leaseNotFound);
     this.#leases.delete(id);
+    this.#large.delete(lease);
     this.counts.revoked += 1;
     this.#dequeue(lease);
     this.#backend.delete(buckets.lease, leaseKey(id));
@@ -199,7 +212,7 @@ export class Lessor {
 
   /** Attaches a key. The store calls this for each put with a lease, and for each key on load. */
   attach(id: bigint, key: string): void {
-    this.#leases.get(id)?.attach(key);
+    attachKey(this.#leases.get(id), key, this.#large);
   }
 
   detach(id: bigint, key: string): void {
@@ -438,6 +451,11 @@ export class Lessor {
       lease.checkpointEntry = this.#checkpointQueue.add(lease, atMs);
     }
   }
+}
+
+function attachKey(lease: Lease | undefined, key: string, large: Set<Lease>): void {
+  lease?.attach(key);
+  if (lease?.keys.size === LARGE_LEASE_KEYS) large.add(lease);
 }
 
 /** A map iterates in insertion order, so the leases granted later come last. */

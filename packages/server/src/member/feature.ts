@@ -12,7 +12,7 @@ import type { MaintenanceService } from "./services/maintenance-service.ts";
 import type { MembershipService } from "./services/membership-service.ts";
 import type { ServiceOptions } from "./services/service-options.ts";
 import type { LowDiskMonitor } from "./space/low-disk-monitor.ts";
-import type { MemoryPressure } from "./space/memory-pressure.ts";
+import type { MemoryGuard } from "./space/memory-guard.ts";
 import type { SpaceGuard } from "./space/space-guard.ts";
 
 export interface Feature<Running extends RunningFeature = RunningFeature> extends OpenSteps {
@@ -50,7 +50,7 @@ export interface MemberParts extends ServiceOptions {
   readonly core: MemberCore;
   readonly space: SpaceGuard;
   readonly disk: LowDiskMonitor;
-  readonly memory: MemoryPressure;
+  readonly memory: MemoryGuard;
   /** Complete only once all features are attached. */
   readonly hooks: Readonly<MemberHooks>;
 }

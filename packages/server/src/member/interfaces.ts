@@ -326,6 +326,15 @@ export interface DiskBudget {
   readonly freeBytes: number;
 }
 
+/** Tells peers how close the store is to filling a member's memory. */
+export interface MemoryReport {
+  /** The member's ID in hexadecimal. */
+  readonly id: string;
+  readonly level: "ok" | "low" | "exhausted";
+  /** The message with which to reject writes, if memory is exhausted. */
+  readonly error?: string;
+}
+
 /** Requests between members other than Raft messages, sent over the peer port. */
 export interface PeerRequests {
   /** True if each lease request in flight occupies a connection, as with etcd and with members up to 0.4.0. */
@@ -336,6 +345,8 @@ export interface PeerRequests {
   hashKV(request: HashKVRequest): Promise<HashKVResponse>;
   /** Resolves to false if the member's disk is nearly full. Members before 0.2.0 reject this request. */
   hasFreeSpace(): Promise<boolean>;
+  /** Members before 0.6.0 reject this request. */
+  exchangeMemory(report: MemoryReport): Promise<MemoryReport>;
   /**
    * Returns the budget of each disk that can be measured, for a live restore of a file of this size. Members before 0.4.0
    * reject this request.

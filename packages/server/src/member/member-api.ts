@@ -368,6 +368,7 @@ export class MemberApi implements MemberInterface {
   }
 
   openWatchStream(sink: WatchSink): WatchStreamInterface {
+    this.#member.memory.checkWatch();
     const metered = this.#credentials.meter?.openWatchers();
     const stream = this.#member.watches.openStream(
       {
@@ -378,9 +379,10 @@ export class MemberApi implements MemberInterface {
       },
       this.getCaller,
     );
-    return new CheckedWatchStream(stream, metered, (request) =>
-      this.#member.auth.checkRange(request, this.getCaller),
-    );
+    return new CheckedWatchStream(stream, metered, (request) => {
+      this.#member.auth.checkRange(request, this.getCaller);
+      this.#member.memory.checkWatch();
+    });
   }
 }
 

@@ -14,11 +14,14 @@ import { ReconfigurationGuard } from "./services/reconfiguration-guard.ts";
 import { SimpleTokenProvider } from "./services/simple-token-provider.ts";
 import type { MemberParts } from "./feature.ts";
 import { type HeaderFields } from "./interfaces.ts";
+import { CHANGE_BYTES } from "../mvcc/txn/deletion-size.ts";
 import { WatchableStore } from "../mvcc/watch/watchable-store.ts";
 import { NONE } from "../raft/messages.ts";
 import { DivergenceMonitor } from "./divergence/divergence-monitor.ts";
 import { Publisher } from "./routines/publisher.ts";
 import { ReleaseTracker } from "./routines/release-tracker.ts";
+import { MemoryGuard } from "./space/memory-guard.ts";
+import { MemoryMeter } from "./space/memory-meter.ts";
 
 export function createKv(parts: MemberParts): KvService {
   const { txnOpsMax, requestBytesMax } = parts.settings;
@@ -121,7 +124,7 @@ export function createMaintenance(parts: MemberParts): MaintenanceService {
 const FRAGMENT_OVERHEAD_BYTES = 512 * 1024;
 
 export function createWatches(
-  { settings, deps, state }: MemberParts,
+  { settings, deps, state }: Pick<MemberParts, "settings" | "deps" | "state">,
   headerFields: () => HeaderFields,
   onFatal: (error: unknown) => void,
 ): WatchableStore {
@@ -133,6 +136,25 @@ export function createWatches(
     fragmentBytes: settings.requestBytesMax + FRAGMENT_OVERHEAD_BYTES,
     progressIntervalMs: settings.watchProgressIntervalMs,
     onFatal,
+  });
+}
+
+export function createMemoryGuard(
+  { settings, deps, opened, core }: Pick<MemberParts, "settings" | "deps" | "opened" | "core">,
+  watches: WatchableStore,
+): MemoryGuard {
+  const { state, identity } = opened;
+  const { memberId } = identity;
+  // A lease can expire at any time, which deletes all of its keys in one revision.
+  const reservedBytes = (): number => state.lessor.largestLeaseKeys * CHANGE_BYTES;
+  return new MemoryGuard({
+    memberId,
+    name: settings.name,
+    meter: deps.memory && new MemoryMeter(deps.memory, reservedBytes),
+    watches,
+    peerIds: () => state.cluster.members().flatMap(({ id }) => (id === memberId ? [] : [id])),
+    transport: core.transport,
+    log: deps.env.log,
   });
 }
 

@@ -31,6 +31,7 @@ import {
   createLeases,
   createMaintenance,
   createMembership,
+  createMemoryGuard,
   createPublisher,
   createReleases,
   createWatches,
@@ -61,6 +62,7 @@ import { ComponentTicker } from "./component-ticker.ts";
 import { CatchUpLog } from "./snapshots/catch-up-log.ts";
 import { SpaceReclaimer } from "./space/space-reclaimer.ts";
 import { LowDiskMonitor } from "./space/low-disk-monitor.ts";
+import type { MemoryGuard } from "./space/memory-guard.ts";
 import { SpaceGuard } from "./space/space-guard.ts";
 import type { LeaderTransfer } from "./leader-transfer/leader-transfer.ts";
 
@@ -79,6 +81,7 @@ export class Member<F extends Features = Features> {
   readonly leaderLoss: LeaderLossMonitor;
   readonly leaderTransfer: LeaderTransfer;
   readonly disk: LowDiskMonitor;
+  readonly memory: MemoryGuard;
   readonly health: HealthMonitor;
   readonly releases: ReleaseTracker;
   readonly divergence: DivergenceMonitor;
@@ -148,7 +151,9 @@ export class Member<F extends Features = Features> {
     const { core, disk } = this;
     const { proposals, reads } = core;
     const space = this.#space;
-    const memory = { isNearlyExhausted: false };
+    this.watches = createWatches({ ...base, state }, () => this.headerFields(), onFatal);
+    const memory = createMemoryGuard({ ...base, core }, this.watches);
+    this.memory = memory;
     const hooks = this.#hooks;
     const parts = { ...base, state, proposals, reads, core, space, disk, memory, hooks };
     this.health = new HealthMonitor(parts, this);
@@ -159,7 +164,6 @@ export class Member<F extends Features = Features> {
     this.releases = createReleases(parts);
     this.membership = createMembership(parts, this.releases);
     this.maintenance = createMaintenance(parts);
-    this.watches = createWatches(parts, () => this.headerFields(), onFatal);
     this.leaderLoss = new LeaderLossMonitor({
       electionTimeoutMs: electionTimeoutMs(settings),
       hasLeader: () => this.leaderId !== NONE,
@@ -173,6 +177,7 @@ export class Member<F extends Features = Features> {
     this.#components = [
       state,
       disk,
+      memory,
       this.health,
       space,
       new SpaceReclaimer({ ...parts, maintenance: this.maintenance, log: deps.env.log }),
@@ -322,7 +327,11 @@ export class Member<F extends Features = Features> {
       membership: this.membership,
       maintenance: this.maintenance,
     });
-    return [...own, ...this.#features.flatMap((feature) => feature.metrics?.() ?? [])];
+    return [
+      ...own,
+      ...this.memory.metrics(),
+      ...this.#features.flatMap((feature) => feature.metrics?.() ?? []),
+    ];
   }
 
   featureDetails(): Partial<MemberDetails> {

@@ -10,7 +10,13 @@ import {
   LeaseTimeToLiveResponse,
   type LocalReport,
 } from "@kvorum/proto";
-import type { DiskBudget, LogReport, OfferedSegment, PeerRequests } from "../member/interfaces.ts";
+import type {
+  DiskBudget,
+  LogReport,
+  MemoryReport,
+  OfferedSegment,
+  PeerRequests,
+} from "../member/interfaces.ts";
 import type { Dialer } from "./dialer.ts";
 import type { PeerIdentity } from "./identity.ts";
 import { callPeer, type PeerCall, type PeerReply } from "./peer-client.ts";
@@ -87,6 +93,8 @@ export function createPeerRequests(options: PeerRequestsOptions): PeerRequests {
       return HashKVResponse.decode(await post(options, PATHS.hashKV, pooled, body));
     },
     hasFreeSpace: async () => (await post(options, PATHS.freeSpace, pooled)).toString() === "true",
+    exchangeMemory: async (report) =>
+      JSON.parse((await postJson(PATHS.memory, report)).toString()) as MemoryReport,
     restoreSpace: async (totalBytes) =>
       JSON.parse((await postJson(PATHS.restoreSpace, { totalBytes })).toString()) as DiskBudget[],
     diagnose: async () =>

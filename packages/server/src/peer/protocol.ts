@@ -13,6 +13,7 @@ export const PATHS = {
   promote: "/members/promote/",
   hashKV: "/members/hashkv",
   freeSpace: "/members/room",
+  memory: "/members/memory",
   restoreSpace: "/members/restore-space",
   diagnosis: "/members/diagnosis",
   erase: "/history/erase",

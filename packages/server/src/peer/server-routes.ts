@@ -14,6 +14,7 @@ import {
 import type {
   EraseStep,
   LogReport,
+  MemoryReport,
   PeerHandler,
   SegmentChunkRequest,
 } from "../member/interfaces.ts";
@@ -76,6 +77,10 @@ const handlers: Record<string, Handler> = {
     return HashKVResponse.encode(await host.hashKV(message));
   },
   [`POST ${PATHS.freeSpace}`]: async (host) => String(await host.hasFreeSpace()),
+  [`POST ${PATHS.memory}`]: async (host, request) => {
+    const report = (await readMemberRequest(host, request)) as MemoryReport;
+    return JSON.stringify(await host.exchangeMemory(report));
+  },
   [`POST ${PATHS.restoreSpace}`]: async (host, request) => {
     const { totalBytes } = (await readMemberRequest(host, request)) as { totalBytes: number };
     return JSON.stringify(await host.restoreSpace(totalBytes));

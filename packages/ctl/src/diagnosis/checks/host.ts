@@ -1,8 +1,7 @@
 /** Checks of each member's disk, limits, memory and clock. */
 import { valueOf, type Observation, type MemberState, type ClusterState } from "../observations.ts";
-import { type Check, checkEachMember, type Finding, kvorumMetric } from "../finding.ts";
+import { type Check, checkEachMember, type Finding } from "../finding.ts";
 import { slowSeries, processStartTime } from "../metrics.ts";
-import { humanizeBytes } from "../../go/humanize.ts";
 import { connectionStep } from "../traffic/advice.ts";
 
 /** Releases before 0.4.0 report low disk space only as text. */
@@ -92,31 +91,6 @@ function readFileDescriptors({ metrics }: MemberState): Observation<FileDescript
   const isKnown = open !== undefined && limit !== undefined;
   return isKnown ? { value: { open, limit } } : { missing: "not reported on its platform" };
 }
-
-const MEMORY_USAGE_MAX = 0.85;
-
-/** Detects members that use nearly all available memory and risk being OOM-killed. */
-export const memory: Check = {
-  name: "memory",
-  examine: (state) =>
-    checkEachMember(
-      state,
-      ({ metrics }) => kvorumMetric(metrics, "kvorum_memory_used_ratio"),
-      (ratio, { name, metrics }) => {
-        if (ratio < MEMORY_USAGE_MAX) return [];
-        const limit = kvorumMetric(metrics, "kvorum_memory_limit_bytes");
-        const available =
-          "value" in limit
-            ? `the ${humanizeBytes(limit.value)} that its machine or cgroup allows`
-            : "the memory of its machine or container";
-        const problem = `uses ${Math.floor(ratio * 100)}% of ${available}`;
-        const next = [
-          "give it more memory, or remove keys and old versions: kvorumctl du --top 10",
-        ];
-        return [{ where: name, severity: "warning", problem, next }];
-      },
-    ),
-};
 
 const MAX_SKEW_MS = 2_000;
 

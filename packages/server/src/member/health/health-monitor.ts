@@ -97,7 +97,8 @@ export class HealthMonitor {
 
   /** Call `check` first. */
   get details(): MemberHealth {
-    const { opened, disk } = this.#options;
+    const { opened, disk, memory } = this.#options;
+    const lowMemory = memory.details;
     const { alarms, store } = opened.state;
     return {
       faults: this.faults,
@@ -107,6 +108,7 @@ export class HealthMonitor {
       })),
       corruptRecords: store.corruptRecords.size,
       ...(disk.isLow && { lowDiskBytes: disk.freeBytes ?? 0 }),
+      ...(lowMemory && { lowMemory }),
     };
   }
 

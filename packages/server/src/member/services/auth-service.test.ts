@@ -52,6 +52,7 @@ async function setUp() {
       waitForCommit: (proposal: Promise<void>) => proposal,
     },
     space: { check: () => undefined },
+    memory: { checkWrite: () => undefined },
   };
   const tokens = new SimpleTokenProvider(parts as unknown as SimpleTokenProviderOptions);
   const auth = new AuthService({ ...parts, tokens } as unknown as AuthServiceOptions);

@@ -23,6 +23,7 @@ import { CorruptRecordError } from "../../mvcc/records/corrupt-records.ts";
 import { type Requester, UNKNOWN_REQUESTER } from "../../lib/client-share.ts";
 import { toDeleteTxn, type TxnResult } from "../../mvcc/txn/apply-txn.ts";
 import type { ReadView } from "../../mvcc/txn/compare.ts";
+import { sizeDeletion } from "../../mvcc/txn/deletion-size.ts";
 import { PendingResponse, readTxn, withReadView } from "../../mvcc/txn/response-reads.ts";
 import {
   checkDeleteRangeRequest,
@@ -43,6 +44,7 @@ import {
 } from "../../mvcc/txn/txn-size.ts";
 import { hasPut, putCost, txnCost } from "../../state/quota.ts";
 import type { ServiceOptions } from "./service-options.ts";
+import type { MemoryGuard } from "../space/memory-guard.ts";
 import type { SpaceGuard } from "../space/space-guard.ts";
 
 /** Target chunk size for a streamed range, chosen so that the data is still in the CPU cache when it is sent. */
@@ -58,9 +60,12 @@ const APPLY_KEYS_ALLOWED = 2 ** 20;
 const KEPT_BYTES_MAX = 192 * 1024 * 1024;
 /** A value counts each time that it is read. */
 const COMPARED_BYTES_MAX = 2 * 1024 * 1024 * 1024;
+/** A deletion of fewer keys is not worth a second scan to estimate its memory. */
+const SIZED_KEYS_MIN = 512;
 
 export interface KvServiceOptions extends ServiceOptions {
   readonly space: SpaceGuard;
+  readonly memory: Pick<MemoryGuard, "checkWrite" | "checkDeletion">;
   /** The local `--max-txn-ops`, which applies unless a cluster setting overrides it. */
   readonly txnOpsMax: number;
   /** An upper bound on the target chunk size of a streamed range. */
@@ -103,8 +108,8 @@ export class KvService {
 
   put(request: PutRequest, getCaller: GetCaller): AsyncResult<PutResponse> {
     checkPutRequest(request);
-    const { proposals, space } = this.#options;
-    space.check(putCost(request));
+    const { proposals } = this.#options;
+    this.#checkGrowth(putCost(request));
     if (!request.ignoreValue) return proposals.submit("put", request, getCaller());
     const asTxn = TxnRequest.create({ success: [RequestOp.create({ requestPut: request })] });
     return this.#afterReadCheck(asTxn, getCaller, () =>
@@ -130,7 +135,7 @@ export class KvService {
   }
 
   txn(request: TxnRequest, getCaller: GetCaller, memory?: ReadMemory): AsyncResult<TxnResponse> {
-    const { state, txnOpsMax, proposals, space } = this.#options;
+    const { state, txnOpsMax, proposals } = this.#options;
     const opsMax = state.settings.values.txnOpsMax ?? txnOpsMax;
     if (isReadOnlyTxn(request)) {
       checkTxnRequest(request, opsMax);
@@ -138,7 +143,7 @@ export class KvService {
     }
     if (!isSimpleTxn(request)) return this.#largeTxn(request, opsMax, getCaller, memory);
     checkTxnRequest(request, opsMax);
-    if (hasPut(request)) space.check(txnCost(request));
+    if (hasPut(request)) this.#checkGrowth(txnCost(request));
     const submit = (): Reply<TxnResponse> =>
       this.#respond(proposals.submit("txn", request, getCaller()), getCaller, memory);
     return dependsOnValues(request) ? this.#afterReadCheck(request, getCaller, submit) : submit();
@@ -150,16 +155,21 @@ export class KvService {
     getCaller: GetCaller,
     memory: ReadMemory | undefined,
   ): Promise<TxnResponse> {
-    const { proposals, space } = this.#options;
+    const { proposals } = this.#options;
     const slicer = this.#slicerFor(getCaller);
     await runSliced(checkTxnInSteps(request, opsMax, slicer), slicer);
-    if (hasPut(request)) space.check(txnCost(request));
+    if (hasPut(request)) this.#checkGrowth(txnCost(request));
     const cost = await this.#survey(request, getCaller, memory);
     return this.#respond(
       proposals.submit("txn", request, getCaller(), { cost }),
       getCaller,
       memory,
     );
+  }
+
+  #checkGrowth(costBytes: number): void {
+    this.#options.space.check(costBytes);
+    this.#options.memory.checkWrite();
   }
 
   /** Reads what the response still lacks. That starts within apply, before a later entry can compact it away. */
@@ -258,6 +268,8 @@ export class KvService {
     const keysMax = APPLY_KEYS_ALLOWED + APPLY_PASSES_MAX * view.state.index.size;
     const keys = yield* estimateApplyKeys(view, request, keysMax);
     if (keys > keysMax) throw tooExpensive(`visit more than ${keysMax} keys`);
+    if (keys >= SIZED_KEYS_MIN)
+      this.#options.memory.checkDeletion(yield* sizeDeletion(view, request));
     if (dependsOnValues(request)) {
       const meter = limitBytes(view.meter, COMPARED_BYTES_MAX);
       const keptBytes = yield* measureKeptValues({ ...view, meter }, request);

@@ -30,6 +30,7 @@ import type { ServiceOptions } from "./service-options.ts";
 import { getShare } from "../../lib/client-share.ts";
 import type { RaftDriver } from "../log/raft-driver.ts";
 import type { PeerRequests, Transport } from "../interfaces.ts";
+import type { MemoryGuard } from "../space/memory-guard.ts";
 import type { SpaceGuard } from "../space/space-guard.ts";
 import { LeaderRenewals } from "./leader-renewals.ts";
 
@@ -37,6 +38,7 @@ export interface LeaseServiceOptions extends ServiceOptions {
   readonly lookahead: LogLookahead;
   readonly driver: RaftDriver;
   readonly space: SpaceGuard;
+  readonly memory: Pick<MemoryGuard, "checkWrite">;
   readonly transport: Transport;
   readonly random: Random;
   readonly clock: Clock;
@@ -79,8 +81,9 @@ export class LeaseService {
   }
 
   leaseGrant(request: LeaseGrantRequest, getCaller: GetCaller): Reply<LeaseGrantResponse> {
-    const { proposals, space } = this.#options;
+    const { proposals, space, memory } = this.#options;
     space.check(leaseGrantCost(request));
+    memory.checkWrite();
     const ID = request.ID === 0n ? this.#generateId() : request.ID;
     return proposals.submit("leaseGrant", { ...request, ID }, getCaller());
   }

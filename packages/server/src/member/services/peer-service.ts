@@ -27,12 +27,14 @@ import type {
   DiskBudget,
   EraseStep,
   LogReport,
+  MemoryReport,
   OfferedSegment,
   PeerHandler,
   SegmentChunkRequest,
   SnapshotSource,
 } from "../interfaces.ts";
 import type { LowDiskMonitor } from "../space/low-disk-monitor.ts";
+import type { MemoryGuard } from "../space/memory-guard.ts";
 import type { LeaseService } from "./lease-service.ts";
 import type { MaintenanceService } from "./maintenance-service.ts";
 import type { MembershipService } from "./membership-service.ts";
@@ -48,6 +50,7 @@ interface PeerServiceMember {
   readonly leases: Pick<LeaseService, "renewAsLeader" | "timeToLiveAsLeader">;
   readonly maintenance: Pick<MaintenanceService, "hashKV">;
   readonly disk: Pick<LowDiskMonitor, "isLow">;
+  readonly memory: Pick<MemoryGuard, "exchange">;
   readonly divergence: Pick<DivergenceMonitor, "receive" | "requireSameHistory" | "respond">;
 }
 
@@ -253,6 +256,10 @@ export class PeerService implements PeerHandler {
 
   hasFreeSpace(): Promise<boolean> {
     return Promise.resolve(!this.#options.member().disk.isLow);
+  }
+
+  exchangeMemory(report: MemoryReport): Promise<MemoryReport> {
+    return Promise.resolve(this.#options.member().memory.exchange(report));
   }
 
   restoreSpace(totalBytes: number): Promise<DiskBudget[]> {

@@ -52,9 +52,10 @@ export class KvMember {
     const applier = new EntryApplier(parts as unknown as EntryApplierOptions);
     const limits = { txnOpsMax: TXN_OPS_MAX, requestBytesMax: REQUEST_BYTES_MAX };
     const space = { check: () => undefined };
+    const memory = { checkWrite: () => undefined, checkDeletion: () => undefined };
     this.state = state;
     this.proposals = proposals;
-    this.kv = new KvService({ ...parts, ...limits, space } as unknown as KvServiceOptions);
+    this.kv = new KvService({ ...parts, ...limits, space, memory } as unknown as KvServiceOptions);
     this.#clock = clock;
     this.#queue = new ApplyQueue({
       clock,

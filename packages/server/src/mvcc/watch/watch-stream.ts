@@ -89,6 +89,10 @@ export class WatchStream implements WatcherStream, Throttled {
     return this.#watchers.values();
   }
 
+  get size(): number {
+    return this.#watchers.size;
+  }
+
   get isPaused(): boolean {
     return this.#isPaused;
   }
@@ -217,6 +221,10 @@ export class WatchStream implements WatcherStream, Throttled {
 
   sendCorrupt(watcher: Watcher, error: CorruptRecordError): void {
     this.#sendCancel(watcher, { cancelReason: error.toRpcString() });
+  }
+
+  sendEvicted(watcher: Watcher, cancelReason: string): void {
+    this.#sendCancel(watcher, { cancelReason });
   }
 
   trySendProgress(): void {

@@ -31,6 +31,14 @@ const LIVE_WATCHERS_MAX = 2000;
 const LIVE_CHANGES_MAX = 1024;
 const LIVE_EVENTS_MAX = 16_384;
 const LIVE_BYTES_MAX = 8 * 1024 * 1024;
+/** The measured heap of a watcher without its keys, and of a stream with its call. */
+const WATCHER_BYTES = 500;
+const STREAM_BYTES = 4000;
+const EVICTIONS_MAX = 4096;
+
+function estimateBytes({ start, end }: Watcher): number {
+  return WATCHER_BYTES + start.length + (end?.length ?? 0);
+}
 
 export interface WatchableOptions {
   readonly store: Store;
@@ -72,6 +80,7 @@ export class WatchableStore implements StreamOwner {
   /** Streams, ordered by when their next periodic progress notifications are due. */
   readonly #progress = new DueQueue<WatchStream>();
   #watcherCount = 0;
+  #watcherBytes = 0;
   #prevKvWatchers = 0;
   /** Synced watchers have been sent all events up to this revision. */
   #notifiedRevision: number;
@@ -120,6 +129,28 @@ export class WatchableStore implements StreamOwner {
     };
   }
 
+  /** An estimate of the memory that watchers and their streams take. */
+  get watcherBytes(): number {
+    return this.#watcherBytes + this.#streams.size * STREAM_BYTES;
+  }
+
+  /**
+   * Cancels a batch of watchers to free up to `bytes`, and returns the estimated gain. It starts with the oldest watchers
+   * of the largest stream, which are the most likely to be leaked.
+   */
+  evict(bytes: number, reason: string): number {
+    let [freed, count] = [0, 0];
+    for (const stream of [...this.#streams].sort((a, b) => b.size - a.size)) {
+      for (const watcher of stream.watchers) {
+        if (freed >= bytes || count++ === EVICTIONS_MAX) return freed;
+        if (stream.isClosed) break;
+        stream.sendEvicted(watcher, reason);
+        freed += estimateBytes(watcher) + (stream.size === 0 ? STREAM_BYTES : 0);
+      }
+    }
+    return freed;
+  }
+
   openStream(sink: WatchSink, getRequester?: () => Requester): WatchStream {
     const stream = new WatchStream(this, sink, getRequester);
     this.#streams.add(stream);
@@ -141,6 +172,7 @@ export class WatchableStore implements StreamOwner {
 
   addWatcher(watcher: Watcher): void {
     this.#watcherCount++;
+    this.#watcherBytes += estimateBytes(watcher);
     this.#countPrevKvWatcher(watcher, 1);
     const { startRevision } = watcher;
     if (startRevision === 0 || startRevision > this.currentRevision) {
@@ -153,6 +185,7 @@ export class WatchableStore implements StreamOwner {
 
   removeWatcher(watcher: Watcher): void {
     this.#watcherCount--;
+    this.#watcherBytes -= estimateBytes(watcher);
     this.#countPrevKvWatcher(watcher, -1);
     switch (watcher.state) {
       case "synced":

@@ -116,6 +116,10 @@ export class RecordingHost implements PeerHandler {
     return Promise.resolve([{ neededBytes: totalBytes, freeBytes: 0 }]);
   }
 
+  exchangeMemory<Report>(report: Report): Promise<Report> {
+    return Promise.resolve(report);
+  }
+
   hasFreeSpace(): Promise<boolean> {
     return Promise.resolve(this.isSpaceAvailable);
   }

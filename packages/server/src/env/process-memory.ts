@@ -1,0 +1,82 @@
+/** Measures the process against its two memory limits: that of V8's heap, and that of the host or cgroup. */
+import { createRequire } from "node:module";
+import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from "node:perf_hooks";
+import type * as V8 from "node:v8";
+import { memoryBytesMax, readAnonymousBytes } from "./process-usage.ts";
+import { startCollection } from "./start-collection.ts";
+
+const MIB = 1024 * 1024;
+
+/** Both sizes include garbage. */
+export interface MemorySample {
+  /** The old generation. */
+  readonly heapBytes: number;
+  readonly bufferBytes: number;
+}
+
+export interface ProcessMemory {
+  /** V8 aborts the process before its old generation exceeds this size. */
+  readonly heapBytesMax: number;
+  readonly bytesMax: number;
+  /** Increases with each full collection that ends after the first call of `collect`. */
+  readonly collections: number;
+  sample(): MemorySample;
+  /** Returns the anonymous resident memory, if the system reports it. This costs more than `sample`. */
+  residentBytes(): number | undefined;
+  /** Starts a full collection that does not block the event loop. */
+  collect(): void;
+}
+
+/** V8 reports only the sum of both generations' limits. The young one is a small part, unless an option sets either. */
+export function oldGenerationBytesMax(heapSizeLimit: number, options: string): number {
+  const read = (space: string): number => {
+    const pattern = new RegExp(`--max[-_]${space}[-_]space[-_]size=(\\d+)`, "g");
+    return Number([...options.matchAll(pattern)].at(-1)?.[1] ?? 0) * MIB;
+  };
+  return Math.min(heapSizeLimit, read("old") || heapSizeLimit - 3 * read("semi"));
+}
+
+class NodeMemory implements ProcessMemory {
+  readonly #v8 = createRequire(import.meta.url)("node:v8") as typeof V8;
+  readonly heapBytesMax = oldGenerationBytesMax(
+    this.#v8.getHeapStatistics().heap_size_limit,
+    [process.env["NODE_OPTIONS"], ...process.execArgv].join(" "),
+  );
+  readonly bytesMax = memoryBytesMax();
+  collections = 0;
+  #observer: PerformanceObserver | undefined;
+
+  sample(): MemorySample {
+    let heapBytes = 0;
+    for (const space of this.#v8.getHeapSpaceStatistics()) {
+      if (!space.space_name.startsWith("new_")) heapBytes += space.space_used_size;
+    }
+    // V8 subtracts the buffers that a collection has freed only when the next one is allocated.
+    if (this.#observer !== undefined) Buffer.allocUnsafeSlow(128);
+    return { heapBytes, bufferBytes: this.#v8.getHeapStatistics().external_memory };
+  }
+
+  residentBytes(): number | undefined {
+    return readAnonymousBytes();
+  }
+
+  collect(): void {
+    if (this.#observer === undefined) {
+      this.#observer = new PerformanceObserver((list) => {
+        for (const entry of list.getEntries()) {
+          const { kind } = (entry as unknown as { detail: NodeGCPerformanceDetail }).detail;
+          if (kind === constants.NODE_PERFORMANCE_GC_MAJOR) this.collections++;
+        }
+      });
+      this.#observer.observe({ entryTypes: ["gc"] });
+    }
+    startCollection();
+  }
+}
+
+let shared: ProcessMemory | undefined;
+
+/** All members of a process share one instance, and with it one observer. */
+export function processMemory(): ProcessMemory {
+  return (shared ??= new NodeMemory());
+}

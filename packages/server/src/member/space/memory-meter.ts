@@ -1,0 +1,159 @@
+/**
+ * Estimates the memory that a member needs, without garbage. Any sample is an upper bound, so a low one counts at once.
+ * A high one counts only after a full collection, which the meter requests if the result could change a decision.
+ */
+import type { MemoryUsage } from "@kvorum/proto";
+import type { ProcessMemory } from "../../env/process-memory.ts";
+
+const MIB = 1024 * 1024;
+/** V8 aborts from 80% on, if collections take most of the time. */
+const HEAP_BUDGET_FRACTION = 0.7;
+/** The rest is left for garbage, reads, deletions, compactions and the next start. */
+const PROCESS_BUDGET_FRACTION = 0.65;
+/** The runtime and the storage engine allocate about this much that V8 does not count. */
+const NATIVE_BYTES = 48 * MIB;
+const RESIDENT_FRACTION_MAX = 0.9;
+/** One request may raise the usage to this fraction of a limit, and may always take the smaller fraction. */
+const PEAK_FRACTION = 0.85;
+const SPARE_FRACTION_MIN = 0.05;
+/** Memory is nearly exhausted from this fraction of a budget on. */
+export const WARNING_RATIO = 0.8;
+/** Objects that die during a collection survive it, so a smaller excess than this needs a second collection. */
+const CERTAIN_RATIO = 1.1;
+/** V8 frees dead buffers in the background, shortly after a collection. */
+const SWEEP_MS = 150;
+/** The pause between requested collections grows with the heap, as their cost does. */
+const PAUSE_MS = 500;
+const PAUSE_MS_PER_MIB = 10;
+/** A member can stay at a high level for days, so it looks for a decrease less often than for an increase. */
+const EXHAUSTED_PAUSES = 3;
+const WARNING_PAUSES = 10;
+
+export interface MemoryMeterOptions {
+  readonly process: ProcessMemory;
+  /** The buffers of running reads, which have their own budget. */
+  readonly readBytes: () => number;
+  /** Receives the size of the process while it is high and so has been measured without garbage, and otherwise 0. */
+  readonly onHighUsage: (neededBytes: number) => void;
+}
+
+type Sizes = Readonly<Record<MemoryUsage["kind"], number>>;
+
+function lowest(a: Sizes, b: Sizes): Sizes {
+  return { heap: Math.min(a.heap, b.heap), process: Math.min(a.process, b.process) };
+}
+
+export class MemoryMeter {
+  readonly #options: MemoryMeterOptions;
+  readonly #reservedBytes: () => number;
+  readonly #limits: Sizes;
+  readonly #budgets: Sizes;
+  #needed: Sizes = { heap: 0, process: 0 };
+  /** The lowest sizes since a collection whose buffers are still being freed. */
+  #sweep: { sizes: Sizes; readonly endMs: number } | undefined;
+  #isSuspected = false;
+  #collections: number;
+  #collectedMs = -Infinity;
+  #measurements = 0;
+
+  /** `reservedBytes` returns the heap that counts as needed, because work that cannot be rejected may take it. */
+  constructor(options: MemoryMeterOptions, reservedBytes: () => number) {
+    const { heapBytesMax, bytesMax, collections } = options.process;
+    this.#options = options;
+    this.#reservedBytes = reservedBytes;
+    this.#collections = collections;
+    this.#limits = { heap: heapBytesMax, process: bytesMax };
+    this.#budgets = {
+      heap: Math.floor(heapBytesMax * HEAP_BUDGET_FRACTION),
+      process: Math.floor(bytesMax * PROCESS_BUDGET_FRACTION),
+    };
+  }
+
+  /** The used fraction of the tighter budget. */
+  get ratio(): number {
+    return this.#ratioOf(this.#needed);
+  }
+
+  /** The number of results that have followed a collection. */
+  get measurements(): number {
+    return this.#measurements;
+  }
+
+  get tightest(): MemoryUsage {
+    return this.usage(this.#needed.heap / this.#budgets.heap === this.ratio ? "heap" : "process");
+  }
+
+  usage(kind: MemoryUsage["kind"]): MemoryUsage {
+    const [budgetBytes, limitBytes] = [this.#budgets[kind], this.#limits[kind]];
+    return { kind, neededBytes: this.#needed[kind], budgetBytes, limitBytes };
+  }
+
+  /** Returns the memory that one request may take for a short time. */
+  spareBytes(kind: MemoryUsage["kind"]): number {
+    const limit = this.#limits[kind];
+    return Math.max(limit * PEAK_FRACTION - this.#needed[kind], limit * SPARE_FRACTION_MIN);
+  }
+
+  /** `isRejecting` makes the meter look for a decrease more often. */
+  tick(nowMs: number, isRejecting: boolean): void {
+    const { process } = this.#options;
+    const sizes = this.#sample();
+    const ratio = this.#ratioOf(sizes);
+    this.#needed = ratio < WARNING_RATIO ? sizes : lowest(this.#needed, sizes);
+    if (ratio < 1) this.#isSuspected = false;
+    if (process.collections !== this.#collections) {
+      this.#collections = process.collections;
+      this.#collectedMs = nowMs;
+      this.#sweep ??= { sizes, endMs: nowMs + SWEEP_MS };
+    }
+    if (this.#sweep !== undefined) {
+      this.#sweep.sizes = lowest(this.#sweep.sizes, sizes);
+      if (nowMs < this.#sweep.endMs) return;
+      this.#accept(this.#sweep.sizes);
+      this.#sweep = undefined;
+    }
+    this.#options.onHighUsage(this.ratio < WARNING_RATIO ? 0 : this.#needed.process);
+    if (ratio < WARNING_RATIO && !isRejecting) return;
+    const mayRise = [WARNING_RATIO, 1].some((level) => this.ratio < level && ratio >= level);
+    const pauses = mayRise ? 1 : isRejecting ? EXHAUSTED_PAUSES : WARNING_PAUSES;
+    const pauseMs = PAUSE_MS + (PAUSE_MS_PER_MIB * sizes.heap) / MIB;
+    if (nowMs - this.#collectedMs < pauses * pauseMs) return;
+    this.#collectedMs = nowMs;
+    process.collect();
+  }
+
+  #accept(sizes: Sizes): void {
+    const ratio = this.#ratioOf(sizes);
+    this.#isSuspected = !this.#isSuspected && this.ratio < 1 && ratio >= 1 && ratio < CERTAIN_RATIO;
+    if (this.#isSuspected) {
+      this.#collectedMs = -Infinity;
+    } else {
+      this.#needed = sizes;
+      this.#measurements++;
+    }
+  }
+
+  /**
+   * The resident size alone would make a rejection last, because allocators keep freed memory. It only corrects the
+   * count: down for buffers that were never touched, and up if the kernel is about to kill the process.
+   */
+  #sample(): Sizes {
+    const { process, readBytes } = this.#options;
+    const { heapBytes, bufferBytes } = process.sample();
+    const reserved = this.#reservedBytes();
+    const heap = heapBytes + reserved;
+    const budget = this.#budgets.process;
+    const counted = NATIVE_BYTES + heap + Math.max(0, bufferBytes - readBytes());
+    const resident = counted < budget / 2 ? undefined : process.residentBytes();
+    if (resident === undefined) return { heap, process: counted };
+    const isCritical = resident - readBytes() >= process.bytesMax * RESIDENT_FRACTION_MAX;
+    return {
+      heap,
+      process: Math.min(resident + reserved, Math.max(counted, isCritical ? budget : 0)),
+    };
+  }
+
+  #ratioOf({ heap, process }: Sizes): number {
+    return Math.max(heap / this.#budgets.heap, process / this.#budgets.process);
+  }
+}

@@ -1,0 +1,55 @@
+/** Estimates the memory of a deletion. Its revision is atomic, so apply holds all of its changes until it commits. */
+import type { TxnRequest } from "@kvorum/proto";
+import type { Steps } from "../../lib/steps.ts";
+import { scan, type Visitor } from "../index/scan.ts";
+import { type KeyInterval, mergeIntervals, toKeyInterval } from "../key-interval.ts";
+import type { ReadView } from "./compare.ts";
+
+/** The keys of every this many-th group are measured. */
+const SAMPLE_INTERVAL = 16;
+/** The heap of a `Change` without its key. */
+export const CHANGE_BYTES = 150;
+const META_BYTES = 12;
+/** The tombstones are copied into pages, into the engine's batch, and into its memtable. */
+const META_COPIES = 5;
+
+export interface DeletionSize {
+  readonly keys: number;
+  readonly heapBytes: number;
+  readonly totalBytes: number;
+}
+
+function listRanges({ success, failure }: TxnRequest): KeyInterval[] {
+  return [...success, ...failure].flatMap(({ requestDeleteRange: deletion, requestTxn }) => {
+    if (requestTxn !== undefined) return listRanges(requestTxn);
+    return deletion?.rangeEnd.length ? [toKeyInterval(deletion.key, deletion.rangeEnd)] : [];
+  });
+}
+
+/** Counts the range deletions of both branches. */
+export function* sizeDeletion(
+  { state, meter }: ReadView,
+  request: TxnRequest,
+): Steps<DeletionSize> {
+  let [skipped, groups, samples, sampleBytes] = [0, 0, 0, 0];
+  const visitor: Visitor = {
+    visit: (key, { isDeleted }) => {
+      if (isDeleted) return true;
+      samples++;
+      sampleBytes += key.length;
+      return true;
+    },
+    trySkip: ({ live }) => {
+      if (live > 0 && groups++ % SAMPLE_INTERVAL === 0) return false;
+      skipped += live;
+      return true;
+    },
+  };
+  for (const range of yield* mergeIntervals(listRanges(request), meter)) {
+    yield* scan(state.index, range, visitor, meter);
+  }
+  const keys = samples + skipped;
+  const keyBytes = sampleBytes / Math.max(samples, 1);
+  const heapBytes = keys * (CHANGE_BYTES + keyBytes);
+  return { keys, heapBytes, totalBytes: heapBytes + keys * META_COPIES * (META_BYTES + keyBytes) };
+}

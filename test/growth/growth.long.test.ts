@@ -1,0 +1,104 @@
+/** A short version of `pnpm test growth`, and what clients see of a follower with a small heap. */
+// @minutes 10
+import assert from "node:assert/strict";
+import { connect } from "node:http2";
+import { test } from "node:test";
+import { createClient } from "@kvorum/client";
+import { WatchCreateRequest, WatchRequest } from "@kvorum/proto";
+import { Cluster } from "../harness/cluster.ts";
+import { kvorumctl } from "../harness/ctl.ts";
+import type { Member } from "../harness/member.ts";
+import { waitFor } from "../harness/wait-for.ts";
+import { AgedStore, KINDS } from "./aged-store.ts";
+import { emulateLimit } from "./emulated-limit.ts";
+import { fillAndRecover } from "./fill-and-recover.ts";
+
+const skip = process.platform !== "linux" && "measuring members needs /proc";
+const PATIENCE = { timeoutMs: 120_000, intervalMs: 20 };
+const PADDING = "x".repeat(2000);
+
+async function post({ clientUrl }: Member, path: string, request: object): Promise<string> {
+  const response = await fetch(clientUrl + path, { method: "POST", body: JSON.stringify(request) });
+  return `${response.status} ${await response.text()}`;
+}
+
+function createWatchers(count: number): Buffer {
+  const createRequest = WatchCreateRequest.create({ key: Buffer.from(PADDING) });
+  const message = WatchRequest.encode(WatchRequest.create({ createRequest }));
+  const frame = Buffer.concat([Buffer.alloc(5), message]);
+  frame.writeUInt32BE(message.length, 1);
+  return Buffer.alloc(count * frame.length, frame);
+}
+
+test("a follower with a small heap drops leaked watchers before it stops writes", async (t) => {
+  const cluster = await Cluster.create({ size: 2, flags: { "enable-v2": "true" } });
+  const [large, small] = [cluster.member(0), cluster.member(1)];
+  large.flags["leader-priority"] = "1";
+  small.env["NODE_OPTIONS"] = "--max-old-space-size=96 --max-semi-space-size=1";
+  await cluster.startAll();
+  const client = createClient({ endpoints: [large.endpoint], commandTimeoutMs: 60_000 });
+  const session = connect(small.clientUrl);
+  t.after(() => {
+    client.close();
+    session.destroy();
+    return cluster.dispose();
+  });
+  const status = async (): Promise<string> =>
+    (await kvorumctl(cluster.endpoints).run(["status"])).stdout;
+
+  const headers = { ":method": "POST", "content-type": "application/grpc" };
+  const stream = session.request({ ...headers, ":path": "/etcdserverpb.Watch/Watch" });
+  let rejections = 0;
+  stream.on("data", (chunk: Buffer) => (rejections += Number(chunk.includes("not enough memory"))));
+  const leak = async (): Promise<boolean> => {
+    await new Promise((resolve) => stream.write(createWatchers(100), resolve));
+    return rejections > 0;
+  };
+  await waitFor(leak, "a rejected watcher", PATIENCE);
+  assert.match(await post(small, "/v3/kv/put", { key: "YQ==" }), /^200/);
+  assert.match(await status(), /rejects new watchers/);
+
+  // The keys of a lease are on the heap.
+  const leases: bigint[] = [];
+  const grow = async (): Promise<boolean> => {
+    if (large.hasLogged("rejecting puts")) return true;
+    const { ID: lease } = await client.lease.grant({ TTL: 3600 });
+    leases.push(lease);
+    const put = (i: number) => client.kv.put({ key: `${lease}/${i}/${PADDING.repeat(10)}`, lease });
+    await Promise.all([0, 1, 2, 3, 4].map(put));
+    return false;
+  };
+  const before = rejections;
+  await waitFor(grow, "a rejected write", PATIENCE);
+  assert.ok(small.hasLogged("canceling watchers") && rejections > before);
+  const rejected = /^429 .*not enough memory.*m1.*heap limit of 96 MiB/;
+  for (const [path, request] of [
+    ["/v3/kv/put", { key: "YQ==" }],
+    ["/v3/kv/txn", { success: [{ request_put: { key: "YQ==" } }] }],
+    ["/v3/lease/grant", { TTL: 60 }],
+    ["/v3/lock/lock", { name: "YQ==", lease: String(leases[0]) }],
+    ["/v3/election/campaign", { name: "YQ==", lease: String(leases[0]) }],
+  ] as const) {
+    assert.match(await post(large, path, request), /not enough memory/, path);
+  }
+  assert.match(await post(small, "/v3/kv/put", { key: "YQ==" }), rejected);
+  assert.match(await post(small, "/v3/watch", { create_request: {} }), /not enough memory/);
+  assert.match(await post(large, "/v2/keys/a", {}), /not enough memory/);
+  assert.match(await post(small, "/v3/kv/deleterange", { key: "YQ==" }), /^200/);
+  await client.lease.keepAliveOnce(leases[0]!);
+  assert.match(await status(), /so it rejects new watchers/);
+
+  for (const lease of leases) await client.lease.revoke(lease);
+  await client.kv.compact({ revision: (await cluster.statusOf(large)).revision });
+  await waitFor(() => client.kv.put({ key: "a" }), "writes to be accepted", PATIENCE);
+});
+
+test("a member fills up, restarts, compacts and serves again", { skip }, async (t) => {
+  const cluster = await Cluster.create({ size: 1 });
+  await fillAndRecover({
+    cluster,
+    store: new AgedStore({ seed: 1, kinds: [...KINDS, "long", "long"], longKeyBytes: 4000 }),
+    limit: emulateLimit(cluster.members, 512),
+    log: (line) => t.diagnostic(line),
+  });
+});
