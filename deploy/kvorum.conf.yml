@@ -159,6 +159,10 @@ auto-compaction-retention: "1h"
 # revisions).
 #auto-compaction-mode: periodic
 
+# Compact when the quota or the memory is nearly exhausted, but keep at least this many recent revisions. 0
+# disables early compaction.
+#early-compaction-keep: 0
+
 # Deprecated and ignored. (no effect)
 #v2-deprecation: write-only
 

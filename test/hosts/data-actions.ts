@@ -5,6 +5,7 @@ import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { deleteOp, prefixRange, putOp, toText } from "@kvorum/client";
 import { waitUntilArchived } from "./archive-checks.ts";
+import { overwriteQuota } from "./early-compaction.ts";
 import type { FaultCluster } from "./fault-cluster.ts";
 import type { Action, Prepare, Round } from "./round.ts";
 import { REVISION_JUMP } from "./trace.ts";
@@ -198,4 +199,5 @@ export const DATA_ACTIONS: Readonly<Record<string, Prepare>> = {
   undo,
   purge,
   setting: changeSetting,
+  "early-compaction": overwriteQuota,
 };

@@ -6,7 +6,14 @@ export const CLUSTER_SETTINGS = [
   "history-retention",
   "history-max-bytes",
   "max-txn-ops",
+  "early-compaction-keep",
 ] as const;
+
+/**
+ * `kvorum init` sets `early-compaction-keep` to this, and `doctor` suggests it. That many requests of the
+ * default maximum size fit into the smallest quota.
+ */
+export const EARLY_COMPACTION_REVISIONS = 8;
 
 /** The flags of continuous backup that can be set cluster-wide. Unlike the others, a restored cluster does not inherit them. */
 export const BACKUP_SETTINGS = [

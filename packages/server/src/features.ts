@@ -11,6 +11,7 @@ import { type RescueDeps, rescueFeature, type RunningRescue } from "./lifecycle/
 import { settingsFeature, type RunningSettings } from "./settings/feature.ts";
 import { type TrafficDeps, trafficFeature, type RunningTraffic } from "./traffic/feature.ts";
 import { type MigrationDeps, migrationFeature } from "./lifecycle/migration/feature.ts";
+import { usageFeature } from "./usage/feature.ts";
 
 export type KvorumDeps = MemberDeps &
   BackupDeps &
@@ -26,6 +27,7 @@ export type KvorumMember = Member<{
   join: RunningJoin;
   readReplica: RunningFeature;
   history: RunningHistory;
+  usage: RunningFeature;
   backup: RunningBackup;
   rescue: RunningRescue;
 }>;
@@ -39,6 +41,7 @@ export function startMember(settings: MemberSettings, deps: KvorumDeps): Promise
     join: joinFeature(deps),
     readReplica: readReplicaFeature(),
     history: historyFeature(),
+    usage: usageFeature(),
     backup: backupFeature(deps),
     rescue: rescueFeature(settings, deps),
   });

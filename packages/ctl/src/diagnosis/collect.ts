@@ -21,6 +21,7 @@ import {
 } from "./observations.ts";
 import { type CallerCertificate, parseCallerCertificate } from "./caller-certificate.ts";
 import { agreement } from "./checks/agreement.ts";
+import { isQuotaAtRisk } from "./checks/storage.ts";
 import { abortIfCatchingUp } from "./abort-if-catching-up.ts";
 import { AddedNames } from "./added-names.ts";
 import { compareRecords } from "./compare-records.ts";
@@ -135,13 +136,21 @@ export class Collector {
     return { ...state, recordFindings: await compareRecords(this.#session, state) };
   }
 
-  async collectDeep(): Promise<ClusterState> {
+  async collectDeep(waitsForHash = true): Promise<ClusterState> {
     const { collectDeepObservations } = await import("./deep-observations.ts");
     return collectDeepObservations(
       await this.collectWithRecords(true),
       this.#prober,
       this.#readPage,
+      waitsForHash,
     );
+  }
+
+  /** Adds the prefixes that fill the quota, if a finding would name them. */
+  async addLargestPrefixes(state: ClusterState): Promise<ClusterState> {
+    if (!isQuotaAtRisk(state)) return state;
+    const { observeLargestPrefixes } = await import("./largest-prefixes.ts");
+    return { ...state, largestPrefixes: await observeLargestPrefixes(state, this.#prober) };
   }
 
   /** Prefers the list of a member that has a leader, because the others may have missed changes. */

@@ -44,3 +44,18 @@ export function rebuildStep({ id, name }: MemberState, state: ClusterState): str
     ? `${aside}, and start it: it rejoins by itself`
     : `${aside}, then: kvorumctl member replace ${shellQuote(name)}`;
 }
+
+/** A busy member on a slow disk still hashes at this rate. */
+const HASH_BYTES_PER_SECOND = 4_000_000;
+
+/** The time to allow for hashing a store of this size, beyond the usual timeout. */
+export function hashSeconds(bytes: number): number {
+  return Math.floor(bytes / HASH_BYTES_PER_SECOND);
+}
+
+/** Returns the command that hashes the stores, with a timeout if they are too large for the default. */
+export function hashCommand({ members }: ClusterState, target = "--cluster"): string {
+  const sizes = members.map(({ status }) => ("value" in status ? status.value.dbSizeInUse : 0));
+  const minutes = Math.round(hashSeconds(Math.max(0, ...sizes)) / 60);
+  return `kvorumctl endpoint hashkv ${target}${minutes === 0 ? "" : ` --command-timeout=${minutes}m`}`;
+}

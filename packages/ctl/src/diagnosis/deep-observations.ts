@@ -8,7 +8,6 @@ import {
   type ClusterState,
   type DeepObservations,
   type Observation,
-  type HistoryHash,
   type MemberState,
   type Missing,
   NOT_READY,
@@ -17,6 +16,7 @@ import {
 } from "./observations.ts";
 import { parseMetrics, type Page } from "./member-http.ts";
 import type { Metrics } from "./metrics.ts";
+import { type HashTarget, observeHash } from "./observe-hash.ts";
 import type { Prober } from "./prober.ts";
 import { parseSettings } from "./settings.ts";
 
@@ -33,6 +33,7 @@ export async function collectDeepObservations(
   state: ClusterState,
   prober: Prober,
   fetchPage: PageReader,
+  waitsForHash: boolean,
 ): Promise<ClusterState> {
   const all = responsiveMembers(state);
   const isServing = all.some(([{ isReady }]) => isReady);
@@ -41,7 +42,10 @@ export async function collectDeepObservations(
   const examine = async (member: MemberState): Promise<MemberState> =>
     "missing" in member.status
       ? member
-      : { ...member, deep: await observeMember(member, { revision, isQuiet }, prober, fetchPage) };
+      : {
+          ...member,
+          deep: await observeMember(member, { revision, isQuiet, waitsForHash }, prober, fetchPage),
+        };
   const [members, clusterObservations] = await Promise.all([
     Promise.all(state.members.map(examine)),
     isServing ? observeCluster(prober) : UNREACHABLE,
@@ -51,7 +55,7 @@ export async function collectDeepObservations(
 
 async function observeMember(
   member: MemberState,
-  { revision, isQuiet }: { readonly revision: number; readonly isQuiet: boolean },
+  target: HashTarget,
   prober: Prober,
   fetchPage: PageReader,
 ): Promise<DeepObservations> {
@@ -68,13 +72,7 @@ async function observeMember(
   const [vars, lagging, hash] = await Promise.all([
     fetchPage(endpoint, "/debug/vars"),
     laggingWatchers(member, fetchPage),
-    prober.probe(endpoint, async (client, options): Promise<HistoryHash> => {
-      const hashAt = (at: number) => client.maintenance.hashKV(endpoint, at, options);
-      // For the revision of a compaction, a member that has not restarted since returns a hash from before it.
-      const latest = isQuiet ? await hashAt(0) : undefined;
-      const response = latest?.header?.revision === revision ? latest : await hashAt(revision);
-      return { hash: response.hash, compactRevision: response.compactRevision };
-    }),
+    observeHash(member, target, prober),
   ]);
   const page = await fetchPage(endpoint, "/metrics");
   const [leaf, ...cas] = valueOf(page)?.chain ?? [];

@@ -9,6 +9,7 @@ import type {
 } from "@kvorum/proto";
 import type { GoRejection } from "@kvorum/server/offline";
 import type { CallerCertificate } from "./caller-certificate.ts";
+import type { Usage } from "../keyspace/usage.ts";
 import type { Metrics } from "./metrics.ts";
 import type { ClientName } from "./traffic/client-name.ts";
 import type { Load } from "./traffic/load.ts";
@@ -175,6 +176,8 @@ export interface ClusterState {
   }[];
   /** The result of comparing users, roles and leases with etcd's. Polling commands omit it, because etcd logs those reads. */
   readonly recordFindings?: readonly RecordFinding[];
+  /** `status` and `doctor` collect these if the quota is nearly full. */
+  readonly largestPrefixes?: readonly Usage[] | undefined;
   readonly responders?: readonly Responder[];
   /** True if auth is enabled. This field and the following ones are collected only by `doctor`. */
   readonly isAuthEnabled: Observation<boolean>;
@@ -229,6 +232,11 @@ export interface QuotaUsage {
  */
 export function reclaimsSpace({ about }: Pick<MemberState, "about">): boolean {
   return about !== undefined && !/^0\.[12]\./.test(about.version);
+}
+
+/** Returns false for etcd and for Kvorum before 0.6, which can neither count old versions nor compact early. */
+export function canScanUsage({ about }: Pick<MemberState, "about">): boolean {
+  return about !== undefined && !/^0\.[1-5]\./.test(about.version);
 }
 
 /** Members older than etcd 3.6 report their quota only in their metrics. */

@@ -24,13 +24,17 @@ export interface Entries {
   readonly entries: readonly Entry[];
 }
 
+export function checkSeparator(separator: string): void {
+  if (separator === "") throw new CtlError(ExitCode.badArgs, "--separator must not be empty");
+}
+
 /** Finds the directory boundaries in keys that start with `prefix`. */
 export class DirectorySplitter {
   readonly #prefixLength: number;
   readonly #separator: Buffer;
 
   constructor(prefix: string, separator: string) {
-    if (separator === "") throw new CtlError(ExitCode.badArgs, "--separator must not be empty");
+    checkSeparator(separator);
     this.#prefixLength = toBytes(prefix).length;
     this.#separator = toBytes(separator);
   }

@@ -18,6 +18,7 @@ import { Maintenance } from "./rpc.ts";
 import { Auth } from "./rpc.ts";
 import { Settings } from "./settings.ts";
 import { Traffic } from "./traffic.ts";
+import { SpaceUsage } from "./usage.ts";
 
 export * from "./auth.ts";
 export * from "./backup.ts";
@@ -39,6 +40,7 @@ export * from "./restore.ts";
 export * from "./rpc.ts";
 export * from "./settings.ts";
 export * from "./traffic.ts";
+export * from "./usage.ts";
 
 export const SERVICES: readonly Readonly<Record<string, ApiMethod>>[] = [
   Backup,
@@ -59,4 +61,5 @@ export const SERVICES: readonly Readonly<Record<string, ApiMethod>>[] = [
   Auth,
   Settings,
   Traffic,
+  SpaceUsage,
 ];

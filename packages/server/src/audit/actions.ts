@@ -12,6 +12,8 @@ import {
   DowngradeRequest_DowngradeAction,
   Election,
   History,
+  SpaceUsage,
+  prefixRange,
   Invitations,
   type JoinRequest,
   KV,
@@ -264,6 +266,7 @@ const DATA = [
   row(Election.resign, byLeader),
   row(History.changes, rangeTarget),
   row(History.rangeAt, rangeTarget),
+  row(SpaceUsage.scan, ({ prefix }) => rangeTarget(prefixRange(prefix))),
 ];
 
 const ROWS = new Map([...AUTH, ...MEMBERSHIP, ...MAINTENANCE, ...TRAFFIC, ...DATA]);

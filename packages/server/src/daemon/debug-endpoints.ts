@@ -53,6 +53,7 @@ function effectiveSettings(config: Config): Readonly<Record<string, string>> {
     "auto-compaction-mode": config.flags["auto-compaction-mode"],
     "auto-compaction-retention": config.flags["auto-compaction-retention"],
     "client-cert-auth": clientTls.clientCertAuth || clientTls.trustedCaFile !== "",
+    "early-compaction-keep": config.flags["early-compaction-keep"],
     "election-timeout": config.flags["election-timeout"],
     "heartbeat-interval": config.flags["heartbeat-interval"],
     "history-max-bytes": config.flags["history-max-bytes"],

@@ -19,6 +19,7 @@ export const CAPABILITY_SINCE = {
   "log-hash": "0.4.0",
   "read-replicas": "0.4.0",
   "traffic-rules": "0.4.0",
+  "early-compaction": "0.6.0",
 } as const;
 
 export type Capability = keyof typeof CAPABILITY_SINCE;

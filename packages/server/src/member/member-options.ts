@@ -157,5 +157,13 @@ export function getFlagValues({
   flags,
 }: MemberSettings): SettingValues {
   const { "history-retention": historyRetentionMs, "history-max-bytes": historyBytesMax } = flags;
-  return { quotaBytes, txnOpsMax, autoCompaction, historyRetentionMs, historyBytesMax };
+  const earlyCompactionRevisions = flags["early-compaction-keep"];
+  return {
+    quotaBytes,
+    txnOpsMax,
+    autoCompaction,
+    earlyCompactionRevisions,
+    historyRetentionMs,
+    historyBytesMax,
+  };
 }

@@ -462,6 +462,7 @@ export class Member<F extends Features = Features> {
     return new SpaceGuard({
       memberId: this.identity.memberId,
       quotaBytes: this.#settings.quotaBytes,
+      minRevisions: this.#settings.flags["early-compaction-keep"],
       state: this.#opened.state,
       replayedIndex: this.#opened.stableLog.lastIndex(),
       proposals: this.core.proposals,

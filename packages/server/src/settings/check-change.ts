@@ -58,6 +58,10 @@ const SETTING_RULES: Readonly<Record<ClusterSetting, SettingRule>> = {
     expected: "a size such as 4GiB",
     accepts: (text) => parseSize(text) !== undefined,
   },
+  "early-compaction-keep": {
+    expected: "a number of revisions, or 0 to disable early compaction",
+    accepts: (text) => parseCount(text) !== undefined,
+  },
   "max-txn-ops": {
     expected: "a positive integer",
     accepts: (text) => (parseCount(text) ?? 0) >= 1,

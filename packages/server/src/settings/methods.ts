@@ -17,6 +17,11 @@ export function settingsMethods(
       if ([...request.set.map(({ flag }) => flag), ...request.unset].some(isBackupSetting)) {
         await requireClusterSupport("backup-settings", "cluster-wide backup settings", scoped);
       }
+      if (
+        request.set.some(({ flag, value }) => flag === "early-compaction-keep" && value !== "0")
+      ) {
+        await requireClusterSupport("early-compaction", "early compaction", scoped);
+      }
       scoped.checkRoot();
       return service.change(request, scoped.getCaller);
     }),

@@ -15,6 +15,8 @@ export interface SettingValues {
   /** How long compacted versions are retained in the history. 0 disables it. */
   readonly historyRetentionMs: number;
   readonly historyBytesMax: number;
+  /** An early compaction keeps at least this many revisions. 0 disables it. */
+  readonly earlyCompactionRevisions: number;
 }
 
 export type PartialSettings = {
@@ -50,6 +52,7 @@ export function parseSettings(raw: RawSettings): PartialSettings {
     autoCompaction: retention === undefined ? undefined : parseCompaction({ mode, retention }),
     historyRetentionMs: read("history-retention", parseNonNegativeMs),
     historyBytesMax: read("history-max-bytes", parseSize),
+    earlyCompactionRevisions: read("early-compaction-keep", parseCount),
   };
 }
 
@@ -63,6 +66,7 @@ export function formatSettings(values: PartialSettings): RawSettings {
     "history-retention": formatOptional(values.historyRetentionMs, formatDuration),
     "history-max-bytes": formatOptional(values.historyBytesMax, formatSize),
     "max-txn-ops": formatOptional(values.txnOpsMax, String),
+    "early-compaction-keep": formatOptional(values.earlyCompactionRevisions, String),
   };
   const isSet = (entry: [string, string | undefined]): entry is [string, string] =>
     entry[1] !== undefined;

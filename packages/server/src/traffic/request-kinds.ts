@@ -10,6 +10,7 @@ import {
   prefixRange,
   type RangeRequest,
   type TxnRequest,
+  SpaceUsage,
   Watch,
 } from "@kvorum/proto";
 import { compareBytes } from "../lib/bytes.ts";
@@ -73,6 +74,7 @@ const BY_REQUEST: ReadonlyMap<string, Partial<Classifier>> = new Map([
   define(History.changes, detached),
   define(History.rangeAt, detached),
   define(History.purge, own),
+  define(SpaceUsage.scan, ({ prefix }) => detached(prefixRange(prefix))),
 ]);
 
 export function getClassifier(path: string): Classifier {

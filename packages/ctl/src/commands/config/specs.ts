@@ -8,7 +8,7 @@ const set: CommandSpec = {
 flags and persist across restarts. Sizes accept a unit.
 
 Settings: quota-backend-bytes, auto-compaction-mode, auto-compaction-retention, history-retention,
-history-max-bytes, max-txn-ops.
+history-max-bytes, max-txn-ops, early-compaction-keep.
 
 Continuous backup: backup-to, backup-recipients, backup-retention, backup-retention-count,
 backup-snapshot-interval, backup-upload-interval. The first two accept "none". A location is tested before

@@ -2,9 +2,9 @@
 import type { Command } from "../../command.ts";
 import { humanizeBytes } from "../../go/humanize.ts";
 import { openSpinner } from "../../io/progress.ts";
-import { formatKeyCount, formatKey, textField } from "../../printers/format-key.ts";
-import { retryOnCompaction } from "../../keyspace/pages.ts";
-import { readUsage, type Usage, type UsageSummary } from "./usage.ts";
+import { formatKeyCount, formatKey, pluralize, textField } from "../../printers/format-key.ts";
+import type { Usage, UsageSummary } from "../../keyspace/usage.ts";
+import { measureUsage } from "./measure-usage.ts";
 import { alignLines } from "../../printers/columns.ts";
 import type { Report } from "../../report.ts";
 import { badArguments, optionalPrefix } from "../shared/arguments.ts";
@@ -14,7 +14,10 @@ function usageJson({ name, isDirectory, keys, bytes, modRevision }: Usage): obje
   return { ...identity, bytes, modRevision };
 }
 
-function usageReport({ revision, total, parts }: UsageSummary): Report {
+function usageReport({ revision, total, parts }: UsageSummary, withOld: boolean): Report {
+  const ifOld = (...cells: string[]): string[] => (withOld ? cells : []);
+  const oldJson = ({ oldVersions, oldBytes }: Usage): object =>
+    withOld ? { oldVersions, oldBytes } : {};
   const rows = [
     ...parts.map((usage) => ({ ...usage, title: formatKey(usage.name) })),
     { ...total, title: "total" },
@@ -23,20 +26,22 @@ function usageReport({ revision, total, parts }: UsageSummary): Report {
     kind: "listing",
     lines: () =>
       alignLines(
-        rows.map(({ title, keys, bytes, modRevision }) => [
+        rows.map(({ title, keys, bytes, modRevision, oldVersions = 0, oldBytes = 0 }) => [
           humanizeBytes(bytes),
           formatKeyCount(keys),
+          ...ifOld(`${humanizeBytes(oldBytes)} in ${pluralize(oldVersions, "old version")}`),
           `revision ${modRevision}`,
           title,
         ]),
-        (column) => column < 3,
+        (column) => column < (withOld ? 4 : 3),
       ),
     table: () => ({
-      header: ["name", "keys", "size", "revision"],
-      rows: rows.map(({ title, keys, bytes, modRevision }) => [
+      header: ["name", "keys", "size", ...ifOld("old versions", "old size"), "revision"],
+      rows: rows.map(({ title, keys, bytes, modRevision, oldVersions = 0, oldBytes = 0 }) => [
         title,
         String(keys),
         humanizeBytes(bytes),
+        ...ifOld(String(oldVersions), humanizeBytes(oldBytes)),
         String(modRevision),
       ]),
     }),
@@ -45,7 +50,8 @@ function usageReport({ revision, total, parts }: UsageSummary): Report {
       keys: total.keys,
       bytes: total.bytes,
       modRevision: total.modRevision,
-      entries: parts.map(usageJson),
+      ...oldJson(total),
+      entries: parts.map((usage) => ({ ...usageJson(usage), ...oldJson(usage) })),
     }),
   };
 }
@@ -55,12 +61,12 @@ export const du: Command = async ({ args, flags, io, session }) => {
   const [depth, top] = [flags.number("depth"), flags.number("top")];
   if (depth < 0 || top < 0) throw badArguments("--depth and --top must not be negative");
   const separator = flags.string("separator");
-  const query = { prefix, separator, depth, top: top === 0 ? undefined : top };
+  const oldVersions = flags.bool("old-versions");
+  const query = { prefix, oldVersions, separator, depth, top: top === 0 ? undefined : top };
   const store = await session();
   const spinner = await openSpinner(io, "reading");
-  const onProgress = (keys: number): void => spinner.show(formatKeyCount(keys));
   try {
-    return usageReport(await retryOnCompaction(() => readUsage(store, query, onProgress)));
+    return usageReport(await measureUsage(store, query, (text) => spinner.show(text)), oldVersions);
   } finally {
     spinner.end();
   }

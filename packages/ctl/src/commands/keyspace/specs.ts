@@ -74,10 +74,10 @@ export const du: CommandSpec = {
   use: "du [options] [prefix]",
   completes: ["key"],
   short: "Show space usage by directory and key",
-  long: `Show the total size of keys and values per directory, with the latest revision in each. Historical versions
-and storage overhead are not included.
+  long: `Show the total size of keys and values per directory, with the latest revision in each. Storage overhead is
+not included. Old versions count toward the quota until they are compacted; --old-versions includes them.
 
-Every value is read from the server, but only the totals are held in memory.
+The member computes the sizes from metadata. With etcd or Kvorum before 0.6.0, every value is read instead.
 
 ${DIRECTORIES_HELP}`,
   example: `  kvorumctl du /registry/
@@ -96,6 +96,11 @@ ${DIRECTORIES_HELP}`,
       usage: "number of directory levels to report separately",
     },
     { name: "top", kind: "int", usage: "show only this many directories and keys, largest first" },
+    {
+      name: "old-versions",
+      kind: "bool",
+      usage: "also count overwritten and deleted versions that are not compacted yet",
+    },
   ],
   load: async () => (await import("./du.ts")).du,
 };

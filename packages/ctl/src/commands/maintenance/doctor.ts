@@ -31,7 +31,8 @@ export const doctor: Command = async (context) => {
   const spinner = await openSpinner(io, "checking the members");
   let state: ClusterState;
   try {
-    state = await collector.collectDeep();
+    const waitsForHash = checks.some(({ name }) => name === "hashes");
+    state = await collector.addLargestPrefixes(await collector.collectDeep(waitsForHash));
   } finally {
     spinner.end();
   }

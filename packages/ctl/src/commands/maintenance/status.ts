@@ -91,7 +91,8 @@ export const status: Command = async (context) => {
   if (args.length > 0) throw badArguments("status takes no arguments");
   const checks = skipChecks(context, QUICK_CHECKS);
   if (flags.bool("watch")) return watch(context, checks);
-  const state = await (await openCollector(await context.session())).collectWithRecords();
+  const collector = await openCollector(await context.session());
+  const state = await collector.addLargestPrefixes(await collector.collectWithRecords());
   const diagnosis = diagnose(state, checks);
   await print(statusReport(state, diagnosis));
   if (!isHealthy(diagnosis)) throw new SilentExit(ExitCode.attention);

@@ -19,7 +19,7 @@ import {
 } from "../finding.ts";
 import { FREE_DISK_STEP, lowDiskSpace } from "./host.ts";
 import { freeSpaceSteps } from "./storage.ts";
-import { compareSteps, rebuildStep } from "../data-advice.ts";
+import { compareSteps, hashCommand, rebuildStep } from "../data-advice.ts";
 
 /** etcd and releases before 0.4.0 report alarms only as text, which omits a member ID of 0. */
 const ALARM = /(?:memberID:(\d+)\s+)?alarm:(\w+)/;
@@ -58,7 +58,7 @@ function describeAlarm(
   if (kind === "NOSPACE") return describeNoSpace(state, member);
   if (kind === "CORRUPT") {
     const problem = "alarm CORRUPT: its data differs from the other members' data";
-    return { problem, next: ["find the member that differs: kvorumctl endpoint hashkv --cluster"] };
+    return { problem, next: [`find the member that differs: ${hashCommand(state)}`] };
   }
   return { problem: `alarm ${kind}`, next: ["kvorumctl alarm list"] };
 }
@@ -130,7 +130,7 @@ function mismatchFinding(
     severity: "critical",
     problem: `its data differs from the other members' data (${compared.length} compared at the same revision)`,
     next: [
-      "verify: kvorumctl endpoint hashkv --cluster",
+      `verify: ${hashCommand(state)}`,
       ...compareSteps(member, reference),
       `if this member is the inconsistent one, ${rebuildStep(member, state)}`,
     ],
@@ -159,7 +159,7 @@ export const corruption: Check = {
       if (count === 0) return [];
       const problem = `${count === 1 ? "1 record is" : `${count} records are`} corrupt on its disk`;
       const next = [
-        `identify the keys: kvorumctl endpoint hashkv --endpoints=${endpoint}`,
+        `identify the keys: ${hashCommand(state, `--endpoints=${endpoint}`)}`,
         "read each value from another member, put it again, and compact",
       ];
       return [{ where: name, severity: "critical", problem, next }];

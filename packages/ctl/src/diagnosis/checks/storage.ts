@@ -1,6 +1,7 @@
 /** Checks of the database size against the quota. */
 import { humanizeBytes } from "../../go/humanize.ts";
 import {
+  canScanUsage,
   responsiveMembers,
   type ClusterState,
   type Observation,
@@ -19,7 +20,9 @@ import {
   TOO_EARLY,
 } from "../finding.ts";
 import { processStartTime } from "../metrics.ts";
-import { pluralize } from "../../printers/format-key.ts";
+import { EARLY_COMPACTION_REVISIONS } from "@kvorum/proto";
+import type { Usage } from "../../keyspace/usage.ts";
+import { formatKey, pluralize } from "../../printers/format-key.ts";
 import { canSetClusterWide, hasAutoCompaction } from "./configuration.ts";
 
 /** Fractions of the quota in use. Members log warnings at the same thresholds. */
@@ -32,7 +35,45 @@ export function freeSpaceSteps(state: ClusterState): readonly string[] {
   const nextStep = responsiveMembers(state).every(([member]) => reclaimsSpace(member))
     ? "if that frees too little, delete keys and compact again, or: kvorumctl config set quota-backend-bytes SIZE"
     : "kvorumctl defrag --cluster";
-  return [`kvorumctl compaction ${Math.max(...revisions)}`, nextStep];
+  return [
+    `kvorumctl compaction ${Math.max(...revisions)}`,
+    nextStep,
+    ...usageSteps(state),
+    ...earlyCompactionSteps(state),
+  ];
+}
+
+function usageSteps({ largestPrefixes }: ClusterState): string[] {
+  if (largestPrefixes === undefined) return [];
+  const describe = ({ name, bytes, oldBytes = 0 }: Usage): string =>
+    `${formatKey(name)} uses ${humanizeBytes(bytes)}${oldBytes === 0 ? "" : ` (${humanizeBytes(oldBytes)} in old versions)`}`;
+  return [
+    ...largestPrefixes.map(describe),
+    "to see what uses the space: kvorumctl du --old-versions --depth 2 --top 10",
+  ];
+}
+
+const EARLY_COMPACTION = "early-compaction-keep";
+
+/** Only `doctor` reads the settings. */
+function earlyCompactionSteps({ members }: ClusterState): string[] {
+  const isOff = members.every(({ deep }) => valueOf(deep.settings)?.get(EARLY_COMPACTION) === "0");
+  if (!isOff || !canSetClusterWide(members, EARLY_COMPACTION)) return [];
+  return [
+    `to compact before the quota is full from now on: kvorumctl config set ${EARLY_COMPACTION} ${EARLY_COMPACTION_REVISIONS}`,
+  ];
+}
+
+/** True if a member can name the largest prefixes, and a finding is likely to concern the quota. */
+export function isQuotaAtRisk(state: ClusterState): boolean {
+  if (!state.members.some(canScanUsage)) return false;
+  const hasAlarm = state.members.some(({ about }) =>
+    about?.health?.alarms.some(({ alarm }) => alarm === "NOSPACE"),
+  );
+  const checks = "value" in state.keys ? [space, growth, compaction] : [space];
+  return (
+    hasAlarm || checks.some(({ examine }) => examine(state).some((result) => "problem" in result))
+  );
 }
 
 /** Detects databases that are close to their quota. At the quota, the cluster rejects writes. */

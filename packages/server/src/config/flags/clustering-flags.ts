@@ -63,6 +63,13 @@ export const CLUSTERING = {
     scope: "shared",
     help: "How much to retain: a duration such as 30m in periodic mode (a plain number means hours), or a number of revisions in revision mode. 0 disables auto-compaction.",
   },
+  "early-compaction-keep": {
+    kind: "uint",
+    default: "0",
+    scope: "shared",
+    extension: true,
+    help: "Compact when the quota or the memory is nearly exhausted, but keep at least this many recent revisions. 0 disables early compaction.",
+  },
   "v2-deprecation": {
     kind: "choices",
     valid: ["not-yet", "write-only", "write-only-skip-check", "write-only-drop-data", "gone"],

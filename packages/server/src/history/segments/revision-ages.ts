@@ -8,11 +8,18 @@ import { readFile, replaceFile } from "../../env/file-io.ts";
 import type { FileSystem } from "../../env/file-system.ts";
 import { crc32c } from "../../lib/crc32c.ts";
 
-const FILE = "history-ages";
 const SAVE_MS_MIN = 1_000;
 const SAVE_MS_MAX = 60_000;
-/** A revision's age is underestimated by at most this fraction. */
-const PRECISION = 1 / 24;
+
+export interface AgesKind {
+  readonly file: string;
+  /** A revision's age is underestimated by at most this fraction. */
+  readonly precision: number;
+  /** Only the wall clock covers the time from the last save to a start. It is trusted for this many save intervals. */
+  readonly trustedIntervals: number;
+}
+
+const HISTORY_AGES: AgesKind = { file: "history-ages", precision: 1 / 24, trustedIntervals: 2 };
 
 /** The member had reached `revision` at this monotonic time, which is negative for an earlier process. */
 interface Sample {
@@ -34,21 +41,23 @@ export interface RevisionAgesOptions {
 
 export class RevisionAges {
   readonly #options: RevisionAgesOptions;
+  readonly #kind: AgesKind;
   /** Oldest first. */
   #samples: Sample[] = [];
   #savedMs = -Infinity;
-  #isSaving = false;
+  #saving: Promise<void> | undefined;
 
-  constructor(options: RevisionAgesOptions) {
+  constructor(options: RevisionAgesOptions, kind: AgesKind = HISTORY_AGES) {
+    this.#kind = kind;
     this.#options = options;
   }
 
-  /** The newest revision that is older than the retention period; 0 if there is none. */
+  /** The newest revision that has reached the retention period; 0 if there is none. */
   get expiredRevision(): number {
     const { clock, retentionMs } = this.#options;
     if (retentionMs() === 0) return Infinity;
     const oldestMs = clock.monotonicMs() - retentionMs();
-    return this.#samples.findLast(({ atMs }) => atMs < oldestMs)?.revision ?? 0;
+    return this.#samples.findLast(({ atMs }) => atMs <= oldestMs)?.revision ?? 0;
   }
 
   get intervalMs(): number {
@@ -58,13 +67,19 @@ export class RevisionAges {
   /** Never rejects. */
   async load(): Promise<void> {
     const { fs, clock, directory } = this.#options;
-    const bytes = await readFile(fs, `${directory}/${FILE}`).catch(() => undefined);
+    const bytes = await readFile(fs, `${directory}/${this.#kind.file}`).catch(() => undefined);
     const saved = bytes && decode(Buffer.from(bytes));
     if (saved === undefined) return;
-    // Only the wall clock covers the time from the last save to this start, so it is trusted for two intervals.
-    const gapMs = Math.max(0, Math.min(clock.wallMs() - saved.wallMs, 2 * this.intervalMs));
+    const gapMs = Math.max(
+      0,
+      Math.min(clock.wallMs() - saved.wallMs, this.#kind.trustedIntervals * this.intervalMs),
+    );
     const savedMs = clock.monotonicMs() - gapMs;
     this.#samples = saved.ages.map(([revision, ageMs]) => ({ revision, atMs: savedMs - ageMs }));
+  }
+
+  forgetAbove(revision: number): void {
+    this.#samples = this.#samples.filter((sample) => sample.revision <= revision);
   }
 
   /** Records that the member has reached `revision`. */
@@ -79,24 +94,31 @@ export class RevisionAges {
     for (const [position, sample] of all.entries()) {
       const [previous, next] = [this.#samples.at(-1), all[position + 1]];
       const isRedundant =
-        previous && next && next.atMs - previous.atMs <= (nowMs - next.atMs) * PRECISION;
+        previous && next && next.atMs - previous.atMs <= (nowMs - next.atMs) * this.#kind.precision;
       if (isRedundant !== true) this.#samples.push(sample);
     }
   }
 
   /** Never rejects: after a failure, the file holds lower ages, which is safe. */
   async saveIfDue(): Promise<void> {
+    const isDue = this.#options.clock.monotonicMs() - this.#savedMs >= this.intervalMs;
+    if (isDue && this.#saving === undefined) await this.save();
+  }
+
+  /** Never rejects. */
+  async save(): Promise<void> {
     const { fs, clock, directory, retentionMs } = this.#options;
+    while (this.#saving !== undefined) await this.#saving;
+    if (retentionMs() === 0) return;
     const nowMs = clock.monotonicMs();
-    if (this.#isSaving || retentionMs() === 0 || nowMs - this.#savedMs < this.intervalMs) return;
-    this.#isSaving = true;
     this.#savedMs = nowMs;
     const ages = this.#samples.map(
       ({ revision, atMs }) => [revision, Math.floor(nowMs - atMs)] as const,
     );
     const bytes = encode({ wallMs: Math.floor(clock.wallMs()), ages });
-    await replaceFile(fs, directory, FILE, bytes).catch(() => undefined);
-    this.#isSaving = false;
+    this.#saving = replaceFile(fs, directory, this.#kind.file, bytes).catch(() => undefined);
+    await this.#saving;
+    this.#saving = undefined;
   }
 }
 

@@ -1,6 +1,6 @@
-/** Runs the new member in this process, just long enough to enable auth. */
+/** Runs the new member in this process, just long enough to store the cluster settings and enable auth. */
 import type { Client } from "@kvorum/client";
-import { areSameUrls, Auth, EtcdError, EtcdErrors } from "@kvorum/proto";
+import { areSameUrls, Auth, EtcdError, EtcdErrors, type Setting, Settings } from "@kvorum/proto";
 import type { Config } from "../../config/config.ts";
 import { requireConfig } from "../../config/parse-config.ts";
 import { MemberRunner } from "../startup/member-runner.ts";
@@ -21,7 +21,12 @@ export async function loadMemberConfig(configFile: string): Promise<Config> {
 }
 
 /** Meanwhile, the member listens only on the loopback address, and requires a client certificate. */
-export async function enableAuth(config: Config, admin: AdminCredentials, env: Env): Promise<void> {
+export async function enableAuth(
+  config: Config,
+  admin: AdminCredentials,
+  env: Env,
+  settings: Setting[],
+): Promise<void> {
   const { createClient } = await import("@kvorum/client");
   const [port = 0] = await findFreePorts(1);
   const url = httpsUrl(await findLoopbackAddress(), port);
@@ -62,6 +67,7 @@ export async function enableAuth(config: Config, admin: AdminCredentials, env: E
       client,
       config.flags["initial-advertise-peer-urls"].map(({ text }) => text),
     );
+    if (settings.length > 0) await client.call(Settings.change, { set: settings });
     await addAdmin(client);
   };
   try {

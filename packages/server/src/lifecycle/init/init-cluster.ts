@@ -4,6 +4,7 @@
  */
 import { hostname, networkInterfaces } from "node:os";
 import { dirname, join, resolve } from "node:path";
+import { EARLY_COMPACTION_REVISIONS, type Setting } from "@kvorum/proto";
 import { quote } from "@kvorum/proto/go";
 import { getStorageEngine } from "../../config/data-dir.ts";
 import {
@@ -335,12 +336,24 @@ class Initializer {
     await new AdminContext(fs, journal).create(admin, endpoints, this.#directories);
     try {
       const storageEngine = getStorageEngine(this.#config.flags);
-      await enableAuth({ ...config, storageEngine }, admin, this.#env);
+      await enableAuth(
+        { ...config, storageEngine },
+        admin,
+        this.#env,
+        this.#getClusterSettings(journal),
+      );
     } finally {
       for (const path of [join(dataDir, "member"), directory, this.#walDir]) {
         await matchTreeOwner(fs, path, dataDir);
       }
     }
+  }
+
+  /** A restored cluster keeps its settings, and a cluster setting must not override the operator's flag. */
+  #getClusterSettings({ isRestored, needsRestore }: InitJournal): Setting[] {
+    const flag = "early-compaction-keep";
+    if (isRestored || needsRestore === true || this.#config.flags.isSet(flag)) return [];
+    return [{ flag, value: String(EARLY_COMPACTION_REVISIONS) }];
   }
 
   /** The file holds no secrets, and a service user must be able to read it. */

@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { nodeClock } from "../../env/node-env.ts";
+import { runEventLoop } from "../../env/testing/manual-clock.ts";
+import { MemoryFileSystem } from "../../env/testing/memory-file-system.ts";
 import { JsonLog } from "../../env/json-log.ts";
 import type { Proposals } from "../log/proposals.ts";
 import type { AutoCompaction } from "../../lib/auto-compaction.ts";
@@ -12,6 +15,7 @@ async function run(
   compaction: AutoCompaction | ((minute: number) => AutoCompaction),
   minutes: number,
   isLeader: (minute: number) => boolean = () => true,
+  restartsAt: (minute: number) => boolean = () => false,
 ): Promise<[minute: number, revision: number][]> {
   const compacted: [number, number][] = [];
   let minute = 0;
@@ -20,17 +24,39 @@ async function run(
     return Promise.resolve({});
   }) as unknown as Proposals["submit"];
   const log = new JsonLog({ clock: { wallMs: () => 0 }, level: "fatal", write: () => {} });
-  const compactor = new AutoCompactor({
+  const fs = new MemoryFileSystem({ clock: nodeClock });
+  await fs.mkdir("member", 0o700);
+  let startMinute = 0;
+  // Each restart resets the monotonic clock, and moves the wall clock ahead by years.
+  const clock = {
+    ...nodeClock,
+    monotonicMs: () => (minute - startMinute) * MINUTE_MS,
+    wallMs: () => startMinute * 1e11,
+  };
+  const options = {
+    fs,
+    clock,
+    directory: "member",
     compaction: () => (typeof compaction === "function" ? compaction(minute) : compaction),
     isLeader: () => isLeader(minute),
     currentRevision: () => minute + 1,
     proposals: { submit },
     log,
-  });
+  };
+  const start = async (): Promise<AutoCompactor> => {
+    startMinute = minute;
+    const started = new AutoCompactor(options);
+    started.tick(0);
+    await runEventLoop(20);
+    return started;
+  };
+  let compactor = await start();
   for (; minute <= minutes; minute++) {
-    compactor.tick(minute * MINUTE_MS);
+    if (restartsAt(minute)) compactor = await compactor.stop().then(start);
+    compactor.tick(clock.monotonicMs());
     await Promise.resolve();
   }
+  await compactor.stop();
   return compacted;
 }
 
@@ -50,6 +76,28 @@ test("a period longer than an hour is fully retained and compacted hourly", asyn
     [180, 61],
     [240, 121],
   ]);
+});
+
+test("the period adds up across restarts, whatever the wall clock says", async () => {
+  const compacted = await run(
+    { mode: "periodic", periodMs: 10 * MINUTE_MS },
+    13,
+    undefined,
+    (minute) => minute % 4 === 0,
+  );
+  assert.deepEqual(compacted, [
+    [10, 1],
+    [12, 3],
+  ]);
+});
+
+test("a new leader counts the time for which it was a follower", async () => {
+  const compacted = await run(
+    { mode: "periodic", periodMs: 10 * MINUTE_MS },
+    19,
+    (minute) => minute >= 15,
+  );
+  assert.deepEqual(compacted, [[15, 6]]);
 });
 
 test("revision mode retains a number of revisions and compacts every five minutes", async () => {

@@ -4,16 +4,22 @@
  *
  * - `periodic` retains the revisions of the last `periodMs`. The interval is one period, capped at an hour.
  *   The current revision is sampled ten times per interval, and once per interval the store is compacted to
- *   the sample from one period ago.
+ *   the sample from one period ago. Every member samples and saves the samples, so the period counts running time
+ *   across restarts and leader changes.
  * - `revision` retains the last `revisions` revisions, and compacts every five minutes.
  */
 import { EtcdError, EtcdErrors } from "@kvorum/proto";
 import { MEMBER } from "../../auth/caller.ts";
 import type { Log } from "../../env/env.ts";
+import {
+  type AgesKind,
+  RevisionAges,
+  type RevisionAgesOptions,
+} from "../../history/segments/revision-ages.ts";
 import type { Proposals } from "../log/proposals.ts";
 import type { AutoCompaction } from "../../lib/auto-compaction.ts";
 
-export interface AutoCompactorOptions {
+export interface AutoCompactorOptions extends Omit<RevisionAgesOptions, "retentionMs"> {
   /** A function, because a cluster setting can change the policy at run time. */
   readonly compaction: () => AutoCompaction;
   readonly isLeader: () => boolean;
@@ -25,12 +31,18 @@ export interface AutoCompactorOptions {
 const HOUR_MS = 3_600_000;
 const REVISION_INTERVAL_MS = 5 * 60_000;
 const SAMPLES_PER_INTERVAL = 10;
+const COMPACTION_AGES: AgesKind = {
+  file: "compaction-ages",
+  precision: 1 / 500,
+  trustedIntervals: 0,
+};
 
 export class AutoCompactor {
   readonly #options: AutoCompactorOptions;
   #compaction: AutoCompaction;
-  /** Sampled revisions, oldest first. The oldest is one period old. */
-  #samples: number[] = [];
+  readonly #ages: RevisionAges;
+  #loading: Promise<void> | undefined;
+  #isLoaded = false;
   #nextSampleMs: number | undefined;
   #nextCompactionMs = 0;
   #lastRevision = 0;
@@ -38,6 +50,9 @@ export class AutoCompactor {
   constructor(options: AutoCompactorOptions) {
     this.#options = options;
     this.#compaction = options.compaction();
+    const retentionMs = (): number =>
+      this.#compaction.mode === "periodic" ? this.#compaction.periodMs : 0;
+    this.#ages = new RevisionAges({ ...options, retentionMs }, COMPACTION_AGES);
   }
 
   /** Call on every tick. */
@@ -45,27 +60,48 @@ export class AutoCompactor {
     this.#updatePolicy(this.#options.compaction());
     const compaction = this.#compaction;
     if (compaction.mode === "off") return;
-    if (this.#nextSampleMs === undefined) this.#start(nowMs);
-    if (nowMs < (this.#nextSampleMs ?? 0)) return;
-    if (compaction.mode === "revision") {
-      this.#nextSampleMs = nowMs + this.#intervalMs;
-      this.#compact(this.#options.currentRevision() - compaction.revisions);
-    } else {
-      this.#nextSampleMs = nowMs + this.#sampleMs;
-      this.#sample(compaction.periodMs);
-      if (nowMs < this.#nextCompactionMs) return;
-      this.#nextCompactionMs = nowMs + this.#intervalMs;
-      this.#compact(this.#samples[0] ?? 0);
-    }
+    if (compaction.mode === "periodic") return this.#tickPeriodic(nowMs);
+    this.#nextSampleMs ??= nowMs + this.#intervalMs;
+    if (nowMs < this.#nextSampleMs) return;
+    this.#nextSampleMs = nowMs + this.#intervalMs;
+    this.#compact(this.#options.currentRevision() - compaction.revisions);
   }
 
-  /** If the policy has changed, restarts the schedule as if the process had just started. */
+  async stop(): Promise<void> {
+    await this.#loading;
+    if (this.#isLoaded) await this.#ages.save();
+  }
+
+  async #load(): Promise<void> {
+    await this.#ages.load();
+    // A store that was put back to an earlier state assigns the later revisions again.
+    this.#ages.forgetAbove(this.#options.currentRevision());
+    this.#isLoaded = true;
+  }
+
+  #tickPeriodic(nowMs: number): void {
+    this.#loading ??= this.#load();
+    if (!this.#isLoaded) return;
+    if (nowMs >= (this.#nextSampleMs ?? nowMs)) {
+      this.#nextSampleMs = nowMs + this.#sampleMs;
+      this.#ages.observe(this.#options.currentRevision());
+    }
+    void this.#ages.saveIfDue();
+    if (nowMs < this.#nextCompactionMs || !this.#options.isLeader()) return;
+    const revision = this.#ages.expiredRevision;
+    if (revision === 0) return;
+    this.#nextCompactionMs = nowMs + this.#intervalMs;
+    this.#compact(revision);
+  }
+
+  /** If the policy has changed, restarts the schedule and the retention period. */
   #updatePolicy(compaction: AutoCompaction): void {
     if (compaction === this.#compaction) return;
     const isSame = JSON.stringify(compaction) === JSON.stringify(this.#compaction);
     this.#compaction = compaction;
     if (isSame) return;
-    this.#samples = [];
+    this.#ages.forgetAbove(0);
+    this.#nextCompactionMs = 0;
     this.#nextSampleMs = undefined;
   }
 
@@ -78,20 +114,6 @@ export class AutoCompactor {
 
   get #sampleMs(): number {
     return this.#intervalMs / SAMPLES_PER_INTERVAL;
-  }
-
-  /** Retention is measured from now, because this process has no samples for earlier revisions. */
-  #start(nowMs: number): void {
-    const compaction = this.#compaction;
-    const isPeriodic = compaction.mode === "periodic";
-    this.#nextSampleMs = nowMs + (isPeriodic ? 0 : this.#intervalMs);
-    this.#nextCompactionMs = nowMs + (isPeriodic ? compaction.periodMs : 0);
-  }
-
-  #sample(periodMs: number): void {
-    this.#samples.push(this.#options.currentRevision());
-    const samplesMax = Math.ceil(periodMs / this.#sampleMs) + 1;
-    if (this.#samples.length > samplesMax) this.#samples.shift();
   }
 
   #compact(revision: number): void {

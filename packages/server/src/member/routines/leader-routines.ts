@@ -7,6 +7,7 @@ import type { Component, MemberParts } from "../feature.ts";
 import type { MaintenanceService } from "../services/maintenance-service.ts";
 import { AutoCompactor } from "./auto-compactor.ts";
 import { CorruptionCheck } from "./corruption-check.ts";
+import { EarlyCompactor } from "./early-compactor.ts";
 import { LeaderRoutine } from "./leader-routine.ts";
 import { LeaseExpiry } from "./lease-expiry.ts";
 
@@ -24,6 +25,9 @@ function createAutoCompactor(parts: MemberParts): AutoCompactor {
     isLeader: () => core.driver.isLeader,
     currentRevision: () => state.store.currentRevision,
     proposals: core.proposals,
+    fs: deps.env.fs,
+    clock: deps.env.clock,
+    directory: `${opened.store.dataDirectory}/member`,
     log: deps.env.log,
   });
 }
@@ -66,6 +70,11 @@ export function createLeaderRoutines(
   const common = { isLeader: () => core.driver.isLeader, clock, log };
   return [
     createAutoCompactor(parts),
+    new EarlyCompactor({
+      ...parts,
+      ...common,
+      isMemoryLow: () => core.driver.isLeader && parts.memory.isNearlyExhausted,
+    }),
     new LeaderRoutine({
       name: "check for corruption",
       intervalMs: settings.corruptionCheckMs ?? 0,

@@ -63,6 +63,8 @@ const COMPARED_BYTES_MAX = 2 * 1024 * 1024 * 1024;
 /** A deletion of fewer keys is not worth a second scan to estimate its memory. */
 const SIZED_KEYS_MIN = 512;
 
+type Survey = [applyKeys: number, responseBytes: number, keptBytes: number];
+
 export interface KvServiceOptions extends ServiceOptions {
   readonly space: SpaceGuard;
   readonly memory: Pick<MemoryGuard, "checkWrite" | "checkDeletion">;
@@ -108,8 +110,12 @@ export class KvService {
 
   put(request: PutRequest, getCaller: GetCaller): AsyncResult<PutResponse> {
     checkPutRequest(request);
+    const held = this.#checkGrowth(putCost(request));
+    return held?.then(() => this.#put(request, getCaller)) ?? this.#put(request, getCaller);
+  }
+
+  #put(request: PutRequest, getCaller: GetCaller): AsyncResult<PutResponse> {
     const { proposals } = this.#options;
-    this.#checkGrowth(putCost(request));
     if (!request.ignoreValue) return proposals.submit("put", request, getCaller());
     const asTxn = TxnRequest.create({ success: [RequestOp.create({ requestPut: request })] });
     return this.#afterReadCheck(asTxn, getCaller, () =>
@@ -143,9 +149,12 @@ export class KvService {
     }
     if (!isSimpleTxn(request)) return this.#largeTxn(request, opsMax, getCaller, memory);
     checkTxnRequest(request, opsMax);
-    if (hasPut(request)) this.#checkGrowth(txnCost(request));
+    const held = hasPut(request) ? this.#checkGrowth(txnCost(request)) : undefined;
     const submit = (): Reply<TxnResponse> =>
       this.#respond(proposals.submit("txn", request, getCaller()), getCaller, memory);
+    if (held !== undefined) {
+      return held.then(() => this.#afterReadCheck(request, getCaller, submit));
+    }
     return dependsOnValues(request) ? this.#afterReadCheck(request, getCaller, submit) : submit();
   }
 
@@ -158,7 +167,7 @@ export class KvService {
     const { proposals } = this.#options;
     const slicer = this.#slicerFor(getCaller);
     await runSliced(checkTxnInSteps(request, opsMax, slicer), slicer);
-    if (hasPut(request)) this.#checkGrowth(txnCost(request));
+    if (hasPut(request)) await this.#checkGrowth(txnCost(request));
     const cost = await this.#survey(request, getCaller, memory);
     return this.#respond(
       proposals.submit("txn", request, getCaller(), { cost }),
@@ -167,9 +176,10 @@ export class KvService {
     );
   }
 
-  #checkGrowth(costBytes: number): void {
-    this.#options.space.check(costBytes);
+  /** See `SpaceGuard.check`. */
+  #checkGrowth(costBytes: number): Promise<void> | undefined {
     this.#options.memory.checkWrite();
+    return this.#options.space.check(costBytes);
   }
 
   /** Reads what the response still lacks. That starts within apply, before a later entry can compact it away. */
@@ -253,9 +263,10 @@ export class KvService {
       if (!this.#isPermitted(request, getCaller)) return 0;
     }
     const slicer = this.#slicerFor(getCaller);
-    const survey = (view: ReadView): Promise<[number, number]> | [number, number] =>
+    const survey = (view: ReadView): Promise<Survey> | Survey =>
       runSliced(this.#surveyInSteps(view, request, memory?.readBytesMax), slicer);
-    const [keys, bytes] = await withReadView(state.store, { slicer, memory }, survey);
+    const [keys, bytes, keptBytes] = await withReadView(state.store, { slicer, memory }, survey);
+    if (keptBytes > 0) await this.#options.space.check(txnCost(request) + keptBytes);
     await runWithAdmission(() => memory?.reserve(bytes, bytes));
     return keys;
   }
@@ -264,23 +275,23 @@ export class KvService {
     view: ReadView,
     request: TxnRequest,
     bytesMax: number | undefined,
-  ): Steps<[applyKeys: number, responseBytes: number]> {
+  ): Steps<Survey> {
     const keysMax = APPLY_KEYS_ALLOWED + APPLY_PASSES_MAX * view.state.index.size;
     const keys = yield* estimateApplyKeys(view, request, keysMax);
     if (keys > keysMax) throw tooExpensive(`visit more than ${keysMax} keys`);
     if (keys >= SIZED_KEYS_MIN)
       this.#options.memory.checkDeletion(yield* sizeDeletion(view, request));
+    let keptBytes = 0;
     if (dependsOnValues(request)) {
       const meter = limitBytes(view.meter, COMPARED_BYTES_MAX);
-      const keptBytes = yield* measureKeptValues({ ...view, meter }, request);
+      keptBytes = yield* measureKeptValues({ ...view, meter }, request);
       if (keptBytes > KEPT_BYTES_MAX) throw tooExpensive(`rewrite ${keptBytes} bytes of values`);
-      if (keptBytes > 0) this.#options.space.check(txnCost(request) + keptBytes);
     }
-    if (bytesMax === undefined) return [keys, 0];
+    if (bytesMax === undefined) return [keys, 0, keptBytes];
     const estimate = yield* sizeResponse(view, request, { isExact: false, bytesMax });
-    if (estimate <= bytesMax) return [keys, estimate];
+    if (estimate <= bytesMax) return [keys, estimate, keptBytes];
     // One large value in the sample inflates the estimate, so measure before rejecting the request.
-    return [keys, yield* sizeResponse(view, request, { isExact: true, bytesMax })];
+    return [keys, yield* sizeResponse(view, request, { isExact: true, bytesMax }), keptBytes];
   }
 
   /** A few bytes of request can name a large value, so the check counts toward the iteration's work. */

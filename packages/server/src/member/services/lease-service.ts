@@ -80,12 +80,13 @@ export class LeaseService {
     this.#renewals = new LeaderRenewals(options);
   }
 
-  leaseGrant(request: LeaseGrantRequest, getCaller: GetCaller): Reply<LeaseGrantResponse> {
+  leaseGrant(request: LeaseGrantRequest, getCaller: GetCaller): AsyncResult<LeaseGrantResponse> {
     const { proposals, space, memory } = this.#options;
-    space.check(leaseGrantCost(request));
     memory.checkWrite();
     const ID = request.ID === 0n ? this.#generateId() : request.ID;
-    return proposals.submit("leaseGrant", { ...request, ID }, getCaller());
+    const submit = (): Reply<LeaseGrantResponse> =>
+      proposals.submit("leaseGrant", { ...request, ID }, getCaller());
+    return space.check(leaseGrantCost(request))?.then(submit) ?? submit();
   }
 
   leaseRevoke(request: LeaseRevokeRequest, getCaller: GetCaller): Reply<LeaseRevokeResponse> {

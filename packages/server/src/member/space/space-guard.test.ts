@@ -23,7 +23,7 @@ async function openAt60PercentOfQuota() {
 
 test("space: bytes written since the last measurement count toward the quota", async () => {
   const { store, raised, guard } = await openAt60PercentOfQuota();
-  guard.check(30 * KB);
+  assert.equal(guard.check(30 * KB), undefined);
   await overwrite(store, 2);
   assert.throws(() => guard.check(30 * KB), EXCEEDED);
   assert.equal(raised.length, 1);
@@ -42,12 +42,12 @@ test("space: compacted revisions raise no alarm, before or after their removal",
   const { store, raised, guard } = await openAt60PercentOfQuota();
   await overwrite(store, 6);
   const removed = store.store.compact(store.store.currentRevision);
-  guard.check(80 * KB);
+  assert.equal(guard.check(80 * KB), undefined);
   await removed;
-  guard.check(80 * KB);
+  assert.equal(guard.check(80 * KB), undefined);
   await guard.live.refresh();
   await guard.measure();
-  guard.check(80 * KB);
+  assert.equal(guard.check(80 * KB), undefined);
   assert.ok(guard.sizeBytes > 120 * KB);
   assert.equal(Math.round(guard.sizeInUseBytes / KB), 10);
   assert.deepEqual(raised, []);
@@ -87,9 +87,9 @@ test("space: after a snapshot, the replaced store no longer counts toward the qu
   const { state, guard } = await openAt60PercentOfQuota();
   const { backend, store, freeze } = await overwrite(await TestStore.open(), 7);
   Object.assign(state, { backend, store, freeze });
-  guard.check(1);
+  assert.equal(guard.check(1), undefined);
   await guard.live.refresh();
-  guard.check(25 * KB);
+  assert.equal(guard.check(25 * KB), undefined);
   assert.throws(() => guard.check(35 * KB), EXCEEDED);
 });
 
@@ -97,10 +97,10 @@ test("space: the cluster's quota overrides the member's, starting with the next 
   const { state, guard } = await openAt60PercentOfQuota();
   assert.throws(() => guard.check(50 * KB), EXCEEDED);
   Object.assign(state.settings.values, { quotaBytes: 200 * KB });
-  guard.check(50 * KB);
+  assert.equal(guard.check(50 * KB), undefined);
   assert.equal(guard.quotaBytes, 200 * KB);
   Object.assign(state.settings.values, { quotaBytes: 0 });
-  guard.check(1e9);
+  assert.equal(guard.check(1e9), undefined);
 });
 
 const HOUR_MS = 3_600_000;

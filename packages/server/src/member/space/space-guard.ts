@@ -1,9 +1,10 @@
 /** Measures the store, and rejects writes that would take its live data over the quota. Garbage is not counted. */
-import { EtcdError, EtcdErrors } from "@kvorum/proto";
+import { AlarmType, EtcdError, EtcdErrors } from "@kvorum/proto";
 import type { Log } from "../../env/env.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import type { Proposals } from "../log/proposals.ts";
 import { ApplyThrottle } from "./apply-throttle.ts";
+import { HeldWrites } from "./held-writes.ts";
 import { LiveSize } from "./live-size.ts";
 import type { LowDiskMonitor } from "./low-disk-monitor.ts";
 import { SpaceAlarm } from "./space-alarm.ts";
@@ -24,6 +25,8 @@ export interface SpaceGuardOptions {
   readonly memberId: bigint;
   /** The local `--quota-backend-bytes`, which applies unless the cluster sets a quota. 0 disables the quota. */
   readonly quotaBytes: number;
+  /** The local `--early-compaction-keep`, which applies unless the cluster sets it. */
+  readonly minRevisions: number;
   readonly state: StateMachine;
   /** The last log index at startup. */
   readonly replayedIndex: number;
@@ -39,7 +42,7 @@ const MEASURE_INTERVAL_MS = 1_000;
 const IDLE_MEASURE_INTERVAL_MS = 10_000;
 /**
  * While a compaction is pending, writes are admitted up to this multiple of the quota. Beyond that they are rejected
- * with `too many requests`.
+ * with `too many requests`, or held if early compaction is on.
  */
 const QUOTA_OVERSHOOT_FACTOR = 2;
 /** There is compaction debt once the store has grown by this fraction of its live data since the compaction started. */
@@ -53,6 +56,7 @@ const CLEAR_ALARM_FRACTION = 0.9;
 
 export class SpaceGuard {
   readonly growth: HourlyGrowth = new HourlyGrowth();
+  readonly held: HeldWrites = new HeldWrites();
   readonly live: LiveSize;
   readonly #options: SpaceGuardOptions;
   #sizeBytes = 0;
@@ -90,6 +94,18 @@ export class SpaceGuard {
     return state.settings.values.quotaBytes ?? quotaBytes;
   }
 
+  /** The revisions that an early compaction must keep, or 0 if it is off. A cluster with etcd members behaves like etcd. */
+  get minRevisions(): number {
+    const { state, minRevisions } = this.#options;
+    const revisions = state.settings.values.earlyCompactionRevisions ?? minRevisions;
+    return revisions > 0 && !state.cluster.isMigrating ? revisions : 0;
+  }
+
+  /** True if any member has raised NOSPACE. */
+  get hasAlarm(): boolean {
+    return this.#options.state.alarms.isActive(AlarmType.NOSPACE);
+  }
+
   /** Bytes on disk at the last measurement. */
   get sizeBytes(): number {
     return this.#sizeBytes;
@@ -112,11 +128,13 @@ export class SpaceGuard {
 
   stop(): void {
     this.#throttle.stop();
+    this.held.rejectAll(EtcdError.from(EtcdErrors.stopped));
   }
 
   /** Call on every tick. */
   tick(nowMs: number): void {
     this.live.tick(nowMs);
+    this.held.release(nowMs, (bytes) => this.#admit(bytes, true));
     this.#updateCompactionDebt();
     if (this.#options.state.backend.pendingBytes > 0) this.#changedMs = nowMs;
     if (nowMs < this.#nextMeasureMs || this.#isMeasuring) return;
@@ -163,21 +181,39 @@ export class SpaceGuard {
     if (this.live.isSettled) this.#warnings.update(this.sizeInUseBytes, this.quotaBytes);
   }
 
-  /** Throws `database space exceeded` if a write of this cost does not fit. */
-  check(costBytes: number): void {
+  /**
+   * Throws `database space exceeded` if a write of this cost does not fit. If an early compaction may make room, returns a
+   * promise instead, which the caller must await before it proposes the write.
+   */
+  check(costBytes: number): Promise<void> | undefined {
+    if (this.#admit(costBytes, true)) return undefined;
+    return this.held.hold(costBytes, this.#options.state.clock.monotonicMs());
+  }
+
+  /** Admits or rejects the held writes, because no early compaction will make room for them. */
+  stopHolding(): void {
+    this.held.release(this.#options.state.clock.monotonicMs(), (bytes) =>
+      this.#admit(bytes, false),
+    );
+  }
+
+  /** Returns false if the write must wait. */
+  #admit(costBytes: number, mayWait: boolean): boolean {
     const { quotaBytes } = this;
     if (this.#options.disk.isFull) throw EtcdError.from(EtcdErrors.noSpace);
-    if (quotaBytes === 0 || this.#usedBytes + costBytes < quotaBytes) return;
-    if (!this.live.isSettled && costBytes < quotaBytes) {
-      if (this.#usedBytes < quotaBytes * QUOTA_OVERSHOOT_FACTOR) return;
-      throw EtcdError.from(EtcdErrors.tooManyRequests);
+    if (quotaBytes === 0 || this.usedBytes + costBytes < quotaBytes) return true;
+    if (costBytes < quotaBytes) {
+      const { isSettled } = this.live;
+      if (!isSettled && this.usedBytes < quotaBytes * QUOTA_OVERSHOOT_FACTOR) return true;
+      if (mayWait && this.minRevisions > 0 && !this.hasAlarm) return false;
+      if (!isSettled) throw EtcdError.from(EtcdErrors.tooManyRequests);
     }
     this.#alarm.raise("space quota exceeded", costBytes);
     throw EtcdError.from(EtcdErrors.noSpace);
   }
 
   /** Live bytes, including pending writes. Until the first scan, the size on disk is used as an upper bound. */
-  get #usedBytes(): number {
+  get usedBytes(): number {
     const { backend, restores } = this.#options.state;
     // The upload of a live restore does not count, and it is not appended.
     const pending = restores.record.id === "" ? backend.pendingBytes : backend.pendingAppendedBytes;
@@ -186,7 +222,7 @@ export class SpaceGuard {
 
   #hasSpace(bytes: number): boolean {
     const { quotaBytes } = this;
-    const used = this.#usedBytes;
+    const used = this.usedBytes;
     return (
       quotaBytes === 0 || (used < quotaBytes * CLEAR_ALARM_FRACTION && used + bytes < quotaBytes)
     );

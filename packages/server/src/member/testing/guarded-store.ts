@@ -26,6 +26,7 @@ export async function createGuardedStore(
     applied: { index: 0 },
     alarms: { list: () => [], isActive: () => false },
     settings: { values: {} },
+    cluster: { isMigrating: false },
     restores: { record: { id: "" } },
   } as unknown as StateMachine;
   const raised: unknown[] = [];

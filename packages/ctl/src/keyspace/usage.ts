@@ -3,17 +3,20 @@
  */
 import type { KeyValue } from "@kvorum/proto";
 import { toBytes } from "@kvorum/proto/go";
-import { prefixRange, startsWith } from "../../input/key-range.ts";
-import { DirectorySplitter } from "../../keyspace/directories.ts";
-import { readPages, type Store } from "../../keyspace/pages.ts";
+import { prefixRange, startsWith } from "../input/key-range.ts";
+import { DirectorySplitter } from "./directories.ts";
+import { readPages, type Store } from "./pages.ts";
 
 /** The usage of a single key, or of a directory and all its contents. */
 export interface Usage {
   readonly name: Uint8Array;
   readonly isDirectory: boolean;
   keys: number;
-  /** The size of keys and values, excluding historical versions and storage overhead. */
+  /** The size of keys and values, including `oldBytes` but no storage overhead. */
   bytes: number;
+  /** The overwritten and deleted versions, if the query counts them. */
+  oldVersions?: number;
+  oldBytes?: number;
   /** The newest revision among the keys. */
   modRevision: number;
 }
