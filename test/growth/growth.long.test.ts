@@ -83,7 +83,8 @@ test("a follower with a small heap drops leaked watchers before it stops writes"
   }
   assert.match(await post(small, "/v3/kv/put", { key: "YQ==" }), rejected);
   assert.match(await post(small, "/v3/watch", { create_request: {} }), /not enough memory/);
-  assert.match(await post(large, "/v2/keys/a", {}), /not enough memory/);
+  const v2 = await fetch(`${large.clientUrl}/v2/keys/a?value=1`, { method: "PUT" });
+  assert.match(await v2.text(), /not enough memory/);
   assert.match(await post(small, "/v3/kv/deleterange", { key: "YQ==" }), /^200/);
   await client.lease.keepAliveOnce(leases[0]!);
   assert.match(await status(), /so it rejects new watchers/);

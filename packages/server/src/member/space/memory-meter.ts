@@ -49,6 +49,7 @@ export class MemoryMeter {
   readonly #limits: Sizes;
   readonly #budgets: Sizes;
   #needed: Sizes = { heap: 0, process: 0 };
+  #latest: Sizes = this.#needed;
   /** The lowest sizes since a collection whose buffers are still being freed. */
   #sweep: { sizes: Sizes; readonly endMs: number } | undefined;
   #isSuspected = false;
@@ -91,13 +92,16 @@ export class MemoryMeter {
   /** Returns the memory that one request may take for a short time. */
   spareBytes(kind: MemoryUsage["kind"]): number {
     const limit = this.#limits[kind];
-    return Math.max(limit * PEAK_FRACTION - this.#needed[kind], limit * SPARE_FRACTION_MIN);
+    // A low result is outdated while a high sample awaits its collection, as after a restart.
+    const sizes = this.ratio < WARNING_RATIO ? this.#latest : this.#needed;
+    return Math.max(limit * PEAK_FRACTION - sizes[kind], limit * SPARE_FRACTION_MIN);
   }
 
   /** `isRejecting` makes the meter look for a decrease more often. */
   tick(nowMs: number, isRejecting: boolean): void {
     const { process } = this.#options;
     const sizes = this.#sample();
+    this.#latest = sizes;
     const ratio = this.#ratioOf(sizes);
     this.#needed = ratio < WARNING_RATIO ? sizes : lowest(this.#needed, sizes);
     if (ratio < 1) this.#isSuspected = false;
