@@ -4,6 +4,7 @@ import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from "no
 import type * as V8 from "node:v8";
 import { memoryBytesMax, readAnonymousBytes } from "./process-usage.ts";
 import { startCollection } from "./start-collection.ts";
+import { trimMallocNow } from "./trim-malloc.ts";
 
 const MIB = 1024 * 1024;
 
@@ -25,6 +26,8 @@ export interface ProcessMemory {
   residentBytes(): number | undefined;
   /** Starts a full collection that does not block the event loop. */
   collect(): void;
+  /** Starts returning freed memory to the kernel. */
+  trim(): void;
 }
 
 /** V8 reports only the sum of both generations' limits. The young one is a small part, unless an option sets either. */
@@ -44,6 +47,7 @@ class NodeMemory implements ProcessMemory {
   );
   readonly bytesMax = memoryBytesMax();
   collections = 0;
+  readonly trim = trimMallocNow;
   #observer: PerformanceObserver | undefined;
 
   sample(): MemorySample {

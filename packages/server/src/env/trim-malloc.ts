@@ -12,6 +12,7 @@ const DELAY_MS = 50;
 
 let mallocTrim: MallocTrim | null | undefined;
 let isPending = false;
+let isRunning = false;
 let lastMs = -Infinity;
 
 /** Returns null without glibc, or without the optional package koffi. */
@@ -25,9 +26,13 @@ function loadMallocTrim(): MallocTrim | null {
   }
 }
 
-function trim(): void {
+/** Like `trimMalloc`, for a process that is close to its limit. */
+export function trimMallocNow(): void {
+  if (isRunning) return;
+  isRunning = true;
   if (mallocTrim === undefined) mallocTrim = loadMallocTrim();
   mallocTrim?.async(0, () => {
+    isRunning = false;
     isPending = false;
     lastMs = performance.now();
   });
@@ -40,5 +45,5 @@ function trim(): void {
 export function trimMalloc(): void {
   if (isPending) return;
   isPending = true;
-  setTimeout(trim, Math.max(DELAY_MS, lastMs + INTERVAL_MS - performance.now())).unref();
+  setTimeout(trimMallocNow, Math.max(DELAY_MS, lastMs + INTERVAL_MS - performance.now())).unref();
 }

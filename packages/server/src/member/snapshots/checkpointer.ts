@@ -52,7 +52,7 @@ const SMALL_INTERVAL_MS = 3_000;
  * that grows by doubling, and growing a large one blocks the event loop.
  */
 const EAGER_BYTES = 4 * 1024 * 1024;
-/** Applying pauses once this many bytes are pending. */
+/** Applying pauses once this many bytes are pending, or fewer on a member with less than 2 GiB. */
 const PENDING_BYTES_MAX = 32 * 1024 * 1024;
 /**
  * If the in-memory log exceeds this size, a checkpoint also releases entries retained for followers. The newest entries
@@ -85,7 +85,10 @@ export class Checkpointer {
 
   /** True if applying has to wait for the disk. */
   get isBehind(): boolean {
-    return this.#options.backend().pendingBytes > PENDING_BYTES_MAX;
+    const { backend, logBytesMax = LOG_BYTES_MAX } = this.#options;
+    // A checkpoint copies the pending bytes several times, so their limit follows the memory, as that of the log does.
+    const bytesMax = (PENDING_BYTES_MAX * logBytesMax) / LOG_BYTES_MAX;
+    return backend().pendingBytes > Math.max(2 * EAGER_BYTES, bytesMax);
   }
 
   /** Call after applying entries. */

@@ -14,6 +14,7 @@ class TestMember implements ProcessMemory {
   readonly heapBytesMax = 500 * MIB;
   readonly bytesMax = 1000 * MIB;
   readonly guard: MemoryGuard;
+  readonly trim = (): void => undefined;
   collections = 0;
   exchanges = 0;
   isUp = true;

@@ -13,8 +13,10 @@ const PROCESS_BUDGET_FRACTION = 0.65;
 /** The runtime and the storage engine allocate about this much that V8 does not count. */
 const NATIVE_BYTES = 48 * MIB;
 const RESIDENT_FRACTION_MAX = 0.9;
+/** Above this fraction of the limit, freed memory is returned to the kernel without delay. */
+const TRIM_FRACTION = 0.75;
 /** One request may raise the usage to this fraction of a limit, and may always take the smaller fraction. */
-const PEAK_FRACTION = 0.85;
+const PEAK_FRACTION = 0.8;
 const SPARE_FRACTION_MIN = 0.05;
 /** Memory is nearly exhausted from this fraction of a budget on. */
 export const WARNING_RATIO = 0.8;
@@ -28,6 +30,9 @@ const PAUSE_MS_PER_MIB = 10;
 /** A member can stay at a high level for days, so it looks for a decrease less often than for an increase. */
 const EXHAUSTED_PAUSES = 3;
 const WARNING_PAUSES = 10;
+/** V8 does not know how little room a full member has, so garbage of this fraction of its memory is collected soon. */
+const GARBAGE_FRACTION_MAX = 0.06;
+const GARBAGE_PAUSES = 0.1;
 
 export interface MemoryMeterOptions {
   readonly process: ProcessMemory;
@@ -118,12 +123,18 @@ export class MemoryMeter {
     }
     this.#options.onHighUsage(this.ratio < WARNING_RATIO ? 0 : this.#needed.process);
     if (ratio < WARNING_RATIO && !isRejecting) return;
-    const mayRise = [WARNING_RATIO, 1].some((level) => this.ratio < level && ratio >= level);
-    const pauses = mayRise ? 1 : isRejecting ? EXHAUSTED_PAUSES : WARNING_PAUSES;
     const pauseMs = PAUSE_MS + (PAUSE_MS_PER_MIB * sizes.heap) / MIB;
-    if (nowMs - this.#collectedMs < pauses * pauseMs) return;
+    if (nowMs - this.#collectedMs < this.#countPauses(sizes, isRejecting) * pauseMs) return;
     this.#collectedMs = nowMs;
     process.collect();
+  }
+
+  #countPauses(sizes: Sizes, isRejecting: boolean): number {
+    const ratio = this.#ratioOf(sizes);
+    const growth = (sizes.process - this.#needed.process) / this.#limits.process;
+    if (ratio >= 1 && growth > GARBAGE_FRACTION_MAX) return GARBAGE_PAUSES;
+    if ([WARNING_RATIO, 1].some((level) => this.ratio < level && ratio >= level)) return 1;
+    return isRejecting ? EXHAUSTED_PAUSES : WARNING_PAUSES;
   }
 
   #accept(sizes: Sizes): void {
@@ -150,6 +161,7 @@ export class MemoryMeter {
     const counted = NATIVE_BYTES + heap + Math.max(0, bufferBytes - readBytes());
     const resident = counted < budget / 2 ? undefined : process.residentBytes();
     if (resident === undefined) return { heap, process: counted };
+    if (resident >= process.bytesMax * TRIM_FRACTION) process.trim();
     const isCritical = resident - readBytes() >= process.bytesMax * RESIDENT_FRACTION_MAX;
     return {
       heap,
