@@ -171,6 +171,11 @@ const test: Tasks = {
     needs: "bundle",
     programs: [["test/growth/main.ts"]],
   },
+  "memory-sizes": {
+    summary: "measure the memory of a key, a version, a lease and a watcher",
+    needs: "bundle",
+    programs: [["test/growth/sizes.ts"]],
+  },
   "small-member": {
     usage: "[--minutes N] [--limit-mib N] [--data-mb N]",
     summary: "kube-apiserver on a member with a memory limit; needs micromamba or KUBE_APISERVER",

@@ -32,7 +32,7 @@ export function emulateLimit(members: readonly Member[], limitMib: number): Memo
     kill: (member) => member.kill(),
     check: async () => {
       const peak = `a peak of ${Math.round(peakBytes / MIB)} MiB`;
-      if (!process.env["LAX"]) assert.ok(peakBytes < limitMib * MIB, `${peak} exceeds the limit`);
+      assert.ok(peakBytes < limitMib * MIB, `${peak} exceeds the limit`);
       peakBytes = 0;
       return peak;
     },

@@ -4,7 +4,6 @@ import assert from "node:assert/strict";
 import { connect } from "node:http2";
 import { test } from "node:test";
 import { createClient } from "@kvorum/client";
-import { WatchCreateRequest, WatchRequest } from "@kvorum/proto";
 import { Cluster } from "../harness/cluster.ts";
 import { kvorumctl } from "../harness/ctl.ts";
 import type { Member } from "../harness/member.ts";
@@ -12,6 +11,7 @@ import { waitFor } from "../harness/wait-for.ts";
 import { AgedStore, KINDS } from "./aged-store.ts";
 import { emulateLimit } from "./emulated-limit.ts";
 import { fillAndRecover } from "./fill-and-recover.ts";
+import { openWatchStream, watchFrame } from "./watch-frames.ts";
 
 const skip = process.platform !== "linux" && "measuring members needs /proc";
 const PATIENCE = { timeoutMs: 120_000, intervalMs: 20 };
@@ -20,14 +20,6 @@ const PADDING = "x".repeat(2000);
 async function post({ clientUrl }: Member, path: string, request: object): Promise<string> {
   const response = await fetch(clientUrl + path, { method: "POST", body: JSON.stringify(request) });
   return `${response.status} ${await response.text()}`;
-}
-
-function createWatchers(count: number): Buffer {
-  const createRequest = WatchCreateRequest.create({ key: Buffer.from(PADDING) });
-  const message = WatchRequest.encode(WatchRequest.create({ createRequest }));
-  const frame = Buffer.concat([Buffer.alloc(5), message]);
-  frame.writeUInt32BE(message.length, 1);
-  return Buffer.alloc(count * frame.length, frame);
 }
 
 test("a follower with a small heap drops leaked watchers before it stops writes", async (t) => {
@@ -46,12 +38,12 @@ test("a follower with a small heap drops leaked watchers before it stops writes"
   const status = async (): Promise<string> =>
     (await kvorumctl(cluster.endpoints).run(["status"])).stdout;
 
-  const headers = { ":method": "POST", "content-type": "application/grpc" };
-  const stream = session.request({ ...headers, ":path": "/etcdserverpb.Watch/Watch" });
+  const stream = openWatchStream(session);
+  const frames = Buffer.concat(Array.from({ length: 100 }, () => watchFrame(PADDING)));
   let rejections = 0;
   stream.on("data", (chunk: Buffer) => (rejections += Number(chunk.includes("not enough memory"))));
   const leak = async (): Promise<boolean> => {
-    await new Promise((resolve) => stream.write(createWatchers(100), resolve));
+    await new Promise((resolve) => stream.write(frames, resolve));
     return rejections > 0;
   };
   await waitFor(leak, "a rejected watcher", PATIENCE);

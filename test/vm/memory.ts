@@ -36,7 +36,7 @@ export async function checkMemoryLimit(archive: string): Promise<void> {
   const files = makeTempDir("memory");
   await onHost(`tar -xf ${archive} -C ${files} --strip-components=1`);
   await withGuests(1, files, async (guest) => {
-    await guest.sh(`mkdir ${CGROUP}; echo 512M >${CGROUP}/memory.max`);
+    await guest.sh(`mkdir ${CGROUP}; echo 384M >${CGROUP}/memory.max`);
     const cluster = await createCluster(guest, files);
     const limit: MemoryLimit = {
       kill: async (member) => {
@@ -51,8 +51,8 @@ export async function checkMemoryLimit(archive: string): Promise<void> {
     };
     const store = new AgedStore({
       seed: 1,
-      kinds: [...KINDS, "long", "long"],
-      longKeyBytes: 10_000,
+      kinds: [...KINDS, "long", "long", "long", "long"],
+      longKeyBytes: 4000,
     });
     await fillAndRecover({ cluster, store, limit, log: console.log });
   });
