@@ -96,6 +96,10 @@ export class ReplaceableBackend implements Backend {
     this.#live.delete(bucket, key);
   }
 
+  deleteRecords(first: Uint8Array, last: Uint8Array): void {
+    this.#live.deleteRecords(first, last);
+  }
+
   append(key: Uint8Array, value: Uint8Array): void {
     this.#live.append(key, value);
   }

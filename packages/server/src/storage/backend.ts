@@ -75,9 +75,11 @@ export interface Backend {
   /** Buffers a write. A later write to the same key replaces it. */
   put(bucket: Bucket, key: Uint8Array, value: Uint8Array): void;
   delete(bucket: Bucket, key: Uint8Array): void;
+  /** Deletes the `keyValue` records from `first` up to and including `last`, all of which must be durable. */
+  deleteRecords(first: Uint8Array, last: Uint8Array): void;
   /**
    * Appends a record to the `keyValue` bucket, which is the only way to add one. The key must be greater than
-   * every key that the bucket has ever held. Records are packed into blocks, which only `delete` modifies.
+   * every key that the bucket has ever held. Records are packed into blocks, which only deletes modify.
    * Copies the key and value.
    */
   append(key: Uint8Array, value: Uint8Array): void;

@@ -1,9 +1,9 @@
 import { SlabArena } from "../lib/slab-arena.ts";
 import { SlabPool } from "../lib/slab-pool.ts";
 
-/** One read of a scan usually fits in a slab. */
-const SLAB_BYTES = 320 * 1024;
-const POOLED_SLABS_MAX = 64;
+/** One read of a scan fits in a slab, also with a record of the default maximum size. The kernel backs only the used part. */
+const SLAB_BYTES = 2 * 1024 * 1024;
+const POOLED_SLABS_MAX = 16;
 /** A scanner decodes one read while it prefetches the next. */
 const ACTIVE_READS = 2;
 

@@ -228,3 +228,16 @@ test("pages, records and index stay consistent when crashes interrupt compaction
     { numRuns: 50 },
   );
 });
+
+test("one key's versions are dropped in several steps, and a record between two runs survives", async (context) => {
+  const t = await TestStore.open();
+  for (let i = 0; i < 10_000; i++) t.put(i === 5000 ? "quiet" : "hot", "v");
+  const steps = context.mock.method(KeyIndex.prototype, "compact");
+  await t.store.compact(10_001);
+  await t.checkpoint();
+  assert.ok(steps.mock.callCount() > 1);
+  const kept = ["5002.0", "10001.0"];
+  const { puts, records } = await readEngine(t);
+  assert.deepEqual([puts, records], [kept, kept]);
+  await t.close();
+});

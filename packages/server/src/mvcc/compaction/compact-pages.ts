@@ -8,7 +8,6 @@
  * Pages that are merged are replaced synchronously, and therefore in the same checkpoint. Apart from
  * `repair-pages.ts`, no other code modifies existing pages; writes only append new ones.
  */
-import { sleep } from "../../env/sleep.ts";
 import type { FrozenView } from "../../storage/backend.ts";
 import { buckets } from "../../storage/buckets.ts";
 import { entryBatches } from "../../storage/entry-batches.ts";
@@ -21,14 +20,13 @@ import { TimeSlicer } from "../time-slicer.ts";
 const PAGES_PER_READ = 16;
 /** Pages are merged up to this size. An unchanged page larger than half of it is not rewritten. */
 const PAGE_BYTES_MAX = 8 * 1024;
-/** Limits the records removed in one synchronous step to about 1 ms of work. The last page added may exceed it. */
+/** Limits the records removed in one synchronous step. The last page added may exceed it. */
 const DROPPED_MAX = 512;
 /**
  * Removal waits for a checkpoint while the backend has more pending bytes than this. That is about 50,000
  * adjacent records, or 1,000 scattered ones, because each of those causes its whole block to be rewritten.
  */
 export const COMPACTION_PENDING_BYTES_MAX: number = 4 * 1024 * 1024;
-const PENDING_RETRY_MS = 10;
 
 /** Returns false for a main revision of which all stored versions are known to be in the index. */
 type MayBeDropped = (main: number) => boolean;
@@ -73,9 +71,8 @@ async function scanPages(
 }
 
 async function waitForCheckpoint({ backend }: StoreState, ctx: JobContext): Promise<void> {
-  while (backend.pendingBytes > COMPACTION_PENDING_BYTES_MAX && !ctx.isCanceled()) {
-    await sleep(ctx.clock, PENDING_RETRY_MS);
-  }
+  const isBehind = backend.pendingBytes > COMPACTION_PENDING_BYTES_MAX;
+  if (isBehind && !ctx.isCanceled()) await (await ctx.freeze()).close();
 }
 
 interface FilteredPage {
@@ -85,8 +82,15 @@ interface FilteredPage {
   /** Revision key of the first surviving entry, if any. */
   readonly firstKey: Uint8Array | undefined;
   readonly isChanged: boolean;
-  /** Revision keys of the records to delete. */
-  readonly dropped: readonly Uint8Array[];
+  readonly runs: readonly DroppedRun[];
+  readonly droppedCount: number;
+}
+
+/** Adjacent records to delete. */
+interface DroppedRun {
+  readonly first: Uint8Array;
+  lastMain: number;
+  lastSub: number;
 }
 
 /** Collects the entries of adjacent pages and writes them as one page. */
@@ -100,6 +104,8 @@ class PageMerger {
   #bytes = 0;
   /** Number of records to delete when the pages are replaced. */
   #dropped = 0;
+  /** The last run, unless a record has been kept since. */
+  #run: DroppedRun | undefined;
 
   constructor(state: StoreState, mayBeDropped: MayBeDropped) {
     this.#state = state;
@@ -115,7 +121,7 @@ class PageMerger {
       this.#replaced.push(key);
       this.#pages.push(filtered);
       this.#bytes += filtered.bytes;
-      this.#dropped += filtered.dropped.length;
+      this.#dropped += filtered.droppedCount;
     }
   }
 
@@ -133,8 +139,8 @@ class PageMerger {
     for (const key of this.#replaced) {
       backend.delete(buckets.keyMeta, key);
     }
-    for (const key of pages.flatMap(({ dropped }) => dropped)) {
-      backend.delete(buckets.keyValue, key);
+    for (const { first, lastMain, lastSub } of pages.flatMap(({ runs }) => runs)) {
+      backend.deleteRecords(first, encodeRevision(lastMain, lastSub));
     }
     const firstKey = pages.find((filtered) => filtered.firstKey !== undefined)?.firstKey;
     if (firstKey !== undefined) {
@@ -146,7 +152,8 @@ class PageMerger {
   #filter(page: Uint8Array): FilteredPage {
     const meta = this.#meta;
     const chunks: Uint8Array[] = [];
-    const dropped: Uint8Array[] = [];
+    const runs: DroppedRun[] = [];
+    let droppedCount = 0;
     let firstKey: Uint8Array | undefined;
     let chunkStart = 0;
     let isChanged = false;
@@ -157,6 +164,7 @@ class PageMerger {
     while (meta.next()) {
       if (this.#shouldKeep()) {
         firstKey ??= encodeRevision(meta.main, meta.sub);
+        this.#run = undefined;
         continue;
       }
       endChunk(meta.start);
@@ -164,12 +172,25 @@ class PageMerger {
       isChanged = true;
       if (!meta.isTombstone) {
         this.#state.corruptRecords.remove(meta.main, meta.sub);
-        dropped.push(encodeRevision(meta.main, meta.sub));
+        this.#addToRun(runs);
+        droppedCount++;
       }
     }
     endChunk(page.length);
     const bytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
-    return { chunks, bytes, firstKey, isChanged, dropped };
+    return { chunks, bytes, firstKey, isChanged, runs, droppedCount };
+  }
+
+  /** A run that continues on a new page overlaps its earlier part, so that the block between them is not rewritten. */
+  #addToRun(runs: DroppedRun[]): void {
+    const { main, sub } = this.#meta;
+    if (this.#run === undefined || runs.length === 0) {
+      const first = encodeRevision(this.#run?.lastMain ?? main, this.#run?.lastSub ?? sub);
+      this.#run = { first, lastMain: main, lastSub: sub };
+      runs.push(this.#run);
+    }
+    this.#run.lastMain = main;
+    this.#run.lastSub = sub;
   }
 
   #shouldKeep(): boolean {

@@ -72,6 +72,15 @@ export class BlockDirectory {
     return count === 0 ? undefined : page!.blocks[count - 1];
   }
 
+  /** Returns the keys of the blocks that can contain a key from `first` up to and including `last`. */
+  findBlocks(first: Uint8Array, last: Uint8Array): string[] {
+    const [low, high] = [bytesPrefix(first), bytesPrefix(last)];
+    const select = <T>(items: T[], keys: Page): T[] =>
+      items.slice(Math.max(0, countUpTo(keys, first, low) - 1), countUpTo(keys, last, high));
+    const pages = select(this.#pages, this.#pageKeys);
+    return ([] as string[]).concat(...pages.map((page) => select(page.blocks, page)));
+  }
+
   /** Removes blocks. A page that shrinks is merged into its predecessor if it fits. */
   remove(removed: ReadonlySet<string>): PageChange[] {
     const shrunk = new Set([...removed].map((block) => this.#findPage(keyToBytes(block))));

@@ -17,6 +17,7 @@ import {
 } from "../engine.ts";
 import { entryBatches } from "../entry-batches.ts";
 import { BlockDirectory, directoryEntry } from "./block-directory.ts";
+import type { DeletedRanges } from "./deleted-ranges.ts";
 import { BlockView, readBlock, readBlocks } from "./read-blocks.ts";
 import { BLOCK_BYTES, BlockCursor, findInBlock, withoutRecords } from "./record-block.ts";
 
@@ -25,7 +26,7 @@ const PAGES_PER_READ = 16;
 /** Blocks rewritten per event-loop iteration. This takes a fraction of a millisecond unless the records are large. */
 const BLOCKS_PER_READ = 16;
 /** Block lookups per event-loop iteration, about a millisecond of work. */
-const KEYS_PER_SLICE = 4096;
+const RANGES_PER_SLICE = 1024;
 
 const NO_BLOCK = Buffer.alloc(0);
 /** The shared view is closed after this many checkpoints, because it pins deleted data on disk. */
@@ -119,9 +120,9 @@ export class BlockStore {
     }
   }
 
-  /** Returns the key of the only block that can contain `key`, if any. */
-  findBlock(key: Uint8Array): string | undefined {
-    return this.#directory.findBlock(key);
+  /** Returns the keys of the blocks that can contain a key from `first` up to and including `last`. */
+  findBlocks(first: Uint8Array, last: Uint8Array): string[] {
+    return this.#directory.findBlocks(first, last);
   }
 
   /** Locates the block of a record if it is known, without reading it, to hold no other record. */
@@ -186,12 +187,12 @@ export class BlockStore {
    * Calls must not overlap. The caller must write the batch, after any directory pages that it modifies.
    */
   async buildDeleteBatch(
-    keys: ReadonlySet<string>,
+    keys: DeletedRanges,
     unwritten: ReadonlySet<string>,
     arena: SlabArena,
   ): Promise<EngineBatch> {
     const batch = new ListBatch();
-    if (keys.size + unwritten.size === 0) return batch;
+    if (keys.all.length + unwritten.size === 0) return batch;
     const emptied = new Set(unwritten);
     const snapshot = this.#engine.snapshot();
     try {
@@ -210,19 +211,21 @@ export class BlockStore {
     return batch;
   }
 
-  async #rewriteAll(keys: ReadonlySet<string>, ctx: RewriteContext): Promise<void> {
-    const seen = new Set<string>();
+  async #rewriteAll(keys: DeletedRanges, ctx: RewriteContext): Promise<void> {
     let affected: string[] = [];
-    let count = 0;
-    for (const key of keys) {
-      const blockKey = this.#directory.findBlock(keyToBytes(key));
-      if (blockKey !== undefined && !seen.has(blockKey)) {
-        seen.add(blockKey);
-        if (blockKey === key && this.locateRecord(key) !== undefined) removeBlock(blockKey, ctx);
+    let previous: string | undefined;
+    for (const [index, { first, last }] of keys.all.entries()) {
+      const blockKeys = this.#directory.findBlocks(keyToBytes(first), keyToBytes(last));
+      for (const blockKey of blockKeys) {
+        if (blockKey === previous) continue;
+        previous = blockKey;
+        const endsInRange =
+          blockKey !== blockKeys.at(-1) || this.locateRecord(blockKey) !== undefined;
+        if (blockKey >= first && endsInRange) removeBlock(blockKey, ctx);
         else affected.push(blockKey);
       }
       // Rewrite in slices, so that the engine reads yield to the event loop.
-      if (++count % KEYS_PER_SLICE === 0) {
+      if ((index + 1) % RANGES_PER_SLICE === 0) {
         await this.#rewrite(affected, keys, ctx);
         affected = [];
       }
@@ -233,7 +236,7 @@ export class BlockStore {
   /** Adds the rewritten blocks to the batch and tracks those that have become empty. */
   async #rewrite(
     blockKeys: readonly string[],
-    dropped: ReadonlySet<string>,
+    dropped: DeletedRanges,
     ctx: RewriteContext,
   ): Promise<void> {
     const { batch, arena, snapshot } = ctx;
@@ -242,8 +245,8 @@ export class BlockStore {
       const blocks = await readBlocks(this.#engine, chunk.map(blockEngineKey), snapshot);
       for (const [i, blockKey] of chunk.entries()) {
         const rest = withoutRecords(blocks[i] ?? NO_BLOCK, dropped, arena);
-        if (rest.length > 0) batch.put(blockEngineKey(blockKey), rest);
-        else removeBlock(blockKey, ctx);
+        if (rest.length === 0) removeBlock(blockKey, ctx);
+        else if (rest.length < blocks[i]!.length) batch.put(blockEngineKey(blockKey), rest);
       }
     }
   }

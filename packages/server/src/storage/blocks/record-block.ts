@@ -179,7 +179,7 @@ export class BlockReader {
  */
 export function withoutRecords(
   block: Uint8Array,
-  dropped: ReadonlySet<string>,
+  dropped: { has(key: string): boolean },
   arena: SlabArena,
 ): Uint8Array {
   const bytes = asBuffer(block);

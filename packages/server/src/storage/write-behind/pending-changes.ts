@@ -4,6 +4,7 @@ import { SlabArena } from "../../lib/slab-arena.ts";
 import type { SlabPool } from "../../lib/slab-pool.ts";
 import { AppendedBlocks } from "../blocks/appended-blocks.ts";
 import { directoryEntry } from "../blocks/block-directory.ts";
+import { DeletedRanges } from "../blocks/deleted-ranges.ts";
 import { BLOCK_BYTES, RECORD_OVERHEAD_BYTES, withoutRecords } from "../blocks/record-block.ts";
 import { type Bucket, buckets, bucketsEnd } from "../buckets.ts";
 import { type EngineBatch, ListBatch } from "../engine.ts";
@@ -38,19 +39,17 @@ export class PendingChanges {
   }
 
   delete(bucket: Bucket, key: Uint8Array): void {
-    assert(bucket !== buckets.keyValue, "records must be deleted with deleteRecord");
+    assert(bucket !== buckets.keyValue, "records must be deleted with deleteRecords");
     this.bytes += key.length + OVERHEAD_BYTES;
     this.#buckets[bucket]!.set(key, undefined);
   }
 
-  /**
-   * `keyString` is the key as a latin1 string, and `block` identifies the record's block. A block is rewritten once, no
-   * matter how many of its records are deleted.
-   */
-  deleteRecord(key: Uint8Array, keyString: string, block: string | undefined): void {
-    this.bytes += key.length + OVERHEAD_BYTES + (block === this.#lastBlock ? 0 : BLOCK_BYTES);
-    this.#lastBlock = block;
-    this.#blocks.delete(key, keyString);
+  /** `blocks` identifies the records' blocks. A block is rewritten once, no matter how many of its records are deleted. */
+  deleteRecords(first: Uint8Array, last: Uint8Array, blocks: readonly string[]): void {
+    const newBlocks = blocks.filter((block) => block !== this.#lastBlock).length;
+    this.bytes += first.length + OVERHEAD_BYTES + newBlocks * BLOCK_BYTES;
+    this.#lastBlock = blocks.at(-1);
+    this.#blocks.delete(first, last);
   }
 
   /** Appends a record. If it starts a new block, calls `onBlock`, passing whether it also starts a directory page. */
@@ -85,7 +84,7 @@ export class PendingChanges {
   }
 
   /** Keys of the records to delete from the engine. */
-  get deletedRecords(): ReadonlySet<string> {
+  get deletedRecords(): DeletedRanges {
     return this.#blocks.deleted;
   }
 
@@ -108,7 +107,7 @@ class PendingBlocks {
   readonly #appended: AppendedBlocks;
   /** Holds the blocks that were rewritten without their deleted records. */
   readonly #arena: SlabArena;
-  readonly #deleted = new Set<string>();
+  readonly #deleted = new DeletedRanges();
   /**
    * Keys that were both appended and deleted since the last checkpoint. In contrast, the records in `#deleted` are in
    * the engine.
@@ -126,10 +125,10 @@ class PendingBlocks {
     return this.#appended.add(key, value);
   }
 
-  /** `keyString` is the key as a latin1 string. */
-  delete(key: Uint8Array, keyString: string): void {
-    const isPending = this.#appended.has(key);
-    (isPending ? this.#deletedPending : this.#deleted).add(keyString);
+  /** A record that is not durable must be deleted on its own. */
+  delete(first: Uint8Array, last: Uint8Array): void {
+    if (this.#appended.has(last)) this.#deletedPending.add(bytesToKey(last));
+    else this.#deleted.add({ first: bytesToKey(first), last: bytesToKey(last) });
   }
 
   /** Returns the pending change to `key`, if any. */
@@ -157,7 +156,7 @@ class PendingBlocks {
   }
 
   /** Keys of the records to delete from the engine. */
-  get deleted(): ReadonlySet<string> {
+  get deleted(): DeletedRanges {
     return this.#deleted;
   }
 
@@ -173,7 +172,7 @@ class PendingBlocks {
   }
 
   #isDeleted(key: Uint8Array): boolean {
-    if (this.#deleted.size + this.#deletedPending.size === 0) return false;
+    if (this.#deleted.all.length + this.#deletedPending.size === 0) return false;
     const keyString = bytesToKey(key);
     return this.#deleted.has(keyString) || this.#deletedPending.has(keyString);
   }

@@ -101,12 +101,12 @@ export class WriteBehindBackend implements Backend {
   }
 
   delete(bucket: Bucket, key: Uint8Array): void {
-    if (bucket !== buckets.keyValue) {
-      this.#current.delete(bucket, key);
-      return;
-    }
-    const keyString = bytesToKey(key);
-    this.#current.deleteRecord(key, keyString, this.#blocks.findBlock(key));
+    if (bucket === buckets.keyValue) this.deleteRecords(key, key);
+    else this.#current.delete(bucket, key);
+  }
+
+  deleteRecords(first: Uint8Array, last: Uint8Array): void {
+    this.#current.deleteRecords(first, last, this.#blocks.findBlocks(first, last));
   }
 
   append(key: Uint8Array, value: Uint8Array): void {
